@@ -126,7 +126,7 @@ def series(variables: dict[str, Any]) -> Series:
 
 @pytest.fixture(scope="session")
 def table(series: Series) -> tuple[Port, ...]:
-    """The ports of the cloud's series."""
+    """The table of network ports for the cloud's OpenNebula release series."""
     return series.ports
 
 

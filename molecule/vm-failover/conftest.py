@@ -1,4 +1,4 @@
-"""A cloud in `act` mode with a BMC for each node. Each test gets new VMs, with no earlier restarts."""
+"""Fixtures for a cloud with vm_failover_mode=act and a BMC for each node. Each test gets new VMs."""
 
 import json
 import secrets

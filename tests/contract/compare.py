@@ -52,7 +52,7 @@ def tokens(document: str) -> list[Token]:
             number = counts[-1].get(tag, 0) + 1
             counts[-1][tag] = number
             found.append(Token("start", tag, "/".join(stack)))
-            # Only the repeated children of a pool need an index.
+            # In an element's path, only the repeated children of a pool need an index.
             stack.append(f"{tag}[{number}]" if stack and stack[0].endswith("_POOL") and len(stack) == 1 else tag)
             counts.append({})
     return found
@@ -141,7 +141,7 @@ def compare(method: str, want: Answer, have: Answer, zone: Zone) -> list[str]:
             differences += _documents(method, expected, actual, zone)
             if re.fullmatch(RAFT, method):
                 differences += _relations(expected, actual)
-        # The success flag and errno are never translated, unlike strings, IDs and terms.
+        # The success flag and errno are compared as recorded, unlike strings, IDs and terms, which are translated.
         elif position in {0, 2} and kind != "string":
             if expected != actual:
                 differences.append(f"{'success' if position == 0 else 'errno'} {expected} is {actual}")

@@ -87,7 +87,7 @@ class Machine:
         self.run("cat >/etc/mysql/mariadb.conf.d/99-contract.cnf; systemctl restart mariadb", isolation)
 
     def prepare_standin(self) -> None:
-        """Configure the test double. Disable one oned bug that it reproduces at random, which no recording shows."""
+        """Configure the oned test double, without one oned bug that it reproduces at random and no recording shows."""
         settings = f"STANDIN_WARMUP_MS={self.timers.warmup}\nSTANDIN_WITHOUT=borrowed_term\n"
         self.run("cat >/etc/default/opennebula-standin", settings.encode())
 

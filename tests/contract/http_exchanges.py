@@ -24,14 +24,14 @@ HEADERS = (
     "connection",
     "location",
 )
-# Not compared: the length and text of pages, dates, and the value of `Server`.
+# The comparison ignores the length and text of HTML pages, dates, and the value of the header `Server`.
 ENDS = {"HOUR": 3600, "MONTH": 30 * 24 * 3600 - 1}  # cookie lifetimes, in seconds from the response
 END_MARGIN = 60
-SLOW = 2.0  # a slower request waited for memcached: two one-second timeouts and a pause
+SLOW = 2.0  # seconds above which a request waited for memcached: two 1 s timeouts and a pause
 MAX_SECONDS = 6.0
 LOGIN = 15.0  # the recorded logins took up to 2.1 s on a dedicated host
 
-# Bodies that only have to match a pattern, each with the reason.
+# Response bodies that only have to match a pattern instead of the recording, each with the reason.
 BODIES = {
     "memcache: api-datastore-csrf-timeout": (
         r'\{"DATASTORE_POOL":\{"DATASTORE":\[\{"ID":"2","UID":"0",.*"NAME":"system".*',

@@ -9,7 +9,7 @@ HOOKS = "the test double keeps no log of hook executions"
 BROKEN = "a host's state depends on its last probe; user and zone queries cover reads from a broken zone"
 OTHER = "the contract test does not cover these pools"
 
-# (method pattern, name pattern, reason)
+# The excluded recordings, each as a method pattern, a name pattern and the reason.
 LISTED: tuple[tuple[str, str, str], ...] = (
     (r"one\.(vm|vmpool|image|imagepool|template)\..*", ".*", GUESTS),
     (r"one\.host(pool)?\..*", r"ha3-hostcut\..*|.*\.(with-vm|after-failover|mixed)|ha3-cut\..*", GUESTS),

@@ -12,7 +12,7 @@ from dataclasses import dataclass
 
 @dataclass(frozen=True)
 class Mask:
-    """Values at a path in a method's payload that only have to match a pattern."""
+    """A rule for the values at one path of an API response: they must match a pattern, not the recording."""
 
     method: str
     path: str
@@ -53,13 +53,13 @@ MASKS = (
     Mask(CONFIG, ".*/RAFT/[A-Z_]+_TIMEOUT_MS", NUMBER, "timers are staggered to choose the leader"),
 )
 
-# Pairs of numbers in one Raft status whose order is compared although the numbers are masked.
+# Pairs of numbers in a Raft status that may differ from the recording, but must keep their order to each other.
 RELATIONS = (("COMMIT", "LOG_INDEX"), ("LOG_TERM", "TERM"))
 
 # Descriptions of the substitutions made before comparing. No value is blanked.
 ADDRESSES = "addresses and names of the recorded front-ends are translated to those of the zone under test"
 IDENTIFIERS = "recorded IDs, terms and indexes are translated to those that earlier calls returned in this run"
 REPEATED = "if the number of cores, huge pages, NUMA nodes or measurements differs, only the first is compared"
-# The elements that REPEATED describes, innermost first.
+# The XML elements of which only the first is compared if their count differs, innermost first.
 REPEATED_ELEMENTS = ("CORE", "HUGEPAGE", "NODE", "NUMA_NODE", "MONITORING")
 HEADERS = "HTTP headers and durations are not compared: they depend on the date and the test host's speed"

@@ -186,7 +186,7 @@ class Runner:
             leader = self.await_leader(servers)
             if leader == wanted:
                 return
-            if wanted == min(servers):  # it has the shortest election timeout
+            if wanted == min(servers):  # the lowest server ID has the shortest election timeout
                 self.elect(servers)
                 continue
             self.number(leader).stop()
@@ -255,8 +255,8 @@ def solo(runner: Runner) -> None:
     runner.check("err.zone.delserver.unknown")
     runner.check("solo.zone.delserver.1")
     runner.check("solo.zone.resetserver.0")
-    # A new leader monitors its datastores and writes the results. Delete them, so that a new term has no write. The
-    # test double neither monitors them nor implements this call.
+    # Delete the datastores, or a new leader would monitor them and write the results in a term that must have no write.
+    # The test double neither monitors datastores nor implements their deletion.
     for datastore in ("2", "1", "0"):
         gone = runner.call_unchecked(1, "datastore.delete", ("int", datastore))
         if not gone.success and (gone.fault is None or gone.fault[0] != UNKNOWN_METHOD):
@@ -712,7 +712,8 @@ def raft_calls(runner: Runner) -> None:
     replicate("raft.replicate.heartbeat.leader-term-n-is-outdated-n", other, at=0, before=0, age=1)
     replicate("raft.replicate.record.leader-term-n-is-outdated-n", other, at=index + 1, before=term, age=1)
     replicate("raft.replicate.record.error-loading-previous-log-record", other, at=index + 50, before=term)
-    # Records unknown to the leader remain, because its next records have the same indexes and term.
+    # Raft records that the test injects stay in a follower's log, because the leader's next records have the same
+    # indexes and term.
     replicate("raft.replicate.record.ok", other, at=index + 1, before=term)
     replicate("raft.replicate.record.ok.2", follower, at=index + 1, before=term)
     replicate("raft.replicate.record.ok.3", other, at=index + 2, before=term)
@@ -844,7 +845,7 @@ def hooks(runner: Runner) -> None:
     runner.check("ha3.hookpool.info")
     for hook in ("0", "1", "2"):
         runner.call_or_fail(1, "hook.delete", ("int", hook))
-    for machine in runner.servers:  # the next recorded hook was the first in another zone
+    for machine in runner.servers:  # restart hook IDs at 0, as in the next recording
         machine.sql("DELETE FROM pool_control WHERE tablename = 'hook_pool'", "opennebula")
     runner.check("ha3.hook.allocate.probe", 1)
     runner.check("ha3.hook.info.probe", 1)
@@ -899,7 +900,7 @@ def nodes(runner: Runner) -> None:
     if node is None:
         raise SituationError("there is no node")
     runner.wait_until_in_sync([1, 2, 3])
-    for machine in runner.servers:  # the recorded hosts were the first in another zone
+    for machine in runner.servers:  # restart host IDs at 0, as in the next recordings
         machine.sql("DELETE FROM pool_control WHERE tablename = 'host_pool'", "opennebula")
     blocked = [node.addresses[name] for name in (NAME, UNREACHABLE)]
     node.hide_lspci()

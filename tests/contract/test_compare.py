@@ -1,4 +1,4 @@
-"""The comparison can fail: it detects every kind of change to a response, in every compared recording."""
+"""Tests of the contract comparison itself: it detects every kind of change to every compared recording."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from tests.contract.recording import Answer, Recording, call, load, parse, reque
 
 RECORDINGS = load()
 COMPARED = {name: r for name, r in RECORDINGS.items() if listed.reason(r.method, name) is None}
-# The recorded zone itself, as the zone under test.
+# The zone of the recordings, in the role of the zone under test.
 RECORDED = Zone(("10.98.0.1", "10.98.0.2", "10.98.0.3"))
 
 
@@ -55,7 +55,7 @@ def test_recording_compared_with_itself_has_no_difference(name: str) -> None:
 
 
 @pytest.mark.parametrize("name", VALUES)
-def test_changed_success_flag_errno_or_type_is_detected(name: str) -> None:
+def test_changed_success_flag_errno_or_type_in_a_response_is_detected(name: str) -> None:
     _, answer = load_response(name)
     flag = "0" if answer.success else "1"
     assert differences(name, with_value(answer, 0, "boolean", flag))
@@ -69,7 +69,7 @@ def test_changed_success_flag_errno_or_type_is_detected(name: str) -> None:
 
 
 @pytest.mark.parametrize("name", [name for name in VALUES if name not in DOCUMENTS])
-def test_changed_string_or_number_is_detected(name: str) -> None:
+def test_changed_string_or_number_in_a_response_is_detected(name: str) -> None:
     _, answer = load_response(name)
     for position in (1, 3):
         if position < len(answer.values):
@@ -79,7 +79,7 @@ def test_changed_string_or_number_is_detected(name: str) -> None:
 
 
 @pytest.mark.parametrize("name", DOCUMENTS)
-def test_missing_duplicated_or_moved_element_is_detected(name: str) -> None:
+def test_missing_duplicated_or_moved_xml_element_in_a_response_is_detected(name: str) -> None:
     _, answer = load_response(name)
     payload = answer.payload
     leaves = list(re.finditer(r"<(\w+)>(?:[^<]|<!\[CDATA\[.*?\]\]>)*</\1>", payload, re.DOTALL))
@@ -96,10 +96,10 @@ def test_missing_duplicated_or_moved_element_is_detected(name: str) -> None:
 
 
 @pytest.mark.parametrize("name", DOCUMENTS)
-def test_every_value_is_compared_or_masked(name: str) -> None:
+def test_every_value_of_a_recorded_response_is_compared_literally_or_with_a_pattern(name: str) -> None:
     _, answer = load_response(name)
     parts = re.split(r"(<!\[CDATA\[.*?\]\]>|(?<=>)[^<]+(?=<))", answer.payload, flags=re.DOTALL)
-    # A configuration has 700 values. About 30, evenly spread, are enough.
+    # oned's configuration has 700 values. Changing about 30 of them, evenly spread, is enough.
     for position in range(1, len(parts), 2 * max(1, len(parts) // 60)):
         old = parts[position]
         new = old.replace("]]>", "~]]>") if old.startswith("<!") else old + "~"
@@ -140,7 +140,7 @@ def test_raft_terms_and_indexes_may_differ_but_their_order_must_match() -> None:
     assert raft("ha3.zone.raftstatus.follower-ob2", VOTEDFOR=-2)
 
 
-def test_exact_comparison_disables_masks() -> None:
+def test_exact_comparison_also_reports_values_that_are_normally_allowed_to_differ() -> None:
     name = "ha1.zone.raftstatus.leader"
     _, answer = load_response(name)
     changed = with_value(answer, 1, "string", answer.payload.replace("<TERM>1<", "<TERM>2<"))
@@ -148,7 +148,7 @@ def test_exact_comparison_disables_masks() -> None:
     assert differences(name, changed, dataclasses.replace(RECORDED, exact=True))
 
 
-def test_masked_value_must_match_its_pattern() -> None:
+def test_value_that_may_differ_from_the_recording_must_still_match_its_pattern() -> None:
     name = "solo.user.info"
     _, answer = load_response(name)
     other = re.sub(r"(<TOKEN_PASSWORD><!\[CDATA\[)\w+", r"\g<1>" + "0" * 64, answer.payload)
@@ -157,7 +157,7 @@ def test_masked_value_must_match_its_pattern() -> None:
     assert differences(name, with_value(answer, 1, "string", other.replace("0" * 64, "")))
 
 
-def test_recorded_numbers_are_translated_before_the_comparison() -> None:
+def test_recorded_ids_are_translated_to_the_live_zones_ids_before_the_comparison() -> None:
     name = "err.group.allocate.duplicate"
     _, answer = load_response(name)
     other = with_value(answer, 1, "string", answer.payload.replace("102", "100"))
@@ -172,7 +172,7 @@ def test_refused_and_hung_calls_are_distinguished() -> None:
     assert differences("ha3-down2.write", Answer((("boolean", "1"), ("i4", "7"), ("i4", "0"))))
 
 
-def test_swapped_server_addresses_are_detected() -> None:
+def test_swapped_server_addresses_in_a_response_are_detected() -> None:
     name = "ha3.zonepool.info"
     _, answer = load_response(name)
     other = {"2": "3", "3": "2"}
@@ -180,7 +180,7 @@ def test_swapped_server_addresses_are_detected() -> None:
     assert differences(name, with_value(answer, 1, "string", swapped))
 
 
-def test_report_fails_on_uncompared_differing_or_excluded_but_compared_recordings(
+def test_contract_report_fails_if_a_recording_is_missed_differs_or_is_compared_although_excluded(
     capsys: pytest.CaptureFixture[str],
 ) -> None:
     good: dict[str, list[str]] = {name: [] for name in COMPARED}
@@ -232,7 +232,7 @@ def changed_request(name: str, **changes: str) -> ReceivedCall:
     return ReceivedCall(recording.method, tuple(arguments))
 
 
-def test_raft_request_may_differ_in_numbers_but_not_in_types_sentinels_or_sql() -> None:
+def test_raft_request_may_differ_from_its_recording_in_terms_and_indexes_but_not_in_types_or_sql() -> None:
     assert compare_call(COMPARED[RECORD], changed_request(RECORD, a1="7", a2="3", a3="9"), {}) == []
     assert compare_call(COMPARED[RECORD], changed_request(RECORD, a7="0"), {}) == ["argument 8: -1 is 0"]
     assert compare_call(COMPARED[RECORD], changed_request(RECORD, a8="DO 0"), {})
@@ -245,13 +245,13 @@ def test_raft_request_may_differ_in_numbers_but_not_in_types_sentinels_or_sql() 
     assert compare_call(COMPARED[beat], dataclasses.replace(call, arguments=call.arguments[:-1]), {})
 
 
-def test_request_sql_is_compared_after_id_translation() -> None:
+def test_sql_in_a_raft_request_is_compared_after_translating_the_recorded_ids() -> None:
     statement = COMPARED[RECORD].arguments[-1][1].replace("242", "5")
     assert compare_call(COMPARED[RECORD], changed_request(RECORD, a8=statement), {"242": "5"}) == []
     assert compare_call(COMPARED[RECORD], changed_request(RECORD, a8=statement), {"242": "6"})
 
 
-def test_listener_records_calls_without_the_secret() -> None:
+def test_passive_raft_peer_records_calls_without_the_session_secret() -> None:
     with listening("127.0.0.1") as listener:
         recording = COMPARED[RECORD]
         answer = call(listener.url, recording.method, "oneadmin:secret", recording.arguments, 5)

@@ -1,4 +1,4 @@
-"""The comparison of web exchanges can fail: it detects every kind of change to a response."""
+"""Tests of the comparison of HTTP exchanges itself: it detects every kind of change to a response."""
 
 from __future__ import annotations
 
@@ -43,14 +43,14 @@ def differences(name: str, have: Reply, proxied: bool = False) -> list[str]:
 
 
 @pytest.mark.parametrize("name", sorted(COMPARED))
-def test_recorded_exchange_equals_itself_and_a_changed_status_is_detected(name: str) -> None:
+def test_recorded_http_exchange_equals_itself_and_a_changed_status_is_detected(name: str) -> None:
     have = answer(name)
     assert differences(name, have) == []
     assert differences(name, replace(have, status=have.status + 1))
 
 
 @pytest.mark.parametrize("name", sorted(COMPARED))
-def test_every_header_is_compared(name: str) -> None:
+def test_every_http_header_is_compared_with_the_recording(name: str) -> None:
     have = answer(name)
     for key in have.headers:
         assert differences(name, replace(have, headers={k: v for k, v in have.headers.items() if k != key})), key
@@ -85,7 +85,7 @@ def test_cookie_name_session_expiry_and_flags_are_compared() -> None:
     assert cookie("memcache: login-ok-remember", "; expires=MONTH", "")
 
 
-def test_session_placeholders_and_live_values_bind_one_to_one() -> None:
+def test_each_recorded_session_id_maps_to_exactly_one_live_session_id() -> None:
     names = Names()
     assert names.bind("SESSIONID-1", "a")
     assert names.bind("SESSIONID-1", "a")
@@ -101,7 +101,7 @@ def test_changed_csrf_token_is_detected() -> None:
     assert differences("memcache: other-fe-root", replace(have, token=""))
 
 
-def test_cache_wait_time_must_match_the_recording() -> None:
+def test_time_that_a_request_waits_for_an_unreachable_memcached_must_match_the_recording() -> None:
     waited = "unreachable: memcached machine unreachable, GET / with cookie, try 0, +0.0s"
     did_not = "unreachable: memcached machine unreachable, GET / with cookie, try 1, +2.1s"
     assert differences(waited, replace(answer(waited), seconds=0.1))
@@ -140,14 +140,14 @@ def test_html_page_is_classified_as_login_index_or_other(body: str, page: str, t
     assert (found.page, found.token, found.body) == (page, token, "")
 
 
-def test_cache_keys_are_compared_by_count_and_expiry() -> None:
+def test_memcached_keys_are_compared_with_the_recording_by_count_and_expiry() -> None:
     assert compare_keys([-1, 3600], [3555, -1]) == []
     assert compare_keys([-1, 3600], [-1])
     assert compare_keys([-1, 3600], [-1, 2591999])
     assert compare_keys([-1, 3600], [-1, -1])
 
 
-def test_report_fails_on_a_recording_neither_compared_nor_excluded() -> None:
+def test_contract_report_fails_on_a_recording_neither_compared_nor_excluded() -> None:
     lines: list[str] = []
 
     def web(differences: Mapping[str, list[str]]) -> Web:
@@ -161,7 +161,7 @@ def test_report_fails_on_a_recording_neither_compared_nor_excluded() -> None:
     assert not report(web({**everything, "keys: x": ["other"]}))
 
 
-def test_every_exclusion_and_body_pattern_matches_a_recording() -> None:
+def test_every_exclusion_and_body_pattern_refers_to_an_existing_http_recording() -> None:
     for names, why in LISTED:
         assert why
         assert any(re.fullmatch(names, name) for name in EXCHANGES), names

@@ -84,7 +84,7 @@ def added(before: Mapping[str, str], cloud: Any, inventory: Path, endpoints: Map
 
 
 def test_added_web_host_serves_and_added_node_is_monitored(added: Step, figures: list[str]) -> None:
-    """Each host needs only one line in the inventory."""
+    """Adding a host takes only one line in the inventory."""
     figures.append(f"added {WEB} and {NODE}: {len(added.asked.asked)} requests, {len(added.asked.wrong)} failed")
     assert WEB in added.served
     assert added.nodes == {"node1": MONITORED, "node2": MONITORED, NODE: MONITORED}
@@ -98,7 +98,7 @@ def test_adding_hosts_fails_no_request(added: Step) -> None:
 def test_adding_hosts_restarts_no_service(
     before: Mapping[str, str], added: Step, machines: Mapping[str, Machine]
 ) -> None:
-    """Existing services are at most reloaded, so every PID is unchanged."""
+    """Adding hosts at most reloads the existing services, so every PID is unchanged."""
     assert processes(machines) == before
 
 
@@ -152,14 +152,14 @@ def test_a_drained_front_end_is_stopped_without_a_failed_request(drained: Any, f
 def test_drained_front_end_serves_requests_again_after_its_reboot(
     drained: Any, endpoints: Mapping[str, str], session: str
 ) -> None:
-    """The front-end is ready at the balancers, and a follower again."""
+    """After its reboot, the drained front-end is ready at the balancers, and a Raft follower again."""
     assert DRAINED in drained[3].served()
     assert api.wait_until_healthy(list(endpoints.values()), session, 90) == []
 
 
 @pytest.fixture(scope="module")
 def removed(drained: Any, cloud: Any, inventory: Path, endpoints: Mapping[str, str], session: str) -> list[Step]:
-    """Remove the web host, then the node. The web host has left the inventory before the second run."""
+    """Remove the web host, then the node. The web host is no longer in the inventory when the node is removed."""
 
     def remove(name: str, *lines: str) -> Step:
         variables = f'{{"remove_host": "{name}", "remove_confirm": true}}'

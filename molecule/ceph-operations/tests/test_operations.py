@@ -56,7 +56,7 @@ def osds_by_host(site: Site) -> dict[str, list[int]]:
 
 
 @pytest.mark.soak
-def test_a_rolling_update_restarts_no_vm_and_sends_no_mail(
+def test_rolling_os_update_of_ceph_hosts_restarts_no_vm_and_sends_no_alert_mail(
     site: Site, inventory: Path, mailbox: Mailbox, figures: list[str]
 ) -> None:
     for host in site.lab.hosts:
@@ -81,7 +81,7 @@ def test_a_rolling_update_restarts_no_vm_and_sends_no_mail(
 
 
 @pytest.mark.soak
-def test_maintenance_is_refused_while_another_osd_is_down(site: Site, inventory: Path) -> None:
+def test_maintenance_of_a_ceph_host_is_refused_while_another_hosts_osd_is_down(site: Site, inventory: Path) -> None:
     site.shell("one3", "systemctl stop 'ceph-osd@*'")
     assert not wait_for(lambda: all(osd["up"] for osd in ceph(site, "osd dump")["osds"]), False.__eq__, 30)
     options = ("-e", "maintain_host=one2", "-e", "maintain_reboot=true", "-e", "maintain_wait_s=5")
@@ -107,7 +107,7 @@ def test_ceph_is_repaired_while_cephfs_hangs(site: Site, inventory: Path) -> Non
     assert "CephFS is unresponsive. Run nebula.ha.site" in " ".join(unrepaired.failures)
 
 
-def test_health_reports_a_full_cluster(site: Site, inventory: Path) -> None:
+def test_health_reports_a_full_ceph_cluster(site: Site, inventory: Path) -> None:
     """Ceph requires nearfull <= backfillfull <= full, so the test lowers the ratios in that order."""
     defaults = {"nearfull": 0.85, "backfillfull": 0.9, "full": 0.95}
     levels = ((["nearfull"], "OSD_NEARFULL", "ceph_nearly_full"), (defaults, "OSD_FULL", "ceph_osd_full"))
@@ -132,12 +132,12 @@ def test_disk_with_data_becomes_an_osd_only_if_a_wipe_is_requested(site: Site, i
     assert "photos" in site.shell("one2", f"blkid --probe {SECOND}")
     run_with_disks(inventory, [FIRST, SECOND], "-e", wipe).must_succeed()
     assert len(osds_by_host(site)["one2"]) == 2
-    # one_ceph_wipe may stay set, because it never erases an OSD.
+    # The variable one_ceph_wipe may stay set in later runs, because it never erases a disk that is an OSD.
     assert run_with_disks(inventory, [FIRST, SECOND], "-e", wipe).must_succeed().changes == ()
 
 
 def test_replacement_of_a_failed_disk_resumes_after_a_killed_run(site: Site, inventory: Path) -> None:
-    """Both disks of one2 are replaced with blank ones. The inventory lists only the first."""
+    """Both OSD disks of the host one2 are replaced with blank ones. The inventory lists only the first disk."""
     host, old = site.lab.host("one2"), osds_by_host(site)["one2"]
     uuids = {osd["uuid"] for osd in ceph(site, "osd dump")["osds"] if osd["osd"] in old}
     assert wait_for(lambda: ceph(site, "health")["status"], "HEALTH_OK".__eq__, 300) == "HEALTH_OK"

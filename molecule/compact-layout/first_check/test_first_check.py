@@ -28,7 +28,7 @@ def test_check_mode_succeeds_on_fresh_hosts(predicted: Run) -> None:
 
 
 def test_check_mode_predicts_the_deployment_of_every_host(predicted: Run, frontends: dict[str, Host]) -> None:
-    """The prediction covers MariaDB and OpenNebula, and includes file diffs."""
+    """The prediction of check mode covers MariaDB and OpenNebula, and includes file diffs."""
     for name in frontends:
         words = " ".join(f"{change.task} {change.action} {change.message}" for change in predicted.of(name))
         assert predicted.changed[name] > 5

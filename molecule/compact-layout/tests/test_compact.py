@@ -16,8 +16,8 @@ from tests.support.client.web import Browser
 from tests.support.faults.injectors import kill_host
 from tests.support.zone import api, database
 
-# The session cache dies with the host, and a new login waits for the election like a write. Requests to the read port
-# wait only for the VIP to move.
+# The allowed outages in seconds. The session cache dies with the host, and a new login waits for the election like a
+# write. Requests to the read port wait only for the VIP to move.
 LIMITS = {"write": 12.0, "read": 5.0, "page": 12.0}
 
 
@@ -54,7 +54,7 @@ def test_cli_reaches_oned_through_localhost(machines: Mapping[str, Machine], fro
         assert "leader" in shown
 
 
-def test_cloud_survives_the_loss_of_the_vip_holder(
+def test_cloud_survives_the_loss_of_the_host_that_holds_the_vip(
     lab: Lab,
     cloud: Any,
     endpoints: Mapping[str, str],
@@ -65,7 +65,7 @@ def test_cloud_survives_the_loss_of_the_vip_holder(
     tmp_path: Path,
     figures: list[str],
 ) -> None:
-    """The failed host also runs oned, Sunstone and a session cache."""
+    """The host that holds the VIP and fails also runs oned, Sunstone and a session cache."""
     holder = rpc.request("GET", cloud.web, 5, ca=cloud.ca).headers[rpc.BALANCED_BY]
     strike = kill_host(lab, lab.host(holder))
     try:

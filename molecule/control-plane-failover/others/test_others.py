@@ -38,7 +38,7 @@ HAPROXY = "HAProxy of the active balancer is killed"
 KEEPALIVED = "keepalived of the active balancer is killed"
 CACHE = "the cache that holds the session is stopped"
 FAULTS = (FOLLOWER, FROZEN, BALANCER, BALANCER_FROZEN, HAPROXY, KEEPALIVED, CACHE)
-# One fault for each kind of host. The other faults are variants of these.
+# The faults that always run, one for each kind of host. The other faults are variants of these.
 ONCE = (FOLLOWER, BALANCER, CACHE)
 AT_BALANCER = (BALANCER, BALANCER_FROZEN, HAPROXY, KEEPALIVED)
 HEALS_WITHIN = 90.0
@@ -151,9 +151,9 @@ def result(
         strike.heal()
     healed = time.monotonic()
     api.wait_for(site.servers, lambda servers: all(servers.values()) and leader(servers) is not None, HEALS_WITHIN)
-    time.sleep(max(0.0, healed + SETTLES - time.monotonic()))  # the VIP must have settled by this time
+    time.sleep(max(0.0, healed + SETTLES - time.monotonic()))  # the VIP must be on a single balancer by this time
     holding = site.holders()
-    # A lagging server catches up only with the next write, not in an idle zone.
+    # Write once, because a lagging Raft server catches up only with the next write, not in an idle zone.
     write(site.endpoints[leader(site.servers()) or leading], "settle")
     wrong_after = site.wrong(HEALS_WITHIN)
     contents = api.wait_for(
@@ -183,7 +183,7 @@ def watched(name: str) -> float:
     return WATCH if name in (FOLLOWER, FROZEN) else WATCH_BALANCER
 
 
-def test_non_leader_fault_takes_effect_but_causes_no_election(result: Trial) -> None:
+def test_fault_of_a_follower_balancer_or_cache_causes_no_leader_election(result: Trial) -> None:
     assert result.proof
     new = leader(result.during)
     assert new
@@ -192,7 +192,7 @@ def test_non_leader_fault_takes_effect_but_causes_no_election(result: Trial) -> 
 
 
 @pytest.mark.parametrize("kind", ["write", "read", "page"])
-def test_writes_reads_and_pages_resume_within_the_time_limit(
+def test_api_and_web_requests_resume_in_time_after_a_follower_balancer_or_cache_fault(
     result: Trial, kind: Any, series: Any, figures: list[str]
 ) -> None:
     """The time limit applies to the outage after the fault, and to any later gap."""
@@ -229,7 +229,7 @@ def test_sessions_survive_unless_sunstone_loses_its_cache(result: Trial, series:
         assert sessions.lost == 0
 
 
-def test_vip_moves_at_most_once(result: Trial) -> None:
+def test_vip_moves_at_most_once_after_a_follower_balancer_or_cache_fault(result: Trial) -> None:
     """The two balancers never alternate, and after recovery exactly one holds the VIP."""
     balancers = [turn.balancer for turn in list_balancer_periods(result.calls)]
     assert len(balancers) == len(set(balancers)) <= (2 if result.name in AT_BALANCER else 1)
@@ -240,7 +240,7 @@ def test_vip_moves_at_most_once(result: Trial) -> None:
 
 
 def test_no_acknowledged_write_is_lost_or_duplicated(result: Trial, figures: list[str]) -> None:
-    """Each write is in all three databases exactly once."""
+    """Each acknowledged write is in the databases of all three front-ends exactly once."""
     ledger = compare_writes(result.calls, result.held, result.prefix)
     figures.append(
         f"{result.name}: {len(ledger.acknowledged)} writes acknowledged, in all three databases once; "

@@ -42,11 +42,11 @@ DEFAULT = {KILLED: 1.2, STOPPED: 1.2, CUT: 1.5, FROZEN: 1.5}
 OTHER_PROFILE_LIMIT = 30.0
 # Seconds by which the election timeout of the default profile exceeds that of `fast`.
 SLOWER = 2.0
-COLLIDES = "upstream"  # this profile's election timeouts are equal
-MIN_TRIALS = 10  # trials needed for a worst case and a median
+COLLIDES = "upstream"  # the timing profile whose election timeouts are equal on all servers
+MIN_TRIALS = 10  # trials needed to judge the worst and the median outage
 TRIALS = Counter((case.profile, case.fault) for case in CASES)
 READ_GAP = 1.5
-SELF_STOP_LIMIT = 10.0 + 3.0  # includes the time that the services need to stop
+SELF_STOP_LIMIT = 10.0 + 3.0  # seconds for an isolated leader to notice its isolation and stop its services
 
 
 def has_enough_trials(case: drill.Case) -> bool:
@@ -164,7 +164,7 @@ def missing(found: Trial) -> set[str]:
     return {name for name, servers in lacking.items() if new in servers or 2 * len(servers) >= len(found.held)}
 
 
-def test_fault_causes_a_leader_change(result: Trial) -> None:
+def test_fault_of_the_leader_makes_another_server_the_leader(result: Trial) -> None:
     """The fault took effect, writes failed, and another server leads."""
     assert result.proof
     assert measure_pause(result.calls, "write", result.fault).failed
@@ -176,7 +176,7 @@ def test_fault_causes_a_leader_change(result: Trial) -> None:
 
 
 def test_writes_resume_within_the_time_limit_after_a_leader_failure(result: Trial) -> None:
-    """There is only one outage: no second one when the failed server returns."""
+    """A leader failure causes a single write outage, and no second one when the failed server returns."""
     case = result.case
     limits = {"fast": FAST[case.fault] + tolerance(case), "default": FAST[case.fault] + SLOWER + TOLERANCE_S}
     limit = limits.get(case.profile, OTHER_PROFILE_LIMIT)
@@ -189,13 +189,13 @@ def test_writes_resume_within_the_time_limit_after_a_leader_failure(result: Tria
 
 
 def test_long_timeout_client_loses_only_calls_in_flight_on_the_failed_leader(result: Trial) -> None:
-    """All other calls wait for the next leader. A graceful stop loses no call."""
+    """Calls that were not on the failed leader wait for the next one. A graceful stop loses no call."""
     planned = result.case.fault == STOPPED
     assert find_avoidable_failures(result.patient, None if planned else result.fault) == []
 
 
 def test_reads_continue_during_the_election(result: Trial) -> None:
-    """Reads use the read port, and also continue after the election."""
+    """Reads go to the balancers' read port, and succeed both during and after the election."""
     service = measure_service(result.calls, "read", result.fault)
     assert service.before >= trial.WARM
     assert service.longest_gap <= READ_GAP + tolerance(result.case, READ_TOLERANCE_S), service
@@ -228,7 +228,7 @@ def test_no_acknowledged_write_is_lost_or_duplicated(result: Trial) -> None:
 
 
 def test_health_agents_report_every_raft_record_that_a_server_skipped(result: Trial) -> None:
-    """Every agent names the affected server, and that server's agent counts the records as its database does."""
+    """All agents name the server that skipped Raft records, and its own agent's count matches its database."""
     skipping = {name for name, records in result.unapplied.items() if records}
     assert skipping <= {result.victim}
     assert result.named == dict.fromkeys(result.named, skipping)
@@ -269,7 +269,7 @@ def test_failed_leader_gets_no_traffic(result: Trial) -> None:
         assert all(json.loads(body)["reason"] for _status, body in reported)
 
 
-def test_no_surviving_oned_restarts(result: Trial) -> None:
+def test_leader_failure_restarts_no_oned_on_the_surviving_servers(result: Trial) -> None:
     """Clients cannot crash oned. Only the failed leader's oned stops, through the fault or after losing quorum."""
     assert {name: result.processes[name] for name in result.survivors} == {
         name: result.before.processes[name] for name in result.survivors
@@ -312,7 +312,7 @@ def test_failed_server_rejoins_by_itself(result: Trial) -> None:
 
 
 def test_hooks_and_node_monitoring_work_under_the_new_leader(result: Trial, figures: list[str]) -> None:
-    """The hook was created under the old leader. Each node has new monitoring data within 5 minutes."""
+    """A hook created under the old leader runs under the new one, and each node is monitored within 5 minutes."""
     if not result.case.thorough:
         pytest.skip("checked in only one trial")
     assert result.elected
@@ -333,6 +333,6 @@ def test_zone_is_healthy_after_the_fault(result: Trial) -> None:
 MEDIANS = {fault: limit for fault, limit in DEFAULT.items() if TRIALS["default", fault] >= MIN_TRIALS}
 if MEDIANS:
 
-    def test_median_outage_with_default_timers_is_within_the_limit(records: list[evaluation.Record]) -> None:
-        """The outage is measured in election timeouts, over all trials."""
+    def test_median_write_outage_with_default_raft_timers_is_within_the_limit(records: list[evaluation.Record]) -> None:
+        """The write outage is measured in multiples of the election timeout, over all trials."""
         assert evaluation.broken(records, "default", MEDIANS) == []

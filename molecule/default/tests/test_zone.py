@@ -62,7 +62,7 @@ def test_zone_is_healthy(endpoints: Mapping[str, str], session: str) -> None:
 def test_a_write_on_each_server_reaches_all_databases(
     frontends: Mapping[str, Host], endpoints: Mapping[str, str], write: Callable[[str], str]
 ) -> None:
-    """Followers forward, the leader replicates, and each database holds the document once."""
+    """Followers forward the write, the leader replicates it, and each database holds the new document once."""
     names = {write(endpoint) for endpoint in endpoints.values()}
     for name, host in frontends.items():
         held = api.wait_for(
@@ -102,7 +102,7 @@ def test_credentials_are_identical_on_all_front_ends(frontends: Mapping[str, Hos
 
 @pytest.mark.parametrize("name", ["fe1", "fe2", "fe3"])
 class TestFrontend:
-    """Checks of each single front-end."""
+    """Checks that run on each front-end separately."""
 
     def test_secret_files_have_restricted_permissions(self, frontends: Mapping[str, Host], name: str) -> None:
         """The secret files are oneadmin's credentials and oned.conf, which has the database password."""
@@ -137,7 +137,7 @@ class TestFrontend:
         control = ["patterns 2", "found /etc/one/oned.conf", "found /var/lib/one/.one/one_auth"]
         assert found == [*control, "journal 0"]
 
-    def test_raft_block_matches_the_inventory(
+    def test_raft_settings_in_oned_conf_match_the_inventory(
         self, files: Mapping[str, str], variables: Mapping[str, Any], name: str
     ) -> None:
         """All six RAFT settings in oned.conf are compared, including this server's own election timeout."""
@@ -148,26 +148,28 @@ class TestFrontend:
         assert started_after_write(frontends[name], "opennebula", "/etc/one/oned.conf")
 
     def test_mariadb_isolation_level_survives_a_restart(self, frontends: Mapping[str, Host], name: str) -> None:
-        """The level is set both in the running server and in its option files."""
+        """MariaDB's transaction isolation level is set both in the running server and in its option files."""
         host = frontends[name]
         assert database.query(host, "SELECT @@global.tx_isolation") == [["READ-COMMITTED"]]
         assert "READ-COMMITTED" in host.check_output("mariadbd --print-defaults").upper()
 
     def test_services_start_at_boot(self, frontends: Mapping[str, Host], name: str) -> None:
-        """A rebooted host must rejoin by itself."""
+        """The services are enabled, because a rebooted front-end must rejoin the zone by itself."""
         for unit in ("opennebula", "mariadb"):
             service = frontends[name].service(unit)
             assert service.is_enabled
             assert service.is_running
 
     def test_front_end_names_resolve_without_dns(self, frontends: Mapping[str, Host], lab: Lab, name: str) -> None:
-        """The names are in /etc/hosts, where Debian's installer may map a host's own name to a loopback address."""
+        """The front-ends' names are in /etc/hosts, where Debian's installer may map a host's own name to loopback."""
         for peer in lab.of("frontends"):
             found = frontends[name].check_output("getent ahostsv4 %s", peer.name).split()[0]
             assert found == str(peer.address) or (peer.name == name and found.startswith("127."))
 
-    def test_test_double_is_labelled_consistently(self, frontends: Mapping[str, Host], name: str, series: Any) -> None:
-        """The version, the package description and the marker file must agree."""
+    def test_package_version_description_and_marker_file_agree_on_whether_oned_is_a_test_double(
+        self, frontends: Mapping[str, Host], name: str, series: Any
+    ) -> None:
+        """The package's version, its description and a marker file all tell whether oned is the test double."""
         host = frontends[name]
         version, description = host.check_output(
             "dpkg-query --show --showformat='${Version}|${Description}' opennebula"
@@ -177,7 +179,7 @@ class TestFrontend:
         assert ("standin" in version) == host.file("/usr/lib/one/standin").exists
 
 
-def test_leaders_running_raft_settings_match_its_file(
+def test_leaders_running_raft_settings_match_its_oned_conf(
     files: Mapping[str, str], endpoints: Mapping[str, str], session: str
 ) -> None:
     """Followers forward one.system.config, so only the leader's settings can be read."""
@@ -189,13 +191,13 @@ def test_leaders_running_raft_settings_match_its_file(
     assert values == raft_block(files[name])
 
 
-def test_election_timers_are_distinct(files: Mapping[str, str]) -> None:
+def test_each_front_end_has_a_different_election_timeout(files: Mapping[str, str]) -> None:
     """Equal timers cause split votes, because each candidate votes for itself."""
     timers = [raft_block(text)["ELECTION_TIMEOUT_MS"] for text in files.values()]
     assert len(set(timers)) == len(timers) == 3
 
 
-def test_etc_one_differs_only_in_per_host_values(
+def test_etc_one_differs_between_front_ends_only_in_per_host_values(
     frontends: Mapping[str, Host], files: Mapping[str, str], series: Any
 ) -> None:
     """Only SERVER_ID, the election timeout, and the host's name, address and upload path differ. No backups remain."""
@@ -252,7 +254,7 @@ def test_onegate_endpoint_is_the_vip(files: Mapping[str, str], lab: Lab) -> None
 
 
 def test_vlan_tagged_id_is_a_restricted_vm_attribute(files: Mapping[str, str]) -> None:
-    """OpenNebula's default restrictions are kept."""
+    """Restricting VLAN_TAGGED_ID keeps OpenNebula's default list of restricted VM attributes."""
     for text in files.values():
         assert {"NIC/VLAN_TAGGED_ID", "NIC/MAC"} <= set(
             re.findall(r'^VM_RESTRICTED_ATTR\s*=\s*"(.*)"', text, re.MULTILINE)

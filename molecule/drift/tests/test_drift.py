@@ -20,7 +20,7 @@ EDITED, STOPPED, DROPPED = "fe1", "fe2", "fe3"
 FLUSHED, BEHIND = "cache1", "cache2"
 RULES = "nft list table inet nebula_ha_firewall"
 CONF = "/etc/one/oned.conf"
-# Detects a configuration file that is newer than its service, as after an interrupted run.
+# Shell commands that detect a memcached.conf newer than the running memcached, as after an interrupted run.
 STARTED = 'date --date "$(systemctl show -P ExecMainStartTimestamp memcached)" +%s'
 NEWER = f"test $(stat --format %Y /etc/memcached.conf) -gt $({STARTED})"
 # The only modules that may report a change on each host.
@@ -91,8 +91,8 @@ def repair(machines: Mapping[str, Host], frontends: Mapping[str, Host], inventor
     return Repair(predicted, still_damaged, touched, made, differs, watch)
 
 
-def test_check_mode_repairs_nothing(repair: Repair) -> None:
-    """Files, modes, packages and processes are unchanged, and the run reports the stopped server."""
+def test_check_mode_repairs_no_drift(repair: Repair) -> None:
+    """Check mode changes no file, mode, package or process, and reports the stopped server."""
     assert len(repair.predicted.failures) == 1, repair.predicted.failures
     assert "degraded" in repair.predicted.failures[0]
     assert STOPPED in repair.predicted.failures[0]
@@ -100,8 +100,8 @@ def test_check_mode_repairs_nothing(repair: Repair) -> None:
     assert not any(repair.touched.values()), repair.touched
 
 
-def test_predicted_diff_matches_the_applied_diff(repair: Repair) -> None:
-    """The diff shows the edited value."""
+def test_diff_of_check_mode_matches_the_diff_of_the_real_run(repair: Repair) -> None:
+    """The diffs of check mode and of the real run both show the value that was edited in oned.conf."""
     predicted = only(repair.predicted.of(EDITED), CONF)
     made = only(repair.made.of(EDITED), CONF)
     assert predicted.diffs == made.diffs
@@ -109,25 +109,25 @@ def test_predicted_diff_matches_the_applied_diff(repair: Repair) -> None:
 
 
 def test_stopped_unit_is_reported_as_drift(repair: Repair) -> None:
-    """Both check mode and the real run report the change."""
+    """Both check mode and the real run report that the stopped unit has to be started."""
     for result in (repair.predicted, repair.made):
         assert any("unit_started" in change.action for change in result.of(STOPPED)), result.of(STOPPED)
 
 
 def test_dropped_database_grant_is_reported_as_drift(repair: Repair) -> None:
-    """Both check mode and the real run report the change."""
+    """Both check mode and the real run report that the dropped database grant has to be restored."""
     for result in (repair.predicted, repair.made):
         only(result.of(DROPPED), "mariadb_user")
 
 
 def test_flushed_firewall_rules_are_reported_as_drift(repair: Repair) -> None:
-    """Both runs compare the kernel's rules, because the file is unchanged."""
+    """Check mode and the real run both compare the kernel's firewall rules, because the rules file is unchanged."""
     for result in (repair.predicted, repair.made):
         assert ["nft_table" in change.action for change in result.of(FLUSHED)] == [True], result.of(FLUSHED)
 
 
 def test_service_older_than_its_configuration_is_reported_as_drift(repair: Repair) -> None:
-    """Both runs report the pending restart, although the file is correct."""
+    """Check mode and the real run both report the service's pending restart, although its file is correct."""
     for result in (repair.predicted, repair.made):
         assert any("unit_started" in change.action for change in result.of(BEHIND)), result.of(BEHIND)
 
@@ -139,8 +139,8 @@ def test_run_repairs_all_drift_and_nothing_else(repair: Repair, machines: Mappin
     assert repairs(repair.made) == REPAIRS, repair.made.changes
 
 
-def test_correct_files_and_processes_are_untouched(repair: Repair) -> None:
-    """The edited file causes one restart, and the stopped unit one start. Packages and modes are unchanged."""
+def test_drift_repair_leaves_correct_files_and_processes_untouched(repair: Repair) -> None:
+    """Repairing oned.conf restarts one oned, and the stopped oned is started. Packages and modes are unchanged."""
     assert repair.differs == {
         EDITED: {f"content of {CONF}", "process of opennebula"},
         STOPPED: {"process of opennebula"},

@@ -17,7 +17,9 @@ UNITS = {"fe1": "opennebula", "fe2": "opennebula", "fe3": "opennebula", "cache1"
 LIMIT = "--limit=frontends,caches"
 
 
-def test_each_skipped_tag_omits_only_its_step(machines: Mapping[str, Host], inventory: Path) -> None:
+def test_skipping_the_tag_install_configure_or_service_omits_only_that_step(
+    machines: Mapping[str, Host], inventory: Path
+) -> None:
     def process_ids() -> dict[str, str]:
         return {name: machines[name].check_output("systemctl show -P MainPID %s", unit) for name, unit in UNITS.items()}
 
@@ -32,12 +34,13 @@ def test_each_skipped_tag_omits_only_its_step(machines: Mapping[str, Host], inve
     def contains(name: str, path: str, pattern: str) -> bool:
         return bool(machines[name].run_test("grep -qE %s %s", pattern, path).rc == 0)
 
-    # Without `configure`, the edit stays, and memcached is restarted because its file is newer than its process.
+    # With the tag `configure` skipped, the edit of memcached.conf stays, and memcached is restarted because that file
+    # is newer than its process.
     edit_cache("cache1")
     assert restarted_by("--skip-tags=configure", "--limit=caches") == {"cache1"}
     assert contains("cache1", MEMCACHED, "^# edited")
 
-    # Without `service`, both edits are reverted and the restarts stay pending.
+    # With the tag `service` skipped, both edited files are restored, and the restarts stay pending.
     edited_timeout = r"XMLRPC_TIMEOUT_MS\s*=\s*777\b"
     machines["fe1"].check_output(r"sed -i -E 's/(XMLRPC_TIMEOUT_MS\s*=\s*)[0-9]+/\1777/' %s", ONED)
     assert contains("fe1", ONED, edited_timeout)
@@ -45,7 +48,8 @@ def test_each_skipped_tag_omits_only_its_step(machines: Mapping[str, Host], inve
     assert not contains("cache1", MEMCACHED, "^# edited")
     assert not contains("fe1", ONED, edited_timeout)
 
-    # Without `install`, the nonexistent package is ignored. A new edit is reverted, and all pending restarts happen.
+    # With the tag `install` skipped, the nonexistent package is ignored. A newly edited file is restored, and all
+    # pending restarts happen.
     edit_cache("cache2")
     packages = json.dumps({"memcached_packages": ["memcached", "nebula-ha-no-such-package"]})
     assert restarted_by("--skip-tags=install", LIMIT, "--extra-vars", packages) == {"fe1", "cache1", "cache2"}

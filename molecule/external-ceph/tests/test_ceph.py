@@ -49,7 +49,7 @@ def is_frozen(site: Site, guest: Guest) -> bool:
 
 
 def test_two_unresponsive_nodes_of_four_are_reported_but_not_fenced(site: Site, guest: Guest) -> None:
-    """Simulates a switch failure. The guard freezes the nodes' VMs during the outage and resumes them afterwards."""
+    """Simulate a switch failure. Each node's VM guard freezes its VMs during the outage and resumes them afterwards."""
     here = site.running(guest.name)
     other = next(node.name for node in site.lab.of(NODE) if node.name != here.node)
 

@@ -76,7 +76,7 @@ def vm(site):
     trial.heal(site)
 
 
-def test_a_shared_iso_does_not_get_a_healthy_node_blocklisted(site, vm):
+def test_node_that_shares_an_iso_with_a_failed_node_is_not_blocklisted_in_ceph(site, vm):
     failed = site.lab.host(vm.node)
     healthy = next(node for node in site.lab.of(NODE) if node != failed)
     neighbour = site.move(site.start(f"neighbour-{secrets.token_hex(2)}"), healthy.name)
@@ -123,8 +123,8 @@ def test_health_names_a_running_host_that_is_blocklisted(site, inventory, tmp_pa
 
 
 @pytest.mark.parametrize("fault", ["wrong pool", "wrong key", "slow Ceph"])
-def test_vm_guard_does_not_freeze_vms_if_its_ceph_query_fails(site, vm, fault):
-    """The node also loses the front-ends' ping replies, so that the guard has to query Ceph."""
+def test_node_does_not_freeze_its_vms_merely_because_its_ceph_query_fails(site, vm, fault):
+    """The node also loses the front-ends' ping replies, so that its VM guard has to query Ceph's blocklist."""
 
     def edit(path, script):
         change = f"cp -a {path} {path}.good; sed -i {shlex.quote(script)} {path}; ! cmp -s {path} {path}.good"
@@ -151,7 +151,7 @@ def frozen(site, vm):
     return shell(site, vm.node, f"cat /proc/$(cat /run/libvirt/qemu/one-{vm.number}.pid)/stat").split()[2] == "T"
 
 
-def test_isolated_node_freezes_its_vms_until_the_guard_is_stopped(site, vm):
+def test_isolated_node_keeps_its_vms_frozen_until_its_vm_guard_service_is_stopped(site, vm):
     """A second node is disconnected too, so that the leader assumes a network failure and fences neither."""
     peers = " ".join(str(host.address) for host in (*site.lab.of("frontends"), *site.lab.of(CEPH)))
     cut, restore = (f"for peer in {peers}; do ip route {verb} blackhole $peer; done" for verb in ("add", "del"))

@@ -196,7 +196,7 @@ def set_link(host, nic, up):
             assert all('"return"' in next(results) for _ in range(2))
 
 
-def test_a_wrong_vlan_is_rolled_back_without_the_controller(inventory, lab, host, shell):
+def test_network_change_with_a_wrong_vlan_is_rolled_back_without_the_ansible_controller(inventory, lab, host, shell):
     unconfigured = f"198.18.0.0/24 via {lab.gateway}"
     shell(f"ip route add {unconfigured}")
     before = read_state(shell)

@@ -28,14 +28,14 @@ def test_every_pool_has_three_replicas_on_three_hosts(site: Site) -> None:
 
 
 def test_hosts_have_the_programs_that_opennebulas_drivers_call(site: Site) -> None:
-    """The lab's hosts start minimal, and the test double's packages do not depend on these programs."""
+    """The lab's hosts start minimal, and the test double's packages do not pull in the programs that drivers call."""
     programs = (
         "bunzip2 curl ethtool file ipset mkfs.ext4 mkfs.xfs nc qemu-img rsync ruby unxz unzip uuidgen wget xorriso"
     )
     assert site.shell("one1", f"for one in {programs}; do command -v $one >/dev/null || echo $one; done") == ""
 
 
-def test_ceph_crash_reporter_without_a_key_is_stopped(site: Site) -> None:
+def test_ceph_crash_service_is_stopped_because_it_has_no_key(site: Site) -> None:
     assert site.shell("one1", "systemctl show --value --property ActiveState ceph-crash") == "inactive\n"
 
 
@@ -83,7 +83,7 @@ def test_ceph_accepts_only_the_clouds_hosts(site: Site, port: int) -> None:
         run(["ip", "address", "delete", f"{outside_address}/32", "dev", site.lab.bridge])
 
 
-def test_every_listening_port_is_in_the_port_table(
+def test_every_listening_port_is_listed_in_the_firewalls_port_table(
     site: Site, machines: Mapping[str, Host], table: tuple[ports.Port, ...]
 ) -> None:
     """The firewall leaves unlisted ports open. The console range is ignored, because it covers nearly all ports."""
@@ -101,7 +101,7 @@ def test_every_listening_port_is_in_the_port_table(
 
 
 def test_package_installation_starts_no_service_and_keeps_an_existing_policy_rc_d(site: Site) -> None:
-    """prepare.yml installed a policy-rc.d on one3."""
+    """The scenario's prepare.yml gave the host one3 its own policy-rc.d, which site.yml must keep."""
     assert "policy-rc.d returned 101" in site.shell("one1", "grep --text policy-rc.d /var/log/apt/term.log")
     show = "find /usr/sbin -name 'policy-rc.d*' -exec cat {} +"
     assert [site.shell(name, show) for name in ("one1", "one3")] == ["", "#!/bin/sh\nexit 101\n"]

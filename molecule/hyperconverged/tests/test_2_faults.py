@@ -86,7 +86,7 @@ def drop_copies(mails: list[Mail]) -> list[Mail]:
 
 
 def drop_quorum_reports(mails: list[Mail]) -> list[Mail]:
-    """Drop the mails that a front-end sends after a long isolation. Only the host that failed last may send them."""
+    """Drop the "no quorum" mails of a long-isolated front-end. Only the host that failed last may send them."""
     kept, failed = [], ""
     for mail in mails:
         reporter, no_quorum, _rest = mail.subject.partition(" reaches no quorum")
@@ -145,7 +145,7 @@ def test_cloud_recovers_after_all_hosts_lose_power(site: Site, inject_fault: Fau
 
 
 @pytest.mark.soak
-def test_a_blocklisted_leader_steps_down(site: Site, inventory: Path) -> None:
+def test_leader_steps_down_when_its_host_is_blocklisted_in_ceph(site: Site, inventory: Path) -> None:
     """The HA manager does not remove a blocklist entry that an operator added."""
     leader = site.leader()
     other = next(host.name for host in site.lab.hosts if host != leader)

@@ -31,7 +31,7 @@ def assert_nothing_is_left(site: Site) -> None:
     }
 
 
-def test_drill_changes_nothing_without_confirmation(inventory: Path) -> None:
+def test_failover_drill_changes_nothing_without_confirmation(inventory: Path) -> None:
     done = run("playbooks/drill.yml", inventory)
     assert "'yes' was not entered" in done.failures[0]
     assert not done.changes
@@ -40,7 +40,9 @@ def test_drill_changes_nothing_without_confirmation(inventory: Path) -> None:
 @pytest.mark.soak
 @real
 @pytest.mark.usefixtures("backup_server", "mailbox")
-def test_the_drill_passes_and_restarts_no_vm(site: Site, inventory: Path, tmp_path: Path, figures: list[str]) -> None:
+def test_failover_drill_passes_on_a_healthy_cloud_and_restarts_no_vm(
+    site: Site, inventory: Path, tmp_path: Path, figures: list[str]
+) -> None:
     boots = {guest: ask(guest, "record").split()[1] for guest in spread(site)}
     done = drill(inventory, tmp_path / "drill.html").must_succeed()
     figures += done.debug_lines[-6:-1]
@@ -50,7 +52,7 @@ def test_the_drill_passes_and_restarts_no_vm(site: Site, inventory: Path, tmp_pa
     assert_nothing_is_left(site)
 
 
-def test_the_drill_fails_if_fencing_is_broken(site: Site, inventory: Path, tmp_path: Path) -> None:
+def test_failover_drill_fails_if_fencing_is_broken(site: Site, inventory: Path, tmp_path: Path) -> None:
     """The HA manager can read Ceph's blocklist but not change it. Only an attempt to fence reveals that."""
     weaken = """sed 's/caps mon = .*/caps mon = "allow r"/' /root/user | ceph auth import -i -"""
     site.shell("one1", f"ceph auth get client.one >/root/user; {weaken}")

@@ -109,7 +109,7 @@ def test_deleted_vm_is_restored_with_the_same_disk_checksum(site: Site, inventor
 
 
 def test_the_backups_of_deleted_vms_expire(site: Site, inventory: Path) -> None:
-    """The retention is ten seconds. The next test restores from the pruned repository."""
+    """Backups are kept for ten seconds here. The next test restores from the pruned repository."""
     guests = spread(site)
     assert ", deleted:" in site.shell("one1", "nebula-backup list")
     with edited_config(site, r's/"keep_days": [0-9]*/"keep_days": 0.000116/'):
@@ -164,7 +164,7 @@ def test_leader_failure_leaves_no_vm_stuck_in_the_backup_state(site: Site, inven
 
 @pytest.mark.parametrize("database", ["kept", "lost"])
 def test_restoring_an_older_database_keeps_vms_running(site: Site, inventory: Path, database: str) -> None:
-    """With the database kept, the first run is killed while the front-ends have different databases."""
+    """If the current database still exists, the first restore is killed while the front-ends' databases differ."""
     moved, *_others = spread(site)
     deleted = site.call("one.user.allocate", f"deleted-{database}", "a-long-password", "core", [1])
     backup = back_up(inventory)
@@ -227,7 +227,7 @@ def test_whole_cloud_is_restored_onto_new_hosts(
     users, images = names(site, "user"), names(site, "image")
     machines.each(lambda host: machines.raze(host, groups()), site.lab.hosts)
     machines.create(site.lab, inventory)
-    # The lab's VMs boot a kernel that is a file on the nodes.
+    # The new nodes need the kernel file that the lab's VMs boot.
     provide(site.lab)
 
     began = time.monotonic()

@@ -52,7 +52,7 @@ def outcome(
 ) -> Outcome:
     """Run one trial."""
     trial = trials[request.param]
-    # Record the trial first, so that it can be repeated even if it fails.
+    # Print the trial's kill points first, so that it can be repeated even if it fails.
     figures.append(f"{request.param + 1}, seed {SEED}: KILLED_TRIAL='{trial}'")
     stage.set(trial.of)
     found = conduct(trial, lab, inventory, frontends, session, tmp_path_factory.mktemp("trial"))
@@ -61,13 +61,13 @@ def outcome(
     return found
 
 
-def test_next_run_finishes_the_killed_run(outcome: Outcome) -> None:
+def test_next_site_run_finishes_the_work_of_a_killed_run(outcome: Outcome) -> None:
     """A successful run means that every host is healthy, and the zone's own status confirms that."""
     outcome.finished.must_succeed()
     assert outcome.wrong == []
 
 
-def test_run_after_the_recovery_changes_nothing(outcome: Outcome) -> None:
+def test_site_changes_nothing_once_a_killed_run_has_been_completed(outcome: Outcome) -> None:
     outcome.again.must_succeed()
     assert not any(outcome.again.changed.values()), outcome.again.changes
 
@@ -83,5 +83,5 @@ def test_no_acknowledged_write_is_lost(outcome: Outcome, figures: list[str]) -> 
 
 
 def test_no_database_dump_is_left_behind(outcome: Outcome) -> None:
-    """A dump contains the zone's credentials."""
+    """No database dump may remain on a host, because a dump contains the zone's credentials."""
     assert not any(outcome.copies.values()), outcome.copies

@@ -110,7 +110,7 @@ def test_rejoined_leader_has_the_same_database_as_the_other_servers(
         new = api.wait_for(lambda: leader(servers(but=old_leader)), bool, HEALTHY_WITHIN)
         assert new
         elected = term(servers(but=old_leader))
-        # These records replace the uncommitted ones.
+        # These new Raft records replace the old leader's uncommitted ones.
         written = [write(endpoints[new], "committed") for _ in range(PENDING + 2)]
         comes_back = way(lab, host)
     finally:

@@ -37,8 +37,8 @@ def test_all_units_are_loaded_and_none_has_failed(node):
 
 
 @pytest.mark.soak
-def test_vm_migrates_to_the_node_and_runs_under_apparmor(site, node, vm):
-    """The installer gave the node a domain that is not in DNS."""
+def test_vm_migrates_to_a_new_node_and_runs_under_apparmor(site, node, vm):
+    """The migration must work although Debian's installer gave the node a domain that is not in DNS."""
     before = guest.next_heartbeat(site.machines[vm.node], vm)
     site.move(vm, NODE)
     checks.assert_confined(node, vm)

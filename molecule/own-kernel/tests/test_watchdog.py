@@ -15,7 +15,7 @@ from tests.support.zone.api import wait_for
 
 pytestmark = pytest.mark.soak
 
-# A node whose lease is not renewed would be reset in this time.
+# Seconds in which the watchdog would reset a node whose lease is not renewed.
 OUTLAST_S = LEASE_S + WATCHDOG_S + 5
 RESET = b"softdog: Initiating system reboot"
 MANAGER = "nebula-vm-failover"

@@ -19,7 +19,7 @@ from tests.support.members.steps import Zone, check, under_writes
 
 TRIALS = range(1, 1 + int(os.environ.get("PLANNED_TRIALS", "1")))
 CHANGES = ("settings of oned", "certificates", "a later release", "passwords")
-# The measurements of every trial, one per line.
+# The file with the measurements of every trial, one per line.
 RECORDS = ROOT / "tests" / "output" / "planned.jsonl"
 SHORT_TIMEOUT_S = 1.5
 

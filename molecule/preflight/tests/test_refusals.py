@@ -57,7 +57,7 @@ def site(
 
 
 def test_valid_inventory_passes_validation_and_connects_by_ssh(tmp_path: Path, ssh: FakeSsh) -> None:
-    """A positive control: the fake ssh does record connections, of which the other tests expect none."""
+    """A positive control: the fake ssh does record connections, so the other tests can rely on it recording none."""
     done = site(tmp_path, ssh, FRONTENDS, GOOD)
     assert done.returncode != 0
     assert ssh.was_called, done.failures or done.stderr
@@ -104,8 +104,8 @@ def test_all_errors_are_reported_at_once_and_no_host_is_touched(tmp_path: Path, 
     assert not ssh.was_called
 
 
-def test_a_limit_that_leaves_a_front_end_out_is_refused(tmp_path: Path, ssh: FakeSsh) -> None:
-    """The plan for each front-end depends on the state of all front-ends."""
+def test_ansible_limit_that_leaves_a_front_end_out_is_refused(tmp_path: Path, ssh: FakeSsh) -> None:
+    """--limit must include all front-ends, because the plan for each depends on the state of all."""
     done = site(tmp_path, ssh, FRONTENDS, GOOD, "--limit", "!fe2")
     assert done.returncode != 0
     assert "--limit is without fe2" in " ".join(done.failures)
@@ -113,14 +113,14 @@ def test_a_limit_that_leaves_a_front_end_out_is_refused(tmp_path: Path, ssh: Fak
 
 
 def test_inventory_without_the_collections_groups_is_refused(tmp_path: Path, ssh: FakeSsh) -> None:
-    """A run without any host must not succeed. The other single errors have unit tests."""
+    """A run that matches no host must fail. The other inventory errors are covered one by one in unit tests."""
     done = site(tmp_path, ssh, {"others": HOSTS}, GOOD)
     assert done.returncode != 0
     assert "frontends" in " ".join(done.failures)
     assert not ssh.was_called
 
 
-def test_inventory_is_validated_despite_a_limit(tmp_path: Path, ssh: FakeSsh) -> None:
+def test_inventory_is_validated_even_if_ansible_limit_excludes_localhost(tmp_path: Path, ssh: FakeSsh) -> None:
     """--limit also excludes localhost, on which the inventory is normally validated."""
     done = site(tmp_path, ssh, {**FRONTENDS, "one_web_hosts": HOSTS}, GOOD, "--limit", "frontends")
     assert done.returncode != 0

@@ -75,7 +75,7 @@ def recovery(zone: Zone, lab: Lab, inventory: Path, figures: list[str]) -> Recov
         for name in lost:
             machines.power_on(lab, lab.host(name))
         old_leader = old_zone_leads(zone, lost)
-        # Keep writing: calls must go to the current leader, not to the old quorum.
+        # Let the client keep writing: its calls must go to the recovered leader, not to the returned hosts' old leader.
         time.sleep(3)
     returned = run(rejoin_command[0], inventory, *rejoin_command[1])
     wrong, differing = settled(zone, NAMES)
@@ -94,15 +94,15 @@ def test_recover_in_check_mode_shows_which_writes_would_be_lost(recovery: Recove
     assert f"-e recover_survivor={recovery.survivor.name}" in said
 
 
-def test_recover_changes_nothing_unless_the_survivor_is_named(recovery: Recovery) -> None:
-    """The error message names the variable recover_survivor."""
+def test_recover_changes_nothing_unless_the_operator_names_the_surviving_front_end(recovery: Recovery) -> None:
+    """The error message of recover.yml names the variable recover_survivor."""
     assert recovery.refused.returncode != 0
     assert f"-e recover_survivor={recovery.survivor.name}" in " ".join(recovery.refused.failures)
     assert not any(recovery.refused.changed.values()), recovery.refused.changes
 
 
-def test_zone_recovers_from_the_named_survivor(recovery: Recovery) -> None:
-    """The run also tells the operator to rejoin the lost hosts with site.yml."""
+def test_zone_without_quorum_is_recovered_from_the_surviving_front_end(recovery: Recovery) -> None:
+    """recover.yml also tells the operator to rejoin the lost hosts with site.yml."""
     recovery.recovered.must_succeed()
     assert "run nebula.ha.site to rejoin them" in " ".join(recovery.recovered.debug_lines)
 
@@ -117,7 +117,7 @@ def test_lost_servers_rejoin_the_recovered_zone(recovery: Recovery) -> None:
 
 
 def test_no_acknowledged_write_is_lost(recovery: Recovery, figures: list[str]) -> None:
-    """Earlier writes were on all three servers. The survivor's later ones are kept although the old quorum returned."""
+    """Writes from before the quorum loss are kept, and so are the survivor's later ones after the lost hosts return."""
     figures.append(f"{len(recovery.ledger.acknowledged)} writes acknowledged before and after")
     assert len(recovery.ledger.acknowledged) > 50
     assert recovery.ledger.sound, recovery.ledger

@@ -191,7 +191,7 @@ def test_backup_reads_the_image_from_nfs_with_root_squash(play, backup_server):
 @monitoring
 @pytest.mark.usefixtures("alerts_and_backups")
 def test_every_frontend_delivers_a_test_alert(frontends, play, mailbox):
-    """The power outage of an earlier test may cause other mail."""
+    """Only mails with test alerts are compared, because the power outage of an earlier test may cause others."""
     play("test_alert").must_succeed()
     subjects = sorted(mail.subject for mail in mailbox.mails if "Test alert" in mail.subject)
     assert subjects == [f"[OpenNebula] Test alert from {name}" for name in frontends]

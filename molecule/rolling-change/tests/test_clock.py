@@ -33,10 +33,10 @@ def time_sources(host: Host) -> set[str]:
     return {name for name in sources if not name.endswith(".org")}
 
 
-def test_next_run_applies_time_servers_that_a_killed_run_wrote(
+def test_next_run_reloads_chrony_for_time_servers_that_a_killed_run_had_configured(
     inventory: Path, lab: Lab, machines: Mapping[str, Host]
 ) -> None:
-    """The killed run wrote the file, but did not reload chrony."""
+    """The killed run wrote chrony's list of time servers, but did not reload chrony."""
     host = machines[NAME]
     host.check_output(f"mkdir -p {CONTAINER.rpartition('/')[0]} && printf '{ADDITION}' > {CONTAINER}")
     first, second = (str(lab.host(NAME).address + further) for further in (100, 101))

@@ -15,7 +15,7 @@ MOVES = 6
 def test_moving_the_vip_by_stopping_keepalived_loses_no_api_call(
     lab, cloud, machines, endpoints, session, auth_file, tmp_path, figures
 ):
-    """A write rarely coincides with the move, so `held` keeps slow API calls in progress at all times."""
+    """A write rarely coincides with the VIP's move, so the test keeps slow API calls in progress at all times."""
     site = Site(lab, cloud, machines, endpoints, session)
     assert site.wrong(TIMEOUT_S) == []
     asked = trial.ClientOptions(

@@ -29,7 +29,8 @@ NAMES = ("fe1", "fe2", "fe3")
 NEXT_RELEASE = "7.4.1"
 # The release that the inventory declares after the upgrade.
 DECLARED = ("--extra-vars", f"one_version={NEXT_RELEASE}")
-# Force one renewal: the threshold exceeds the current certificates' validity, but not that of the new ones.
+# Options that force one certificate renewal: the renewal threshold exceeds the current certificates' validity, but not
+# that of the new ones.
 LONGER = ("--extra-vars", '{"balancer_certificate_days": 3000, "balancer_certificate_renew_days": 1000}')
 KEY = "/etc/haproxy/one.pem.key"
 BOOTED_WITHIN = 180.0
@@ -86,7 +87,7 @@ def renewal(zone: Zone, inventory: Path) -> CertificateRenewal:
 
 
 @pytest.mark.soak
-def test_a_new_certificate_drops_no_connection(renewal: CertificateRenewal, figures: list[str]) -> None:
+def test_certificate_renewal_drops_no_client_connection(renewal: CertificateRenewal, figures: list[str]) -> None:
     """No page or call fails, even one in progress: each balancer's old process finishes its requests."""
     check(renewal.step, "certificates", figures)
     assert renewal.step.failed == []
@@ -128,7 +129,7 @@ def test_valid_certificate_is_not_renewed_again(renewal: CertificateRenewal, inv
 def test_certificate_that_does_not_match_its_key_is_replaced(
     renewal: CertificateRenewal, machines: Mapping[str, Host], inventory: Path
 ) -> None:
-    """A run that is killed after creating a key leaves such a pair, which HAProxy would reject at its next start."""
+    """A run killed after creating a key leaves it with the old certificate, which HAProxy would reject at its start."""
     balancer = machines["lb2"]
     balancer.check_output("rm %s", KEY)
     balancer.check_output("openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256 -out %s", KEY)
@@ -149,7 +150,7 @@ class RollingChange:
 
 @pytest.fixture(scope="module")
 def declared() -> list[str]:
-    """The options of the last change, which later runs must repeat so that they do not undo it."""
+    """The playbook options of the last change, which later runs must repeat so that they do not undo it."""
     return []
 
 
@@ -165,7 +166,7 @@ def rolled(zone: Zone, inventory: Path, declared: list[str]) -> RollingChange:
 
 
 def test_rolling_change_of_settings_causes_one_election(rolled: RollingChange, figures: list[str]) -> None:
-    """The leader restarts last."""
+    """A rolling change needs only one election, because the leader restarts last."""
     check(rolled.step, "settings of oned and MariaDB", figures)
     assert rolled.step.failed == []
     assert rolled.after == rolled.before + 1
@@ -253,7 +254,7 @@ def test_password_change_fails_no_write(password_change: PasswordChange, figures
 
 
 def test_the_old_password_is_refused_everywhere(password_change: PasswordChange, zone: Zone) -> None:
-    """Every front-end accepts the new password instead."""
+    """Every front-end refuses oneadmin's old password and accepts the new one."""
     assert password_change.old != password_change.new
     for endpoint in zone.endpoints(NAMES):
         assert "couldn't be authenticated" in call(endpoint, "one.zone.raftstatus", (password_change.old,), 2.0).reason
@@ -261,6 +262,6 @@ def test_the_old_password_is_refused_everywhere(password_change: PasswordChange,
 
 
 def test_site_changes_nothing_after_the_password_change(password_change: PasswordChange) -> None:
-    """An unchanged run shows that the vault has the passwords that the cloud uses."""
+    """A run of site.yml without changes shows that the vault has the passwords that the cloud uses."""
     password_change.again.must_succeed()
     assert not any(password_change.again.changed.values()), password_change.again.changes

@@ -86,7 +86,7 @@ class TestWebInterface:
 class TestHealthPage:
     """The page that `health.yml -e health_report=cloud.html` writes."""
 
-    def test_report_shows_the_status_of_every_host(self, reader: Visitor, lab: Lab) -> None:
+    def test_html_health_report_shows_the_status_of_every_host(self, reader: Visitor, lab: Lab) -> None:
         """Each host is in the table and the diagram. Hosts outside the collection's groups are not listed."""
         groups = {"frontends", "one_web_hosts", "balancers", "caches", "nodes"}
         wanted = {host.name: "healthy" for host in lab.hosts if host.groups & groups}
@@ -95,15 +95,15 @@ class TestHealthPage:
         drawn = reader.driver.find_element(By.CSS_SELECTOR, "figure svg").text.split()
         assert set(wanted) - set(drawn) == set()
 
-    def test_report_loads_without_errors_or_external_requests(self, reader: Visitor, page: Path) -> None:
-        """The file is loaded once. Embedded data URLs do not count as requests."""
+    def test_html_health_report_loads_without_errors_or_external_requests(self, reader: Visitor, page: Path) -> None:
+        """The browser requests only the report's file, once. Embedded data URLs do not count as requests."""
         reader.asked()
         reader.driver.refresh()
         assert reader.errors() == []
         assert [url for url in reader.asked() if not url.startswith("data:")] == [page.as_uri()]
 
-    def test_report_fits_a_phone_screen(self, reader: Visitor, lab: Lab) -> None:
-        """The report needs no horizontal scrolling, and shows the same statuses."""
+    def test_html_health_report_fits_a_phone_screen(self, reader: Visitor, lab: Lab) -> None:
+        """On a phone screen the report needs no horizontal scrolling, and shows the same host statuses."""
         before = read_statuses(reader)
         screen: Mapping[str, object] = {"width": PHONE, "height": 844, "deviceScaleFactor": 2, "mobile": False}
         reader.driver.execute_cdp_cmd("Emulation.setDeviceMetricsOverride", dict(screen))

@@ -46,7 +46,7 @@ def direct_clients(lab: Lab, port: int, person: FireEdgeUser) -> Iterator[FireEd
 
 
 def test_login_is_valid_on_every_web_host(lab: Lab, variables: Mapping[str, Any], person: FireEdgeUser) -> None:
-    """A login reaches the other hosts in about half a second."""
+    """A login on one web host becomes valid on the others in about half a second."""
     machines = list(direct_clients(lab, variables["one_sunstone_port"], person))
     assert (
         api.wait_for(lambda: [one.check_session() for one in machines], lambda statuses: set(statuses) == {200}, 1)
@@ -72,8 +72,10 @@ def test_login_survives_the_loss_of_the_serving_fireedge(
         fault.heal()
 
 
-def test_login_survives_the_loss_of_the_cache(lab: Lab, machines: Mapping[str, Machine], person: FireEdgeUser) -> None:
-    """No request waits for the cache."""
+def test_web_login_survives_the_loss_of_the_session_cache(
+    lab: Lab, machines: Mapping[str, Machine], person: FireEdgeUser
+) -> None:
+    """While memcached is down, no request to FireEdge waits for it."""
     fault = stop_unit(machines[lab.of("caches")[0].name], "memcached")
     fault.do()
     try:
@@ -85,7 +87,7 @@ def test_login_survives_the_loss_of_the_cache(lab: Lab, machines: Mapping[str, M
 def test_logout_applies_on_every_web_host(
     lab: Lab, cloud: Any, session: str, variables: Mapping[str, Any], person: FireEdgeUser
 ) -> None:
-    """The logout also applies to a second browser, which got the same token."""
+    """The logout also applies to a second browser of the same user, which got the same login token."""
     second = FireEdgeUser(cloud.web, cloud.ca)
     assert second.login(session) == 200
     assert person.logout() == 200
@@ -104,7 +106,7 @@ def test_guacd_listens_only_on_loopback(frontends: Mapping[str, Machine]) -> Non
 
 
 def test_vm_log_is_merged_from_all_front_ends(frontends: Mapping[str, Machine]) -> None:
-    """Each front-end has one line of the log, as if each had led for a while."""
+    """Each front-end holds one line of the VM's log, as if each had been the leader for a while."""
     lines = [f"Tue Dec 22 10:00:0{second} 2026 [Z0][VM][I]: written on {name}" for second, name in enumerate(frontends)]
     for line, machine in zip(reversed(lines), frontends.values(), strict=True):
         machine.check_output("echo %s | runuser -u oneadmin -- tee /var/log/one/990001.log", line)
@@ -115,7 +117,7 @@ def test_vm_log_is_merged_from_all_front_ends(frontends: Mapping[str, Machine]) 
 
 
 def test_upload_is_readable_on_every_front_end(frontends: Mapping[str, Machine], person: FireEdgeUser) -> None:
-    """The file must be intact and at the same path, because any front-end may lead."""
+    """The uploaded file must be intact and at the same path on all front-ends, because any of them may lead."""
     data = random.Random(22).randbytes(30_000_000)
     path = person.upload("disk.img", data)
     wanted = hashlib.sha256(data).hexdigest()

@@ -142,7 +142,7 @@ class TestSharedStorage:
             first.check_output("rm -f %s", probe)
 
     def test_oneadmin_cannot_write_to_the_mount_point_while_it_is_unmounted(self, mounting: Mapping[str, Host]) -> None:
-        """The directory is reached through a bind mount of the root file system, in a private mount namespace."""
+        """The directory under the mount is reached through a bind mount of /, in a private mount namespace."""
         beneath, probe = f"/mnt{DATASTORES}", f"/mnt{DATASTORES}/.probe-{uuid.uuid4()}"
         script = f"mount --bind / /mnt && ! mountpoint -q {beneath} && runuser -u oneadmin -- touch {probe}"
         for name, host in mounting.items():
@@ -154,7 +154,7 @@ class TestVirtualIp:
     """The services at the VIP."""
 
     def test_exactly_one_balancer_holds_the_vip(self, lab: Lab, machines: Mapping[str, Host], cloud: Any) -> None:
-        """ARP, the hosts' address lists and the response header must agree."""
+        """ARP, the hosts' address lists and the balancer's response header must agree on who holds the VIP."""
         (holder,) = holders(lab, ip_address(cloud.address), 2.0).values()
         having = [
             name
@@ -198,7 +198,7 @@ class TestVirtualIp:
             assert [line for line in found if not line.startswith("600 root ")] == [], name
 
     def test_http_redirects_to_https(self, cloud: Any) -> None:
-        """The redirect is permanent and keeps the path and query."""
+        """The redirect from HTTP to HTTPS is permanent, and keeps the path and query."""
         answer = request("GET", f"http://{cloud.address}/some?page=1", 5)
         assert (answer.status, answer.headers["Location"]) == (301, f"{cloud.web}/some?page=1")
 
@@ -207,7 +207,7 @@ class TestVirtualIp:
         assert int(re.findall(r"max-age=(\d+)", policy)[0]) >= 180 * 24 * 3600
 
     def test_client_without_the_ca_fails_verification(self, cloud: Any) -> None:
-        """A negative control: the client of the other tests does verify the certificate."""
+        """A negative control: the HTTPS client that the other tests use does verify the certificate."""
         with pytest.raises(NotReachedError, match="CERTIFICATE_VERIFY_FAILED"):
             request("GET", cloud.web, 5, ca="/etc/ssl/certs/ca-certificates.crt")
 
@@ -220,7 +220,7 @@ class TestSessions:
         stats = host.check_output("python3 -c %s %s", CACHE_STATS, str(address))
         return {key: int(value) for key, value in re.findall(r"STAT (curr_items|cmd_set) (\d+)", stats)}
 
-    def test_login_is_stored_as_one_item_in_one_cache(
+    def test_web_login_is_stored_as_one_item_in_one_memcached(
         self, lab: Lab, frontends: Mapping[str, Host], endpoints: dict[str, str], cloud: Any, session: str, series: Any
     ) -> None:
         """Sunstone stores an item per login. FireEdge writes all logins into one item, in the background."""
@@ -267,7 +267,7 @@ class TestListeners:
     def test_haproxy_statistics_listen_only_on_loopback(
         self, lab: Lab, machines: Mapping[str, Host], cloud: Any
     ) -> None:
-        """Operators reach the statistics through SSH."""
+        """HAProxy's statistics need not be public, because operators reach them through SSH."""
         for host in lab.of("balancers"):
             assert listening(machines[host.name], STATISTICS) == {"127.0.0.1"}, host.name
             assert answers(machines[host.name], STATISTICS), host.name

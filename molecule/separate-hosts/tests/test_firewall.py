@@ -82,10 +82,10 @@ def at(reached: Mapping[str, Mapping[Endpoint, str]], lab: Lab, group: str, port
         ("one_web_hosts", 9869, {"balancers"}),
     ],
 )
-def test_firewall_admits_only_a_ports_source_groups(
+def test_firewall_admits_to_each_port_only_the_host_groups_that_need_it(
     reached: Mapping[str, Mapping[Endpoint, str]], lab: Lab, group: str, port: int, sources: set[str]
 ) -> None:
-    """All other hosts are refused at once."""
+    """A host outside the port's allowed groups is refused at once, without a timeout."""
     found = at(reached, lab, group, port)
     assert len(found) >= 2 * (len(cloud_of(lab)) - 1)
     for (source, target), answer in found.items():
@@ -94,7 +94,7 @@ def test_firewall_admits_only_a_ports_source_groups(
 
 
 def test_firewall_admits_ssh_from_any_host(reached: Mapping[str, Mapping[Endpoint, str]], lab: Lab) -> None:
-    """The operator may connect from anywhere."""
+    """SSH stays open to all addresses, because the operator may connect from anywhere."""
     ways = [
         (source, answers[str(lab.host(name).address), 22])
         for source, answers in reached.items()
@@ -129,7 +129,7 @@ def test_outside_host_reaches_only_the_public_ports(
     assert {"open", "ConnectionRefusedError"} == set(from_outside.values())
 
 
-def test_every_group_reaches_the_ports_that_the_table_allows(
+def test_every_host_group_reaches_the_ports_that_the_firewalls_port_table_allows(
     table: tuple[ports.Port, ...],
     reached: Mapping[str, Mapping[Endpoint, str]],
     lab: Lab,
@@ -152,7 +152,7 @@ def test_every_group_reaches_the_ports_that_the_table_allows(
 
 
 def test_firewall_rules_survive_restarts_of_the_nftables_service(lab: Lab, machines: Mapping[str, Host]) -> None:
-    """nftables.service flushes the ruleset. Our table must survive its start, reload, restart and stop."""
+    """nftables.service flushes all rules. The collection's table must survive its start, reload, restart and stop."""
     cache = lab.of("caches")[-1]
     machine, endpoint = machines[cache.name], (str(cache.address), 11211)
 

@@ -20,10 +20,10 @@ FOLLOW_WITHIN = 30.0  # seconds after an election; the drill has a stricter limi
 # A hanging unit is killed after 5 s, so it delays oned's stop no longer than that. Oned's own limit is 15 s.
 STOP_WITHIN = 12.0
 DROP_INS = "/run/systemd/system/opennebula-flow.service.d"
-# Long enough for two periodic runs of the program that starts and stops the units.
+# Seconds that cover two periodic runs of leader_services, the program that starts and stops the leader's units.
 TWO_POLLS_S = 60.0
 
-# The running units, by host.
+# A type for the names of the running units, by host.
 UnitsByHost = Mapping[str, frozenset[str]]
 
 
@@ -71,7 +71,7 @@ def override_oneflow(host: Host, *settings: str) -> None:
     host.check_output(f"mkdir -p {DROP_INS} && echo %s > {DROP_INS}/test.conf && systemctl daemon-reload", content)
 
 
-def test_services_run_only_on_the_leader(
+def test_oneflow_onegate_hooks_and_showback_run_only_on_the_leader(
     frontends: Mapping[str, Host], running_units: Callable[[], UnitsByHost], leading: Callable[[], str | None]
 ) -> None:
     """The agent's leader marker also exists only on the leader."""
@@ -85,7 +85,7 @@ def test_services_run_only_on_the_leader(
 def test_leader_service_cannot_be_started_manually_on_a_follower(
     frontends: Mapping[str, Host], leading: Callable[[], str | None], unit: str
 ) -> None:
-    """The command succeeds, but systemd reports that the unit's condition is not met."""
+    """`systemctl start` succeeds on a follower, but systemd reports that the unit's condition is not met."""
     _, follower = leader_and_follower(frontends, leading)
     frontends[follower].check_output("systemctl start %s", unit)
     state = frontends[follower].check_output("systemctl show --property ActiveState,ConditionResult %s", unit)
@@ -109,7 +109,7 @@ def test_restart_of_a_followers_oned_starts_no_leader_service(
 
 
 def test_leader_services_are_not_enabled_at_boot(frontends: Mapping[str, Host]) -> None:
-    """Only the program leader_services starts these units."""
+    """The leader's units are not enabled at boot, because only the program leader_services may start them."""
     for name, host in frontends.items():
         for unit in UNITS:
             assert host.run("systemctl is-enabled %s", unit).stdout.strip() in {"disabled", "static"}, f"{name}: {unit}"

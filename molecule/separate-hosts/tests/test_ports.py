@@ -12,7 +12,7 @@ from lab.hosts.plan import Lab
 from plugins.module_utils._network import ports
 from tests.support.listeners import Listener, fits, list_listeners
 
-# Services whose ports the test double does not all open.
+# Services for which the OpenNebula test double does not open all of the real ports.
 STANDIN_LACKS = ("monitord", "hook manager")
 
 
@@ -23,12 +23,12 @@ def listeners(lab: Lab, machines: Mapping[str, Host]) -> dict[str, set[Listener]
 
 
 def claimed(table: tuple[ports.Port, ...], lab: Lab, name: str) -> list[ports.Claim]:
-    """List the table's single ports for a host."""
+    """List the ports, without ranges, that the port table assigns to a host."""
     host = lab.host(name)
     return ports.claims(table, host.groups, str(host.address), str(lab.floating or ""), {})
 
 
-def test_every_listener_is_in_the_port_table(
+def test_every_listening_socket_is_listed_in_the_firewalls_port_table(
     table: tuple[ports.Port, ...], lab: Lab, listeners: Mapping[str, set[Listener]]
 ) -> None:
     """The firewall leaves a port that is missing from the table open to everyone."""
@@ -41,7 +41,7 @@ def test_every_listener_is_in_the_port_table(
     assert unknown == []
 
 
-def test_every_port_in_the_table_has_a_listener(
+def test_every_port_in_the_firewalls_port_table_has_a_listening_socket(
     table: tuple[ports.Port, ...], lab: Lab, listeners: Mapping[str, set[Listener]], variables: Mapping[str, Any]
 ) -> None:
     """One listening host per port is enough, because some services run only on the leader."""

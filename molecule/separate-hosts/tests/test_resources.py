@@ -42,10 +42,10 @@ def declare(inventory: Path, *options: str, **changed: Any) -> Run:
 
 
 @pytest.mark.usefixtures("image_file")
-def test_declared_resources_are_created_once_and_updated(
+def test_declared_networks_images_and_templates_are_created_once_and_updated(
     inventory: Path, endpoints: Mapping[str, str], session: str
 ) -> None:
-    """Check mode predicts the change and writes nothing."""
+    """Check mode predicts the change of a declared resource, and writes nothing."""
     assert sum(declare(inventory, "--check").changed.values()) == 1
     assert sum(declare(inventory).changed.values()) == 1
     assert sum(declare(inventory).changed.values()) == 0

@@ -36,13 +36,14 @@ from tests.support.zone.api import wait_for
 NAMES = ("one1", "one2", "one3")
 SITE = "playbooks/site.yml"
 VAULT = "group_vars/all/vault.yml"
-# Format 1 has OpenNebula 6.10 without shared storage. Later formats have 7.4, shared storage and a running VM.
+# The oldest deployment format has OpenNebula 6.10 without shared storage. Later formats have 7.4, shared storage and a
+# running VM.
 FIRST_FORMAT = earlier.selected_format() == 1
-# From format 3 on, three hosts run everything, with Ceph, monitoring, backups and the HA manager.
+# From deployment format 3 on, three hosts run everything, with Ceph, monitoring, backups and the HA manager.
 HYPERCONVERGED = earlier.selected_format() >= 3
 LATER = "6.10.6" if FIRST_FORMAT else "7.4.1"
 
-# The inventory's settings under the earlier release's variable names, as they appear on a host with all roles.
+# By file, the line that a variable under the earlier release's name produces on a host with all roles.
 DECLARED = {
     "/etc/haproxy/haproxy.cfg": "timeout server 600s",
     "/etc/memcached.conf": "-m 96",
@@ -254,23 +255,25 @@ def real_opennebula(lab: Lab) -> None:
         pytest.skip("needs a real OpenNebula (ONE_SOURCE): the test double has neither backup jobs nor onedb")
 
 
-# This test comes first, because it needs the cloud before its takeover.
+# The check-mode test comes first, because it needs the cloud as the earlier release left it.
 @pytest.mark.soak
-def test_check_mode_succeeds_and_changes_nothing(customized, machines, inventory, declared) -> None:
-    """Files, packages and processes are compared."""
+def test_check_mode_on_an_earlier_releases_cloud_succeeds_and_changes_nothing(
+    customized, machines, inventory, declared
+) -> None:
+    """The hosts' files, packages and processes are compared before and after the run in check mode."""
     prints = {name: fingerprint(machine) for name, machine in machines.items()}
     run(SITE, inventory, *declared, "--check", "--diff").must_succeed()
     touched = {name: differences(prints[name], fingerprint(machine)) for name, machine in machines.items()}
     assert not any(touched.values()), touched
 
 
-def test_takeover_loses_no_write(takeover: Takeover, figures: list[str]) -> None:
+def test_collection_upgrade_loses_no_api_write(takeover: Takeover, figures: list[str]) -> None:
     """Every write during the takeover is in all databases exactly once."""
     check(takeover.step, f"taken over in {takeover.ended - takeover.began:.0f} s", figures)
 
 
 @pytest.mark.skipif(FIRST_FORMAT, reason="format 1 cannot declare a VM's resources")
-def test_vm_keeps_running_during_the_takeover(takeover: Takeover, guest_client: Client) -> None:
+def test_vm_keeps_running_during_the_collection_upgrade(takeover: Takeover, guest_client: Client) -> None:
     """The VM was never restarted, and every acknowledged record is on its disk."""
     so_far = len(guest_client.answers)
     assert wait_for(lambda: len(guest_client.answers) > so_far, bool, 120)
@@ -278,36 +281,38 @@ def test_vm_keeps_running_during_the_takeover(takeover: Takeover, guest_client: 
     assert len({answer.record.boot for answer in guest_client.answers}) == 1
 
 
-def test_takeover_does_not_upgrade_opennebula(takeover: Takeover, machines: Mapping[str, Machine]) -> None:
-    """The inventory declares no release, and a later one is available."""
+def test_collection_upgrade_does_not_upgrade_opennebula(takeover: Takeover, machines: Mapping[str, Machine]) -> None:
+    """The inventory pins no OpenNebula release, and the repository offers a later one than is installed."""
     assert packages(machines) == takeover.packages
 
 
-def test_user_settings_are_preserved(takeover: Takeover, machines: Mapping[str, Machine]) -> None:
-    """The settings are the earlier release's variables, manual edits, and users' own files."""
+def test_collection_upgrade_preserves_the_operators_settings_and_files(
+    takeover: Takeover, machines: Mapping[str, Machine]
+) -> None:
+    """The operator's settings are variables under the earlier release's names, manual edits, and added files."""
     assert takeover.lacked == set()
     assert lacking(machines["one1"]) == set()
 
 
 @pytest.mark.skipif(HYPERCONVERGED, reason="this cloud has its images in Ceph")
-def test_takeover_moves_no_image(takeover: Takeover, machines: Mapping[str, Machine]) -> None:
+def test_collection_upgrade_moves_no_image_file(takeover: Takeover, machines: Mapping[str, Machine]) -> None:
     """Without shared storage, each image file stays on the front-end that created it."""
     assert [content(machines[name], IMAGE.format(name)).strip() for name in NAMES] == list(NAMES)
 
 
-def test_takeover_does_not_change_the_vault(takeover: Takeover, inventory: Path) -> None:
-    """The current release needs no additional secrets."""
+def test_collection_upgrade_does_not_change_the_ansible_vault(takeover: Takeover, inventory: Path) -> None:
+    """The current release of the collection needs no additional secrets in the vault."""
     assert (inventory / VAULT).read_bytes() == takeover.vault
 
 
-def test_second_run_after_the_takeover_changes_nothing(
+def test_second_run_after_the_collection_upgrade_changes_nothing(
     takeover: Takeover, inventory: Path, declared: tuple[str, ...]
 ) -> None:
     again = run(SITE, inventory, *declared).must_succeed()
     assert not any(again.changed.values()), again.changes
 
 
-def test_session_sticks_to_one_web_host(takeover: Takeover, cloud: Any, session: str) -> None:
+def test_web_session_sticks_to_a_single_web_host(takeover: Takeover, cloud: Any, session: str) -> None:
     """Each chunk of an upload is a separate request, and web hosts do not share chunks."""
     browsers = [open_browser(cloud.web, session, cloud.ca, 5) for _ in range(4)]
     assert {browser.login().outcome for browser in browsers} == {"acknowledged"}
@@ -336,27 +341,31 @@ def test_missing_shared_storage_is_only_a_warning(takeover: Takeover) -> None:
 @pytest.mark.skipif(not HYPERCONVERGED, reason="this format has no Ceph, monitoring or backups")
 @pytest.mark.usefixtures("takeover")
 class TestHyperconverged:
-    """The last tests crash and restore the VM, so the order matters."""
+    """Checks of the upgraded hyperconverged cloud. The last ones crash and restore the VM, so their order matters."""
 
-    def test_frontends_restart_one_at_a_time(self, takeover: Takeover, site: Site) -> None:
+    def test_collection_upgrade_restarts_the_front_ends_one_at_a_time(self, takeover: Takeover, site: Site) -> None:
         """Every oned has to restart, because the earlier release lacks the datastore guard."""
         downtimes = sorted(downtime for name in NAMES for downtime in list_downtimes(site, name, takeover.began))
         assert {name for _, _, name in downtimes} == set(NAMES)
         assert all(first[1] < second[0] for first, second in pairwise(downtimes)), downtimes
 
-    def test_takeover_does_not_restart_the_vms_qemu_process(self, before: Before, site: Site, guest: Guest) -> None:
+    def test_collection_upgrade_does_not_restart_the_vms_qemu_process(
+        self, before: Before, site: Site, guest: Guest
+    ) -> None:
         assert qemu.running(site, guest) == before.process
 
-    def test_ceph_keeps_its_identity_and_data(self, before: Before, site: Site, guest: Guest) -> None:
+    def test_ceph_keeps_its_identity_and_data_during_the_collection_upgrade(
+        self, before: Before, site: Site, guest: Guest
+    ) -> None:
         assert [name for name in before.ceph["images"] if name.endswith(f"-{guest.number}-0")]
         assert describe_ceph(site) == before.ceph
         assert wait_for(lambda: ceph(site, "health")["status"], "HEALTH_OK".__eq__, 120) == "HEALTH_OK"
 
-    def test_vm_is_protected_by_ha_after_the_takeover(self, report: dict[str, Any], guest: Guest) -> None:
+    def test_vm_is_protected_by_ha_after_the_collection_upgrade(self, report: dict[str, Any], guest: Guest) -> None:
         assert report["healthy"], report["problems"]
         assert {vm["id"]: vm["state"] for vm in report["protection"]["vms"]} == {guest.number: "protected"}
 
-    def test_a_powered_off_vm_stays_off(self, before: Before, site: Site) -> None:
+    def test_powered_off_vm_stays_off_during_the_collection_upgrade(self, before: Before, site: Site) -> None:
         found = site.guests()[before.stopped.name]
         assert (found.state, found.records) == (POWEROFF, before.stopped.records)
 
@@ -393,7 +402,7 @@ class TestHyperconverged:
         assert ask(guest, "records").startswith(backup.records)
 
     @pytest.mark.usefixtures("real_opennebula")
-    def test_earlier_control_plane_backup_is_restored(
+    def test_control_plane_backup_made_by_the_earlier_release_can_be_restored(
         self, backup: Backup, site: Site, guest: Guest, inventory
     ) -> None:
         process = qemu.running(site, guest)
@@ -406,7 +415,9 @@ class TestHyperconverged:
         assert qemu.running(site, guest) == process
 
     @pytest.mark.usefixtures("real_opennebula")
-    def test_the_earlier_vm_backup_is_restored(self, backup: Backup, site: Site, guest: Guest, inventory) -> None:
+    def test_vm_backup_made_by_the_earlier_release_can_be_restored(
+        self, backup: Backup, site: Site, guest: Guest, inventory
+    ) -> None:
         name = backup.listing.partition(f"VM {guest.name} ({guest.number}):")[2].split()[0]
         site.call("one.vm.action", "terminate-hard", guest.number)
         assert wait_for(lambda: guest.name not in site.guests(), bool, 120)
@@ -416,7 +427,7 @@ class TestHyperconverged:
 
 @pytest.mark.parametrize("pattern", ["playbooks/*.yml", "roles/*", "plugins/modules/*.py", "plugins/filter/*.py"])
 def test_released_playbooks_roles_and_plugins_still_exist(pattern: str) -> None:
-    """Users' own playbooks depend on these names."""
+    """Users' own playbooks depend on the names of released playbooks, roles and plugins."""
     before = earlier.checkout()
     names = [path.relative_to(before) for path in before.glob(pattern)]
     assert names
@@ -424,7 +435,7 @@ def test_released_playbooks_roles_and_plugins_still_exist(pattern: str) -> None:
 
 
 def test_released_variables_still_exist() -> None:
-    """Users' inventories depend on these names."""
+    """Users' inventories depend on the names of released variables."""
 
     def variables(folder: Path) -> set[str]:
         found = [yaml.safe_load(path.read_text()) for path in folder.glob("roles/*/defaults/main.yml")]

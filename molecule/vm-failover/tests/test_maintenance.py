@@ -39,7 +39,7 @@ def test_vms_migrate_back_to_their_node_after_maintenance(site, play):
 
 @pytest.mark.soak
 def test_interrupted_os_update_is_finished_by_the_next_run(site, play):
-    """The run was killed after the last package: none is left to install, and the node is disabled."""
+    """The maintain run was killed after its last package: none is left to install, and the node is still disabled."""
     update = ("maintain", "maintain_host=node1", "maintain_update=true")
     play(*update)
     site.call("one.host.status", site.hosts()["node1"][0], DISABLE)
@@ -67,7 +67,7 @@ def test_paused_ha_neither_fences_nor_restarts_until_it_is_resumed(site, play):
 
 @real_only
 @pytest.mark.soak
-def test_snapshot_does_not_cancel_a_pending_vm_start(site):
+def test_disk_snapshot_does_not_cancel_the_pending_restart_of_a_powered_off_vm(site):
     """A disk snapshot overwrites the history record which shows that the HA manager powered the VM off."""
     vm, leader = site.start("waiting", node="node1"), site.leader().name
     began = time.monotonic()

@@ -51,13 +51,13 @@ def test_storage_outage_on_all_nodes_fences_none(site):
         network.switch(server, "down")
     assert wait_for(lambda: site.bmcs.fenced, bool, OUTAGE_S) == []
     trial.heal(site)
-    # The nodes reconnect one after the other, and the last must not look like the only one without storage.
+    # The nodes regain the storage one after the other, and the last must not be fenced as the only one without it.
     assert wait_for(lambda: site.bmcs.fenced, bool, 20) == []
     assert [qemu.running(site, vm) for vm in vms] == before
 
 
 def test_two_unresponsive_nodes_are_reported_but_not_fenced(site):
-    """Simulates a switch failure."""
+    """Two nodes become unresponsive at once, as in a switch failure."""
     nodes = site.lab.of(NODE)
 
     def outage():

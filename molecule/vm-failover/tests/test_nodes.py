@@ -12,7 +12,10 @@ from tests.support.zone.api import wait_for
 
 @pytest.mark.parametrize("fault", faults([*trial.FAULTS, *trial.PARTIAL], once=trial.PARTIAL))
 def test_vm_survives_its_nodes_failure(site, fault, figures):
-    """A VM without failover stays off. For the disk fault it is stopped first: a running VM would prevent fencing."""
+    """A second VM has failover disabled and stays off.
+
+    It is stopped before a disk fault, or it would prevent fencing.
+    """
     left = site.instantiate("left", f'{IDLE}NEBULA_HA_FAILOVER = "NO"', "node1")
     if fault == "disk":
         site.power_off(left)
@@ -51,7 +54,7 @@ def test_a_powered_off_vm_of_a_dead_node_can_be_resumed(site):
 @real_only
 @pytest.mark.parametrize("action", ["poweroff", "poweroff-hard"])
 def test_a_vm_that_is_stopped_while_its_node_is_dead_stays_off(site, action):
-    """OpenNebula accepts the command, and drops it when the driver fails."""
+    """OpenNebula accepts the stop command for a VM on a dead node, and forgets it when the driver fails."""
     stopped, witness = site.instantiate("stopped", IDLE, "node1"), site.instantiate("witness", IDLE, "node1")
     site.bmcs.defective.add("node1")
     trial.power(site, stopped)
@@ -94,7 +97,7 @@ def test_higher_priority_vm_fails_over_when_capacity_is_short(site, play):
 
 
 def test_oneadmin_ssh_to_nodes_has_a_connect_timeout(deployed):
-    """Other users and other targets have no such timeout."""
+    """The SSH connect timeout applies only to oneadmin, and only to connections to nodes."""
     leader = deployed.leader().name
 
     def limited(user, host):

@@ -20,7 +20,7 @@ def rebalancing(site, play):
 
 
 @pytest.mark.usefixtures("rebalancing")
-def test_rebalancing_live_migrates_a_vm_but_not_those_blocked_from_drs(site):
+def test_drs_rebalancing_live_migrates_a_vm_but_not_those_with_onedrs_blocked(site):
     blocked = [site.instantiate(f"blocked-{n}", f'{IDLE}{LARGE}ONEDRS_BLOCKED = "YES"', "node1") for n in (1, 2)]
     vm = site.start("movable", LARGE, "node1")
 

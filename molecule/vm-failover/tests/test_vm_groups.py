@@ -10,7 +10,8 @@ from tests.support.guests.scenario import GROUP, responds
 from tests.support.zone.api import wait_for
 
 MEMBER = f'VMGROUP = [ VMGROUP_NAME = "{GROUP}", ROLE = "app" ]'
-# Well below the time of a failover. A guest is slow while its neighbour boots on the same cores.
+# The application's longest allowed pause, well below the time of a failover. It is not zero, because a guest is slow
+# while another boots on the same cores.
 LONGEST_PAUSE_S = 10.0
 
 
@@ -23,7 +24,7 @@ def longest_pause(address, during):
 
 
 @pytest.mark.soak
-def test_anti_affine_vms_share_the_surviving_node_and_are_separated_again(site, play, figures, tmp_path):
+def test_anti_affine_vms_share_the_surviving_node_until_the_failed_node_returns(site, play, figures, tmp_path):
     """Outages are not measured while health.yml runs, because it starves the emulated guests of CPU time."""
     first, second = site.start("web-1", MEMBER, "node1"), site.start("web-2", MEMBER, "node2")
 

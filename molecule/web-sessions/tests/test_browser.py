@@ -52,7 +52,7 @@ let lit = 0;
 for (let at = 0; at < bytes.length; at += 4) lit += bytes[at] + bytes[at + 1] + bytes[at + 2] > 300;
 return lit;
 """
-TEXT = 200  # the pixels of a few words
+TEXT = 200  # the number of lit pixels that a few words on the console have
 REQUEST_STATUS = """
 const done = arguments[0];
 const signal = AbortSignal.timeout(5000);
@@ -155,7 +155,7 @@ def test_uploaded_image_is_intact_in_the_datastore(
 def test_login_survives_the_loss_of_the_web_host(
     browser: WebSession, guest: str, lab: Lab, cloud: Any, endpoints: Mapping[str, str], figures: list[str]
 ) -> None:
-    """The console works again after a reload."""
+    """The VM's console works again after a reload of the page."""
     assert browser.console(guest) > TEXT
     person = FireEdgeUser(cloud.web, cloud.ca, {one["name"]: one["value"] for one in browser.driver.get_cookies()})
     assert person.check_session() == 200

@@ -87,12 +87,12 @@ def zone(bare: Members, manual_seconds: float) -> Members:
 
 
 def test_new_zone_starts_its_servers_in_parallel(first_start: float, manual_seconds: float, figures: list[str]) -> None:
-    """The baseline is the manual procedure, which adds the servers one by one."""
+    """The time to form a zone is compared with the manual procedure, which adds the servers one by one."""
     figures.append(f"zone of 5 by site.yml: {first_start:.1f} s; of 3, one after the other: {manual_seconds:.1f} s")
     assert first_start < 2 * manual_seconds
 
 
-def test_existing_zone_is_refused_without_one_adopt(zone: Members) -> None:
+def test_manually_built_zone_is_refused_unless_the_variable_one_adopt_is_set(zone: Members) -> None:
     """Preflight's message tells the operator to set one_adopt."""
     refused = zone.play("preflight", THREE, one_adopt=False)
     assert refused.returncode != 0
@@ -105,12 +105,12 @@ def adopted(zone: Members) -> Step:
     return under_writes(zone, "adopted-", THREE, lambda: zone.play("site", THREE), zone.endpoints(THREE))
 
 
-def test_zone_keeps_serving_during_the_adoption(adopted: Step, figures: list[str]) -> None:
+def test_manually_built_zone_keeps_serving_while_site_adopts_it(adopted: Step, figures: list[str]) -> None:
     """While one server restarts, writes continue on the others."""
     check(adopted, "adopted", figures)
 
 
-def test_a_second_run_after_the_adoption_changes_nothing(zone: Members, adopted: Step) -> None:
+def test_second_run_after_adopting_a_manually_built_zone_changes_nothing(zone: Members, adopted: Step) -> None:
     again = zone.play("site", THREE).must_succeed()
     assert not any(again.changed.values()), again.changes
 
@@ -124,7 +124,7 @@ def foreign(zone: Members, adopted: Step) -> Frontend:
 
 
 def test_joining_hosts_database_is_not_replaced_if_it_has_its_own_data(zone: Members, foreign: Frontend) -> None:
-    """The error lists the rows and names the override, and the zone is unchanged."""
+    """The error lists the joining host's own rows and the variable that allows their loss. The zone is unchanged."""
     refused = zone.play("site", FIVE)
     said = " ".join(refused.failures)
     assert refused.returncode != 0
@@ -190,7 +190,7 @@ def fall_behind_the_log(zone: Members, _lab: Lab) -> Frontend:
 
 
 def skip(zone: Members, frontend: Frontend) -> Frontend:
-    """Make a server skip one record, as happens when an isolated leader returns."""
+    """Make a server skip one Raft record, as happens when an isolated leader returns."""
     api.ask(zone.leads(FIVE).endpoint, zone.session, "one.document.allocate", 'NAME = "skipped"', 4200)
     api.ask(zone.leads(FIVE).endpoint, zone.session, "one.document.allocate", 'NAME = "after it"', 4200)
     assert api.wait_for(lambda: database.documents(frontend.machine, "after it"), bool, 20)
@@ -206,12 +206,12 @@ def skip(zone: Members, frontend: Frontend) -> Frontend:
 
 
 def skip_following(zone: Members, _lab: Lab) -> Frontend:
-    """Make a follower skip a record."""
+    """Make a follower skip a Raft record."""
     return skip(zone, zone.follower(FIVE))
 
 
 def skip_leading(zone: Members, _lab: Lab) -> Frontend:
-    """Make the leader skip a record, so that it must not be the source of a copy."""
+    """Make the leader skip a Raft record, so that its database must not be copied to other servers."""
     frontend = zone.leads(FIVE)
     skip(zone, frontend)
     others = [name for name in FIVE if name != frontend.name]
@@ -345,13 +345,15 @@ def test_removed_servers_are_stopped_and_deleted_from_the_zone(zone: Members, sh
     assert set(status.ids) == set(zone.endpoints(shrunk.rest))
 
 
-def test_site_converges_after_the_removal(zone: Members, shrunk: Removal) -> None:
-    """The first run shortens the election timeouts of servers whose rank has changed; the second changes nothing."""
+def test_site_stops_reporting_changes_after_the_removal_of_front_ends(zone: Members, shrunk: Removal) -> None:
+    """The first run shortens the election timeouts of servers that moved up in rank; the next changes nothing."""
     zone.play("site", shrunk.rest).must_succeed()
     again = zone.play("site", shrunk.rest).must_succeed()
     assert not any(again.changed.values()), again.changes
 
 
-def test_removed_servers_rejoin_without_confirmation(zone: Members, shrunk: Removal, figures: list[str]) -> None:
+def test_removed_front_ends_can_be_added_again_without_confirming_their_database_replacement(
+    zone: Members, shrunk: Removal, figures: list[str]
+) -> None:
     """The removed servers' databases are only outdated copies of the zone's."""
     check(under_writes(zone, "back-", FIVE, lambda: zone.play("site", FIVE)), "two come back", figures)

@@ -89,7 +89,7 @@ class BackupServer:
 
     @contextlib.contextmanager
     def full(self) -> Iterator[None]:
-        """Put the backups on a file system without free space. What is written there is kept."""
+        """Move the backups to a full file system during the block, and keep whatever is written there."""
         self.shell(
             "mkdir /run/real && mount --bind /srv/backups /run/real && mount -t tmpfs -o size=2g none /srv/backups && "
             "cp -a /run/real/. /srv/backups && "

@@ -32,7 +32,7 @@ class Service:
 
 @dataclasses.dataclass(frozen=True)
 class Ledger:
-    """A comparison of a client's writes with the contents of each database."""
+    """The result of comparing a client's writes with the documents in each database."""
 
     acknowledged: frozenset[str]
     missing: Mapping[str, frozenset[str]]  # database -> acknowledged names that it does not hold
@@ -72,7 +72,7 @@ class Pause:
 
     failing: float | None  # longest time from sending the first of a run of failed calls to the next success; 0 if none
     back: float | None  # seconds from the trigger to the success that ended that run
-    gap: float  # longest time without a success, as in Service
+    gap: float  # longest time without a successful call
     failed: int  # number of unsuccessful calls
 
 

@@ -13,12 +13,12 @@ from tests.support.pace import TIMEOUT_S
 
 
 @pytest.mark.parametrize(("count", "seconds"), [(0, 1), (5001, 1), (1, 0), (1, 61)])
-def test_count_or_duration_out_of_bounds_is_rejected(count: int, seconds: float) -> None:
+def test_aborting_client_rejects_a_count_or_duration_out_of_bounds(count: int, seconds: float) -> None:
     with pytest.raises(ValueError, match="the limit is"):
         abort("http://127.0.0.1:1/RPC2", count=count, seconds=seconds)
 
 
-def test_address_outside_local_links_is_never_contacted(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_aborting_client_never_contacts_an_address_outside_local_links(monkeypatch: pytest.MonkeyPatch) -> None:
     """When a lab's bridge is gone, the default route would still carry its traffic."""
     monkeypatch.setattr("socket.create_connection", lambda *_: pytest.fail("a connection was attempted"))
     with pytest.raises(NotReachedError, match="the lab is gone"):
@@ -26,8 +26,8 @@ def test_address_outside_local_links_is_never_contacted(monkeypatch: pytest.Monk
 
 
 @pytest.mark.parametrize("kind", KINDS)
-def test_every_abort_kind_ends_with_a_reset(kind: str) -> None:
-    """The server observes the resets, without TLS."""
+def test_every_way_of_aborting_a_call_ends_with_a_tcp_reset(kind: str) -> None:
+    """A plain TCP server, without TLS, observes how each aborted connection ends."""
     ends: list[str] = []
     with socket.create_server(("127.0.0.1", 0)) as server:
 
@@ -50,7 +50,7 @@ def test_every_abort_kind_ends_with_a_reset(kind: str) -> None:
     assert ends == ["a reset"]
 
 
-def test_refused_connections_are_counted() -> None:
+def test_aborting_client_counts_refused_connections() -> None:
     with socket.socket() as unused:
         unused.bind(("127.0.0.1", 0))
         assert abort(f"http://127.0.0.1:{unused.getsockname()[1]}/RPC2", count=50, seconds=MAX_SECONDS) == {

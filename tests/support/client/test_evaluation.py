@@ -25,7 +25,7 @@ FAULT = Fault(ordered=10.0, hit=10.5)
 TRIAL = [
     make("write", 9.0, "acknowledged"),
     make("write", 9.8, "acknowledged"),
-    make("write", 10.2, "acknowledged"),  # the fault is triggered but not yet in effect: the old leader still responds
+    make("write", 10.2, "acknowledged"),  # the fault has not taken effect yet: the old leader still responds
     make("write", 10.4, "unknown", took=1.5),
     make("write", 12.0, "failed"),
     make("write", 15.0, "acknowledged", took=0.5),
@@ -33,7 +33,7 @@ TRIAL = [
 ]
 
 
-def test_outage_is_measured_from_the_trigger_to_the_first_success_sent_after_the_fault() -> None:
+def test_outage_lasts_from_fault_injection_to_the_first_successful_call_sent_after_the_fault() -> None:
     """A success before the fault takes effect does not count: it came from the server that was about to fail."""
     service = measure_service(TRIAL, "write", FAULT)
     assert service.outage == pytest.approx(5.5)
@@ -42,14 +42,14 @@ def test_outage_is_measured_from_the_trigger_to_the_first_success_sent_after_the
     assert service.counts == {"acknowledged": 5, "unknown": 1, "failed": 1}
 
 
-def test_success_sent_before_the_fault_does_not_end_the_outage() -> None:
+def test_successful_call_sent_before_the_fault_does_not_end_the_outage() -> None:
     """A response in flight when the fault takes effect says nothing about the zone afterwards."""
     calls = [make("write", 10.4, "acknowledged", took=1.0), make("write", 14.0, "acknowledged")]
     assert measure_service(calls, "write", FAULT).outage == pytest.approx(4.02)
 
 
 def test_outage_without_recovery_is_none_not_zero() -> None:
-    """The longest gap then extends to the end of the log."""
+    """If the service never recovers, the longest gap extends to the end of the client's log."""
     service = measure_service(TRIAL[:5], "write", FAULT)
     assert service.outage is None
     assert service.longest_gap == pytest.approx(12.02 - 10.22)
@@ -62,21 +62,21 @@ def test_longest_gap_includes_a_second_outage_after_an_early_success() -> None:
     assert service.longest_gap == pytest.approx(20.0)
 
 
-def test_reads_and_writes_are_evaluated_separately() -> None:
+def test_read_and_write_outages_are_measured_separately() -> None:
     """Successful reads do not shorten the write outage."""
     calls = [*TRIAL, make("read", 10.6, "acknowledged")]
     assert measure_service(calls, "read", FAULT).outage == pytest.approx(0.62)
     assert measure_service(calls, "write", FAULT).outage == pytest.approx(5.5)
 
 
-def test_empty_log_is_not_a_success() -> None:
-    """A client that never ran cannot pass."""
+def test_empty_client_log_does_not_count_as_a_recovery() -> None:
+    """A client that made no call must not count as proof that the service recovered."""
     service = measure_service([], "write", FAULT)
     assert (service.outage, service.watched, service.before) == (None, 0.0, 0)
 
 
-def test_pause_is_measured_from_the_first_failed_call_to_the_next_success() -> None:
-    """Neither the successes between the trigger and the first failure nor failures before the trigger count."""
+def test_service_pause_is_measured_from_the_first_failed_call_to_the_next_success() -> None:
+    """The pause includes neither successful calls between the fault and the first failure, nor earlier failures."""
     calls = [make("write", 8.0, "failed"), make("write", 10.1, "acknowledged"), make("write", 10.2, "unknown", 1.5)]
     calls += [make("write", 10.3, "failed"), make("write", 12.4, "acknowledged"), make("write", 13.0, "acknowledged")]
     pause = measure_pause(calls, "write", FAULT)
@@ -86,15 +86,15 @@ def test_pause_is_measured_from_the_first_failed_call_to_the_next_success() -> N
     assert pause.failed == 2
 
 
-def test_isolated_success_does_not_hide_a_longer_pause() -> None:
+def test_single_successful_call_between_failures_does_not_hide_a_longer_outage() -> None:
     """A server that stops gracefully answers some calls between failures."""
     calls = [make("write", moment, "failed") for moment in (10.0, 10.4, 10.6)]
     calls += [make("write", moment, "acknowledged") for moment in (10.2, 13.6)]
     assert measure_pause(calls, "write", FAULT).failing == pytest.approx(3.22)
 
 
-def test_pause_is_zero_without_failures_and_none_without_recovery() -> None:
-    """A call in flight when the fault takes effect counts toward the pause."""
+def test_service_pause_is_zero_without_failed_calls_and_none_without_recovery() -> None:
+    """A failed call that was in flight when the fault took effect counts as the start of an outage."""
     assert measure_pause([make("write", 11.0, "acknowledged")], "write", FAULT).failing == 0
     assert measure_pause([make("write", 9.9, "unknown", took=1.5)], "write", FAULT).failing is None
 
@@ -110,7 +110,7 @@ HELD = ["p-9", "p-9.8", "p-10.2", "p-15", "p-40.5", "somebody-elses", "somebody-
 
 
 def test_write_check_passes_if_every_database_has_each_acknowledged_write_once() -> None:
-    """Documents with another prefix are ignored, even if duplicated."""
+    """Documents whose names lack the client's prefix are ignored, even if duplicated."""
     ledger = compare_writes(TRIAL, {"fe1": HELD, "fe2": HELD}, "p-")
     assert ledger.sound
     assert len(ledger.acknowledged) == 5
@@ -138,18 +138,18 @@ def test_applied_write_with_unknown_outcome_is_allowed_and_counted() -> None:
 
 
 def test_write_check_fails_on_a_document_that_the_client_never_wrote() -> None:
-    """Another writer used the client's prefix, so the ledger cannot be trusted."""
+    """If another writer used the client's name prefix, the comparison with the databases cannot be trusted."""
     assert not compare_writes(TRIAL, {"fe1": [*HELD, "p-999"]}, "p-").sound
 
 
-def test_log_with_duplicate_names_is_rejected() -> None:
+def test_client_log_with_duplicate_document_names_is_rejected() -> None:
     """Without unique names, a duplicated write could not be distinguished from two writes."""
     with pytest.raises(ValueError, match="twice"):
         compare_writes([*TRIAL, make("write", 50.0, "acknowledged", name="p-9")], {"fe1": HELD}, "p-")
 
 
 def test_call_round_trips_through_its_log_line() -> None:
-    """Empty lines are skipped. Any other line that is not a call is an error."""
+    """Empty lines of the client's log are skipped. Any other line that is not a call is an error."""
     assert from_lines([TRIAL[3].to_line() + "\n", "\n"]) == [TRIAL[3]]
     with pytest.raises(TypeError):
         from_lines(['{"kind": "write"}'])

@@ -30,7 +30,7 @@ def test_slow_responses_do_not_reduce_the_rate_and_errors_are_counted() -> None:
         began = time.monotonic()
         with load(base, "", 20, TIMEOUT_S) as generator:
             wait_until("20 open requests", lambda: len(received) >= 20)
-            # After a stall, the generator catches up.
+            # After a stall, the load generator sends the overdue requests to keep its average rate.
             wait_until("the rate", lambda: len(generator._futures) > 15 * (time.monotonic() - began))
             status[0] = 503
             turned = time.time()
@@ -46,6 +46,6 @@ def test_slow_responses_do_not_reduce_the_rate_and_errors_are_counted() -> None:
 
 
 @pytest.mark.parametrize("pace", [0, 51])
-def test_rate_out_of_bounds_is_rejected(pace: int) -> None:
+def test_load_generator_rejects_a_request_rate_out_of_bounds(pace: int) -> None:
     with pytest.raises(ValueError, match="requests per second"):
         Load("http://127.0.0.1:1", "", pace, 1)

@@ -101,7 +101,7 @@ def test_every_acknowledged_write_reached_the_zone_once(run: Run) -> None:
     assert len(set(zone.names)) == len(zone.names) >= 5
 
 
-def test_hung_write_is_unknown_not_retried_and_does_not_delay_others(run: Run) -> None:
+def test_hung_write_has_an_unknown_outcome_is_not_retried_and_delays_no_other_write(run: Run) -> None:
     zone, over = Zone(), threading.Event()
 
     def hang_once(method: str, arguments: list[object]) -> object:
@@ -132,19 +132,19 @@ def test_write_without_a_response_times_out(run: Run) -> None:
 
 
 def test_write_to_a_dead_server_is_a_definite_failure(run: Run) -> None:
-    """Nothing was sent, so the outcome is certain."""
+    """A write whose connection was refused was never sent, so it certainly failed."""
     writes = [entry for entry in run(f"http://127.0.0.1:{free_port()}/RPC2", bool) if entry.kind == "write"]
     assert {entry.outcome for entry in writes} == {"failed"}
     assert all("not reached" in entry.reason for entry in writes)
 
 
-def test_address_outside_local_links_is_never_contacted(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_load_client_never_contacts_an_address_outside_local_links(monkeypatch: pytest.MonkeyPatch) -> None:
     """If a lab and its bridge are removed while the client runs, no packet may leave this host."""
     monkeypatch.setattr("http.client.HTTPConnection.connect", lambda self: pytest.fail(f"{self.host} was contacted"))
     assert call("http://198.51.100.10:2633/RPC2", "system.listMethods", (), 1).outcome == "failed"
 
 
-def test_closed_connection_gives_unknown_outcome() -> None:
+def test_call_whose_connection_closes_without_a_response_has_an_unknown_outcome() -> None:
     """The write may have been applied although no response arrived."""
     with serve(lambda *_: None) as endpoint:
         assert call(endpoint, "one.document.allocate", ("s", "t", 1), TIMEOUT_S).outcome == "unknown"
@@ -158,7 +158,7 @@ def test_rejected_call_fails_with_oneds_message() -> None:
 
 
 def test_client_stops_at_the_time_in_the_stop_file_or_at_its_time_limit(tmp_path: Path) -> None:
-    """The test that injects the fault sets the stop time. Without it, the time limit applies."""
+    """The test that injects a fault tells the client when to stop. Otherwise the client's time limit applies."""
     stop = tmp_path / "stop"
     stop.write_text(f"{time.time() + 0.5}")
     with serve(Zone()) as endpoint:
@@ -168,7 +168,7 @@ def test_client_stops_at_the_time_in_the_stop_file_or_at_its_time_limit(tmp_path
             assert time.monotonic() - started < TIMEOUT_S / 2
 
 
-def test_credentials_are_not_in_log_or_plan_repr(run: Run) -> None:
+def test_credentials_appear_neither_in_the_client_log_nor_in_the_repr_of_its_settings(run: Run) -> None:
     with serve(lambda *_: [False, "no", 256]) as endpoint:
         assert "secret-of-the-test" not in "".join(entry.to_line() for entry in run(endpoint, bool))
     assert "secret-of-the-test" not in repr(Plan("x", SESSION, "p-"))
@@ -192,7 +192,7 @@ def test_reads_use_their_own_endpoint_and_interval(run: Run) -> None:
 @pytest.mark.parametrize(
     "broken", [{"seconds": 0}, {"seconds": 1801}, {"interval": 0.0}, {"read_interval": 0.01}, {"server": ""}]
 )
-def test_load_plan_without_a_server_or_outside_the_limits_is_rejected(broken: dict[str, object]) -> None:
+def test_load_client_settings_without_a_server_or_outside_the_limits_are_rejected(broken: dict[str, object]) -> None:
     """Load on a zone is bounded in count and time."""
     with pytest.raises(ValueError, match="needs a server"):
         Plan(**{"server": "x", "session": "s", "prefix": "p-", **broken})  # type: ignore[arg-type]

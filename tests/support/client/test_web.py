@@ -68,8 +68,8 @@ def test_lost_session_is_detected_and_login_starts_a_new_one() -> None:
         assert browser.page().outcome == "acknowledged"
 
 
-def test_wrong_password_error_page_and_dead_server_are_failures() -> None:
-    """None of these failures is mistaken for a lost session."""
+def test_wrong_password_error_page_and_dead_server_count_as_failures_not_as_lost_sessions() -> None:
+    """A wrong password, an error page and a dead server are not mistaken for a lost session."""
     site = Site()
     with site.served() as base:
         assert Browser(base, "oneadmin:other", "", TIMEOUT_S).login().outcome == "failed"
@@ -99,14 +99,17 @@ ONE, TWO = Sessions(1, 2.3), Sessions(2, 4.1)
     ],
 )
 def test_sessions_lost_after_the_fault_are_counted(pages: list[Call], expected: Sessions) -> None:
-    """Recovery is the first page after the last loss. Errors and losses before the fault do not count."""
+    """Sessions have recovered at the first page after the last lost one. Failures before the fault do not count."""
     found = count_lost_sessions(pages, FAULT)
     assert found.lost == expected.lost
     assert found.holds_after == pytest.approx(expected.holds_after)
 
 
-def test_balancer_periods_distinguish_a_failover_from_alternating_balancers() -> None:
-    """A failover gives two turns, and alternation three or more. Responses without the header are ignored."""
+def test_sequence_of_responding_balancers_distinguishes_a_failover_from_vip_flapping() -> None:
+    """The responding balancer changes once in a failover, and more often if two alternate.
+
+    Responses without the header that names the balancer are ignored.
+    """
     moved = [page(1), page(2), page(3, "failed", ""), page(4, balancer="lb2")]
     assert [turn.balancer for turn in list_balancer_periods(moved)] == ["lb1", "lb2"]
     assert (list_balancer_periods(moved)[0].first, list_balancer_periods(moved)[0].last) == (1, 2.1)

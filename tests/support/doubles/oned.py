@@ -25,10 +25,11 @@ class Refused(Exception):
 class ApiDispatcher:
     """Base class that dispatches API calls to methods by name: `_host_allocate` serves one.host.allocate."""
 
-    # Injected faults by method: "drop" (applied, no response), "lose" (not applied, no response), or an error message.
+    # Injected faults by API method: "drop" (applied, no response), "lose" (not applied, no response), or an error
+    # message.
     trouble: dict[str, str] = field(default_factory=dict)
     calls: list[str] = field(default_factory=list)
-    # The accepted credentials.
+    # The credentials that this oned accepts.
     sessions: set[str] = field(default_factory=lambda: {SESSION})
 
     def __post_init__(self) -> None:
@@ -87,7 +88,7 @@ class Oned(ApiDispatcher):
     index: int = 50
     # The servers to which this one replicates its writes.
     followers: list[Oned] = field(default_factory=list)
-    # Seconds until a change becomes visible.
+    # Seconds until a write becomes visible to reads.
     delay: float = 0.0
     password: str = digest(SESSION)
 

@@ -44,7 +44,7 @@ class Pools(ApiDispatcher):
     nodes: list[Node] = field(default_factory=list)
     datastores: dict[int, dict[str, str]] = field(default_factory=dict)
     clusters: dict[str, int] = field(default_factory=lambda: {"default": 0, "other": 100})
-    # The states of a host that is added, or enabled after it was offline.
+    # The successive states that queries return for a host that is added, or enabled after it was offline.
     probes: list[int] = field(default_factory=lambda: [INIT, MONITORED])
     probes_of: dict[str, list[int]] = field(default_factory=dict)
     # Attributes that an update accepts but does not change.

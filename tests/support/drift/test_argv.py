@@ -12,7 +12,7 @@ from tests.support.drift.argv import Watch
 
 
 def test_secret_in_process_arguments_is_detected() -> None:
-    """The process lives for two polls. The findings must not contain the secret."""
+    """The process with the secret lives for two polls. The watcher's findings must not contain the secret."""
     secret = uuid.uuid4().hex
     command = ["sh", "-c", "read line", f"--password={secret}"]
     with Watch([uuid.uuid4().hex, secret]) as watch, subprocess.Popen(command, stdin=subprocess.PIPE):
@@ -32,7 +32,7 @@ def test_secret_in_environment_or_stdin_is_not_flagged() -> None:
 
 
 @pytest.mark.parametrize("secrets", [[], ["short"], ["long-enough-1", ""]])
-def test_missing_or_short_secrets_are_rejected(secrets: list[str]) -> None:
+def test_command_line_watcher_rejects_missing_or_short_secrets(secrets: list[str]) -> None:
     """An empty secret would match every command line, and an empty list none."""
     with pytest.raises(ValueError, match="at least 8"):
         Watch(secrets)

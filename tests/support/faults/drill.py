@@ -40,7 +40,7 @@ KILLED = "oned killed"
 STOPPED = "oned stopped"
 CUT = "link cut"
 FROZEN = "machine frozen"
-# Beyond the four guaranteed faults: a freeze of oned alone, and a power cut during mass client aborts.
+# Two faults beyond the four basic ones: a freeze of oned alone, and a power cut during mass client aborts.
 HUNG = "oned frozen"
 ABORTS = "machine killed under aborts"
 FAULTS = (FROZEN, CUT, STOPPED, KILLED, ABORTS)
@@ -52,7 +52,8 @@ BALANCERS_SOCKET = "/run/haproxy/admin.sock"
 HOOK, HOOKS_LOG = "/usr/local/bin/drill-hook", "/var/lib/one/drill-hook.log"
 
 HEALTHY_WITHIN = 90.0
-# A newly started server does not request votes yet, so its election timeout would not determine the outage.
+# Seconds that each oned must have run before a fault. A newly started one does not request votes yet, so its election
+# timeout would not determine the outage.
 WARMED_UP = 18.0
 SERVICES_WITHIN = 15.0
 MIN_FAULT_S = 8.0  # minimum seconds before the fault is undone
@@ -80,7 +81,10 @@ class Case:
 
 
 def cases(profiles: str, trials: int, faults: Sequence[str] = FAULTS) -> list[Case]:
-    """Parse `fast:10,upstream:3`. A profile without a count gets `trials`. The first KILLED case is thorough."""
+    """Parse PROFILE:COUNT pairs into trials; `trials` is the default count.
+
+    The first trial that kills oned also runs the slow checks.
+    """
     found: list[Case] = []
     for word in profiles.split(","):
         name, _, count = word.strip().partition(":")
@@ -145,8 +149,8 @@ class Trial:
     processes: Mapping[str, str]
     held: Mapping[str, list[str]]
     unapplied: Mapping[str, list[str]]
-    agent_logs: Mapping[str, Any]  # the log facts that each server's agent reports
-    named: Mapping[str, set[str]]  # the servers that each agent reports for skipped records
+    agent_logs: Mapping[str, Any]  # the state of its Raft log that each server's agent reports
+    named: Mapping[str, set[str]]  # by agent, the servers that it reports as having skipped records
     aborted: Counter[str]
     ran: list[float]  # times at which the hook ran on the new leader
     measured: Mapping[str, int]

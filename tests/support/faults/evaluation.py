@@ -104,7 +104,7 @@ class Record:
     lost: int  # elections without a winner, in the logs of the survivors
     collided: bool
     services: float | None  # seconds from the election until all leader services run on the new leader
-    skipped: int  # records that the old leader never applied
+    skipped: int  # Raft records that the old leader never applied
     acknowledged: int
     missing: int  # acknowledged writes missing from the leader's database or from a majority of databases
     unanswered: int  # unacknowledged writes that were applied
@@ -118,7 +118,7 @@ class Record:
 
 
 def broken(records: Iterable[Record], profile: str, limits: Mapping[str, float]) -> list[str]:
-    """Describe each fault of the profile that has no trial, or whose median ratio exceeds its limit."""
+    """Describe each fault that has no trial, or whose median outage in election timeouts exceeds its limit."""
     found = []
     for fault, limit in limits.items():
         ratios = [record.ratio for record in records if (record.profile, record.fault) == (profile, fault)]

@@ -35,7 +35,7 @@ def observations(*seen: object) -> list[Observation]:
 
 
 def test_election_timeout_is_read_from_the_raft_block() -> None:
-    """Comments and other blocks are ignored. A file with no such value, or with two, is rejected."""
+    """Comments and other blocks of oned.conf are ignored. A file with no election timeout, or with two, is rejected."""
     assert evaluation.election_timeout(CONF) == 3.0
     assert evaluation.election_timeout("RAFT=[LIMIT_PURGE=1,ELECTION_TIMEOUT_MS=2000]") == 2.0
     for broken in ("", CONF + CONF):
@@ -64,7 +64,7 @@ def test_split_vote_is_detected_in_the_logs(logs: Mapping[str, str], expected: b
 
 
 def test_elected_server_is_the_first_leader_in_a_higher_term() -> None:
-    """Candidates, leaders of the old term and unresponsive servers are ignored."""
+    """Candidates, leaders of the old term and unresponsive servers do not count as the newly elected leader."""
     seen = observations(
         {"a": None, "b": raft_status(FOLLOWER, 4)},
         {"a": raft_status(LEADER, 4), "b": raft_status(CANDIDATE, 5)},
@@ -79,8 +79,8 @@ UP, DOWN = {"flow": "active", "gate": "active"}, {"flow": "inactive", "gate": "f
 PART = {"flow": "active", "gate": "activating"}
 
 
-def test_units_are_classified_as_all_running_or_all_stopped() -> None:
-    """A unit that is starting or stopping counts as neither, and so does an unresponsive host."""
+def test_systemd_units_are_classified_as_all_running_or_all_stopped() -> None:
+    """A starting or stopping unit counts as neither running nor stopped, as do the units of an unresponsive host."""
     assert [evaluation.all_run(units) for units in (UP, PART, DOWN, None, {})] == [True, False, False, False, False]
     assert [evaluation.none_runs(units) for units in (UP, PART, DOWN, None, {})] == [False, False, True, False, False]
 
@@ -94,7 +94,7 @@ def test_holds_since_returns_the_time_from_which_the_condition_stayed_true() -> 
     assert evaluation.holds_since([], evaluation.all_run) is None
 
 
-def test_server_counts_as_routed_to_while_haproxy_reports_up() -> None:
+def test_server_counts_as_receiving_traffic_while_haproxy_reports_it_up() -> None:
     """`UP 1/2` counts as up, and so does a server that HAProxy does not list. Polls without a response are ignored."""
     seen = observations({"api/a": "UP"}, {"api/a": "UP 1/2"}, {"api/a": "DOWN"}, {"api/a": "MAINT"}, {}, None)
     assert [observation.at for observation in evaluation.taken(seen, "api/a")] == [100.0, 101.0, 104.0]
@@ -104,7 +104,7 @@ RECORD = Record("default", KILLED, 0, "a", "b", 4.0, 4.4, 4.5, 4.5, 0.2, 1, 0, F
 
 
 def test_median_outage_is_compared_with_the_limit_per_fault() -> None:
-    """Other profiles and faults are ignored. Having no trials fails, and so does an outage that never ended."""
+    """Only trials of the given profile and fault count. The check fails without trials, or if an outage never ended."""
     slow, never = dataclasses.replace(RECORD, failing=5.2), dataclasses.replace(RECORD, failing=None)
     assert RECORD.ratio == pytest.approx(1.1)
     limits = {KILLED: 1.2}
@@ -116,7 +116,7 @@ def test_median_outage_is_compared_with_the_limit_per_fault() -> None:
 
 
 def test_drill_trials_are_selected_by_profiles_and_environment_variables() -> None:
-    """Each fault runs as often as its profile says, and one trial is thorough. The default is each fault once."""
+    """Each fault runs as often as its timing profile says, by default once. One trial also runs the slow checks."""
     found = cases("default:2,upstream", 3)
     assert [case.profile for case in found].count("default") == 2 * len(FAULTS)
     assert [case.profile for case in found].count("upstream") == 3 * len(FAULTS)

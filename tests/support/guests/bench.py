@@ -1,6 +1,4 @@
-"""Trial results for make bench, one per line. GUESTS_TRIALS sets the number of trials; recorded ones count
-toward it.
-"""
+"""Store trial results for make bench. GUESTS_TRIALS sets the number of trials, including those already stored."""
 
 from __future__ import annotations
 

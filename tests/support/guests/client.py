@@ -10,7 +10,7 @@ from collections.abc import Sequence
 
 from tests.support.client.rpc import NotAnsweredError, NotReachedError, request
 
-# A lost SYN is retransmitted after a second, so a longer timeout would measure that delay.
+# The request timeout is below a second, or it would measure TCP's retransmission of a lost SYN.
 EVERY_S, REQUEST_TIMEOUT_S = 0.05, 0.4
 
 

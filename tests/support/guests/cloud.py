@@ -95,7 +95,7 @@ class Guest:
     state: tuple[int, int]
     node: str
     address: str
-    # Whether the VM has left all its earlier nodes. The pool document lacks this information.
+    # Whether the VM has left all its earlier nodes, which OpenNebula's VM pool listing does not show.
     came: bool
     # The number of history records: one more for each migration, and for each start from POWEROFF.
     records: int = 0

@@ -37,7 +37,7 @@ class Outage:
     """The outage that the clients measured. Times are in seconds."""
 
     fault: str
-    # The longest pause of a VM on a surviving host, and the time until the last of the other VMs responded again.
+    # Seconds of the longest pause of a VM on a surviving host, and until the failed hosts' last VM responded again.
     stall: float
     back: float
     # The longest time without an acknowledged API write, within 30 s of the fault.

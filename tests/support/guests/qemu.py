@@ -21,7 +21,7 @@ STARTTIME = 19
 class Process:
     node: str
     pid: int
-    # On the clock of time.monotonic().
+    # The process's start time, on the clock of time.monotonic().
     started: float = dataclasses.field(compare=False)
 
 

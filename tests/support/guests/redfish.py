@@ -27,7 +27,7 @@ class BmcServer(ThreadingHTTPServer):
         super().__init__((str(lab.gateway), 0), Handler)
         self.lab = lab
         self.login = "Basic " + base64.b64encode(f"{user}:{password}".encode()).decode()
-        # Whether every request fails.
+        # Whether the BMCs fail every request.
         self.broken = False
         # The hosts that ignore power-on requests, and the hosts that were powered off.
         self.defective: set[str] = set()

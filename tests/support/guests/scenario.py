@@ -25,7 +25,7 @@ IDLE = 'OS = [ ARCH = "x86_64" ]\n'
 RESTARTS = 2
 # Seconds in which the HA manager would have restarted a VM.
 QUIET_S = 15.0
-# RUNNING, POWEROFF, HOLD, UNKNOWN, BOOT_FAILURE and PROLOG_FAILURE.
+# The VM states RUNNING, POWEROFF, HOLD, UNKNOWN, BOOT_FAILURE and PROLOG_FAILURE.
 TERMINABLE = (RUNNING, POWEROFF, (2, 0), (3, 16), (3, 36), (3, 39))
 
 real_only = pytest.mark.usefixtures("real_opennebula")
@@ -82,7 +82,7 @@ def reset(site: Site) -> None:
     def terminate() -> list[Guest]:
         left = list(site.guests().values())
         for guest in left:
-            # The call is refused if the HA manager has changed the state meanwhile, and repeated in the next round.
+            # oned refuses the termination if the HA manager has just changed the VM's state; the next poll repeats it.
             if guest.state in TERMINABLE:
                 call(site.api, "one.vm.action", (site.session, "terminate-hard", guest.number), CALL_S, site.ca)
         return left

@@ -18,7 +18,7 @@ from tests.support.zone.api import wait_for
 # Seconds within which the VM must respond again, and seconds of normal service before and after the fault.
 BACK_WITHIN = 75.0
 STEADY_S = 3.0
-# The additional seconds for faults that take longer to detect or to pass.
+# By fault, the additional seconds allowed for the VM's return, because detecting or ending the fault takes longer.
 SLOWER = {"hang": 25.0, "storage": 60.0, "disk": 30.0, "reboot": 60.0}
 # A fault that is injected on a node ends after this time, unless fencing has ended it.
 FAULT_S = 180
@@ -122,7 +122,7 @@ def disk(site: Site, guest: Guest) -> None:
 
 
 def reboot(site: Site, guest: Guest) -> None:
-    """An operator reboots the node without `maintain`. The timer lets ssh end first."""
+    """Reboot the node as an operator would without `maintain`, after a delay that lets the ssh session end."""
     site.shell(guest.node, "systemd-run --on-active=1 --timer-property=AccuracySec=100ms systemctl reboot")
 
 

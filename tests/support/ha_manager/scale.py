@@ -67,7 +67,7 @@ def list_ids(numbers: range) -> str:
 
 @dataclass
 class Zone(ApiDispatcher):
-    """A read-only oned. Pairs of VMs are anti-affine, and one name needs Python's widest string representation."""
+    """A read-only oned with anti-affine VM pairs. One VM name makes Python use 4 bytes per character for the pool."""
 
     def __post_init__(self) -> None:
         super().__post_init__()

@@ -23,7 +23,7 @@ from tests.support.doubles.pools import ERROR, MONITORED, Node, Pools, attribute
 # STATE and LCM_STATE.
 RUNNING, UNKNOWN, POWEROFF, BOOT_FAILED = (3, 3), (3, 16), (8, 0), (3, 36)
 SHUTDOWN_POWEROFF, BOOT_POWEROFF, MIGRATING = (3, 18), (3, 20), (3, 4)
-# Actions in the history, and user IDs.
+# The codes of the actions in a VM's history records, and user IDs.
 MIGRATE, RESUME, POWEROFF_HARD, MONITOR, BACKUP = 1, 11, 20, 44, 50
 ADA, MANAGER = 5, 6
 USERS = {"oneadmin": 0, "ada": ADA, account.NAME: MANAGER}
@@ -50,13 +50,13 @@ class Cloud(Pools):
     marks: dict[int, str] = field(default_factory=dict)
     capacity: int = 9_999_999
     dead: set[int] = field(default_factory=set)
-    # How many starts on another node fail because the storage keeps the disk locked, and the result of a resume.
+    # The number of starts on another node that fail on a locked disk, and the state that a resumed VM reaches.
     locked: int = 0
     resumes_to: tuple[int, int] = RUNNING
     # The level and owner of each VM lock, and the hosts' records of released locks.
     locks: dict[int, tuple[int, int]] = field(default_factory=dict)
     unlocked: dict[int, str] = field(default_factory=dict)
-    # VMs that reject all commands for another reason.
+    # VMs for which oned rejects all commands, even without a lock.
     rejecting: set[int] = field(default_factory=set)
     has_account: bool = False
     templates: dict[int, dict[str, str]] = field(default_factory=dict)
@@ -91,7 +91,7 @@ class Cloud(Pools):
         self.gone.setdefault(number, outcome)
 
     def back_up(self, number: int) -> None:
-        """Record a backup, which takes over the last record and leaves a copy without its user."""
+        """Record a backup as oned does: overwrite the VM's last history record, and append a copy without a user."""
         last = self.history(number)[-1]
         self.history(number).append({**last, "UID": -1})
         last.update(ACTION=BACKUP, UID=ADA)
@@ -246,7 +246,7 @@ class Site:
     config: Config
     session: str = SESSION
     unreachable: set[str] = field(default_factory=set)
-    # When each node mounted the shared storage, or None, and reports that replace those of the monitor.
+    # When each node mounted the shared storage (None: not yet), and stale agent reports to use instead of current ones.
     mounted: dict[str, float | None] = field(default_factory=dict)
     stale: dict[str, Report] = field(default_factory=dict)
     without_agent: set[str] = field(default_factory=set)

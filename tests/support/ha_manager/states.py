@@ -23,17 +23,17 @@ NODES = [Node(number, f"node{number}", 0, True, 8 * GIB, 800) for number in (1, 
 NAMES = frozenset(node.name for node in NODES)
 NOW = 100_000
 ONEADMIN, USER, MANAGER = 0, 5, 7
-# Actions in a VM's history.
+# The codes of the actions in a VM's history records.
 MIGRATE, LIVE_MIGRATE, RESUME, POWEROFF_HARD, MONITOR = 1, 2, 11, 20, 44
 
 
 def record(action: int = 0, user: int = -1, node: int = 1, ran: int = 5000, ago: int = 0) -> HistoryRecord:
-    """Return a record of a run that lasted `ran` seconds and ended `ago` seconds ago. With 0, the VM never ran."""
+    """Return a VM history record that lasted `ran` seconds (0: the VM never ran) and ended `ago` seconds ago."""
     return HistoryRecord(0, node, action, user, NOW - ago - ran, ran and NOW - ago - ran, NOW - ago)
 
 
 def vm(number: int = 1, *history: HistoryRecord, state: int = RUNNING, **more: Any) -> Guest:
-    """Return an active VM on the node of its last record."""
+    """Return an active VM on the node of its last history record."""
     history = history or (record(),)
     before = history[-2].node if len(history) > 1 else -1
     guest = Guest(number, f"vm{number}", history[-1].node, state, GIB, 100, history=history, has_other_disks=True)
@@ -46,13 +46,13 @@ def off(number: int, *history: HistoryRecord, **more: Any) -> Guest:
 
 
 def report(share: float = 1000.0, **more: Any) -> Report:
-    """Return a report. Sets of VMs may be given as lists."""
+    """Return a node agent's report. Sets of VMs may be given as lists."""
     values: dict[str, Any] = {key: frozenset(one) if isinstance(one, list) else one for key, one in more.items()}
     return Report(storage={SHARE: share}, **values)
 
 
 def cloud(*guests: Guest, **given: Report | None) -> ClusterState:
-    """Return three responding nodes with BMCs. Keywords replace a node's report."""
+    """Return a cluster of three responding nodes with BMCs. A keyword argument replaces that node's agent report."""
     reports = {name: one for name in sorted(NAMES) if (one := given.get(name, report()))}
     return ClusterState(
         NODES,
@@ -89,14 +89,14 @@ def only(found: Decision) -> Step:
 
 
 def messages(state: ClusterState, policy: Policy = ACT_POLICY) -> str:
-    """Return the messages of a decision that must have no steps."""
+    """Return the HA manager's messages for a cluster state, and assert that it plans no action."""
     found = decide(state, policy)
     assert found.steps == (), found
     return " ".join(found.messages)
 
 
 def why_down(state: ClusterState, policy: Policy = ACT_POLICY) -> str:
-    """Return why VMs are down, by a decision that must have no steps."""
+    """Return the HA manager's reasons why VMs are down, and assert that it plans no action."""
     found = decide(state, policy)
     assert found.steps == (), found
     return " ".join(why for _guest, why in found.down)

@@ -163,7 +163,7 @@ class World:
         self.now = 1000.0
         self.share, self.state = directory / "share", directory / "watchdog.json"
         (self.share / DIRECTORY).mkdir(parents=True)
-        # The zone's lease attribute.
+        # The host attribute in which OpenNebula stores the node's watchdog lease.
         self.record = ""
         self.paused = self.loses_responses = False
         self.managers = self.storage = self.node_storage = True

@@ -18,7 +18,10 @@ LINE = re.compile(
 
 @dataclasses.dataclass(frozen=True)
 class KillPoint:
-    """A delay after a task began, had some results or started a program. The host `off` loses power then."""
+    """When to kill a playbook: a delay after a task's start, results or program.
+
+    The host named `off` loses power then.
+    """
 
     task: str
     results: int = 0

@@ -32,14 +32,14 @@ def read(text: str) -> list[Event]:
 
 
 def reached(events: Sequence[Event], task: str, results: int) -> float | None:
-    """Return when the task had this many results (0 means its start), or None if it has not yet."""
+    """Return when a task had produced `results` results (0 means its start), or None if it has not yet."""
     times = [event.at for event in events if event.task == task and bool(event.host) == bool(results)]
     needed = max(results, 1)
     return times[needed - 1] if len(times) >= needed else None
 
 
 def due(events: Sequence[Event], task: str, results: int, delay: float) -> float | None:
-    """Return the time `delay` after the task had this many results, at the latest the start of the next task."""
+    """Return the time `delay` seconds after a task's given result, but no later than the start of the next task."""
     at = reached(events, task, results)
     if at is None:
         return None

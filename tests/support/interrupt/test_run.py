@@ -62,7 +62,7 @@ def sleepers() -> list[int]:
     return found
 
 
-def test_run_is_killed_with_all_its_processes(play: Path, tmp_path: Path) -> None:
+def test_playbook_run_is_killed_with_all_its_processes(play: Path, tmp_path: Path) -> None:
     """The run is killed in its second task, so the first completes and the third never starts."""
     killed = kill(str(play), tmp_path / "hosts.yml", KillPoint("Second", 1), tmp_path)
     assert (tmp_path / "first").exists()
@@ -71,15 +71,15 @@ def test_run_is_killed_with_all_its_processes(play: Path, tmp_path: Path) -> Non
     assert sleepers() == []
 
 
-def test_run_that_ends_before_its_kill_point_fails_the_test(play: Path, tmp_path: Path) -> None:
-    """Nothing was interrupted. The error includes the run's output."""
+def test_playbook_run_that_ends_before_it_can_be_killed_fails_the_test(play: Path, tmp_path: Path) -> None:
+    """A playbook that ended by itself was not interrupted, which is an error that includes its output."""
     commands(tmp_path, "false")
     with pytest.raises(AssertionError, match=r"did not reach Third \+ 0.00 s: (?s:.*)Second"):
         kill(str(play), tmp_path / "hosts.yml", KillPoint("Third"), tmp_path)
 
 
-def test_descendants_of_a_marked_process_belong_to_the_run() -> None:
-    """Descendants count even if they have cleared their environment, and with it the marker."""
+def test_descendants_of_a_playbook_runs_process_count_as_part_of_the_run() -> None:
+    """A run's child processes count even if they have cleared the environment variable that marks the run."""
     tree = {1: 0, 2: 1, 3: 2, 4: 3, 5: 1, 6: 5}
     there = {pid: Process(parent, "", False, False) for pid, parent in tree.items()}
     assert find_descendants(there, [2, 99]) == {2, 3, 4}

@@ -45,7 +45,10 @@ class Stage:
         return {DEPLOYMENT: deployment, JOIN: self._full_run()}
 
     def set(self, of: str) -> None:
-        """Reset all hosts to bare. For a join, reset only the last one, which the others still list in their zone."""
+        """Reset all hosts to uninstalled.
+
+        For a join, reset only the last one, which the others still list in their zone.
+        """
         if self._fresh:
             self._fresh = False
             return

@@ -3,7 +3,7 @@
 import os
 
 NODE = "node4"
-# Skips site.yml, for a lab that an earlier run has deployed.
+# KERNEL_DEPLOYED skips site.yml, for a lab that an earlier run has deployed.
 DEPLOYED = bool(os.environ.get("KERNEL_DEPLOYED"))
 # The other nodes are containers, which must not use the test host's watchdog.
 WATCHDOG_VARIABLES = {

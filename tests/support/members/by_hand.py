@@ -22,7 +22,7 @@ from tests.support.zone.raft import FOLLOWER, LEADER
 SOLO = 0
 PACKAGES = "mariadb-server opennebula opennebula-flow opennebula-gate opennebula-tools"
 SOURCE = "deb [signed-by=/srv/one-repo/key.asc] file:/srv/one-repo ./\n"
-# The lab's repository has both series, and the inventory of the scenario `zone-membership` declares 6.10.
+# Pin OpenNebula to 6.10, which the scenario `zone-membership` declares; the lab's repository also has 7.4.
 PIN = "Package: opennebula*\nPin: version 6.10.*\nPin-Priority: 990\n"
 SERVER_ID = r"^( *SERVER_ID *= *)-?\d+"
 

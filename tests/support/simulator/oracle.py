@@ -12,7 +12,7 @@ from dataclasses import dataclass, field
 
 from .world import CANDIDATE, DEAD, FOLLOWER, GIB, LEADER, OK, SOLO, STUCK, Server, World
 
-# The number of records that a follower may lag.
+# The number of Raft records by which a healthy follower may lag.
 MAX_LAG = 100
 # Problems that concern no particular server.
 ZONE_WIDE = (
@@ -26,7 +26,7 @@ Found = tuple[str, str]
 class Truth:
     decidable: bool = True
     commits: bool = False
-    # Whether the poller can see everything that a commit depends on.
+    # Whether the health check can observe everything that decides whether a write commits.
     open: bool = False
     must: set[Found] = field(default_factory=set)
     may: set[Found] = field(default_factory=set)
@@ -45,7 +45,7 @@ class Oracle:
         self.seen = [server for server in world.members if self.visible(server)]
         self.leader = self.known_leader()
 
-    # What the poller can observe
+    # What the health check can observe by polling the servers
 
     def visible(self, server: Server) -> bool:
         return server.link == "ok" and server.oned == "running" and server.password == self.world.session
@@ -80,7 +80,7 @@ class Oracle:
             return server.name
         return server.name if server in self.inventory else f"10.0.0.{server.number + 1}"
 
-    # Expected problems
+    # The problems that the health check is expected to report
 
     def derive(self) -> Truth:
         world = self.world
@@ -189,7 +189,7 @@ class Oracle:
         return world.writes > 0 and server.log.newest < leader.log.newest - world.writes
 
     def out_of_window(self, server: Server) -> tuple[bool, bool]:
-        """Return whether the server should be reported as outside the log window, and whether that is decidable."""
+        """Return whether the leader has purged Raft records that the server lacks, and whether polling shows it."""
         leader = self.leader
         if leader is None or server is leader or (server.server_id < 0 and self.visible(server)):
             return False, True
@@ -304,7 +304,10 @@ class Oracle:
         )
 
     def minority(self, code: str, values: dict[int, str], leader_first: bool) -> None:
-        """Report servers that differ from the leader (`leader_first`) or the majority. A tie needs the leader."""
+        """Report servers whose value differs from the leader's (`leader_first`) or the majority's.
+
+        The leader breaks a tie.
+        """
         counts = Counter(values.values()).most_common()
         if len(counts) < 2:
             return

@@ -19,7 +19,7 @@ OK, DEAD, READ_ONLY = DatabaseState.OK, DatabaseState.DEAD, DatabaseState.REFUSE
 # How a follower's log behaves while the leader writes.
 FOLLOWS, CATCHES_UP, STUCK = "follows", "catches up", "stuck"
 RELEASE, OLD_RELEASE = "6.10.5", "6.10.4"
-# A release that stalls on a record that the database rejects.
+# An OpenNebula release whose oned stalls on a Raft record that the database rejects.
 STANDING_RELEASE = "6.10.0.1"
 GIB = 2**30
 
@@ -143,7 +143,7 @@ class World:
         return sum(self.stores(server, leader) for server in self.connected_to(leader)) >= self.quorum
 
 
-# World generation
+# Generation of simulated zones
 
 
 def make_healthy(seed: int, rng: random.Random) -> World:
@@ -244,7 +244,7 @@ def _fail_election(world: World, group: list[Server], rng: random.Random) -> Non
         server.commit_known = rng.random() < 0.6
 
 
-# Faults
+# Faults that can be applied to a simulated zone
 
 
 def any_member(world: World, rng: random.Random) -> Server:

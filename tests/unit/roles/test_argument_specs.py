@@ -74,7 +74,7 @@ def test_every_public_role_passes_argument_validation_with_its_defaults(
 ) -> None:
     plays = []
     for role in PUBLIC:
-        # A copy without tasks runs only the validation.
+        # A copy of the role without its tasks runs only the argument validation.
         shutil.copytree(
             role, tmp_path / "roles" / role.name, ignore=shutil.ignore_patterns("tasks", "handlers", "files")
         )

@@ -43,7 +43,7 @@ def test_new_balancer_starts_keepalived_after_its_peer_reloads(tmp_path: Path) -
 
 
 @pytest.mark.parametrize("check", [False, True])
-def test_certificate_tasks_run_only_where_they_are_needed(tmp_path: Path, check: bool) -> None:
+def test_certificate_tasks_run_only_on_balancers_that_need_them(tmp_path: Path, check: bool) -> None:
     states = {
         "current": CURRENT,
         "exposed": CURRENT | {"key_exposed": True},

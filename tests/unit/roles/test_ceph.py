@@ -63,7 +63,7 @@ def test_only_the_first_host_bootstraps_a_new_cluster(tmp_path):
     assert members == [[["one1"]], [["one1", "one2"]], []]
 
 
-def test_skipping_configure_starts_no_daemon(tmp_path):
+def test_skipping_the_tag_configure_starts_no_ceph_daemon(tmp_path):
     calls = run(tmp_path, ["one1"], "--skip-tags=configure")[0]
     assert [(module, given.get("units", {}), given["secret_files"]) for module, given in calls] == [
         ("service", {}, {})

@@ -9,11 +9,11 @@ from pathlib import Path
 from tests.unit.roles.simulated_hosts import role_play, run_play
 
 PLAY = role_play("common")
-# The copy action first asks whether its destination exists.
+# Ansible's copy action first calls the module stat, to learn whether its destination exists.
 DEFAULTS = {"all": {"stat": [{"stat": {"exists": False}}]}}
 
 
-def test_time_sync_is_disabled_by_the_string_no(tmp_path: Path) -> None:
+def test_time_sync_is_disabled_if_its_variable_is_the_string_no(tmp_path: Path) -> None:
     """INI inventories and -e give strings, and any non-empty string is true in a template."""
     hosts = {"fe1": {"common_time_sync": "no"}, "fe2": {"common_time_sync": "yes"}}
     chrony = {host for host, _module, given in run_play(tmp_path, PLAY, hosts, DEFAULTS) if "chrony" in str(given)}

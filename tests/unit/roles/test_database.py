@@ -60,12 +60,12 @@ def test_only_the_database_with_outdated_settings_restarts(tmp_path: Path, conne
 
 
 def test_agent_grants_are_reapplied_when_mariadb_restarts() -> None:
-    """Otherwise the granting unit stays active after a reinstallation, and the agent reports an unwritable database."""
+    """If the unit that grants the agent's rights did not rerun, a reinstalled database would look unwritable."""
     unit = (ROOT / "roles/health_agent/templates/nebula-agent-database.service.j2").read_text(encoding="utf-8")
     assert {"PartOf=mariadb.service", "WantedBy=mariadb.service"} <= set(unit.splitlines())
 
 
-def test_roles_run_the_client_programs_without_tls() -> None:
+def test_roles_run_the_mariadb_clients_without_tls() -> None:
     """MariaDB 11.8's clients reject the server's generated certificate after the clock was stepped back."""
     commands = [
         line

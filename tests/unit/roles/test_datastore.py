@@ -21,7 +21,7 @@ def run_until_failure(directory, hosts, results):
 
 
 def test_mounted_storage_is_recognized_and_never_remounted(tmp_path):
-    # The source in the inventory, its type, and the source according to the kernel
+    # Each case is the mount source in the inventory, its file system type, and the source that the kernel reports.
     cases = {
         "slash": ("nas:/export/one/", "nfs", "nas:/export/one"),
         "slashes": ("nas:/export/one/", "nfs", "nas:/export/one/"),
@@ -47,7 +47,7 @@ def test_mounted_storage_is_recognized_and_never_remounted(tmp_path):
 
 
 @pytest.mark.parametrize("rejected", [True, False], ids=["rejected", "slow"])
-def test_only_rejected_storage_that_this_run_mounted_is_unmounted(tmp_path, rejected):
+def test_storage_is_unmounted_only_if_this_run_mounted_it_and_its_check_rejected_it(tmp_path, rejected):
     failure = [{"failed": True, "msg": "the cause", "rejected": rejected}]
     sources = {"fe1": "", "fe2": "", "fe3": "nas:/one"}
     results = {
@@ -78,7 +78,7 @@ def test_only_hosts_whose_storage_is_not_ready_mount_and_verify_it(tmp_path, tag
 
 
 @pytest.mark.parametrize("ready", [True, False])
-def test_cephfs_client_and_migration_option_are_always_checked(tmp_path, ready):
+def test_cephfs_client_and_migration_option_are_checked_whether_or_not_the_storage_is_ready(tmp_path, ready):
     results = {
         "mount_point": [{"source": "ceph-fuse" * ready, "ready": ready}],
         "service": [{"missing": []}],

@@ -61,12 +61,12 @@ def test_fireedge_listens_on_the_sunstone_port_and_uses_the_loopback_proxy(calls
 
 
 def test_oned_is_stopped_on_web_only_hosts(calls: list[Call]) -> None:
-    """The package with oned is installed on all web hosts."""
+    """Web hosts need OpenNebula's main package, which also installs oned and its units."""
     stopped = {host: select_calls(calls, host, "service")[0]["stopped"] for host in ("fe2", "web1")}
     assert stopped == {"fe2": [], "web1": ["opennebula", "opennebula-hem", "opennebula-showback.timer"]}
 
 
-def test_same_credentials_derive_the_same_key(calls: list[Call], tmp_path: Path) -> None:
+def test_web_hosts_with_the_same_credentials_derive_the_same_fireedge_key(calls: list[Call], tmp_path: Path) -> None:
     (service,) = select_calls(calls, "web1", "service")
     unit = service["files"][UNIT].replace("\\\n", "")
     (command,) = re.findall(r"^ExecStartPre=/bin/sh -c '(.*)'$", unit, re.MULTILINE)

@@ -18,7 +18,7 @@ from tests.unit.roles.simulated_hosts import Call, role_play, run_play
 ROLE = Path(__file__).resolve().parents[3] / "roles" / "frontend"
 FILES = {path.stem: path for path in (ROLE / "tasks" / "steps").glob("*.yml")}
 KINDS = {kind.__name__.lower(): kind for kind in vars(steps).values() if isinstance(kind, type) and kind.__mro__[1:-1]}
-# The fields that every step has, including its name in the log.
+# The fields that every step of the front-end planner has, including its name in the log.
 COMMON = {"do", "hosts", "name", "seed", "seed_address"}
 
 
@@ -31,12 +31,12 @@ def read_with_includes(path: Path) -> str:
     return "\n".join([text, *map(read_with_includes, others)])
 
 
-def test_every_planner_step_has_a_task_file() -> None:
+def test_every_step_of_the_front_end_planner_has_a_task_file() -> None:
     assert set(FILES) == set(KINDS)
 
 
 @pytest.mark.parametrize("name", sorted(FILES))
-def test_step_file_uses_exactly_its_steps_fields(name: str) -> None:
+def test_task_file_of_a_planner_step_uses_exactly_that_steps_fields(name: str) -> None:
     read = set(re.findall(r"\bstep\.(\w+)", read_with_includes(FILES[name])))
     known = {field.name for field in fields(KINDS[name])}
     assert read - COMMON == known - COMMON
@@ -44,8 +44,8 @@ def test_step_file_uses_exactly_its_steps_fields(name: str) -> None:
 
 
 @pytest.mark.parametrize("name", sorted(FILES))
-def test_step_file_uses_no_private_variable_from_elsewhere(name: str) -> None:
-    """A step may use only role variables and its own results: which hosts restart depends on the leader at the time."""
+def test_task_file_of_a_planner_step_uses_no_private_variable_of_another_file(name: str) -> None:
+    """A step's tasks may use only role variables and their own results, as any step may run on any host."""
     text = read_with_includes(FILES[name])
     found = set(re.findall(r"\b__frontend_\w+", text))
     own = set(re.findall(r"register: (\w+)", text)) | set(re.findall(r"^ *(__frontend_\w+):", text, re.MULTILINE))
@@ -81,10 +81,8 @@ def run_steps(directory: Path, members: list[dict[str, Any]], **variables: Any) 
     return calls[planned:]
 
 
-def test_steps_run_on_their_hosts_in_plan_order(tmp_path: Path) -> None:
-    """An entry is removed, a follower gets a database copy, and of two reconfigured servers the leader
-    restarts last.
-    """
+def test_planned_front_end_steps_run_on_their_hosts_in_plan_order(tmp_path: Path) -> None:
+    """A stale zone entry is removed, a follower gets a database copy, and the leader restarts last."""
     found = [healthy(rank, 4) for rank in range(3)]
     found[0]["stale"] = found[1]["stale"] = True
     found[2]["database"]["skipped"] = 1
@@ -95,12 +93,12 @@ def test_steps_run_on_their_hosts_in_plan_order(tmp_path: Path) -> None:
     assert actual == [
         ("fe1", "zone_server", "absent"),
         ("fe3", "systemd_service", "stopped"),
-        # The upgrade takes minutes, so it comes before the zone relies on this server.
+        # The package upgrade takes minutes, so it comes before the zone relies on this server.
         ("fe3", "copy", ""),
         ("fe3", "service_policy", "present"),
         ("fe3", "apt", "latest"),
         ("fe3", "service_policy", "absent"),
-        # onecfg, and the removal of its marker.
+        # `onecfg upgrade` runs, and the marker file of the pending upgrade is removed.
         ("fe3", "command", ""),
         ("fe3", "file", "absent"),
         ("fe1", "zone_credentials", ""),
@@ -114,7 +112,7 @@ def test_steps_run_on_their_hosts_in_plan_order(tmp_path: Path) -> None:
         ("fe1", "systemd_service", "stopped"),
         ("fe1", "unit_started", ""),
     ]
-    # Without its server ID, an oned started at boot would run solo on the copy.
+    # oned is disabled during the database copy: started at boot without its server ID, it would run solo on the copy.
     assert ("fe3", "systemd_service", {"name": "opennebula", "state": "stopped", "enabled": False}) in calls
     gates = [given for _, module, given in calls if module == "zone_health"]
     assert {given["host"] for given in gates} == {"10.0.0.1"}
@@ -123,7 +121,7 @@ def test_steps_run_on_their_hosts_in_plan_order(tmp_path: Path) -> None:
 
 
 def test_recover_skips_hosts_without_the_zones_database(tmp_path: Path) -> None:
-    """Recovery would fail on such hosts, and the following run of site.yml could not add them."""
+    """Recovery would fail on a host without the zone's database, and the next site.yml could not add that host."""
     log = {"sentence": "fe1 has the log up to record 40.", "term": 2, "index": 40, "lost": servers(3)[1:]}
     members = [stopped(0), fresh(1), fresh(2)]
     hosts = {member["name"]: {"one_address": f"10.0.0.{rank + 1}"} for rank, member in enumerate(members)}
@@ -135,7 +133,7 @@ def test_recover_skips_hosts_without_the_zones_database(tmp_path: Path) -> None:
 
 
 def test_address_change_updates_the_database_endpoints_last(tmp_path: Path) -> None:
-    """The old addresses show the next run that this one was killed, and that agents may listen on the wrong address.
+    """Old endpoints in the database tell the next run that this one was killed, so agents may have the wrong address.
 
     A manually installed zone, or a new host, has neither an agent nor its user yet.
     """
@@ -159,7 +157,7 @@ def test_address_change_updates_the_database_endpoints_last(tmp_path: Path) -> N
 
 
 def test_no_server_is_removed_while_another_servers_state_is_unreadable(tmp_path: Path) -> None:
-    """Remove.yml continues without a failed host, so the plan would treat fe2 as removed."""
+    """remove.yml continues without a host that failed, so the plan would wrongly treat that host, fe2, as removed."""
     members = [healthy(rank, 4) for rank in range(4)]
     hosts = {member["name"]: {"one_address": f"10.0.0.{rank + 1}"} for rank, member in enumerate(members)}
     results: dict[str, Any] = {member["name"]: {"zone_member": [{"member": member}]} for member in members}
@@ -180,7 +178,7 @@ def test_no_server_is_removed_while_another_servers_state_is_unreadable(tmp_path
     assert "zone_server" not in (tmp_path / "calls").read_text()
 
 
-def test_run_without_changes_needs_three_module_calls(tmp_path: Path) -> None:
+def test_frontend_role_makes_only_three_module_calls_per_host_if_nothing_changes(tmp_path: Path) -> None:
     members = [healthy(rank, 3) for rank in range(3)]
     hosts = {member["name"]: {"one_address": f"10.0.0.{rank + 1}"} for rank, member in enumerate(members)}
     results = {"all": {}, **{member["name"]: {"zone_member": [{"member": member}]} for member in members}}

@@ -44,7 +44,7 @@ def texts(request, path):
     return [item.text for item in request.findall(path)]
 
 
-def test_drs_request_pins_all_vms_except_running_ones_without_group_or_pci():
+def test_drs_may_move_only_running_vms_without_a_vm_group_or_pci_device():
     special = ("<VMGROUP><ROLE>a</ROLE></VMGROUP>", "<PCI><CLASS>0300</CLASS></PCI>")
     vms = [vm(0), vm(1, state=UNKNOWN), vm(2, state=POWEROFF), vm(3, extra=special[0]), vm(4, extra=special[1])]
     needs = "".join(f"<VM><ID>{n}</ID><HOSTS><ID>0</ID><ID>1</ID></HOSTS></VM>" for n in range(6))
@@ -61,7 +61,7 @@ def test_drs_request_pins_all_vms_except_running_ones_without_group_or_pci():
     assert request.findtext(".//MIGRATION_THRESHOLD") == "-1"
 
 
-def test_drs_request_keeps_a_vm_on_its_datastore_and_driver_and_omits_networks():
+def test_drs_request_keeps_a_vm_on_its_datastore_and_hypervisor_and_omits_networks():
     kvm, lxc = "<VM_MAD>kvm</VM_MAD>", "<VM_MAD>lxc</VM_MAD>"
     hosts = host(0, vms=[0], extra=kvm) + host(1, extra=lxc) + host(2, extra=kvm)
     request = build_request(hosts, vm(0), "<DATASTORES><ID>0</ID></DATASTORES>")
@@ -71,7 +71,7 @@ def test_drs_request_keeps_a_vm_on_its_datastore_and_driver_and_omits_networks()
     assert list(request.find("VNET_POOL")) == []
 
 
-def test_drs_request_defaults_used_memory_for_unmonitored_hosts():
+def test_drs_request_assumes_zero_used_memory_for_unmonitored_hosts():
     measured = "<MONITORING><CAPACITY><USED_MEMORY>5</USED_MEMORY></CAPACITY></MONITORING>"
     request = build_request(host(0, vms=[0], extra=measured) + host(1, extra="<MONITORING/>") + host(2), vm(0))
     assert restrict_request(request)
@@ -133,7 +133,7 @@ def test_drs_plan_is_checked_against_the_current_state(now, moved):
         ('LISTEN_ADDRESS = "2001:db8::1"', "[2001:db8::1]:2633"),
     ],
 )
-def test_endpoint_is_read_from_oned_conf(settings, endpoint):
+def test_drs_guard_reads_the_xml_rpc_endpoint_from_oned_conf(settings, endpoint):
     others = '#PORT = 1\nGRPC_PORT = 2634\nDB = [ PASSWD = "a\\"]#", # "]\n  PORT = 0 ]\n'
     assert find_endpoint(f"{settings}\n{others}") == f"http://{endpoint}/RPC2"
 

@@ -29,7 +29,7 @@ def test_port_setting_that_collides_with_grpc_is_detected() -> None:
     assert [{claim.port.service for claim in pair} for pair in found] == [{"agent", "oned"}]
 
 
-def test_preflight_does_not_require_the_grpc_port_in_another_firewall() -> None:
+def test_preflight_does_not_require_the_grpc_port_to_be_open_in_the_hosts_own_firewall() -> None:
     (message,) = error_messages("fe1", UFW)
     assert "2633/tcp" in message
     assert "2634" not in message

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""How often the role checks before it reports an unhealthy cloud, and where it writes its report."""
+"""How often the role health checks before it reports an unhealthy cloud, and where it writes its report."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ def test_unhealthy_cloud_is_checked_the_configured_number_of_times(
 @pytest.mark.parametrize(
     ("path", "expanded"), [("~/cloud.html", "/home/me/cloud.html"), ("cloud.html", f"{Path.cwd()}/cloud.html")]
 )
-def test_report_path_is_expanded(monkeypatch: pytest.MonkeyPatch, path: str, expanded: str) -> None:
+def test_tilde_in_the_health_report_path_is_expanded(monkeypatch: pytest.MonkeyPatch, path: str, expanded: str) -> None:
     """Not every shell expands ~ after -e health_report=, and nothing expands it in a variables file."""
     monkeypatch.setenv("HOME", "/home/me")
     environment = jinja2.Environment(autoescape=True)

@@ -77,7 +77,7 @@ def test_new_cloud_skips_the_health_checks_around_a_network_change(tmp_path: Pat
     assert play(tmp_path, running=False) == (0, ["a change", "c change"])
 
 
-def test_a_rollback_resumes_ha_and_stops_the_run(tmp_path: Path) -> None:
+def test_network_rollback_resumes_ha_and_stops_the_run(tmp_path: Path) -> None:
     assert play(tmp_path, fails="a change") == (2, ["a gate", "a pause", "a change", "a resume"])
 
 
@@ -109,7 +109,9 @@ def test_network_drivers_are_configured_to_keep_empty_bridges(tmp_path: Path) ->
 
 
 @pytest.mark.parametrize("content", [None, "old"])
-def test_the_rollback_at_boot_handles_a_drop_in_without_its_directory(tmp_path: Path, content: str | None) -> None:
+def test_network_rollback_at_boot_handles_a_systemd_drop_in_whose_directory_is_missing(
+    tmp_path: Path, content: str | None
+) -> None:
     back, drop_in = tmp_path / "pending/back", tmp_path / "etc/systemd/system/a.service.d/b.conf"
     back.mkdir(parents=True)
     (back / "paths").write_text(f"{drop_in}\n")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The role passes the inventory's proxy, with the cloud's own addresses as exceptions."""
+"""The role http_proxy sets the inventory's proxy, and puts the cloud's own addresses into no_proxy."""
 
 from .simulated_hosts import role_play, run_play
 
@@ -19,7 +19,7 @@ def test_clouds_own_addresses_bypass_the_proxy(tmp_path):
     assert given["no_proxy"] == [*names, "127.0.0.0/8", "192.0.2.0/24", "198.51.100.12", "::1"]
 
 
-def test_module_runs_only_with_a_proxy_or_earlier_settings(tmp_path):
+def test_http_proxy_module_runs_only_on_hosts_with_a_new_or_earlier_proxy_setting(tmp_path):
     hosts = {"clean": {}, "former": {}, "new": {"one_http_proxy": "proxy.test:3128"}, "unknown": {}}
     results = {
         "all": {"setup": [{"ansible_facts": {"proxy_configured": False}}]},

@@ -68,7 +68,7 @@ def test_legacy_ovmf_paths_are_symlinked_on_systems_that_lack_them(calls):
 
 
 @pytest.mark.parametrize(("skipped", "kept"), [("configure", "manage_units"), ("service", "configure")])
-def test_skipping_a_tag_keeps_the_other_step(tmp_path, skipped, kept):
+def test_skipping_the_tag_configure_or_service_still_runs_the_other(tmp_path, skipped, kept):
     results = {"all": {"setup": [{"ansible_facts": {"distribution": "Debian", "distribution_version": "13"}}]}}
     calls = run_play(tmp_path, PLAY, {"node1": {}}, results, f"--skip-tags=install,{skipped}")
     assert [module for _host, module, _given in calls] == ["setup", "libvirt_host"]
@@ -122,7 +122,7 @@ def register(tmp_path, errors, cpu_errors, *options, status=0):
     return [given.get("nodes") or given["hosts"] for host, _module, given in calls if host == "fe1"], remaining
 
 
-def test_nodes_register_in_one_call_with_errors_per_node(tmp_path):
+def test_nodes_are_registered_in_a_single_module_call_that_reports_errors_per_node(tmp_path):
     errors = {"kvm7": "kvm7 cannot be monitored"}, {"node19": "node19 lacks the model"}
     (cpus, entries), remaining = register(tmp_path, *errors, status=2)
     assert [entry["name"] for entry in entries] == [name.replace("node7", "kvm7") for name in NODES[:19]]
@@ -135,6 +135,6 @@ def test_nodes_register_in_one_call_with_errors_per_node(tmp_path):
     assert [output.count(text) for text in ("kvm7 cannot be", "node19 lacks", "Some advice")] == [1, 1, 1]
 
 
-def test_limit_registers_only_the_selected_nodes(tmp_path):
+def test_ansible_limit_registers_only_the_selected_nodes(tmp_path):
     (_cpus, entries), remaining = register(tmp_path, {}, {}, "--limit=node4,node5")
     assert {entry["name"] for entry in entries} == remaining == {"node4", "node5"}

@@ -84,7 +84,7 @@ def test_logs_stay_within_the_space_that_preflight_requires(log_directory: LogDi
     assert peak < min(LOGS_MB.values()) * KIB, peak
 
 
-def test_files_from_the_packaged_rules_are_compressed_and_pruned(log_directory: LogDirectory) -> None:
+def test_logs_rotated_by_opennebulas_own_logrotate_rules_are_compressed_and_pruned(log_directory: LogDirectory) -> None:
     for week in range(52):
         (log_directory.logs / f"oned.log-20260101-{1_700_000_000 + week * 604_800}").write_text("a line\n" * 5000)
     (log_directory.logs / "oned.log").write_text("a line\n" * 5000)

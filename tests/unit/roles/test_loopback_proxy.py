@@ -11,8 +11,8 @@ PLAY = role_play("loopback_proxy")
 SERVICE_RESULT = {"service": [{"changed": True, "started": [], "restart": [], "reload": []}]}
 
 
-def test_proxy_is_not_awaited_where_oned_may_hold_its_port(tmp_path: Path) -> None:
-    """Oned releases the port when it restarts later in the run. Each start of oned makes a running proxy bind it."""
+def test_role_does_not_wait_for_the_loopback_proxy_where_oned_may_still_hold_its_port(tmp_path: Path) -> None:
+    """oned releases the proxy's port when it restarts later in the run, and its start makes the proxy bind the port."""
     hosts = {name: {"one_address": f"10.0.0.{number}"} for number, name in enumerate(("web", "balancer", "plain"), 1)}
     parts = {"loopback_proxy_web_servers": ["web"], "loopback_proxy_balancers": ["balancer"]}
     calls = run_play(tmp_path, PLAY, hosts, {"all": SERVICE_RESULT}, **parts)
@@ -30,7 +30,7 @@ def test_proxy_is_not_awaited_where_oned_may_hold_its_port(tmp_path: Path) -> No
 
 
 def test_former_balancer_stops_the_services_that_hold_oneds_port(tmp_path: Path) -> None:
-    """Otherwise oned, which listens on all addresses again, could not start. An unrelated HAProxy is left alone."""
+    """oned listens on all addresses again, so the balancer's services must stop. An unrelated HAProxy is left alone."""
     hosts = {name: {"one_address": f"10.0.0.{number}"} for number, name in enumerate(("former", "stopped", "never"), 1)}
     results = {
         name: {"unit_info": [{"state": state}]} for name, state in (("former", "active"), ("stopped", "inactive"))

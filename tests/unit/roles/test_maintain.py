@@ -52,7 +52,7 @@ def run_in_cloud(tmp_path, play, variables):
     ("named", "selected"),
     [("all", {"fe1", "fe2", "node1", "lb1", "web1", "cache1"}), ("storage,old", {"nas", "old"})],
 )
-def test_hosts_outside_the_cloud_are_selected_only_by_name(tmp_path, named, selected):
+def test_maintain_selects_a_host_outside_the_cloud_only_if_it_is_named(tmp_path, named, selected):
     calls = run_in_cloud(tmp_path, SELECT, f"maintain_host={named}")
     assert {host for host, _module, _given in calls} == selected
 
@@ -82,7 +82,7 @@ def test_only_hosts_with_a_pending_restart_are_taken_out_of_service(tmp_path):
     calls = run_play(tmp_path, PLAY, {host: {} for host in ["current", *pending]}, results, "--check")
     assert [host for host, _module, given in calls if given.get("state") == "stopped"] == pending
     assert {given.get("cache_valid_time", 0) for _host, _module, given in calls if given.get("update_cache")} == {0}
-    # apt cannot simulate an upgrade before the repair, which check mode only predicts.
+    # apt cannot simulate an upgrade on a host with broken packages, whose repair check mode only predicts.
     simulated = [host for host, _module, given in calls if given.get("upgrade")]
     assert (simulated.count("kernel"), simulated.count("repaired")) == (1, 0)
 

@@ -4,7 +4,7 @@
 from tests.unit.roles.simulated_hosts import role_play, run_play
 
 
-def test_check_mode_predicts_the_key_of_a_new_host(tmp_path):
+def test_check_mode_predicts_the_ssh_key_of_a_new_host(tmp_path):
     key = {"ssh_host_key_rsa_public": "AAAh", "ssh_host_key_rsa_public_keytype": "ssh-rsa"}
     results = {
         "all": {

@@ -27,12 +27,12 @@ def calls(tmp_path_factory):
     return run_play(tmp_path_factory.mktemp("play"), PLAY, HOSTS, {"all": {}})
 
 
-def test_disabled_roles_call_no_module_on_a_host_that_never_had_them(calls):
+def test_disabled_backup_and_monitoring_call_no_module_on_a_host_that_never_had_them(calls):
     assert [module for host, module, _ in calls if host == "never"] == ["ping"]
 
 
 @pytest.mark.parametrize("name", ["earlier", "unknown"])
-def test_disabled_roles_stop_services_that_may_still_be_installed(calls, name):
+def test_disabled_backup_and_monitoring_stop_services_that_may_still_be_installed(calls, name):
     stopped = {unit for host, _, given in calls if host == name for unit in given.get("stopped", ())}
     services = ("backup", "prometheus", "alertmanager", "node-exporter", "probes", "exporter")
     assert stopped == {f"nebula-{service}.service" for service in services}

@@ -15,8 +15,10 @@ VAULT_TEXT = "one_oneadmin_password: kX3vR8mQ2pLw9sTn\none_db_password: nTs9wLp2
 
 
 @pytest.mark.parametrize(("host", "module"), [("all", "zone_health"), ("web1", "ping")])
-def test_unreachable_host_leaves_the_vault_unchanged(tmp_path: Path, host: str, module: str) -> None:
-    """Site.yml refuses to run while the vault has the old passwords too, so that host could not be replaced."""
+def test_password_change_leaves_the_vault_unchanged_if_a_host_is_unreachable(
+    tmp_path: Path, host: str, module: str
+) -> None:
+    """site.yml refuses to run during an unfinished password change, so the unreachable host could not be replaced."""
     vault, option = create_vault(tmp_path, VAULT_TEXT)
     before = vault.read_text()
     (tmp_path / "web.ini").write_text("[one_web_hosts]\nweb1 ansible_connection=simulated\n")

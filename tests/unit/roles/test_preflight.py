@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Each host gets the inspections that apply to it, and its own facts."""
+"""Preflight runs on each host only the inspections that apply to it, and keeps each host's facts apart."""
 
 from .simulated_hosts import run_play
 
@@ -26,7 +26,7 @@ def facts(version):
     return {"preflight_facts": [{"facts": found, "ansible_facts": shared}]}
 
 
-def test_only_an_outdated_host_queries_the_repository_and_is_marked(tmp_path):
+def test_only_a_host_with_outdated_packages_queries_the_repository_and_is_marked_for_upgrade(tmp_path):
     bond = {"bond0": {"bond": ["eth0", "eth1"]}}
     hosts = {"fe1": {"one_address": "192.0.2.1", "one_interfaces": bond}, "fe2": {"one_address": "192.0.2.2"}}
     results = {
@@ -45,7 +45,7 @@ def test_only_an_outdated_host_queries_the_repository_and_is_marked(tmp_path):
     }
 
 
-def test_only_a_host_with_unresponsive_storage_checks_it_again(tmp_path):
+def test_preflight_rechecks_the_storage_only_on_hosts_where_it_did_not_respond(tmp_path):
     play = """
 - hosts: frontends
   gather_facts: false

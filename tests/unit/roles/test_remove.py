@@ -36,15 +36,15 @@ HOSTS = {f"fe{number}": {"one_address": f"10.0.0.{number}"} for number in range(
         ("remove_host=cache1 remove_confirm=yes remove_last=no", "nobody could log in"),
     ],
 )
-def test_string_no_is_not_a_confirmation(tmp_path: Path, given: str, message: str) -> None:
+def test_host_removal_is_not_confirmed_by_the_string_no(tmp_path: Path, given: str, message: str) -> None:
     caches = tmp_path / "caches.ini"
     caches.write_text("[caches]\ncache1\n")
     with pytest.raises(AssertionError, match=message):
         run_play(tmp_path, CONFIRM, HOSTS, {"all": {}}, f"--inventory={caches}", f"--extra-vars={given}")
 
 
-def test_limit_that_skips_the_confirmation_changes_nothing(tmp_path: Path) -> None:
-    """The implicit localhost matches no pattern except its own name."""
+def test_host_removal_changes_nothing_if_ansible_limit_skips_its_confirmation(tmp_path: Path) -> None:
+    """Ansible's implicit localhost, which checks the confirmation, matches no --limit pattern except its own name."""
     with pytest.raises(AssertionError, match="add localhost to the limit"):
         run_play(tmp_path, CONFIRM + ZONE, HOSTS, {"all": {}}, "--limit=!fe1", "--extra-vars=remove_host=fe4,fe5")
     assert (tmp_path / "calls").read_text() == ""

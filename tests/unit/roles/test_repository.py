@@ -27,12 +27,12 @@ OLD = "/etc/apt/sources.list.d/opennebula.list"
 POLICY = {"stdout": "  Candidate: 6.10.0.1-1", "stderr": "", "rc": 0}
 
 
-def test_source_from_upstreams_guide_is_replaced_on_a_new_host(tmp_path: Path) -> None:
+def test_apt_source_from_opennebulas_install_guide_is_replaced_on_a_new_host(tmp_path: Path) -> None:
     found = [{"files": [{"path": OLD}]}]
     results = {"all": {"find": found, "command": [POLICY], "repository_source": [{"written": []}]}}
     hosts = {"fe1": {"installed": {}}, "fe2": {"installed": {"opennebula": []}}}
     calls = run_play(tmp_path, PLAY, hosts, results)
-    # The file is kept, because it may list other repositories.
+    # Only a line is removed from the old apt source file, because the file may list other repositories.
     assert [(host, module) for host, module, given in calls if given.get("path") == OLD] == [("fe1", "lineinfile")]
 
 

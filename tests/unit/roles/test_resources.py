@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A declared resource that fails is reported at the end of site."""
+"""A declared network, image or template that cannot be created is reported at the end of site.yml."""
 
 import json
 
@@ -36,11 +36,11 @@ def test_site_continues_after_a_failed_resource_and_fails_at_the_end(tmp_path):
 @pytest.mark.parametrize(
     ("result", "status", "later"), [({"failures": []}, 0, True), ({"failed": True, "msg": "Cannot query"}, 2, False)]
 )
-def test_only_failures_of_single_resources_are_deferred(tmp_path, result, status, later):
+def test_site_stops_at_once_if_the_resources_module_fails_as_a_whole(tmp_path, result, status, later):
     modules, _output = run_site(tmp_path, result, status, "--skip-tags=health")
     assert ("ping" in modules) is later
 
 
-def test_role_run_alone_fails_at_once_on_a_failed_resource(tmp_path):
+def test_resources_role_outside_site_fails_at_once_on_a_failed_resource(tmp_path):
     calls = run_play(tmp_path, role_play("resources"), HOSTS, {"all": {"resources": [FAILED]}}, status=2, **VARIABLES)
     assert [module for _host, module, _arguments in calls] == ["resources"]

@@ -21,11 +21,11 @@ PLAY = """
   roles:
     - nebula.ha.secrets
 """
-# No final newline, as some editors save it.
+# The vault's text has no final newline, as some editors save it.
 VAULT_TEXT = "one_ca_key: key\none_ca_certificate: certificate\nmine: 1"
 
 
-def test_missing_secrets_are_appended_on_their_own_lines(tmp_path: Path) -> None:
+def test_missing_secrets_are_appended_to_the_vault_on_their_own_lines(tmp_path: Path) -> None:
     vault, option = create_vault(tmp_path, VAULT_TEXT)
     run_play(tmp_path, PLAY, {}, {"all": {}}, option)
     secrets = yaml.safe_load(subprocess.run([VAULT, "view", option, vault], check=True, capture_output=True).stdout)

@@ -78,7 +78,7 @@ def test_hosts_power_off_in_stages_despite_unreachable_hosts_and_remaining_vms(t
         ("pause", {"pause_ha": "ture"}, "write true to pause HA"),
     ],
 )
-def test_unconfirmed_or_invalid_requests_run_no_command(
+def test_unconfirmed_or_invalid_shutdown_or_pause_runs_no_command(
     tmp_path: Path, name: str, variables: dict[str, Any], message: str
 ) -> None:
     status, output, commands = play(tmp_path, name, **variables)
@@ -91,6 +91,8 @@ def test_no_host_is_powered_off_if_the_shutdown_command_fails(tmp_path: Path) ->
 
 
 @pytest.mark.parametrize(("name", "command"), [("shutdown", "shutdown --timeout=180"), ("pause", "resume")])
-def test_check_mode_runs_only_a_dry_run(tmp_path: Path, name: str, command: str) -> None:
+def test_check_mode_runs_the_shutdown_and_pause_commands_only_with_dry_run(
+    tmp_path: Path, name: str, command: str
+) -> None:
     status, output, commands = play(tmp_path, name, "--check", pause_ha="false")
     assert (status, commands) == (0, [f"{command} --dry-run"]), output

@@ -52,7 +52,7 @@ def steps(calls: list[Call]) -> list[list[str]]:
     ]
 
 
-def test_skipping_install_configures_and_restarts(tmp_path: Path) -> None:
+def test_skipping_the_tag_install_still_configures_and_restarts_services(tmp_path: Path) -> None:
     calls = run(tmp_path, "--skip-tags=install")
     assert steps(calls) == [["files", "units"]] * 2
     assert select_calls(calls, "apt") == []
@@ -60,7 +60,7 @@ def test_skipping_install_configures_and_restarts(tmp_path: Path) -> None:
     assert [given["name"] for given in select_calls(calls, "unit_started")] == ["mariadb", "unit"]
 
 
-def test_skipping_configure_upgrades_and_restarts_for_files_on_disk(tmp_path: Path) -> None:
+def test_skipping_the_tag_configure_still_upgrades_packages_and_restarts_outdated_services(tmp_path: Path) -> None:
     calls = run(tmp_path, "--skip-tags=configure")
     assert steps(calls) == [["packages", "units"]] * 2
     assert [given["name"] for given in select_calls(calls, "apt")] == [["nftables"], ["opennebula-fireedge"]]
@@ -68,7 +68,7 @@ def test_skipping_configure_upgrades_and_restarts_for_files_on_disk(tmp_path: Pa
     assert [given["name"] for given in select_calls(calls, "unit_started")] == ["unit"]
 
 
-def test_skipping_service_installs_and_configures(tmp_path: Path) -> None:
+def test_skipping_the_tag_service_still_installs_and_configures(tmp_path: Path) -> None:
     calls = run(tmp_path, "--skip-tags=service")
     assert steps(calls) == [["packages", "files"]] * 2
     installation = [given.get("name") or given["state"] for _host, name, given in calls if name in INSTALLING]
@@ -77,5 +77,5 @@ def test_skipping_service_installs_and_configures(tmp_path: Path) -> None:
     assert select_calls(calls, "unit_started") == []
 
 
-def test_an_unrelated_tag_selects_no_step(tmp_path: Path) -> None:
+def test_unrelated_tag_selects_no_install_configure_or_service_task(tmp_path: Path) -> None:
     assert run(tmp_path, "--tags=health") == []

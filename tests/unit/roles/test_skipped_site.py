@@ -10,7 +10,7 @@ PLAY = """
 GROUPS = ("nodes", "balancers", "one_web_hosts", "caches", "ceph_hosts")
 
 
-def test_skipped_site_succeeds_without_calling_a_module(tmp_path):
+def test_site_imported_with_a_false_condition_succeeds_without_calling_a_module(tmp_path):
     inventory = tmp_path / "more.ini"
     inventory.write_text("".join(f"[{group}]\nfe1\n" for group in GROUPS))
     assert run_play(tmp_path, PLAY, {"fe1": {}}, {"all": {}}, "--check", "-i", str(inventory)) == []

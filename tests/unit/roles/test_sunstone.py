@@ -41,7 +41,7 @@ puts free.min, written
 
 
 def test_concurrent_uploads_leave_space_for_the_database(tmp_path: Path) -> None:
-    """One of the two uploads completes."""
+    """Of two concurrent uploads that do not both fit on the disk, one completes."""
     command = ["ruby", "-e", UPLOAD_SCRIPT, str(ROLES / "sunstone/files/nebula_uploads.rb")]
     done = subprocess.run(
         command, env={"PATH": "/usr/bin:/bin", "TMPDIR": str(tmp_path)}, capture_output=True, text=True, check=False

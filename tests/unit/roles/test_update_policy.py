@@ -16,7 +16,7 @@ UNATTENDED = ROOT / ".cache/unattended-upgrades"
 NEEDRESTART = ROOT / ".cache/needrestart"
 CLUSTERED = {"haproxy", "keepalived", "libvirt-daemon", "mariadb-server", "memcached", "nftables", "opennebula-flow"}
 OTHERS = {"libssl3", "openssh-server"}
-# Only the program's selection of packages runs: its main() would take this host's locks.
+# Only the package selection of unattended-upgrades runs, because its main() would take this host's apt locks.
 SELECT = """
 import json, runpy, sys, types, apt_pkg
 program = runpy.run_path(sys.argv[1])
@@ -89,7 +89,7 @@ def list_restarts(root, units):
     )
     (root / "hooks/units").chmod(0o755)
     shutil.copy("/bin/sh", root / "daemon")
-    # The empty /run hides this host's systemd, so needrestart asks the hook.
+    # The empty /run hides this host's systemd, so needrestart asks a hook script which services a process belongs to.
     script = """mount -t tmpfs none /run; mount --bind init.d /etc/init.d; mkfifo /run/ready /run/never
         ./daemon -c 'rm daemon; echo >/run/ready; read line </run/never' & read line </run/ready
         perl -I "$0/usr/share/perl5" "$0/usr/sbin/needrestart" -c needrestart.conf -l -r l"""

@@ -43,7 +43,7 @@ def evaluate(name: str, host: str, **changed: Any) -> Any:
         ("ignore", False, True),
     ],
 )
-def test_mode_accepts_booleans_and_any_case(typed: Any, runs: bool, reports: bool) -> None:
+def test_failover_mode_accepts_booleans_and_any_letter_case(typed: Any, runs: bool, reports: bool) -> None:
     assert (
         evaluate("runs_manager", "fe1", vm_failover_mode=typed),
         evaluate("runs_manager", "node1", vm_failover_mode=typed),
@@ -62,7 +62,7 @@ def test_ceph_guard_runs_only_on_nodes_that_can_be_blocklisted() -> None:
 
 
 @pytest.mark.parametrize("own_ceph", [False, True])
-def test_settings_render_as_valid_json(own_ceph: bool) -> None:
+def test_failover_settings_render_as_valid_json(own_ceph: bool) -> None:
     template = (ROOT / "roles/vm_failover/templates/vm-failover.json.j2").read_text()
     given = {
         "vm_failover_address": "192.0.2.11",
@@ -97,11 +97,11 @@ def test_settings_render_as_valid_json(own_ceph: bool) -> None:
     assert (written.get("own_ceph"), written.get("cephfs")) == (own_ceph or None,) * 2
 
 
-def test_front_end_is_not_its_own_witness() -> None:
+def test_front_end_confirms_node_failures_with_other_front_ends_never_with_itself() -> None:
     assert evaluate("others", "fe1", vm_failover_frontends=["fe1", "fe2"]) == ["fe2"]
 
 
-def test_one_call_installs_the_services_and_keeps_bmc_passwords_secret(tmp_path):
+def test_failover_services_are_installed_by_a_single_task_that_keeps_bmc_passwords_secret(tmp_path):
     bmc = {"agent": "fence_ipmilan", "password": "made-up-word"}
     hosts = {"fe1": {"vm_failover_bmc": bmc}, "fe2": {"vm_failover_mode": "ignore"}}
     variables = {"vm_failover_nodes": ["fe1"], "vm_failover_packages": [], "one_virtual_ip": "192.0.2.10"}

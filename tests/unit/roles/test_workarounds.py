@@ -33,7 +33,8 @@ OFF: dict[str, Any] = {
     "fe3": ["return_guard", "oned_stop", "sunstone_routes", "logs", "qemu_parallel", "datastore_guard"],
 }
 
-# The role backup edits files of the real OpenNebula. daemons/backup/test_drivers.py has its workarounds.
+# The role backup is left out, because its workarounds edit files of the real OpenNebula. daemons/backup/test_drivers.py
+# tests them.
 IN_PLAY = set(NAMES) - {row.name for row in TABLE if "backup" in row.roles}
 VARIABLES = {"one_version": "7.4", "vm_logs_web_servers": ["web1"]}
 
@@ -112,7 +113,7 @@ def test_workarounds_are_enabled_unless_disabled_by_name(configs: dict[str, Host
     }
 
 
-def test_roles_query_exactly_the_workarounds_in_the_table() -> None:
+def test_roles_use_exactly_the_workarounds_that_the_workaround_table_lists() -> None:
     files = [path for kind in ("defaults", "vars", "tasks", "templates") for path in ROOT.glob(f"roles/*/{kind}/*.*")]
     queried = {
         (name, path.parents[1].name)
@@ -124,7 +125,7 @@ def test_roles_query_exactly_the_workarounds_in_the_table() -> None:
     assert {name for name, _role in queried} == set(NAMES)
 
 
-def test_upstream_page_documents_every_workaround() -> None:
+def test_manual_page_on_upstream_bugs_documents_every_workaround() -> None:
     page = (ROOT / "docs/upstream.md").read_text(encoding="utf-8")
     numbers = re.findall(r"^(?:## )?(\d+)\. ", page, re.MULTILINE)
     assert [int(number) for number in numbers] == [row.number for row in TABLE]

@@ -17,7 +17,7 @@ RETRIES = {BOOT_FAILURE: BOOT, MOVE_OFF_FAILURE: MOVE_OFF, MOVE_UNKNOWN_FAILURE:
 FAILURES = {state: failure for failure, state in RETRIES.items()}
 BUSY = (BOOT, MIGRATE, SHUTDOWN, BOOT_POWEROFF, MOVE_OFF, MOVE_UNKNOWN)
 UP = (RUNNING, UNKNOWN)
-# Actions in the history.
+# The codes of the actions in a VM's history records.
 MIGRATED, LIVE_MIGRATED, RESUMED, POWERED_OFF, POWERED_OFF_HARD, MONITORED = 1, 2, 11, 19, 20, 44
 BACKED_UP = 50
 
@@ -29,7 +29,7 @@ class Host:
     id: int
     powered: bool = True
     booted: int = 0
-    # The end of each current fault.
+    # The tick at which each current fault of this host ends.
     faults: dict[str, int] = field(default_factory=dict)
     # When the storage last came or went, and when the root disk failed.
     has_storage: bool = True
@@ -86,7 +86,8 @@ class Vm:
     stopped: bool = False
     stopped_on: Host | None = None
     stop_failed: bool = False
-    # Exceptions to the invariants, until the user's next command.
+    # Whether the model tolerates that the VM starts, or stays off, against its user's wish, until that user's next
+    # command.
     may_start: bool = False
     may_stay_off: bool = False
     boots: int = 0
@@ -226,7 +227,7 @@ class Cloud:
         if vm.state == SHUTDOWN:
             hard = vm.last.action == POWERED_OFF_HARD
             if "libvirt" in host.faults:
-                # The driver takes libvirt's error for a missing domain.
+                # The driver mistakes an error of libvirt for a missing domain.
                 return hard
             host.end(vm.id, "failed" if hard else "stopped")
             return True

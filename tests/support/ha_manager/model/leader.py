@@ -32,7 +32,7 @@ class Leader:
         self._back: set[str] = set()
         self._withheld: dict[str, int] = {}
         self._bmc_failed: dict[str, int] = {}
-        # Each VM's phase, when it was first seen, and whether that was at the first reading.
+        # By VM: its current state, when this leader first saw that state, and whether that was at its first poll.
         self._phases: dict[int, tuple[object, int, bool]] = {}
         self._next_retry: dict[int, int] = {}
         self._stops = StopTracker()
@@ -160,7 +160,7 @@ class Leader:
                 self._next_retry[vm.id] = cloud.now + (300 if vm.id in state.interrupted else 5)
                 cloud.retry(vm)
         else:
-            # A start that never reached libvirt leaves the agent with the guest's earlier shutdown.
+            # If the start never reached libvirt, the agent still reports the guest's earlier shutdown.
             vm.may_stay_off |= vm.state in (BOOT, BOOT_POWEROFF, BOOT_FAILURE) and host.outcomes.get(vm.id) == "stopped"
             cloud.succeed(vm)
             if action is Action.RESET and completes:

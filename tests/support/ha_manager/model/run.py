@@ -98,7 +98,7 @@ class Run:
             host.reboots_at = now + random.choice((4, 12, 40))
         elif event in ("site", "nas"):
             for one in cloud.hosts.values():
-                # A client that has backed off is late by at most the length of the outage.
+                # A host's NFS client that has backed off reconnects late, by at most the length of the outage.
                 late = random.choice((0, 60, 200))
                 one.faults["nas"] = end + (late if event == "site" else min(late, end - now))
                 if event == "site":

@@ -190,14 +190,14 @@ def test_browsers_are_sticky_and_spread_over_all_hosts(web: Web) -> None:
         sticky_hosts.add(sticky_host)
         assert browser.get() == (200, sticky_host)
         for path in (CHANGE, UPLOAD):
-            # The balancer does not forward its cookie to the web host.
+            # The balancer does not forward its sticky-session cookie to the web host.
             assert browser.request("POST", path, b"x") == (200, sticky_host, "")
         with contextlib.closing(browser.connection):
             assert open_websocket(browser.connection, CONSOLES[0], browser.cookie()).recv(3).decode() == sticky_host
     assert sticky_hosts == set(NAMES)
 
 
-def test_root_redirect_passes_through_with_a_secure_sticky_cookie(web: Web) -> None:
+def test_redirect_from_the_root_url_passes_the_balancer_and_gets_a_secure_sticky_cookie(web: Web) -> None:
     with contextlib.closing(Browser(web).connection) as connection:
         connection.request("GET", "/")
         response = connection.getresponse()
@@ -237,7 +237,7 @@ def test_aborted_get_is_retried_on_another_host(web: Web) -> None:
 
 @pytest.mark.parametrize("path", [CHANGE, UPLOAD])
 def test_possibly_executed_post_is_not_retried(web: Web, path: str) -> None:
-    """The balancer must respond, because a browser resends a request that gets no response on a reused connection."""
+    """The balancer must answer with an error, or the browser would resend the POST on a new connection."""
     browser = Browser(web)
     for host in web.hosts.values():
         host.drops_connections = True
@@ -278,7 +278,7 @@ def test_idle_consoles_survive_request_timeout_and_reload(web: Web) -> None:
         stream.close()
 
 
-def test_browser_leaves_a_drained_host(web: Web) -> None:
+def test_browser_is_routed_away_from_a_drained_web_host(web: Web) -> None:
     browser = Browser(web)
     sticky_host = browser.sticky_host
     web.balancer.proxy.execute(f"set server web/{sticky_host} state drain")

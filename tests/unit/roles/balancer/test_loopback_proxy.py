@@ -101,7 +101,7 @@ def test_oneflow_requests_go_to_the_leader(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("behavior", ["close", "reset"])
-def test_a_call_is_not_sent_twice(tmp_path: Path, behavior: str) -> None:
+def test_loopback_proxy_does_not_resend_a_call_whose_connection_broke(tmp_path: Path, behavior: str) -> None:
     with running_proxy(tmp_path, "fe2") as web:
         for server in web.zone:
             server.oned.behavior = "close" if behavior == "close" else "reset"
@@ -109,7 +109,7 @@ def test_a_call_is_not_sent_twice(tmp_path: Path, behavior: str) -> None:
         assert web.zone.received() == [("fe2", "once")]
 
 
-def test_proxy_started_before_the_agents_serves_once_they_appear(tmp_path: Path) -> None:
+def test_loopback_proxy_started_before_the_health_agents_serves_once_they_are_up(tmp_path: Path) -> None:
     """In a first deployment, the proxy starts long before its backends."""
     zone = Zone({part: free_port("127.0.7.1") for part in ("agent", "oned", "flow", "gate")})
     ports = zone.ports

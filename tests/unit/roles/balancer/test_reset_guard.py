@@ -40,7 +40,7 @@ def load_guard(tmp_path: Path) -> str:
     return f"nft --file {rules}; {ENABLE_ACCOUNTING}"
 
 
-def test_mass_aborts_during_failovers_crash_no_oned(tmp_path: Path, load_guard: str) -> None:
+def test_mass_client_aborts_during_failovers_crash_no_oned(tmp_path: Path, load_guard: str) -> None:
     """HAProxy resets a failed server's connections, some before oned accepts them. The rule drops those resets."""
     result = json.loads(run_in_namespace(load_guard, "tests.unit.roles.balancer.failover", str(tmp_path)))
     assert result["aborted"] > 1000
@@ -48,7 +48,7 @@ def test_mass_aborts_during_failovers_crash_no_oned(tmp_path: Path, load_guard: 
     assert all(calls for calls, _ in result["zone"].values()), result
 
 
-def test_reset_before_accept_crashes_oned_only_without_the_guard(load_guard: str) -> None:
+def test_tcp_reset_before_accept_crashes_oned_only_without_the_protective_firewall_rule(load_guard: str) -> None:
     """A deterministic version of the race that mass aborts during failovers hit only by chance."""
     assert run_in_namespace("true", "tests.unit.roles.balancer.resets") == "crashed"
     assert run_in_namespace(load_guard, "tests.unit.roles.balancer.resets") == "responds"

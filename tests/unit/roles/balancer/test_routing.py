@@ -36,15 +36,15 @@ def test_calls_go_only_to_the_leader(balancer: Balancer, name: str) -> None:
     assert balancer.zone.received(SERVICE_OF[name]) == [("fe1", body) for body in numbered_bodies(name, 12)]
 
 
-def test_reads_are_balanced_across_serving_servers(balancer: Balancer) -> None:
-    # Shares are equal, except when a call arrives before HAProxy has seen the previous one end.
+def test_reads_are_balanced_across_the_front_ends_that_can_serve_them(balancer: Balancer) -> None:
+    # The servers get equal shares of reads, except when one arrives before HAProxy has seen the previous one end.
     shares = Counter(balancer.request("api_read", body).server for body in numbered_bodies("read", 30))
     assert shares.keys() == {"fe1", "fe2", "fe3"} and min(shares.values()) >= 5, shares
     balancer.zone["fe2"].agent.serves = False
     wait_until("fe2 is down in api_read", lambda: balancer.proxy.up("api_read") == ["fe1", "fe3"])
     shares = Counter(balancer.request("api_read", body).server for body in numbered_bodies("again", 20))
     assert shares.keys() == {"fe1", "fe3"} and min(shares.values()) >= 5, shares
-    # The leader check is independent of the read check.
+    # Taking a follower out of the read backend leaves the leader up in the write backend.
     assert balancer.proxy.up("api") == ["fe1"]
 
 
@@ -99,7 +99,7 @@ def test_followers_are_polled_slowly_but_a_new_leader_is_found_at_once(balancer:
     assert wait_until("the follower gets five more checks", lambda: follower.leader_checks >= before + 5, 5) > 5 / 3
 
     def measure_detection() -> float:
-        """Return the slower of two detections, because one may coincide with a new check by chance."""
+        """Return how long HAProxy takes to find a new leader: the slower of two tries, as one may be lucky."""
         took = []
         for name in ("fe2", "fe3"):
             balancer.zone.set_leaders()
@@ -146,7 +146,7 @@ def test_refused_read_is_retried_on_another_server(balancer: Balancer) -> None:
 
 
 def test_call_refused_by_the_leader_is_not_sent_to_a_follower(balancer: Balancer) -> None:
-    """The balancer tries the leader once more, and then reports that the call was not forwarded."""
+    """The balancer tries the refusing leader once more, and then tells the client that the call was not forwarded."""
     balancer.zone["fe1"].oned.close()
     response = balancer.request("api", "refused")
     assert (response.status, "was not forwarded" in response.body) == (503, True)

@@ -117,7 +117,7 @@ def test_sessions_are_sticky_and_spread_over_all_hosts(web: Web) -> None:
 
 
 def test_possibly_executed_post_is_not_retried(web: Web) -> None:
-    """The balancer must respond, because a browser resends a request that gets no response on a reused connection."""
+    """The balancer must answer with an error, or the browser would resend the POST on a new connection."""
     with contextlib.closing(web.connect()) as connection:
         for path, status in (("/login", 200), ("/breaks", 502)):
             connection.request("POST", path, b"x", {"Cookie": "rack.session=a"})
@@ -137,7 +137,7 @@ def use_console(web: Web, session: str, idle_s: float = 0.0) -> tuple[str, str]:
         return greeting, stream.recv(1).decode()
 
 
-def test_idle_console_and_final_upload_request_survive_request_timeout(web: Web) -> None:
+def test_idle_console_and_final_upload_request_are_exempt_from_the_request_timeout(web: Web) -> None:
     sticky_host = web.request("a")[1]
     host = web.hosts[sticky_host]
     host.pause = 1.5
@@ -171,7 +171,7 @@ def test_upload_chunks_fail_over_if_their_host_stays_down(web: Web) -> None:
     assert (status, other != sticky_host) == (200, True)
 
 
-def test_upload_without_a_host_gets_a_json_error(web: Web) -> None:
+def test_upload_gets_a_json_error_if_no_web_host_is_available(web: Web) -> None:
     for name in web.hosts:
         web.balancer.proxy.execute(f"set server uploads/{name} state maint")
     with contextlib.closing(web.connect()) as connection:

@@ -57,7 +57,7 @@ def test_concurrent_chunks_in_any_order_are_assembled(host: WebHost) -> None:
 
 @pytest.mark.parametrize("missing", [1, 2, 4])
 def test_upload_with_missing_chunk_creates_no_image(host: WebHost, missing: int) -> None:
-    """The size is correct unless the last chunk is missing. The chunks received do not count for the next attempt."""
+    """The file's size is right unless the last chunk is the missing one. A second attempt must resend all chunks."""
     browser, content = host.browser(), bytes(4 * CHUNK_SIZE)
     browser.send_all(content, [number for number in (1, 2, 3, 4) if number != missing])
     status, error = browser.create_image()
@@ -84,7 +84,9 @@ def test_image_lost_in_a_leader_change_is_recreated(host: WebHost) -> None:
 
 
 @pytest.mark.parametrize(("name", "message"), [("deleted", "Error getting image"), ("taken", "already taken")])
-def test_image_rejected_by_the_same_leader_is_not_recreated(host: WebHost, name: str, message: str) -> None:
+def test_image_that_oned_rejects_without_a_leader_change_is_not_recreated(
+    host: WebHost, name: str, message: str
+) -> None:
     browser = host.browser()
     browser.send(b"small", 1)
     status, error = browser.create_image(name)
@@ -121,7 +123,7 @@ def test_chunk_without_a_file_is_rejected(host: WebHost) -> None:
     ]
 
 
-def test_support_upload_route_finds_the_uploaded_file(host: WebHost) -> None:
+def test_attachment_to_a_support_request_is_found_after_its_upload(host: WebHost) -> None:
     browser = host.browser(file="5-log")
     browser.send(b"a log", 1)
     assert browser.post("/support/request/3/upload", {"tempfile": "5-log"}) == (200, "5")

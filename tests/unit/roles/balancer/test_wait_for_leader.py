@@ -109,7 +109,8 @@ def test_held_calls_respect_the_new_leaders_connection_limit(tmp_path: Path) -> 
         # Calls are served in order of arrival.
         order = [int(body) for _, body in balancer.zone.received()]
         assert sorted(order) == list(range(30))
-        # A call that oned is slow to record is overtaken by many. In random order, the mean offset would be 10.
+        # The order is only roughly that of arrival, because oned may be slow to record a call. In random order, the
+        # mean offset would be 10.
         assert sum(abs(place - number) for place, number in enumerate(order)) <= 4 * len(order), order
 
 
@@ -148,7 +149,7 @@ def test_calls_beyond_the_waiting_limit_are_rejected_immediately(tmp_path: Path)
 
 
 def test_reload_hands_waiting_calls_to_the_new_process(holding_balancer: Balancer) -> None:
-    """The old process no longer runs health checks."""
+    """After a reload, HAProxy's old process runs no health checks, so it could never find the next leader."""
     holding_balancer.zone.set_leaders()
     holding_balancer.wait_for_leaders()
     waiting = [holding_balancer.request_async("api", body) for body in numbered_bodies("waits", 5)]
@@ -180,8 +181,8 @@ def test_clock_jump_does_not_extend_the_wait(tmp_path: Path) -> None:
         assert hold_s - 2 < time.monotonic() - began < hold_s + FREEZE_S - 0.5
 
 
-def test_broken_lua_script_only_disables_waiting(tmp_path: Path) -> None:
-    """Calls are handled as if there were no script."""
+def test_broken_lua_script_only_stops_haproxy_from_holding_calls_for_a_leader(tmp_path: Path) -> None:
+    """If the Lua script fails, HAProxy still serves calls, and answers 503 at once without a leader."""
     broken = tmp_path / "broken.lua"
     broken.write_text('core.register_action("wait_for_leader", { "http-req" }, function(txn) error("broken") end, 3)\n')
     with running_balancer(tmp_path, balancer_leader_wait_s=HOLD_S, __balancer_lua=str(broken)) as balancer:
@@ -193,7 +194,7 @@ def test_broken_lua_script_only_disables_waiting(tmp_path: Path) -> None:
         assert time.monotonic() - began < HOLD_S / 2
 
 
-def test_call_larger_than_the_buffer_waits_for_a_leader(holding_balancer: Balancer) -> None:
+def test_call_larger_than_haproxys_buffer_waits_for_a_leader(holding_balancer: Balancer) -> None:
     """HAProxy keeps one buffer per call, and reads the rest once a server accepts the call."""
     holding_balancer.zone.set_leaders()
     holding_balancer.wait_for_leaders()
@@ -204,7 +205,7 @@ def test_call_larger_than_the_buffer_waits_for_a_leader(holding_balancer: Balanc
     assert [len(body) for _, body in holding_balancer.zone.received()] == [200_000]
 
 
-def test_refused_call_larger_than_the_buffer_gets_503(holding_balancer: Balancer) -> None:
+def test_refused_call_larger_than_haproxys_buffer_gets_503(holding_balancer: Balancer) -> None:
     holding_balancer.zone["fe1"].oned.close()
     response = holding_balancer.request("api", "x" * 200_000)
     assert (response.status, "was not forwarded" in response.body) == (503, True)

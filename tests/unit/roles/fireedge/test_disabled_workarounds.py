@@ -76,7 +76,7 @@ def fireedge(request, oned: Oned, installed, tmp_path: Path, monkeypatch: pytest
     return FireEdge(oned, tmp_path.name)
 
 
-def test_logins_and_calls_work_after_the_first_login(fireedge: FireEdge) -> None:
+def test_fireedge_still_serves_logins_and_calls_after_it_has_fetched_the_zones(fireedge: FireEdge) -> None:
     fireedge.start()
     try:
         cookie = fireedge.log_in(SESSION).cookie

@@ -92,7 +92,7 @@ def test_login_and_logout_apply_to_all_web_hosts(hosts: tuple[WebHost, WebHost])
 
 
 def test_logins_and_logouts_propagate_quickly(hosts: tuple[WebHost, WebHost]) -> None:
-    """Every login gets the same token, because it is derived from the user and the expiry time."""
+    """Every login of a user gets the same token, because it is derived from the user and the expiry time."""
     a, b = hosts
     expires = int(time.time()) + 3600
     for _ in range(3):
@@ -104,7 +104,9 @@ def test_logins_and_logouts_propagate_quickly(hosts: tuple[WebHost, WebHost]) ->
         assert not b.knows("ada", token)
 
 
-def test_logins_survive_while_one_web_host_or_the_cache_is_up(hosts: tuple[WebHost, WebHost], cache: Cache) -> None:
+def test_logins_survive_while_at_least_one_web_host_or_the_cache_is_up(
+    hosts: tuple[WebHost, WebHost], cache: Cache
+) -> None:
     a, b = hosts
     token = a.login("ada")
     wait_until("b knows ada", lambda: b.knows("ada", token))
@@ -165,14 +167,14 @@ def test_login_expires_on_all_hosts(hosts: tuple[WebHost, WebHost]) -> None:
     assert a.login("ada", 7200) != token
 
 
-def test_cache_contents_are_not_plaintext(hosts: tuple[WebHost, WebHost], cache: Cache) -> None:
+def test_logins_are_not_stored_in_the_cache_as_plaintext(hosts: tuple[WebHost, WebHost], cache: Cache) -> None:
     token = hosts[0].login("ada")
     wait_until("b knows ada", lambda: hosts[1].knows("ada", token))
     assert len(read_cached_item(cache)) > 40
     assert b"ada" not in read_cached_item(cache)
 
 
-def test_host_with_another_key_shares_no_logins(
+def test_web_host_with_another_key_shares_no_logins(
     hosts: tuple[WebHost, WebHost], start_host: Callable[..., WebHost]
 ) -> None:
     other = start_host("c", key="o" * 32)
@@ -181,7 +183,7 @@ def test_host_with_another_key_shares_no_logins(
     assert not other.knows("ada", token)
 
 
-def test_own_zone_endpoint_points_to_the_local_proxy(hosts: tuple[WebHost, WebHost]) -> None:
+def test_fireedge_reaches_its_own_zone_through_the_loopback_proxy(hosts: tuple[WebHost, WebHost]) -> None:
     own = '{"id":"0","name":"here","rpc":"http://127.0.0.1:12633/RPC2"}'
     assert (
         hosts[0].request("zones")
@@ -189,7 +191,7 @@ def test_own_zone_endpoint_points_to_the_local_proxy(hosts: tuple[WebHost, WebHo
     )
 
 
-def test_child_processes_do_not_inherit_the_preloads(hosts: tuple[WebHost, WebHost]) -> None:
+def test_fireedges_child_processes_do_not_inherit_the_preload_scripts(hosts: tuple[WebHost, WebHost]) -> None:
     assert hosts[0].request("options") == "none"
 
 
@@ -214,7 +216,7 @@ def test_login_sharing_is_disabled_on_untested_release_or_empty_key(
 
 
 def test_fireedge_exits_if_its_port_is_in_use(start_host: Callable[..., WebHost]) -> None:
-    """Otherwise the process would keep running, and systemd would report it as active."""
+    """A FireEdge without its port would otherwise keep running, and systemd would report it as active."""
     web = start_host("a")
     with web.log.open("w"):
         other = web.process

@@ -12,8 +12,8 @@ PRELOAD = ROOT / "roles/fireedge/files/vm_logs.js"
 UNIT = ROOT / "roles/vm_logs/templates/nebula-vm-logs.service.j2"
 
 
-def test_preload_sets_log_directory_and_is_not_inherited() -> None:
-    """The script is tested on its own: FireEdge keeps a path that is already set, and adds the others."""
+def test_preload_script_sets_fireedges_vm_log_directory_and_is_not_inherited_by_child_processes() -> None:
+    """The preload script is tested without FireEdge, which keeps a path that is already set and adds the others."""
     expression = "JSON.stringify([global.paths, process.env.NODE_OPTIONS ?? 'none'])"
     environment = {"PATH": os.environ["PATH"], "NODE_OPTIONS": f"--require={PRELOAD}"}
     output = subprocess.run(

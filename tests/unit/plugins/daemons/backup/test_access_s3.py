@@ -72,7 +72,7 @@ def test_s3_region_is_discovered_from_the_server_by_default(server):
     with pytest.raises(system.BackupError, match="does not exist"):
         open_repository(config, create=False)
     assert server.regions == {REGION}
-    # OpenNebula's driver assumes us-east-1 only if the attribute is missing.
+    # OpenNebula's backup driver assumes the S3 region us-east-1 only if the region attribute is missing.
     assert datastore.describe(config, "")["RESTIC_S3_REGION"] == ""
 
 

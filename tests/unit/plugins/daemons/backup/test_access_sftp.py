@@ -66,7 +66,8 @@ def test_restic_error_is_reported_unchanged_if_the_sftp_login_works(server, tmp_
 
 
 def test_missing_ssh_exit_status_is_not_reported_as_an_sftp_error(tmp_path, monkeypatch):
-    # RFC 4254 only recommends the status. Without it, OpenSSH's client exits with 255 and prints nothing.
+    # RFC 4254 only recommends that an SSH server send an exit status. Without one, OpenSSH's client exits with 255 and
+    # prints nothing.
     (tmp_path / "ssh").write_text("#!/bin/sh\nexit 255\n")
     (tmp_path / "ssh").chmod(0o700)
     monkeypatch.setattr(system, "PATH", str(tmp_path))

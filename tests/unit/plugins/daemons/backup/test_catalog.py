@@ -7,7 +7,7 @@ from ansible_collections.nebula.ha.plugins.daemons.backup.system import BackupEr
 from .samples import DAY, NOW, snapshot
 
 
-def test_only_old_snapshots_that_no_kept_backup_uses_expire():
+def test_only_old_restic_snapshots_that_no_retained_backup_uses_expire():
     snapshots = [
         snapshot("image", 40),
         snapshot("deleted-image", 40),
@@ -27,7 +27,7 @@ def test_an_unverified_backup_is_never_restored():
         catalog.select_backup(snapshots, "unchecked")
 
 
-def test_repository_of_another_cloud_is_refused():
+def test_backup_repository_of_another_cloud_is_refused():
     catalog.require_own([snapshot("one", 1)], "a")
     with pytest.raises(BackupError, match="another cloud"):
         catalog.require_own([snapshot("one", 1)], "b")

@@ -89,7 +89,7 @@ def repository(tmp_path_factory):
 
 
 def observe(running=(), stored=()):
-    """Build a survey from the records in VMs' directories, and the node of each running VM."""
+    """Build a restore's view of the existing VMs from the XML in their directories and the node of each running VM."""
     survey = Survey()
     for oid, node in dict(running).items():
         survey.add_node(node, f"domain {oid:08}-0000-0000-0000-000000000000 one-{oid}\n")
@@ -147,7 +147,7 @@ def test_pipeline_fails_if_any_of_its_commands_fails():
         run(Command(["yes"]), Command(["false"]), timeout=TIMEOUT_S)
 
 
-def test_restore_keeps_the_current_vm_records_and_the_resources_they_use(saved, current):
+def test_database_restore_keeps_the_current_vm_records_and_the_resources_they_use(saved, current):
     nic = "<NIC><NETWORK_ID>{}</NETWORK_ID></NIC>".format
     add_vms(saved, vm(1, template=nic(3)), vm(2))
     add_vms(current, vm(1, "node2", 1, template=nic(3)), vm(2, state=(6, 0)), vm(3, uid=5, template=nic(7)))
@@ -176,10 +176,10 @@ def test_restore_without_a_current_database_reads_vm_states_from_the_nodes(saved
         1: (3, "node2"),  # migrated since the backup
         2: (8, "node1"),  # powered off since the backup
         3: (6, "node1"),  # deleted since the backup
-        4: (6, ""),  # deployed since, without a readable record: it must not be deployed again
-        5: (3, "other9"),  # on a host that cannot be observed
+        4: (6, ""),  # deployed since the backup, with unreadable XML: it must not be deployed again
+        5: (3, "other9"),  # the VM's host cannot be observed
         6: (2, ""),
-        7: (3, "node3"),  # created since, on a node that was added since
+        7: (3, "node3"),  # created since the backup, on a node that was added since
         8: (8, "node1"),
     }
     assert saved.documents("vm_pool")[7].findtext("UID") == "0"
@@ -191,7 +191,7 @@ def test_restore_without_a_current_database_reads_vm_states_from_the_nodes(saved
     assert "vm4 (4) on node1, VM (9000) on node1" in list(report.describe_vms(outcomes, False))[-1]
 
 
-def test_full_restore_marks_vms_without_disks_for_recreation(saved, current):
+def test_whole_cloud_restore_marks_vms_without_disks_for_recreation(saved, current):
     add_vms(current, vm(1), vm(2, state=(8, 0)), vm(3, state=(8, 0)))
     survey = observe(stored=[vm(1), vm(3)])
     survey.rbd.remove("one/one-0-1-0")

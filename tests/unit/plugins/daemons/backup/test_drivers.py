@@ -63,7 +63,7 @@ def test_live_full_backup_thaws_the_vm_and_stops_libvirts_job_after_an_error():
     assert steps.split() == ["fsfreeze", "start_backup", "fsthaw", "mkuri", "fsthaw", "stop_backup", "failed"]
 
 
-def test_ceph_increment_contains_only_changed_and_discarded_extents(tmp_path):
+def test_incremental_ceph_backup_contains_only_changed_and_discarded_extents(tmp_path):
     old, new, increment, merged = (tmp_path / name for name in ("old", "new", "increment", "merged"))
     data = bytearray(b"o" * 40 * MIB)
     old.write_bytes(data)

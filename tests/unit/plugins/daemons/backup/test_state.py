@@ -1,4 +1,4 @@
-"""Which backups are due, and the state from which that follows."""
+"""Which backups are due, and the stored state that decides it."""
 
 from dataclasses import replace
 
@@ -23,7 +23,7 @@ from .samples import DONE, NOW, START
         pytest.param(replace(DONE, vms_run=0), "", Due(True, True), id="failed an hour ago"),
     ],
 )
-def test_due_backups_follow_from_state_and_schedule(state, request_id, due):
+def test_stored_backup_state_and_schedule_determine_which_backups_are_due(state, request_id, due):
     assert find_due(state, request_id, ["02:00"], NOW) == due
 
 

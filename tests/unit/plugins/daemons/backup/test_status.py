@@ -10,7 +10,7 @@ from .documents import FILE, RBD, backup, vm
 from .samples import DAY, DONE, HOUR, NOW, SUPPORT
 
 
-def test_the_status_lists_vms_without_a_recent_backup():
+def test_backup_status_lists_vms_without_a_recent_backup():
     vms = [*map(Vm.parse, (vm(1), vm(2), vm(3, state=(9, 0)), vm(4, disks=[RBD, FILE])))]
     vms.append(replace(Vm.parse(vm(5)), created=NOW - HOUR))
     images = map(Image.parse, (backup(1, 1, NOW - 9 * DAY, NOW - DAY), backup(2, 2, NOW - 3 * DAY), backup(3, 3, 9)))

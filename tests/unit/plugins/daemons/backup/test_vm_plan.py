@@ -73,7 +73,7 @@ def test_last_backup_chain_of_a_deleted_vm_is_kept_for_the_retention_period():
     assert [image.id for image in vm_plan.find_expired(map(Image.parse, chains), ended, 14, NOW)] == [1, 4]
 
 
-def test_chains_referenced_by_a_kept_control_plane_backup_are_kept():
+def test_vm_backup_chains_referenced_by_a_retained_control_plane_backup_are_kept():
     """VM 2 was deleted between the two control-plane backups, and VM 3 before them."""
     chains = [backup(1, 1, 10), backup(2, 1, 20), backup(3, 1, 40), backup(4, 2, 20), backup(5, 3, 20)]
     images, ended = [*map(Image.parse, chains)], {2: 32, 3: 25}
@@ -81,6 +81,6 @@ def test_chains_referenced_by_a_kept_control_plane_backup_are_kept():
     assert vm_plan.find_needed(images, ended, [35, 45]) == {2, 3}
 
 
-def test_only_old_snapshots_without_a_backup_image_are_orphans():
+def test_only_old_restic_snapshots_without_an_opennebula_backup_image_count_as_orphans():
     snapshots = [snapshot("s1-0", 99), snapshot("lost", 22), snapshot("recent", 20)]
     assert vm_plan.find_orphans(snapshots, [Image.parse(backup(1, 1, 5))], 14, NOW) == {"lost"}

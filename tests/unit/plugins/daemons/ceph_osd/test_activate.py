@@ -25,7 +25,7 @@ def commands(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> list[list[str]]
     return found
 
 
-def test_a_renamed_disk_is_found_by_its_label(tmp_path: Path, commands: list[list[str]]) -> None:
+def test_renamed_osd_disk_is_found_by_its_label(tmp_path: Path, commands: list[list[str]]) -> None:
     (tmp_path / "fsid").write_text("a\n")
     assert activate.main([str(tmp_path)]) == 0
     assert (tmp_path / "block").readlink() == Path("/disks/multipath")
@@ -51,7 +51,7 @@ def test_osd_activation_fails_instead_of_using_another_disk(
         pytest.param(bytes(4096), "", True, id="OSD in creation"),
     ],
 )
-def test_failed_activation_removes_a_block_link_that_points_to_a_foreign_disk(
+def test_failed_osd_activation_removes_a_block_link_that_points_to_a_foreign_disk(
     tmp_path, commands, contents, uuid, stays
 ):
     disk, link = tmp_path / "disk", tmp_path / "block"
@@ -63,7 +63,7 @@ def test_failed_activation_removes_a_block_link_that_points_to_a_foreign_disk(
     assert (activate.main([str(tmp_path)]), link.is_symlink(), commands) == (1, stays, [])
 
 
-def test_failed_activation_never_deletes_a_regular_block_file(tmp_path, commands):
+def test_failed_osd_activation_never_deletes_a_regular_block_file(tmp_path, commands):
     (tmp_path / "block").unlink()
     (tmp_path / "block").write_bytes(b"data behind a damaged label")
     (tmp_path / "fsid").write_text(UUID)

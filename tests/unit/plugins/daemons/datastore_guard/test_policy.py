@@ -54,7 +54,7 @@ def restoring():
     return policy
 
 
-def test_backup_is_copied_only_after_an_authorized_restore(restoring):
+def test_image_is_created_from_a_backup_only_after_an_authorized_restore(restoring):
     assert not admits(Policy(), "CP", copy())
     assert admits(restoring, "STAT", stat(URL))
     assert admits(restoring, "CP", copy())
@@ -72,7 +72,7 @@ def test_backup_is_copied_only_after_an_authorized_restore(restoring):
     ],
     ids=["other user", "without FROM_BACKUP_DS", "other snapshot", "other datastore", "no backup datastore"],
 )
-def test_restore_grant_does_not_cover_another_user_snapshot_or_datastore(restoring, text):
+def test_authorized_restore_does_not_cover_another_user_snapshot_or_datastore(restoring, text):
     assert not admits(restoring, "CP", text)
 
 
@@ -80,11 +80,11 @@ def test_short_snapshot_ids_of_rsync_backups_are_accepted():
     assert admits(Policy(), "STAT", stat("rsync://100//0:0a1b2c/disk.0.0", "rsync"))
 
 
-def test_restore_grant_expires(restoring):
+def test_authorization_to_restore_a_backup_expires(restoring):
     assert not admits(restoring, "CP", copy(), GRANT_LIFETIME_S + 1)
 
 
-def test_administrator_copies_a_backup_without_a_restore_grant():
+def test_administrator_creates_an_image_from_a_backup_without_an_authorized_restore():
     assert admits(Policy(), "CP", copy(user="admin", gid=0))
 
 
@@ -102,7 +102,7 @@ def test_image_path_with_a_single_quote_is_refused(path):
 
 @pytest.mark.parametrize("name", ["MD5", "SHA1"])
 @pytest.mark.parametrize(("value", "admitted"), [("0a1B" * 8, True), ("0a;b", False), (f"0a {URL}", False)])
-def test_checksum_with_spaces_or_shell_characters_is_refused(name, value, admitted):
+def test_image_checksum_with_spaces_or_shell_characters_is_refused(name, value, admitted):
     text = copy("https://images.invalid/a", template=f"<{name}><![CDATA[{value}]]></{name}>")
     assert admits(Policy(), "CP", text) == admitted
 
@@ -128,7 +128,7 @@ def test_image_format_or_file_system_with_shell_characters_is_refused(image_form
         ("ssh://node:/file\nhttp://images.invalid/", "fs"),
     ],
 )
-def test_stat_request_with_a_malformed_path_is_refused(path, driver):
+def test_datastore_stat_request_with_a_malformed_path_is_refused(path, driver):
     assert not admits(Policy(), "STAT", stat(path, driver))
 
 
@@ -138,13 +138,13 @@ def test_backup_job_id_must_be_a_number(job):
 
 
 @pytest.mark.parametrize("markup", ["<USERNAME><![CDATA[oneadmin]]></USERNAME>", "</TEMPLATE><DATASTORE/><TEMPLATE>"])
-def test_markup_in_restore_options_is_refused(markup):
+def test_xml_markup_in_restore_options_is_refused(markup):
     assert not admits(Policy(), "RESTORE", restore(f"a]]></NAME>{markup}<NAME><![CDATA[b"))
     assert admits(Policy(), "RESTORE", restore("<a> & 'b'"))
 
 
 @pytest.mark.parametrize("action", ["CP", "MKFS", "CLONE", "RM", "SNAP_DELETE"])
-def test_image_attribute_that_injects_a_datastore_element_is_refused(action):
+def test_image_attribute_that_injects_a_datastore_xml_element_is_refused(action):
     markup = "]]></NOTE></TEMPLATE></IMAGE><DATASTORE><ID>2</ID></DATASTORE><IMAGE><TEMPLATE><NOTE><![CDATA["
     assert not admits(Policy(), action, copy("/srv/a", template=f"<NOTE><![CDATA[{markup}]]></NOTE>"))
     assert admits(Policy(), action, copy("/srv/a", template="<NOTE><![CDATA[<DATASTORE/>]]></NOTE>"))
@@ -156,13 +156,13 @@ def test_no_shell_character_reaches_the_restic_driver(position, character):
 
 
 @given(st.sampled_from([b"CP", b"STAT", b"RESTORE"]), st.binary(min_size=1))
-def test_unparsable_request_gets_a_one_line_failure_response(action, payload):
+def test_unparsable_datastore_driver_request_gets_a_one_line_failure_response(action, payload):
     response = refuse(Policy(), b"%s  7 %s\n" % (action, base64.b64encode(payload)))
     assert response.startswith(action + b" FAILURE 7 ")
     assert response.count(b"\n") == 1
 
 
-def test_relay_forwards_accepted_requests_and_exits_with_the_drivers_status(tmp_path):
+def test_datastore_guard_forwards_accepted_requests_and_exits_with_the_drivers_status(tmp_path):
     driver = tmp_path / "driver"
     driver.write_text("""#!/bin/sh
         while read -r action id _; do

@@ -72,7 +72,7 @@ def test_operators_cpu_reservation_is_restored_after_a_repeated_drill(cloud):
     assert (cloud.state, cloud.attributes) == (node.HOST_MONITORED, {"RESERVED_CPU": "50", node.ATTRIBUTE: ""})
 
 
-def test_node_disabled_by_an_operator_stays_disabled(cloud):
+def test_node_disabled_by_an_operator_stays_disabled_after_a_drill(cloud):
     cloud.state = node.HOST_DISABLED
     with pytest.raises(BackupError, match="not in service"):
         node.reserve(None, "node1")
@@ -80,7 +80,7 @@ def test_node_disabled_by_an_operator_stays_disabled(cloud):
     assert (cloud.state, cloud.attributes) == (node.HOST_DISABLED, {"RESERVED_CPU": "50"})
 
 
-def test_drill_does_not_fence_a_node_with_another_vm(cloud):
+def test_drill_does_not_fence_a_node_that_runs_a_vm_other_than_its_test_vm(cloud):
     node.reserve(None, "node1")
     cloud.guests += [vm(1, "node2"), vm(2, state=(8, 0))]
     node.place_guest(None, "node1")
@@ -96,7 +96,7 @@ def test_drill_does_not_fence_a_node_with_an_unprotected_vm(cloud):
         node.place_guest(None, "node1")
 
 
-def test_node_is_not_fenced_after_its_reservation_has_ended(cloud):
+def test_drill_does_not_fence_a_node_that_was_already_returned_to_service(cloud):
     with pytest.raises(BackupError, match="returned to service"):
         node.place_guest(None, "node1")
 

@@ -85,7 +85,8 @@ class FakeOned:
         arguments, method = xmlrpc.client.loads(body)
         with self._lock:
             self.calls.append((time.monotonic(), str(method)))
-            # Check this connection too: an abandoned call may be served after the next one.
+            # Also check whether this request's connection is closed: an abandoned call may be served after the next
+            # one.
             self.waiting = [one for one in [*self.waiting, request.connection] if not _closed(one)]
             self.max_in_flight = max(self.max_in_flight, len(self.waiting))
         try:

@@ -31,19 +31,19 @@ def scan(scanner: LogScanner, term: int = 5) -> LogFacts | None:
     return scanner.facts()
 
 
-def test_scanner_handles_an_empty_log_and_its_first_record(log: Log) -> None:
+def test_raft_log_scanner_handles_an_empty_log_and_its_first_record(log: Log) -> None:
     scanner = LogScanner(log.query)
     assert scan(scanner) is None
     log.sql("INSERT INTO logdb VALUES (0, 0, 'first', 0, 0, 1), (18446744073709551615, 0, 'state', 0, 0, 0)")
     assert scan(scanner) == LogFacts(0, 0, 0, terms=((0, 0),))
 
 
-def test_unapplied_records_at_the_end_of_the_log_do_not_count_as_skipped(log: Log) -> None:
+def test_unapplied_records_at_the_end_of_the_raft_log_do_not_count_as_skipped(log: Log) -> None:
     log.records(0, 60, "30, 58, 59, 60")
     assert scan(LogScanner(log.query)) == LogFacts(0, 60, 57, (30,), 1, ((0, 5),))
 
 
-def test_skipped_records_deep_in_a_long_log_are_found_and_counted(log: Log) -> None:
+def test_skipped_records_deep_in_a_long_raft_log_are_found_and_counted(log: Log) -> None:
     waiting = ", ".join(str(index) for index in [5, *range(20_000, 20_050), 39_999])
     log.records(1, 40_000, waiting)
     scanner = LogScanner(log.query)
@@ -53,14 +53,14 @@ def test_skipped_records_deep_in_a_long_log_are_found_and_counted(log: Log) -> N
     assert facts.skipped == (39_999,), "the tail is scanned first"
     facts = scan(scanner)
     assert facts == LogFacts(1, 40_000, 40_000, (5, *range(20_000, 20_019)), 52, ((1, 5),))
-    # No query scans the whole table.
+    # No query of the scanner reads the whole Raft log table.
     for text in log.queries:
         assert "LIMIT 1" in text or "SET STATEMENT max_statement_time = 0.05 FOR SELECT" in text
     chunks = [text for text in log.queries if "applied = 0" in text]
     assert len(chunks) >= 40_000 // agent_database.CHUNK_MAX
 
 
-def test_log_is_rescanned_for_replaced_records_in_a_new_term(log: Log) -> None:
+def test_raft_log_is_rescanned_for_replaced_records_in_a_new_term(log: Log) -> None:
     log.records(1, 20_000)
     scanner = LogScanner(log.query)
     assert scan(scanner) == LogFacts(1, 20_000, 20_000, terms=((1, 5),))
@@ -82,7 +82,7 @@ def test_committed_records_that_stay_unapplied_count_as_skipped(log: Log) -> Non
     assert skipped(scanner) == (), "the record may be about to be applied"
     scanner.refresh(5, 60)
     assert skipped(scanner) == (59, 60)
-    # Records that await their commit are not skipped, nor are those that were applied late.
+    # Raft records that await their commit do not count as skipped, nor do those that were applied late.
     scanner.refresh(5, 58)
     scanner.refresh(5, 58)
     assert skipped(scanner) == ()
@@ -98,7 +98,7 @@ def skipped(scanner: LogScanner) -> tuple[int, ...]:
     return facts.skipped
 
 
-def test_scanner_finds_the_term_boundaries_of_the_log(log: Log) -> None:
+def test_scanner_finds_the_term_boundaries_of_the_raft_log(log: Log) -> None:
     log.sql(
         "INSERT INTO logdb SELECT seq, 1 + (seq > 10) + 2 * (seq > 11) + (seq > 900), 'x', 0, 0, 1 FROM seq_0_to_1000"
     )
@@ -107,7 +107,7 @@ def test_scanner_finds_the_term_boundaries_of_the_log(log: Log) -> None:
     facts = scanner.facts()
     assert facts is not None
     assert facts.terms == ((0, 1), (11, 2), (12, 4), (901, 5))
-    # The boundaries are searched again only when the newest term changes.
+    # The scanner searches for the term boundaries again only when the newest term changes.
     count = len(log.queries)
     scanner.read_bounds()
     assert len(log.queries) - count == 2
@@ -119,7 +119,7 @@ def test_scanner_finds_the_term_boundaries_of_the_log(log: Log) -> None:
     assert facts.terms == ((0, 1), (11, 2), (12, 7))
 
 
-def test_scanner_follows_a_purged_or_rebuilt_log(log: Log) -> None:
+def test_scanner_follows_a_purged_or_rebuilt_raft_log(log: Log) -> None:
     log.records(1, 9000, "50, 8000")
     scanner = LogScanner(log.query)
     found = scan(scanner)
@@ -127,7 +127,7 @@ def test_scanner_follows_a_purged_or_rebuilt_log(log: Log) -> None:
     assert found.skipped == (50, 8000)
     log.sql("DELETE FROM logdb WHERE log_index <= 1000")
     log.sql("UPDATE logdb SET applied = 1")
-    # On a busy host a chunk may time out. The next pass retries with a smaller one.
+    # On a busy host the query for one chunk of the log may time out. The next pass retries with a smaller chunk.
     for _ in range(20):
         scanner.refresh(5)
         if scanner.facts() == LogFacts(1001, 9000, 9000, terms=((1, 5),)):
@@ -140,7 +140,7 @@ def test_scanner_follows_a_purged_or_rebuilt_log(log: Log) -> None:
     assert scan(scanner) is None
 
 
-def test_old_skipped_record_is_forgotten_after_database_replacement(log: Log) -> None:
+def test_skipped_raft_record_is_no_longer_reported_after_the_database_is_replaced(log: Log) -> None:
     """The server gets a copy of the leader's database within one term, while its agent keeps running."""
     log.records(1, 20_000, "50, 60, 9000")
     scanner = LogScanner(log.query)
@@ -189,8 +189,8 @@ def test_log_scan_retries_with_a_smaller_chunk_after_a_query_timeout(log: Log) -
     assert (facts.newest, facts.applied) == (30_010, 30_000)
 
 
-def test_write_timeout_is_reported_without_crashing_the_agent(monkeypatch: pytest.MonkeyPatch) -> None:
-    """An operator may have set max_statement_time globally."""
+def test_database_write_timeout_is_reported_without_crashing_the_agent(monkeypatch: pytest.MonkeyPatch) -> None:
+    """The agent's test write can time out, because an operator may have set max_statement_time globally."""
 
     def query(_connection: object, _text: str) -> Sequence[Sequence[Any]]:
         raise pymysql.OperationalError(agent_database.STATEMENT_TIMEOUT, "max_statement_time exceeded")
@@ -204,7 +204,7 @@ def test_write_timeout_is_reported_without_crashing_the_agent(monkeypatch: pytes
     )
 
 
-def test_log_is_not_reported_until_applied_index_is_known(log: Log) -> None:
+def test_raft_log_is_not_reported_until_its_last_applied_index_is_known(log: Log) -> None:
     """Without the applied index, committed records would look like a rejoining server's uncommitted ones."""
     log.records(1, 10)
 
@@ -218,7 +218,7 @@ def test_log_is_not_reported_until_applied_index_is_known(log: Log) -> None:
 
 
 def test_slow_query_times_out_and_connection_is_kept(databases: list[Database], log: Log, directory: Path) -> None:
-    """MariaDB enforces the limit, and the agent sees a QueryTimeout."""
+    """MariaDB enforces the statement timeout, and the agent sees a QueryTimeout."""
     where = {"socket": str(databases[0].socket), "user": "root", "schema": log.name, "zone_schema": log.name}
     probe = agent_database.DatabaseProbe(
         AgentState(parse(settings(database=where, timeouts={"database": 60}), ""), 0.0)

@@ -27,10 +27,10 @@ def kernel_table(rows: Sequence[tuple[str, str, str, int]]) -> str:
 
 @examples(max_examples=200)
 @given(ROWS, st.integers(0, 5), st.integers(0, 5))
-def test_open_call_count_ignores_unrelated_and_agent_connections(
+def test_count_of_open_api_calls_ignores_other_ports_and_the_agents_own_connections(
     others: list[tuple[str, str, str, int]], users: int, asked: int
 ) -> None:
-    """The kernel's table lists both ends of a local connection."""
+    """The kernel's TCP table lists both ends of a local connection, which must count once."""
     port, own, agent = 2633, "0100007F:0A49", 7
     rest_ = [row for row in others if not any(place.endswith(":0A49") for place in row[:2])]
     clients = [(f"0200000A:{40000 + number:04X}", 0) for number in range(users)]

@@ -18,7 +18,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._api.model import (
 from tests.unit.plugins.daemons.health_agent.components import settings
 
 
-def test_unresponsive_leader_is_written_to_fence_file_unless_disabled(tmp_path: Path) -> None:
+def test_agent_requests_fencing_of_an_unresponsive_leader_unless_fencing_is_disabled(tmp_path: Path) -> None:
     peers = [{"name": name, "endpoint": f"http://{name}:2633/RPC2", "address": name, "port": 1} for name in ("b", "c")]
     now = time.monotonic()
     for file, named in (("", []), (str(tmp_path / "fence"), ["b"])):

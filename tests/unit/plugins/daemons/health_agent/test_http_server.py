@@ -160,8 +160,8 @@ def long_poll_request(wait: str = "600000", state: str = "DOWN") -> bytes:
     return f"GET /leader?wait_ms={wait} HTTP/1.1\r\nX-Haproxy-Server-State: {state}; x=y\r\n\r\n".encode()
 
 
-def test_long_poll_returns_as_soon_as_the_server_leads(unlimited_wait: None) -> None:
-    """The 503 is withheld for as long as the balancer allows, and the 200 does not wait for the next tick."""
+def test_balancers_long_poll_returns_as_soon_as_the_server_becomes_leader(unlimited_wait: None) -> None:
+    """The agent withholds its 503 as long as the balancer allows, and sends the 200 as soon as its server leads."""
     http = RunningServer(tick_s=600.0)
     with http.open() as connection:
         connection.sendall(long_poll_request())
@@ -211,7 +211,7 @@ def test_long_poll_returns_503_at_once_if_the_balancer_considers_the_server_up(
 
 
 def test_pipelined_request_ends_a_long_poll(http: RunningServer, unlimited_wait: None) -> None:
-    """Requests must not pile up behind a long poll. A client that disconnects leaves the waiting list."""
+    """Requests must not pile up behind a long poll. A client that disconnects is no longer counted as waiting."""
     with http.open() as connection:
         connection.sendall(long_poll_request())
         assert b" 503 " in http.send(b"GET /leader HTTP/1.0\r\n\r\n")
@@ -222,7 +222,7 @@ def test_pipelined_request_ends_a_long_poll(http: RunningServer, unlimited_wait:
     wait_for("an empty waiting list", lambda: not http.server._waiting, IMMEDIATE_S)
 
 
-def test_server_is_considered_up_until_last_200_expires_or_503_follows() -> None:
+def test_agent_assumes_haproxy_sees_it_as_up_until_its_last_200_expires_or_it_sends_503() -> None:
     http = RunningServer()
     http.leads = True
     for wait in ("1", "2"):

@@ -21,7 +21,7 @@ def leadership(role: Role, term: int | None = 5, confirmed: float = NEVER) -> Le
     return Leadership(role, "", term, confirmed)
 
 
-def test_leader_file_tracks_confirmed_leadership(tmp_path: Path) -> None:
+def test_leader_marker_file_tracks_confirmed_leadership(tmp_path: Path) -> None:
     path = tmp_path / "leads"
     leads = LeaderFile(str(path), 0.0)
 
@@ -34,7 +34,7 @@ def test_leader_file_tracks_confirmed_leadership(tmp_path: Path) -> None:
         return text
 
     follow.before = ""  # type: ignore[attr-defined]
-    # An unconfirmed leader does not create the file, however recent its last confirmation.
+    # An unconfirmed leader does not create the leader file, however recent its last confirmation.
     assert follow(Role.UNCONFIRMED, 0.0, confirmed=0.0) == ""
     assert follow(Role.LEADS, 1.0, confirmed=0.8) == "5\n"
     assert follow(Role.LEADS, 2.0, confirmed=1.8) == "5\n"
@@ -42,7 +42,7 @@ def test_leader_file_tracks_confirmed_leadership(tmp_path: Path) -> None:
     assert follow(Role.UNCONFIRMED, 11.9) == ""
     assert follow(Role.UNCONFIRMED, 12.0) == ""
     assert follow(Role.LEADS, 13.0, term=6, confirmed=13.0) == "6\n"
-    # A new term is not written until it is confirmed.
+    # A new Raft term is not written to the leader file until the leadership is confirmed.
     assert follow(Role.UNCONFIRMED, 14.0, term=7) == "6\n"
     assert follow(Role.LEADS, 14.5, term=7, confirmed=14.5) == "7\n"
     assert follow(Role.FOLLOWS, 14.6, term=8) == ""
@@ -50,8 +50,8 @@ def test_leader_file_tracks_confirmed_leadership(tmp_path: Path) -> None:
     assert follow(Role.GONE, 15.1) == ""
 
 
-def test_directory_is_touched_again_after_each_leader_file_change(tmp_path: Path) -> None:
-    """systemd also watches the directory, and can miss the first event."""
+def test_directory_is_touched_again_after_a_leader_marker_change_in_case_systemd_missed_it(tmp_path: Path) -> None:
+    """systemd watches the leader file's directory, and can miss the first change event."""
     leads = LeaderFile(str(tmp_path / "leads"), 0.0)
 
     def touches_directory(role: Role, now: float) -> bool:
@@ -64,7 +64,7 @@ def test_directory_is_touched_again_after_each_leader_file_change(tmp_path: Path
         assert [later for later in (0.0, 0.9, 1.0, 1.1, 5.0) if touches_directory(role, begun + later)] == [1.0]
 
 
-def test_restarted_agent_adopts_the_leader_file(tmp_path: Path) -> None:
+def test_restarted_agent_keeps_the_existing_leader_marker_file_until_it_expires(tmp_path: Path) -> None:
     path = tmp_path / "leads"
     path.write_text("5\n")
     leads = LeaderFile(str(path), 100.0)

@@ -14,7 +14,7 @@ from ansible_collections.nebula.ha.plugins.daemons.health_agent.nftables import 
 from tests.support.programs import DAEMONS
 
 
-def test_kernel_accepts_the_fence_rules(tmp_path: Path) -> None:
+def test_kernel_accepts_the_nftables_rules_that_fence_a_peer(tmp_path: Path) -> None:
     """The test runs in its own network namespace. With no peer to block, the table is deleted."""
     (tmp_path / "both").write_text(rules([("192.0.2.1", 2633), ("2001:db8::1", 2634)]))
     (tmp_path / "none").write_text(rules([]))
@@ -70,8 +70,8 @@ def test_fence_blocks_oned_traffic_in_both_directions(
     assert done.stdout.splitlines() == expected
 
 
-def test_only_configured_peers_are_fenced(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """Root reads a file that another user writes, so it accepts only names from the configuration."""
+def test_only_configured_raft_peers_can_be_fenced(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Root reads the list of peers to fence from another user's file, so it accepts only configured peers."""
     peers = [
         {"name": f"one{number}", "address": f"192.0.2.{number}", "endpoint": f"http://192.0.2.{number}:2633/RPC2"}
         for number in (1, 2)

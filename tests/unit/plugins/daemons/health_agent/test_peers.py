@@ -125,7 +125,7 @@ def test_last_raft_status_is_kept_when_peers_oned_fails() -> None:
     assert failed.answer.raft is None
 
 
-def test_peers_responsive_period_restarts_after_a_gap_in_its_responses() -> None:
+def test_peers_uptime_is_counted_anew_after_a_gap_in_its_responses() -> None:
     first = parse_status()
     second = parse_status(first, 101.0)
     assert (second.heard, second.since) == (101.0, 100.0)

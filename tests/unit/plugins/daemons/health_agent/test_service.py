@@ -69,7 +69,7 @@ def test_agents_of_a_healthy_zone_serve_status_health_and_metrics(directory: Pat
         )
         assert refuses(two, "/leader", "one2 is follower in term 5")
         assert [term(agent) for agent in agents] == ["5", "", ""]
-        # Facts about the Raft log.
+        # The agent also reports the state of its server's Raft log.
         schema = three.config["database"]["zone_schema"]
         three.database.query(
             "INSERT INTO logdb SELECT seq, 5, 'x', 0, 0, seq NOT IN (7, 9, 40) FROM seq_3_to_40", schema
@@ -151,10 +151,10 @@ def test_stopping_agent_waits_until_balancers_have_drained_it(directory: Path, d
         wait_for("the agent to exit", ended)
 
 
-def test_new_leader_is_confirmed_by_its_election_only_until_the_confirmation_expires(
+def test_newly_elected_leader_is_reported_only_briefly_unless_a_quorum_follows_it(
     directory: Path, databases: list[Database]
 ) -> None:
-    """No peer has been seen to follow the new leader yet."""
+    """Right after an election the agent trusts its oned's leadership, although no peer is seen to follow it yet."""
     with zone(directory, databases) as agents:
         one, two, _three = agents
         one.oned.state = "follower"
@@ -248,10 +248,10 @@ def test_stopped_oned_is_reported_and_peers_poll_faster(directory: Path, databas
         assert "server_unreachable" in two.get("/health").value["codes"]
 
 
-def test_restarting_oned_is_not_reported_as_leader_from_its_previous_status(
+def test_restarting_oned_is_not_reported_as_leader_from_its_status_before_the_restart(
     directory: Path, databases: list[Database]
 ) -> None:
-    """The peers still follow the server, and its port now times out where it refused connections a moment ago."""
+    """The peers still follow the restarting server, whose port now times out instead of refusing connections."""
     with zone(directory, databases) as agents:
         one = agents[0]
         one.oned.stop()
@@ -265,7 +265,7 @@ def test_restarting_oned_is_not_reported_as_leader_from_its_previous_status(
 
 
 def test_oned_exit_during_a_poll_is_detected(directory: Path, databases: list[Database]) -> None:
-    """The host drops the reset, so the open call hangs and only a new one detects the exit."""
+    """No TCP reset arrives when oned exits, so the agent's open call hangs and only a new call detects the exit."""
     with zone(directory, databases) as agents:
         one = agents[0]
         one.oned.hung.set()
@@ -339,7 +339,9 @@ def test_full_disk_blocks_writes_until_space_is_freed(directory: Path, databases
         subprocess.run(["umount", "--lazy", str(disk)], check=True)
 
 
-def test_thawed_agent_never_reports_stale_leadership(directory: Path, databases: list[Database]) -> None:
+def test_agent_that_resumes_after_a_freeze_never_reports_stale_leadership(
+    directory: Path, databases: list[Database]
+) -> None:
     with zone(directory, databases) as agents:
         one, two, three = agents
         one.freeze()
@@ -374,7 +376,9 @@ def test_agent_restart_does_not_move_leader_services(directory: Path, databases:
         wait_for("the leader file's removal", lambda: term(one) == "")
 
 
-def test_agent_exits_to_reload_rejected_credentials(directory: Path, databases: list[Database]) -> None:
+def test_agent_exits_for_a_restart_when_oned_keeps_rejecting_its_credentials(
+    directory: Path, databases: list[Database]
+) -> None:
     with zone(directory, databases) as agents:
         one = agents[0]
         assert one.process is not None
@@ -448,7 +452,7 @@ def test_agent_resource_usage_is_within_limits(directory: Path, databases: list[
         one = wait_for_startup(agents)
         costs = [(measure(one, 4), slowness()) for _ in range(3)]
     best, slower = min(costs, key=lambda found: found[0].core / found[1])
-    # The target is 2% (cost.py). On a busy host the same code takes 50% more CPU time.
+    # The agent's target is 2% of a core (cost.py). On a busy host the same code takes 50% more CPU time.
     assert best.core < 0.03 * slower, (best, slower)
     assert best.megabytes < 40, best
     assert best.oned < 7, best

@@ -65,7 +65,7 @@ def records(agent: Agent) -> list[int]:
 
 
 def log_of(agent: Agent) -> dict[str, Any]:
-    """Return the log facts that a server's agent reports."""
+    """Return the state of the Raft log that a server's agent reports."""
     log: dict[str, Any] = agent.get("/status").value["machine"]["log"] or {}
     return log
 
@@ -115,7 +115,7 @@ def set_up_deposed_leader(agents: list[Agent]) -> Agent:
     return one
 
 
-def test_uncommitted_records_are_removed_before_oned_starts(directory: Path, databases: list[Database]) -> None:
+def test_uncommitted_raft_records_are_removed_before_oned_starts(directory: Path, databases: list[Database]) -> None:
     with zone(directory, databases) as agents:
         one = set_up_deposed_leader(agents)
         assert log_of(agents[1])["terms"] == [[0, 0], [1, 4], [2, 5], [4, 6]]
@@ -126,7 +126,7 @@ def test_uncommitted_records_are_removed_before_oned_starts(directory: Path, dat
         assert Guard(one).wait_for_output() == ""
 
 
-def test_start_guard_passes_without_peers_if_the_log_is_fully_applied(
+def test_oned_may_start_without_peers_if_its_raft_log_is_fully_applied(
     directory: Path, databases: list[Database]
 ) -> None:
     with zone(directory, databases) as agents:
@@ -141,7 +141,9 @@ def test_start_guard_passes_without_peers_if_the_log_is_fully_applied(
         assert records(one) == [4, 5, 5]
 
 
-def test_guard_waits_for_a_quorum_reports_why_and_exits_on_sigterm(directory: Path, databases: list[Database]) -> None:
+def test_start_guard_waits_for_a_quorum_reports_why_and_exits_on_sigterm(
+    directory: Path, databases: list[Database]
+) -> None:
     with zone(directory, databases) as agents:
         one = set_up_deposed_leader(agents)
         isolate(agents, one)
@@ -180,7 +182,9 @@ def wait_for_held(agent: Agent) -> dict[str, str]:
     return held
 
 
-def test_guard_waits_for_an_election_among_the_peers(directory: Path, databases: list[Database]) -> None:
+def test_start_guard_delays_oned_until_the_peers_have_elected_a_leader(
+    directory: Path, databases: list[Database]
+) -> None:
     with zone(directory, databases) as agents:
         one, two, three = agents
         set_up_deposed_leader(agents)
@@ -199,8 +203,8 @@ def test_guard_waits_for_an_election_among_the_peers(directory: Path, databases:
         assert records(one) == [4, 5, 5]
 
 
-def test_start_guard_passes_on_all_servers_after_a_power_failure(directory: Path, databases: list[Database]) -> None:
-    """No oned is running. A host counts as present even if its agent is down too."""
+def test_oned_may_start_on_all_servers_after_a_power_failure(directory: Path, databases: list[Database]) -> None:
+    """No oned is running. A host counts toward the start guard's quorum even if its agent is down too."""
     with zone(directory, databases) as agents:
         for agent in agents:
             write_log(agent, [4, 5, 5, 5], applied=3)
@@ -213,7 +217,7 @@ def test_start_guard_passes_on_all_servers_after_a_power_failure(directory: Path
 
 
 @pytest.mark.parametrize("why", ["solo", "one server", "no zone yet", "no tables yet"])
-def test_start_guard_passes_without_a_multi_server_zone(directory: Path, databases: list[Database], why: str) -> None:
+def test_oned_may_start_if_there_is_no_multi_server_zone(directory: Path, databases: list[Database], why: str) -> None:
     with zone(directory, databases, size=1) as agents:
         (one,) = agents
         write_log(one, [4, 5, 5, 5], applied=3)
@@ -228,7 +232,7 @@ def test_start_guard_passes_without_a_multi_server_zone(directory: Path, databas
         Guard(one).wait_for_output()
 
 
-def test_start_guard_waits_for_the_database(directory: Path, databases: list[Database]) -> None:
+def test_start_guard_delays_oned_until_the_database_responds(directory: Path, databases: list[Database]) -> None:
     with zone(directory, databases) as agents:
         one = set_up_deposed_leader(agents)
         later = directory / "later.sock"
@@ -240,7 +244,7 @@ def test_start_guard_waits_for_the_database(directory: Path, databases: list[Dat
         assert records(one) == [4, 5, 5]
 
 
-def test_start_guard_removes_no_record_while_oned_is_running(directory: Path, databases: list[Database]) -> None:
+def test_start_guard_removes_no_raft_record_while_oned_is_running(directory: Path, databases: list[Database]) -> None:
     with zone(directory, databases) as agents:
         one = set_up_deposed_leader(agents)
         one.oned.start()
@@ -251,7 +255,7 @@ def test_start_guard_removes_no_record_while_oned_is_running(directory: Path, da
         assert records(one) == [4, 5, 5, 5, 5]
 
 
-# A leader without a quorum
+# Tests of stopping a leader that has no quorum
 
 
 def test_leader_without_quorum_is_marked_for_systemd_to_stop(directory: Path, databases: list[Database]) -> None:
@@ -300,7 +304,7 @@ def test_agent_restarts_do_not_stop_the_leader(directory: Path, databases: list[
         assert not one.outlived.exists()
 
 
-# A leader that was frozen
+# Tests of fencing a leader that was frozen
 
 
 def test_frozen_leader_stays_fenced_until_its_oned_restarts(directory: Path, databases: list[Database]) -> None:
@@ -310,14 +314,14 @@ def test_frozen_leader_stays_fenced_until_its_oned_restarts(directory: Path, dat
         wait_until_leader_is_known(agents, "one1")
         one.freeze()
         try:
-            # The peers fence the leader before the election, which takes longer than the `outlived` limit.
+            # The peers fence the frozen leader as soon as it counts as unresponsive, which is before the election ends.
             wait_for("the fences", lambda: fenced(two) == fenced(three) == ["one1"])
             two.oned.state, two.oned.term, three.oned.term = "leader", one.oned.term + 1, one.oned.term + 1
             wait_for("the new leader", lambda: two.status_of("/leader") == 200)
         finally:
             one.thaw()
         wait_for("the stop marker", one.outlived.exists)
-        # The old leader may have stepped down, but it is the same oned with the same records.
+        # The old leader stays fenced after stepping down, because its oned still holds the same Raft records.
         one.oned.state, one.oned.term = "follower", two.oned.term
         assert_holds(lambda: fenced(two) == fenced(three) == ["one1"], 1.0)
         one.set_start_id("second")
@@ -325,7 +329,9 @@ def test_frozen_leader_stays_fenced_until_its_oned_restarts(directory: Path, dat
         wait_for("the stop marker's removal", lambda: not one.outlived.exists())
 
 
-def test_frozen_leader_without_successor_is_unfenced(directory: Path, databases: list[Database]) -> None:
+def test_frozen_leader_is_unfenced_when_it_resumes_before_another_is_elected(
+    directory: Path, databases: list[Database]
+) -> None:
     with zone(directory, databases, limits={"outlived": 0.5}) as agents:
         one, two = agents[:2]
         wait_until_leader_is_known(agents, "one1")

@@ -11,8 +11,8 @@ from ansible_collections.nebula.ha.plugins.daemons.health_agent.state import Age
 from tests.unit.plugins.daemons.health_agent.components import settings
 
 
-def test_oned_start_id_is_not_cached(tmp_path: Path) -> None:
-    """With a cached start ID, the next oned would be stopped in place of the previous one."""
+def test_agent_never_caches_the_id_of_oneds_current_start(tmp_path: Path) -> None:
+    """If the agent cached the ID of oned's start, it would stop a restarted oned in place of the previous one."""
     link = tmp_path / "start"
     agent = AgentState(parse(settings(start_link=str(link)), ""), 0.0)
     assert agent.start == ""

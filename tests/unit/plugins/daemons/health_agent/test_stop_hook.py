@@ -113,7 +113,7 @@ def test_stopping_leader_waits_until_its_followers_have_equal_logs(
     assert (tmp_path / "loaded").read_text() == rules("127.0.0.1", 2633)
 
 
-def test_wait_for_followers_times_out(
+def test_stopping_leader_waits_for_a_lagging_follower_only_until_a_timeout(
     tmp_path: Path, settings: dict[str, Any], followers: list[FakeOned], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(f"{DAEMONS}.health_agent.stop_hook.TIMEOUT", 20.0)
@@ -134,7 +134,7 @@ def test_stopping_leader_does_not_wait_for_an_unresponsive_follower(
 def test_stopping_leader_waits_for_open_calls_to_finish(
     tmp_path: Path, settings: dict[str, Any], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Only other users' connections count: the agent itself polls oned continuously."""
+    """Only other users' API connections delay the stop, because the agent itself polls oned continuously."""
     monkeypatch.setattr(f"{DAEMONS}.health_agent.stop_hook.MAX_DRAIN_SECONDS", 20.0)
     os.chown(settings["leads_file"], 65534, -1)
     with socket.create_server(("127.0.0.1", 0)) as oned:
@@ -156,6 +156,8 @@ def test_follower_stops_without_draining(tmp_path: Path, settings: dict[str, Any
     assert not (tmp_path / "loaded").exists()
 
 
-def test_stop_hook_exits_on_missing_files(tmp_path: Path, settings: dict[str, Any]) -> None:
+def test_oned_stop_hook_fails_if_its_configuration_or_credentials_file_is_missing(
+    tmp_path: Path, settings: dict[str, Any]
+) -> None:
     assert run_hook(tmp_path, settings | {"session_file": "/nowhere"})[0] == 1
     assert main([str(tmp_path / "nothing")]) == 1

@@ -14,7 +14,7 @@ from lab.standin.tests.zone import Database
 from tests.unit.plugins.daemons.health_agent.components import Log, settings
 
 
-def test_vote_is_read_without_a_full_log_scan(databases: list[Database], log: Log) -> None:
+def test_oneds_raft_vote_is_read_without_a_full_log_scan(databases: list[Database], log: Log) -> None:
     log.sql("CREATE TABLE system_attributes (name VARCHAR(128) PRIMARY KEY, body MEDIUMTEXT)")
     log.sql("INSERT INTO system_attributes VALUES ('RAFT_STATE', 'one'), ('USER_QUOTAS', 'two')")
     where = {"socket": str(databases[0].socket), "user": "root", "schema": log.name, "zone_schema": log.name}

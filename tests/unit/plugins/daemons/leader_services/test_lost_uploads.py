@@ -23,7 +23,7 @@ POOL = f"""<IMAGE_POOL>{image(1)}{image(2, state=1)}{image(3, path="https://mark
 {image(5, registered=ELECTED)}{image(6, path=DIRECTORY + "s/web1/0a")}{image(7)}</IMAGE_POOL>"""
 
 
-def test_only_locked_uploads_from_before_the_election_count_as_lost() -> None:
+def test_only_locked_images_uploaded_before_the_election_count_as_lost_uploads() -> None:
     assert lost(POOL, DIRECTORY, ELECTED + 0.9) == [1, 7]
     assert lost("<IMAGE_POOL></IMAGE_POOL>", DIRECTORY, ELECTED) == []
 
@@ -45,7 +45,7 @@ def oned() -> Iterator[tuple[str, list[object]]]:
         server.shutdown()
 
 
-def test_lost_uploads_are_deleted_and_logged(
+def test_images_whose_upload_a_leader_change_interrupted_are_deleted_and_logged(
     oned: tuple[str, list[object]], tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     address, deleted = oned

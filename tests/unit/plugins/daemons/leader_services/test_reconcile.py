@@ -60,7 +60,7 @@ def test_leader_leaves_running_services_alone(active: str) -> None:
 
 
 @pytest.mark.parametrize("known", [None, "6", ""])
-def test_hook_manager_and_upload_cleanup_restart_in_every_term(known: str | None) -> None:
+def test_hook_manager_and_upload_cleanup_restart_in_every_raft_term(known: str | None) -> None:
     assert plan("7", units(*STARTED), known) == [Command("restart", HOOKS), Command("restart", UPLOADS)]
 
 
@@ -68,18 +68,18 @@ def test_stopped_hook_manager_is_started_not_restarted() -> None:
     assert plan("7", units(FLOW, GATE, UPLOADS, TIMER), "7") == [Command("start", HOOKS)]
 
 
-def test_upload_cleanup_does_not_rerun_in_the_same_term() -> None:
-    """A leader that briefly lost quorum within its term is still copying those uploads itself."""
+def test_upload_cleanup_does_not_rerun_in_the_same_raft_term() -> None:
+    """A leader that briefly lost quorum within its Raft term is still copying its uploaded images, so none is lost."""
     assert plan("7", units(FLOW, GATE, HOOKS, TIMER), "7") == []
     assert plan("8", units(FLOW, GATE, HOOKS, TIMER), "7") == [Command("restart", HOOKS), Command("start", UPLOADS)]
 
 
 @pytest.mark.parametrize("active", sorted(RUNNING_STATES))
-def test_follower_stops_running_services(active: str) -> None:
+def test_follower_stops_running_leader_only_services(active: str) -> None:
     assert plan(None, units(*STOPPED, active=active), "7") == [Command("stop", name) for name in STOPPED]
 
 
-def test_follower_ignores_stopped_services() -> None:
+def test_follower_does_not_stop_leader_only_services_that_are_already_stopped() -> None:
     assert plan(None, units(others="inactive") | {FLOW: Unit("loaded", "failed")}, None) == []
     assert plan(None, units(others="deactivating"), None) == []
 
@@ -91,12 +91,12 @@ def test_missing_or_masked_unit_is_never_started_but_is_stopped() -> None:
     assert plan(None, found, None) == [Command("stop", GATE)]
 
 
-def test_showback_service_is_left_to_its_timer() -> None:
+def test_showback_service_is_started_only_by_its_timer() -> None:
     assert [command.unit for command in plan("7", units(), None)].count(SHOWBACK) == 0
 
 
-def test_empty_marker_file_means_leader() -> None:
-    """The units' condition tests only whether the file exists."""
+def test_empty_leader_marker_file_still_counts_as_leadership() -> None:
+    """The systemd condition of the leader's units tests only whether the leader marker file exists."""
     assert plan("", units(), None) == [Command("start", name) for name in STARTED]
 
 
@@ -142,7 +142,7 @@ def host(tmp_path: Path) -> FakeHost:
     return FakeHost(tmp_path)
 
 
-def test_services_follow_election_reelection_and_demotion(host: FakeHost) -> None:
+def test_leader_only_services_are_started_restarted_and_stopped_as_leadership_changes(host: FakeHost) -> None:
     host.marker.write_text("7\n")
     assert host.run().returncode == 0
     assert host.commands() == format_commands("start", *STARTED)
@@ -172,8 +172,10 @@ def test_failure_of_one_unit_does_not_block_the_others(host: FakeHost) -> None:
 
 
 @pytest.mark.parametrize("was_leader", [True, False])
-def test_leadership_change_during_a_run_is_handled(host: FakeHost, was_leader: bool) -> None:
-    """The marker file appears or disappears while the first commands run."""
+def test_leadership_change_while_services_are_being_started_or_stopped_is_handled(
+    host: FakeHost, was_leader: bool
+) -> None:
+    """The leader marker file appears or disappears while the first systemctl commands run."""
     if was_leader:
         host.marker.write_text("7\n")
     host.set_units(units(*((SHOWBACK,) if was_leader else STOPPED)))
@@ -187,7 +189,7 @@ def test_leadership_change_during_a_run_is_handled(host: FakeHost, was_leader: b
     assert host.commands() == first + second
 
 
-def test_unreadable_marker_fails_without_stopping_services(host: FakeHost) -> None:
+def test_unreadable_leader_marker_file_is_an_error_and_stops_no_service(host: FakeHost) -> None:
     host.set_units(units(*STARTED))
     host.marker.mkdir()
     done = host.run()

@@ -37,7 +37,7 @@ def convert(history, instance="fe1"):
 @pytest.fixture
 def expect(tmp_path):
     def check(series, firing, alerts=(), query=FIRING):
-        """`firing` maps seconds to the label sets of the alerts that fire then."""
+        """Assert which alerts fire when: `firing` maps a time in seconds to the label sets of the firing alerts."""
         queries = [
             {"expr": query, "eval_time": f"{at}s", "exp_samples": [{"labels": one, "value": 1} for one in labels]}
             for at, labels in firing.items()
@@ -69,7 +69,7 @@ def test_host_failure_fires_a_single_alert_until_the_host_has_recovered(cloud, e
 
 
 def test_restarted_prometheus_ignores_stale_series(cloud, expect):
-    """Prometheus marks a series as ended only if it sees that happen."""
+    """Prometheus marks a series as stale only if it is running when the series ends."""
     series = convert(cloud.run(60, down("node1")).run(200).history)
     series = [{**one, "values": one["values"].replace("stale", "_")} for one in series]
     recorded = {"series": 'nebula:host_failed{cloud="One",host="node2"}', "values": "1"}
@@ -113,7 +113,7 @@ def test_each_vm_that_stays_down_fires_its_own_alert(cloud, expect):
     expect(series, firing, query='count by (subject) (ALERTS{alertstate="firing",code="vm_down"})')
 
 
-def test_a_restarted_vm_is_reported(cloud, expect):
+def test_restart_of_a_failed_vm_raises_an_alert(cloud, expect):
     cloud.record("node1", "Restarting web (7) on node1", "web (7)")
     expect(convert(cloud.run(400).history), {60: ['{alertname="NebulaVmRestarted",host="node1"}'], 350: []})
 
@@ -126,7 +126,7 @@ def test_alerts_use_the_metrics_of_the_longest_running_frontend(cloud, expect, t
     expect(series, {350: ['{alertname="NebulaHostFailed",host="fe2"}']})
 
 
-def test_the_heartbeat_stops_and_an_alert_fires_without_quorum(cloud, expect):
+def test_heartbeat_alert_stops_and_a_quorum_alert_fires_when_quorum_is_lost(cloud, expect):
     series = convert(cloud.run(60).run(100, down("fe2", "fe3")).history)
     expect(series, {50: [], 150: ['{alertname="NebulaQuorumLost",host="fe1"}']})
     expect(series, {50: ["{}"], 150: []}, query='count(ALERTS{alertname="NebulaHeartbeat"})')
@@ -158,7 +158,7 @@ def rejects_mail(*hosts):
         ((sends(),), True),
     ],
 )
-def test_the_heartbeat_stops_only_while_no_alert_can_be_delivered(cloud, expect, faults, beats):
+def test_heartbeat_alert_stops_only_while_no_alert_can_be_delivered(cloud, expect, faults, beats):
     series = convert(cloud.run(60, sends("email")).run(60, *faults).run(60, sends("email")).history)
     firing = {50: ["{}"], 80: ["{}"] * beats, 115: ["{}"] * beats, 130: ["{}"]}
     expect(series, firing, query='count(ALERTS{alertname="NebulaHeartbeat"})')

@@ -107,7 +107,7 @@ def test_hung_probe_is_not_restarted_until_its_process_exits(config, monkeypatch
                 os.waitpid(pid, 0)
 
 
-def test_outdated_results_are_not_served(config, server):
+def test_exporter_does_not_serve_outdated_probe_results(config, server):
     write_json(config.results, {"probed": time.monotonic() - exporter.STALE_S - 1, "looks": {}})
     assert "outdated" in collector.fetch(LOOPBACK, config.port)["msg"]
 

@@ -22,12 +22,12 @@ def uncovered(cloud):
     return [line.split('"')[1] for line in cloud.series("nebula_problem") if 'covered="false"' in line]
 
 
-def test_brief_outage_opens_no_incident(cloud):
+def test_brief_host_outage_is_not_reported_as_a_host_failure(cloud):
     assert cloud.run(30, down("node1")).series("nebula_host_failed") == []
     assert cloud.run(10).run(30, down("node1")).series("nebula_host_failed") == []
 
 
-def test_incident_reports_vms_fencing_and_restarts(cloud):
+def test_host_failure_alert_lists_the_hosts_vms_its_fencing_and_the_vm_restarts(cloud):
     cloud.run(10, down("node1"), vms(WEB)).record("node1", "node1 was fenced")
     cloud.run(10, down("node1"), vms(MOVED)).record("node2", "Restarting web (7) on node2", "web (7)")
     (incident,) = cloud.run(20, down("node1"), vms(MOVED)).series("nebula_host_failed")
@@ -37,7 +37,7 @@ def test_incident_reports_vms_fencing_and_restarts(cloud):
 
 
 @pytest.mark.parametrize("restarted", [False, True])
-def test_incident_accounts_for_migrations_after_the_last_probe(cloud, restarted):
+def test_host_failure_alert_lists_the_right_vms_if_they_migrated_after_the_last_probe(cloud, restarted):
     cloud.record("node1", "node1 was fenced")
     if restarted:
         cloud.record("node1", "Restarting db (8) on node2", "db (8)")
@@ -45,21 +45,21 @@ def test_incident_accounts_for_migrations_after_the_last_probe(cloud, restarted)
     assert "These VMs ran on it: db (8)." in cloud.series("nebula_host_failed")[0]
 
 
-def test_incident_falls_back_to_the_last_known_vm_status(cloud):
+def test_host_failure_alert_falls_back_to_the_last_known_vm_status(cloud):
     """A front-end that regains its link causes an election, during which no host reports the VMs."""
     cloud.run(30, down("node1"), vms(MOVED, VmStatus(8, "db", "node1")))
     (incident,) = cloud.run(10, down("node1"), vms(), probe_fails("fe1", "protection")).series("nebula_host_failed")
     assert "These VMs ran on it: db (8)." in incident
 
 
-def test_incident_omits_vms_that_arrive_during_recovery(cloud):
+def test_host_failure_alert_omits_vms_started_on_the_host_during_its_recovery(cloud):
     cloud.run(60, down("node1")).run(120, probe_fails("node1", "libvirt"))
     cloud.record("node1", "Restarting new (9) on node1", "new (9)")
     (incident,) = cloud.run(10, probe_fails("node1", "libvirt")).series("nebula_host_failed")
     assert "These VMs ran on it: web (7)." in incident
 
 
-def test_incident_lists_a_moved_vm_that_is_still_down(cloud):
+def test_host_failure_alert_lists_a_moved_vm_that_is_still_down(cloud):
     cloud.run(40, down("node1"), vms(VmStatus(7, "web", "node2", "down", "restart", "keeps failing", "Fix it.")))
     assert "These VMs ran on it: web (7)." in cloud.series("nebula_host_failed")[0]
 
@@ -74,26 +74,26 @@ def test_fenced_host_is_reported_despite_a_quick_reboot(cloud):
     assert cloud.run(300, vms(MOVED)).history[-30:] == [cloud.history[-1]] * 30
 
 
-def test_an_incident_lasts_until_the_host_has_recovered(cloud):
+def test_host_failure_alert_lasts_until_the_host_has_recovered(cloud):
     cloud.run(60, down("node1")).run(300, probe_fails("node1", "libvirt"))
     assert (len(cloud.series("nebula_host_failed")), uncovered(cloud)) == (1, [])
     assert cloud.run(50).series("nebula_host_failed") == []
 
 
-def test_problem_that_outlasts_recovery_is_reported_separately(cloud):
+def test_problem_that_remains_after_a_failed_host_returns_gets_its_own_alert(cloud):
     cloud.run(60, down("node1")).run(900, probe_fails("node1", "libvirt"))
     assert (cloud.series("nebula_host_failed"), uncovered(cloud)) == ([], ["hypervisor_down"])
 
 
-def test_an_incident_hides_neither_another_host_nor_a_vm_that_stays_down(cloud):
+def test_host_failure_alert_hides_neither_another_hosts_problem_nor_a_vm_that_stays_down(cloud):
     lost = VmStatus(7, "web", "node1", "down", "node_failed", "is on node1", "Bring node1 back.")
     cloud.run(60, down("node1"), vms(lost), probe_fails("cache1", "cache"))
     assert sorted(uncovered(cloud)) == ["cache_dead", "vm_down"]
     assert "Bring node1 back." in cloud.series("nebula_host_failed")[0]
 
 
-def test_incident_does_not_hide_an_earlier_problem(cloud):
-    """The problem also stays unresolved, although the failed host no longer reports it."""
+def test_host_failure_alert_does_not_hide_an_earlier_problem_of_that_host(cloud):
+    """A problem from before the host's failure stays unresolved, although the failed host no longer reports it."""
     cloud.run(120, probe_fails("node1", "libvirt")).run(60, down("node1"))
     assert uncovered(cloud) == ["hypervisor_down"]
     assert uncovered(cloud.run(10)) == []
@@ -106,7 +106,7 @@ def test_vm_down_problem_persists_while_the_ha_status_is_unknown(cloud):
     assert uncovered(cloud.run(10, vms(WEB))) == []
 
 
-def test_urgent_certificate_alert_does_not_resolve_the_earlier_one(cloud):
+def test_urgent_certificate_expiry_alert_does_not_resolve_the_earlier_warning(cloud):
     for days in (20, 3):
         cloud.run(10, probe_returns("lb1", "certificate", not_after=NOW + days * DAY))
     assert sorted(uncovered(cloud)) == ["certificate_aging", "certificate_ending"]
@@ -114,7 +114,7 @@ def test_urgent_certificate_alert_does_not_resolve_the_earlier_one(cloud):
 
 
 @pytest.mark.parametrize(("dead", "blamed"), [("node1", "node1"), ("cache1", "")])
-def test_early_symptom_is_attributed_to_a_failed_host_with_the_matching_role(cloud, dead, blamed):
+def test_problem_seen_just_before_a_host_failure_is_attributed_to_that_host_if_its_role_matches(cloud, dead, blamed):
     cloud.run(10, vms(EXPOSED)).run(60, down(dead), vms(EXPOSED))
     assert f'code="vm_unprotected",severity="advice",host="{blamed}"' in cloud.history[-1]
 
@@ -124,7 +124,7 @@ def test_vm_restart_long_after_its_host_failed_is_reported_separately(cloud):
     assert len(cloud.run(10, down("node1"), vms(MOVED)).series("nebula_vm_restarted")) == 1
 
 
-def test_fencing_before_monitoring_started_is_ignored(tmp_path):
+def test_host_failure_alert_omits_fencing_from_before_monitoring_started(tmp_path):
     cloud = Timeline(tmp_path)
     cloud.events.append(events.Event(NOW - DAY, "node1", "node1 was fenced"))
     (incident,) = cloud.run(10, vms(WEB)).run(40, down("node1")).series("nebula_host_failed")
@@ -138,14 +138,14 @@ def test_isolated_frontend_reports_no_host_failures(cloud):
     assert cloud.run(10, down("node1")).series("nebula_host_failed") == []
 
 
-def test_a_restart_of_the_exporter_keeps_the_incident(cloud):
+def test_host_failure_alert_survives_a_restart_of_the_exporter(cloud):
     cloud.record("node1", "node1 was fenced")
     before = cloud.run(60, down("node1")).series("nebula_host_failed")
     cloud.evaluator = Evaluator(cloud.config)
     assert cloud.run(10, down("node1")).series("nebula_host_failed") == before != []
 
 
-def test_a_damaged_state_file_is_ignored(cloud):
+def test_exporter_ignores_its_damaged_state_file(cloud):
     cloud.config.state.write_text('{"incidents": 1}')
     cloud.evaluator = Evaluator(cloud.config)
     assert len(cloud.run(40, down("node1")).series("nebula_host_failed")) == 1

@@ -78,7 +78,7 @@ def test_closed_port_and_missing_greeting_are_temporary_errors(write):
     assert [prober.is_due("mail", age, {"failure": None, **found}) for age in (60, 120)] == [False, True]
 
 
-def test_rejected_login_is_retried_early_only_after_a_config_change(write, tmp_path, monkeypatch):
+def test_rejected_smtp_login_is_retried_early_only_after_a_config_change(write, tmp_path, monkeypatch):
     path = write(one_smtp_password="wrong-password")
     options = complete_probes({"timeout": 60, "monitoring": {"address": LOOPBACK, "servers": True}})
     mail = checks.probes(options)["mail"]
@@ -112,6 +112,6 @@ def test_rejected_smtp_login_is_probed_hourly_and_gets_its_own_subject_label(
     assert f'subject="{subject}"' in series
 
 
-def test_timed_out_probe_is_not_repeated_in_every_round():
+def test_timed_out_mail_probe_is_not_repeated_in_every_round():
     """A server may delay its reply to a wrong password."""
     assert [prober.is_due("mail", age, {"failure": "no response"}) for age in (20, 120)] == [False, True]

@@ -138,7 +138,7 @@ def silence(cloud, host, duration, create=True, check_mode=False):
 
 
 def test_peer_timeout_of_a_five_node_alertmanager_cluster_is_below_every_group_interval():
-    """With a longer peer wait, Alertmanager 0.25 sends most alerts, and their resolutions, a second time."""
+    """With a longer --cluster.peer-timeout, Alertmanager 0.25 sends most alerts and their resolutions twice."""
     unit = (FILES.parent / "templates/nebula-alertmanager.service.j2").read_text()
     wait = 4 * int(re.search(r"--cluster.peer-timeout=(\d+)s", unit)[1])
     root = config.configure_alertmanager(settings(), "fe1")["route"]
@@ -148,7 +148,7 @@ def test_peer_timeout_of_a_five_node_alertmanager_cluster_is_below_every_group_i
 
 
 def test_prometheus_drops_the_failure_alert_of_its_own_host(tmp_path):
-    """The webhook takes Alertmanager's place. Two deliveries of the last rule's alert span a whole evaluation."""
+    """A webhook stands in for Alertmanager. Once it has the last rule's alert twice, all rules have been evaluated."""
     own = "fe-1.lab"
     alerts = [("NebulaHostFailed", host) for host in (own, f"{own}2", "fe-1-lab")] + [("NebulaQuorumLost", own)]
     rules = [{"alert": name, "expr": "vector(1)", "labels": {"host": host}} for name, host in alerts]
@@ -209,7 +209,7 @@ def test_silenced_and_ignored_alerts_and_the_heartbeat_send_no_mail(start):
     assert subjects(cloud, 2) == ["[One] node2 has failed", "[One] node1 has failed"]
 
 
-def test_alert_about_a_rejected_login_is_not_mailed(start):
+def test_alert_about_a_rejected_smtp_login_is_not_mailed(start):
     cloud = start()
     labels = {"alertname": "NebulaAdvice", "severity": "advice", "code": "alerts_undelivered"}
     fire(cloud, "fe2", subject=config.LOGIN_SUBJECT, **labels)
@@ -218,7 +218,7 @@ def test_alert_about_a_rejected_login_is_not_mailed(start):
     assert subjects(cloud, 1) == ["[One] fe3 has failed"]
 
 
-def test_shutdown_silence_does_not_mute_the_test_alert(start):
+def test_alertmanager_silence_for_a_cloud_shutdown_does_not_mute_the_test_alert(start):
     cloud = start()
     assert silence(cloud, "", 600)
     fire(cloud, "node1")
@@ -271,7 +271,7 @@ def test_smtp_greeting_is_an_fqdn_or_an_address_literal(host, given, greeting):
     assert mail["hello"] == greeting
 
 
-def test_failed_integrations_are_read_from_the_log_until_a_reload(start):
+def test_failed_alert_deliveries_are_reported_from_alertmanagers_log_until_it_reloads(start):
     cloud = start(path="/broken/token123", password="wrong-password")
     cloud.api.send_alert({"alertname": "NebulaHeartbeat", "cloud": "One"}, {}, time.time() + 600)
     fire(cloud, "node1")
@@ -353,7 +353,7 @@ def test_alerts_and_the_heartbeat_use_the_proxy_and_hide_its_password(start, int
     assert ("proxy_url" in shown, "of-proxy" in shown + cloud.log()) == (True, False)
 
 
-def test_a_url_in_no_proxy_is_requested_directly():
+def test_webhook_url_exempted_from_the_proxy_is_requested_directly():
     values = settings(one_alert_webhook="https://hooks.example.org/x", one_heartbeat_url="https://example.com/x")
     proxy = Proxy.build("http://proxy:3128", ["example.org"])
     operators, _events, heartbeat, *_rest = config.configure_alertmanager(values, "fe1", "", proxy)["receivers"]

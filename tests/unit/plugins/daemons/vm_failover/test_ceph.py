@@ -78,7 +78,7 @@ def fail_node0(site, bmc=False):
     site.fail_node0()
 
 
-def test_only_the_failed_node_is_blocklisted_until_its_stale_vms_are_gone(site, ceph_hosts, monkeypatch):
+def test_failed_node_alone_is_blocklisted_and_stays_so_until_its_stale_vms_are_destroyed(site, ceph_hosts, monkeypatch):
     fail_node0(site)
     site.poll()
     assert (site.cloud.guests[7], ceph_hosts.blocklist) == ((RUNNING, 1), NODE0)
@@ -92,7 +92,7 @@ def test_only_the_failed_node_is_blocklisted_until_its_stale_vms_are_gone(site, 
     assert (ceph_hosts.blocklist, site.cloud.marks, site.waits) == (set(), {0: ""}, "")
 
 
-def test_shared_dynamic_and_virtual_addresses_are_not_blocklisted(site, ceph_hosts):
+def test_blocklisting_omits_dhcp_addresses_virtual_ips_and_addresses_that_other_hosts_share(site, ceph_hosts):
     ceph_hosts.watchers = ceph_hosts.locks = {}
     ceph_hosts.links["node0"] += [
         link("eth1", "2001:db8::1/64"),
@@ -118,7 +118,7 @@ def test_source_address_of_the_route_to_ceph_always_counts_as_the_nodes_own(stor
     assert addresses.parse(output).fixed == ("10.1.0.1",)
 
 
-def test_interrupted_blocklisting_by_an_earlier_release_is_corrected(site, ceph_hosts):
+def test_blocklist_left_by_an_earlier_releases_interrupted_fencing_is_corrected(site, ceph_hosts):
     site.cloud.marks, ceph_hosts.blocklist = {0: "shuts-out 10.1.0.1 10.1.0.2 192.0.2.1"}, {"10.1.0.2"}
     fail_node0(site)
     site.poll(2)
@@ -127,7 +127,7 @@ def test_interrupted_blocklisting_by_an_earlier_release_is_corrected(site, ceph_
 
 @pytest.mark.parametrize("bmc", [False, True])
 @pytest.mark.parametrize(("kind", "client"), [("watchers", "10.1.0.2:0/9"), ("locks", "10.9.9.9:0/9")])
-def test_unknown_disk_writer_blocks_the_restart_of_only_its_vm(site, ceph_hosts, bmc, kind, client):
+def test_unknown_ceph_client_on_a_disk_blocks_the_restart_of_only_that_vm(site, ceph_hosts, bmc, kind, client):
     getattr(ceph_hosts, kind)[DISK] = [client]
     site.cloud.guests[8] = (RUNNING, 0)
     fail_node0(site, bmc)
@@ -140,7 +140,7 @@ def test_unknown_disk_writer_blocks_the_restart_of_only_its_vm(site, ceph_hosts,
     assert (site.cloud.guests[7], DISK in site.waits) == ((RUNNING, 1), False)
 
 
-def test_unknown_disk_writer_also_blocks_the_restart_on_the_returned_node(site, ceph_hosts):
+def test_unknown_ceph_client_on_a_disk_also_blocks_the_vm_restart_on_its_returned_node(site, ceph_hosts):
     ceph_hosts.watchers[DISK] = ["10.9.9.9:0/9"]
     fail_node0(site)
     site.poll(6)
@@ -156,7 +156,7 @@ def test_unknown_disk_writer_also_blocks_the_restart_on_the_returned_node(site, 
     assert (site.cloud.guests[7], site.waits) == ((RUNNING, 0), "")
 
 
-def test_stale_lock_of_a_running_host_does_not_block_the_restart(site, ceph_hosts):
+def test_stale_rbd_lock_of_a_running_host_does_not_block_a_vm_restart(site, ceph_hosts):
     ceph_hosts.locks[DISK] = ["10.1.0.2:0/9"]
     fail_node0(site)
     site.poll(6)
@@ -164,14 +164,14 @@ def test_stale_lock_of_a_running_host_does_not_block_the_restart(site, ceph_host
 
 
 @pytest.mark.parametrize(("bmc", "state"), [(False, (UNKNOWN, 0)), (True, (RUNNING, 1))])
-def test_failed_query_of_disk_writers_blocks_the_restart_unless_the_node_is_off(site, ceph_hosts, bmc, state):
+def test_failed_query_of_rbd_clients_blocks_a_vm_restart_unless_the_node_is_powered_off(site, ceph_hosts, bmc, state):
     ceph_hosts.rbd_fails = True
     fail_node0(site, bmc)
     site.poll(6)
     assert (site.cloud.guests[7], "not permitted" in site.waits) == (state, not bmc)
 
 
-def test_a_missing_image_has_no_writers_and_other_errors_are_raised(tmp_path, monkeypatch):
+def test_missing_rbd_image_has_no_writers_and_other_rbd_errors_are_raised(tmp_path, monkeypatch):
     (tmp_path / "rbd").write_text('#!/bin/sh\necho "$*" >&2\ncase $* in *missing*) exit 2 ;; esac\nexit 13\n')
     (tmp_path / "rbd").chmod(0o755)
     monkeypatch.setenv("PATH", str(tmp_path))
@@ -181,7 +181,7 @@ def test_a_missing_image_has_no_writers_and_other_errors_are_raised(tmp_path, mo
         ceph.watchers("one/1")
 
 
-def test_monitor_addresses_are_parsed_in_any_notation():
+def test_ceph_monitor_addresses_are_parsed_in_any_notation():
     for address, host in [*random_addresses(), ("ceph-1.example.org", "ceph-1.example.org")]:
         for text in (address, host, f"{host}:3300, {host}:6789", f"[v2:{host}:3300/0,v1:{host}:6789/0]"):
             found = parse_monitors(f"[global]\n# mon_host = old\n\tmon host = {text} # new\n")

@@ -85,7 +85,7 @@ def test_crashed_vm_is_moved_off_a_faulty_node_without_fencing() -> None:
         assert steps(cloud(off(1, record(POWEROFF_HARD, MANAGER)), node1=faulty)) == [(Action.MOVE, "vm1")]
 
 
-def test_powered_off_vm_that_should_run_moves_only_to_a_node_with_an_agent() -> None:
+def test_vm_due_for_a_restart_moves_only_to_a_node_whose_ha_agent_reports() -> None:
     state = cloud(off(1, record(POWEROFF_HARD, MANAGER)), node1=report(shutting_down=True), node2=None)
     assert (
         only(decide(state, ACT_POLICY)).target
@@ -117,25 +117,25 @@ def test_watchdog_fencing_revokes_the_lease_and_waits_for_its_expiry() -> None:
     assert steps(leased(DEAD, revoked=True, expired=True)) == [(Action.EXPIRE, "node1")]
 
 
-def test_bmc_is_preferred_to_the_watchdog_and_blocklisting_needs_ceph_disks() -> None:
+def test_fencing_prefers_the_bmc_to_the_watchdog_and_uses_blocklisting_only_for_ceph_disks() -> None:
     assert steps(replace(leased(DEAD), bmcs=DEAD.bmcs)) == FENCE
     state = replace(leased(DEAD), ceph=True)
     assert steps(state) == [(Action.REVOKE, "node1")]
     assert steps(replace(state, guests=[vm(has_other_disks=False)])) == [(Action.BLOCKLIST, "node1")]
 
 
-def test_responding_node_with_an_expired_lease_does_not_count_as_fenced() -> None:
+def test_responding_node_with_an_expired_watchdog_lease_does_not_count_as_fenced() -> None:
     broken = cloud(vm(), node1=report(running=[1], disk_failed=90.0))
     assert "cannot be fenced automatically" in messages(leased(broken, revoked=True, expired=True))
 
 
-def test_lease_is_restored_before_a_vm_starts_on_its_node() -> None:
+def test_revoked_watchdog_lease_is_restored_before_a_vm_starts_on_its_node() -> None:
     state = cloud(off(1, record(POWEROFF_HARD, MANAGER)))
     assert steps(leased(state, revoked=True, expired=True)) == [(Action.RESTORE, "node1")]
     assert steps(leased(state)) == [(Action.RESUME, "vm1")]
 
 
-def test_pause_stops_fencing_and_failover() -> None:
+def test_pausing_ha_stops_fencing_and_failover() -> None:
     assert "HA is paused" in messages(replace(DEAD, paused=True))
     assert steps(replace(make_unresponsive(cloud(vm(state=UNKNOWN)), OFF), paused=True)) == []
 
@@ -168,7 +168,7 @@ def test_running_backup_is_aborted_only_after_its_node_is_fenced(lcm_state: int)
 
 
 @pytest.mark.parametrize("lcm_state", [SHUTDOWN_POWEROFF, BOOT_FAILURE, BOOT, BOOT_POWEROFF])
-def test_stuck_operation_on_a_fenced_node_is_finished(lcm_state: int) -> None:
+def test_vm_operation_stuck_on_a_fenced_node_is_finished_by_the_ha_manager(lcm_state: int) -> None:
     state = replace(cloud(vm(1, record(MIGRATE, MANAGER), state=lcm_state)), interrupted=frozenset({1}))
     assert steps(make_unresponsive(state, OFF)) == [(Action.FINISH, "vm1")]
     assert steps(make_unresponsive(state, ON, seconds=BOOT_TIMEOUT_S)) == FENCE

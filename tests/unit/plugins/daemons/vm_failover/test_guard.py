@@ -56,7 +56,7 @@ class Node:
 @pytest.fixture
 def node(monkeypatch: pytest.MonkeyPatch) -> Node:
     found = Node()
-    # The monitors filter pings.
+    # The simulated Ceph monitors do not answer pings.
     monkeypatch.setattr(node_guard, "find_reachable", lambda targets: frozenset(targets) & found.reaches - MONITORS)
     monkeypatch.setattr(node_guard, "accepts", lambda address, _port: address in {OWN, *found.reaches})
     monkeypatch.setattr(addresses, "probe", lambda _host: addresses.HostAddresses((OWN,)))
@@ -192,7 +192,9 @@ def test_guard_with_the_minimum_timeout_does_not_mistake_a_poll_for_a_stall(node
         ("signal", {}, VMS_FROZEN),
     ],
 )
-def test_stopping_the_guard_resumes_all_but_fenced_vms(node, guests, tmp_path, monkeypatch, result, trouble, wanted):
+def test_stopping_the_vm_guard_resumes_frozen_vms_unless_the_node_is_fenced(
+    node, guests, tmp_path, monkeypatch, result, trouble, wanted
+):
     isolate(node, guests)
     vars(node).update(trouble, reaches=MONITORS)
     (tmp_path / "config").write_text(json.dumps({"ceph": {"conf": "", "user": "", "pool": ""}}))

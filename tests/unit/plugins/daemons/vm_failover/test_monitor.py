@@ -160,7 +160,7 @@ def test_refused_connections_without_pings_count_as_unresponsive(rig):
     assert (seen.unresponsive, seen.hung) == ({NODE: 8}, set())
 
 
-def test_a_slow_agent_is_not_hung_but_its_report_expires(rig, monkeypatch):
+def test_slow_node_agent_does_not_count_as_hung_but_its_last_report_expires(rig, monkeypatch):
     rig.start(WORKS, HANGS)
     assert NODE in rig.watch(2, 1)[-1].reports
     release, report = threading.Event(), rig.agent.report
@@ -200,7 +200,7 @@ def test_fenced_node_counts_as_unresponsive_at_once(rig):
         (STOPPED, STOPPED, False, False, False),
     ],
 )
-def test_witness_front_end_probes_the_nodes_agent_sshd_and_ping(rig, agent, sshd, pings, hung, responds):
+def test_second_front_end_checks_a_suspect_nodes_agent_sshd_and_ping(rig, agent, sshd, pings, hung, responds):
     rig.start(agent, sshd)
     rig.pings = pings
     assert monitor.responds(LOOPBACK, rig.config.agent_port, hung) is responds

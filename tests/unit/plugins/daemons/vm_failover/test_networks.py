@@ -96,7 +96,7 @@ def network(site, tmp_path, monkeypatch):
     return NetworkSite(site, root)
 
 
-def test_interrupted_migration_moves_the_firewall_rules_once(network):
+def test_firewall_rules_of_an_interrupted_migration_are_moved_to_the_target_node_once(network):
     network.interrupt_migration()
     network.poll(40)
     assert (network.site.cloud.guests[7], network.calls) == ((RUNNING, 1), [CLEAN, POST])
@@ -113,7 +113,7 @@ def test_each_installed_network_driver_runs_once(network):
     assert [call.split()[1] for call in network.calls] == ["fw/clean", "ovswitch/clean", "fw/post", "ovswitch/post"]
 
 
-def test_failed_network_step_is_reported_and_retried_by_the_next_leader(network):
+def test_failed_network_driver_run_is_reported_and_retried_by_the_next_leader(network):
     network.interrupt_migration()
     (network.root / "node1/broken").touch()
     network.poll()
@@ -139,7 +139,7 @@ def test_hung_network_driver_does_not_delay_a_vm_restart(network):
         network.poll(1)
 
 
-def test_interrupted_boot_gets_its_network_before_opennebula_notices_the_vm(network):
+def test_network_of_a_vm_whose_boot_was_interrupted_is_set_up_before_opennebula_sees_it_run(network):
     network.site.cloud.nics[7] = ["ovswitch"]
     network.site.cloud.begin(7, BOOT_POWEROFF, 0, RESUME, ADA)
     network.site.cloud.arrived.add(7)
@@ -197,7 +197,7 @@ def test_outdated_network_repair_job_does_nothing(network):
     assert (network_drivers.run_job(oned, NetworkJob(7, ("node0",), record=0)), network.calls) == ({}, [])
 
 
-def test_no_network_job_is_planned_for_a_migration_in_progress():
+def test_no_network_repair_is_planned_for_a_migration_in_progress():
     guest = vm(1, record(LIVE_MIGRATE, USER), record(node=2, ran=0), state=MIGRATING, network_drivers=("fw",))
     state = cloud(guest, node1=report(running=[1]), node2=report(running=[1]))
     state = replace(state, inherited=frozenset({1}), interrupted=frozenset({1}))
@@ -206,7 +206,7 @@ def test_no_network_job_is_planned_for_a_migration_in_progress():
 
 
 @pytest.mark.parametrize(("mark", "nodes"), [(BLOCKLISTED, ["node1"]), (OFF, [])])
-def test_poweroff_on_a_fenced_node_needs_network_cleanup_only_if_the_node_is_still_on(mark, nodes):
+def test_vm_poweroff_on_a_fenced_node_needs_network_cleanup_only_if_the_node_still_has_power(mark, nodes):
     state = make_unresponsive(cloud(vm(state=SHUTDOWN_POWEROFF, network_drivers=("fw",))), mark)
     assert [name for name, _guest in find_unfinished(state, decide(state, ACT_POLICY).steps)] == nodes
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The desired state survives the operations that erase it from a VM's history."""
+"""A VM's desired state (running or stopped) survives the operations that erase it from the VM's history."""
 
 from __future__ import annotations
 
@@ -40,13 +40,13 @@ def noted(note, *history):
         ("running 0", (BACKED_UP, COPY, BACKED_UP, record(RESUME)), True),
         ("", (BACKED_UP, COPY), False),
         ("running x", (BACKED_UP, COPY), False),
-        # The VM has run since the attribute was written, and was then stopped.
+        # The VM has run since its desired state was stored, and was then stopped.
         ("running 0", (BACKED_UP, COPY, record(POWEROFF_HARD, USER)), False),
         ("running 0", (BACKED_UP, COPY, BACKED_UP, COPY), False),
         ("running 0", (BACKED_UP, COPY, record(MONITOR)), False),
     ],
 )
-def test_desired_state_attribute_applies_only_until_the_vm_has_run(note, history, due):
+def test_stored_desired_state_of_a_vm_is_ignored_once_the_vm_has_run_again(note, history, due):
     guest = noted(note, *history)
     assert should_run(guest, cloud(guest)) == due
 
@@ -92,7 +92,7 @@ def test_vm_whose_stop_failed_on_a_dead_node_is_moved_and_stays_off(site, monkey
 
 
 @pytest.mark.parametrize("dead_for", [0, 1])
-def test_failed_stop_that_the_vm_survived_does_not_prevent_failover(site, dead_for):
+def test_vm_that_kept_running_after_a_failed_stop_still_fails_over_later(site, dead_for):
     site.poll(1)
     site.fail_node0()
     fail_stop(site, "SHUTDOWN")
@@ -103,7 +103,7 @@ def test_failed_stop_that_the_vm_survived_does_not_prevent_failover(site, dead_f
     site.until(lambda: site.cloud.guests[7] == (RUNNING, 1))
 
 
-def test_managers_failed_poweroff_is_not_a_user_stop(site, monkeypatch):
+def test_failed_poweroff_by_the_ha_manager_is_not_mistaken_for_a_stop_by_the_user(site, monkeypatch):
     monkeypatch.setattr(site.cloud, "power_off", lambda *_arguments: fail_stop(site))
     site.cloud.gone[7] = "failed"
     site.poll(2)

@@ -31,7 +31,7 @@ RBD = "<TM_MAD>ceph</TM_MAD><TYPE>RBD</TYPE><SOURCE>one/one-4</SOURCE>"
 SWAP, FILE = "<TM_MAD>shared</TM_MAD><TYPE>swap</TYPE>", "<TM_MAD>shared</TM_MAD><TYPE>FILE</TYPE>"
 
 
-def test_own_ceph_and_cephfs_are_read_from_the_configuration(site):
+def test_configuration_tells_whether_the_cloud_has_its_own_ceph_and_cephfs(site):
     assert (site.config.own_ceph, site.config.cephfs) == (False, False)
     path = site.directory / "config"
     path.write_text(json.dumps(json.loads(path.read_text()) | {"own_ceph": True, "cephfs": True}))
@@ -48,7 +48,7 @@ def test_own_ceph_and_cephfs_are_read_from_the_configuration(site):
         ([SWAP, RBD + "<SHAREABLE>yes</SHAREABLE>"], False),
     ],
 )
-def test_vm_whose_only_file_disks_are_volatile_is_recognized(disks, volatile):
+def test_vm_whose_disks_outside_ceph_are_all_volatile_is_recognized(disks, volatile):
     template = "".join(f"<DISK>{disk}</DISK>" for disk in disks)
     (guest,) = parse_guests(
         "<VM><ID>1</ID><NAME>vm</NAME><STATE>3</STATE><LCM_STATE>3</LCM_STATE>"
@@ -62,7 +62,9 @@ def test_vm_whose_only_file_disks_are_volatile_is_recognized(disks, volatile):
     ("cephfs", "volatile", "datastore", "covered"),
     [(True, True, 0, True), (False, True, 0, False), (True, False, 0, False), (True, True, 100, False)],
 )
-def test_blocklisting_covers_volatile_disks_in_cephfs(cephfs, volatile, datastore, covered):
+def test_blocklisting_is_sufficient_fencing_for_a_vm_with_volatile_disks_in_cephfs(
+    cephfs, volatile, datastore, covered
+):
     guest = vm(state=UNKNOWN, has_only_volatile_files=volatile, datastore=datastore)
     state = replace(cloud(guest), bmcs=frozenset(), ceph=True, cephfs=cephfs, shared=frozenset({0, 100}))
     leased = make_unresponsive(replace(state, leases={"node1": Lease("lease", 30)}), seconds=60)
@@ -79,7 +81,7 @@ def power_off_node0(site, own_ceph=True):
 
 
 @pytest.mark.parametrize("own_ceph", [False, True])
-def test_a_node_that_is_off_is_blocklisted_until_it_is_powered_on(site, ceph_hosts, own_ceph):
+def test_powered_off_node_is_blocklisted_in_the_clouds_own_ceph_until_it_is_powered_on(site, ceph_hosts, own_ceph):
     power_off_node0(site, own_ceph)
     assert ceph_hosts.blocklist == (NODE0 if own_ceph else set())
     site.restart()
@@ -162,7 +164,7 @@ def test_blocklisted_follower_is_not_killed(site, ceph_hosts, count_kills):
 @pytest.mark.parametrize(
     ("script", "killed"), [("echo 4242", [(4242, signal.SIGKILL)]), ("echo 0", []), ("exit 1", [])]
 )
-def test_step_down_kills_oned_only_if_systemd_reports_its_pid(tmp_path, monkeypatch, script, killed):
+def test_leader_steps_down_by_killing_oned_only_if_systemd_reports_its_pid(tmp_path, monkeypatch, script, killed):
     (tmp_path / "systemctl").write_text(f"#!/bin/sh\n{script}\n")
     (tmp_path / "systemctl").chmod(0o755)
     monkeypatch.setenv("PATH", str(tmp_path))

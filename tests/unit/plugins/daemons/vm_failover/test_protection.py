@@ -81,7 +81,7 @@ def test_unprotected_vm_is_reported_with_its_cause(state, cause):
     assert (found.state, found.cause) == ("unprotected" if cause else "protected", cause)
 
 
-def test_protection_depends_on_mode_witness_and_shared_storage():
+def test_vm_protection_depends_on_the_failover_mode_a_second_front_end_and_shared_storage():
     assert evaluate(cloud(vm()), Policy(), SETUP).vms[0].cause == "report"
     assert evaluate(cloud(vm()), ACT, replace(SETUP, witness=False)).vms[0].cause == "no_witness"
     assert not evaluate(cloud(vm(tpm=True, system_driver="ceph")), ACT, replace(SETUP, share=True)).vms[0].cause
@@ -96,7 +96,7 @@ def test_only_an_armed_watchdog_counts_as_fencing():
     assert [one.message for one in found.nodes] == ["The watchdog of node0 is not armed: no device"]
 
 
-def test_the_summary_names_the_nodes_that_lack_spare_capacity():
+def test_ha_status_summary_names_the_nodes_that_lack_spare_capacity():
     found = evaluate(cloud(vm(), vm(2, priority=5), vm(3, 1), free=1), ACT, SETUP).vms
     assert [one.cause for one in found] == ["capacity", "", ""]
     assert summarize_protection(found) == "2 of 3 VMs are protected; node0 must not fail."
@@ -122,12 +122,12 @@ def test_down_vm_is_reported_with_its_reason(state, reason, problems):
 
 
 @pytest.mark.parametrize("changes", [{"state": 2}, {"state": 4}, {"state": 18}, {"state": 0, "vm_state": POWEROFF}])
-def test_vm_in_a_users_operation_is_not_reported_as_down(changes):
+def test_vm_with_a_users_operation_in_progress_is_not_reported_as_down(changes):
     guest = vm(history=(HistoryRecord(0, 0, 19, 5),), **changes)
     assert evaluate(cloud(guest, reports=reporting()), ACT, SETUP).vms == []
 
 
-def test_a_large_cloud_is_evaluated_quickly():
+def test_vm_protection_of_a_large_cloud_is_evaluated_quickly():
     state = cloud(*(vm(number, number % 50) for number in range(2000)), count=50)
     began = time.process_time()
     found = evaluate(state, ACT, Setup(frozenset(state.reports)))
@@ -161,7 +161,7 @@ def test_status_reports_a_vm_as_down_only_if_two_agent_reports_lack_it(monkeypat
         (Reply.UNREACHABLE, Reply.UNREACHABLE, True, False),
     ],
 )
-def test_node_without_a_report_is_classified_by_ping_and_ports(monkeypatch, agent, sshd, pinged, unresponsive):
+def test_node_without_an_agent_report_is_classified_by_ping_and_ports(monkeypatch, agent, sshd, pinged, unresponsive):
     monkeypatch.setattr(status, "find_reachable", lambda addresses: frozenset(addresses if pinged else ()))
     monkeypatch.setattr(status, "probe_port", lambda _address, port: sshd if port == status.SSH_PORT else agent)
     seen = status.observe(CONFIG, SimpleNamespace(query=lambda name: Report() if name == "node1" else None))

@@ -58,7 +58,7 @@ def test_vm_is_resumed_if_opennebula_noticed_its_crash_first() -> None:
     assert steps(replace(CRASHED, guests=[off(1, record(MONITOR))])) == [(Action.RESUME, "vm1")]
 
 
-def test_outdated_or_missing_report_restarts_nothing() -> None:
+def test_no_vm_is_restarted_on_an_outdated_or_missing_agent_report() -> None:
     assert steps(replace(CRASHED, unverified=frozenset({1}))) == []
     assert steps(cloud(vm(), node1=report(failed=[1], settled=False))) == []
     assert why_down(cloud(off(1, CLAIMED), node1=None)) == "waits for the agent on node1"
@@ -95,7 +95,7 @@ def test_restart_delay_grows_with_repeated_crashes(count: int, delay: int) -> No
 
 
 @pytest.mark.parametrize(("behind", "expected"), [(2, []), (3600, [(Action.RESUME, "vm1")])])
-def test_backoff_tolerates_skew_and_does_not_wait_for_a_clock_that_was_set_back(behind, expected) -> None:
+def test_restart_backoff_tolerates_clock_skew_and_does_not_wait_for_a_clock_that_was_set_back(behind, expected) -> None:
     assert steps(cloud(off(1, CLAIMED, *crashes(1, ago=-behind)))) == expected
 
 
@@ -112,12 +112,12 @@ def test_vm_with_local_disks_is_not_moved_after_its_restart_limit() -> None:
     assert "failed 3 times in a row" in why_down(cloud(off(1, CLAIMED, *crashes(3), datastore=100)))
 
 
-def test_stable_run_or_user_stop_resets_the_restart_count() -> None:
+def test_vms_restart_count_is_reset_by_a_stable_run_or_a_stop_by_its_user() -> None:
     for since in ([record(POWEROFF_HARD, MANAGER, ran=STABLE_S)], [record(POWEROFF_HARD, USER), *crashes(1, ago=0)]):
         assert steps(cloud(off(1, CLAIMED, *crashes(5), *since))) == [(Action.RESUME, "vm1")]
 
 
-def test_only_the_managers_own_interrupted_start_is_retried() -> None:
+def test_interrupted_vm_start_is_retried_only_if_the_ha_manager_began_it() -> None:
     retry = [(Action.RETRY, "vm1")]
     for before, expected in ((CLAIMED, retry), (record(MONITOR), retry), (record(POWEROFF_HARD, USER), [])):
         state = replace(CRASHED, guests=[vm(1, before, RESUMED, state=BOOT_POWEROFF)])
@@ -131,12 +131,12 @@ def test_failed_resumes_count_as_restarts_although_recorded_under_the_vms_owner(
     assert steps(replace(CRASHED, guests=[off(1, crash, *[RESUMED] * 3)])) == [(Action.MOVE, "vm1")]
 
 
-def test_failed_resume_of_a_waiting_vm_does_not_keep_the_fencing_marker() -> None:
+def test_nodes_fencing_marker_is_deleted_even_if_the_resume_of_its_vm_failed() -> None:
     state = replace(CRASHED, guests=[off(1, record(MONITOR), RESUMED)], marks={"node1": ON}, waiting={"node1": (1,)})
     assert steps(state) == [(Action.DELETE_MARK, "node1"), (Action.RESUME, "vm1")]
 
 
-def test_failed_resume_starts_nothing_after_a_stop_or_an_update_or_in_report_mode() -> None:
+def test_failed_resume_is_not_retried_after_a_user_stop_an_upgrade_or_in_report_mode() -> None:
     assert why_down(replace(CRASHED, guests=[off(1, record(POWEROFF_HARD, USER), RESUMED)])) == ""
     assert why_down(cloud(off(1, record(MONITOR), RESUMED))) == ""
     for guest in (off(1, record(MONITOR), RESUMED), vm(1, record(MONITOR), RESUMED, state=BOOT_POWEROFF)):
@@ -149,7 +149,7 @@ def test_failed_vm_move_is_retried_after_a_delay_even_past_the_start_timeout() -
     assert steps(replace(state, unchanged={1: 60.0})) == [(Action.RETRY, "vm1")]
 
 
-def test_cold_start_waits_for_storage_and_ignores_the_fencing_limit() -> None:
+def test_after_a_power_outage_vms_wait_for_storage_and_restart_despite_the_failed_node_limit() -> None:
     guests = [off(node.id, record(MONITOR, node=node.id)) for node in NODES]
     late = cloud(*guests, **{node.name: report(-900.0, failed=[node.id]) for node in NODES})
     assert messages(late).count("has not mounted the shared storage") == 3
@@ -180,7 +180,7 @@ def test_vm_is_moved_off_a_node_that_shuts_down_unless_it_has_local_disks() -> N
 
 
 @pytest.mark.parametrize("guest", [vm(), off(1, record(MONITOR))])
-def test_pause_report_mode_and_opt_out_restart_nothing(guest: Guest) -> None:
+def test_no_vm_is_restarted_while_ha_is_paused_in_report_mode_or_with_its_failover_disabled(guest: Guest) -> None:
     state = replace(CRASHED, guests=[guest])
     assert "HA is paused" in why_down(replace(state, paused=True))
     assert "vm_failover_mode is report" in why_down(state, Policy())
@@ -188,13 +188,13 @@ def test_pause_report_mode_and_opt_out_restart_nothing(guest: Guest) -> None:
     assert "failover is disabled" in why_down(replace(state, guests=[unprotected]))
 
 
-def test_upgrade_starts_no_vm_that_was_off() -> None:
-    """A new agent knows no outcome of earlier runs, and the manager's account may not exist yet."""
+def test_ha_manager_upgrade_starts_no_vm_that_was_off() -> None:
+    """A newly installed agent does not know how VMs ended earlier, and the HA manager's account may not exist yet."""
     state = cloud(off(1, record(MONITOR)), off(2, record(POWEROFF_HARD, ONEADMIN)), off(3, record()))
     assert why_down(state) == why_down(replace(state, account=ClusterState((), ()).account)) == ""
 
 
-def test_upgrade_restarts_the_vms_in_a_fencing_marker_of_the_previous_release() -> None:
+def test_upgraded_ha_manager_restarts_the_vms_that_the_previous_release_left_waiting() -> None:
     guests = vm(1, state=UNKNOWN), off(2, record(MONITOR)), off(3, record(RESUME, ONEADMIN))
     state = cloud(*guests, off(4, record(POWEROFF_HARD, USER)), off(5, record(MONITOR)))
     found = decide(replace(state, marks={"node1": ON}, waiting={"node1": (1, 2, 3, 4)}), ACT_POLICY)
@@ -204,7 +204,7 @@ def test_upgrade_restarts_the_vms_in_a_fencing_marker_of_the_previous_release() 
     )
 
 
-def test_opted_out_vm_is_resumed_after_two_consecutive_cloud_shutdowns():
+def test_vm_with_failover_disabled_is_resumed_after_two_consecutive_cloud_shutdowns():
     """Both shutdowns ended with a hard poweroff, so the history looks like that of two crashes."""
     history = record(POWEROFF_HARD, MANAGER, ago=400), record(POWEROFF_HARD, MANAGER, ran=120, ago=100)
     assert steps(cloud(off(1, *history, user_template={FAILOVER_ATTRIBUTE: "NO"}))) == [(Action.RESUME, "vm1")]

@@ -65,11 +65,11 @@ def test_node_is_not_fenced_if_its_failure_is_uncertain(changes: Mapping[str, ob
     assert bool(messages(replace(DEAD, **changes))) == bool(expected)  # type: ignore[arg-type]
 
 
-def test_report_mode_only_logs_fencing() -> None:
+def test_report_mode_logs_that_a_node_would_be_fenced_without_fencing_it() -> None:
     assert "it would be fenced and 2 of its 2 VMs restarted elsewhere" in messages(DEAD, Policy())
 
 
-def test_no_vm_moves_before_fencing() -> None:
+def test_no_vm_is_moved_before_its_node_is_fenced() -> None:
     """A VM in the state UNKNOWN may still run on its node."""
     lost = [replace(guest, state=UNKNOWN) for guest in GUESTS]
     found = decide(replace(DEAD, guests=lost), ACT_POLICY)
@@ -128,7 +128,7 @@ def test_node_without_bmc_is_blocklisted() -> None:
 
 
 def test_ceph_steps_are_ordered_after_all_other_steps() -> None:
-    """A hung node or a slow Ceph must not delay other steps."""
+    """Steps that call Ceph come last, because a hung node or a slow Ceph must not delay other steps."""
     state = replace(DEAD, bmcs=frozenset(), ceph=True, marks={"node2": BLOCKLISTED})
     assert steps(state) == [(Action.BLOCKLIST, "node1"), (Action.CLEAR, "node2")]
     other = replace(state, bmcs=frozenset({"node1"}), marks={"node2": BLOCKLISTING})
@@ -136,8 +136,8 @@ def test_ceph_steps_are_ordered_after_all_other_steps() -> None:
     assert steps(replace(state, unresponsive={})) == [(Action.CLEAR, "node2")]
 
 
-def test_released_node_is_fenced_again_if_it_fails_again_or_never_boots() -> None:
-    """A booting node is not fenced, and the list of waiting VMs survives."""
+def test_node_powered_on_after_fencing_is_fenced_again_if_it_fails_again_or_never_boots() -> None:
+    """A node is not fenced while it boots, and the list of VMs that wait for it survives a second fencing."""
     state = replace(DEAD, marks={"node1": ON}, waiting={"node1": (5,)})
     assert messages(state) == ""
     again = decide(replace(state, back=frozenset({"node1"})), ACT_POLICY)
@@ -150,7 +150,7 @@ def test_released_node_is_fenced_again_if_it_fails_again_or_never_boots() -> Non
 
 
 def test_interrupted_blocklisting_is_finished_or_undone() -> None:
-    """The leader may have died while it added the blocklist entries."""
+    """A leader may die while it adds a node's addresses to Ceph's blocklist, and leave only some there."""
     state = replace(DEAD, bmcs=frozenset(), ceph=True, marks={"node1": BLOCKLISTING})
     again, back = decide(state, ACT_POLICY), decide(replace(state, unresponsive={}), ACT_POLICY)
     assert (only(again).action, only(back).action) == (Action.BLOCKLIST, Action.UNBLOCK)
@@ -171,7 +171,7 @@ LOST = [Guest(number, f"vm{number}", 1, UNKNOWN, GIB, 100) for number in range(3
 FENCED = replace(DEAD, guests=LOST, marks={"node1": OFF})
 
 
-def test_one_decision_moves_retries_or_unpauses_all_affected_vms() -> None:
+def test_ha_manager_moves_retries_or_unpauses_all_affected_vms_in_a_single_round() -> None:
     assert steps(FENCED) == [(Action.MOVE, guest.name) for guest in LOST]
     failed = [replace(guest, node=2, before=1, state=START_FAILED[0]) for guest in LOST]
     assert steps(replace(FENCED, guests=failed, marks={"node1": ON})) == [(Action.RETRY, guest.name) for guest in LOST]
@@ -181,7 +181,7 @@ def test_one_decision_moves_retries_or_unpauses_all_affected_vms() -> None:
 
 
 def test_fenced_node_is_probed_again_while_its_vm_is_shown_as_running() -> None:
-    """A VM returns to RUNNING if its snapshot fails after the host has."""
+    """OpenNebula returns a VM to RUNNING if its snapshot fails after its host has died."""
     state = replace(FENCED, guests=[LOST[0], replace(LOST[1], state=RUNNING)])
     assert steps(state) == [(Action.MOVE, "vm0"), (Action.FORCE_PROBE, "node1")]
 

@@ -19,7 +19,7 @@ RUNS = int(os.environ.get("FAILOVER_RUNS", DEFAULT_RUNS))
 FIRST = int(os.environ.get("FAILOVER_SEED", "0"))
 
 
-def test_invariants_hold_under_random_faults() -> None:
+def test_ha_manager_invariants_hold_under_random_faults() -> None:
     actions: Counter[Action] = Counter()
     for seed in range(FIRST, FIRST + RUNS):
         run = Run(seed)
@@ -31,5 +31,5 @@ def test_invariants_hold_under_random_faults() -> None:
         actions += run.actions
     if RUNS >= DEFAULT_RUNS:
         rare = {Action.UNPAUSE, Action.MIGRATE, Action.UNBLOCK, Action.RESET}
-        # The model makes no backups.
+        # The simulated cloud has no running backups for the HA manager to abort.
         assert set(Action) - set(actions) <= {*rare, Action.END_BACKUP}

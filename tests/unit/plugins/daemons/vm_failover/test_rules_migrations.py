@@ -39,7 +39,7 @@ def test_violated_vm_group_rule_is_repaired_by_one_migration() -> None:
     assert steps(replace(TOGETHER, migrated=frozenset({1}))) == [(Action.MIGRATE, "vm2")]
 
 
-def test_group_repair_is_skipped_unless_the_cluster_is_stable() -> None:
+def test_vm_group_rule_violation_is_repaired_only_while_the_cluster_is_stable() -> None:
     fresh = {**TOGETHER.reports, "node2": report(5.0), "node3": report(5.0)}
     assert steps(TOGETHER, Policy()) == []
     assert steps(replace(TOGETHER, paused=True)) == []
@@ -48,18 +48,18 @@ def test_group_repair_is_skipped_unless_the_cluster_is_stable() -> None:
     assert steps(replace(TOGETHER, guests=[*TOGETHER.guests, replace(IN_FLIGHT, id=3)])) == []
 
 
-def test_failover_breaks_a_group_rule_unless_it_is_strict() -> None:
+def test_failover_may_violate_a_vm_group_rule_unless_the_rule_is_strict() -> None:
     state = make_unresponsive(cloud(vm(1, state=UNKNOWN), vm(2, record(node=2)), node2=report(running=[2])), OFF)
     state = replace(state, nodes=NODES[:2], groups=[PAIR])
     assert steps(state) == [(Action.MOVE, "vm1")]
     assert steps(replace(state, groups=[replace(PAIR, strict=True)])) == [(Action.START, "node1")]
 
 
-def test_fenced_migration_source_is_not_released_while_the_vm_is_migrating() -> None:
+def test_fenced_node_is_not_powered_on_while_a_vm_is_migrating_from_it() -> None:
     assert steps(make_unresponsive(cloud(IN_FLIGHT), OFF)) == []
 
 
-def test_vm_of_a_reverted_migration_fails_over_only_if_the_target_lacks_it() -> None:
+def test_vm_whose_migration_was_reverted_fails_over_only_if_it_does_not_run_on_the_target() -> None:
     guest = vm(1, *ATTEMPT, record(ran=10), state=UNKNOWN)
     assert steps(make_unresponsive(cloud(guest), OFF)) == [(Action.MOVE, "vm1")]
     assert "copy that runs on node2" in why_down(make_unresponsive(cloud(guest, node2=report(running=[1])), OFF))

@@ -17,7 +17,7 @@ from tests.support.ha_manager.simulated_site import ADA, BOOT_FAILED, MANAGER, P
 site = simulated_site.site
 
 
-def test_a_failed_node_is_fenced_evacuated_and_released(site):
+def test_failed_node_is_fenced_evacuated_and_powered_on_again(site):
     site.poll(2)
     assert site.cloud.changes == []
     site.fail_node0()
@@ -58,7 +58,7 @@ def test_failover_uses_oneadmin_if_the_managers_account_cannot_be_created(site):
 
 
 @pytest.mark.parametrize("end", ["released", "returned", "no longer leader"])
-def test_the_fenced_directory_lists_a_node_only_while_it_is_fenced(site, end):
+def test_node_has_a_file_in_the_directory_of_fenced_nodes_only_while_it_is_fenced(site, end):
     site.fail_node0()
     site.until(lambda: site.cloud.marks)
     assert not list(site.config.fenced_nodes.iterdir())
@@ -76,7 +76,7 @@ def test_the_fenced_directory_lists_a_node_only_while_it_is_fenced(site, end):
 
 @pytest.mark.parametrize(("owner", "afterwards"), [(ADA, ADA), (0, 0), (99, 0)])
 def test_a_locked_vm_moves_and_keeps_its_lock(site, owner, afterwards):
-    """The lock also survives a retried start. The lock of a deleted user passes to oneadmin."""
+    """The VM's lock also survives a retried start. A lock whose owner was deleted passes to oneadmin."""
     site.cloud.locks, site.cloud.locked = {7: (2, owner)}, 1
     site.fail_node0()
     site.poll()
@@ -84,7 +84,7 @@ def test_a_locked_vm_moves_and_keeps_its_lock(site, owner, afterwards):
     assert (set(site.cloud.unlocked.values()), site.cloud.sessions) == ({""}, {SESSION, f"{account.NAME}:token"})
 
 
-def test_new_leader_restores_a_vm_lock_that_was_released_for_a_failover(site):
+def test_new_leader_locks_a_vm_again_that_was_unlocked_for_its_failover(site):
     site.cloud.locks, site.cloud.trouble = {7: (1, ADA)}, {"vm.lock": "lose"}
     site.fail_node0()
     site.until(lambda: "vm.lock" in site.cloud.calls)
@@ -110,7 +110,7 @@ def test_rejected_command_for_one_vm_does_not_delay_other_vms(site, capsys):
 
 
 @pytest.mark.parametrize("together", [1, 3])
-def test_fencing_timeout_restarts_for_the_last_node_of_a_shared_outage(site, together):
+def test_last_node_to_return_from_a_switch_outage_gets_a_new_timeout_before_fencing(site, together):
     """After a switch outage the nodes return one by one, so the last one looks like a single failure."""
     site.unreachable = {"node0"}
     site.poll(1)
@@ -130,7 +130,7 @@ def test_ha_manager_on_a_follower_does_nothing(site):
     assert (site.cloud.calls, site.bmc_log) == ([], [])
 
 
-def test_node_released_by_another_leader_gets_time_to_boot(site):
+def test_node_powered_on_by_the_previous_leader_is_not_fenced_while_it_boots(site):
     site.cloud.marks, site.cloud.capacity = {0: "on 7"}, 1000
     site.without_agent = {"node0"}
     site.poll(2)
@@ -170,7 +170,7 @@ def test_bmc_failure_is_reported_and_no_vm_is_moved(site):
     ("witness", "confirmed"),
     [("exit 1", True), ("exit 0", False), ("exit 2", False), ("exit 255", False), ("exec sleep 9", False), ("", False)],
 )
-def test_another_frontend_must_confirm_a_failure(site, monkeypatch, witness, confirmed):
+def test_another_frontend_must_confirm_a_node_failure(site, monkeypatch, witness, confirmed):
     monkeypatch.undo()
     monkeypatch.setattr(ssh.run, "__defaults__", (0.3 if "sleep" in witness else ssh.TIMEOUT_S,))
     monkeypatch.setattr(ssh, "SSH", ("sh", "-c", witness))
@@ -178,7 +178,7 @@ def test_another_frontend_must_confirm_a_failure(site, monkeypatch, witness, con
     assert site.manager._confirmed("node0") is confirmed
 
 
-def test_frontend_without_ping_permission_cannot_confirm_a_failure(site, monkeypatch):
+def test_frontend_without_ping_permission_cannot_confirm_a_node_failure(site, monkeypatch):
     def refuse(_addresses):
         raise PermissionError("net.ipv4.ping_group_range")
 
@@ -188,7 +188,7 @@ def test_frontend_without_ping_permission_cannot_confirm_a_failure(site, monkeyp
     assert main(["reaches", "192.0.2.1"]) == 2
 
 
-def test_is_off_command_marks_a_node_as_fenced_unless_it_responds(site, monkeypatch, capsys):
+def test_operators_is_off_command_marks_a_node_as_fenced_unless_the_node_responds(site, monkeypatch, capsys):
     (site.directory / "auth").write_text(SESSION)
     monkeypatch.setenv("VM_FAILOVER_CONFIG", str(site.directory / "config"))
     monkeypatch.setenv("VM_FAILOVER_AUTH", str(site.directory / "auth"))
@@ -202,7 +202,7 @@ def test_is_off_command_marks_a_node_as_fenced_unless_it_responds(site, monkeypa
     assert site.cloud.marks == {1: "off"}
 
 
-def test_a_start_is_retried_while_the_disk_is_locked(site):
+def test_vm_start_is_retried_while_its_disk_is_locked(site):
     site.cloud.locked = 3
     site.fail_node0()
     site.poll(5)
@@ -223,8 +223,8 @@ def test_vm_that_fits_on_no_other_node_starts_when_its_node_returns(site):
     assert (site.cloud.marks, site.cloud.guests[7]) == ({0: ""}, (RUNNING, 0))
 
 
-def test_a_vm_that_is_destroyed_after_a_short_blocklisting_restarts(site, monkeypatch):
-    """OpenNebula still shows the VM as running."""
+def test_vm_destroyed_on_a_briefly_blocklisted_node_is_restarted_there(site, monkeypatch):
+    """OpenNebula still shows the VM as running after the HA manager has destroyed its libvirt domain."""
     for name in ("add_to_blocklist", "remove_from_blocklist"):
         monkeypatch.setattr(Ceph, name, lambda _self, _addresses: None)
     monkeypatch.setattr(Ceph, "_query", lambda *_arguments: {})
@@ -258,7 +258,7 @@ def test_a_node_with_stale_vms_stays_blocklisted_and_is_reported(site, monkeypat
     site.reconnect()
     site.until(lambda: "node0 cannot be removed from Ceph's blocklist" in site.waits)
     assert site.cloud.marks == marks
-    # The health report appends the full stop.
+    # The HA manager's message has no full stop, because the health report appends one.
     assert site.waits.endswith("restart it\n")
 
 

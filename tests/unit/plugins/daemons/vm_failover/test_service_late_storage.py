@@ -9,7 +9,7 @@ from tests.support.ha_manager.simulated_site import BOOT_FAILED, POWEROFF, RUNNI
 site = simulated_site.site
 
 
-def test_a_restart_on_a_returned_node_waits_for_its_storage(site):
+def test_vm_restart_on_a_returned_node_waits_until_its_storage_is_mounted(site):
     site.cloud.marks, site.mounted["node0"] = {0: "on 7"}, None
     site.cloud.power_off(7)
     site.poll(40)
@@ -19,7 +19,7 @@ def test_a_restart_on_a_returned_node_waits_for_its_storage(site):
     assert (site.cloud.guests[7], site.cloud.marks, site.waits) == ((RUNNING, 0), {0: ""}, "")
 
 
-def test_a_failing_restart_is_retried_on_two_nodes_and_then_reported(site, capsys):
+def test_failing_vm_restart_is_retried_on_two_nodes_and_then_reported(site, capsys):
     site.cloud.marks, site.cloud.resumes_to = {0: "on 7"}, POWEROFF
     site.cloud.power_off(7)
     site.poll(50)

@@ -40,14 +40,14 @@ def test_crashed_vm_is_powered_off_and_resumed_under_the_managers_account(site):
     assert (site.cloud.commands, site.bmc_log) == ([CLAIM, START], [])
 
 
-def test_report_mode_only_logs_a_crash(site, capsys):
+def test_report_mode_logs_a_vm_crash_without_restarting_the_vm(site, capsys):
     site.restart(policy=Policy())
     site.cloud.gone[7] = "failed"
     site.poll()
     assert (site.cloud.changes, capsys.readouterr().err.count("vm7 (7) is not restarted")) == ([], 1)
 
 
-def test_a_stale_report_never_powers_off_a_vm_that_has_just_started(site):
+def test_stale_agent_report_never_powers_off_a_vm_that_has_just_started(site):
     site.cloud.power_off(7, POWEROFF_HARD, ADA)
     site.poll(2)
     site.stale["node0"] = site.report("node0")
@@ -93,7 +93,7 @@ def test_vm_shut_down_by_its_guest_stays_off_after_a_failover(site, noticed):
 
 
 @pytest.mark.parametrize("resumed", [False, True])
-def test_guest_shutdown_in_a_failed_nodes_last_report_applies_until_the_vm_is_resumed(site, resumed):
+def test_vm_that_shut_down_before_its_node_failed_fails_over_only_if_it_was_resumed_meanwhile(site, resumed):
     site.poll(2)
     site.cloud.gone[7], site.cloud.rejecting = "stopped", {7}
     site.poll(1)
@@ -114,7 +114,7 @@ def test_new_leader_resumes_a_crashed_vm_that_its_predecessor_powered_off(site):
 
 
 @pytest.mark.parametrize("noticed", [False, True])
-def test_new_leader_retries_a_failed_resume(site, noticed):
+def test_new_leader_retries_a_failed_vm_resume(site, noticed):
     site.cloud.gone[7], site.cloud.resumes_to = "failed", POWEROFF
     if noticed:
         site.cloud.power_off(7)
@@ -140,13 +140,13 @@ def interrupt(site, state, user=MANAGER):
 
 
 @pytest.mark.parametrize(("state", "then"), [(BOOT_POWEROFF, []), (SHUTDOWN_POWEROFF, [START])])
-def test_a_new_leader_retries_an_interrupted_operation(site, state, then):
+def test_new_leader_retries_an_interrupted_vm_operation(site, state, then):
     interrupt(site, state)
     site.poll(4)
     assert (site.cloud.commands, site.cloud.guests[7]) == ([("retry", 7, 0), *then], (RUNNING, 0))
 
 
-def test_an_interrupted_start_that_then_fails_is_retried_soon(site):
+def test_interrupted_vm_start_that_fails_on_retry_is_retried_again_soon(site):
     interrupt(site, BOOT_POWEROFF)
     site.cloud.locked = 2
     site.poll(4)

@@ -13,7 +13,7 @@ site = simulated_site.site
 
 
 @pytest.mark.parametrize(("remaining", "fenced"), [(9999, False), (-1, True)])
-def test_a_node_is_fenced_only_after_the_pause_has_expired(site, monkeypatch, remaining, fenced):
+def test_node_is_fenced_only_after_the_ha_pause_has_expired(site, monkeypatch, remaining, fenced):
     pause = [f"timed {time.time() + remaining:.0f}"]
 
     def read(*_arguments):

@@ -75,7 +75,7 @@ class Zone:
 
     def report(self, node: str) -> Report | None:
         running = frozenset(self.guests) - self.stopped_inside
-        # The device stays open for a while after the agent has begun to release its lease.
+        # The watchdog device stays open for a while after the agent has begun to release its lease.
         timeout = 10 if self.now < self.armed_until else 0
         found = Report(running=running, stopped=frozenset(self.stopped_inside), watchdog_timeout=timeout)
         return found if node == "node1" else None
@@ -108,7 +108,7 @@ def zone(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Zone:
     return zone
 
 
-def test_shutdown_stops_vms_by_priority_as_the_managers_user_and_is_idempotent(zone: Zone) -> None:
+def test_cloud_shutdown_stops_vms_by_priority_under_the_ha_managers_account_and_is_idempotent(zone: Zone) -> None:
     zone.add(1, priority=5)
     zone.add(2, lock=Lock(1, ONEADMIN))
     zone.add(3)
@@ -129,7 +129,7 @@ def test_guest_that_ignores_shutdown_is_powered_off_hard_without_blocking_others
     assert [command for command in zone.over_ssh if "virsh" in command] == [f"{ssh.VIRSH} shutdown one-1"]
 
 
-def test_shutdown_does_not_mark_vms_stopped_by_their_users_for_a_restart(zone: Zone) -> None:
+def test_cloud_shutdown_does_not_mark_vms_stopped_by_their_users_for_a_restart(zone: Zone) -> None:
     zone.add(1, state=SHUTDOWN_POWEROFF, user=USER)
     zone.add(2)
     zone.stopped_inside = {2}
@@ -137,7 +137,7 @@ def test_shutdown_does_not_mark_vms_stopped_by_their_users_for_a_restart(zone: Z
     assert zone.actions == [(2, "poweroff", ONEADMIN, 0), (1, "poweroff-hard", ONEADMIN, 10)]
 
 
-def test_shutdown_waits_for_vm_operations_and_elections(zone: Zone, capsys: pytest.CaptureFixture[str]) -> None:
+def test_cloud_shutdown_waits_for_vm_operations_and_elections(zone: Zone, capsys: pytest.CaptureFixture[str]) -> None:
     zone.add(1, state=BACKUP)
     zone.add(2, state=BACKUP)
     zone.ends, zone.outage = {1: 5}, range(3, 9)
@@ -146,12 +146,12 @@ def test_shutdown_waits_for_vm_operations_and_elections(zone: Zone, capsys: pyte
     assert capsys.readouterr().err == "These VMs may still be running: vm2 (2).\n"
 
 
-def test_a_shutdown_gives_up_without_a_leader(zone: Zone) -> None:
+def test_cloud_shutdown_gives_up_without_a_leader(zone: Zone) -> None:
     zone.outage = range(1000)
     assert (zone.run(commands.shut_down, 600), zone.now) == (commands.INCOMPLETE, leader.ELECTION_S)
 
 
-def test_an_operators_pause_outlasts_a_shutdown(zone: Zone) -> None:
+def test_ha_pause_by_an_operator_outlasts_a_cloud_shutdown(zone: Zone) -> None:
     zone.pause = "operator 1"
     assert (zone.run(commands.shut_down, 10), zone.pause) == (0, "operator 1")
     assert not pause.has_ended(zone.pause)
@@ -163,7 +163,7 @@ def test_shutdown_and_pause_fail_if_the_ha_manager_is_not_running(zone: Zone, tm
 
 
 @pytest.mark.parametrize(("armed_until", "status", "named"), [(5, 0, ["node2"]), (999, 1, ["node1", "node2"])])
-def test_pause_waits_until_the_watchdogs_are_disarmed(
+def test_pausing_ha_waits_until_the_watchdogs_are_disarmed(
     zone: Zone, capsys: pytest.CaptureFixture[str], armed_until: float, status: int, named: list[str]
 ) -> None:
     zone.armed_until = armed_until
@@ -190,7 +190,7 @@ def test_pause_and_resume_distinguish_dry_run_change_and_no_change(
         ("a", ["a", "y", "z"], True),
     ],
 )
-def test_shutdown_pause_ends_when_a_quorum_has_rebooted(
+def test_ha_pause_for_a_cloud_shutdown_ends_when_a_quorum_of_front_ends_has_rebooted(
     monkeypatch: pytest.MonkeyPatch, own: str, others: list[str], ended: bool
 ) -> None:
     monkeypatch.setattr(pause, "read_own_boot", lambda: own)
@@ -198,7 +198,7 @@ def test_shutdown_pause_ends_when_a_quorum_has_rebooted(
     assert pause.has_ended("shutdown 99999999999 fe1=a fe2=b fe3=c") is ended
 
 
-def test_boot_id_is_stable() -> None:
+def test_hosts_boot_id_is_the_same_on_every_read() -> None:
     first, second = pause.read_own_boot(), pause.read_own_boot()
     assert (len(first), first) == (12, second)
 
@@ -208,7 +208,7 @@ def test_negative_shutdown_timeout_is_rejected() -> None:
         cli.parse_arguments(["shutdown", "--timeout=-1"])
 
 
-def test_a_timed_pause_expires_and_can_be_ended_early(zone: Zone) -> None:
+def test_timed_ha_pause_expires_and_can_be_ended_early(zone: Zone) -> None:
     oned: Any = zone
     commands.pause_ha(zone.config, oned, False, cli.parse_arguments(["pause", "--for", "600"]).seconds)
     assert [pause.has_expired(zone.pause, time.time() + seconds) for seconds in (590, 610)] == [False, True]
@@ -217,7 +217,7 @@ def test_a_timed_pause_expires_and_can_be_ended_early(zone: Zone) -> None:
 
 
 @pytest.mark.parametrize("earlier", ["operator 1", "shutdown 1 fe1=a"])
-def test_timed_pause_does_not_replace_another_pause(zone: Zone, earlier: str) -> None:
+def test_timed_ha_pause_does_not_replace_another_pause(zone: Zone, earlier: str) -> None:
     oned: Any = zone
     zone.pause = earlier
     commands.pause_ha(zone.config, oned, False, 600)
@@ -225,7 +225,7 @@ def test_timed_pause_does_not_replace_another_pause(zone: Zone, earlier: str) ->
     assert (zone.pause, pause.has_expired(zone.pause, time.time())) == (earlier, False)
 
 
-def test_operators_pause_or_a_shutdown_replaces_a_timed_pause(zone: Zone) -> None:
+def test_operators_pause_or_a_cloud_shutdown_replaces_a_timed_ha_pause(zone: Zone) -> None:
     zone.pause = "timed 99999999999"
     zone.run(commands.pause_ha)
     assert zone.pause.startswith(pause.OPERATOR)

@@ -32,14 +32,14 @@ LOGS = st.lists(st.builds(line, TIMESTAMPS, TEXTS), max_size=6).map("".join)
 
 
 @given(LOGS, LOGS)
-def test_merge_neither_loses_nor_duplicates_entries(ours: str, theirs: str) -> None:
+def test_vm_log_merge_neither_loses_nor_duplicates_entries(ours: str, theirs: str) -> None:
     both = merge(ours, theirs)
     assert Counter(entries(both)) == Counter(entries(ours)) | Counter(entries(theirs))
     assert merge(both, theirs) == both == merge(both, ours)
 
 
 @given(st.lists(TIMESTAMPS, min_size=2, max_size=9, unique=True), st.data())
-def test_logs_of_several_leaders_are_merged_in_time_order(timestamps: list[int], data: st.DataObject) -> None:
+def test_vm_logs_of_several_leaders_are_merged_in_time_order(timestamps: list[int], data: st.DataObject) -> None:
     written = [line(timestamp) for timestamp in sorted(timestamps)]
     cut = data.draw(st.integers(0, len(written)))
     assert merge("".join(written[cut:]), "".join(written[:cut])) == "".join(written)
@@ -60,7 +60,7 @@ def directories(tmp_path: Path) -> tuple[Path, Path]:
     return front, web
 
 
-def test_only_changed_logs_are_sent(directories: tuple[Path, Path]) -> None:
+def test_only_changed_vm_logs_are_sent_to_the_web_hosts(directories: tuple[Path, Path]) -> None:
     front, web = directories
     (front / "7.log").write_bytes(line(1).encode() + b"not \xff UTF-8\n" + line(2, "half").encode()[:-1])
     (front / "oned.log").write_text("not a virtual machine's")
@@ -81,7 +81,7 @@ def test_only_changed_logs_are_sent(directories: tuple[Path, Path]) -> None:
     assert entries((web / "vms/7.log").read_text(errors="replace"))[1:] == [line(2, "half"), line(3)]
 
 
-def test_send_failure_is_reported_in_one_line(directories: tuple[Path, Path]) -> None:
+def test_failure_to_send_vm_logs_is_reported_in_one_line(directories: tuple[Path, Path]) -> None:
     front, _web = directories
     (front / "7.log").write_text(line(1) * 5000)
     for script, message in (("echo noise >&2; echo no route >&2; exit 255", "no route"), ("exit 3", "status 3")):

@@ -35,7 +35,7 @@ def test_restored_nic_keeps_its_network_and_keeps_its_ip_unless_the_vm_is_a_copy
     assert children(copy) == {"NETWORK_ID": "4"}
 
 
-def test_dummy_nic_is_preserved():
+def test_restored_vm_keeps_its_nic_with_network_mode_dummy():
     nic = "<NIC><NETWORK_MODE>dummy</NETWORK_MODE><BRIDGE>br1</BRIDGE><MAC>m</MAC><NIC_ID>0</NIC_ID></NIC>"
     kept, copy = (vm_template.build(vm(1, template=nic), {0: 5}, [], keep)[0].find("NIC") for keep in (True, False))
     assert children(copy) == {"NETWORK_MODE": "dummy", "BRIDGE": "br1"}

@@ -62,7 +62,7 @@ def test_ceph_check_falls_back_to_tcp_if_ping_is_not_permitted(tmp_path, monkeyp
         assert checks.ceph_works(ceph)
 
 
-def test_storage_uptime_restarts_after_a_failure_or_a_hang(clock):
+def test_storage_uptime_is_counted_anew_after_a_failed_or_hung_check(clock):
     results = iter([True, True, False, True, True])
     check, seen = checks.StorageCheck(lambda: next(results)), []
     assert check.seconds() < 0

@@ -61,7 +61,7 @@ def test_hardware_watchdog_is_chosen_unless_the_previous_agent_used_softdog(kern
     assert (opened.name, opened.timeout) == (chosen, 16)
 
 
-def test_unsuitable_devices_are_skipped_and_left_stopped(kernel):
+def test_unsuitable_watchdog_devices_are_skipped_and_left_stopped(kernel):
     kernel.add("watchdog0", "cannot stop", nowayout=1)
     kernel.add("watchdog1", "stops at any close", options=0)
     kernel.add("watchdog2", "used by systemd")

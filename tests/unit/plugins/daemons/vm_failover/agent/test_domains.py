@@ -64,7 +64,7 @@ def write_runs(ends):
 
 @QUICK
 @given(earlier_runs, st.sampled_from(["", "-device virt", "\0" * 9]), st.sampled_from(sorted(ENDS)))
-def test_only_the_last_run_in_the_libvirt_log_determines_the_outcome(earlier, remains, end):
+def test_only_the_last_qemu_run_in_the_libvirt_log_determines_how_a_vm_ended(earlier, remains, end):
     log = write_runs(earlier) + remains + start_lines()
     running = Record(Outcome.RUNNING, previous_end(log))
     log += end_lines(end)
@@ -137,7 +137,7 @@ def running(host):
 
 
 @pytest.mark.parametrize("stored", [None, "", "{", "[[1]]", '[[1, "odd", ""]]'])
-def test_first_agent_start_reports_no_earlier_vm_failure(host, stored):
+def test_node_agents_first_start_does_not_report_vm_failures_from_before_it(host, stored):
     if stored is not None:
         (host.directory / "vms.json").write_text(stored)
     host.log(1, write_runs(["SIGKILL"]))
@@ -152,7 +152,7 @@ def test_first_agent_start_reports_no_earlier_vm_failure(host, stored):
 
 @pytest.mark.parametrize("agent_runs", [True, False])
 @pytest.mark.parametrize(("end", "outcome"), [("SIGKILL", "failed"), ("guest shutdown, confined QEMU", "stopped")])
-def test_vm_outcome_survives_agent_restarts_and_log_rotation(running, agent_runs, end, outcome):
+def test_how_a_vm_ended_is_remembered_across_agent_restarts_and_log_rotation(running, agent_runs, end, outcome):
     running.end(7, end)
     if not agent_runs:
         running.restart_agent()
@@ -162,14 +162,14 @@ def test_vm_outcome_survives_agent_restarts_and_log_rotation(running, agent_runs
     assert running.outcomes() == {7: outcome}
 
 
-def test_report_during_a_libvirt_change_declares_no_vm_missing(running):
+def test_agent_reports_no_vm_as_missing_while_libvirt_is_starting_or_stopping_one(running):
     running.start(8)
     running.end(7, "guest shutdown")
     report = running.domains.describe()
     assert (report.running, report.settled, report.lacks(9)) == ({7, 8}, False, False)
 
 
-def test_shutdown_logged_before_libvirt_cleanup_counts_as_stopped(running):
+def test_vm_whose_shutdown_is_logged_before_libvirts_cleanup_counts_as_stopped(running):
     running.log(7, end_lines("guest shutdown"))
     running.restart_agent()
     assert running.outcomes() == {7: "running"}
@@ -190,7 +190,7 @@ def test_vm_counts_as_failed_if_a_power_loss_truncates_its_log(running, restarte
     assert running.outcomes() == {7: "failed"}
 
 
-def test_shutdown_after_log_rotation_counts_as_stopped(running):
+def test_vm_that_shuts_down_after_a_log_rotation_counts_as_stopped(running):
     running.log(7, "", "w")
     running.end(7, "guest shutdown")
     assert running.outcomes() == {7: "stopped"}
@@ -218,7 +218,7 @@ def test_vm_counts_as_running_while_qemu_outlives_its_libvirt_domain(running, mo
     assert running.outcomes() == {7: "failed"}
 
 
-def test_outcomes_of_the_oldest_ended_vms_are_pruned_and_not_reread(running, monkeypatch):
+def test_agent_forgets_the_oldest_ended_vms_and_does_not_reread_their_logs(running, monkeypatch):
     monkeypatch.setattr(domains, "MAX_RECORDS", 3)
     for vm in (4, 3, 2, 1):
         running.start(vm)

@@ -44,7 +44,7 @@ def write(path, text, modified):
     os.utime(path, (modified, modified))
 
 
-def test_tpm_state_is_copied_unless_the_copy_is_newer(vm):
+def test_tpm_state_is_copied_to_the_vm_directory_unless_the_copy_there_is_newer(vm):
     copier = firmware.FirmwareCopier()
     for modified in (100, 200):
         write(vm.state, f"state {modified}", modified)
@@ -115,7 +115,7 @@ def hook(vm, tmp_path):
     ("operation", "local", "expected"),
     [("prepare", None, "copy"), ("prepare", 100, "copy"), ("prepare", 300, "local"), ("started", 100, "local")],
 )
-def test_hook_keeps_the_newer_uefi_variables_if_no_checksum_exists(vm, store, hook, operation, local, expected):
+def test_libvirt_hook_keeps_the_newer_uefi_variables_if_no_checksum_exists(vm, store, hook, operation, local, expected):
     (vm.directory / "nvram").mkdir()
     write(vm.directory / "nvram" / store.name, "copy", 200)
     if local:
@@ -123,7 +123,7 @@ def test_hook_keeps_the_newer_uefi_variables_if_no_checksum_exists(vm, store, ho
     assert hook(store, operation) == expected
 
 
-def test_hook_restores_a_deleted_uefi_variable_store(store, hook):
+def test_libvirt_hook_restores_a_deleted_uefi_variable_store(store, hook):
     write(store, "copy", 200)
     firmware.FirmwareCopier().update()
     store.unlink()
@@ -131,7 +131,7 @@ def test_hook_restores_a_deleted_uefi_variable_store(store, hook):
 
 
 @pytest.mark.parametrize("copied", [100, FUTURE], ids=["steady clock", "clock set back"])
-def test_hook_keeps_uefi_variables_that_changed_after_the_last_copy(store, hook, tmp_path, copied):
+def test_libvirt_hook_keeps_uefi_variables_that_changed_after_the_last_copy(store, hook, tmp_path, copied):
     write(store, "copy", copied)
     firmware.FirmwareCopier().update()
     restored = tmp_path / "node2" / store.name
@@ -142,7 +142,9 @@ def test_hook_keeps_uefi_variables_that_changed_after_the_last_copy(store, hook,
 
 
 @pytest.mark.parametrize("left", [100, FUTURE], ids=["steady clock", "clock set back"])
-def test_hook_replaces_stale_uefi_variables_on_a_former_node(store, hook, tmp_path, monkeypatch, left):
+def test_libvirt_hook_replaces_stale_uefi_variables_when_a_vm_returns_to_an_earlier_node(
+    store, hook, tmp_path, monkeypatch, left
+):
     write(store, "left behind", left)
     firmware.FirmwareCopier().update()
     other = tmp_path / "node2" / store.name

@@ -42,7 +42,7 @@ def connected(manager_key=KEY, agent_key=KEY):
 
 @QUICK
 @given(st.lists(st.tuples(orders, reports), min_size=1, max_size=3))
-def test_messages_arrive_unchanged(exchanges):
+def test_messages_between_ha_manager_and_node_agent_arrive_unchanged(exchanges):
     with connected() as (manager, agent, _near, _far):
         for order, report in exchanges:
             manager.send(order)
@@ -51,21 +51,21 @@ def test_messages_arrive_unchanged(exchanges):
             assert manager.receive(Report) == report
 
 
-def test_largest_possible_report_fits_the_line_length_limit():
+def test_largest_possible_agent_report_fits_the_line_length_limit():
     report = Report(running=frozenset(range(10**9, 10**9 + 1000)), failed=frozenset(range(2 * 10**9, 2 * 10**9 + 2000)))
     with connected() as (manager, agent, _near, _far):
         agent.send(report)
         assert manager.receive(Report) == report
 
 
-def test_a_wrong_key_is_rejected():
+def test_node_agent_rejects_a_message_signed_with_the_wrong_key():
     with connected(b"another") as (manager, agent, _near, _far):
         manager.send(Order())
         with pytest.raises(ProtocolError, match="wrong key"):
             agent.receive(Order)
 
 
-def test_a_manager_without_the_key_accepts_no_report():
+def test_ha_manager_without_the_agents_key_accepts_no_report():
     with connected(b"") as (manager, agent, _near, _far):
         agent.send(Report())
         with pytest.raises(ProtocolError, match="no key"):
@@ -96,7 +96,7 @@ def test_report_with_any_corrupted_byte_is_rejected(position, mask):
 
 
 @pytest.mark.parametrize("data", [b"", b"incomplete", b"x" * (protocol.MAX_LINE + 1)], ids=len)
-def test_an_unterminated_line_is_rejected(data):
+def test_agent_message_without_a_final_newline_is_rejected(data):
     with connected() as (_manager, agent, near, _far):
         near.sendall(data)
         near.shutdown(socket.SHUT_WR)
@@ -106,7 +106,7 @@ def test_an_unterminated_line_is_rejected(data):
 
 @QUICK
 @given(reports, st.one_of(st.none(), st.integers(), st.lists(st.booleans())))
-def test_unknown_fields_are_ignored_and_missing_ones_have_defaults(report, value):
+def test_unknown_fields_of_agent_messages_are_ignored_and_missing_ones_have_defaults(report, value):
     values = json.loads(protocol.encode(report)) | {"of_a_later_release": value}
     del values["disk_failed"]
     assert protocol.decode(Report, json.dumps(values).encode()) == report

@@ -50,7 +50,7 @@ def test_watchdog_resets_an_isolated_node_before_it_counts_as_fenced(world, node
     assert world.resets[0] < world.fenced[0] <= began + UNRESPONSIVE_S + reset_within(10) + 4
 
 
-def test_fenced_node_returns_with_a_new_lease(world):
+def test_fenced_node_gets_a_new_watchdog_lease_when_it_returns(world):
     old = recorded(world)
     world.cut = set(FRONTENDS)
     world.run(70)
@@ -62,7 +62,7 @@ def test_fenced_node_returns_with_a_new_lease(world):
         old.revoke()
 
 
-def test_node_that_reconnects_before_its_lease_expires_is_not_reset(world):
+def test_node_that_reconnects_before_its_watchdog_lease_expires_is_not_reset(world):
     cut_until_revoked(world)
     world.run(10)
     world.cut = set()
@@ -70,21 +70,21 @@ def test_node_that_reconnects_before_its_lease_expires_is_not_reset(world):
     assert world.resets == world.fenced == []
 
 
-def test_node_is_not_fenced_while_its_lease_cannot_be_revoked_on_the_storage(world):
+def test_node_is_not_fenced_while_its_watchdog_lease_cannot_be_revoked_on_the_storage(world):
     world.cut, world.storage = set(FRONTENDS), False
     world.run(100)
     assert world.fenced == []
     assert world.leader.leases.errors == {NODE: "the shared storage does not respond"}
 
 
-def test_deposed_leader_renews_no_lease(world):
+def test_deposed_leader_renews_no_watchdog_lease(world):
     world.elect("fe2", deposed=True)
     world.cut = {"fe2", "fe3"}
     world.run(70)
     assert world.resets[0] < world.fenced[0]
 
 
-def test_new_leader_does_not_trust_an_outdated_revocation(world):
+def test_new_leader_does_not_trust_an_outdated_revocation_of_a_watchdog_lease(world):
     cut_until_revoked(world)
     outdated, world.cut = world.record, set()
     world.run(15)
@@ -134,7 +134,7 @@ def test_agent_that_lost_its_state_file_does_not_feed_the_watchdog_under_the_old
     assert world.resets[0] < world.fenced[0]
 
 
-def test_agent_killed_while_releasing_its_lease_can_still_be_fenced(world):
+def test_node_can_still_be_fenced_if_its_agent_is_killed_while_releasing_the_watchdog_lease(world):
     recorded(world).release()
     world.kill_agent()
     world.run(15)
@@ -143,7 +143,7 @@ def test_agent_killed_while_releasing_its_lease_can_still_be_fenced(world):
     assert world.resets[0] < world.fenced[0]
 
 
-def test_lease_is_invalidated_when_a_storage_error_makes_the_agent_replace_it(world, monkeypatch):
+def test_old_watchdog_lease_is_invalidated_when_a_storage_error_makes_the_agent_replace_it(world, monkeypatch):
     def fail(_lease):
         raise FileNotFoundError(2, "not mounted")
 
@@ -167,7 +167,7 @@ def test_agent_killed_before_it_has_a_lease_stops_the_watchdog_after_its_restart
 
 
 @pytest.mark.parametrize("lost", ["managers", "storage"])
-def test_outage_and_agent_stop_do_not_trigger_the_watchdog(world, lost):
+def test_watchdog_resets_no_node_for_a_storage_or_ha_manager_outage_or_an_agent_stop(world, lost):
     setattr(world, lost, False)
     world.run(600)
     world.stop_agent()
@@ -176,7 +176,9 @@ def test_outage_and_agent_stop_do_not_trigger_the_watchdog(world, lost):
 
 
 @pytest.mark.parametrize(("paused", "has_vms", "resets"), [(False, True, 1), (True, True, 0), (False, False, 0)])
-def test_loss_of_front_ends_and_storage_resets_a_node_with_vms_unless_paused(world, paused, has_vms, resets):
+def test_watchdog_resets_a_node_with_vms_that_loses_front_ends_and_storage_unless_ha_is_paused(
+    world, paused, has_vms, resets
+):
     world.paused, world.has_vms = paused, has_vms
     world.run(6)
     world.managers = world.storage = False
@@ -195,7 +197,7 @@ def test_disabling_the_watchdog_releases_a_revoked_lease(world):
     assert (world.record, world.device.deadline) == ("", None)
 
 
-def test_lease_release_and_revocation_exclude_each_other(world):
+def test_released_watchdog_lease_cannot_be_revoked_and_a_revoked_one_cannot_be_released(world):
     released = recorded(world)
     revoked = replace(released, name="other")
     revoked.create()
@@ -208,7 +210,7 @@ def test_lease_release_and_revocation_exclude_each_other(world):
             operation()
 
 
-def test_no_lease_is_created_or_revoked_on_unmounted_storage(tmp_path):
+def test_no_watchdog_lease_is_created_or_revoked_on_unmounted_storage(tmp_path):
     lease = StorageLease(tmp_path, NODE, "name")
     for operation in (lease.create, lease.revoke):
         with pytest.raises(FileNotFoundError):
@@ -263,7 +265,7 @@ def inject_any_fault(world, rng):
 
 
 @pytest.mark.parametrize("seed", SEEDS)
-def test_healthy_node_is_never_reset(world, seed):
+def test_watchdog_never_resets_a_healthy_node(world, seed):
     """The front-ends and the storage fail in turn. Meanwhile leaders change, HA is paused and services restart."""
     rng = random.Random(seed)
     world.shuffle = rng.shuffle
