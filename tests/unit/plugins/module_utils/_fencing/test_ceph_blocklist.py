@@ -19,7 +19,7 @@ def random_addresses():
         yield from ((four, str(four)), (six, f"[{six}]"))
 
 
-def test_any_blocklist_entry_matches_exactly_its_clients():
+def test_each_form_of_ceph_blocklist_entry_matches_exactly_the_clients_that_it_blocks():
     for address, host in random_addresses():
         own, neighbour = str(address), str(type(address)(int(address) ^ 1))
         assert client_ip(f"{host}:0/5") == client_ip(f"v1:{host}:0/5") == own
