@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 import yaml
 from ansible.parsing.dataloader import DataLoader
-from ansible.template import Templar, trust_as_template
+from ansible.template import Templar
 from ansible_collections.nebula.ha.plugins.daemons.leader_services.reconcile import STARTED, UPLOADS
 from ansible_collections.nebula.ha.plugins.module_utils._inventory.former_names import VARIABLES as RENAMED
 from ansible_collections.nebula.ha.plugins.module_utils._inventory.variables import keep_unchanged
@@ -19,6 +19,7 @@ from ansible_collections.nebula.ha.plugins.plugin_utils._settings.role_specs imp
 
 from plugins.module_utils._inventory.redaction import is_sensitive
 from plugins.module_utils._opennebula.series import NEWEST, of_every
+from tests.support.drift.play import run
 from tools import role_defaults, role_docs
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -296,9 +297,11 @@ def applied_tags(tasks: Any) -> list[Any]:
     return [tag for task in tasks for tag in applied_tags(task)] if isinstance(tasks, list) else []
 
 
-def test_tags_that_includes_apply_evaluate_to_strings() -> None:
+def test_tags_that_includes_apply_evaluate_to_strings(tmp_path: Path) -> None:
     """ansible-core 2.22 crashes if a template among the tags of `apply` returns a list."""
-    templar = Templar(DataLoader(), {"ansible_skip_tags": []})
     tags = {tag for path in ROOT.glob("roles/*/tasks/**/*.yml") for tag in applied_tags(load(path))}
     assert "service" in tags
-    assert [tag for tag in tags if not isinstance(templar.template(trust_as_template(tag)), str)] == []
+    task = {"ansible.builtin.assert": {"that": "item is string"}, "loop": sorted(tags)}
+    play = {"hosts": "localhost", "gather_facts": False, "tasks": [task]}
+    (tmp_path / "play.yml").write_text(yaml.safe_dump([play]))
+    run(str(tmp_path / "play.yml"), Path("localhost,")).must_succeed()

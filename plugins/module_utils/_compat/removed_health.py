@@ -31,7 +31,7 @@ CONSEQUENCES = {
 }
 LOGIN_STEPS = {
     "connect": "Check who holds the virtual IP and whether HAProxy runs there: systemctl status keepalived haproxy",
-    "trust": "Compare the certificate at the virtual IP with the CA that users trust, then run site.yml.",
+    "trust": "Compare the certificate at the virtual IP with the CA that users trust, then run nebula.ha.site.",
     "login": "Read /var/log/one/sunstone.error on the web hosts, and check that they reach oned.",
     "page": "Sessions are lost: check the caches, and that the web hosts reach them.",
     "logout": "Read /var/log/one/sunstone.error on the web hosts.",
