@@ -62,7 +62,7 @@ def perform(phases: Sequence[Phase], clock: Callable[[], float] = time.monotonic
                 future.result()  # raise a background phase's error, which is the cause of any later one
 
 
-def playbook(inventory: Path, name: str, *, quiet: bool, checkout: Path = state.CHECKOUT) -> None:
+def playbook(inventory: Path, name: str, *options: str, quiet: bool, checkout: Path = state.CHECKOUT) -> None:
     """Run a playbook of a checkout, by default this one, with the inventory's own vault password."""
     settings = {"ANSIBLE_CONFIG": str(checkout / "ansible.cfg"), "ANSIBLE_SSH_ARGS": SSH}
     environment = {**os.environ, **settings}
@@ -71,7 +71,7 @@ def playbook(inventory: Path, name: str, *, quiet: bool, checkout: Path = state.
     password = inventory / ".vault-password"
     if password.exists():
         command.append(f"--vault-password-file={password.resolve()}")
-    command.append(str(checkout / f"playbooks/{name}.yml"))
+    command += [str(checkout / f"playbooks/{name}.yml"), *options]
     done = subprocess.run(command, cwd=checkout, env=environment, capture_output=quiet, text=True, check=False)
     if done.returncode != 0:
         if quiet:

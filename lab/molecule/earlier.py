@@ -18,6 +18,8 @@ from lab.hosts.state import CHECKOUT
 from lab.up import playbook
 
 COLLECTIONS = Path(".cache/collections/ansible_collections")
+# On a busy host, probes time out while the last services start. Earlier releases know only this name.
+HEALTH_ATTEMPTS = "--extra-vars=health_looks=12"
 
 
 def read_formats() -> dict[int, str]:
@@ -55,6 +57,6 @@ def checkout(number: int | None = None) -> Path:
 
 if __name__ == "__main__":
     try:
-        playbook(Path(sys.argv[2]), sys.argv[1], quiet=False, checkout=checkout())
+        playbook(Path(sys.argv[2]), sys.argv[1], HEALTH_ATTEMPTS, quiet=False, checkout=checkout())
     except LabError as wrong:
         sys.exit(str(wrong))
