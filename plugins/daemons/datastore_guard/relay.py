@@ -52,7 +52,7 @@ def main(arguments: Sequence[str], executable: str = DRIVER) -> int:
     def relay_requests() -> None:
         policy = Policy()
         # Not sys.stdin, whose lock this thread would hold while the interpreter shuts down.
-        with cast("IO[bytes]", driver.stdin) as requests, os.fdopen(0, "rb", closefd=False) as lines:
+        with cast(IO[bytes], driver.stdin) as requests, os.fdopen(0, "rb", closefd=False) as lines:
             for line in lines:
                 if response := refuse(policy, line):
                     respond(response)
@@ -61,6 +61,6 @@ def main(arguments: Sequence[str], executable: str = DRIVER) -> int:
                     requests.flush()
 
     threading.Thread(target=relay_requests, daemon=True).start()
-    for line in cast("IO[bytes]", driver.stdout):
+    for line in cast(IO[bytes], driver.stdout):
         respond(line)
     return driver.wait()
