@@ -250,7 +250,8 @@ def restart_leader_with_pending_writes(trio: list[Oned], maria: Database, name: 
     assert document(leader, f"{name}-before")[0] is True
     others = [server for server in trio if server is not leader]
     wait_for(
-        "all databases to have the write", lambda: all(names(maria, server)[-1] == f"{name}-before" for server in trio)
+        "all databases to have the write",
+        lambda: all(names(maria, server)[-1:] == [f"{name}-before"] for server in trio),
     )
     for server in others:
         server.kill()
