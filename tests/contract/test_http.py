@@ -101,7 +101,7 @@ def test_changed_csrf_token_is_detected() -> None:
     assert differences("memcache: other-fe-root", replace(have, token=""))
 
 
-def test_time_that_a_request_waits_for_an_unreachable_memcached_must_match_the_recording() -> None:
+def test_contract_comparison_detects_a_different_delay_while_memcached_is_unreachable() -> None:
     waited = "unreachable: memcached machine unreachable, GET / with cookie, try 0, +0.0s"
     did_not = "unreachable: memcached machine unreachable, GET / with cookie, try 1, +2.1s"
     assert differences(waited, replace(answer(waited), seconds=0.1))

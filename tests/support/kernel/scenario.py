@@ -1,4 +1,4 @@
-"""The settings of the scenario `own-kernel`."""
+"""Settings of the scenario in which an emulated host boots its own kernel, instead of sharing the lab server's."""
 
 import os
 

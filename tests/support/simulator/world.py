@@ -60,7 +60,7 @@ class Server:
     version: str = RELEASE
     agent: str = "none"  # none, fresh, stale
     held: str = ""  # what its start guard waits for: majority or leader
-    refuses: bool = False  # whether its database rejects the last record
+    refuses: bool = False  # whether the server's database rejects the last Raft log record
 
     @property
     def name(self) -> str:
