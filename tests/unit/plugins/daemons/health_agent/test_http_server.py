@@ -112,7 +112,7 @@ def test_client_that_does_not_read_is_disconnected(http: RunningServer) -> None:
     try:
         with http.open() as connection:
             connection.sendall(GET * 5)
-            time.sleep(0.2)
+            connection.recv(1, socket.MSG_PEEK)  # Wait until the server has begun its response.
             ticks = http.ticks
             assert b" 404 " in http.send(b"GET /b HTTP/1.0\r\n\r\n"), "other clients are not blocked"
             wait_for("further ticks", lambda: http.ticks - ticks > 20)

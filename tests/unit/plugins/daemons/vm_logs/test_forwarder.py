@@ -16,6 +16,7 @@ from ansible_collections.nebula.ha.plugins.daemons.vm_logs.forwarder import WebH
 from hypothesis import given
 from hypothesis import strategies as st
 
+from tests.support.pace import wait_until
 from tests.support.programs import installed
 
 PROGRAM = installed("vm_logs", "forwarder")
@@ -94,9 +95,7 @@ def test_forwarder_keeps_running_and_sends_new_logs(directories: tuple[Path, Pat
     with subprocess.Popen(command) as sender:
         try:
             (front / "7.log").write_text(line(1))
-            deadline = time.monotonic() + 20
-            while not (front / "vms/7.log").exists() and time.monotonic() < deadline:
-                time.sleep(0.05)
+            wait_until("the log is forwarded", (front / "vms/7.log").exists)
             assert (front / "vms/7.log").read_text() == line(1)
             assert sender.poll() is None
         finally:
