@@ -11,6 +11,8 @@ from dataclasses import dataclass, field
 from typing import Tuple
 from xml.etree import ElementTree
 
+from .lcm_states import LcmState, look_up
+
 # OpenNebula's VM state numbers. Among the LCM states of an ACTIVE VM, RUNNING allows live migration and UNKNOWN
 # means that the host is unresponsive.
 ACTIVE = 3
@@ -28,6 +30,8 @@ SUSPENDED = 5
 POWEROFF = 8
 # OpenNebula's pool for volatile disks if the Ceph system datastore has no POOL_NAME.
 DEFAULT_POOL = "one"
+# The transfer drivers that leave a VM's directory where it is when the VM changes its host.
+IN_PLACE_DRIVERS = ("shared", "qcow2")
 PRIORITY_ATTRIBUTE = "NEBULA_HA_PRIORITY"
 PRIORITY = re.compile(r"""[\s"']*([-+]?[0-9]{1,18})(?:\.[0-9]*)?[\s"']*""")
 # The clusters at the start of AUTOMATIC_REQUIREMENTS. The list is outdated once a host has changed its cluster, and
@@ -109,6 +113,20 @@ class Guest:
     # The ID and the network driver (VN_MAD) of each NIC, and all drivers including those of aliases and PCI devices.
     nics: Tuple[Tuple[str, str], ...] = field(default=(), compare=False)
     network_drivers: Tuple[str, ...] = field(default=(), compare=False)
+    # Whether the move from the previous history record copies the VM's directory, and then deletes the original.
+    copies_files: bool = field(default=False, compare=False)
+    # The target of the disk, or the MAC address of the NIC, that is being attached or detached.
+    hotplugged: str = field(default="", compare=False)
+
+    @property
+    def lcm(self) -> LcmState:
+        """The VM's row in the table of LCM states."""
+        return look_up(self.state)
+
+    @property
+    def is_in_operation(self) -> bool:
+        """Whether a driver of the leader works on the VM, so that a leader change would interrupt an operation."""
+        return self.vm_state == ACTIVE and self.lcm.has_driver
 
     @property
     def runs(self) -> bool:
@@ -203,6 +221,8 @@ def _parse_guest(item: ElementTree.Element, history: list[ElementTree.Element]) 
         resources=_list_resources(template, history[-1]),
         nics=tuple((nic.findtext("NIC_ID", ""), nic.findtext("VN_MAD", "")) for nic in template.findall("NIC")),
         network_drivers=parse_network_drivers(item),
+        copies_files=_copies_files(history),
+        hotplugged=template.findtext("DISK[ATTACH='YES']/TARGET") or template.findtext("NIC[ATTACH='YES']/MAC", ""),
     )
 
 
@@ -210,6 +230,11 @@ def parse_network_drivers(item: ElementTree.Element) -> Tuple[str, ...]:
     """Return a VM's network drivers, in the order in which OpenNebula runs them."""
     devices = (one for tag in ("NIC", "NIC_ALIAS", "PCI") for one in _child(item, "TEMPLATE").findall(tag))
     return tuple(dict.fromkeys(filter(None, (device.findtext("VN_MAD") for device in devices))))
+
+
+def _copies_files(history: list[ElementTree.Element]) -> bool:
+    datastores = {record.findtext("DS_ID") for record in history[-2:]}
+    return history[-1].findtext("TM_MAD") not in IN_PLACE_DRIVERS or len(datastores) > 1
 
 
 def _list_resources(template: ElementTree.Element, record: ElementTree.Element) -> frozenset[str]:

@@ -1,0 +1,209 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The LCM states of an ACTIVE VM, and how the VM leaves each if its operation is interrupted. No I/O.
+
+In most states oned waits for a driver's result. A new leader neither repeats the action nor receives that result, and
+monitoring ends only the boots and shutdowns. The VM then rejects all commands but `onevm recover`.
+
+The table follows LifeCycleManager::recover and ::retry and the triggers in LifeCycleStates.cc. OpenNebula 6.10.5 and
+7.4.0 have the same states and the same recoveries.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, replace
+from enum import Enum
+
+
+class Kind(Enum):
+    """What a state means for the VM."""
+
+    UP = "up"
+    # An operation on a running VM, and one on a VM that is off or suspended.
+    HOT = "hot"
+    COLD = "cold"
+    # The VM is listed on its target, and may still run on its source.
+    MIGRATING = "migrating"
+    STARTING = "starting"
+    STOPPING = "stopping"
+    # The failure states, in which no driver works.
+    START_FAILED = "start failed"
+    COLD_FAILED = "cold failed"
+
+
+class Recovery(Enum):
+    """How to end an interrupted operation."""
+
+    # There is no operation, or OpenNebula's monitoring or another rule of the HA manager ends it.
+    NONE = "none"
+    # The options of `onevm recover`.
+    FAILURE = "failure"
+    SUCCESS = "success"
+    RETRY = "retry"
+    # Whether the device was being attached or detached, --success keeps it in the VM and --failure removes it and
+    # releases its image or address. The VM keeps the device if its QEMU has it.
+    BY_DEVICE = "by device"
+    # --success if libvirt has completed the checkpoint or the shutdown, and otherwise --failure.
+    SUCCESS_IF_SAVED = "success if saved"
+    # A VM that has run since its checkpoint must boot instead, because its disks no longer match that memory.
+    RETRY_UNLESS_CRASHED = "retry unless crashed"
+    # Any recovery could lose data, so an operator has to decide.
+    MANUAL = "manual"
+
+
+@dataclass(frozen=True)
+class LcmState:
+    """A state, its recovery in each situation, and the remedy for an operator, in which {id} is the VM's ID."""
+
+    name: str
+    kind: Kind
+    # The node is fenced.
+    fenced: Recovery
+    # The driver's action is lost, as after a leader change, and QEMU runs.
+    running: Recovery
+    # The action is lost and QEMU does not run, as after a power cut or a crash.
+    gone: Recovery
+    remedy: str = ""
+    # Whether the driver moves the VM's directory. A repeated move first deletes the target, possibly the only copy.
+    moves_files: bool = False
+
+    @property
+    def has_driver(self) -> bool:
+        """Whether oned waits for a driver, so that a leader change interrupts the operation."""
+        return self.kind not in (Kind.UP, Kind.START_FAILED, Kind.COLD_FAILED)
+
+
+_NONE, _FAILURE, _SUCCESS, _RETRY = Recovery.NONE, Recovery.FAILURE, Recovery.SUCCESS, Recovery.RETRY
+_MANUAL, _SAVED = Recovery.MANUAL, Recovery.SUCCESS_IF_SAVED
+
+_GIVE_UP = "Wait for the operation to end, or give it up: onevm recover --failure {id}"
+_REPEAT = "If the operation makes no progress, repeat it: onevm recover --retry {id}"
+_FIX = "Fix the cause (onevm show {id}), and run: onevm recover --retry {id}"
+_CHECK_FILES = (
+    "If no copy is in progress and the VM's directory is complete at its destination, run onevm recover --success "
+    "{id}. If the directory is still complete at its origin, run: onevm recover --retry {id}"
+)
+_CHECK_DISK = (
+    "Wait for the operation to end. If it was interrupted, the VM's disk may be incomplete: run onevm recover "
+    "--failure {id}, and repeat the operation before the VM starts."
+)
+_CHECK_DEVICE = (
+    "Wait for the operation to end. Otherwise onevm recover --success {id} keeps the device in the VM, and --failure "
+    "removes it."
+)
+_CANCEL = (
+    "Wait for the backup to end, or run onevm backup-cancel {id}. If the VM stays in that state, run: onevm recover "
+    "--failure {id}"
+)
+_CLEAN_UP = "Make sure that the VM runs on no node, and run: onevm recover --success {id}"
+
+_UP = LcmState("", Kind.UP, _NONE, _NONE, _NONE)
+_HOT = LcmState("", Kind.HOT, _FAILURE, _FAILURE, _FAILURE, _GIVE_UP)
+_HOTPLUG = replace(_HOT, running=Recovery.BY_DEVICE, remedy=_CHECK_DEVICE)
+_COLD = replace(_HOT, kind=Kind.COLD)
+# The driver of an undeployed or stopped VM does not work on the VM's last node.
+_UNDEPLOYED = replace(_COLD, fenced=_NONE)
+_REWRITE = LcmState("", Kind.COLD, _MANUAL, _MANUAL, _MANUAL, _CHECK_DISK)
+_COLD_MOVE = LcmState("", Kind.COLD, _SUCCESS, _MANUAL, _RETRY, _REPEAT, moves_files=True)
+# On a fenced node, --success makes a VM RUNNING, from where it fails over like the node's other VMs.
+_BOOT = LcmState("", Kind.STARTING, _SUCCESS, _NONE, _RETRY, _REPEAT)
+_RESTORE = replace(_BOOT, gone=Recovery.RETRY_UNLESS_CRASHED)
+_PROLOG = replace(_COLD_MOVE, kind=Kind.STARTING)
+# A stop that fails leaves the VM RUNNING. If QEMU is gone, the HA manager then powers the VM off for its user.
+_SHUTDOWN = LcmState("", Kind.STOPPING, _FAILURE, _FAILURE, _NONE, _GIVE_UP)
+_SAVE = replace(_SHUTDOWN, gone=_SAVED)
+_EPILOG = LcmState("", Kind.STOPPING, _NONE, _MANUAL, _RETRY, _REPEAT, moves_files=True)
+_CLEANUP = LcmState("", Kind.STOPPING, _NONE, _MANUAL, _MANUAL, _CLEAN_UP)
+_START_FAILED = LcmState("", Kind.START_FAILED, _SUCCESS, _NONE, _NONE, _FIX)
+_NEVER_STARTED = replace(_START_FAILED, fenced=_NONE)
+_MOVE_FAILED = LcmState("", Kind.COLD_FAILED, _SUCCESS, _NONE, _NONE, _FIX, moves_files=True)
+_EPILOG_FAILED = replace(_MOVE_FAILED, fenced=_NONE)
+
+STATES = {
+    number: replace(row, name=name)
+    for number, name, row in (
+        (0, "LCM_INIT", _UP),
+        (1, "PROLOG", replace(_BOOT, fenced=_FAILURE, running=_MANUAL)),
+        (2, "BOOT", _BOOT),
+        (3, "RUNNING", _UP),
+        # The HA manager ends a live migration by where the VM runs.
+        (4, "MIGRATE", LcmState("", Kind.MIGRATING, _NONE, _NONE, _NONE, _GIVE_UP)),
+        (5, "SAVE_STOP", _SAVE),
+        (6, "SAVE_SUSPEND", _SAVE),
+        (7, "SAVE_MIGRATE", replace(_SAVE, kind=Kind.MIGRATING, fenced=_SAVED)),
+        (8, "PROLOG_MIGRATE", _PROLOG),
+        (9, "PROLOG_RESUME", replace(_PROLOG, fenced=_FAILURE)),
+        (10, "EPILOG_STOP", _EPILOG),
+        (11, "EPILOG", replace(_EPILOG, moves_files=False)),
+        (12, "SHUTDOWN", _SHUTDOWN),
+        (15, "CLEANUP_RESUBMIT", _CLEANUP),
+        (16, "UNKNOWN", _UP),
+        (17, "HOTPLUG", _HOTPLUG),
+        (18, "SHUTDOWN_POWEROFF", replace(_SHUTDOWN, fenced=_SUCCESS, remedy=_REPEAT)),
+        (19, "BOOT_UNKNOWN", _BOOT),
+        (20, "BOOT_POWEROFF", _BOOT),
+        (21, "BOOT_SUSPENDED", _RESTORE),
+        (22, "BOOT_STOPPED", _RESTORE),
+        (23, "CLEANUP_DELETE", _CLEANUP),
+        (24, "HOTPLUG_SNAPSHOT", _HOT),
+        (25, "HOTPLUG_NIC", _HOTPLUG),
+        (26, "HOTPLUG_SAVEAS", _HOT),
+        (27, "HOTPLUG_SAVEAS_POWEROFF", _COLD),
+        (28, "HOTPLUG_SAVEAS_SUSPENDED", _COLD),
+        (29, "SHUTDOWN_UNDEPLOY", _SHUTDOWN),
+        (30, "EPILOG_UNDEPLOY", _EPILOG),
+        (31, "PROLOG_UNDEPLOY", replace(_PROLOG, fenced=_FAILURE)),
+        # Here --retry would restore a checkpoint that does not exist. From the failure state, it boots the VM.
+        (32, "BOOT_UNDEPLOY", LcmState("", Kind.STARTING, _FAILURE, _NONE, _FAILURE, _GIVE_UP)),
+        (33, "HOTPLUG_PROLOG_POWEROFF", _COLD),
+        # Here --failure would keep a disk that the driver may have deleted.
+        (34, "HOTPLUG_EPILOG_POWEROFF", LcmState("", Kind.COLD, _SUCCESS, _MANUAL, _SUCCESS, _GIVE_UP)),
+        (35, "BOOT_MIGRATE", _RESTORE),
+        (36, "BOOT_FAILURE", _START_FAILED),
+        (37, "BOOT_MIGRATE_FAILURE", _START_FAILED),
+        (38, "PROLOG_MIGRATE_FAILURE", replace(_START_FAILED, moves_files=True)),
+        (39, "PROLOG_FAILURE", _NEVER_STARTED),
+        (40, "EPILOG_FAILURE", replace(_EPILOG_FAILED, moves_files=False)),
+        (41, "EPILOG_STOP_FAILURE", _EPILOG_FAILED),
+        (42, "EPILOG_UNDEPLOY_FAILURE", _EPILOG_FAILED),
+        (43, "PROLOG_MIGRATE_POWEROFF", _COLD_MOVE),
+        (44, "PROLOG_MIGRATE_POWEROFF_FAILURE", _MOVE_FAILED),
+        (45, "PROLOG_MIGRATE_SUSPEND", _COLD_MOVE),
+        (46, "PROLOG_MIGRATE_SUSPEND_FAILURE", _MOVE_FAILED),
+        (47, "BOOT_UNDEPLOY_FAILURE", _NEVER_STARTED),
+        (48, "BOOT_STOPPED_FAILURE", _NEVER_STARTED),
+        (49, "PROLOG_RESUME_FAILURE", replace(_NEVER_STARTED, moves_files=True)),
+        (50, "PROLOG_UNDEPLOY_FAILURE", replace(_NEVER_STARTED, moves_files=True)),
+        (51, "DISK_SNAPSHOT_POWEROFF", _COLD),
+        (52, "DISK_SNAPSHOT_REVERT_POWEROFF", _REWRITE),
+        (53, "DISK_SNAPSHOT_DELETE_POWEROFF", _COLD),
+        (54, "DISK_SNAPSHOT_SUSPENDED", _COLD),
+        (56, "DISK_SNAPSHOT_DELETE_SUSPENDED", _COLD),
+        (57, "DISK_SNAPSHOT", _HOT),
+        (59, "DISK_SNAPSHOT_DELETE", _HOT),
+        # In this state the drivers move no files.
+        (60, "PROLOG_MIGRATE_UNKNOWN", replace(_BOOT, running=_MANUAL)),
+        (61, "PROLOG_MIGRATE_UNKNOWN_FAILURE", _START_FAILED),
+        (62, "DISK_RESIZE", _HOT),
+        (63, "DISK_RESIZE_POWEROFF", _COLD),
+        (64, "DISK_RESIZE_UNDEPLOYED", _UNDEPLOYED),
+        (65, "HOTPLUG_NIC_POWEROFF", _COLD),
+        (66, "HOTPLUG_RESIZE", _HOT),
+        (67, "HOTPLUG_SAVEAS_UNDEPLOYED", _UNDEPLOYED),
+        (68, "HOTPLUG_SAVEAS_STOPPED", _UNDEPLOYED),
+        (69, "BACKUP", replace(_HOT, remedy=_CANCEL)),
+        (70, "BACKUP_POWEROFF", replace(_COLD, remedy=_CANCEL)),
+        (71, "RESTORE", _REWRITE),
+    )
+}
+
+
+def look_up(number: int) -> LcmState:
+    """Return a state. A VM in a state of a later release is counted and reported, but left alone."""
+    return STATES.get(number) or LcmState(f"LCM state {number}", Kind.HOT, _MANUAL, _MANUAL, _MANUAL, _GIVE_UP)
+
+
+def describe_remedy(state: LcmState, vm: int, copies_files: bool) -> str:
+    """Return what an operator can do for a VM that stays in a state."""
+    return (_CHECK_FILES if state.moves_files and copies_files else state.remedy).format(id=vm)
