@@ -7,16 +7,18 @@ from __future__ import annotations
 
 import threading
 import time
-from collections.abc import Callable, Sequence
-from concurrent.futures import ThreadPoolExecutor
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from concurrent.futures import wait
 from dataclasses import replace
+from functools import partial
+from itertools import groupby
 from pathlib import Path
 
 from ...module_utils._api.client import CallError, Client, CredentialsError
 from ...module_utils._placement.scheduler import Guest, Node
 from .. import events
 from ..journal import NOTICE, WARNING, log
-from . import leader, locks, pause, ssh
+from . import background, leader, locks, pause
 from .account import Account
 from .agents import Agents
 from .config import Config
@@ -30,12 +32,19 @@ from .notes import plan_notes
 from .observer import Observer
 from .restarts import RESTARTING
 from .rules import decide
-from .state import BLOCKLISTED, OFF, Action, ClusterState, Decision, Step
+from .state import BLOCKLISTED, OFF, Action, ClusterState, Step
 from .step_down import StepDown
 from .stops import StopTracker
 from .vm_steps import CLAIMS, VmSteps
+from .witnesses import Witnesses
+from .writers import WriterChecks
 
 POLL_S = 1.0
+MIN_PAUSE_S = 0.1
+# After a node's fencing state has changed, its VMs are about to follow, so the polls are faster for a while.
+FAST_POLL_S, FAST_S = 0.3, 5.0
+# The other front-ends need about this long to answer, so they are asked before a node's timeout ends.
+CONFIRM_S = 3.0
 CALL_TIMEOUT_S = 10.0
 # The zone is read at every poll for BUSY_S after anything has changed, and otherwise every IDLE_S.
 BUSY_S = 90.0
@@ -43,9 +52,8 @@ IDLE_S = 10.0
 # The time for one poll's VM commands. The rest follow after the next observation.
 STEPS_S = 3.0
 NOTES_S = 1.0
-# Interval between checks of a VM that an unexplained writer blocks, and the number of VMs to check at once.
-RECHECK_S = 10.0
-MAX_CHECKS = 32
+# The number of moves off a fenced node that are sent at once.
+MAX_MOVES = 8
 # A message is logged again only after it was absent for this long.
 REPEAT_S = 60.0
 
@@ -60,7 +68,7 @@ class HaManager:
         self._agents = Agents(config)
         self._monitor = Monitor(config, self._agents)
         self._leases = Leases(config, self._oned, self._monitor)
-        self._nodes = NodeSteps(config, self._oned, self._monitor)
+        self._nodes = NodeSteps(config, self._oned, self._monitor, self._read_term)
         self._logged: dict[str, float] = {}
         self._waits: list[str] = []
         self._term = ""
@@ -77,12 +85,13 @@ class HaManager:
         self._networks = NetworkSteps(self._oned, self._config.policy)
         self._monitor.deactivate()
         self._suspects: list[Node] = []
-        # When each VM's disks were last checked for other writers, and the result.
-        self._writers: dict[int, tuple[float, str]] = {}
+        self._witnesses = Witnesses(self._config)
+        self._writers = WriterChecks(self._nodes.prepare_writer_check)
         # Why OpenNebula rejected each VM's last start, as for its owner's quota.
         self._rejected: dict[int, str] = {}
         self._fingerprint: object = None
-        self._last_change = self._last_read = float("-inf")
+        self._marks: Mapping[str, str] = {}
+        self._last_change = self._last_read = self._fast_until = float("-inf")
 
     def run(self) -> None:
         """Poll forever."""
@@ -96,8 +105,11 @@ class HaManager:
                 threading.Thread(target=step_down.run, daemon=True).start()
         while True:
             began = time.monotonic()
+            background.FINISHED.clear()
             self.poll()
-            time.sleep(max(began + POLL_S - time.monotonic(), 0.1))
+            time.sleep(MIN_PAUSE_S)
+            interval = FAST_POLL_S if began < self._fast_until else POLL_S
+            background.FINISHED.wait(max(began + interval - time.monotonic(), 0.0))
 
     def _read_term(self) -> str | None:
         try:
@@ -111,15 +123,15 @@ class HaManager:
         if term != self._term:
             self._term = term
             self._begin_term()
-            self._nodes.reset()
+            self._nodes.reset(term)
             self._publish([])
         if not term:
             return
-        seen = self._monitor.observe(bool(self._suspects))
-        if not self._is_due(seen):
-            return
         try:
-            self._reconcile(seen)
+            self._nodes.advance()
+            seen = self._monitor.observe(bool(self._suspects))
+            if self._is_due(seen):
+                self._reconcile(seen)
         except CallError as error:
             self._log_once(f"Cannot query the zone: {error}")
             self._reload_session()
@@ -157,12 +169,15 @@ class HaManager:
             pause.set_pause(self._oned, "")
         faulty = [node.name for node in state.nodes if describe_fault(node, state)]
         self._nodes.update(self._observer.pool, seen.unresponsive, faulty)
+        self._nodes.spare(self._config.bmcs if state.paused else {*state.disabled, *state.reports.keys() - faulty})
+        if state.marks != self._marks:
+            self._marks, self._fast_until = state.marks, now + FAST_S
         state = replace(state, leases=self._leases.current(), back=self._nodes.back, refused=self._vms.refused())
         state = replace(state, bmcs=self._nodes.usable_bmcs(state), migrated=self._vms.migrated())
         if {self._config.name, *self._config.frontends} & set(faulty):
             state = replace(state, indispensable=leader.find_indispensable(self._config, self._oned))
         state = self._confirm(state, seen)
-        found = self._decide(state)
+        found = self._writers.decide(state, partial(decide, policy=self._config.policy))
         lease_errors = (
             f"The watchdog lease of {name} cannot be revoked: {error}. {manual_fencing_hint(name)}"
             for name, error in dict(self._leases.errors).items()
@@ -188,57 +203,57 @@ class HaManager:
 
     def _confirm(self, state: ClusterState, seen: Observation) -> ClusterState:
         """Ask the other front-ends about the suspected nodes."""
-        self._suspects = suspects(state, self._config.policy)
-        if state.paused or not 0 < len(self._suspects) <= self._config.policy.at_once:
-            return state
-        names = (node.name for node in self._suspects)
-        return replace(state, confirmed=frozenset(name for name in names if self._confirmed(name, name in seen.hung)))
-
-    def _confirmed(self, name: str, hung: bool = False) -> bool:
-        """Return whether another front-end responds and none gets a response from the node."""
-        command = f"{self._config.program} reaches {self._config.addresses[name]}{' hung' if hung else ''}"
-        witnesses = [f"oneadmin@{one}" for one in self._config.witnesses]
-        with ThreadPoolExecutor(max(len(witnesses), 1)) as pool:
-            statuses = [done and done.returncode for done in pool.map(lambda one: ssh.run(one, command), witnesses)]
-        # Exit status 0: the node responds; 1: it does not; anything else: the front-end did not respond.
-        return 0 not in statuses and 1 in statuses
-
-    def _decide(self, state: ClusterState) -> Decision:
-        """Decide, and decide again without the VMs whose disks turn out to have another writer."""
-        now = time.monotonic()
-        self._writers = {vm: check for vm, check in self._writers.items() if check[1] and now - check[0] < RECHECK_S}
-        while True:
-            blocked = {vm: why for vm, (_when, why) in self._writers.items() if why}
-            found = decide(replace(state, blocked=blocked), self._config.policy)
-            starts = (step.guest for step in found.steps if step.action in (Action.MOVE, Action.RESUME))
-            unchecked = [guest for guest in starts if guest and guest.own_images and guest.id not in self._writers]
-            if not unchecked or not state.ceph:
-                return found
-            if len(self._writers) - len(blocked) >= MAX_CHECKS:
-                return replace(found, steps=tuple(step for step in found.steps if step.guest not in unchecked))
-            with ThreadPoolExecutor(8) as pool:
-                results = pool.map(lambda one: (one.id, self._nodes.find_writer(one, state)), unchecked[:MAX_CHECKS])
-                self._writers.update({vm: (now, why) for vm, why in results})
+        policy = self._config.policy
+        self._suspects = suspects(state, policy)
+        early = max(policy.silence - CONFIRM_S, policy.silence / 2)
+        names = [node.name for node in suspects(state, replace(policy, silence=early))]
+        if state.paused or len(names) > policy.at_once:
+            names = []
+        unpowered = [name for name in state.bmcs & state.unresponsive.keys() if state.marks.get(name) == BLOCKLISTED]
+        answers = self._witnesses.poll([*names, *unpowered], seen.hung)
+        # A node's timeout does not end before the first answer, whose absence would be reported as a refusal.
+        unanswered = {name: early for name in names if name not in answers}
+        confirmed = frozenset(name for name, answer in answers.items() if answer)
+        return replace(state, confirmed=confirmed, unresponsive={**state.unresponsive, **unanswered})
 
     def _execute(self, steps: Sequence[Step], state: ClusterState) -> None:
         """Carry out steps while this front-end leads. A step that OpenNebula rejects delays no other."""
         deadline = time.monotonic() + STEPS_S
-        for step in steps:
+        for batch in _batch(steps, state):
             if self._read_term() != self._term:
                 return
+            late = time.monotonic() >= deadline
+            due = (step for step in batch if step.guest is None or (not late and self._vms.is_due(step, step.guest)))
+            self._execute_batch([step for step in due if self._nodes.admit(step)], state)
+
+    def _execute_batch(self, batch: Sequence[Step], state: ClusterState) -> None:
+        calls = [self._prepare(step, state) for step in batch]
+        if len(calls) > 1:
+            futures = [background.spawn(call, wake=False) for call in calls]
+            wait(futures)
+            calls = [future.result for future in futures]
+        outage = None
+        for step, call in zip(batch, calls):
             try:
-                if step.guest is None:
-                    self._execute_on_node(step)
-                elif time.monotonic() < deadline and self._vms.is_due(step, step.guest):
-                    self._execute_on_vm(step, step.guest, state)
+                if call() and step.guest:
+                    self._report(step, step.guest)
             except CallError as error:
                 if not error.refused:
-                    raise
+                    outage = error
+                    continue
                 self._log_once(f"{step.guest or step.node.name}: {error.failure.detail}")
                 if step.guest and step.action is Action.RESUME:
                     self._rejected[step.guest.id] = f"{step.guest} cannot be restarted: {error.failure.detail}"
+        if outage:
+            raise outage
 
-    def _execute_on_vm(self, step: Step, guest: Guest, state: ClusterState) -> None:
+    def _prepare(self, step: Step, state: ClusterState) -> Callable[[], object]:
+        if step.guest is None:
+            return partial(self._execute_on_node, step)
+        return partial(self._execute_on_vm, step, step.guest, state)
+
+    def _execute_on_vm(self, step: Step, guest: Guest, state: ClusterState) -> bool:
+        """Return whether a command was sent. The steps of a batch run this in parallel."""
         self._observer.watch(guest.id)
         self._last_change = time.monotonic()
         self._rejected.pop(guest.id, None)
@@ -253,11 +268,14 @@ class HaManager:
         finally:
             if sent and step.action in CLAIMS:
                 self._stops.note_claim(guest.id, state.clock)
-        if sent and step.action in (Action.MOVE, Action.RESUME):
+        return sent
+
+    def _report(self, step: Step, guest: Guest) -> None:
+        if step.action in (Action.MOVE, Action.RESUME):
             events.record(self._config.events, step.node.name, step.message, f"{guest.name} ({guest.id})")
-        if sent and step.message and step.action is not Action.RETRY:
+        if step.message and step.action is not Action.RETRY:
             log(step.message, WARNING)
-        elif sent:
+        else:
             self._log_once(step.message)
 
     def _execute_on_node(self, step: Step) -> None:
@@ -279,3 +297,17 @@ class HaManager:
         if waits != self._waits:
             self._waits = waits
             Path(self._config.waits).write_text("".join(f"{line}\n" for line in waits), encoding="utf-8")
+
+
+def _batch(steps: Sequence[Step], state: ClusterState) -> Iterator[Sequence[Step]]:
+    """Group the moves off fenced nodes that have the same priority. Every other step is a batch of its own."""
+
+    def priority(step: Step) -> int | None:
+        # A host's attribute records only one unlocked VM.
+        if step.action is Action.MOVE and step.guest and not step.guest.lock and state.is_fenced(step.node):
+            return step.guest.priority
+        return None
+
+    for key, group in groupby(steps, priority):
+        run, size = list(group), 1 if key is None else MAX_MOVES
+        yield from (run[first : first + size] for first in range(0, len(run), size))

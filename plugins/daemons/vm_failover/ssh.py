@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import shlex
 import subprocess
 from collections.abc import Collection
 from contextlib import suppress
@@ -13,8 +14,9 @@ SSH = ("ssh", "-F", "/dev/null", "-o", "BatchMode=yes", "-o", "StrictHostKeyChec
 CLOSE = ("ssh", "-O", "exit")
 VIRSH = "virsh --quiet --connect qemu:///system"
 TIMEOUT_S = 10.0
-# Timeout for destroying VMs, which is slow if their processes are frozen.
-DESTROY_TIMEOUT_S = 60.0
+# Timeout for destroying VMs, which is slow if only libvirt can end their processes.
+DESTROY_TIMEOUT_S = 120.0
+PID_DIRECTORY = "/run/libvirt/qemu"
 
 
 def run(
@@ -60,10 +62,12 @@ def domains(node: str) -> set[str] | None:
 
 
 def destroy_vms(node: str, stay: Collection[int]) -> bool:
-    """Destroy all VMs on a node except those in `stay`. Return whether that succeeded."""
+    """Destroy all VMs on a node except those in `stay`, all at once. Return whether that succeeded."""
     stays = {f"one-{number}" for number in stay}
     found = domains(node)
     if found and found - stays:
-        run(node, f"for name in {' '.join(sorted(found - stays))}; do {VIRSH} destroy $name; done", DESTROY_TIMEOUT_S)
+        # libvirt gives a QEMU that is frozen or waits for Ceph 10 s before SIGKILL, and serves only 20 calls at once.
+        destroy = f'kill -s KILL "$(cat "{PID_DIRECTORY}/$name.pid")"; {VIRSH} destroy "$name"'
+        run(node, f"for name in {shlex.join(sorted(found - stays))}; do ({destroy}) & done; wait", DESTROY_TIMEOUT_S)
         found = domains(node)
     return found is not None and found <= stays

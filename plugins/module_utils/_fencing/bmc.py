@@ -8,11 +8,16 @@ from __future__ import annotations
 import os
 import pwd
 import re
+import signal
 import subprocess
-from collections.abc import Mapping
+import time
+from collections.abc import Callable, Mapping
+from contextlib import suppress
 from typing import Any
 
 TIMEOUT_S = 60.0
+# The interval at which a running agent is checked for still being wanted.
+CHECK_S = 0.1
 # The exit status of the action `status` for a host that is off.
 IS_OFF = 2
 # From the role vm_failover: runs ipmitool with the password from the environment.
@@ -77,9 +82,19 @@ def explain(stderr: str, options: Mapping[str, object]) -> str:
 
 
 class Bmc:
-    """A BMC as vm_failover_bmc describes it. If `user` is given, root runs the agent as that user."""
+    """A BMC as vm_failover_bmc describes it. If `user` is given, root runs the agent as that user.
 
-    def __init__(self, settings: Mapping[str, object], timeout: float = TIMEOUT_S, user: str = "") -> None:
+    The agent is started only if `wanted` returns True, and is killed as soon as it returns False.
+    """
+
+    def __init__(
+        self,
+        settings: Mapping[str, object],
+        timeout: float = TIMEOUT_S,
+        user: str = "",
+        wanted: Callable[[], bool] = lambda: True,
+    ) -> None:
+        self._wanted = wanted
         self._options = {name: value for name, value in settings.items() if name not in ("agent", "action")}
         self._agent = str(settings.get("agent") or "")
         self._timeout = timeout
@@ -98,26 +113,44 @@ class Bmc:
         """Run an action and return the agent's exit status. Options go to standard input to keep them private."""
         if not re.fullmatch(r"\S+", self._agent):
             raise BmcError("vm_failover_bmc does not name a fence agent")
+        if not self._wanted():
+            raise BmcError(f"{self._agent} was cancelled")
         options, secret = hide_ipmi_password(self._agent, self._options)
         try:
-            done = subprocess.run(
+            with subprocess.Popen(
                 [self._agent],
-                input=format_options({**options, "action": action}),
-                capture_output=True,
+                stdin=subprocess.PIPE,
+                stdout=subprocess.DEVNULL,
+                stderr=subprocess.PIPE,
                 encoding="utf-8",
                 errors="replace",
-                check=False,
-                timeout=self._timeout,
                 cwd="/",
                 env={**self._environment, **secret, "PATH": f"{os.environ.get('PATH', os.defpath)}:/usr/sbin"},
+                start_new_session=True,
                 **self._identity,
-            )
-        except subprocess.TimeoutExpired:
-            raise BmcError(f"{self._agent} timed out (check ip, and the route to the BMC)") from None
+            ) as agent:
+                stderr = self._communicate(agent, format_options({**options, "action": action}))
         except OSError as error:
             hint = "`ls /usr/sbin/fence_*` lists the installed agents; IPMI uses fence_ipmilan"
             raise BmcError(f"cannot run {self._agent}: {error.strerror} ({hint})") from None
-        if done.returncode not in accepted:
-            cause = explain(done.stderr, self._options) or f"exit status {done.returncode}"
+        if agent.returncode not in accepted:
+            cause = explain(stderr, self._options) or f"exit status {agent.returncode}"
             raise BmcError(f"{self._agent}: {cause}")
-        return int(done.returncode)
+        return int(agent.returncode)
+
+    def _communicate(self, agent: subprocess.Popen[str], stdin: str | None) -> str:
+        """Wait for an agent, and return its standard error."""
+        deadline = time.monotonic() + self._timeout
+        try:
+            while self._wanted():
+                with suppress(subprocess.TimeoutExpired):
+                    return agent.communicate(stdin, CHECK_S)[1]
+                stdin = None
+                if time.monotonic() >= deadline:
+                    raise BmcError(f"{self._agent} timed out (check ip, and the route to the BMC)")
+            raise BmcError(f"{self._agent} was cancelled")
+        finally:
+            if agent.returncode is None:
+                # A child such as ipmitool would keep trying, and could power the host off much later.
+                with suppress(ProcessLookupError):
+                    os.killpg(agent.pid, signal.SIGKILL)

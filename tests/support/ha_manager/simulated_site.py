@@ -6,12 +6,13 @@ from __future__ import annotations
 import json
 import time
 from collections.abc import Callable, Iterator
+from concurrent.futures import Future
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
 import pytest
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover import account, monitor, ssh
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover import account, background, monitor, ssh, witnesses
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agent.protocol import SHARE, Report
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agents import Agents, Reply
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.config import Config
@@ -237,6 +238,13 @@ class Cloud(Pools):
         return number
 
 
+def complete(call: Callable[[], object], future: Future[Any]) -> None:
+    try:
+        future.set_result(call())
+    except Exception as error:  # noqa: BLE001 - the future raises it again
+        future.set_exception(error)
+
+
 @dataclass
 class Site:
     """A leading front-end, its oned and the BMC of node0."""
@@ -251,6 +259,9 @@ class Site:
     stale: dict[str, Report] = field(default_factory=dict)
     without_agent: set[str] = field(default_factory=set)
     now: float = 1000.0
+    # The names of the functions whose background calls hang until `finish`, and those calls. All others end at once.
+    slow: set[str] = field(default_factory=set)
+    hanging: list[tuple[str, Callable[[], object], Future[Any]]] = field(default_factory=list)
 
     def __post_init__(self) -> None:
         self.restart()
@@ -259,6 +270,20 @@ class Site:
         """Replace the manager, which loses its memory as with a new leader."""
         self.config = replace(self.config, **settings)
         self.manager = HaManager(self.config, lambda: self.session)
+
+    def spawn(self, call: Callable[[], object], wake: bool = True) -> Future[Any]:
+        name, future = getattr(call, "func", call).__name__, Future[Any]()
+        if name in self.slow:
+            self.hanging.append((name, call, future))
+        else:
+            complete(call, future)
+        return future
+
+    def finish(self, name: str) -> None:
+        """Let the hanging calls of a function take effect and return."""
+        self.slow.remove(name)
+        for _name, call, future in (one for one in self.hanging if one[0] == name and not one[2].done()):
+            complete(call, future)
 
     def report(self, name: str) -> Report | None:
         if name in self.unreachable | self.without_agent:
@@ -338,5 +363,6 @@ def site(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Site]:
         monkeypatch.setattr(Agents, "query", lambda _self, name: found.report(name))
         monkeypatch.setattr(time, "monotonic", lambda: found.now)
         monkeypatch.setattr(time, "time", lambda: 1e9 + found.now)
-        monkeypatch.setattr(HaManager, "_confirmed", lambda *_arguments: True)
+        monkeypatch.setattr(witnesses, "ask", lambda *_arguments: True)
+        monkeypatch.setattr(background, "spawn", found.spawn)
         yield found

@@ -5,7 +5,7 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons import events
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover import account, ssh
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover import account, ssh, witnesses
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.ceph import Ceph
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.cli import main
 
@@ -175,7 +175,7 @@ def test_another_frontend_must_confirm_a_node_failure(site, monkeypatch, witness
     monkeypatch.setattr(ssh.run, "__defaults__", (0.3 if "sleep" in witness else ssh.TIMEOUT_S,))
     monkeypatch.setattr(ssh, "SSH", ("sh", "-c", witness))
     site.restart(witnesses=("fe2",) if witness else ())
-    assert site.manager._confirmed("node0") is confirmed
+    assert witnesses.ask(site.config, "node0") is confirmed
 
 
 def test_frontend_without_ping_permission_cannot_confirm_a_node_failure(site, monkeypatch):
