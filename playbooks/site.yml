@@ -166,6 +166,17 @@
     - name: Mount the datastore directory
       ansible.builtin.import_role: {name: nebula.ha.datastore, rolespec_validate: false}
 
+# After the role datastore, whose migration option this extends.
+- name: Configure live migration
+  hosts: frontends:nodes
+  become: true
+  gather_facts: false
+  tasks:
+    - name: Configure the KVM driver
+      ansible.builtin.import_role: {name: nebula.ha.kvm_node, rolespec_validate: false}
+      vars:
+        kvm_node_stage: drivers
+
 - name: Set the zone's datastore drivers
   hosts: frontends
   become: true

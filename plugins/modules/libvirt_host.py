@@ -34,6 +34,11 @@ options:
     description: Rules for the AppArmor profiles of VMs, by path. A missing file is created.
     type: dict
     default: {}
+  guests_defaults:
+    description: Settings of C(libvirt-guests), by path. The file's own settings win. A missing file is created.
+    type: dict
+    default: {}
+    version_added: 0.7.0
   hooks:
     description: Hook scripts by path.
     type: dict
@@ -142,6 +147,8 @@ def configure_files(module: AnsibleModule) -> Changes:
         edit_file(module, path, int(wanted["mode"], 8), partial(edit, blocks=blocks, prepend=True), changes)
     for path, rules in params["apparmor"].items():
         edit_file(module, path, MODE, partial(edit, blocks={"datastores of OpenNebula": rules}), changes)
+    for path, lines in params["guests_defaults"].items():
+        edit_file(module, path, MODE, partial(edit, blocks={"shutdown of VMs": lines}, prepend=True), changes)
     return changes
 
 
@@ -215,6 +222,7 @@ def main() -> None:
         argument_spec={
             "settings": {"type": "dict", "default": {}},
             "apparmor": {"type": "dict", "default": {}},
+            "guests_defaults": {"type": "dict", "default": {}},
             "hooks": {"type": "dict", "default": {}},
             "author": {"type": "str", "required": True},
             "user": {"type": "str", "required": True},

@@ -11,6 +11,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from ...module_utils._api.client import CallError, Client
 from ...module_utils._api.model import FailureKind
+from ...module_utils._migration.kvmrc import DRIVER_SHUTDOWN_S, build_shutdown_command
 from ...module_utils._placement.scheduler import Guest
 from . import leader, locks, pause, ssh, vms
 from .account import Account
@@ -22,7 +23,8 @@ from .shutdown_plan import is_stopping, may_run, select_graceful, select_hard
 from .state import BLOCKLISTED, OFF
 
 POLL_S = 1.0
-# The time for hard poweroffs, after the time limit.
+# The time for hard poweroffs, after the time limit. It starts again whenever a VM is gone, because oned's driver
+# handles 15 VMs at a time and a large one takes long to free its memory.
 HARD_S = 30.0
 # A VM that is still stopping after this long gets its power button pressed over SSH. oned's driver handles 15 VMs at
 # a time, and its queue is lost with the leader.
@@ -54,13 +56,17 @@ class Shutdown:
         self._dead: dict[str, float] = {}
         self._pressed: set[int] = set()
         self._reported: set[str] = set()
+        self._extended: set[str] = set()
 
     def run(self) -> list[Guest]:
         """Pause HA and power the VMs off. Return those that may still run on a working node."""
         leader.retry(self._config, self._oned, self._begin)
+        deadline, fewest = self._began + self._timeout + HARD_S, None
         while True:
             left = leader.retry(self._config, self._oned, self._poll)
-            if not left or time.monotonic() - self._began >= self._timeout + HARD_S:
+            if fewest is None or len(left) < fewest:
+                deadline, fewest = max(deadline, time.monotonic() + HARD_S), len(left)
+            if not left or time.monotonic() >= deadline:
                 return left
             time.sleep(POLL_S)
 
@@ -92,6 +98,7 @@ class Shutdown:
                 self._report_once(f"Skipping {guest}: {name} is fenced or does not respond.")
             elif not self._has_ended(guest, reports[name]):
                 left.append(guest)
+        self._extend_driver_timeout({self._names[guest.node] for guest in left})
         self._priorities |= {guest.priority for guest in left}
         elapsed = time.monotonic() - self._began
         hard = elapsed >= self._timeout
@@ -115,6 +122,16 @@ class Shutdown:
         due = [node for node in nodes if time.monotonic() - self._dead.get(node, -DEAD_S) >= DEAD_S]
         with ThreadPoolExecutor(32) as pool:
             return {node: report for node, report in zip(due, pool.map(query, due)) if report}
+
+    def _extend_driver_timeout(self, nodes: set[str]) -> None:
+        """Keep the nodes' drivers from destroying a guest before the time limit."""
+        due = sorted(nodes - self._extended) if self._timeout > DRIVER_SHUTDOWN_S else []
+        self._extended.update(due)
+        command = build_shutdown_command(int(self._timeout + HARD_S))
+        with ThreadPoolExecutor(32) as pool:
+            for node, done in zip(due, pool.map(lambda node: ssh.succeeds(node, command), due)):
+                if not done:
+                    self._report_once(f"SSH to {node} failed, so its VMs get only the SHUTDOWN_TIMEOUT of kvmrc.")
 
     def _has_ended(self, guest: Guest, report: Report) -> bool:
         if not (is_stopping(guest) and report.lacks(guest.id)):

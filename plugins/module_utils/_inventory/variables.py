@@ -92,6 +92,11 @@ def number(value: Any) -> int:
     return int(value)
 
 
+def limit(value: Any) -> int:
+    """Read a positive integer, or 0 for no limit."""
+    return 0 if trim(str(value)) == "0" else number(value)
+
+
 def port(value: Any) -> int:
     """Read a port number."""
     found = number(value)
@@ -449,6 +454,7 @@ BY_NAME: Mapping[str, Reader] = {
     "one_images": declared,
     "one_vm_groups": declared_groups,
     "one_templates": declared,
+    "one_migration_bandwidth_mb": limit,
     "one_rebalance": rebalancing_policy,
     "one_alert_email": mail_addresses,
     "one_smtp_server": smtp_server,

@@ -20,6 +20,8 @@
         mode: "0644"
     # libvirt compiles these rules into a VM's profile when the VM starts, so no reload is needed.
     apparmor: "{{ {'apparmor_vm_rules' | nebula.ha.of_system: lookup('nebula.ha.template', 'apparmor.j2')} }}"
+    # Otherwise a host that is powered off shuts its VMs down one by one, for up to five minutes each.
+    guests_defaults: {/etc/default/libvirt-guests: PARALLEL_SHUTDOWN=200}
     hooks:
       /etc/libvirt/hooks/qemu.d/restore-uefi-variables: "{{ lookup('ansible.builtin.file', 'restore-uefi-variables', rstrip=false) }}"
     user: oneadmin

@@ -175,6 +175,12 @@ one_vm_groups: {}
 # VM templates by name, with their attributes.
 one_templates: {}
 
+# Whether QEMU slows a guest that changes its memory faster than a live migration copies it, so that the migration ends.
+one_migration_auto_converge: true
+
+# MiB per second that each live migration may send. 0 is no limit.
+one_migration_bandwidth_mb: 0
+
 # Live-migrate running VMs with OneDRS, to spread them evenly (balance) or to use few nodes (pack). Needs OpenNebula 7.4 and shared storage.
 one_rebalance: "off"
 

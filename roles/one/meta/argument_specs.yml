@@ -255,6 +255,14 @@ argument_specs:
         type: dict
         no_log: true
         default: {}
+      one_migration_auto_converge:
+        description: Whether QEMU slows a guest that changes its memory faster than a live migration copies it, so that the migration ends.
+        type: bool
+        default: true
+      one_migration_bandwidth_mb:
+        description: MiB per second that each live migration may send. 0 is no limit.
+        type: int
+        default: 0
       one_rebalance:
         description: >-
           Live-migrate running VMs with OneDRS, to spread them evenly (C(balance)) or to use few nodes (C(pack)). Needs OpenNebula 7.4 and

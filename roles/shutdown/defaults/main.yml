@@ -6,3 +6,6 @@ shutdown_confirm: false
 
 # Seconds for all VMs to shut down, after which the rest are powered off hard.
 shutdown_timeout_s: 180
+
+# Seconds to wait for a node or another host to go down, before the front-ends and the Ceph hosts follow anyway.
+shutdown_host_timeout_s: 300

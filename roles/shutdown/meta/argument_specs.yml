@@ -13,3 +13,7 @@ argument_specs:
         description: Seconds for all VMs to shut down, after which the rest are powered off hard.
         type: int
         default: 180
+      shutdown_host_timeout_s:
+        description: Seconds to wait for a node or another host to go down, before the front-ends and the Ceph hosts follow anyway.
+        type: int
+        default: 300

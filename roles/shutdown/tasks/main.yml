@@ -9,8 +9,9 @@
 
 - name: Reject an invalid time limit
   ansible.builtin.fail:
-    msg: "shutdown_timeout_s is {{ shutdown_timeout_s }}: write a whole number of seconds."
-  when: shutdown_timeout_s | string is not match('[0-9]+$')
+    msg: "{{ item }} is {{ lookup('ansible.builtin.vars', item) }}: write a whole number of seconds."
+  when: lookup('ansible.builtin.vars', item) | string is not match('[0-9]+$')
+  loop: [shutdown_timeout_s, shutdown_host_timeout_s]
   run_once: true
 
 # --limit would spare hosts, but not their VMs.
@@ -45,7 +46,7 @@
 - name: Silence the cloud's alerts
   nebula.ha.alert_silence:
     servers: "{{ __shutdown_frontends | map('nebula.ha.host_address', hostvars) | list }}"
-    duration: "{{ shutdown_timeout_s | int + 600 }}"
+    duration: "{{ shutdown_timeout_s | int + 2 * shutdown_host_timeout_s | int + 600 }}"
   delegate_to: "{{ __shutdown_frontends | first | default('localhost') }}"
   when: "'one_monitoring' | nebula.ha.setting and __shutdown_frontends | length > 0"
   run_once: true

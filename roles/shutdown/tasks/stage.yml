@@ -16,7 +16,7 @@
         port: 22
         state: stopped
         connect_timeout: 2
-        timeout: 30
+        timeout: "{{ shutdown_host_timeout_s }}"
       delegate_to: "{{ __shutdown_frontends | last | default(inventory_hostname) }}"
       throttle: 5 # below sshd's MaxStartups and MaxSessions
       when: __shutdown_current in ['nodes', 'other hosts'] and __shutdown_frontends | length > 0 and not ansible_check_mode

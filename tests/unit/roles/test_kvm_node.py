@@ -51,6 +51,10 @@ def test_migration_uses_the_inventory_address_unless_the_user_sets_another(calls
     assert [line for line in qemu_conf(calls, host) if line.startswith("migration_")] == expected
 
 
+def test_vms_shut_down_in_parallel_with_their_host(calls):
+    assert options(calls, "trixie")["guests_defaults"] == {"/etc/default/libvirt-guests": "PARALLEL_SHUTDOWN=200"}
+
+
 def test_swtpm_runs_as_oneadmin_and_may_issue_certificates(calls):
     assert 'swtpm_user = "oneadmin"' in qemu_conf(calls, "bookworm")
     assert options(calls, "bookworm")["user_directories"] == ["/var/lib/swtpm-localca"]
@@ -138,3 +142,12 @@ def test_nodes_are_registered_in_a_single_module_call_that_reports_errors_per_no
 def test_ansible_limit_registers_only_the_selected_nodes(tmp_path):
     (_cpus, entries), remaining = register(tmp_path, {}, {}, "--limit=node4,node5")
     assert {entry["name"] for entry in entries} == remaining == {"node4", "node5"}
+
+
+@pytest.mark.parametrize(("typed", "bandwidth"), [("0", 0), (" 500", 500)])
+def test_migration_settings_reach_the_drivers_and_their_copy_on_a_node(tmp_path, typed, bandwidth):
+    variables = {"kvm_node_stage": "drivers", "one_migration_bandwidth_mb": typed}
+    calls = run_play(tmp_path, PLAY.replace("true", "false"), {"fe1": {}}, {"all": {}}, **variables)
+    ((_host, module, given),) = calls
+    assert (module, given["auto_converge"], given["bandwidth_mb"]) == ("kvmrc", True, bandwidth)
+    assert [path.split("/")[2] for path in given["paths"]] == ["lib", "tmp"]

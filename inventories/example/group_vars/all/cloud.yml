@@ -84,6 +84,12 @@ vm_failover_mode: act
 # Fence nodes that have no BMC with a watchdog. Needs shared storage.
 # vm_failover_watchdog: false
 
+# --- Live migration ---
+# Slow a busy guest down until its migration ends.
+# one_migration_auto_converge: true
+# MiB per second for each migration. 0 is no limit.
+# one_migration_bandwidth_mb: 0
+
 # --- Rebalancing (7.4, with shared storage) ---
 # Live-migrate VMs to spread them evenly (balance) or to use few nodes (pack).
 # one_rebalance: 'off'

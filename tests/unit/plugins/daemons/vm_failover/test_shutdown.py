@@ -19,6 +19,7 @@ from plugins.daemons.vm_failover.desired import SHUTDOWN_POWEROFF
 from plugins.daemons.vm_failover.state import Policy
 from plugins.module_utils._api.client import CallError
 from plugins.module_utils._api.model import Failure, FailureKind
+from plugins.module_utils._migration.kvmrc import build_shutdown_command
 from plugins.module_utils._placement.scheduler import POWEROFF, RUNNING, Guest, HistoryRecord, Lock
 
 ONEADMIN, MANAGER, USER = 0, 7, 9
@@ -232,3 +233,28 @@ def test_operators_pause_or_a_cloud_shutdown_replaces_a_timed_ha_pause(zone: Zon
     zone.pause = "timed 99999999999"
     zone.run(commands.shut_down, 10)
     assert pause.is_shutdown(zone.pause)
+
+
+@pytest.mark.parametrize("reachable", [True, False])
+def test_shutdown_timeout_above_the_drivers_is_passed_to_the_node_before_the_first_poweroff(
+    zone: Zone, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str], reachable: bool
+) -> None:
+    calls = []
+
+    def succeeds(node: str, command: str) -> bool:
+        calls.append((node, command, len(zone.actions)))
+        return reachable
+
+    monkeypatch.setattr(ssh, "succeeds", succeeds)
+    zone.add(1)
+    zone.add(2, node=2)
+    assert zone.run(commands.shut_down, 900) == 0
+    assert calls == [("node1", build_shutdown_command(930), 0)]
+    assert ("SHUTDOWN_TIMEOUT of kvmrc" in capsys.readouterr().out) != reachable
+
+
+def test_cloud_shutdown_waits_beyond_its_limit_while_vms_keep_ending(zone: Zone) -> None:
+    for number in (1, 2, 3):
+        zone.add(number, state=BACKUP)
+    zone.ends = {1: 30, 2: 55, 3: 80}
+    assert zone.run(commands.shut_down, 10) == 0
