@@ -290,7 +290,7 @@ def _parse_disks(item: ElementTree.Element) -> Tuple[Tuple[str, ...], bool]:
     number, found, has_other_disks = item.findtext("ID", ""), [], False
     for disk in item.findall("TEMPLATE/DISK"):
         source, own = disk.findtext("SOURCE") or "", f"{number}-{disk.findtext('DISK_ID')}"
-        if disk.findtext("TM_MAD") != "ceph" or (disk.findtext("SHAREABLE") or "").upper() == "YES":
+        if not _is_own_image(disk):
             has_other_disks = True
         elif not source:
             found.append(f"{disk.findtext('POOL_NAME') or DEFAULT_POOL}/one-sys-{own}")
@@ -301,11 +301,17 @@ def _parse_disks(item: ElementTree.Element) -> Tuple[Tuple[str, ...], bool]:
 
 def _has_only_volatile_files(item: ElementTree.Element) -> bool:
     """Return whether all of a VM's disks that are not its own Ceph images are volatile, and so in its directory."""
-    return all(
-        (disk.findtext("TYPE") or "").lower() in ("fs", "swap")
-        or (disk.findtext("TM_MAD") == "ceph" and (disk.findtext("SHAREABLE") or "").upper() != "YES")
-        for disk in item.findall("TEMPLATE/DISK")
-    )
+    return all(_is_volatile(disk) or _is_own_image(disk) for disk in item.findall("TEMPLATE/DISK"))
+
+
+def _is_volatile(disk: ElementTree.Element) -> bool:
+    return (disk.findtext("TYPE") or "").lower() in ("fs", "swap")
+
+
+def _is_own_image(disk: ElementTree.Element) -> bool:
+    """Return whether a disk is in RBD and not shareable. A volatile one can be in RBD with any transfer driver."""
+    in_ceph = disk.findtext("TM_MAD") == "ceph" or (_is_volatile(disk) and disk.findtext("DISK_TYPE") == "RBD")
+    return in_ceph and (disk.findtext("SHAREABLE") or "").upper() != "YES"
 
 
 def _find_constraint(template: ElementTree.Element, topology: ElementTree.Element) -> str:

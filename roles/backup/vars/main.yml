@@ -67,6 +67,11 @@ __backup_frontend_driver_lines:
     line: require_relative '../lib/nebula_ceph_backup'
     before: ^_?vm_xml = STDIN.read$
     present: "{{ 'ceph_backup' | nebula.ha.works_around }}"
+  # That driver recognizes a volatile disk whose TYPE is in upper case.
+  - files: [tm/lib/ceph.rb]
+    line: "@type = @type&.downcase"
+    after: ^ *@type = disk_xml
+    present: "{{ 'ceph_backup' | nebula.ha.works_around }}"
   # The restic driver checks the IDs in backup images.
   - files: [datastore/restic/restic.rb]
     line: require_relative '../../tm/lib/nebula_backup_ids'

@@ -95,6 +95,16 @@ def test_rbd_image_of_a_volatile_disk_is_named_with_its_pool(fixtures: Path, att
     assert parse_guests(text)[0].own_images == (f"{pool}/one-sys-3-9",)
 
 
+@pytest.mark.parametrize(("disk_type", "images"), [("RBD", ("fast/one-sys-3-9",)), ("FILE", ())])
+def test_volatile_disk_in_a_shared_datastore_is_a_ceph_image_only_with_the_disk_type_rbd(
+    fixtures: Path, disk_type: str, images: tuple[str, ...]
+) -> None:
+    disk = f"<DISK_ID>9</DISK_ID><TYPE>FS</TYPE><TM_MAD>shared</TM_MAD><DISK_TYPE>{disk_type}</DISK_TYPE>"
+    disk = f"<DISK>{disk}<POOL_NAME>fast</POOL_NAME></DISK>"
+    text = (fixtures / "zone/placement/vmpool.xml").read_text().replace("</TEMPLATE>", f"{disk}</TEMPLATE>")
+    assert parse_guests(text)[0].own_images == images
+
+
 def test_vm_with_fireedge_default_requirements_is_placed(fixtures: Path) -> None:
     hosts = (fixtures / "zone/placement/hostpool.xml").read_text()
     (node,) = parse_nodes(hosts.replace("<TEMPLATE>", "<TEMPLATE><HYPERVISOR>kvm</HYPERVISOR>"))
