@@ -260,7 +260,7 @@ looks:
     - The probes are addresses (always), names (if any are given), haproxy, certificate and units (load balancer), cache
       (session cache), web_interface, web, consoles, web_cache and web_zone (web host), package, hosts, services,
       login, failover, bmcs, ha_manager, protection and mail (front-end), libvirt (node), monitoring, backup,
-      and share, ceph, blocklist and ceph_cluster (storage).
+      and share, cephfs, ceph, blocklist and ceph_cluster (storage).
   returned: always
   type: dict
   sample:

@@ -14,10 +14,12 @@ import signal
 import socket
 import struct
 import subprocess
+import threading
 from contextlib import suppress
 from typing import Any
 
 from ..journal import WARNING, log
+from . import media
 
 POLL_S = 2.0
 SOCKET_TIMEOUT_S = 2.0
@@ -42,9 +44,12 @@ def is_evicted(path: str) -> bool:
 
 
 def main(arguments: list[str]) -> int:
-    """Supervise the command that follows the path of its admin socket. Return its exit status."""
+    """Supervise the command that follows the path of its admin socket, and ends with the mount point."""
     path, *command = arguments
+    # Whatever is open before this client starts belongs to an earlier one.
+    stale = media.list_cds(command[-1])
     client = subprocess.Popen([*command, f"--admin-socket={path}"])
+    threading.Thread(target=media.reinsert_all, args=(command[-1], stale), daemon=True).start()
     # systemd signals the client, which needs time to flush.
     signal.signal(signal.SIGTERM, lambda _number, _frame: None)
     while True:

@@ -34,7 +34,7 @@ from .login import digest_session
 INTERVAL_S = 20.0
 # Probes that are costly, or whose result rarely changes. After a failure they repeat at INTERVAL_S.
 SLOW_S = {
-    **dict.fromkeys(("blocklist", "capacity", "ceph", "share"), 60.0),
+    **dict.fromkeys(("blocklist", "capacity", "ceph", "cephfs", "share"), 60.0),
     **dict.fromkeys(("certificate", "login", "names", "package", "web_interface"), 120.0),
     "mail": 600.0,
     # A BMC locks its account after repeated logins with a wrong password. Such errors are values, not failures.

@@ -58,6 +58,8 @@ class Series:
     has_drs: bool = False
     # Whether the role backup supports the series.
     has_backups: bool = False
+    # Whether a volatile disk is known to keep its DISK_TYPE when that of its datastore changes.
+    keeps_disk_types: bool = False
 
     @property
     def ports(self) -> Tuple[Port, ...]:
@@ -154,6 +156,7 @@ _TABLE = (
         api_protocols=("xmlrpc", "grpc"),
         has_drs=True,
         has_backups=True,
+        keeps_disk_types=True,
         web="fireedge",
         own_ports=(
             Port(

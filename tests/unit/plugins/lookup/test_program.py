@@ -25,7 +25,7 @@ ENTRIES = {
     "vm_logs": ["forwarder"],
 }
 # Add the daemons that have no role of the same name.
-ALL_ENTRIES = {**ENTRIES, "ceph_osd": ["activate"], "cephfs": ["supervisor"]}
+ALL_ENTRIES = {**ENTRIES, "ceph_osd": ["activate"], "cephfs": ["supervisor", "volatile"]}
 
 
 @pytest.mark.parametrize("name", ALL_ENTRIES)
