@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import secrets
+import threading
 import time
 from xml.etree import ElementTree
 
@@ -25,6 +26,7 @@ class Account:
         self._oned = oned
         self._session = ""
         self._issued = 0.0
+        self._lock = threading.Lock()
         self.id = NO_ACCOUNT
 
     def refresh(self) -> None:
@@ -38,11 +40,15 @@ class Account:
         self._session = ""
 
     def client(self) -> Client:
-        """Return a client that acts as the user."""
-        if not self._session or time.monotonic() - self._issued > TOKEN_S / 2:
-            self.refresh()
-            if self.id == NO_ACCOUNT:
-                self.id = self._oned.call("one.user.allocate", NAME, secrets.token_hex(32), "core", [ONEADMIN_GROUP])
-            self._issued = time.monotonic()
-            self._session = f"{NAME}:{self._oned.call('one.user.login', NAME, '', TOKEN_S, ONEADMIN_GROUP)}"
-        return Client(self._oned.endpoint, self._session, self._oned.timeout)
+        """Return a client that acts as the user. Parallel steps share one login."""
+        with self._lock:
+            if not self._session or time.monotonic() - self._issued > TOKEN_S / 2:
+                self._log_in()
+            return Client(self._oned.endpoint, self._session, self._oned.timeout)
+
+    def _log_in(self) -> None:
+        self.refresh()
+        if self.id == NO_ACCOUNT:
+            self.id = self._oned.call("one.user.allocate", NAME, secrets.token_hex(32), "core", [ONEADMIN_GROUP])
+        self._issued = time.monotonic()
+        self._session = f"{NAME}:{self._oned.call('one.user.login', NAME, '', TOKEN_S, ONEADMIN_GROUP)}"

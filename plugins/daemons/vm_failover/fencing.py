@@ -161,6 +161,8 @@ def _fence(node: Node, state: ClusterState, policy: Policy) -> Decision:
         return perform(Step(Action.REVOKE, node, message=f"{failure}: revoking its watchdog lease"))
     if lease and not lease.expired:
         return notify(f"{failure}: waiting for its watchdog")
+    if node.name in state.powering_off:
+        return Decision()
     return notify(f"{failure} and cannot be fenced automatically. {manual_fencing_hint(node.name)}")
 
 
@@ -192,6 +194,9 @@ def recover(node: Node, state: ClusterState, policy: Policy, planner: Planner) -
     found = evacuate(node, state, policy, planner) if unresponsive else Decision()
     if unresponsive and (found.steps or _may_move_soon(node, state, policy)):
         return found
+    if mark == BLOCKLISTED and node.name in state.untried & state.confirmed and not _is_left_to_boot(node, state):
+        # The power-off that ran beside the blocklisting has ended with its leader, and may have left the node off.
+        return found + perform(Step(Action.FENCE, node, message=f"{node.name} is blocklisted: trying its BMC"))
     if mark == BLOCKLISTED:
         return found + notify(f"{node.name} is unresponsive and stays blocklisted in Ceph until it returns")
     waiting += tuple(guest.id for guest in wanted if failover_enabled(guest, policy) and guest.id not in waiting)

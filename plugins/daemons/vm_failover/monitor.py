@@ -9,9 +9,11 @@ import socket
 import threading
 import time
 from collections.abc import Callable, Mapping
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import Future, ThreadPoolExecutor
 from dataclasses import dataclass, field
+from functools import partial
 
+from . import background
 from .agent.protocol import Order, ProtocolError, Report
 from .agents import KEY_RETRY_S, SSH_PORT, Agents, Reply, probe_port
 from .config import Config
@@ -77,6 +79,7 @@ class Monitor:
         self._active = threading.Event()
         self._since: dict[str, float] = {}
         self._unpinged: frozenset[str] = frozenset()
+        self._pings: dict[str, Future[frozenset[str]]] = {}
         self.links = {name: Link() for name in config.addresses}
 
     def start(self, order: Callable[[str, Sample | None], Order]) -> None:
@@ -93,6 +96,7 @@ class Monitor:
 
     def forget(self, name: str) -> None:
         """Discard the signs of life of a node that was just fenced. Its last report stays."""
+        self._pings.pop(name, None)
         sample = self.links[name].sample
         self.links[name] = Link(sample and Sample(sample.report, float("-inf"), sample.received))
 
@@ -106,7 +110,7 @@ class Monitor:
         now = time.monotonic()
         links = dict(self.links)
         quiet = {name: self._config.addresses[name] for name, link in links.items() if now - link.contact > QUIET_S}
-        self._unpinged = frozenset(quiet) - find_reachable(quiet)
+        self._unpinged = frozenset(quiet) - self._ping(quiet)
         hung = frozenset(name for name, link in links.items() if link.silent and now - link.silent >= HANG_S)
         missing = hung | {name for name in self._unpinged if not links[name].shows_life(now)}
         if suspected and set(self._since) - missing:
@@ -126,6 +130,16 @@ class Monitor:
             {name: sample.report for name, sample in samples.items()},
             {name: sample.requested for name, sample in current.items()},
         )
+
+    def _ping(self, quiet: Mapping[str, str]) -> frozenset[str]:
+        """Return the nodes that answer. Those that are already down are not waited for, which would slow every poll."""
+        down = {name for name in quiet if name in self._unpinged and name in self._since}
+        self._pings = {
+            name: self._pings.get(name) or background.spawn(partial(find_reachable, {name: quiet[name]}), wake=False)
+            for name in down
+        }
+        found = find_reachable({name: address for name, address in quiet.items() if name not in down})
+        return found.union(*(self._pings.pop(name).result() for name in down if self._pings[name].done()))
 
     def _watch(self, name: str, order: Callable[[str, Sample | None], Order]) -> None:
         while True:

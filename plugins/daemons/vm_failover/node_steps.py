@@ -88,7 +88,7 @@ class NodeSteps:
 
     def spare(self, names: Collection[str]) -> None:
         """Cancel the power-off of nodes that are no longer to be fenced."""
-        self._cancelled.update(name for name in names if Kind.POWER_OFF in self._tasks.kinds(name))
+        self._cancelled.update(self.powering_off().intersection(names))
 
     def admit(self, step: Step) -> bool:
         """Return whether a step may begin beside those in progress. Cancel a BMC command that the step overrides."""
@@ -143,6 +143,10 @@ class NodeSteps:
             if not ((failing or slow) and (state.ceph or name in state.leases)):
                 usable.add(name)
         return frozenset(usable)
+
+    def powering_off(self) -> frozenset[str]:
+        """Return the nodes whose BMC is working on a power-off."""
+        return frozenset(name for name in self._config.bmcs if Kind.POWER_OFF in self._tasks.kinds(name))
 
     def prepare_writer_check(self, guest: Guest, state: ClusterState) -> Callable[[], str]:
         """Return a slow call that tells why a VM's disks in Ceph forbid its restart; empty if it may restart."""

@@ -41,7 +41,7 @@ from .writers import WriterChecks
 
 POLL_S = 1.0
 MIN_PAUSE_S = 0.1
-# After a node's fencing state has changed, its VMs are about to follow, so the polls are faster for a while.
+# Polls are faster when a node's timeout is about to end, and for a while after its fencing state has changed.
 FAST_POLL_S, FAST_S = 0.3, 5.0
 # The other front-ends need about this long to answer, so they are asked before a node's timeout ends.
 CONFIRM_S = 3.0
@@ -174,6 +174,7 @@ class HaManager:
             self._marks, self._fast_until = state.marks, now + FAST_S
         state = replace(state, leases=self._leases.current(), back=self._nodes.back, refused=self._vms.refused())
         state = replace(state, bmcs=self._nodes.usable_bmcs(state), migrated=self._vms.migrated())
+        state = replace(state, powering_off=self._nodes.powering_off())
         if {self._config.name, *self._config.frontends} & set(faulty):
             state = replace(state, indispensable=leader.find_indispensable(self._config, self._oned))
         state = self._confirm(state, seen)
@@ -209,12 +210,19 @@ class HaManager:
         names = [node.name for node in suspects(state, replace(policy, silence=early))]
         if state.paused or len(names) > policy.at_once:
             names = []
-        unpowered = [name for name in state.bmcs & state.unresponsive.keys() if state.marks.get(name) == BLOCKLISTED]
-        answers = self._witnesses.poll([*names, *unpowered], seen.hung)
+        untried = frozenset(
+            name
+            for name in state.bmcs - state.disabled
+            if state.marks.get(name) == BLOCKLISTED and state.unresponsive.get(name, -1.0) >= policy.silence
+            if not state.paused and not policy.reports
+        )
+        answers = self._witnesses.poll([*names, *untried], seen.hung)
+        if any(state.unresponsive[name] < policy.silence for name in names):
+            self._fast_until = max(self._fast_until, time.monotonic() + POLL_S)
         # A node's timeout does not end before the first answer, whose absence would be reported as a refusal.
         unanswered = {name: early for name in names if name not in answers}
         confirmed = frozenset(name for name, answer in answers.items() if answer)
-        return replace(state, confirmed=confirmed, unresponsive={**state.unresponsive, **unanswered})
+        return replace(state, confirmed=confirmed, untried=untried, unresponsive={**state.unresponsive, **unanswered})
 
     def _execute(self, steps: Sequence[Step], state: ClusterState) -> None:
         """Carry out steps while this front-end leads. A step that OpenNebula rejects delays no other."""

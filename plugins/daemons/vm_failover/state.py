@@ -146,6 +146,9 @@ class ClusterState:
     confirmed: frozenset[str] = frozenset()
     # Nodes with a BMC that has not failed recently, or that cannot be fenced otherwise.
     bmcs: frozenset[str] = frozenset()
+    # Nodes whose BMC is working on a power-off, and blocklisted nodes whose BMC is still to be tried.
+    powering_off: frozenset[str] = frozenset()
+    untried: frozenset[str] = frozenset()
     # Whether nodes can be blocklisted in Ceph.
     ceph: bool = False
     # Whether the shared storage is a CephFS of the same cluster, which blocklisting therefore protects too.

@@ -7,12 +7,13 @@ from __future__ import annotations
 
 import time
 from collections.abc import Mapping
+from functools import partial
 
 from ...module_utils._api.client import MERGE, CallError, Client
 from ...module_utils._api.model import FailureKind, template_text
 from ...module_utils._placement.scheduler import ACTIVE, RUNNING, Guest
 from ..journal import ERROR, WARNING, log
-from . import locks, ssh, vms
+from . import background, locks, ssh, vms
 from .account import Account
 from .agents import Agents
 from .desired import DESIRED_ATTRIBUTE, IN_PROGRESS, SHUTDOWN_POWEROFF, read_error
@@ -97,7 +98,7 @@ class VmSteps:
         self._next[key] = now + (REPEAT_S if interrupted else INTERVALS_S.get(step.action, 0.0))
         try:
             if step.action is Action.UNPAUSE:
-                _unpause(step, guest)
+                background.spawn(partial(_unpause, step, guest))
             else:
                 with locks.unlocked(self._oned, guest.node, guest.id, current.lock):
                     self._send(step, current)
@@ -152,7 +153,7 @@ class VmSteps:
         elif action is Action.ABANDON and self._reaches(guest, SHUTDOWN_POWEROFF):
             client.call("one.vm.recover", guest.id, SUCCESS)
             # The driver would wait for minutes on a connection that the reboot cuts.
-            ssh.disconnect(step.node.name)
+            background.spawn(partial(ssh.disconnect, step.node.name))
 
     def _finish_stop(self, guest: Guest) -> None:
         """Declare a poweroff on a fenced node successful. Attempts are limited, because the node waits for them."""
