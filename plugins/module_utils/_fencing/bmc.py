@@ -138,14 +138,18 @@ class Bmc:
             raise BmcError(f"{self._agent}: {cause}")
         return int(agent.returncode)
 
-    def _communicate(self, agent: subprocess.Popen[str], stdin: str | None) -> str:
+    def _communicate(self, agent: subprocess.Popen[str], stdin: str) -> str:
         """Wait for an agent, and return its standard error."""
         deadline = time.monotonic() + self._timeout
+        # communicate() would not send the rest of its input after a timeout. The options fit into the pipe's buffer.
+        pipe, agent.stdin = agent.stdin, None
         try:
+            if pipe:
+                with suppress(BrokenPipeError), pipe:
+                    pipe.write(stdin)
             while self._wanted():
                 with suppress(subprocess.TimeoutExpired):
-                    return agent.communicate(stdin, CHECK_S)[1]
-                stdin = None
+                    return agent.communicate(timeout=CHECK_S)[1]
                 if time.monotonic() >= deadline:
                     raise BmcError(f"{self._agent} timed out (check ip, and the route to the BMC)")
             raise BmcError(f"{self._agent} was cancelled")

@@ -197,7 +197,7 @@ def test_fence_agent_is_killed_with_its_children(tmp_path, monkeypatch, end):
     agent.write_text(f"#!/bin/sh\nsleep 600 &\necho $! >{child}.new\nmv {child}.new {child}\nwait\n")
     agent.chmod(0o755)
     with monkeypatch.context() as patch:
-        patch.setattr("time.monotonic", lambda: 100.0 * child.exists())
+        patch.setattr("time.monotonic", lambda: 100.0 * (end == "timed out" and child.exists()))
         bmc = PowerFence({"agent": str(agent)}, wanted=lambda: end == "timed out" or not child.exists())
         assert end in bmc.power_on()
     status = Path(f"/proc/{child.read_text().strip()}/cmdline")
