@@ -8,6 +8,7 @@
     python tools/bench.py hyperconverged  each of three hosts that run everything loses power, then its link
     python tools/bench.py watchdog        a node without a BMC is partitioned, and its watchdog fences it
     python tools/bench.py scale           the HA manager with 50 nodes and 2,000 VMs; needs no lab
+    python tools/bench.py failover        a simulated node with 30 VMs and a dead BMC fails and returns; needs no lab
     python tools/bench.py suite           make test, compared with the commit LONG_SUITE
     python tools/bench.py site [LAYOUT]   site.yml without changes, compared with a baseline; see bench_site.py
 
@@ -52,6 +53,8 @@ PROFILES = "default:10,fast:10,upstream:3"
 OUTPUT = ROOT / "tests" / "output"
 # The baseline for `suite`. Its make test took 49 minutes on a fresh server with two cores.
 LONG_SUITE = "7bb42d9"
+# The target for the median time from a power loss until QEMU runs elsewhere, with disks in Ceph.
+CEPH_FAILOVER_S = 15.0
 
 
 def timed(command: list[str], cwd: Path, environment: dict[str, str]) -> float:
@@ -191,6 +194,9 @@ def guests(scenario: str) -> bool:
     print("\nThe VM or its node fails: min/median/max\n" + "\n".join(aligned(rows)), flush=True)
     if passed:
         (OUTPUT / f"{scenario}.jsonl").replace(OUTPUT / f"bench-{scenario}.jsonl")
+    if scenario == "ceph" and (power := [one["qemu_seconds"] for one in records if one["fault"] == "power"]):
+        print(f"Power loss to QEMU running: {statistics.median(power):.1f} s (target: {CEPH_FAILOVER_S:g} s)")
+        return passed and statistics.median(power) <= CEPH_FAILOVER_S
     return passed
 
 
@@ -206,7 +212,7 @@ def hyperconverged() -> bool:
     return passed
 
 
-def scale() -> int:
+def simulate(module: str) -> int:
     """Measure the HA manager in a network namespace, where it may ping and can reach nothing but its mocks."""
     script = 'ip link set lo up && echo 0 0 >/proc/sys/net/ipv4/ping_group_range && exec "$0" -m "$1"'
     command = [
@@ -217,9 +223,10 @@ def scale() -> int:
         "-c",
         script,
         sys.executable,
-        "tests.support.ha_manager.scale",
+        f"tests.support.ha_manager.{module}",
     ]
-    return subprocess.run(command, cwd=ROOT, check=False).returncode
+    environment = {**os.environ, "PYTHONPATH": str(ROOT / ".cache/collections")}
+    return subprocess.run(command, cwd=ROOT, env=environment, check=False).returncode
 
 
 def drill() -> bool:
@@ -266,8 +273,8 @@ def main(arguments: Sequence[str]) -> int:
     """Run the selected benchmark."""
     if list(arguments) == ["suite"]:
         return 0 if suite() else 1
-    if list(arguments) == ["scale"]:
-        return scale()
+    if list(arguments) in (["scale"], ["failover"]):
+        return simulate(arguments[0])
     if list(arguments) == ["planned"]:
         return 0 if planned() else 1
     if list(arguments) in (["guests"], ["ceph"]):
