@@ -5,11 +5,13 @@
 
 from __future__ import annotations
 
+import contextlib
 import importlib
 import json
 from collections.abc import Iterator, Mapping
 from typing import Any
 
+from ..._ceph import capacity
 from .. import probes
 from ..cloud_view import Checks, Problem, View
 from ..model import Host
@@ -64,6 +66,13 @@ KINDS = {
         "Ceph nearly full",
         "Delete unused images and VMs, or add a disk to each host and run nebula.ha.site. All writes stop at 95%.",
     ),
+    "ceph_no_spare_capacity": row(
+        ADVICE,
+        YOU,
+        "Ceph cannot absorb a disk failure",
+        "Delete unused images and VMs, or add a disk to each host and run nebula.ha.site. `ceph osd df tree` shows "
+        "each disk's usage.",
+    ),
     "ceph_error": row(WARNING, YOU, "Ceph reports an error", "Run on a Ceph host: ceph health detail"),
     "ceph_noout": row(
         ADVICE,
@@ -91,6 +100,9 @@ REPEATED = frozenset(
     ("MON_DOWN", "MGR_DOWN", "OSD_DOWN", "OSD_HOST_DOWN", "OSD_ROOT_DOWN", "MDS_INSUFFICIENT_STANDBY")
 ) | {"POOL_NEARFULL", "POOL_BACKFILLFULL"}
 QUERIES = ("health", "quorum_status", "osd tree", "mgr dump", "fs dump")
+CAPACITY_QUERIES = ("osd dump", "osd crush rule dump", "df")
+# The monitors forward `osd df` to the manager, and wait for as long as that does not respond.
+MANAGER_TIMEOUT_S = 3
 
 
 def summarize(health: Any, quorum: Any, tree: Any, managers: Any, file_systems: Any) -> probes.ProbeValues:
@@ -122,8 +134,37 @@ def summarize(health: Any, quorum: Any, tree: Any, managers: Any, file_systems: 
     }
 
 
+def summarize_capacity(osd_map: Any, rules: Any, pool_usage: Any, usage: Any) -> probes.ProbeValues:
+    """Reduce the JSON output of the CAPACITY_QUERIES and `osd df tree` to the worst failure of one disk."""
+    placements = capacity.parse_placements(osd_map, rules, pool_usage)
+    losses = capacity.predict_losses(capacity.parse_disks(usage), placements)
+    worst = max(losses, key=lambda loss: loss.fill, default=None)
+    if worst is None:
+        return {}
+    lost, fullest = (f"{disk.name} on {disk.buckets.get('host', 'no host')}" for disk in (worst.lost, worst.fullest))
+    ratios = {name: osd_map[f"{name}_ratio"] for name in ("backfillfull", "full")}
+    return {"disk_loss": {"lost": lost, "fullest": fullest, "fill": worst.fill, **ratios}}
+
+
+def _query(cluster: Any, prefix: str, **arguments: str) -> Any:
+    status, output, error = cluster.mon_command(json.dumps({"prefix": prefix, "format": "json", **arguments}), b"")
+    if status:
+        raise probes.ProbeError(f"ceph {prefix}: {error}")
+    return json.loads(output)
+
+
+def _probe_capacity(cluster: Any) -> probes.ProbeValues:
+    """Predict the worst failure of a disk. Without a manager the result is empty, and `daemons` reports the cause."""
+    cluster.conf_set("rados_mon_op_timeout", str(MANAGER_TIMEOUT_S))
+    with contextlib.suppress(probes.ProbeError):
+        usage = _query(cluster, "osd df", output_method="tree")
+        osd_map, rules, pool_usage = (_query(cluster, prefix) for prefix in CAPACITY_QUERIES)
+        return summarize_capacity(osd_map, rules, pool_usage, usage)
+    return {}
+
+
 def probe_cluster(options: probes.Options) -> probes.ProbeValues:
-    """Read the cluster's daemons and health checks. The monitors alone respond to these queries.
+    """Read the cluster's daemons, health checks and spare capacity, in one session with the monitors.
 
     The ceph command would need twenty times the CPU time of its library, beside all other probes of the host.
     """
@@ -131,17 +172,13 @@ def probe_cluster(options: probes.Options) -> probes.ProbeValues:
         rados = importlib.import_module("rados")
     except ImportError:
         raise probes.ProbeError("python3-rados is not installed") from None
-    responses = []
     try:
         with rados.Rados(conffile="", conf={"client_mount_timeout": str(int(options["timeout"]))}) as cluster:
-            for prefix in QUERIES:
-                status, output, error = cluster.mon_command(json.dumps({"prefix": prefix, "format": "json"}), b"")
-                if status:
-                    raise probes.ProbeError(f"ceph {prefix}: {error}")
-                responses.append(json.loads(output))
+            responses = {prefix: _query(cluster, prefix) for prefix in QUERIES}
+            spare = _probe_capacity(cluster) if responses["mgr dump"]["available"] else {}
     except rados.Error as error:
         raise probes.ProbeError(str(error)) from None
-    return {"monitors": options["monitors"], **summarize(*responses)}
+    return {"monitors": options["monitors"], **summarize(*responses.values()), **spare}
 
 
 def _read_cluster(view: View) -> Mapping[str, Any]:
@@ -183,6 +220,17 @@ def cluster_health(view: View) -> Iterator[Problem]:
             yield view.problem(code, None, GROUP, message)
 
 
+def spare_capacity(view: View) -> Iterator[Problem]:
+    """Report a cluster in which the replicas of a failed disk would not fit where Ceph restores them."""
+    loss = next(filter(None, (host.value(PROBE, "disk_loss", None) for host in view.of(GROUP))), None)
+    if loss and loss["fill"] >= min(loss["backfillfull"], loss["full"]):
+        message = (
+            f"If {loss['lost']} failed, its replicas would fill {loss['fullest']} to {loss['fill']:.0%}. Ceph stops "
+            f"restoring replicas at {loss['backfillfull']:.0%}, and all writes at {loss['full']:.0%}."
+        )
+        yield view.problem("ceph_no_spare_capacity", None, GROUP, message)
+
+
 def describe(view: View, host: Host) -> str:
     """Summarize a healthy host's daemons."""
     cluster = _read_cluster(view)
@@ -193,7 +241,7 @@ def describe(view: View, host: Host) -> str:
 
 CHECKS = Checks(
     KINDS,
-    problems=(access, daemons, cluster_health),
+    problems=(access, daemons, cluster_health, spare_capacity),
     probes=(probes.Probe(PROBE, probe_cluster, of=PROBE, times=2),),
     does={GROUP: describe},
 )

@@ -4,8 +4,10 @@
 from __future__ import annotations
 
 import errno
+import itertools
 import json
 import sys
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
@@ -34,6 +36,27 @@ def load() -> dict[str, Any]:
     return responses
 
 
+def build_usage(hosts: Mapping[str, Sequence[tuple[float, float, str]]]) -> dict[str, Any]:
+    """Return the responses about a pool of three replicas on hosts, given each disk's TiB, fill ratio and class."""
+    root: dict[str, Any] = {"id": -1, "name": "default", "type": "root", "children": []}
+    nodes, numbers = [root], itertools.count()
+    for rank, (name, disks) in enumerate(hosts.items()):
+        own = [next(numbers) for _disk in disks]
+        root["children"].append(-2 - rank)
+        nodes.append({"id": -2 - rank, "name": name, "type": "host", "children": own})
+        for number, (size, fill, kind) in zip(own, disks, strict=True):
+            osd = {"id": number, "name": f"osd.{number}", "type": "osd", "device_class": kind, "reweight": 1}
+            nodes.append({**osd, "crush_weight": size, "kb": int(size * 2**30), "kb_used": int(size * fill * 2**30)})
+    steps = [{"op": "take", "item_name": "default"}, {"op": "chooseleaf_firstn", "type": "host"}, {"op": "emit"}]
+    pools = [{"pool": 1, "size": 3, "crush_rule": 0}]
+    return {
+        "osd dump": {"backfillfull_ratio": 0.9, "full_ratio": 0.95, "pools": pools},
+        "osd crush rule dump": [{"rule_id": 0, "steps": steps}],
+        "df": {"pools": [{"id": 1, "stats": {"bytes_used": 2**40}}]},
+        "osd df": {"nodes": nodes},
+    }
+
+
 class FakeSession:
     """A rados.Rados that responds from the files of the `ceph` double, and counts its connections."""
 
@@ -51,9 +74,8 @@ class FakeSession:
     def mon_command(self, command: str, _input: bytes) -> tuple[int, bytes, str]:
         arguments = json.loads(command)
         assert arguments.pop("format") == "json"
-        # Like a real monitor, reject a command with arguments in its prefix, and `osd df`, which only the manager
-        # serves.
-        if arguments["prefix"].endswith(" detail") or arguments["prefix"].startswith("osd df"):
+        # Like a real monitor, reject a command with arguments in its prefix.
+        if arguments["prefix"].endswith((" detail", "df tree")):
             return -errno.EINVAL, b"", "command not known"
         words = " ".join(arguments.values())
         if (refusal := self.directory / f"{words}.error").exists():

@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import errno
 import json
 import sys
 from collections.abc import Callable
@@ -12,7 +13,7 @@ from unittest.mock import MagicMock
 import pytest
 from ansible_collections.nebula.ha.plugins.module_utils._health.checks import ceph_cluster
 
-from tests.unit.plugins.module_utils._ceph.recorded import load
+from tests.unit.plugins.module_utils._ceph.recorded import build_usage, load
 
 from ..clouds import Case, Injection, Scenario, all_of, assert_catalog_is_covered, assert_reported, probe_fails, success
 from ..probing import run_probe
@@ -40,6 +41,17 @@ def cluster(change: Callable[[dict[str, Any]], object] = len) -> Injection:
 def ceph_warning(name: str, message: str, severity: str = "HEALTH_WARN", muted: bool = False) -> Injection:
     found = {name: {"severity": severity, "summary": {"message": message}, "muted": muted}}
     return cluster(lambda responses: responses["health"].update(checks=found))
+
+
+def disks(count: int, fill: float, **ratios: float) -> Injection:
+    """Give each host `count` disks. Only the last host's probe gets a response from the manager."""
+    responses = build_usage({name: [(4, fill, "ssd")] * count for name in HOSTS})
+    responses["osd dump"].update(ratios)
+
+    def add(scenario: Scenario) -> None:
+        scenario.probes("fe3")["ceph_cluster"].update(ceph_cluster.summarize_capacity(*responses.values()))
+
+    return all_of(cluster(), add)
 
 
 def stop_daemons(responses: dict[str, Any]) -> None:
@@ -105,6 +117,18 @@ CASES = {
     "a nearly full OSD": Case(
         ceph_warning("OSD_NEARFULL", "1 nearfull osd(s)"), {"ceph_nearly_full": [None]}, "degraded", HEALTHY_HOST
     ),
+    "two half-full disks in each host": Case(
+        disks(2, 0.5),
+        {"ceph_no_spare_capacity": [None]},
+        "healthy",
+        HEALTHY_HOST,
+        ["If osd.0 on fe1 failed, its replicas would fill osd.1 on fe1 to 100%", "at 90%, and all writes at 95%"],
+    ),
+    "two disks with spare capacity in each host": Case(disks(2, 0.44), {}, "healthy", HEALTHY_HOST),
+    "a lowered backfillfull ratio": Case(
+        disks(2, 0.44, backfillfull_ratio=0.87), {"ceph_no_spare_capacity": [None]}, "healthy", HEALTHY_HOST, ["88%"]
+    ),
+    "one well-filled disk in each host": Case(disks(1, 0.8), {}, "healthy", HEALTHY_HOST),
     "maintenance": Case(
         ceph_warning("OSD_FLAGS", "1 OSDs or CRUSH nodes have flags set"),
         {"ceph_noout": [None]},
@@ -143,12 +167,36 @@ def test_cases_cover_every_health_problem_code_and_its_suggested_fixes() -> None
     assert_catalog_is_covered(CASES, ceph_cluster.KINDS)
 
 
-def test_cluster_probe_returns_the_daemons_or_the_librados_error(monkeypatch: pytest.MonkeyPatch) -> None:
-    responses, rados = load(), MagicMock(Error=TimeoutError)
+def connect(monkeypatch: pytest.MonkeyPatch, responses: dict[str, Any]) -> MagicMock:
+    """Replace librados, and return its session. A query that is not in `responses` times out."""
+
+    def respond(text: str, _input: bytes) -> tuple[int, str, str]:
+        prefix = json.loads(text)["prefix"]
+        return (0, json.dumps(responses[prefix]), "") if prefix in responses else (-errno.ETIMEDOUT, "", "")
+
+    rados = MagicMock(Error=TimeoutError)
     rados.Rados().__exit__.return_value = False
-    command = rados.Rados().__enter__().mon_command
-    command.side_effect = lambda text, _input: (0, json.dumps(responses[json.loads(text)["prefix"]]), "")
+    session: MagicMock = rados.Rados().__enter__()
+    session.mon_command.side_effect = respond
     monkeypatch.setitem(sys.modules, "rados", rados)
+    return session
+
+
+def test_cluster_probe_predicts_a_disk_failure_only_while_a_manager_responds(monkeypatch: pytest.MonkeyPatch) -> None:
+    responses = {**load(), **build_usage({name: [(4, 0.25, "ssd")] * 2 for name in HOSTS})}
+    session = connect(monkeypatch, responses)
+    assert ceph_cluster.probe_cluster({"monitors": [], "timeout": 10})["disk_loss"]["fill"] == 0.5
+    session.conf_set.assert_called_once_with("rados_mon_op_timeout", "3")
+    del responses["osd df"]
+    assert "disk_loss" not in ceph_cluster.probe_cluster({"monitors": [], "timeout": 10})
+    responses["mgr dump"]["available"] = False
+    session.mon_command.reset_mock()
+    ceph_cluster.probe_cluster({"monitors": [], "timeout": 10})
+    assert session.mon_command.call_count == len(ceph_cluster.QUERIES)
+
+
+def test_cluster_probe_returns_the_daemons_or_the_librados_error(monkeypatch: pytest.MonkeyPatch) -> None:
+    command = connect(monkeypatch, load()).mon_command
     found = run_probe(ceph_cluster.probe_cluster, monitors=["one1"])
     assert (found["monitors"], found["osds"]["one3"]) == (["one1"], {"0": True})
     assert [sorted(names) for names in found["running"].values()] == [["one1", "one2", "one3"]] * 3
