@@ -30,7 +30,7 @@ options:
     choices: [expendable, entered, left]
     required: true
   wait:
-    description: Seconds to wait for each condition.
+    description: Seconds to wait for each condition. The time starts again if a recovery that it needs has advanced.
     type: float
     default: 300
 """
@@ -54,6 +54,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._ceph.client import (
     CephError,
     ceph,
     find_objection,
+    read_backlog,
     read_state,
     wait_until,
 )
@@ -70,6 +71,12 @@ def describe_need(name: str) -> str:
     )
 
 
+def read_helpful_backlog(name: str) -> int:
+    """Return the backlog of the recovery, unless the cluster needs a host because other daemons are down."""
+    state = read_state()
+    return 0 if state.describe_quorum_without([name]) or state.describe_other_outages(name) else state.backlog
+
+
 def main() -> None:
     """Wait for the cluster, and set or clear the flag."""
     module = AnsibleModule(
@@ -83,7 +90,9 @@ def main() -> None:
     name, wanted, timeout = (module.params[key] for key in ("name", "state", "wait"))
     try:
         if wanted != "left":
-            wait_until(f"Ceph can do without {name}", lambda: describe_need(name), timeout)
+            wait_until(
+                f"Ceph can do without {name}", lambda: describe_need(name), timeout, lambda: read_helpful_backlog(name)
+            )
         elif not module.check_mode:
             wait_until(f"Ceph runs on {name}", lambda: read_state().describe_missing(name), timeout)
         state = read_state()
@@ -92,7 +101,9 @@ def main() -> None:
         if before != after and not module.check_mode:
             ceph("osd", "set-group" if after else "unset-group", "noout", name)
         if wanted == "left" and not module.check_mode:
-            wait_until("all data in Ceph has all replicas", lambda: read_state().describe_unsafe(), timeout)
+            wait_until(
+                "all data in Ceph has all replicas", lambda: read_state().describe_unsafe(), timeout, read_backlog
+            )
     except CephError as error:
         module.fail_json(msg=f"{error}. Run nebula.ha.health, or wait if Ceph is recovering, then run this again.")
     diff = {"before": f"noout: {before}\n", "after": f"noout: {after}\n"}

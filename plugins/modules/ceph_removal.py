@@ -39,7 +39,7 @@ options:
     choices: [removable, drained, absent, retired]
     required: true
   wait:
-    description: Seconds to wait for Ceph to move the data.
+    description: Seconds to wait for Ceph to move the data. Except for V(retired), only time without progress counts.
     type: float
     default: 3600
 """
@@ -67,6 +67,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._ceph.client import (
     ceph,
     find_objection,
     query,
+    read_backlog,
     read_state,
     wait_until,
 )
@@ -80,7 +81,9 @@ def wait_until_unneeded(module: AnsibleModule, osds: Sequence[Osd]) -> None:
     if osds and not module.check_mode:
         numbers = [str(osd.id) for osd in osds]
         goal = f"the data of osd.{', osd.'.join(numbers)} has moved"
-        wait_until(goal, lambda: find_objection("osd", "safe-to-destroy", *numbers), module.params["wait"])
+        # A rebuild of many hours must not hold up the rest of site.yml, whose next run deletes a retired OSD.
+        backlog = None if module.params["state"] == "retired" else read_backlog
+        wait_until(goal, lambda: find_objection("osd", "safe-to-destroy", *numbers), module.params["wait"], backlog)
 
 
 def drain(module: AnsibleModule, state: ClusterState, osds: Sequence[Osd]) -> Iterator[Command]:

@@ -44,6 +44,7 @@ options:
   wait:
     description:
       - Seconds to wait for the O(until) condition. V(0) checks once and never fails because of the status.
+      - The time starts again if a follower that lags by more than O(max_lag) records has gained on the leader.
       - The wait ends after 30 seconds if a problem cannot resolve by itself, such as a follower that needs records
         which the leader has purged.
       - Ignored in check mode, which checks once and reports.
@@ -270,6 +271,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._database.mariadb import
 from ansible_collections.nebula.ha.plugins.module_utils._health.problems import LASTING
 from ansible_collections.nebula.ha.plugins.module_utils._health.zone_evaluation import ZoneHealth, evaluate_zone
 from ansible_collections.nebula.ha.plugins.module_utils._raft.rejected_records import Record
+from ansible_collections.nebula.ha.plugins.module_utils._system.progress import ProgressDeadline
 
 try:
     import pymysql
@@ -290,17 +292,22 @@ def watch(
     hopeless: Callable[[ZoneHealth], bool],
     clock: Callable[[], float] = time.monotonic,
     pause: Callable[[float], None] = time.sleep,
+    backlog: Callable[[ZoneHealth], int] = lambda _health: 0,
 ) -> Tuple[ZoneHealth, float, List[str]]:
     """Poll until `enough` holds, the timeout expires, or `hopeless` has held for PERSIST_SECONDS seconds.
+
+    The timeout starts again for as long as `backlog` shrinks.
 
     Return the last result, the elapsed time and the history of status changes.
     """
     start = hopeful = clock()
     history: List[str] = []
     last = None
+    deadline = ProgressDeadline(start, seconds)
     while True:
         health = poll()
         passed = clock() - start
+        left = deadline.update(backlog(health), clock())
         # Terms and indexes change constantly, so record only changes of status, leader or problem codes.
         kind = (health.state, health.leader, health.codes())
         if kind != last:
@@ -308,9 +315,9 @@ def watch(
             last = kind
         if not hopeless(health):
             hopeful = clock()
-        if enough(health) or passed >= seconds or clock() - hopeful >= PERSIST_SECONDS:
+        if enough(health) or left <= 0 or clock() - hopeful >= PERSIST_SECONDS:
             return health, passed, history
-        pause(min(PAUSE, max(seconds - passed, 0.01)))
+        pause(min(PAUSE, max(left, 0.01)))
 
 
 def first_unapplied(socket: str, database: str) -> Optional[Record]:
@@ -327,6 +334,11 @@ def first_unapplied(socket: str, database: str) -> Optional[Record]:
 def clean(health: ZoneHealth) -> bool:
     """Return whether a second poll is unnecessary because the zone is healthy and no server lags."""
     return health.healthy and not any(server.lag for server in health.servers)
+
+
+def count_backlog(max_lag: int, health: ZoneHealth) -> int:
+    """Return the number of records that the lagging followers lack."""
+    return sum(server.lag for server in health.servers if server.lag and server.lag > max_lag)
 
 
 def explain(health: ZoneHealth) -> str:
@@ -401,7 +413,8 @@ def main() -> None:
         left = health.problems_without(params["missing"])
         return params["until"] == "healthy" and any(item.code in LASTING for item in left)
 
-    health, waited, history = watch(poll_health, enough, wait, hopeless)
+    backlog = partial(count_backlog, params["max_lag"])
+    health, waited, history = watch(poll_health, enough, wait, hopeless, backlog=backlog)
     result = dict(health.as_dict(), changed=False, waited=round(waited, 1), history=history)
     if wait > 0 and not enough(health):
         wanted = "is not healthy" if params["until"] == "healthy" else "has no leader"

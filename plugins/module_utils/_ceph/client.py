@@ -14,13 +14,16 @@ from collections.abc import Callable, Sequence
 from typing import Any
 
 from .._health.probes import ProbeError, run_probes
+from .._system.progress import ProgressDeadline
 from .state import ClusterState
 
 ADMIN_KEYRING = "/etc/ceph/ceph.client.admin.keyring"
 # A command for the manager waits for as long as there is none, whatever the connection timeout.
 COMMAND_TIMEOUT_S = 60.0
 CONNECT_TIMEOUT_S = 20
+# The pause between polls grows by POLL_S with each minute of a wait, because a recovery can take hours.
 POLL_S = 1.0
+MAX_POLL_S = 10.0
 # The queries that the monitors answer themselves, as librados takes them (src/mon/MonCommands.h in Ceph 16.2 and 18.2).
 MONITOR_QUERIES = {
     **{name: {"prefix": name} for name in ("auth ls", "config dump", "fs dump", "mon dump", "osd dump", "osd tree")},
@@ -109,16 +112,32 @@ def read_state(usage: bool = False) -> ClusterState:
     return ClusterState.parse(status, monitor_map, osd_map, query("osd", "df", "tree") if usage else tree)
 
 
-def wait_until(goal: str, find_obstacle: Callable[[], str], timeout: float) -> None:
-    """Poll until `find_obstacle` returns an empty string. Errors count as obstacles, as during an election."""
-    deadline = time.monotonic() + timeout
+def read_backlog() -> int:
+    """Return the number of replicas that a running recovery still has to restore or move."""
+    return read_state().backlog
+
+
+def wait_until(
+    goal: str, find_obstacle: Callable[[], str], timeout: float, find_backlog: Callable[[], int] | None = None
+) -> None:
+    """Poll until `find_obstacle` returns an empty string. Errors count as obstacles, as during an election.
+
+    With `find_backlog`, the timeout starts again for as long as that number shrinks.
+    """
+    began = time.monotonic()
+    deadline = ProgressDeadline(began, timeout)
     while True:
+        backlog = 0
         try:
             obstacle = find_obstacle()
+            if obstacle and find_backlog:
+                backlog = find_backlog()
         except CephError as error:
             obstacle = str(error)
         if not obstacle:
             return
-        if time.monotonic() >= deadline:
-            raise CephError(f"Timed out after {timeout:g} s waiting until {goal}: {obstacle}")
-        time.sleep(POLL_S)
+        now = time.monotonic()
+        if deadline.update(backlog, now) <= 0:
+            stalled = " without progress" if find_backlog else ""
+            raise CephError(f"Timed out after {timeout:g} s{stalled} waiting until {goal}: {obstacle}")
+        time.sleep(min(POLL_S * (1 + (now - began) / 60), MAX_POLL_S))

@@ -45,6 +45,8 @@ class ClusterState:
     groups: Mapping[str, int] = field(default_factory=dict)
     # The hosts whose OSDs are not marked out when they are down.
     noout: Collection[str] = ()
+    # The replicas of objects that a running recovery still has to restore or move.
+    backlog: int = 0
 
     @classmethod
     def parse(cls, status: Any, monitor_map: Any, osd_map: Any, usage: Any) -> ClusterState:
@@ -64,12 +66,16 @@ class ClusterState:
             )
             for item in osd_map["osds"]
         )
+        # Ceph omits these counters while they are 0.
+        groups = status["pgmap"]
+        backlog = groups.get("degraded_objects", 0) + groups.get("misplaced_objects", 0)
         return cls(
             {item["name"]: item["addr"].rpartition(":")[0] for item in monitor_map["mons"]},
             tuple(status["quorum_names"]),
             osds,
-            {item["state_name"]: item["count"] for item in status["pgmap"].get("pgs_by_state", ())},
+            {item["state_name"]: item["count"] for item in groups.get("pgs_by_state", ())},
             tuple(name for name, flags in osd_map.get("crush_node_flags", {}).items() if "noout" in flags),
+            backlog if "recovering_objects_per_sec" in groups else 0,
         )
 
     def osds_on(self, host: str) -> list[Osd]:

@@ -7,10 +7,11 @@ import socket
 from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
-from ansible_collections.nebula.ha.plugins.module_utils._ceph import devices, monitor
+from ansible_collections.nebula.ha.plugins.module_utils._ceph import client, devices, monitor
 from ansible_collections.nebula.ha.plugins.module_utils._ceph.client import CephError
 from ansible_collections.nebula.ha.plugins.module_utils._ceph.disks import GIB, Device
 from ansible_collections.nebula.ha.plugins.module_utils._ceph.identity import derive_fsid, derive_key
@@ -140,6 +141,49 @@ def test_host_is_removed_from_a_four_host_cluster_once_its_data_has_moved(
     ceph.refuse("osd safe-to-destroy 0", "Error EBUSY: 9 pgs are mapped to it")
     assert run("ceph_removal", **arguments)["failed"] is bool(commands)
     assert ceph.changes[len(commands) :] == commands[:before_the_data_has_moved]
+
+
+@pytest.mark.parametrize(
+    ("module", "arguments", "rate", "down", "seconds"),
+    [
+        ("ceph_maintenance", {"name": "one1", "state": "left"}, 1, False, 7200),
+        ("ceph_maintenance", {"name": "one1", "state": "left"}, 0, False, 600),
+        ("ceph_maintenance", {"name": "one1", "state": "expendable"}, 1, False, 7200),
+        ("ceph_maintenance", {"name": "one1", "state": "expendable"}, 1, True, 600),
+        ("ceph_removal", {"hosts": ["one1"], "state": "drained"}, 1, False, 7200),
+        ("ceph_removal", {"osds": [2], "state": "retired"}, 1, True, 600),
+    ],
+    ids=["return", "stuck return", "leave", "leave with another OSD down", "drain", "replaced disk"],
+)
+def test_recovery_of_two_hours_is_awaited_while_it_advances_and_is_needed(
+    run: Run,
+    ceph: FakeCeph,
+    monkeypatch: pytest.MonkeyPatch,
+    module: str,
+    arguments: dict[str, Any],
+    rate: int,
+    down: bool,
+    seconds: int,
+) -> None:
+    groups, now = ceph.responses["status"]["pgmap"], [0]
+
+    def advance(step: int) -> None:
+        now[0] += step
+        left = 7200 - rate * now[0]
+        groups.update(misplaced_objects=left, recovering_objects_per_sec=rate)
+        groups["pgs_by_state"][0]["state_name"] = "active+degraded" if left else "active+clean"
+        ceph.save()
+        for refusal in () if left else ceph.directory.glob("*.error"):
+            refusal.unlink()
+
+    ceph.add_osd(3, "u", "one4")
+    ceph.set_osd(2, up=int(not down))
+    for test in ("ok-to-stop 1", "safe-to-destroy 1", "safe-to-destroy 2"):
+        ceph.refuse(f"osd {test}", "Error EBUSY")
+    advance(0)
+    monkeypatch.setattr(client, "time", SimpleNamespace(monotonic=lambda: now[0], sleep=lambda _pause: advance(600)))
+    result = run(module, wait=600, **arguments)
+    assert (now[0], result["failed"]) == (seconds, seconds == 600 and module == "ceph_maintenance")
 
 
 def test_a_lost_osd_is_retired_once_its_replicas_are_restored(run: Run, ceph: FakeCeph) -> None:

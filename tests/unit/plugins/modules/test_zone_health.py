@@ -318,6 +318,21 @@ def test_watch_polls_periodically_and_never_sleeps_past_the_deadline() -> None:
     assert (health, waited) == (bad, pytest.approx(5.0 + PERSIST_SECONDS))
 
 
+@pytest.mark.parametrize(("rate", "seconds"), [(100, 1000), (0, 120)])
+def test_watch_waits_for_a_follower_only_while_it_catches_up(rate: int, seconds: int) -> None:
+    good, bad = evaluate_good_and_bad_zone()
+    now = [0.0]
+
+    def pause(length: float) -> None:
+        now[0] += length
+
+    def lag(_health: ZoneHealth) -> int:
+        return int(100_000 - rate * now[0])
+
+    _, waited, _ = watch(lambda: bad if lag(bad) else good, is_healthy, 120, never_hopeless, lambda: now[0], pause, lag)
+    assert waited == seconds
+
+
 def test_wait_ends_early_on_a_problem_that_needs_repair(run: Run, auth: str, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(zone_health, "PERSIST_SECONDS", 0.5)
     port = free_port()
