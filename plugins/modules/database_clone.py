@@ -158,7 +158,7 @@ def fetch_dump(command: List[str], defaults: str, path: str, source: str, timeou
             )
         except subprocess.TimeoutExpired:
             raise PeerError(
-                f"The database dump from {source} timed out after {timeout:g} s. Increase the timeout option."
+                f"The database dump from {source} timed out after {timeout:g} s. Raise frontend_db_copy_timeout_s."
             ) from None
     if process.returncode != 0:
         raise PeerError(
@@ -185,7 +185,7 @@ def load_dump(client: List[str], path: str, timeout: float) -> None:
             )
         except subprocess.TimeoutExpired:
             raise PeerError(
-                f"Loading the database dump timed out after {timeout:g} s. Increase the timeout option and run "
+                f"Loading the database dump timed out after {timeout:g} s. Raise frontend_db_copy_timeout_s and run "
                 "this again."
             ) from None
     if process.returncode != 0:

@@ -21,5 +21,8 @@ ceph_cluster_fast_failover: true
 # Hide Python's bcrypt from the manager on systems where it breaks all manager modules (Debian 13). The dashboard cannot work then.
 ceph_cluster_hide_bcrypt: true
 
+# Seconds for which an OSD may be down before Ceph rebuilds its replicas elsewhere. Keep it above a host's reboot time.
+ceph_cluster_rebuild_delay_s: 1200
+
 # Seconds to wait for each daemon, and for the pools to become active.
 ceph_cluster_wait_s: 300

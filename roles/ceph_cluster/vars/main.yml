@@ -87,10 +87,11 @@ __ceph_cluster_timers:
   mds_reconnect_timeout: [15, 45]
 # https://tracker.ceph.com/issues/64685: while any OSD counts as laggy, Ceph 16.2.15 keeps the CephFS session of a host that has
 # crashed, and that session's files are blocked. Later releases turn this off by default. ceph_cluster_options can turn it on.
+# Ceph's default of 600 s would start to rebuild a fenced or rebooted server's data just before that server is back.
 __ceph_cluster_options: >-
   {{ dict(__ceph_cluster_timers | zip(__ceph_cluster_timers.values() | map('first' if ceph_cluster_fast_failover | bool else 'last')))
   | combine({'auth_allow_insecure_global_id_reclaim': false, 'osd_memory_target': 'one_ceph_osd_memory_mb' | nebula.ha.setting * 1048576,
-  'defer_client_eviction_on_laggy_osds': false}, ceph_cluster_options) }}
+  'defer_client_eviction_on_laggy_osds': false, 'mon_osd_down_out_interval': ceph_cluster_rebuild_delay_s | int}, ceph_cluster_options) }}
 
 # The file system holds only the VMs' small files. It is not needed beside other shared storage.
 __ceph_cluster_file_system: >-

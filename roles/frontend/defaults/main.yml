@@ -92,8 +92,12 @@ frontend_driver_nice: 0
 # Seconds after which systemd kills an oned that does not stop.
 frontend_stop_timeout_s: 15
 
-# Seconds to wait for the zone to become healthy after a change. The first leader needs a 15 s warm-up plus an election.
+# Seconds to wait for the zone to become healthy after a change. The first leader needs a 15 s warm-up plus an election. The time starts
+# again while a follower catches up.
 frontend_health_timeout_s: 120
+
+# Seconds that the dump, the load or the comparison of another front-end's database may take.
+frontend_db_copy_timeout_s: 3600
 
 # Unreachable front-ends that the run may proceed without. nebula.ha.site sets none.
 frontend_missing: []

@@ -111,9 +111,14 @@ argument_specs:
         default: 15
       frontend_health_timeout_s:
         description: >-
-          Seconds to wait for the zone to become healthy after a change. The first leader needs a 15 s warm-up plus an election.
+          Seconds to wait for the zone to become healthy after a change. The first leader needs a 15 s warm-up plus an election. The time
+          starts again while a follower catches up.
         type: int
         default: 120
+      frontend_db_copy_timeout_s:
+        description: Seconds that the dump, the load or the comparison of another front-end's database may take.
+        type: int
+        default: 3600
       frontend_missing:
         description: Unreachable front-ends that the run may proceed without. nebula.ha.site sets none.
         type: list

@@ -4,6 +4,7 @@
   nebula.ha.database_compare:
     source: "{{ __frontend_plan.seed_address }}"
     database: "{{ frontend_db_name }}"
+    timeout: "{{ frontend_db_copy_timeout_s }}"
   register: __frontend_compared
   when: inventory_hostname in __frontend_plan.compare
 

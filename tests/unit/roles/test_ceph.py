@@ -42,6 +42,7 @@ def test_existing_monitor_starts_before_a_new_one_joins(tmp_path):
         {},
     )
     assert list(new[3][1]["members"]) == ["one1", "one2"]
+    assert existing[3][1]["settings"]["mon_osd_down_out_interval"] == 1200, "longer than a server's reboot"
 
     keyrings = new[2][1]
     assert list(keyrings["directories"]) == ["/var/lib/ceph/mgr/ceph-one2", "/var/lib/ceph/mds/ceph-one2"]

@@ -87,7 +87,9 @@ def test_planned_front_end_steps_run_on_their_hosts_in_plan_order(tmp_path: Path
     found[0]["stale"] = found[1]["stale"] = True
     found[2]["database"]["skipped"] = 1
     found[2]["outdated"] = True
-    calls = run_steps(tmp_path, found, frontend_remove_servers=["fe4"], frontend_zone_name="")
+    calls = run_steps(
+        tmp_path, found, frontend_remove_servers=["fe4"], frontend_zone_name="", frontend_db_copy_timeout_s=9000
+    )
     steps = (call for call in calls if call[1] not in ("zone_health", "stat"))
     actual = [(host, module, given.get("state", "")) for host, module, given in steps]
     assert actual == [
@@ -114,6 +116,7 @@ def test_planned_front_end_steps_run_on_their_hosts_in_plan_order(tmp_path: Path
     ]
     # oned is disabled during the database copy: started at boot without its server ID, it would run solo on the copy.
     assert ("fe3", "systemd_service", {"name": "opennebula", "state": "stopped", "enabled": False}) in calls
+    assert [given["timeout"] for _, module, given in calls if module == "database_clone"] == [9000]
     gates = [given for _, module, given in calls if module == "zone_health"]
     assert {given["host"] for given in gates} == {"10.0.0.1"}
     assert [given.get("missing") for given in gates if given.get("stopping")] == [[endpoint(3), endpoint(2)]]

@@ -67,6 +67,7 @@
       nebula.ha.database_clone:
         source: "{{ step.seed_address }}"
         database: "{{ frontend_db_name }}"
+        timeout: "{{ frontend_db_copy_timeout_s }}"
         force: true
 
     - name: Write SERVER_ID of the other front-ends

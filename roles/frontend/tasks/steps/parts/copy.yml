@@ -56,4 +56,5 @@
   nebula.ha.database_clone:
     source: "{{ step.seed_address }}"
     database: "{{ frontend_db_name }}"
+    timeout: "{{ frontend_db_copy_timeout_s }}"
     force: "{{ step.force }}"
