@@ -12,7 +12,7 @@ remove_confirmed: false
 # Whether the last host of a group may be removed.
 remove_last: false
 
-# Seconds for which Ceph may make no progress in moving the data off the leaving hosts. After a timeout, run the playbook again.
+# Timeout in seconds without progress for moving Ceph data off the leaving hosts. After it, run the playbook again.
 remove_ceph_wait_s: 3600
 
 # The stage of nebula.ha.remove to run. The choices are listed in order.

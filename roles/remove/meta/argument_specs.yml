@@ -22,7 +22,7 @@ argument_specs:
         type: bool
         default: false
       remove_ceph_wait_s:
-        description: Seconds for which Ceph may make no progress in moving the data off the leaving hosts. After a timeout, run the playbook again.
+        description: Timeout in seconds without progress for moving Ceph data off the leaving hosts. After it, run the playbook again.
         type: int
         default: 3600
       remove_stage:
