@@ -45,7 +45,7 @@ def run(*command: str, allowed: tuple[int, ...] = ()) -> subprocess.CompletedPro
         command, stdin=subprocess.DEVNULL, capture_output=True, text=True, errors="replace", check=False
     )
     if done.returncode not in (0, *allowed):
-        raise TransferError(f"{os.path.basename(command[0])} failed: {done.stderr.strip() or done.returncode}")
+        raise TransferError(done.stderr.strip() or f"{shlex.join(command)} exited with {done.returncode}.")
     return done
 
 

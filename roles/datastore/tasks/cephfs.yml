@@ -19,7 +19,7 @@
   failed_when: __datastore_kvmrc.rc not in [0, 1, 2]
 
 # libvirt 9.0 does not recognize ceph-fuse as shared storage, though its caches are coherent. An operator's own options are kept.
-- name: Allow the live migration of VMs with volatile disks
+- name: Allow the live migration of VMs with disks in CephFS
   ansible.builtin.replace:
     path: "{{ item }}"
     regexp: ^#MIGRATE_OPTIONS=--unsafe$

@@ -21,10 +21,15 @@ __datastore_source_matches: >-
 __datastore_ready: "{{ __datastore_mounted.ready and __datastore_source_matches }}"
 
 __datastore_cephfs_directory: /usr/local/lib/nebula-ha/cephfs
+__datastore_volatile_program: "{{ __datastore_cephfs_directory }}/volatile-disks"
 __datastore_cephfs_files: >-
   {{ lookup('nebula.ha.program', 'cephfs', directory=__datastore_cephfs_directory,
-  launchers={__datastore_cephfs_directory ~ '/__main__.py': 'supervisor'})
+  launchers={__datastore_cephfs_directory ~ '/__main__.py': 'supervisor', __datastore_volatile_program: 'volatile'})
   | combine({'/etc/systemd/system/nebula-cephfs.service': lookup('nebula.ha.template', 'nebula-cephfs.service.j2')}) }}
+
+# Whether new volatile disks are RBD images instead of files in CephFS.
+__datastore_volatile_in_rbd: >-
+  {{ __one_cephfs and 0 in datastore_ids | map('int') and 'keeps_disk_types' | nebula.ha.of_series(unknown=false) }}
 
 __datastore_was_mounted: "{{ __datastore_mounted.source | length > 0 }}"
 
