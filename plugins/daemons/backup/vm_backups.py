@@ -33,7 +33,7 @@ CACHE_PROBE = (
 
 
 def read_support(datastores: Mapping[int, Element]) -> vm_plan.Support:
-    """Find out what can be backed up. Volatile disks are files, which one backup cannot combine with Ceph disks."""
+    """Find out what can be backed up. Volatile disks may be files, which a backup cannot mix with Ceph disks."""
     has_workaround = DRIVER.exists() and WORKAROUND in DRIVER.read_text(encoding="utf-8")
     return vm_plan.Support(not any(map(is_in_ceph, datastores.values())), has_workaround)
 
