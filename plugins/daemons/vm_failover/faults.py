@@ -5,28 +5,53 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection, Mapping
+
 from ...module_utils._placement.scheduler import Guest, Node
-from .agent.protocol import CEPH, SHARE
-from .state import ON, ClusterState
+from .agent.protocol import CEPH, SHARE, STALL_S, Report
+from .state import BLOCKLISTED, BLOCKLISTING, ON, ClusterState
 
 # Seconds of errors after which the root disk counts as dead.
 DISK_TIMEOUT_S = 30.0
-# Seconds without storage after which a node has lost it. GlusterFS stalls for 42 s when a server fails.
+# Seconds without any completed I/O after which a node has lost it. GlusterFS stalls for 42 s when a server fails.
 STORAGE_TIMEOUT_S = 60.0
 # After an outage for all, nodes reconnect minutes apart, because TCP and NFS back off.
 STORAGE_RECOVERY_S = 300.0
 STORAGE_NAMES = {SHARE: "the shared storage", CEPH: "Ceph"}
 
 
+def has_lost(name: str, kind: str, reports: Mapping[str, Report], timeout: float = STORAGE_TIMEOUT_S) -> bool:
+    """Return whether a node completes no I/O on a kind of storage, while the checks of all other nodes succeed."""
+    outage = reports[name].outage(kind) if name in reports else 0.0
+    if outage < timeout:
+        return False
+    uptime = min((one.storage.get(kind, 0.0) for other, one in reports.items() if other != name), default=0.0)
+    # Ceph pauses for all nodes when a host with OSDs is cut off. A client reconnects within the length of that pause.
+    recovery = timeout + max(outage - uptime, 0.0) if kind == CEPH else outage
+    return uptime >= min(recovery, STORAGE_RECOVERY_S)
+
+
 def lost_storage(node: Node, state: ClusterState) -> list[str]:
     """Return the kinds of storage that a node has lost while all other nodes have them."""
-    report = state.reports.get(node.name)
-    found = []
-    for kind, seconds in report.storage.items() if report else ():
-        if -seconds >= STORAGE_TIMEOUT_S:
-            others = [one.storage.get(kind, 0.0) for name, one in state.reports.items() if name != node.name]
-            if others and min(others) >= min(-seconds, STORAGE_RECOVERY_S):
-                found.append(kind)
+    return [kind for kind in STORAGE_NAMES if has_lost(node.name, kind, state.reports)]
+
+
+def find_isolated(
+    marks: Mapping[str, str],
+    reports: Mapping[str, Report],
+    last_reports: Mapping[str, Report],
+    unresponsive: Collection[str],
+) -> dict[str, float]:
+    """Return the nodes that respond, but are blocklisted for lost storage, with the seconds for which they lack Ceph.
+
+    The manager treats them as unresponsive until they reach Ceph, because their libvirt may hang with the storage.
+    """
+    found = {}
+    for name, mark in marks.items():
+        report = last_reports.get(name, Report())
+        if mark in (BLOCKLISTING, BLOCKLISTED) and name not in unresponsive and report.storage.get(CEPH, 0.0) < 0:
+            if report.held or (mark == BLOCKLISTING and has_lost(name, CEPH, reports)):
+                found[name] = -report.storage[CEPH]
     return found
 
 
@@ -40,13 +65,19 @@ def describe_fault(node: Node, state: ClusterState) -> str:
     """Return what is wrong with a node that responds, as a predicate; empty if nothing is."""
     if has_dead_disk(node, state):
         return "cannot write to its root disk"
-    return " and ".join(f"has lost {STORAGE_NAMES.get(kind, kind)}" for kind in lost_storage(node, state))
+    return " and ".join(f"has lost {STORAGE_NAMES[kind]}" for kind in lost_storage(node, state))
 
 
 def has_disks_on(guest: Guest, kinds: list[str], state: ClusterState) -> bool:
     """Return whether a running VM cannot work without some kinds of storage."""
     on_share = guest.has_other_disks and guest.datastore in state.shared
-    return (SHARE in kinds and on_share) or (CEPH in kinds and bool(guest.images))
+    return (SHARE in kinds and on_share) or (CEPH in kinds and state.has_disks_in_ceph(guest))
+
+
+def list_outages(node: Node, state: ClusterState) -> list[str]:
+    """Return the kinds of storage on which a node has completed no I/O for so long that VMs hang."""
+    report = state.reports.get(node.name)
+    return [kind for kind in STORAGE_NAMES if report and report.outage(kind) >= STALL_S]
 
 
 def _list_needed_storage(guest: Guest) -> tuple[str, ...]:

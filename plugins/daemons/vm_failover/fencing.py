@@ -9,8 +9,9 @@ Progress is stored in host attributes in the zone, so a new leader continues whe
 from __future__ import annotations
 
 from ...module_utils._placement.scheduler import ACTIVE, MOVES, Guest, Node
+from .agent.protocol import CEPH
 from .desired import FAILED, failover_enabled, find_copy, is_managed, is_resumed, is_up, should_run
-from .faults import accepts_vms, describe_fault, has_dead_disk, has_disks_on, lost_storage
+from .faults import STORAGE_TIMEOUT_S, accepts_vms, describe_fault, has_dead_disk, has_disks_on, lost_storage
 from .moves import Planner, count_movable, evacuate, find_blocker, is_stuck
 from .state import (
     BLOCKLISTED,
@@ -155,8 +156,11 @@ def _fence(node: Node, state: ClusterState, policy: Policy) -> Decision:
     if node.name in state.bmcs:
         return perform(Step(Action.FENCE, node, message=f"{failure}: fencing it through its BMC"))
     # Blocklisting is faster than the watchdog, but stops neither a VM nor its writes outside Ceph.
-    if state.ceph and unresponsive and not (lease and any(map(state.has_disks_outside_ceph, own))):
-        return perform(Step(Action.BLOCKLIST, node, message=f"{failure}: blocklisting it in Ceph"))
+    covered = [guest for guest in own if not state.has_disks_outside_ceph(guest)]
+    helps = unresponsive or (CEPH in lost_storage(node, state) and count_movable(node, covered, state, policy) > 0)
+    if state.ceph and helps and not (lease and covered != own):
+        message = f"{failure}: blocklisting it in Ceph"
+        return perform(Step(Action.BLOCKLIST, node, freeze=not unresponsive, message=message))
     if lease and not lease.revoked:
         return perform(Step(Action.REVOKE, node, message=f"{failure}: revoking its watchdog lease"))
     if lease and not lease.expired:
@@ -180,7 +184,10 @@ def recover(node: Node, state: ClusterState, policy: Policy, planner: Planner) -
         return Decision()
     if mark == BLOCKLISTING:
         again = Action.FENCE if node.name in state.bmcs else Action.BLOCKLIST
-        return perform(Step(again if unresponsive else Action.UNBLOCK, node))
+        # A stale VM on a node that still has its network would answer for the IP address of its successor.
+        freeze = node.name in state.isolated and not state.last_reports[node.name].held
+        waits = [f"{node.name} has lost Ceph: waiting for nebula-vm-guard to freeze its VMs"] if freeze else []
+        return perform(Step(again if unresponsive else Action.UNBLOCK, node, freeze=freeze)) + notify(*waits)
     if mark == ON:
         return _finish_recovery(node, state)
     waiting, wanted = state.waiting.get(node.name, ()), _wanted(node, state)
@@ -197,6 +204,8 @@ def recover(node: Node, state: ClusterState, policy: Policy, planner: Planner) -
     if mark == BLOCKLISTED and node.name in state.untried & state.confirmed and not _is_left_to_boot(node, state):
         # The power-off that ran beside the blocklisting has ended with its leader, and may have left the node off.
         return found + perform(Step(Action.FENCE, node, message=f"{node.name} is blocklisted: trying its BMC"))
+    if mark == BLOCKLISTED and node.name in state.isolated:
+        return found + notify(f"{node.name} has lost Ceph, and stays blocklisted until it reaches Ceph again")
     if mark == BLOCKLISTED:
         return found + notify(f"{node.name} is unresponsive and stays blocklisted in Ceph until it returns")
     waiting += tuple(guest.id for guest in wanted if failover_enabled(guest, policy) and guest.id not in waiting)
@@ -204,7 +213,7 @@ def recover(node: Node, state: ClusterState, policy: Policy, planner: Planner) -
 
 
 def _may_move_soon(node: Node, state: ClusterState, policy: Policy) -> bool:
-    """Return whether more VMs may move soon: one is busy or blocked, or a target node has just missed a ping."""
+    """Return whether more VMs may move soon: one is busy or blocked, or a target node is briefly unavailable."""
     own = state.guests_by_node[node.id]
     busy = any(
         (guest.vm_state == ACTIVE and not is_up(guest) and guest.state not in FAILED)
@@ -215,7 +224,10 @@ def _may_move_soon(node: Node, state: ClusterState, policy: Policy) -> bool:
     # A migrating VM is listed on its target, and returns to its source when the migration fails.
     returning = any(guest.before == node.id and guest.state in MOVES for guest in state.guests)
     missed = bool(own) and _unfenced(state, policy) != suspects(state, policy)
-    return (busy or returning or missed) and state.unresponsive[node.name] < START_TIMEOUT_S
+    # Storage that the failed node has helped to serve pauses for the others.
+    outages = (report.outage(kind) for report in state.reports.values() for kind in report.storage)
+    paused = bool(own) and any(0 < seconds < STORAGE_TIMEOUT_S for seconds in outages)
+    return (busy or returning or missed or paused) and state.unresponsive[node.name] < START_TIMEOUT_S
 
 
 def _finish_recovery(node: Node, state: ClusterState) -> Decision:

@@ -38,6 +38,10 @@ CLEANUP_S = 90.0
 REFRESH_S = 60.0
 PROCESSES = Path("/proc")
 STOPPED = "T"
+# The leader creates FENCED on a node that it has blocklisted for lost storage, and that cannot read the blocklist.
+# The guard confirms with HELD that the VMs are frozen, and removes both once the node is no longer blocklisted.
+FENCED = Path("/run/nebula-vm-guard/fenced")
+HELD = FENCED.with_name("held")
 
 
 class Access(Enum):
@@ -160,9 +164,15 @@ class Guard:
         if connected:
             self._last_contact = now
         cut_off = now - self._last_contact >= self._timeout
-        if cut_off or stalled or self._holding:
+        if fenced := FENCED.exists():
+            set_frozen(list(find_vms()), True, "The leader has fenced this node")
+            HELD.touch()
+        if cut_off or stalled or fenced or self._holding:
             access = self._probe.access()
-            self._holding = self._must_hold(access, connected)
+            self._holding = self._must_hold(access, connected) or (fenced and access is not Access.ALLOWED)
+            if fenced and not self._holding:
+                HELD.unlink()
+                FENCED.unlink()
             set_frozen(list(find_vms()), self._holding, access.value)
         if connected and now - self._last_refresh >= REFRESH_S:
             self._probe.refresh()
@@ -189,7 +199,7 @@ def release(probe: CephProbe) -> None:
     at_risk = [vm for vm in vms if vm.frozen and may_use_ceph(vm)]
     if at_risk:
         probe.refresh()
-        if probe.read_blocklist(TIMEOUT_S) is Access.BLOCKLISTED:
+        if FENCED.exists() or probe.read_blocklist(TIMEOUT_S) is Access.BLOCKLISTED:
             names = ", ".join(sorted(vm.name for vm in at_risk))
             log(f"{Access.BLOCKLISTED.value}: not resuming {names}, which may be running elsewhere.", WARNING)
             vms = [vm for vm in vms if vm not in at_risk]

@@ -53,9 +53,9 @@ def follow(config: Config, oned: Client) -> None:
 
 
 def find_indispensable(config: Config, oned: Client) -> frozenset[str]:
-    """Return the front-ends without which the zone has no quorum, as seen from the leader."""
-    followers = (name for name, status in read_peers(config, oned).items() if status.state is ServerState.FOLLOWER)
-    working = {config.name, *followers}
+    """Return the front-ends without which the zone has no quorum, as seen from one that works."""
+    serving = (ServerState.FOLLOWER, ServerState.LEADER)
+    working = {config.name, *(name for name, status in read_peers(config, oned).items() if status.state in serving)}
     return frozenset(() if 2 * (len(working) - 1) > len(config.frontends) + 1 else working)
 
 

@@ -10,13 +10,14 @@ import threading
 import time
 from collections.abc import Callable, Mapping
 from concurrent.futures import Future, ThreadPoolExecutor
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import partial
 
 from . import background
 from .agent.protocol import Order, ProtocolError, Report
 from .agents import KEY_RETRY_S, SSH_PORT, Agents, Reply, probe_port
 from .config import Config
+from .faults import find_isolated
 from .ping import find_reachable
 
 INTERVAL_S = 1.0
@@ -68,6 +69,19 @@ class Observation:
     last_reports: Mapping[str, Report] = field(default_factory=dict)
     # When each current report was requested.
     requested: Mapping[str, float] = field(default_factory=dict)
+    # The nodes that count as unresponsive only because they are blocklisted for lost storage.
+    isolated: frozenset[str] = frozenset()
+
+    def isolate(self, marks: Mapping[str, str]) -> Observation:
+        """Count the nodes as unresponsive that are blocklisted for lost storage."""
+        found = find_isolated(marks, self.reports, self.last_reports, self.unresponsive)
+        return replace(
+            self,
+            unresponsive={**self.unresponsive, **found},
+            reports={name: report for name, report in self.reports.items() if name not in found},
+            requested={name: when for name, when in self.requested.items() if name not in found},
+            isolated=frozenset(found),
+        )
 
 
 class Monitor:

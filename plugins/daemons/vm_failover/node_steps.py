@@ -21,6 +21,7 @@ from .addresses import AddressBook
 from .ceph import Ceph, CephError
 from .config import Config
 from .fencing import manual_fencing_hint
+from .guard import FENCED
 from .hosts import EMPTY_POOL, HostPool
 from .monitor import Monitor
 from .node_tasks import Kind, NodeTasks, Script
@@ -183,7 +184,7 @@ class NodeSteps:
         elif step.action is Action.EXPIRE:
             self._mark_off(node, "reset by its watchdog")
         elif step.action is Action.BLOCKLIST:
-            self._tasks.start(node.name, Kind.BLOCKLIST, self._report_errors(step, self._blocklist(node)))
+            self._tasks.start(node.name, Kind.BLOCKLIST, self._report_errors(step, self._blocklist(node, step.freeze)))
         elif step.action in RELEASES:
             self._tasks.start(node.name, Kind.RELEASE, self._report_errors(step, self._release(step)))
         elif step.action is Action.FORCE_PROBE:
@@ -303,7 +304,7 @@ class NodeSteps:
             self.book.refresh(self.book.hosts - {node.name, *self._unresponsive}, ceph)
         return self.book.exclusive_to(node.name)
 
-    def _blocklist(self, node: Node) -> Script:
+    def _blocklist(self, node: Node, freeze: bool) -> Script:
         """Blocklist a node's own addresses in Ceph."""
         if (ceph := self._config.ceph) is None:
             return
@@ -313,7 +314,10 @@ class NodeSteps:
         # Record the addresses first, so that a new leader can finish or undo the blocklisting.
         if self._mark_unless_off(node, BLOCKLISTING, addresses):
             yield partial(ceph.add_to_blocklist, addresses)
-            if self._mark_unless_off(node, BLOCKLISTED, addresses):
+            if freeze:
+                if not (yield partial(ssh.succeeds, node.name, f"touch {FENCED}")):
+                    raise CephError("its VMs cannot be frozen, because its sshd or nebula-vm-guard does not work")
+            elif self._mark_unless_off(node, BLOCKLISTED, addresses):
                 self._record_fencing(node, "blocklisted in Ceph")
 
     def _mark_unless_off(self, node: Node, value: str, addresses: Sequence[str]) -> bool:

@@ -66,6 +66,7 @@ class Observer:
         load = needs_monitoring(entry.guest for entry in self._vms.entries.values())
         monitoring = self._oned.call("one.hostpool.monitoring", 0) if load else ""
         self.pool = HostPool.read(self._oned, self._clusters, monitoring)
+        seen = seen.isolate(self.pool.marks)
         if not full:
             self._vms.update(self._watched | self._find_changed(seen))
         self.pause = pause
@@ -142,6 +143,7 @@ class Observer:
             unresponsive=seen.unresponsive,
             hung=frozenset(vm for vm, one in entries.items() if one.guest.state == UNKNOWN and unchanged[vm] >= HUNG_S),
             frozen=seen.hung,
+            isolated=seen.isolated,
             bmcs=frozenset(self._config.bmcs),
             ceph=self._config.ceph is not None,
             cephfs=self._config.cephfs,

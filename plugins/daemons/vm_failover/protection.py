@@ -13,6 +13,7 @@ from ...module_utils._placement.scheduler import (
     ACTIVE,
     BOUND,
     CAPACITY,
+    MOVES,
     REQUIREMENTS,
     Conflict,
     Guest,
@@ -20,8 +21,9 @@ from ...module_utils._placement.scheduler import (
     Plan,
     find_conflicts,
 )
+from .agent.protocol import DISK_FAULTS, MEDIUM, PAUSED, STALLED
 from .desired import FAILED, FAILOVER_ATTRIBUTE, SHUTDOWN_POWEROFF, failover_enabled, should_run
-from .faults import STORAGE_NAMES, describe_fault, has_dead_disk, has_disks_on, lost_storage
+from .faults import STORAGE_NAMES, describe_fault, has_dead_disk, has_disks_on, list_outages, lost_storage
 from .fencing import suspects
 from .moves import Planner
 from .rules import decide
@@ -69,7 +71,7 @@ def evaluate(state: ClusterState, policy: Policy, setup: Setup) -> Protection:
         up = [guest for guest in own if guest.id not in down and _counts(guest, state)]
         movable = [one for one in up if _is_managed(one, policy) and one.datastore in state.shared]
         failure = _Failure(node, state, policy, setup, Planner(state).place(node, movable), failed)
-        vms += [failure.assess(guest) for guest in up]
+        vms += [_check_disks(guest, state, policy) or failure.assess(guest) for guest in up]
         vms += [_describe_down(guest, down[guest.id], state, policy) for guest in own if guest.id in down]
     return Protection(
         sorted(vms, key=lambda vm: vm.id),
@@ -108,7 +110,9 @@ def _find_down(state: ClusterState, policy: Policy) -> dict[int, str]:
 
 def _describe_down(guest: Guest, reason: str, state: ClusterState, policy: Policy) -> VmStatus:
     node, managed = state.nodes_by_id[guest.node], _is_managed(guest, policy)
-    if node.name in state.unresponsive:
+    if node.name in state.isolated:
+        cause, remedy = "node_fault", f"Repair the connection of {node.name} to Ceph."
+    elif node.name in state.unresponsive:
         cause, remedy = "node_failed", f"Bring {node.name} back."
         if managed and state.marks.get(node.name) is None:
             remedy += (
@@ -126,6 +130,30 @@ def _describe_down(guest: Guest, reason: str, state: ClusterState, policy: Polic
     return VmStatus(guest.id, guest.name, node.name, DOWN, cause, reason, remedy, managed)
 
 
+def _check_disks(guest: Guest, state: ClusterState, policy: Policy) -> VmStatus | None:
+    """Return a running VM as down if its disks do not work. The manager leaves it running: it may still serve."""
+    node = state.nodes_by_id[guest.node]
+    fault, managed = _get_disk_fault(guest, state), _is_managed(guest, policy)
+    outages = [STORAGE_NAMES[kind] for kind in list_outages(node, state) if has_disks_on(guest, [kind], state)]
+    if outages or fault == STALLED:
+        reason = f"waits for {' and '.join(outages)}, where {node.name} completes no I/O" if outages else ""
+        remedy = f"Repair the storage, or the connection of {node.name} to it. The VM then continues."
+        return VmStatus(guest.id, guest.name, node.name, DOWN, "disks", reason or DISK_FAULTS[fault], remedy, managed)
+    if fault not in DISK_FAULTS or fault == MEDIUM:
+        return None
+    restart = f"onevm poweroff --hard {guest.id}, and once the VM is off: onevm resume {guest.id}"
+    if fault == PAUSED:
+        remedy = f"Free space on the storage, or repair it. If the VM stays paused, run: {restart}"
+    else:
+        remedy = f"When the storage works, run: {restart}"
+    return VmStatus(guest.id, guest.name, node.name, DOWN, "disks", DISK_FAULTS[fault], remedy, managed)
+
+
+def _get_disk_fault(guest: Guest, state: ClusterState) -> str:
+    report = state.reports.get(state.nodes_by_id[guest.node].name)
+    return report.disk_faults.get(str(guest.id), "") if report and guest.id in report.running else ""
+
+
 @dataclass(frozen=True)
 class _Failure:
     """The assumed failure of one node, with the plan for its VMs and the nodes that already await fencing."""
@@ -141,6 +169,11 @@ class _Failure:
         """Return whether a VM would restart elsewhere, or the first obstacle."""
         fencing = self._list_fencing(guest)
         vm = VmStatus(guest.id, guest.name, self.node.name, managed=_is_managed(guest, self.policy), fencing=fencing)
+        # OpenNebula lists a migrating VM on its target, but it runs on its source until the migration ends.
+        source = self.state.nodes_by_id.get(guest.before) if guest.state in MOVES else None
+        if source and source.name in self.state.disabled:
+            reason = f"is still migrating from {source.name}, which is disabled and therefore never fenced"
+            return replace(vm, node=source.name).unprotected("disabled", reason)
         obstacle = next(self._find_own_obstacles(guest), None) or next(self._find_obstacles(guest, fencing), None)
         return vm.unprotected(*obstacle) if obstacle else vm
 
@@ -156,6 +189,8 @@ class _Failure:
     def _find_own_obstacles(self, guest: Guest) -> Iterator[tuple[str, str]]:
         if guest.id in self.state.unfinished.get(self.node.name, ()):
             yield "network", f"may lack its security groups and VLAN tags on {self.node.name}"
+        if _get_disk_fault(guest, self.state) == MEDIUM:
+            yield "medium", DISK_FAULTS[MEDIUM]
         if not failover_enabled(guest, self.policy):
             setting = FAILOVER_ATTRIBUTE if guest.user_template.get(FAILOVER_ATTRIBUTE) else "vm_failover_default"
             yield "opted_out", f"has failover disabled ({setting})"
@@ -179,6 +214,8 @@ class _Failure:
             yield "no_agent", f"runs on {name}, whose agent does not respond"
         if not self.setup.witness:
             yield "no_witness", "needs a second front-end to confirm the failure of its node"
+        if name in state.indispensable:
+            yield "quorum", f"runs on {name}, without which the front-ends have no quorum and cannot fence"
         # A pause disarms the watchdogs.
         if not fencing and not (state.paused and self.setup.watchdog):
             ceph = "has disks outside Ceph and " if state.ceph else ""
@@ -204,13 +241,15 @@ def _is_armed(name: str, state: ClusterState) -> bool:
 def _check_node(node: Node, state: ClusterState, setup: Setup) -> Iterator[NodeProblem]:
     name, report = node.name, state.reports.get(node.name)
     if report is None:
-        if name not in state.unresponsive:
+        if name in state.isolated:
+            yield NodeProblem(name, "storage", f"{name} has lost Ceph, and is blocklisted until it reaches Ceph again")
+        elif name not in state.unresponsive:
             yield NodeProblem(name, "agent", f"{name} is reachable, but its VM agent does not respond")
         return
     if has_dead_disk(node, state):
         yield NodeProblem(name, "disk", f"{name} cannot write to its root disk")
     for kind in lost_storage(node, state):
-        yield NodeProblem(name, "storage", f"{name} has lost {STORAGE_NAMES.get(kind, kind)}, unlike the other nodes")
+        yield NodeProblem(name, "storage", f"{name} has lost {STORAGE_NAMES[kind]}, unlike the other nodes")
     if setup.watchdog and not state.paused and not _is_armed(name, state):
         why = report.watchdog_error.rstrip(".") or "the zone records no valid lease"
         yield NodeProblem(name, "watchdog", f"The watchdog of {name} is not armed: {why}", report.watchdog_error)

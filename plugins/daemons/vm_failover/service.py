@@ -100,7 +100,7 @@ class HaManager:
         threading.Thread(target=self._leases.run, daemon=True).start()
         if self._config.ceph:
             threading.Thread(target=self._nodes.book.poll_forever, args=(self._config.ceph,), daemon=True).start()
-            if self._config.own_ceph and not self._config.policy.reports:
+            if not self._config.policy.reports:
                 step_down = StepDown(self._config, self._config.ceph, self._nodes.book, lambda: self._oned.session)
                 threading.Thread(target=step_down.run, daemon=True).start()
         while True:
@@ -168,7 +168,7 @@ class HaManager:
             log("The timed pause has expired: resuming HA.", NOTICE)
             pause.set_pause(self._oned, "")
         faulty = [node.name for node in state.nodes if describe_fault(node, state)]
-        self._nodes.update(self._observer.pool, seen.unresponsive, faulty)
+        self._nodes.update(self._observer.pool, state.unresponsive, faulty)
         self._nodes.spare(self._config.bmcs if state.paused else {*state.disabled, *state.reports.keys() - faulty})
         if state.marks != self._marks:
             self._marks, self._fast_until = state.marks, now + FAST_S

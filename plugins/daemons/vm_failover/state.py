@@ -87,6 +87,8 @@ class Step:
     target: Node | None = None
     waiting: tuple[int, ...] = ()
     stay: tuple[int, ...] = ()
+    # BLOCKLIST then has the node's guard freeze the VMs, and leaves the node marked BLOCKLISTING.
+    freeze: bool = False
     # For the journal.
     message: str = ""
 
@@ -177,6 +179,8 @@ class ClusterState:
     indispensable: frozenset[str] = frozenset()
     # Unresponsive nodes whose kernel still accepts connections.
     frozen: frozenset[str] = frozenset()
+    # Nodes that count as unresponsive only because they are blocklisted for lost storage.
+    isolated: frozenset[str] = frozenset()
     # VMs that a user has tried to stop under this leader, and that have not been seen to run since.
     stops: frozenset[int] = frozenset()
     # VMs that have been in their state since this leader first read them.

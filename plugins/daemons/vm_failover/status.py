@@ -18,6 +18,7 @@ from .agent.protocol import Report
 from .agents import SSH_PORT, Agents, Reply, probe_port
 from .config import Config
 from .desired import is_up
+from .leader import find_indispensable
 from .monitor import Observation
 from .observer import Observer
 from .ping import find_reachable
@@ -48,7 +49,9 @@ def read_state(config: Config, oned: Client) -> ClusterState:
     reports = dict(state.reports)
     for name, report in agents.query_all(doubted).items():
         reports[name] = replace(report, running=report.running | reports[name].running)
-    return replace(state, reports=reports, last_reports=reports, unchanged={}, unverified=frozenset())
+    state = replace(state, indispensable=find_indispensable(config, oned) if config.frontends else frozenset())
+    last_reports = {**state.last_reports, **reports}
+    return replace(state, reports=reports, last_reports=last_reports, unchanged={}, unverified=frozenset())
 
 
 def observe(config: Config, agents: Agents) -> Observation:

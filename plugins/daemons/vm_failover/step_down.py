@@ -1,10 +1,9 @@
 # Copyright: Nebula HA contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Give up the leadership of a front-end that is blocklisted in the cloud's own Ceph.
+"""Give up the leadership of a front-end whose own node has lost Ceph, or that is blocklisted in the cloud's own Ceph.
 
-Such a leader can neither copy images nor check a VM's disks for other writers. The HA manager normally removes the
-entry within seconds of the host's return, so this applies only if that fails or somebody else added the entry.
+Such a leader can neither blocklist a node, nor copy images, nor check a VM's disks for other writers.
 """
 
 from __future__ import annotations
@@ -16,19 +15,25 @@ import time
 from collections.abc import Callable, Collection, Mapping
 from contextlib import suppress
 
-from ...module_utils._api.client import Client
+from ...module_utils._api.client import CallError, Client
 from ...module_utils._api.model import ServerState
 from ...module_utils._fencing.ceph_blocklist import Blocklist
 from ..journal import WARNING, log
 from . import leader
 from .addresses import LOCAL, AddressBook
+from .agent.protocol import CEPH
+from .agents import Agents
 from .ceph import Ceph, CephError
 from .config import Config
+from .faults import STORAGE_TIMEOUT_S, has_lost
+from .pause import read_pause
 
 POLL_S = 10.0
 # The number of polls in a row that must find the entry.
 POLLS = 3
 CALL_TIMEOUT_S = 2.0
+# Shorter than the timeout for fencing by a poll and an election, so that the next leader does the fencing.
+LOST_S = STORAGE_TIMEOUT_S - POLL_S - 5.0
 
 
 def should_step_down(
@@ -48,10 +53,11 @@ def kill_oned() -> None:
 
 
 class StepDown:
-    """Watch the blocklist while this front-end leads."""
+    """Watch this host's access to Ceph while this front-end leads."""
 
     def __init__(self, config: Config, ceph: Ceph, book: AddressBook, get_session: Callable[[], str]) -> None:
         self._config, self._ceph, self._book, self._get_session = config, ceph, book, get_session
+        self._agents = Agents(config)
         self._count = 0
 
     def run(self) -> None:
@@ -62,11 +68,29 @@ class StepDown:
 
     def poll(self) -> None:
         """Check once, and step down if it is time."""
-        self._count = self._count + 1 if self._config.leads.exists() and self._is_due() else 0
+        leads = self._config.leads.exists()
+        if leads and self._has_lost_ceph():
+            log("This host alone has lost Ceph: restarting oned, so that another front-end leads.", WARNING)
+            kill_oned()
+            return
+        self._count = self._count + 1 if leads and self._config.own_ceph and self._is_due() else 0
         if self._count >= POLLS:
             self._count = 0
             log("This front-end is blocklisted in Ceph: restarting oned, so that another one leads.", WARNING)
             kill_oned()
+
+    def _has_lost_ceph(self) -> bool:
+        config = self._config
+        own = self._agents.query(config.name) if config.name in config.addresses else None
+        if own is None or own.outage(CEPH) < LOST_S:
+            return False
+        if not has_lost(config.name, CEPH, self._agents.query_all(config.addresses), LOST_S):
+            return False
+        oned = Client(config.endpoint, self._get_session(), CALL_TIMEOUT_S)
+        try:
+            return not read_pause(oned) and not leader.find_indispensable(config, oned)
+        except CallError:
+            return False
 
     def _is_due(self) -> bool:
         def addresses(name: str) -> set[str]:

@@ -19,6 +19,7 @@ STORAGE = "storage"
 # The remedy for each cause of an unprotected VM.
 REMEDIES = {
     "network": "On a front-end, with the VM's ID: sudo -u oneadmin nebula-vm-failover finish-network ID",
+    "medium": "Restart the VM when convenient: onevm poweroff ID, then onevm resume ID",
     "opted_out": "To protect a VM, set NEBULA_HA_FAILOVER=YES in its user template (onevm update).",
     "report": "Set vm_failover_mode to act, and run nebula.ha.site.",
     "local_disks": "Recreate the VM in a system datastore on shared storage or Ceph.",
@@ -30,6 +31,7 @@ REMEDIES = {
     "disabled": "Migrate the VM, or enable its node (onehost enable).",
     "no_agent": "On the node: systemctl status nebula-vm-agent",
     "no_witness": "Add two more front-ends, and run nebula.ha.site.",
+    "quorum": "Repair the front-ends that are down.",
     "no_fencing": "Give the node a working BMC (vm_failover_bmc) or watchdog (vm_failover_watchdog).",
     "group": "Add a node, or remove NEBULA_HA_STRICT from the VM group.",
     "capacity": "Add a node or stop other VMs. NEBULA_HA_PRIORITY decides which VMs run.",
@@ -38,7 +40,9 @@ REMEDIES = {
     "paused": "On a front-end: sudo -u oneadmin nebula-vm-failover resume",
 }
 # Causes in the VM itself, which say nothing about whether the cloud tolerates the failure of its node.
-OWN_CAUSES = frozenset({"network", "opted_out", "local_disks", "bound", "requirements", "cluster", "local_state"})
+OWN_CAUSES = frozenset(
+    {"network", "medium", "opted_out", "local_disks", "bound", "requirements", "cluster", "local_state"}
+)
 # The number of names that a line for the terminal lists.
 NAMED = 5
 

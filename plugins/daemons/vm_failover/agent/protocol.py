@@ -22,8 +22,19 @@ STATE_DIRECTORY = "/var/lib/nebula-vm-agent"
 # Each agent creates its own key, which front-ends read over SSH.
 KEY_FILE = f"{STATE_DIRECTORY}/key"
 MAX_LINE = 65536
-# The kinds of storage in a report.
-SHARE, CEPH = "share", "ceph"
+# The kinds of storage in a report. Earlier agents report "ceph", which shows only that a monitor is reachable.
+SHARE, CEPH = "share", "rados"
+# Seconds without any completed I/O after which a VM's disks count as stalled.
+STALL_S = 30.0
+# The faults of a VM's disks, each with the predicate of a sentence about the VM.
+DISCONNECTED, PAUSED, ERRORS, STALLED, MEDIUM = "disconnected", "paused", "errors", "stalled", "medium"
+DISK_FAULTS = {
+    DISCONNECTED: "has a disk on a mount that has failed since the VM started",
+    PAUSED: "is paused after an I/O error",
+    ERRORS: "gets I/O errors from a disk",
+    STALLED: "has a disk whose storage completes no I/O",
+    MEDIUM: "can no longer read a read-only disk, such as its context CD",
+}
 
 
 class ProtocolError(Exception):
@@ -45,8 +56,14 @@ class Report:
     shutting_down: bool = False
     # Seconds for which writes to the root disk have been failing.
     disk_failed: float = 0.0
-    # Seconds for which each kind of storage has worked; negative while it does not.
+    # Seconds for which the check of each kind of storage has succeeded; negative while it does not.
     storage: Mapping[str, float] = field(default_factory=dict)
+    # Seconds since there was last a sign that a storage whose check fails is only slow.
+    progress: Mapping[str, float] = field(default_factory=dict)
+    # The fault of each VM that has one of DISK_FAULTS, by its ID.
+    disk_faults: Mapping[str, str] = field(default_factory=dict)
+    # Whether the guard has frozen the VMs because the leader is fencing this node.
+    held: bool = False
     # The watchdog lease that the zone should record, if any, and the watchdog's timeout in seconds.
     lease: str = ""
     watchdog_timeout: int = 0
@@ -55,6 +72,11 @@ class Report:
     def lacks(self, vm: int) -> bool:
         """Return whether a VM certainly does not run on the node."""
         return self.settled and vm not in self.running
+
+    def outage(self, kind: str) -> float:
+        """Return the seconds for which a kind of storage has completed no I/O at all; 0 while its check succeeds."""
+        seconds = max(-self.storage.get(kind, 0.0), 0.0)
+        return min(seconds, self.progress.get(kind, seconds))
 
 
 @dataclass(frozen=True)

@@ -11,6 +11,7 @@ import resource
 import secrets
 import signal
 import socket
+import subprocess
 import threading
 import time
 from collections.abc import Callable
@@ -23,7 +24,9 @@ from pathlib import Path
 from ...journal import ERROR, WARNING, log
 from ...systemd import Systemd
 from ..config import Config
-from . import checks, protocol
+from ..faults import STORAGE_NAMES
+from ..guard import HELD
+from . import checks, disks, protocol
 from .domains import Domains, system_is_stopping
 from .files import write_durably
 from .firmware import FirmwareCopier
@@ -34,6 +37,8 @@ from .watchdog import Watchdog
 TICK_S = 0.5
 DISK_CHECK_S = 5.0
 IDLE_TIMEOUT_S = 10.0
+# A node that no front-end has asked for this long was probably cut off. An election takes less.
+CUT_OFF_S = 30.0
 MAX_CONNECTIONS = 32
 # The kernel goes on accepting this many connections for a hung node, which tells the leader that it is not merely off.
 BACKLOG = 4096
@@ -76,34 +81,60 @@ class Agent:
         self._key = read_key(directory / Path(protocol.KEY_FILE).name)
         self._domains = Domains(directory / "vms.json")
         self._disk = checks.DiskCheck(directory / "alive")
-        self._storage = {}
+        self._share = checks.SharedStorage(Path(config.share), config.name)
+        self._storage: dict[str, checks.StorageCheck] = {}
         if config.share:
-            self._storage[SHARE] = checks.StorageCheck(
-                partial(checks.shared_storage_works, Path(config.share), config.name)
-            )
+            self._storage[SHARE] = checks.StorageCheck(STORAGE_NAMES[SHARE], self._share.works)
         if config.ceph:
-            self._storage[CEPH] = checks.StorageCheck(partial(checks.ceph_works, config.ceph))
+            self._storage[CEPH] = checks.StorageCheck(STORAGE_NAMES[CEPH], partial(checks.ceph_works, config.ceph))
+        self._disks = disks.DiskMonitor(config.share, self._storage)
         lease = StorageLease(Path(config.share), config.name, "")
         self._watchdog = Watchdog(directory / "watchdog.json", lease, config.watchdog)
         self._slots = threading.BoundedSemaphore(MAX_CONNECTIONS)
         self._server = socket.create_server((config.addresses[config.name], config.agent_port), backlog=BACKLOG)
         self._systemd = Systemd()
         self._shutdown_reported = False
+        self._asked = time.monotonic()
 
     def report(self) -> Report:
         """Describe the node now."""
-        storage = {kind: round(check.seconds(), 1) for kind, check in self._storage.items()}
+        if time.monotonic() - self._asked >= CUT_OFF_S:
+            # The storage's clients need longer to reconnect than the leader, so an outage counts from now.
+            for check in self._storage.values():
+                check.note_progress()
+        self._asked = time.monotonic()
+        known = {kind: check for kind, check in self._storage.items() if check.is_known}
         found = replace(
-            self._domains.describe(), clock=time.monotonic(), disk_failed=self._disk.seconds(), storage=storage
+            self._domains.describe(),
+            clock=time.monotonic(),
+            disk_failed=self._disk.seconds(),
+            storage={kind: round(check.seconds(), 1) for kind, check in known.items()},
+            progress={kind: round(check.since_progress(), 1) for kind, check in known.items()},
+            disk_faults=self._disks.faults,
+            held=HELD.exists(),
         )
         return self._watchdog.describe(found)
+
+    def watch_progress(self) -> None:
+        """Look for signs that a storage whose check fails is only slow, and log an outage."""
+        if SHARE in self._storage and self._storage[SHARE].is_failing() and self._share.has_progressed():
+            self._storage[SHARE].note_progress()
+        # The check of Ceph runs a program from the root disk, so it proves nothing while that disk is saturated.
+        if CEPH in self._storage and self._disk.is_slow():
+            self._storage[CEPH].note_progress()
+        for check in self._storage.values():
+            check.log_change()
 
     def run(self, stop: threading.Event) -> None:
         """Run until `stop` is set."""
         repeat(self._domains.update, TICK_S)
         repeat(self._disk.update, DISK_CHECK_S)
-        for check in self._storage.values():
-            repeat(check.update, checks.INTERVAL_S)
+        for kind, check in self._storage.items():
+            repeat(check.update, checks.CEPH_INTERVAL_S if kind == CEPH else checks.INTERVAL_S)
+        repeat(self.watch_progress, checks.INTERVAL_S)
+        repeat(self._disks.update, disks.INTERVAL_S)
+        repeat(self._disks.count, disks.COUNT_INTERVAL_S)
+        repeat(self._disks.listen, disks.COUNT_INTERVAL_S)
         repeat(self._watchdog.renew, 1.0)
         repeat(self._watchdog.store, TICK_S)
         repeat(FirmwareCopier().update, 1.0)
@@ -187,6 +218,8 @@ def main(config: Config) -> None:
     unlimited = resource.getrlimit(resource.RLIMIT_MEMLOCK)[0] == resource.RLIM_INFINITY
     if not unlimited or ctypes.CDLL(None).mlockall(LOCK_MEMORY):
         log("Cannot lock the agent's memory.", WARNING)
+    # Before 3.11.4, Python holds the GIL from vfork to exec, so a slow root disk would stop every thread.
+    vars(subprocess)["_USE_VFORK"] = False
     agent = Agent(config, Path(os.environ.get("STATE_DIRECTORY", protocol.STATE_DIRECTORY)))
     agent.run(stop)
     agent.close()

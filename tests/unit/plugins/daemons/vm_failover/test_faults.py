@@ -199,7 +199,7 @@ def test_a_broken_node_is_not_fenced_if_that_would_cost_the_quorum():
     ("storage", "memory", "reason"),
     [
         ({"share": -5.0}, 1, "needs the shared storage, which node2 cannot access"),
-        ({"share": 99.0, "ceph": -5.0}, 1, "needs Ceph, which node2 cannot access"),
+        ({"share": 99.0, "rados": -5.0}, 1, "needs Ceph, which node2 cannot access"),
         ({"share": -5.0}, 1 << 30, "has that capacity"),
     ],
 )

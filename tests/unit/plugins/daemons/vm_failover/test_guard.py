@@ -207,3 +207,24 @@ def test_stopping_the_vm_guard_resumes_frozen_vms_unless_the_node_is_fenced(
 def test_a_vm_whose_libraries_are_unreadable_counts_as_using_ceph(tmp_path, monkeypatch):
     monkeypatch.setattr(node_guard, "PROCESSES", tmp_path)
     assert node_guard.may_use_ceph(node_guard.Process(1, "one-1", frozen=True))
+
+
+def test_vms_stay_frozen_on_the_leaders_order_until_the_node_is_off_the_blocklist(node, guests, tmp_path, monkeypatch):
+    monkeypatch.setattr(node_guard, "FENCED", tmp_path / "fenced")
+    monkeypatch.setattr(node_guard, "HELD", tmp_path / "held")
+    guard, frozen = make_guard(), [False, False, True]
+    node.reaches, node.blocklisted = FRONTENDS, True
+    poll_guard(node, guard, 3)
+    assert (running(guests, [True] * 3), node_guard.HELD.exists()) == ([True] * 3, False)
+    node_guard.FENCED.touch()
+    poll_guard(node, guard, 3, node_guard.CLEANUP_S)
+    assert (running(guests, frozen), node_guard.HELD.exists()) == (frozen, True)
+    node_guard.release(CephProbe(Ceph("", "", "")))
+    assert running(guests, [False, True, True]) == [False, True, True], "the guard's restart resumes no VM in Ceph"
+    node.reaches = FRONTENDS | MONITORS
+    poll_guard(node, guard, 1)
+    assert running(guests, frozen) == frozen
+    node.blocklisted = False
+    poll_guard(node, guard, 1)
+    assert running(guests, [True] * 3) == [True] * 3
+    assert not node_guard.FENCED.exists() and not node_guard.HELD.exists()

@@ -130,6 +130,7 @@ def count_kills(site, ceph_hosts, monkeypatch):
     """Return a function that polls as a leader with two followers, and returns how often oned was killed."""
     kills, ceph = [], Ceph("", "", "")
     config = replace(site.config, frontends={"fe2": "192.0.2.12", "fe3": "192.0.2.13"}, virtual_ips=(VIP,))
+    config = replace(config, own_ceph=True)
     ceph_hosts.links[addresses.LOCAL] = [link("br0", "192.0.2.11/24"), link("br0", f"{VIP}/32")]
     book = addresses.AddressBook(site.directory / "book", config.frontends, config.virtual_ips)
     book.refresh(book.hosts, ceph)

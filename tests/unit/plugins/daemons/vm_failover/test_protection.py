@@ -15,6 +15,7 @@ from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agent.protocol im
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agents import Reply
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.config import Config
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.protection import Setup, evaluate
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.rules import decide
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.state import ClusterState, Lease, Policy
 from ansible_collections.nebula.ha.plugins.module_utils._health.vm_protection import summarize_protection
 from ansible_collections.nebula.ha.plugins.module_utils._placement.scheduler import (
@@ -64,6 +65,10 @@ def reporting(**first):
         (cloud(vm(tpm=True, system_driver="ceph")), "local_state"),
         (cloud(vm(uefi=True, system_driver="shared")), ""),
         (cloud(vm(), disabled=frozenset({"node0"})), "disabled"),
+        (cloud(vm(node=1, state=4, before=0), disabled=frozenset({"node0"})), "disabled"),
+        (cloud(vm(), indispensable=frozenset({"node0"})), "quorum"),
+        (cloud(vm(), reports=reporting(running={1}, disk_faults={"1": "medium"})), "medium"),
+        (cloud(vm(), reports=reporting(running={1}, disk_faults={"2": "errors"})), ""),
         (cloud(vm(), reports={}), "no_agent"),
         (cloud(vm(), **NO_BMC), "no_fencing"),
         (cloud(vm(), ceph=True, **NO_BMC), ""),
@@ -119,6 +124,30 @@ def test_down_vm_is_reported_with_its_reason(state, reason, problems):
     assert [(one.state, one.managed, reason in one.reason) for one in found.vms] == [("down", True, True)]
     assert [one.kind for one in found.nodes] == problems
     assert not evaluate(state, Policy(), SETUP).vms[0].managed
+
+
+@pytest.mark.parametrize(
+    ("report", "reason", "remedy"),
+    [
+        ({"disk_faults": {"1": "disconnected"}}, "mount that has failed", "onevm poweroff --hard 1"),
+        ({"disk_faults": {"1": "errors"}}, "I/O errors", "onevm poweroff --hard 1"),
+        ({"disk_faults": {"1": "paused"}}, "paused", "Free space"),
+        ({"disk_faults": {"1": "stalled"}}, "completes no I/O", "Repair the storage"),
+        ({"storage": {"rados": -30}}, "waits for Ceph", "Repair the storage"),
+    ],
+)
+def test_vm_whose_disks_do_not_work_is_reported_as_down_and_left_running(report, reason, remedy):
+    state = cloud(vm(images=("one/disk",)), reports=reporting(running={1}, **report))
+    (found,) = evaluate(state, ACT, SETUP).vms
+    assert (found.state, found.cause, reason in found.reason, remedy in found.remedy) == ("down", "disks", True, True)
+    assert decide(state, ACT).steps == ()
+
+
+def test_vm_on_slow_storage_that_still_completes_io_is_protected():
+    slow = reporting(running={1}, storage={"share": -600}, progress={"share": 4})
+    assert [one.state for one in evaluate(cloud(vm(has_other_disks=True), reports=slow), ACT, SETUP).vms] == [
+        "protected"
+    ]
 
 
 @pytest.mark.parametrize("changes", [{"state": 2}, {"state": 4}, {"state": 18}, {"state": 0, "vm_state": POWEROFF}])
