@@ -197,10 +197,10 @@ def run_trial(dead_bmc: bool) -> tuple[float, float, float]:
         stack.enter_context(running(sys.executable, str(installed("vm_failover", "cli")), env=environment))
         wait_until("the manager watches node0", lambda: reports.count(ADDRESSES["node0"]) >= 3)
         connect_node0(False)
-        failed = time.monotonic()
+        failed, cloud.dead = time.monotonic(), {0}
         wait_until("all VMs are ordered to start", lambda: len(cloud.ordered) >= VMS)
         connect_node0(True)
-        returned = time.monotonic()
+        returned, cloud.dead = time.monotonic(), set()
         wait_until("node0 is released", lambda: not list_domains(domains) and BLOCKLISTED not in cloud.marks[0])
         return cloud.ordered[-1] - failed, cloud.ordered[-1] - cloud.fenced, time.monotonic() - returned
 
