@@ -16,7 +16,6 @@ from .moves import Planner, count_movable, evacuate, find_blocker, is_stuck
 from .state import (
     BLOCKLISTED,
     BLOCKLISTING,
-    BOOT_TIMEOUT_S,
     ON,
     START_TIMEOUT_S,
     Action,
@@ -28,8 +27,8 @@ from .state import (
     perform,
 )
 
-# After a site-wide power failure, some nodes take this much longer to boot than others.
-BOOT_SPREAD_S = 300.0
+# After a site-wide power failure, a node may boot later than the others by this fraction of the boot timeout.
+BOOT_SPREAD = 2 / 3
 
 
 def _wanted(node: Node, state: ClusterState) -> list[Guest]:
@@ -38,7 +37,7 @@ def _wanted(node: Node, state: ClusterState) -> list[Guest]:
 
 def _needs_fencing(node: Node, state: ClusterState, policy: Policy) -> bool:
     """Return whether an unresponsive node has to be fenced, or fenced again."""
-    late = state.unresponsive[node.name] >= BOOT_TIMEOUT_S
+    late = state.unresponsive[node.name] >= policy.boot_timeout
     if node.name in state.marks and node.name not in state.back:
         # The node may have run VMs since it was released, so VMs that can move only now need new fencing.
         if state.marks[node.name] != ON or not late:
@@ -81,15 +80,15 @@ def _is_broken(node: Node, state: ClusterState, policy: Policy) -> bool:
     return stuck == running and count_movable(node, running, state, policy) > 0
 
 
-def _may_be_booting(node: Node, state: ClusterState) -> bool:
+def _may_be_booting(node: Node, state: ClusterState, policy: Policy) -> bool:
     """Return whether the leader has never heard from a node, and all nodes that respond have just booted."""
     uptimes = [report.clock for report in state.reports.values()]
-    return node.name not in state.last_reports and 0 < max(uptimes, default=0) < BOOT_SPREAD_S
+    return node.name not in state.last_reports and 0 < max(uptimes, default=0) < BOOT_SPREAD * policy.boot_timeout
 
 
-def _is_left_to_boot(node: Node, state: ClusterState) -> bool:
+def _is_left_to_boot(node: Node, state: ClusterState, policy: Policy) -> bool:
     """Return whether a node may be booting and no other node takes VMs, so that a power cycle could only do harm."""
-    if node.name in state.frozen or state.unresponsive[node.name] >= BOOT_TIMEOUT_S:
+    if node.name in state.frozen or state.unresponsive[node.name] >= policy.boot_timeout:
         return False
     return not any(other.serves and accepts_vms(other, state) for other in state.nodes)
 
@@ -127,7 +126,7 @@ def handle_failures(state: ClusterState, policy: Policy) -> Decision:
         return restores + notify(
             f"{names} are unresponsive at the same time: assuming a network failure and fencing none"
         )
-    if booting := [node.name for node in dead if _may_be_booting(node, state)]:
+    if booting := [node.name for node in dead if _may_be_booting(node, state, policy)]:
         return restores + notify(f"{', '.join(booting)} may still be booting like the other nodes: not fencing yet")
     unconfirmed = [node.name for node in dead if node.name not in state.confirmed]
     if unconfirmed:
@@ -151,7 +150,7 @@ def _fence(node: Node, state: ClusterState, policy: Policy) -> Decision:
         return notify(f"{failure}, but the zone needs that front-end for its quorum: not fencing")
     if lease and lease.expired and unresponsive:
         return perform(Step(Action.EXPIRE, node, message=f"{node.name} has been reset by its watchdog"))
-    if node.name in state.bmcs and unresponsive and _is_left_to_boot(node, state):
+    if node.name in state.bmcs and unresponsive and _is_left_to_boot(node, state, policy):
         return notify(f"{failure}, but may be booting, and no other node can take its VMs: not fencing yet")
     if node.name in state.bmcs:
         return perform(Step(Action.FENCE, node, message=f"{failure}: fencing it through its BMC"))
@@ -189,7 +188,7 @@ def recover(node: Node, state: ClusterState, policy: Policy, planner: Planner) -
         waits = [f"{node.name} has lost Ceph: waiting for nebula-vm-guard to freeze its VMs"] if freeze else []
         return perform(Step(again if unresponsive else Action.UNBLOCK, node, freeze=freeze)) + notify(*waits)
     if mark == ON:
-        return _finish_recovery(node, state)
+        return _finish_recovery(node, state, policy)
     waiting, wanted = state.waiting.get(node.name, ()), _wanted(node, state)
     if mark == BLOCKLISTED and not unresponsive:
         # VMs with disks in Ceph need a restart even if failover is disabled for them. The others can resume.
@@ -201,7 +200,11 @@ def recover(node: Node, state: ClusterState, policy: Policy, planner: Planner) -
     found = evacuate(node, state, policy, planner) if unresponsive else Decision()
     if unresponsive and (found.steps or _may_move_soon(node, state, policy)):
         return found
-    if mark == BLOCKLISTED and node.name in state.untried & state.confirmed and not _is_left_to_boot(node, state):
+    if (
+        mark == BLOCKLISTED
+        and node.name in state.untried & state.confirmed
+        and not _is_left_to_boot(node, state, policy)
+    ):
         # The power-off that ran beside the blocklisting has ended with its leader, and may have left the node off.
         return found + perform(Step(Action.FENCE, node, message=f"{node.name} is blocklisted: trying its BMC"))
     if mark == BLOCKLISTED and node.name in state.isolated:
@@ -230,10 +233,10 @@ def _may_move_soon(node: Node, state: ClusterState, policy: Policy) -> bool:
     return (busy or returning or missed or paused) and state.unresponsive[node.name] < START_TIMEOUT_S
 
 
-def _finish_recovery(node: Node, state: ClusterState) -> Decision:
+def _finish_recovery(node: Node, state: ClusterState, policy: Policy) -> Decision:
     """Finish the recovery of a node that is no longer fenced."""
     if node.name in state.unresponsive:
-        late = state.unresponsive[node.name] >= BOOT_TIMEOUT_S and node.name not in state.back
+        late = state.unresponsive[node.name] >= policy.boot_timeout and node.name not in state.back
         return notify(f"{node.name} is no longer fenced, but has not booted: check its console") if late else Decision()
     if not node.serves:
         # FORCE_PROBE would enable a node that an operator has disabled meanwhile.

@@ -19,7 +19,7 @@ FENCE_ATTRIBUTE = "NEBULA_HA_FENCED"
 OFF, BLOCKLISTING, BLOCKLISTED, ON = "off", "shuts-out", "shut-out", "on"
 # Timeout for a VM's start elsewhere. Storage may hold the failed node's locks: NFS for 90 s, GlusterFS for 40 s.
 START_TIMEOUT_S = 180
-# Timeout for a node's boot.
+# The default timeout for a node's boot.
 BOOT_TIMEOUT_S = 900
 # The user ID that stands for the manager's account before that exists. History records without a user have -1.
 NO_ACCOUNT = -2
@@ -107,6 +107,8 @@ class Policy:
     default: bool = True
     # How often a VM that keeps failing is started on one node.
     restarts: int = 3
+    # Seconds that a node gets to boot before it is fenced again.
+    boot_timeout: float = BOOT_TIMEOUT_S
 
 
 @dataclass(frozen=True)

@@ -74,6 +74,7 @@ def test_failover_settings_render_as_valid_json(own_ceph: bool) -> None:
         "vm_failover_max_failed_nodes": "1",
         "vm_failover_default": "no",
         "vm_failover_restarts": "3",
+        "vm_failover_boot_timeout_s": "1800",
         "vm_failover_shared_storage": "yes",
         "inventory_hostname": "fe1",
         "__vm_failover_watchdog": True,
@@ -93,7 +94,7 @@ def test_failover_settings_render_as_valid_json(own_ceph: bool) -> None:
     assert written["virtual_ips"] == ["192.0.2.10"]
     assert written["policy"]["reports"] is False
     assert (written["name"], written["share"], written["watchdog"]) == ("fe1", "/var/lib/one/datastores", True)
-    assert written["policy"]["restarts"] == 3
+    assert (written["policy"]["restarts"], written["policy"]["boot_timeout"]) == (3, 1800)
     assert (written.get("own_ceph"), written.get("cephfs")) == (own_ceph or None,) * 2
 
 

@@ -102,6 +102,8 @@ def test_rebooting_node_is_fenced_only_for_vms_that_should_run() -> None:
     stopping = report(failed=[1], shutting_down=True)
     assert steps(make_unresponsive(cloud(node1=stopping))) == []
     assert steps(make_unresponsive(cloud(node1=stopping), seconds=BOOT_TIMEOUT_S)) == FENCE
+    patient = replace(ACT_POLICY, boot_timeout=2 * BOOT_TIMEOUT_S)
+    assert steps(make_unresponsive(cloud(node1=stopping), seconds=BOOT_TIMEOUT_S), patient) == []
     assert steps(make_unresponsive(cloud(vm(), node1=stopping))) == FENCE
 
 
@@ -174,7 +176,9 @@ def test_vm_operation_stuck_on_a_fenced_node_is_finished_by_the_ha_manager(lcm_s
     assert steps(make_unresponsive(state, ON, seconds=BOOT_TIMEOUT_S)) == FENCE
 
 
-@pytest.mark.parametrize(("uptime", "seen", "fenced"), [(60.0, False, False), (60.0, True, True), (400.0, False, True)])
+@pytest.mark.parametrize(
+    ("uptime", "seen", "fenced"), [(590.0, False, False), (60.0, True, True), (610.0, False, True)]
+)
 def test_slowly_booting_node_is_not_fenced_right_after_a_site_power_failure(uptime, seen, fenced):
     booted = report(clock=uptime)
     state = make_unresponsive(cloud(vm(), node1=booted if seen else None, node2=booted, node3=booted))
