@@ -52,10 +52,11 @@ def follow(config: Config, oned: Client) -> None:
     oned.endpoint = endpoints[max(terms, key=terms.__getitem__)] if terms else config.endpoint
 
 
-def find_indispensable(config: Config, oned: Client) -> frozenset[str]:
+def find_indispensable(config: Config, oned: Client, timeout: float = PEER_TIMEOUT_S) -> frozenset[str]:
     """Return the front-ends without which the zone has no quorum, as seen from one that works."""
     serving = (ServerState.FOLLOWER, ServerState.LEADER)
-    working = {config.name, *(name for name, status in read_peers(config, oned).items() if status.state in serving)}
+    peers = read_peers(config, oned, timeout)
+    working = {config.name, *(name for name, status in peers.items() if status.state in serving)}
     return frozenset(() if 2 * (len(working) - 1) > len(config.frontends) + 1 else working)
 
 

@@ -25,6 +25,9 @@ from .ping import find_reachable
 from .protection import Protection, Setup, evaluate
 from .state import ClusterState
 
+# A front-end that is merely busy must not count as missing from the quorum.
+PEER_TIMEOUT_S = 5.0
+
 
 def show(config: Config, oned: Client, as_json: bool) -> int:
     """Print the protection of the VMs. The exit status is 0 whatever it is."""
@@ -42,14 +45,16 @@ def show(config: Config, oned: Client, as_json: bool) -> int:
 def read_state(config: Config, oned: Client) -> ClusterState:
     """Return the current state. Without timers, every VM and node counts as having been in its state for long."""
     agents = Agents(config)
-    state = Observer(config, oned, Account(oned)).read(observe(config, agents))
+    with ThreadPoolExecutor(1) as pool:
+        needed = pool.submit(find_indispensable, config, oned, PEER_TIMEOUT_S) if config.frontends else None
+        state = Observer(config, oned, Account(oned)).read(observe(config, agents))
     # A VM may have booted or arrived since its node reported, so it is missing only if a later report lacks it too.
     expected = ((guest.id, state.nodes_by_id[guest.node].name) for guest in state.guests if is_up(guest))
     doubted = {name for vm, name in expected if name in state.reports and vm not in state.reports[name].running}
     reports = dict(state.reports)
     for name, report in agents.query_all(doubted).items():
         reports[name] = replace(report, running=report.running | reports[name].running)
-    state = replace(state, indispensable=find_indispensable(config, oned) if config.frontends else frozenset())
+    state = replace(state, indispensable=needed.result() if needed else frozenset())
     last_reports = {**state.last_reports, **reports}
     return replace(state, reports=reports, last_reports=last_reports, unchanged={}, unverified=frozenset())
 

@@ -158,7 +158,8 @@ class DiskCheck:
 
     def update(self) -> None:
         """Check once."""
-        self._writing, errors = time.monotonic(), None
+        errors: tuple[float, float] | None = None
+        self._writing = time.monotonic()
         try:
             _write(self._path)
         except OSError as error:

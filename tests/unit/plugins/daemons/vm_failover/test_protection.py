@@ -10,13 +10,14 @@ from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover import status
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover import leader, status
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agent.protocol import Report
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agents import Reply
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.config import Config
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.protection import Setup, evaluate
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.rules import decide
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.state import ClusterState, Lease, Policy
+from ansible_collections.nebula.ha.plugins.module_utils._api.model import ServerState
 from ansible_collections.nebula.ha.plugins.module_utils._health.vm_protection import summarize_protection
 from ansible_collections.nebula.ha.plugins.module_utils._placement.scheduler import (
     POWEROFF,
@@ -162,6 +163,19 @@ def test_vm_protection_of_a_large_cloud_is_evaluated_quickly():
     found = evaluate(state, ACT, Setup(frozenset(state.reports)))
     assert time.process_time() - began < 2 * slowness()
     assert summarize_protection(found.vms) == "2000 of 2000 VMs are protected; any one node may fail."
+
+
+@pytest.mark.parametrize(
+    ("peers", "needed"),
+    [({"fe2": "LEADER", "fe3": "FOLLOWER"}, set()), ({"fe2": "LEADER"}, {"node0", "fe2"})],
+)
+def test_status_on_a_follower_finds_the_front_ends_that_the_quorum_needs(monkeypatch, peers, needed):
+    statuses = {name: SimpleNamespace(state=ServerState[role]) for name, role in peers.items()}
+    monkeypatch.setattr(leader, "read_peers", lambda *_: statuses)
+    monkeypatch.setattr(status, "observe", lambda *_: None)
+    monkeypatch.setattr(status, "Observer", lambda *_: SimpleNamespace(read=lambda _seen: cloud(vm())))
+    config = replace(CONFIG, name="node0", frontends={"fe2": "192.0.2.12", "fe3": "192.0.2.13"})
+    assert status.read_state(config, None).indispensable == needed
 
 
 def test_status_reports_a_vm_as_down_only_if_two_agent_reports_lack_it(monkeypatch, capsys):
