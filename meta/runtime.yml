@@ -8,6 +8,7 @@ action_groups:
     - datastore
     - evacuation
     - host
+    - leader_operations
     - rebalancing
     - resources
     - zone_health

@@ -20,10 +20,13 @@ description:
   - The rules of VM groups are kept where possible. Otherwise the module breaks as few as it can and warns, unless the
     group has C(NEBULA_HA_STRICT=YES).
   - If any VM cannot be migrated, the module changes nothing and reports the VM and the reason.
+  - A migration may take as long as it makes progress, which the module reads from libvirt on the source, over SSH as
+    oneadmin. One that exceeds O(stall) or O(wait) is aborted, and its VM keeps running on the source.
   - VMs that are powered off, suspended or undeployed are not moved.
   - Use M(nebula.ha.host) with O(nebula.ha.host#module:state=enabled) to enable the node again.
 extends_documentation_fragment:
   - nebula.ha.connection
+  - nebula.ha.long_wait
   - nebula.ha.attributes
 attributes:
   check_mode:
@@ -40,17 +43,36 @@ options:
     type: str
     required: true
   wait:
-    description: Timeout in seconds for each VM. VMs with much memory or with local disks take longer.
+    description: Timeout in seconds for each VM, even if its migration makes progress. V(0) is no limit.
     type: float
     default: 1800
+  stall:
+    description:
+      - Seconds for which a migration may make no progress.
+      - Sending the same memory again counts as progress for four passes, and for four more whenever auto-converge has
+        slowed the guest further.
+    type: float
+    default: 300
+    version_added: 0.7.0
+  idle:
+    description: Without a limit in O(wait), the seconds for a VM that is starting, in an operation or being prepared.
+    type: float
+    default: 3600
+    version_added: 0.7.0
+  enable:
+    description: Whether O(state=cancelled) enables the node.
+    type: bool
+    default: true
+    version_added: 0.7.0
   state:
     description:
       - V(evacuated) disables the node and migrates its VMs.
       - V(returned) live-migrates the VMs that O(remember) recorded back to the node, which must be enabled, and clears
         the record. It skips VMs that are stopped, deleted, locked or busy, that were moved again, that no longer fit,
         whose return would break a rule of their VM group, or whose migration fails.
+      - V(cancelled), since 0.7.0, enables the node and aborts the live migrations from it.
     type: str
-    choices: [evacuated, returned]
+    choices: [evacuated, returned, cancelled]
     default: evacuated
   remember:
     description: Whether to record the migrated VMs in the host attribute C(NEBULA_HA_RETURN), for O(state=returned).
@@ -77,10 +99,17 @@ moved:
   type: dict
   sample: {"shop (12)": "node3"}
 stays:
-  description: The reason for each VM that cannot be migrated. With O(state=evacuated), empty except in check mode.
+  description:
+    - The reason for each VM that cannot be migrated. With O(state=evacuated), empty except in check mode.
+    - With O(state=cancelled), the VMs whose migration could not be aborted.
   returned: success
   type: dict
   sample: {"gpu (7)": "uses a PCI device of the node"}
+was_enabled:
+  description: Whether the node was enabled when the task began.
+  returned: success
+  type: bool
+  version_added: 0.7.0
 conflicts:
   description: The rules of VM groups that the migrated VMs break on their targets.
   returned: success
@@ -90,16 +119,22 @@ conflicts:
 """
 
 import time
-from dataclasses import replace
-from typing import Dict, List, Mapping, Optional, Tuple
+from contextlib import suppress
+from dataclasses import asdict, dataclass, field, replace
+from typing import Any, Dict, List, Mapping, Optional, Tuple
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils._api.client import DISABLE, Client
+from ansible_collections.nebula.ha.plugins.module_utils._api.client import DISABLE, ENABLE, Client
 from ansible_collections.nebula.ha.plugins.module_utils._api.connection import connection_spec, run_task
+from ansible_collections.nebula.ha.plugins.module_utils._api.long_wait import Reporter, long_wait_spec
 from ansible_collections.nebula.ha.plugins.module_utils._api.model import Host
-from ansible_collections.nebula.ha.plugins.module_utils._api.writer import PAUSE, ChangeError, change
+from ansible_collections.nebula.ha.plugins.module_utils._api.writer import PAUSE, ChangeError, change, retry_read
+from ansible_collections.nebula.ha.plugins.module_utils._migration.progress import Limits, Progress
+from ansible_collections.nebula.ha.plugins.module_utils._migration.source_host import SourceError, abort_job, read_job
+from ansible_collections.nebula.ha.plugins.module_utils._placement.lcm_states import Kind
 from ansible_collections.nebula.ha.plugins.module_utils._placement.scheduler import (
     MOVES,
+    UNKNOWN,
     Guest,
     Node,
     Plan,
@@ -123,60 +158,75 @@ from ansible_collections.nebula.ha.plugins.module_utils._placement.vm_return imp
 
 # Seconds within which OpenNebula must start a requested action.
 START_TIMEOUT = 10.0
+# Seconds for an aborted migration to end, for oned to respond again, and between two queries of libvirt.
+ABORT_S = 120.0
+READ_S = 120.0
+PROBE_S = 3.0
+MIGRATE = 4
 ALL_OWNERS = -2
 ALL = -1
 # The period for which one.hostpool.monitoring returns only the latest sample of each host.
 LATEST = 0
 
 
+@dataclass
+class Journal:
+    """What a task has done so far. It passes from one module call to the next, and so has only JSON's types."""
+
+    was_enabled: bool
+    moved: Dict[str, str] = field(default_factory=dict)
+    failed: Dict[str, str] = field(default_factory=dict)
+    conflicts: List[str] = field(default_factory=list)
+    # The arguments of `await_vm` for the VM that is being awaited.
+    awaited: Dict[str, Any] = field(default_factory=dict)
+
+
 class EvacuationTask:
-    """The evacuation of one node, or the return of its VMs."""
+    """The evacuation of one node, its cancellation, or the return of its VMs."""
 
     def __init__(self, module: AnsibleModule, client: Client) -> None:
         self.module = module
         self.name: str = module.params["name"]
-        self.wait: float = module.params["wait"]
+        self.limits = Limits(module.params["wait"], module.params["stall"], module.params["idle"])
         self.client = client
+        self.reporter = Reporter(module)
+        hosts = retry_read(module, client.hosts, READ_S) if module.params["resume"] else client.hosts()
+        self.names = {host.id: host.name for host in hosts or ()}
+        self.journal = Journal(**module.params["resume"] or {"was_enabled": not self.host().state.disabled})
 
     def run(self) -> None:
         """Bring the node to the requested state, or report the plan in check mode."""
-        if self.module.params["state"] == "returned":
-            self.bring_back(self.host())
-        else:
-            self.empty(self.host())
+        if self.journal.awaited:
+            self.await_vm(**self.journal.awaited)
+        steps = {"evacuated": self.empty, "returned": self.bring_back, "cancelled": self.cancel}
+        steps[self.module.params["state"]](self.host())
 
     def empty(self, host: Host) -> None:
         """Disable the node and migrate its VMs."""
-        moved: Dict[str, str] = {}
-        enabled = not host.state.disabled
+        journal = self.journal
         found, conflicts = self.plan(host)
         if self.module.check_mode:
-            moved = {str(guest): target.name for guest, target in found.moves}
-            self.finish(bool(moved) or enabled, moved, found.stays, conflicts)
+            journal.moved, journal.conflicts = {str(guest): target.name for guest, target in found.moves}, conflicts
+            self.finish(bool(journal.moved) or journal.was_enabled, found.stays)
         self.require_all(found.sentence)
-        if enabled:
-            self.disable(host.id)
+        if not host.state.disabled:
+            self.set_disabled(host.id, True)
         # Plan again after each pass, because a pending VM may have been deployed to the node in the meantime.
         while found.moves:
+            journal.conflicts += [conflict for conflict in conflicts if conflict not in journal.conflicts]
             if self.module.params["remember"]:
                 self.record(host, {**self.departures(host), **list_departures(found)})
             for guest, target in found.moves:
-                if not self.move(guest, target):
-                    raise ChangeError(
-                        f"{guest} still runs on {self.name}: its migration to {target.name} failed. Fix the cause "
-                        f"shown by 'onevm show {guest.id}' or the VM's log, then run the playbook again."
-                    )
-                moved[str(guest)] = target.name
-            found, more = self.plan(host)
-            conflicts += more
+                self.move(guest, target)
+            found, conflicts = self.plan(host)
             self.require_all(found.sentence)
-        self.finish(bool(moved) or enabled, moved, {}, conflicts)
+        self.finish(bool(journal.moved) or journal.was_enabled, {})
 
     def bring_back(self, host: Host) -> None:
         """Migrate the recorded VMs back to the node. The record is cleared last, so that a rerun can continue."""
         departures = self.departures(host)
         if not departures:
-            self.finish(False, {}, {}, [])
+            self.finish(False, {})
         if not host.state.monitored and not self.module.check_mode:
             raise ChangeError(
                 f"The VMs of {self.name} cannot return, because the node is in state {host.state.name}. Enable it "
@@ -184,34 +234,53 @@ class EvacuationTask:
             )
         nodes, guests, groups = self.read(host)
         # Only one.vm.info has the full history, which shows whether a VM was moved in the meantime.
-        guests = [(self.find(guest) or guest) if guest.id in departures else guest for guest in guests]
+        guests = [(self.find(guest.id) or guest) if guest.id in departures else guest for guest in guests]
         # In check mode, the task that enables the node has not changed it.
         home = replace(next(node for node in nodes if node.id == host.id), serves=True)
         found = plan_return(home, guests, groups, departures)
-        moved, stays = {}, dict(found.stays)
+        stays = dict(found.stays)
         for guest, target in found.moves:
             if self.module.check_mode:
-                moved[str(guest)] = target.name
+                self.journal.moved[str(guest)] = target.name
                 continue
             # The earlier migrations took time, in which somebody may have stopped or moved this VM.
-            now = self.find(guest)
+            now = self.find(guest.id)
             if now is None or now.node != guest.node or now.lock or not now.runs:
                 stays[guest] = "changed its state while other VMs returned"
-            elif self.move(guest, target):
-                moved[str(guest)] = target.name
-            else:
-                stays[guest] = f"failed to migrate (see 'onevm show {guest.id}')"
-                self.module.warn(f"{guest} {stays[guest]} and has not returned to {self.name}.")
+            elif str(guest) not in self.journal.failed:
+                self.move(guest, target)
         if not self.module.check_mode:
             self.record(host, {})
-        self.finish(True, moved, stays, [])
+        self.finish(True, stays)
 
-    def finish(self, changed: bool, moved: Dict[str, str], stays: Mapping[Guest, str], conflicts: List[str]) -> None:
-        """Warn of broken rules and exit with the result."""
-        for conflict in conflicts:
+    def cancel(self, host: Host) -> None:
+        """Enable the node, first of all so that it can be fenced, and abort the live migrations from it."""
+        enables = self.module.params["enable"] and host.state.disabled
+        migrating = [self.find(guest.id) for guest in self.guests() if guest.state == MIGRATE]
+        leaving = [guest for guest in migrating if guest and guest.state == MIGRATE and guest.before == host.id]
+        stays = {}
+        if not self.module.check_mode:
+            if enables:
+                self.set_disabled(host.id, False)
+            for guest in leaving:
+                if (now := self.abort(guest)) and now.state == MIGRATE:
+                    stays[guest] = f"is still migrating (on {self.name}: virsh domjobabort one-{guest.id})"
+        self.finish(enables or bool(leaving), stays)
+
+    def finish(self, changed: bool, stays: Mapping[Guest, str]) -> None:
+        """Warn of broken rules and of VMs that failed to return, and exit with the result."""
+        journal = self.journal
+        for conflict in journal.conflicts:
             self.module.warn(f"After the evacuation of {self.name}, {conflict}.")
-        reasons = {str(guest): why for guest, why in stays.items()}
-        self.module.exit_json(changed=changed, moved=moved, stays=reasons, conflicts=conflicts)
+        for name, why in journal.failed.items():
+            self.module.warn(f"{name} {why} and has not returned to {self.name}.")
+        self.module.exit_json(
+            changed=changed,
+            moved=journal.moved,
+            stays={**{str(guest): why for guest, why in stays.items()}, **journal.failed},
+            conflicts=journal.conflicts,
+            was_enabled=journal.was_enabled,
+        )
 
     def host(self) -> Host:
         """Look up the node in the host pool. Raise ChangeError if it does not exist."""
@@ -224,8 +293,8 @@ class EvacuationTask:
         """Read the hosts, VMs and VM groups, after the migrations from and to the node have ended."""
         guests = self.guests()
         # A killed run leaves its migration in progress, and the pool already lists that VM on its target.
-        migrating = [self.find(guest) for guest in guests if guest.state in MOVES and not self.module.check_mode]
-        awaited = [self.settled(one, self.wait) for one in migrating if one and host.id in (one.node, one.before)]
+        migrating = [self.find(guest.id) for guest in guests if guest.state in MOVES and not self.module.check_mode]
+        awaited = [self.await_vm(one.id) for one in migrating if one and host.id in (one.node, one.before)]
         if awaited:
             guests = self.guests()
         monitoring = self.client.call("one.hostpool.monitoring", LATEST) if needs_monitoring(guests) else ""
@@ -266,39 +335,28 @@ class EvacuationTask:
                 "migrate, onevm poweroff), then run the playbook again."
             )
 
-    def disable(self, number: int) -> None:
-        """Disable the node, so that no new VMs are scheduled on it."""
+    def set_disabled(self, number: int, disabled: bool) -> None:
+        """Disable the node, so that no new VMs are scheduled on it, or enable it."""
+        verb = "disabl" if disabled else "enabl"
         change(
-            f"disabling {self.name}",
-            lambda: self.client.set_host_status(number, DISABLE),
-            lambda: True if self.host().state.disabled else None,
-            f"{self.name} is not shown as disabled",
+            f"{verb}ing {self.name}",
+            lambda: self.client.set_host_status(number, DISABLE if disabled else ENABLE),
+            lambda: True if self.host().state.disabled == disabled else None,
+            f"{self.name} is not shown as {verb}ed",
             START_TIMEOUT,
         )
 
-    def find(self, guest: Guest) -> Optional[Guest]:
+    def find(self, vm: int) -> Optional[Guest]:
         """Return a VM's current state, or None if it is no longer active."""
-        return next(iter(parse_guests(self.client.call("one.vm.info", guest.id, False))), None)
+        found = retry_read(self.module, lambda: parse_guests(self.client.call("one.vm.info", vm, False)), READ_S)
+        return found[0] if found else None
 
-    def settled(self, guest: Guest, seconds: float) -> Optional[Guest]:
-        """Wait until a VM is neither starting nor migrating, and return its state."""
-        deadline = time.monotonic() + seconds
-        while True:
-            now = self.find(guest)
-            if now is None or now.runs:
-                return now
-            if time.monotonic() >= deadline:
-                raise ChangeError(
-                    f"{guest} is not running after {seconds:g} s (LCM_STATE {now.state}). "
-                    f"Check 'onevm show {guest.id}' and the VM's log, then run the playbook again."
-                )
-            time.sleep(PAUSE)
-
-    def move(self, guest: Guest, target: Node) -> bool:
-        """Live-migrate a VM. Return False if the migration failed and the VM still runs on its former host."""
-        before = self.settled(guest, self.wait)
+    def move(self, guest: Guest, target: Node) -> None:
+        """Live-migrate a VM, and record the result."""
+        before = self.await_vm(guest.id)
         if before is None or before.node == target.id:
-            return True
+            self.journal.moved[str(guest)] = target.name
+            return
         change(
             f"migrating {guest} to {target.name}",
             # Arguments: live migration, enforce capacity, keep the current datastore.
@@ -307,12 +365,83 @@ class EvacuationTask:
             f"The migration of {guest} to {target.name} has not started",
             START_TIMEOUT,
         )
-        now = self.settled(guest, self.wait)
-        return now is None or now.node == target.id
+        self.await_vm(guest.id, str(guest), target.name)
+
+    def await_vm(
+        self, vm: int, name: str = "", target: str = "", progress: Optional[Mapping[str, Any]] = None
+    ) -> Optional[Guest]:
+        """Wait until a VM runs, and return its state. With `name` and `target`, record the result of its migration."""
+        now = time.monotonic()
+        self.journal.awaited = {"vm": vm, "name": name, "target": target}
+        guest, timeout = self.follow(vm, Progress(**progress) if progress else Progress(now, now, now))
+        self.journal.awaited = {}
+        if guest and timeout and guest.state == MIGRATE:
+            guest = self.abort(guest)
+        if guest and not guest.runs:
+            raise ChangeError(
+                f"{guest} is in state {guest.lcm.name} and {timeout}. "
+                f"Check 'onevm show {vm}' and the VM's log, then run the playbook again."
+            )
+        if not target:
+            return guest
+        if guest is None or self.names.get(guest.node) == target:
+            self.journal.moved[name] = target
+        elif self.module.params["state"] == "returned":
+            cause = f"it {timeout}" if timeout else f"see 'onevm show {vm}'"
+            self.journal.failed[name] = f"failed to migrate ({cause})"
+        elif timeout:
+            raise ChangeError(
+                f"{name} still runs on {self.name}: its migration to {target} was aborted, because it {timeout}. "
+                "Allow more time or bandwidth, reduce the guest's load or power it off, then run the playbook again."
+            )
+        else:
+            raise ChangeError(
+                f"{name} still runs on {self.name}: its migration to {target} failed. Fix the cause shown by "
+                f"'onevm show {vm}' or the VM's log, then run the playbook again."
+            )
+        return guest
+
+    def follow(self, vm: int, progress: Progress) -> Tuple[Optional[Guest], str]:
+        """Poll a VM until it runs or the time is up. Return its state, and the reason for a timeout."""
+        job, detail, probed = None, "", progress.heard
+        while (guest := self.find(vm)) and not guest.runs:
+            now = time.monotonic()
+            if guest.state != MIGRATE:
+                job, detail = None, guest.lcm.name
+                if guest.state != UNKNOWN and guest.lcm.kind not in (Kind.START_FAILED, Kind.COLD_FAILED):
+                    progress = replace(progress, heard=now)
+            elif now - probed >= PROBE_S:
+                try:
+                    job = read_job(self.names[guest.before], vm)
+                    detail = f"to {self.names.get(guest.node)}, {job or 'no transfer at present'}"
+                    progress = replace(progress.observe(job, now) if job else progress, heard=time.monotonic())
+                except SourceError as error:
+                    detail = str(error)
+                probed = time.monotonic()
+            if detail:
+                if timeout := progress.find_timeout(self.limits, now, job is not None):
+                    return guest, f"{timeout} ({detail})"
+                self.journal.awaited["progress"] = asdict(progress)
+                message = f"{guest}: {detail}; {now - progress.began:.0f} s, {len(self.journal.moved)} moved before it"
+                self.reporter.report_if_due(message, asdict(self.journal))
+            time.sleep(PAUSE)
+        return guest, ""
+
+    def abort(self, guest: Guest) -> Optional[Guest]:
+        """Abort a live migration, also one whose transfer is yet to begin. Return the VM's state afterwards."""
+        source, deadline, probed = self.names[guest.before], time.monotonic() + ABORT_S, -PROBE_S
+        while (now := self.find(guest.id)) and not now.runs and time.monotonic() < deadline:
+            if now.state == MIGRATE and time.monotonic() - probed >= PROBE_S:
+                with suppress(SourceError):
+                    if read_job(source, guest.id):
+                        abort_job(source, guest.id)
+                probed = time.monotonic()
+            time.sleep(PAUSE)
+        return now
 
     def begun(self, guest: Guest) -> bool:
         """Return whether a VM's migration has started or already finished."""
-        now = self.find(guest)
+        now = self.find(guest.id)
         return now is None or not now.runs or now.node != guest.node
 
 
@@ -321,9 +450,13 @@ def main() -> None:
     module = AnsibleModule(
         argument_spec={
             **connection_spec(),
+            **long_wait_spec(),
             "name": {"type": "str", "required": True},
             "wait": {"type": "float", "default": 1800},
-            "state": {"type": "str", "choices": ["evacuated", "returned"], "default": "evacuated"},
+            "stall": {"type": "float", "default": 300},
+            "idle": {"type": "float", "default": 3600},
+            "enable": {"type": "bool", "default": True},
+            "state": {"type": "str", "choices": ["evacuated", "returned", "cancelled"], "default": "evacuated"},
             "remember": {"type": "bool", "default": False},
         },
         supports_check_mode=True,

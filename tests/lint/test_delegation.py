@@ -11,7 +11,7 @@ SSHD_LIMIT = 10
 # Task files that always run on fewer hosts at once than the limit.
 BOUNDED = (
     "roles/frontend/tasks/steps/",  # a zone has at most nine front-ends
-    *(f"roles/maintain/tasks/{name}.yml" for name in ("leave", "return", "return_vms")),  # run with serial: 1
+    "roles/maintain/tasks/",  # run with serial: 1
     *(
         f"roles/host_network/tasks/{name}.yml" for name in ("turn", "before_turn", "after_turn")
     ),  # run on one host at a time

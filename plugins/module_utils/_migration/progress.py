@@ -13,6 +13,8 @@ SIZE = re.compile(rf"([0-9]{{1,12}}(?:\.[0-9]+)?) +({'|'.join(UNITS)})")
 # How many times the VM's size a migration may send until it has ended, or auto-converge has slowed the guest further.
 # QEMU decides on that after every second pass over the memory.
 PASSES = 4
+# A disabled node is not fenced, so its failure has to end an evacuation soon.
+LOST_S = 120.0
 
 
 @dataclass(frozen=True)
@@ -52,7 +54,7 @@ class Limits:
 
     # For the whole wait; 0 is no limit.
     total: float
-    # For a transfer that makes no progress, or cannot be observed because its host does not respond.
+    # For a transfer that makes no progress.
     stall: float
     # For a VM that transfers nothing, because it is starting, in an operation, or its drivers prepare the migration.
     idle: float
@@ -64,6 +66,9 @@ class Progress:
 
     began: float
     advanced: float
+    # When the VM's host last responded.
+    heard: float
+    observed: bool = False
     sent: int = 0
     remaining: int = 0
     throttle: int = 0
@@ -78,7 +83,8 @@ class Progress:
         advances = moves and job.sent - mark <= PASSES * job.total
         return replace(
             self,
-            advanced=now if advances else self.advanced,
+            advanced=now if advances or not self.observed else self.advanced,
+            observed=True,
             sent=job.sent,
             remaining=job.remaining,
             throttle=max(job.throttle, self.throttle),
@@ -89,5 +95,7 @@ class Progress:
         """Return why the wait is over, or an empty string."""
         if limits.total and now - self.began >= limits.total:
             return f"has not finished in {limits.total:g} s"
+        if now - self.heard >= LOST_S:
+            return f"has been out of reach for {LOST_S:g} s"
         limit = limits.stall if transfers else limits.total or limits.idle
         return f"has made no progress for {limit:g} s" if now - self.advanced >= limit else ""

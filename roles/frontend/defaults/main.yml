@@ -92,6 +92,9 @@ frontend_driver_nice: 0
 # Seconds after which systemd kills an oned that does not stop.
 frontend_stop_timeout_s: 15
 
+# Seconds to wait for operations on VMs and images before the leader is restarted or removed. 0 interrupts them.
+frontend_operation_wait_s: 3600
+
 # Seconds to wait for the zone to become healthy after a change. The first leader needs a 15 s warm-up plus an election. The time starts
 # again while a follower catches up.
 frontend_health_timeout_s: 120

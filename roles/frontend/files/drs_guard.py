@@ -24,7 +24,7 @@ ONE_DRS = Path(__file__).resolve().parents[1] / "one_drs/optimize"
 # OneDRS gives its solver 60 s.
 TIMEOUT_S = 180
 CALL_TIMEOUT_S = 5
-ACTIVE, RUNNING, MONITORED = "3", "3", "2"
+ACTIVE, RUNNING, MIGRATE, MONITORED = "3", "3", "4", "2"
 ONED_CONF = Path("/etc/one/oned.conf")
 # A comment or a setting of oned.conf. A vector is matched as a whole, because DB has a PORT of its own.
 SETTING = re.compile(r'#.*|(\w+)\s*=[ \t]*(\[(?:"(?:\\.|[^"])*"|#.*|[^\]"#])*\]|"(?:\\.|[^"])*"|[^\s#]*)')
@@ -123,6 +123,11 @@ def select_actions(plan: Element, origins: Mapping[str, str], fetch: Fetch) -> l
     per_host, per_cluster = (max(1, int(read(config, f"MAX_ACTIONS_PER_{name}") or 1)) for name in ("HOST", "CLUSTER"))
     pool = index(fetch("one.hostpool.info"), "HOST")
     hosts = {number: host for number, host in pool.items() if read(host, "STATE") == MONITORED and not is_fenced(host)}
+    # oned gives up on an action after ACTION_TIMEOUT although its migration continues, and more would slow it down.
+    active = fetch("one.vmpool.info", -2, -1, -1, int(ACTIVE)).findall("VM")
+    receiving = {current_host(vm) for vm in active if read(vm, "LCM_STATE") == MIGRATE}
+    busy = {read(host, "CLUSTER_ID") for number, host in pool.items() if number in receiving}
+    hosts = {number: host for number, host in hosts.items() if read(host, "CLUSTER_ID") not in busy}
     arriving: Counter[tuple[str, str]] = Counter()
     selected: list[Element] = []
     for action in plan.findall("ACTION"):

@@ -109,6 +109,10 @@ argument_specs:
         description: Seconds after which systemd kills an oned that does not stop.
         type: int
         default: 15
+      frontend_operation_wait_s:
+        description: Seconds to wait for operations on VMs and images before the leader is restarted or removed. 0 interrupts them.
+        type: int
+        default: 3600
       frontend_health_timeout_s:
         description: >-
           Seconds to wait for the zone to become healthy after a change. The first leader needs a 15 s warm-up plus an election. The time

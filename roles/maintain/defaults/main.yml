@@ -21,13 +21,22 @@ maintain_done: false
 # Whether the VMs that leave a node migrate back when it is in service again.
 maintain_return: false
 
-# Seconds to wait for a healthy zone, before and after the maintenance.
+# Seconds without progress to wait for a healthy zone and for Ceph, before and after the maintenance.
 maintain_wait_s: 300
 
-# Timeout in seconds for each VM's migration.
+# Seconds after which a VM's migration is aborted, even if it makes progress. 0 is no limit.
 maintain_migration_timeout_s: "{{ maintain_move_s }}"
 # Its former name
-maintain_move_s: 1800
+maintain_move_s: 0
+
+# Seconds without progress after which a VM's migration is aborted.
+maintain_migration_stall_s: 300
+
+# Seconds to wait for operations on VMs and images before the leader's oned stops. 0 interrupts them.
+maintain_operation_wait_s: 3600
+
+# Seconds for a host to shut down and boot.
+maintain_reboot_timeout_s: 1800
 
 # Seconds after which a host that has not returned to service raises alerts again.
 maintain_silence_s: 14400

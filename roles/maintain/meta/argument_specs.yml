@@ -35,16 +35,28 @@ argument_specs:
         type: bool
         default: false
       maintain_wait_s:
-        description: Seconds to wait for a healthy zone, before and after the maintenance.
+        description: Seconds without progress to wait for a healthy zone and for Ceph, before and after the maintenance.
         type: int
         default: 300
       maintain_migration_timeout_s:
-        description: Timeout in seconds for each VM's migration.
+        description: Seconds after which a VM's migration is aborted, even if it makes progress. 0 is no limit.
         type: int
-        default: 1800
+        default: 0
       maintain_move_s:
         description: Former name of O(maintain_migration_timeout_s).
         type: raw
+      maintain_migration_stall_s:
+        description: Seconds without progress after which a VM's migration is aborted.
+        type: int
+        default: 300
+      maintain_operation_wait_s:
+        description: Seconds to wait for operations on VMs and images before the leader's oned stops. 0 interrupts them.
+        type: int
+        default: 3600
+      maintain_reboot_timeout_s:
+        description: Seconds for a host to shut down and boot.
+        type: int
+        default: 1800
       maintain_silence_s:
         description: Seconds after which a host that has not returned to service raises alerts again.
         type: int

@@ -9,28 +9,50 @@
   ansible.builtin.include_tasks: updates.yml
   when: maintain_update | bool
 
-- name: Take the host out of service
-  ansible.builtin.include_tasks: leave.yml
-  when:
-    - __maintain_needed
-    - not maintain_done | bool
+- name: Maintain the host
+  when: __maintain_needed
+  block:
+    - name: Check that the cloud can do without the host
+      ansible.builtin.include_tasks: check.yml
+      when: not maintain_done | bool
 
-- name: Perform the maintenance
-  ansible.builtin.include_tasks: work.yml
-  when:
-    - __maintain_needed
-    - not maintain_done | bool
-    - not ansible_check_mode
+    - name: Take the host out of service, or undo that
+      when: not maintain_done | bool
+      block:
+        - name: Take the host out of service
+          ansible.builtin.include_tasks: leave.yml
+      rescue:
+        - name: Put the host back into service
+          ansible.builtin.include_tasks: undo.yml
 
-- name: Return the host to service
-  ansible.builtin.include_tasks: return.yml
-  when:
-    - __maintain_needed
-    - not ansible_check_mode
+    - name: Wait for the operator
+      ansible.builtin.include_tasks: confirm.yml
+      when:
+        - not maintain_done | bool
+        - not __maintain_reboots
+        - not ansible_check_mode
 
-- name: Predict which VMs return
-  ansible.builtin.include_tasks: return_vms.yml
-  when:
-    - __maintain_needed
-    - ansible_check_mode
-    - inventory_hostname in maintain_nodes
+    - name: Finish the maintenance, or report what is left
+      when: not ansible_check_mode
+      block:
+        - name: Update and reboot the host
+          ansible.builtin.include_tasks: work.yml
+          when:
+            - not maintain_done | bool
+            - __maintain_reboots
+
+        - name: Return the host to service
+          ansible.builtin.include_tasks: return.yml
+      rescue:
+        - name: Leave the host out of service
+          ansible.builtin.include_tasks: abandon.yml
+
+    - name: Migrate the node's VMs back
+      ansible.builtin.include_tasks: return_vms.yml
+      when: __maintain_node
+
+    - name: Delete the update-in-progress marker
+      ansible.builtin.file:
+        path: "{{ __maintain_marker }}"
+        state: absent
+      when: not ansible_check_mode

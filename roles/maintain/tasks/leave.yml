@@ -1,5 +1,65 @@
 ---
-- name: Wait until the zone has a quorum without the host
+- name: Silence the host's alerts while it leaves service
+  nebula.ha.alert_silence:
+    servers: "{{ __maintain_alertmanagers }}"
+    host: "{{ inventory_hostname }}"
+    duration: "{{ __maintain_short_silence.duration }}"
+  delegate_to: "{{ __maintain_peer.name }}"
+  when: __maintain_monitored
+
+- name: Migrate VMs off the node
+  nebula.ha.evacuation:
+    host: "{{ __maintain_address }}"
+    port: "{{ __maintain_port }}"
+    name: "{{ inventory_hostname }}"
+    wait: "{{ maintain_migration_timeout_s }}"
+    stall: "{{ maintain_migration_stall_s }}"
+    idle: "{{ [maintain_operation_wait_s | int, 1800] | max }}"
+    report_s: "{{ __maintain_report_s }}"
+    silence: "{{ __maintain_short_silence if __maintain_monitored else {} }}"
+    # No rescue can run after a kill or a lost connection, and the callback shows debug messages only at the end.
+    notice: >-
+      Evacuating {{ inventory_hostname }}. If this run is interrupted, the node stays disabled, so it is not fenced and its VMs are
+      unprotected. Then repeat the command, or return it to service with: {{ __maintain_finish }}
+    remember: "{{ maintain_return | bool }}"
+  delegate_to: "{{ __maintain_peer.name }}"
+  register: __maintain_evacuation
+  when: __maintain_node
+
+- name: Show the migration targets
+  ansible.builtin.debug:
+    msg: >-
+      {{ (__maintain_evacuation.moved.items() | map('join', ' to ') | list + __maintain_evacuation.stays.items() | map('join', ' ') | list)
+      | join('; ') or 'No VMs run on ' ~ inventory_hostname ~ '.' }}
+  when: __maintain_node
+
+- name: Wait for the operations that a leader change would interrupt
+  nebula.ha.leader_operations:
+    host: "{{ __maintain_endpoint | ansible.builtin.urlsplit('hostname') }}"
+    port: "{{ __maintain_endpoint | ansible.builtin.urlsplit('port') }}"
+    wait: "{{ maintain_operation_wait_s }}"
+    setting: maintain_operation_wait_s
+    report_s: "{{ __maintain_report_s }}"
+    silence: "{{ __maintain_short_silence if __maintain_monitored else {} }}"
+  delegate_to: "{{ __maintain_peer.name }}"
+  when: __maintain_endpoint | length > 0
+
+- name: Silence the host's alerts for the maintenance
+  nebula.ha.alert_silence:
+    servers: "{{ __maintain_alertmanagers }}"
+    host: "{{ inventory_hostname }}"
+    duration: "{{ maintain_silence_s }}"
+  delegate_to: "{{ __maintain_peer.name }}"
+  when: __maintain_monitored
+
+# The waits may have taken hours, so the host, the quorum and Ceph are checked again. Unlike other tasks, this one fails for an
+# unreachable host, so that the rescue runs.
+- name: Check that the host is still reachable
+  ansible.builtin.wait_for_connection:
+    timeout: "{{ [maintain_wait_s | int, 60] | max }}"
+  when: __maintain_connects
+
+- name: Check that the zone still has a quorum without the host
   nebula.ha.zone_health:
     host: "{{ __maintain_address }}"
     port: "{{ __maintain_port }}"
@@ -8,52 +68,30 @@
   delegate_to: "{{ __maintain_peer.name }}"
   when: __maintain_endpoint | length > 0
 
-- name: Wait until Ceph can tolerate the loss of the host
-  nebula.ha.ceph_maintenance:
-    name: "{{ inventory_hostname }}"
-    state: expendable
-    wait: "{{ maintain_wait_s }}"
-  when: __maintain_ceph
-
-- name: Silence the host's alerts
-  nebula.ha.alert_silence:
-    servers: "{{ __maintain_alertmanagers }}"
-    host: "{{ inventory_hostname }}"
-    duration: "{{ maintain_silence_s }}"
-  delegate_to: "{{ __maintain_peer.name }}"
-  when: "'one_monitoring' | nebula.ha.setting"
-
-- name: Migrate VMs off the node
-  nebula.ha.evacuation:
-    host: "{{ __maintain_address }}"
-    port: "{{ __maintain_port }}"
-    name: "{{ inventory_hostname }}"
-    wait: "{{ maintain_migration_timeout_s }}"
-    remember: "{{ maintain_return | bool }}"
-  delegate_to: "{{ __maintain_peer.name }}"
-  register: __maintain_evacuation
-  when: inventory_hostname in maintain_nodes
-
-- name: Show the migration targets
-  ansible.builtin.debug:
-    msg: >-
-      {{ (__maintain_evacuation.moved.items() | map('join', ' to ') | list + __maintain_evacuation.stays.items() | map('join', ' ') | list)
-      | join('; ') or 'No VMs run on ' ~ inventory_hostname ~ '.' }}
-  when: inventory_hostname in maintain_nodes
-
-# The module checks Ceph's redundancy again, because the migrations may have taken a long time.
 - name: Stop Ceph from rebalancing the host's data
   nebula.ha.ceph_maintenance:
     name: "{{ inventory_hostname }}"
     state: entered
     wait: "{{ maintain_wait_s }}"
+  register: __maintain_noout
   when: __maintain_ceph
+
+- name: Wait for operations that began during these checks
+  nebula.ha.leader_operations:
+    host: "{{ __maintain_endpoint | ansible.builtin.urlsplit('hostname') }}"
+    port: "{{ __maintain_endpoint | ansible.builtin.urlsplit('port') }}"
+    wait: "{{ maintain_operation_wait_s }}"
+    setting: maintain_operation_wait_s
+    report_s: "{{ __maintain_report_s }}"
+  delegate_to: "{{ __maintain_peer.name }}"
+  when: __maintain_endpoint | length > 0 and not ansible_check_mode
 
 - name: Stop the services that fail over to other hosts
   ansible.builtin.systemd_service:
     name: "{{ item }}"
     state: stopped
   loop: "{{ __maintain_units }}"
+  register: __maintain_stopped
 
 - name: Wait until the other front-ends have a leader
   nebula.ha.zone_health:

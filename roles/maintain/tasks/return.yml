@@ -1,7 +1,16 @@
 ---
 - name: Wait until the host is reachable
   ansible.builtin.wait_for_connection:
-    timeout: "{{ maintain_wait_s }}"
+    timeout: "{{ maintain_reboot_timeout_s }}"
+
+# The work may have used up the silence, and Ceph's recovery can take hours.
+- name: Renew the host's alert silence
+  nebula.ha.alert_silence:
+    servers: "{{ __maintain_alertmanagers }}"
+    host: "{{ inventory_hostname }}"
+    duration: "{{ maintain_silence_s }}"
+  delegate_to: "{{ __maintain_peer.name }}"
+  when: __maintain_monitored
 
 - name: Start the services that were stopped for maintenance
   nebula.ha.unit_started:
@@ -30,16 +39,7 @@
   vars:
     kvm_node_state: enabled
     kvm_node_frontend: "{{ __maintain_peer.name }}"
-  when: inventory_hostname in maintain_nodes
-
-- name: Migrate the node's VMs back
-  ansible.builtin.include_tasks: return_vms.yml
-  when: inventory_hostname in maintain_nodes
-
-- name: Delete the update-in-progress marker
-  ansible.builtin.file:
-    path: "{{ __maintain_marker }}"
-    state: absent
+  when: __maintain_node
 
 # The alerts take a few minutes to resolve.
 - name: Shorten the host's alert silence to five minutes
@@ -49,4 +49,4 @@
     duration: 300
     create: false
   delegate_to: "{{ __maintain_peer.name }}"
-  when: "'one_monitoring' | nebula.ha.setting"
+  when: __maintain_monitored

@@ -6,6 +6,9 @@
     port: "{{ __maintain_port }}"
     name: "{{ inventory_hostname }}"
     wait: "{{ maintain_migration_timeout_s }}"
+    stall: "{{ maintain_migration_stall_s }}"
+    idle: "{{ [maintain_operation_wait_s | int, 1800] | max }}"
+    report_s: "{{ __maintain_report_s }}"
     state: returned
   delegate_to: "{{ __maintain_peer.name }}"
   register: __maintain_returned

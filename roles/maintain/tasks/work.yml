@@ -11,24 +11,17 @@
   nebula.ha.packages:
     upgrade: dist
     policy_rc_d: 101
+  register: __maintain_installed
+  ignore_unreachable: true
   when: maintain_update | bool
+
+# Ansible runs no rescue for an unreachable host.
+- name: Require that the update has finished
+  ansible.builtin.fail:
+    msg: "{{ inventory_hostname }} became unreachable during its update: {{ __maintain_installed.msg }}"
+  when: __maintain_installed is unreachable
 
 - name: Reboot the host
   ansible.builtin.reboot:
     msg: Restarted by nebula.ha.maintain
-  when: __maintain_reboots
-
-- name: Wait for the operator to finish the maintenance
-  ansible.builtin.pause:
-    prompt: "{{ inventory_hostname }} is out of service and ready for maintenance. Type done when it is running again"
-  register: __maintain_answer
-  when: not __maintain_reboots
-
-- name: Keep the host out of service without confirmation
-  ansible.builtin.fail:
-    msg: >-
-      {{ inventory_hostname }} stays out of service, because 'done' was not entered. To return it to service, run the same command with
-      -e maintain_done=true
-  when:
-    - __maintain_answer is not skipped
-    - __maintain_answer.user_input | default('') | trim != 'done'
+    reboot_timeout: "{{ maintain_reboot_timeout_s }}"

@@ -31,3 +31,21 @@ __maintain_units: >-
 __maintain_keepalived: >-
   {{ inventory_hostname in maintain_balancers
   and (maintain_balancers | length > 1 or 'one_virtual_ip' | nebula.ha.setting is truthy) }}
+
+__maintain_node: "{{ inventory_hostname in maintain_nodes }}"
+__maintain_monitored: "{{ 'one_monitoring' | nebula.ha.setting }}"
+# A plain node can be taken out of service without a connection to it.
+__maintain_connects: "{{ __maintain_units | length > 0 or __maintain_reboots }}"
+# While VMs may still run on the host, its silence is short and is renewed, so that alerts resume soon after a killed run.
+__maintain_short_silence:
+  servers: "{{ __maintain_alertmanagers }}"
+  host: "{{ inventory_hostname }}"
+  duration: 900
+__maintain_report_s: 15
+__maintain_finish: nebula.ha.maintain -e maintain_host={{ inventory_hostname }} -e maintain_done=true
+__maintain_cause: >-
+  {{ ansible_failed_result.results | default([]) | select('failed') | map(attribute='msg', default='') | join(' ')
+  or ansible_failed_result.msg | default('See the error above.') }}
+__maintain_silence_left: >-
+  {{ ['its alerts may stay silenced for up to ' ~ maintain_silence_s ~ ' s']
+  if __maintain_monitored and not __maintain_unsilenced.silenced | default(false) else [] }}

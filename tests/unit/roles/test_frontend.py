@@ -111,6 +111,7 @@ def test_planned_front_end_steps_run_on_their_hosts_in_plan_order(tmp_path: Path
         ("fe1", "zone_server", "reset"),
         ("fe2", "systemd_service", "stopped"),
         ("fe2", "unit_started", ""),
+        ("fe1", "leader_operations", ""),
         ("fe1", "systemd_service", "stopped"),
         ("fe1", "unit_started", ""),
     ]

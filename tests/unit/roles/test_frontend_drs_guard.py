@@ -104,6 +104,8 @@ def test_drs_request_omits_a_fenced_host_and_its_vms():
         ({"target": host(1, extra=LEASE.format("revoked"))}, []),
         ({"target": host(1, extra=LEASE.format(""))}, ["0"]),
         ({"target": host(1, extra=FENCED.replace("off 3", ""))}, ["0"]),
+        ({"other": vm(7, host=1, state=(3, 4))}, []),
+        ({"other": vm(7, host=5, state=(3, 4))}, ["0"]),
         ({"zone": "<NEBULA_HA_PAUSED>YES</NEBULA_HA_PAUSED>"}, []),
     ],
 )
@@ -112,6 +114,7 @@ def test_drs_plan_is_checked_against_the_current_state(now, moved):
         "one.system.config": f"<C><MAX_ACTIONS_PER_HOST>{now.get('per_host', 1)}</MAX_ACTIONS_PER_HOST>"
         "<MAX_ACTIONS_PER_CLUSTER>30</MAX_ACTIONS_PER_CLUSTER></C>",
         "one.zone.info": f"<ZONE><TEMPLATE>{now.get('zone', '')}</TEMPLATE></ZONE>",
+        "one.vmpool.info": f"<VM_POOL>{vm(0)}{now.get('other', '')}</VM_POOL>",
         "one.hostpool.info": f"<HOST_POOL>{now.get('source', host(0))}{now.get('target', host(1))}</HOST_POOL>",
     }
 

@@ -2,8 +2,9 @@
 """Which hosts the maintain role selects, and which services it stops on them."""
 
 import pytest
+import yaml
 
-from tests.unit.roles.simulated_hosts import run_play
+from tests.unit.roles.simulated_hosts import ROOT, run_play
 
 PLAY = """
 - hosts: frontends
@@ -103,3 +104,61 @@ def test_evacuated_vms_are_recorded_on_request_and_moved_back_by_any_run(tmp_pat
     calls = run_play(tmp_path, PLAY.replace("frontends", "node1"), {"fe1": {}, "fe2": {}}, results, *options)
     evacuations = [given for _host, module, given in calls if module.endswith("evacuation")]
     assert [(given.get("state", "evacuated"), given.get("remember")) for given in evacuations] == expected
+
+
+NODE = """
+- hosts: fe1
+  gather_facts: false
+  any_errors_fatal: true
+  roles:
+    - {role: nebula.ha.maintain, maintain_stage: host, maintain_reboot: true, maintain_nodes: [fe1]}
+"""
+PLAN = {"changed": True, "moved": {}, "stays": {}, "was_enabled": True}
+FAILURE = {"failed": True, "msg": "The cause."}
+
+
+def fail_maintenance(tmp_path, **results):
+    """Return the module calls and the output of a run that fails on a front-end that is also a node."""
+    usual = {"ping": [{"ping": "pong"}], "alert_silence": [{"silenced": True}], "evacuation": [PLAN]}
+    hosts = {"fe1": {}, "fe2": {}}
+    calls = run_play(tmp_path, NODE, hosts, {"all": {**usual, **results}}, status=2, one_monitoring=True)
+    return [(module, given) for _host, module, given in calls if module != "ping"], (tmp_path / "output").read_text()
+
+
+def test_vm_that_cannot_migrate_is_refused_before_any_change(tmp_path):
+    calls, output = fail_maintenance(tmp_path, evacuation=[{**PLAN, "stays": {"gpu (7)": "uses a PCI device"}}])
+    assert [module for module, _given in calls] == ["zone_health", "evacuation"]
+    assert "Nothing was changed. fe1 cannot be evacuated: gpu (7) uses a PCI device" in output
+
+
+def test_failed_evacuation_shows_its_progress_and_leaves_the_node_enabled_and_unsilenced(tmp_path):
+    report = {"progress": "web (5): 3 MiB sent", "resume": {"was_enabled": True}}
+    calls, output = fail_maintenance(tmp_path, evacuation=[PLAN, report, FAILURE, PLAN])
+    assert [given["duration"] for module, given in calls if module == "alert_silence"] == [900, 900, 10]
+    *_before, resumed, cancelled = (given for module, given in calls if module == "evacuation")
+    assert (resumed["resume"], resumed["wait"]) == (report["resume"], 0)
+    assert (cancelled["state"], cancelled["enable"]) == ("cancelled", True)
+    assert output.index("If this run is interrupted") < output.index("web (5): 3 MiB sent")
+    assert "The cause. The maintenance was cancelled, and fe1 is in service as before." in output
+
+
+def test_failed_handover_restarts_oned_and_reports_what_cannot_be_undone(tmp_path):
+    calls, output = fail_maintenance(tmp_path, zone_health=[{}, {}, FAILURE], evacuation=[PLAN, PLAN, FAILURE])
+    modules = [module for module, _given in calls]
+    assert modules.index("leader_operations") < modules.index("systemd_service") < modules.index("unit_started")
+    assert "WARNING: fe1 IS NOT BACK IN SERVICE: it may be disabled" in output
+
+
+def test_host_that_does_not_boot_stays_out_of_service_and_raises_alerts(tmp_path):
+    # The simulated host has no distribution, so the reboot fails.
+    calls, output = fail_maintenance(tmp_path, setup=[FAILURE])
+    assert (calls[-1][0], calls[-1][1]["duration"]) == ("alert_silence", 10)
+    assert "is not fenced; opennebula may be stopped. Fix the cause, then run: nebula.ha.maintain -e" in output
+
+
+def test_every_wait_for_a_booting_host_uses_the_reboot_timeout():
+    tasks = ROOT / "roles/maintain/tasks"
+    reboot = yaml.safe_load((tasks / "work.yml").read_text())[-1]["ansible.builtin.reboot"]
+    wait = yaml.safe_load((tasks / "return.yml").read_text())[0]["ansible.builtin.wait_for_connection"]
+    assert reboot["reboot_timeout"] == wait["timeout"] == "{{ maintain_reboot_timeout_s }}"
+    assert yaml.safe_load((tasks.parent / "defaults/main.yml").read_text())["maintain_reboot_timeout_s"] >= 1200

@@ -1,5 +1,9 @@
 ---
 # Removes one server. oned is stopped before its zone entry is deleted, because without an entry it would request votes forever.
+- name: Let the leaving server finish its operations if it leads
+  ansible.builtin.import_tasks: parts/idle.yml
+  when: step.stops
+
 - name: Wait until the zone has a quorum without the leaving server
   nebula.ha.zone_health:
     host: "{{ step.seed_address }}"

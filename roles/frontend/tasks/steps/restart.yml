@@ -5,6 +5,10 @@
     __frontend_pending: "{{ step.hosts | reject('in', __frontend_restarted) }}"
     __frontend_next: "{{ (__frontend_pending | reject('equalto', __frontend_before.leader.name) + __frontend_pending) | first }}"
   block:
+    - name: Let the last front-end finish its operations if it leads
+      ansible.builtin.import_tasks: parts/idle.yml
+      when: __frontend_pending | list == [inventory_hostname]
+
     - name: Wait until the zone is healthy before the restart
       nebula.ha.zone_health:
         host: "{{ step.seed_address }}"

@@ -3,11 +3,17 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from dataclasses import dataclass, field
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
+from ansible_collections.nebula.ha.plugins.module_utils._api import long_wait
+from ansible_collections.nebula.ha.plugins.module_utils._migration import progress
+from ansible_collections.nebula.ha.plugins.module_utils._migration.progress import Job
+from ansible_collections.nebula.ha.plugins.module_utils._migration.source_host import SourceError
 from ansible_collections.nebula.ha.plugins.modules import evacuation as module
 
 from tests.support.doubles.oned import SESSION
@@ -100,6 +106,7 @@ class Cloud(Pools):
 @pytest.fixture
 def auth(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> str:
     monkeypatch.setattr(module, "PAUSE", 0.01)
+    monkeypatch.setattr(module, "read_job", lambda _host, _vm: None)
     path = tmp_path / "one_auth"
     path.write_text(SESSION + "\n")
     return str(path)
@@ -125,12 +132,16 @@ def test_booting_vm_is_migrated_once_it_runs(run: Run, auth: str) -> None:
         assert run_module(run, cloud, auth)["moved"] == {"vm5 (5)": "kvm2"}
 
 
-def test_nothing_changes_if_a_vm_cannot_migrate(run: Run, auth: str) -> None:
-    with Cloud(guests=[Guest(5, [(RUNNING, 1)]), Guest(6, [(RUNNING, 1)], "<PCI></PCI>")]) as cloud:
+@pytest.mark.parametrize(
+    ("template", "reason"),
+    [("<PCI></PCI>", "uses a PCI device"), ("<TOPOLOGY><PIN_POLICY>CORE</PIN_POLICY></TOPOLOGY>", "pinned")],
+)
+def test_nothing_changes_if_a_vm_cannot_migrate(run: Run, auth: str, template: str, reason: str) -> None:
+    with Cloud(guests=[Guest(5, [(RUNNING, 1)]), Guest(6, [(RUNNING, 1)], template)]) as cloud:
         result = run_module(run, cloud, auth)
-        assert result["failed"] and "vm6 (6) uses a PCI device of the node" in result["msg"]
-        assert "host.status" not in cloud.calls
-        assert run_module(run, cloud, auth, check=True)["stays"] == {"vm6 (6)": "uses a PCI device of the node"}
+        assert result["failed"] and "vm6 (6)" in result["msg"] and reason in result["msg"]
+        assert not {"host.status", "vm.migrate"} & set(cloud.calls)
+        assert reason in run_module(run, cloud, auth, check=True)["stays"]["vm6 (6)"]
 
 
 def test_failed_migration_stops_the_evacuation(run: Run, auth: str) -> None:
@@ -203,3 +214,115 @@ def test_failed_migration_back_to_the_node_is_reported_without_failing(run: Run,
         result = run_module(run, cloud, auth, state="returned")
         assert (result["failed"], result["moved"], cloud.return_list) == (False, {}, "")
         assert "failed to migrate" in result["stays"]["vm5 (5)"]
+
+
+@dataclass
+class SlowCloud(Cloud):
+    """A zone in which a migration lasts for `needed` queries of libvirt, 100 s apart, or until its abort."""
+
+    sample: Callable[[int], Job] = lambda count: Job(count << 20, 1 << 20, 64 << 20)
+    needed: int = 5
+    now: float = 0
+    queries: int = 0
+    aborted: list[tuple[str, int]] = field(default_factory=list)
+
+    def _vm_migrate(self, number: int, target: int, live: bool, enforce: bool, datastore: int, kind: int) -> int:
+        super()._vm_migrate(number, target, live, enforce, datastore, kind)
+        self.guest(number).states, self.queries = [(MIGRATE, target)], 0
+        return number
+
+    def guest(self, number: int) -> Guest:
+        return next(guest for guest in self.guests if guest.id == number)
+
+    def read_job(self, _host: str, vm: int) -> Job:
+        self.queries += 1
+        if self.queries == self.needed:
+            self.guest(vm).states = [(RUNNING, self.guest(vm).states[0][1])]
+        return self.sample(self.queries)
+
+    def abort_job(self, host: str, vm: int) -> None:
+        self.aborted.append((host, vm))
+        self.guest(vm).states = [(RUNNING, int(self.guest(vm).previous_node))]
+
+    def sleep(self, _seconds: float) -> None:
+        self.now += 100
+
+    def install(self, monkeypatch: pytest.MonkeyPatch) -> None:
+        clock = SimpleNamespace(monotonic=lambda: self.now, sleep=self.sleep)
+        for owner in (module, long_wait):
+            monkeypatch.setattr(owner, "time", clock)
+        monkeypatch.setattr(module, "read_job", self.read_job)
+        monkeypatch.setattr(module, "abort_job", self.abort_job)
+
+
+def run_with_reports(run: Run, cloud: Cloud, auth: str, **arguments: Any) -> tuple[dict[str, Any], list[str]]:
+    """Call the module as its action plugin does, and return the result and the progress messages."""
+    result: dict[str, Any] = {"resume": {}}
+    messages = []
+    while "resume" in result:
+        result = run_module(run, cloud, auth, report_s=150, resume=result["resume"], **arguments)
+        messages += [result["progress"]] if "progress" in result else []
+    return result, messages
+
+
+def test_slow_migrations_are_awaited_and_reported_while_they_make_progress(
+    run: Run, auth: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    with SlowCloud(guests=[Guest(5, [(RUNNING, 1)]), Guest(6, [(RUNNING, 1)])]) as cloud:
+        cloud.install(monkeypatch)
+        result, messages = run_with_reports(run, cloud, auth, wait=0, stall=150, remember=True)
+        assert (result["changed"], result["was_enabled"], cloud.aborted) == (True, True, [])
+        assert (result["moved"], cloud.calls.count("vm.migrate")) == ({"vm5 (5)": "kvm2", "vm6 (6)": "kvm2"}, 2)
+        assert messages[0] == "vm5 (5): to kvm2, 2 MiB sent, 1 of 64 MiB left; 200 s, 0 moved before it"
+        cloud.nodes[0].probes = [MONITORED]
+        result, _messages = run_with_reports(run, cloud, auth, wait=0, state="returned")
+        assert (result["moved"], result["stays"]) == ({"vm5 (5)": "kvm1", "vm6 (6)": "kvm1"}, {})
+
+
+@pytest.mark.parametrize(
+    ("limits", "reason"),
+    [({"wait": 0}, "has made no progress for 300 s"), ({"wait": 250, "stall": 9999}, "has not finished in 250 s")],
+)
+def test_migration_that_exceeds_a_limit_is_aborted(
+    run: Run, auth: str, monkeypatch: pytest.MonkeyPatch, limits: dict[str, int], reason: str
+) -> None:
+    guests = [Guest(5, [(RUNNING, 1)]), Guest(6, [(RUNNING, 1)])]
+    with SlowCloud(guests=guests, sample=lambda _count: Job(1, 1, 2), needed=99) as cloud:
+        cloud.install(monkeypatch)
+        result, _messages = run_with_reports(run, cloud, auth, **limits)
+        assert f"vm5 (5) still runs on kvm1: its migration to kvm2 was aborted, because it {reason}" in result["msg"]
+        assert (cloud.aborted, cloud.calls.count("vm.migrate")) == ([("kvm1", 5)], 1)
+
+
+def test_aborted_return_is_not_repeated_and_does_not_fail(run: Run, auth: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    with SlowCloud(guests=[Guest(5, [(RUNNING, 2)])], return_list="5:0:2", needed=99) as cloud:
+        cloud.install(monkeypatch)
+        result, _messages = run_with_reports(run, cloud, auth, wait=250, state="returned")
+        assert (result["failed"], cloud.aborted, cloud.return_list) == (False, [("kvm2", 5)], "")
+        assert "has not finished in 250 s" in result["stays"]["vm5 (5)"]
+
+
+def test_evacuation_ends_soon_if_the_node_dies(run: Run, auth: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    def fail(_count: int) -> Job:
+        raise SourceError("SSH to kvm1 fails")
+
+    with SlowCloud(guests=[Guest(5, [(RUNNING, 1)])], sample=fail, needed=99) as cloud:
+        cloud.install(monkeypatch)
+        result, _messages = run_with_reports(run, cloud, auth, wait=0)
+        assert f"is in state MIGRATE and has been out of reach for {progress.LOST_S:g} s (SSH to" in result["msg"]
+        assert cloud.now <= 400
+
+
+@pytest.mark.parametrize("enable", [True, False])
+def test_cancellation_aborts_only_migrations_from_the_node(
+    run: Run, auth: str, monkeypatch: pytest.MonkeyPatch, enable: bool
+) -> None:
+    guests = [Guest(5, [(MIGRATE, 2)], previous_node="1"), Guest(6, [(MIGRATE, 1)], previous_node="2")]
+    with SlowCloud(guests=guests) as cloud:
+        cloud.install(monkeypatch)
+        cloud.nodes[0].probes = [DISABLED]
+        assert run_module(run, cloud, auth, state="cancelled", enable=enable, check=True)["changed"]
+        assert cloud.aborted == []
+        result = run_module(run, cloud, auth, state="cancelled", enable=enable)
+        assert (result["stays"], cloud.aborted, cloud.nodes[0].probes != [DISABLED]) == ({}, [("kvm1", 5)], enable)
+        assert not run_module(run, cloud, auth, state="cancelled", enable=enable)["changed"]

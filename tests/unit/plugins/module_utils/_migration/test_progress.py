@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import random
 from collections.abc import Callable
+from dataclasses import replace
 
 import pytest
 
@@ -47,9 +48,9 @@ def test_damaged_output_never_raises():
 
 def find_end(sample: Callable[[int], Job], limits: Limits = LIMITS) -> tuple[int, str]:
     """Return when and why the wait for a migration that never finishes is over."""
-    progress = Progress(0, 0)
+    progress = Progress(0, 0, 0)
     for now in range(10, 100_000, 10):
-        progress = progress.observe(sample(now), now)
+        progress = replace(progress.observe(sample(now), now), heard=now)
         if reason := progress.find_timeout(limits, now, transfers=True):
             return now, reason
     raise AssertionError("the wait never ends")
@@ -73,4 +74,11 @@ def test_total_limit_ends_a_migration_that_makes_progress():
 
 
 def test_vm_that_transfers_nothing_gets_the_idle_timeout():
-    assert [bool(Progress(0, 0).find_timeout(LIMITS, now, transfers=False)) for now in (1799, 1800)] == [False, True]
+    assert [bool(Progress(0, 0, now).find_timeout(LIMITS, now, transfers=False)) for now in (1799, 1800)] == [
+        False,
+        True,
+    ]
+
+
+def test_long_preparation_does_not_count_as_a_stalled_transfer():
+    assert not Progress(0, 0, 900).observe(Job(), 900).find_timeout(LIMITS, 900, transfers=True)

@@ -1,0 +1,129 @@
+#!/usr/bin/python
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Wait until stopping a front-end's oned would interrupt no operation."""
+
+from __future__ import annotations
+
+DOCUMENTATION = r"""
+module: leader_operations
+short_description: Wait until stopping a front-end's oned would interrupt no operation
+version_added: 0.7.0
+author:
+  - Nebula HA contributors (@nebula-ha)
+description:
+  - The leader's drivers carry out all operations on VMs and images, and a new leader does not continue them. If the
+    oned at O(host) leads, the module waits until none is in progress. Otherwise it returns at once.
+  - An image that is still locked a day after its creation is taken as stuck, and is not awaited.
+extends_documentation_fragment:
+  - nebula.ha.connection
+  - nebula.ha.long_wait
+  - nebula.ha.attributes.read_only
+  - nebula.ha.internal
+options:
+  wait:
+    description: Seconds after which the module fails. With V(0), and in check mode, it only warns of the operations.
+    type: float
+    default: 3600
+  setting:
+    description: The variable that sets O(wait), for the error message.
+    type: str
+    default: wait
+"""
+
+EXAMPLES = r"""
+- name: Wait until fe1 can stop
+  nebula.ha.leader_operations:
+    host: 192.0.2.11
+    report_s: 15
+"""
+
+RETURN = r"""
+operations:
+  description: The operations that are still in progress.
+  returned: success
+  type: list
+  elements: str
+  sample: ["VM shop (12) in BACKUP"]
+"""
+
+import time
+from typing import List
+from xml.etree import ElementTree
+
+from ansible.module_utils.basic import AnsibleModule
+from ansible_collections.nebula.ha.plugins.module_utils._api.client import CallError, Client
+from ansible_collections.nebula.ha.plugins.module_utils._api.connection import connection_spec, run_task
+from ansible_collections.nebula.ha.plugins.module_utils._api.long_wait import Reporter, long_wait_spec
+from ansible_collections.nebula.ha.plugins.module_utils._api.model import FailureKind, ServerState
+from ansible_collections.nebula.ha.plugins.module_utils._api.writer import retry_read
+from ansible_collections.nebula.ha.plugins.module_utils._placement.vm_pool import parse_guests
+
+POLL_S = 2.0
+READ_S = 60.0
+ALL_OWNERS = -2
+ALL = -1
+# The image states LOCKED, LOCKED_USED and LOCKED_USED_PERS.
+COPYING = ("4", "9", "10")
+STUCK_S = 86400
+NAMED = 5
+
+
+def leads(module: AnsibleModule, client: Client) -> bool:
+    """Return whether the server runs drivers. One that is stopped or hangs must remain open to maintenance."""
+    try:
+        return client.raft_status().state in (ServerState.LEADER, ServerState.SOLO)
+    except CallError as error:
+        if error.failure.kind is not FailureKind.REFUSED and not module.check_mode:
+            module.warn(f"Operations in progress are not awaited: {error}.")
+        return False
+
+
+def list_operations(client: Client) -> List[str]:
+    """Describe the VMs and images on which a driver works."""
+    guests = parse_guests(client.call("one.vmpool.infoextended", ALL_OWNERS, ALL, ALL, ALL))
+    images = ElementTree.fromstring(client.call("one.imagepool.info", ALL_OWNERS, ALL, ALL))
+    return [f"VM {guest} in {guest.lcm.name}" for guest in guests if guest.is_in_operation] + [
+        f"the copy of image {image.findtext('NAME')} ({image.findtext('ID')})"
+        for image in images.findall("IMAGE")
+        if image.findtext("STATE") in COPYING and time.time() - int(image.findtext("REGTIME") or 0) < STUCK_S
+    ]
+
+
+def wait_until_idle(module: AnsibleModule, client: Client) -> None:
+    """Poll until the server is idle or has lost leadership, and exit."""
+    wait, reporter = module.params["wait"], Reporter(module)
+    began = module.params["resume"].get("began", time.monotonic())
+    while leads(module, client) and (found := retry_read(module, lambda: list_operations(client), READ_S)):
+        names = ", ".join(found[:NAMED]) + (f" and {len(found) - NAMED} more" if len(found) > NAMED else "")
+        if module.check_mode or not wait:
+            module.warn(f"A leader change now interrupts {names}.")
+            module.exit_json(changed=False, operations=found)
+        waited = time.monotonic() - began
+        if waited >= wait:
+            module.fail_json(
+                msg=f"The leader was not stopped, because that would interrupt {names}, after a wait of {wait:g} s. "
+                f"Run the playbook again later, raise {module.params['setting']}, or set it to 0 to interrupt them."
+            )
+        reporter.report_if_due(f"Waiting for {names} before the leader stops ({waited:.0f} s)", {"began": began})
+        time.sleep(POLL_S)
+    module.exit_json(changed=False, operations=[])
+
+
+def main() -> None:
+    """Validate the parameters and wait."""
+    module = AnsibleModule(
+        argument_spec={
+            **connection_spec(),
+            **long_wait_spec(),
+            "wait": {"type": "float", "default": 3600},
+            "setting": {"type": "str", "default": "wait"},
+        },
+        supports_check_mode=True,
+    )
+    run_task(module, lambda client: wait_until_idle(module, client))
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,40 @@
+---
+# These tasks change nothing.
+- name: Require a connection to the host
+  ansible.builtin.ping:
+  when: __maintain_connects
+
+- name: Wait until the zone has a quorum without the host
+  nebula.ha.zone_health:
+    host: "{{ __maintain_address }}"
+    port: "{{ __maintain_port }}"
+    wait: "{{ maintain_wait_s }}"
+    stopping: "{{ __maintain_endpoint }}"
+  delegate_to: "{{ __maintain_peer.name }}"
+  when: __maintain_endpoint | length > 0
+
+- name: Wait until Ceph can tolerate the loss of the host
+  nebula.ha.ceph_maintenance:
+    name: "{{ inventory_hostname }}"
+    state: expendable
+    wait: "{{ maintain_wait_s }}"
+  when: __maintain_ceph
+
+- name: Plan the migrations
+  nebula.ha.evacuation:
+    host: "{{ __maintain_address }}"
+    port: "{{ __maintain_port }}"
+    name: "{{ inventory_hostname }}"
+  delegate_to: "{{ __maintain_peer.name }}"
+  check_mode: true
+  changed_when: false
+  register: __maintain_plan
+  when: __maintain_node and not ansible_check_mode
+
+- name: Require that all VMs can migrate live
+  ansible.builtin.fail:
+    msg: >-
+      Nothing was changed. {{ inventory_hostname }} cannot be evacuated:
+      {{ __maintain_plan.stays.items() | map('join', ' ') | join('; ') }}.
+      Migrate or power off these VMs manually (onevm migrate, onevm poweroff), then run the playbook again.
+  when: __maintain_plan.stays | default({}) | length > 0
