@@ -56,7 +56,8 @@ class Recovery:
             self._idle[key] = 0 if has_driver(vm) else self._idle[key] + 1
             if not vm.is_backing_up or vm.since != key[1]:
                 del self._idle[key]
-            elif self._idle[key] >= POLLS and _clean_up(vm):
+            # The cleanup waits for a dead node, and the HA manager may have restarted the VM meanwhile.
+            elif self._idle[key] >= POLLS and _clean_up(vm) and self._zone.vm(vm.id).is_backing_up:
                 log(f"The backup of VM {vm} was interrupted by a change of leader: ending it", WARNING)
                 self._zone.call("one.vm.recover", vm.id, FAILURE)
 

@@ -14,6 +14,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from ...module_utils._placement.lcm_states import Kind
 from ...module_utils._placement.scheduler import ACTIVE, POWEROFF, RUNNING, UNKNOWN, Guest, HistoryRecord
 from .state import ON, ClusterState, Policy
 
@@ -27,7 +28,7 @@ NO_ACTION, MIGRATE, LIVE_MIGRATE, RESUME, GRACEFUL_POWEROFF, HARD_POWEROFF, MONI
 # Backups, restores, resizes, and changes of disks and devices. Each overwrites the last record, and appends a copy
 # that has the earlier action but no user (DispatchManager::close_cp_history).
 EDITS = (*range(21, 27), 29, 35, 41, 46, 47, 50, 51, 58, 59, 60)
-# LCM states of the manager's operations. OpenNebula repeats none of them after a leader change.
+# LCM states of the manager's own operations.
 BOOT, MIGRATING, SHUTDOWN_POWEROFF, BOOT_UNKNOWN, BOOT_POWEROFF, BOOT_FAILURE = 2, 4, 18, 19, 20, 36
 MOVING = (43, 45, 60)
 MOVE_FAILED = (44, 46, 61)
@@ -46,6 +47,11 @@ def failover_enabled(guest: Guest, policy: Policy) -> bool:
 def is_up(guest: Guest) -> bool:
     """Return whether OpenNebula has started a VM and has not seen it end."""
     return guest.vm_state == ACTIVE and guest.state in (RUNNING, UNKNOWN)
+
+
+def is_busy(guest: Guest) -> bool:
+    """Return whether a VM is in an operation, such as a backup, after which it is RUNNING again."""
+    return guest.vm_state == ACTIVE and guest.lcm.kind is Kind.HOT
 
 
 def is_resumed(guest: Guest) -> bool:
@@ -112,11 +118,12 @@ def should_run(guest: Guest, state: ClusterState) -> bool:
         return False
     report = state.last_reports.get(state.nodes_by_id[guest.node].name)
     stopped = report is not None and guest.id in report.stopped
-    if is_up(guest):
+    if is_up(guest) or is_busy(guest):
         return not stopped or guest.id in state.unverified
     if is_managed(guest, state):
         return True
-    if (guest.vm_state != POWEROFF and guest.state != BOOT_POWEROFF) or not guest.history or stopped:
+    is_off = guest.vm_state == POWEROFF or guest.state == BOOT_POWEROFF or guest.lcm.kind is Kind.COLD
+    if not is_off or not guest.history or stopped:
         return False
     if is_waiting(guest, state):
         return guest.history[-1].action in (MONITOR, RESUME)

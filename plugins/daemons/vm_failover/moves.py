@@ -10,21 +10,17 @@ from dataclasses import replace
 
 from ...module_utils._health.vm_protection import STORAGE
 from ...module_utils._placement.scheduler import ACTIVE, GROUP, RUNNING, UNKNOWN, Guest, Node, Plan, after, place
-from ...module_utils._placement.vm_pool import BACKING_UP
 from .desired import (
-    FAILED,
     FAILOVER_ATTRIBUTE,
-    IN_PROGRESS,
-    MIGRATING,
-    SHUTDOWN_POWEROFF,
     failover_enabled,
     find_copy,
     has_failed_stop,
-    is_managed,
+    is_busy,
     is_up,
     should_run,
 )
 from .faults import STORAGE_NAMES, accepts_vms, find_stalled_storage, storage_uptime
+from .operations import end_after_fencing, find_site
 from .state import BLOCKLISTED, Action, ClusterState, Decision, Policy, Step, notify, perform
 
 
@@ -90,7 +86,8 @@ def find_blocker(guest: Guest, state: ClusterState, policy: Policy, blocklisted:
         return copy
     if guest.id in state.refused:
         return f"was rejected by OpenNebula: {state.refused[guest.id]}"
-    if guest.vm_state == ACTIVE and not is_up(guest):
+    # A busy VM can move, because its operation is failed once its node is fenced.
+    if guest.vm_state == ACTIVE and not is_up(guest) and not is_busy(guest):
         return f"is in a state in which OpenNebula cannot move it (onevm show {guest.id})"
     if guest.vm_state != ACTIVE and guest.system_driver == "ceph":
         # Without the old node, tm/ceph/mv of 7.4.0 deletes the VM's directory and then fails.
@@ -98,15 +95,6 @@ def find_blocker(guest: Guest, state: ClusterState, policy: Policy, blocklisted:
     if blocklisted and state.has_disks_outside_ceph(guest):
         return "has disks outside Ceph, to which that node may still write"
     return ""
-
-
-def is_stuck(guest: Guest, state: ClusterState) -> bool:
-    """Return whether a VM is in an operation that a fenced node never completes, and that keeps it from moving."""
-    if guest.vm_state != ACTIVE or guest.state == MIGRATING:
-        return False
-    if guest.state in FAILED:
-        return is_managed(guest, state)
-    return guest.state == SHUTDOWN_POWEROFF or (guest.state in IN_PROGRESS and guest.id in state.interrupted)
 
 
 def repeat_stop(guest: Guest, node: Node) -> Step:
@@ -117,13 +105,10 @@ def repeat_stop(guest: Guest, node: Node) -> Step:
 def evacuate(node: Node, state: ClusterState, policy: Policy, planner: Planner) -> Decision:
     """Move the VMs off a fenced node, those that should run first, and report those that must stay."""
     own, blocklisted = state.guests_by_node[node.id], state.marks.get(node.name) == BLOCKLISTED
-    steps = [Step(Action.FINISH, node, guest) for guest in own if is_stuck(guest, state)]
-    steps += [
-        Step(Action.END_BACKUP, node, guest, message=f"Ending the interrupted backup of {guest}")
-        for guest in own
-        if guest.vm_state == ACTIVE and guest.state in BACKING_UP
+    steps = [
+        step for guest in own if find_site(guest, state).id == node.id if (step := end_after_fencing(guest, state))
     ]
-    # A VM in another state may be about to run again, as after a snapshot.
+    # A VM in another state may be about to run again, as after a failed stop.
     wanted = [one for one in own if should_run(one, state) or (one.vm_state == ACTIVE and not is_up(one))]
     # OpenNebula restarts only UNKNOWN VMs elsewhere, and sets that state when a probe of the host fails.
     unnoticed = [guest for guest in wanted if guest.state == RUNNING and guest.vm_state == ACTIVE]

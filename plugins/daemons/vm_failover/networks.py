@@ -20,6 +20,7 @@ from .state import BLOCKLISTED, ON, Action, ClusterState, Step
 # The LCM states in which the driver starts or restores a VM, and those after its failure (6.10 and 7.4).
 BOOTING = (2, 19, 20, 21, 22, 32, 35)
 BOOT_FAILED = (36, 37, 47, 48)
+HOTPLUG_NIC = 25
 # The network drivers that give each NIC its own iptables chains.
 FILTERING = frozenset({"fw", "802.1Q", "vxlan"})
 
@@ -54,7 +55,8 @@ def find_unfinished(state: ClusterState, steps: Iterable[Step]) -> Iterator[tupl
     for step in steps:
         # A node that is powered off or reboots loses its rules anyway.
         skips = step.action in (Action.FINISH, Action.STOP) and state.marks.get(step.node.name) == BLOCKLISTED
-        if skips and step.guest and step.guest.network_drivers:
+        keeps_nic = step.action is Action.FINISH and step.guest is not None and step.guest.state == HOTPLUG_NIC
+        if (skips or keeps_nic) and step.guest and step.guest.network_drivers:
             yield step.node.name, step.guest
 
 

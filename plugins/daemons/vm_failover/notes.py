@@ -5,21 +5,22 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Sequence
 
 from ...module_utils._placement.scheduler import POWEROFF, Guest
 from .desired import DESIRED_ATTRIBUTE, DUE, STOPPED, is_confirmed, is_managed, is_up, may_restart
-from .state import ClusterState, Policy, Step
+from .state import Action, ClusterState, Policy, Step
 
 
-def plan_notes(state: ClusterState, policy: Policy, steps: Iterable[Step]) -> list[tuple[Guest, str]]:
+def plan_notes(state: ClusterState, policy: Policy, steps: Sequence[Step]) -> list[tuple[Guest, str]]:
     """Return the VMs whose DESIRED_ATTRIBUTE has to change, with its value, stops first."""
     # A claim needs no note if the VM starts at once.
     busy = {step.guest.id for step in steps if step.guest}
+    failing = {step.guest.id for step in steps if step.guest and step.action is Action.FAIL}
     found = []
     for guest in state.guests:
         value = current = guest.user_template.get(DESIRED_ATTRIBUTE, "")
-        if guest.id in state.stops and is_up(guest):
+        if guest.id in state.stops and (is_up(guest) or guest.id in failing):
             value = f"{STOPPED} {guest.history[-1].seq}" if may_restart(guest, state, policy) else current
         elif guest.vm_state == POWEROFF and guest.id not in busy and is_managed(guest, state):
             value = f"{DUE} {guest.history[-1].seq}" if may_restart(guest, state, policy) else current

@@ -14,7 +14,7 @@ from ...module_utils._placement.scheduler import ACTIVE, UNKNOWN, VmGroup, needs
 from .account import Account
 from .agent.protocol import Report
 from .config import Config
-from .desired import DESIRED_ATTRIBUTE, IN_PROGRESS, is_resumed, is_up, should_run
+from .desired import DESIRED_ATTRIBUTE, is_resumed, is_up, should_run
 from .hosts import EMPTY_POOL, HostPool
 from .monitor import Observation
 from .pause import read_pause
@@ -161,6 +161,6 @@ class Observer:
             interrupted=frozenset(
                 vm
                 for vm, one in entries.items()
-                if one.inherited and one.guest.state in IN_PROGRESS and unchanged[vm] >= INTERRUPTED_S
+                if one.inherited and one.guest.is_in_operation and unchanged[vm] >= INTERRUPTED_S
             ),
         )

@@ -22,10 +22,12 @@ from ...module_utils._placement.scheduler import (
     find_conflicts,
 )
 from .agent.protocol import DISK_FAULTS, MEDIUM, PAUSED, STALLED
-from .desired import FAILED, FAILOVER_ATTRIBUTE, SHUTDOWN_POWEROFF, failover_enabled, should_run
+from .desired import FAILOVER_ATTRIBUTE, SHUTDOWN_POWEROFF, failover_enabled, should_run
 from .faults import STORAGE_NAMES, describe_fault, has_dead_disk, has_disks_on, list_outages, lost_storage
 from .fencing import suspects
 from .moves import Planner
+from .operations import find_remedy, is_in_transit
+from .restarts import RESTARTING
 from .rules import decide
 from .state import ON, ClusterState, Policy
 
@@ -87,7 +89,7 @@ def _is_managed(guest: Guest, policy: Policy) -> bool:
 def _counts(guest: Guest, state: ClusterState) -> bool:
     """Return whether a VM should run, or runs during an operation such as a migration or a snapshot."""
     busy = guest.vm_state == ACTIVE and guest.state != SHUTDOWN_POWEROFF and guest.id in state.running
-    return busy or should_run(guest, state)
+    return busy or is_in_transit(guest) or should_run(guest, state)
 
 
 def _find_down(state: ClusterState, policy: Policy) -> dict[int, str]:
@@ -101,8 +103,6 @@ def _find_down(state: ClusterState, policy: Policy) -> dict[int, str]:
             fenced = state.marks.get(node.name, ON) != ON
             if fenced and (state.has_disks_in_ceph(guest) or guest.id not in state.running):
                 found[guest.id] = f"is on {node.name}, which is fenced"
-            elif guest.vm_state == ACTIVE and guest.state in FAILED:
-                found[guest.id] = "failed to start"
             elif dead or has_disks_on(guest, lost, state):
                 found[guest.id] = f"is on {node.name}, which {describe_fault(node, state)}"
     return found
@@ -121,12 +121,16 @@ def _describe_down(guest: Guest, reason: str, state: ClusterState, policy: Polic
             )
     elif describe_fault(node, state):
         cause, remedy = "node_fault", f"Repair {node.name}, or move the VM to another node."
+    elif reason != RESTARTING and find_remedy(guest):
+        cause, remedy = "operation", find_remedy(guest)
     elif not managed:
         cause, remedy = "not_restarted", "Start the VM (onevm resume) once OpenNebula shows it as POWEROFF."
     elif state.paused:
         cause, remedy = "paused", REMEDIES["paused"]
     else:
         cause, remedy = "restart", "If the VM stays down, run on the leader: journalctl -u nebula-vm-failover"
+    # The manager does not have to keep a VM running that its user has stopped, or has failed to start.
+    managed = managed and (should_run(guest, state) or is_in_transit(guest))
     return VmStatus(guest.id, guest.name, node.name, DOWN, cause, reason, remedy, managed)
 
 

@@ -29,7 +29,6 @@ from .desired import (
 )
 from .faults import describe_fault, storage_uptime
 from .moves import Planner, count_movable, find_blocker, repeat_stop
-from .shutdown_plan import ON_STOPPED_VM
 from .state import ON, START_TIMEOUT_S, Action, ClusterState, Decision, Policy, Step
 
 # Seconds to wait before a start, by the number of starts that failed before it.
@@ -161,8 +160,7 @@ class _Reconciler:
             if wanted:
                 self._note_start(guest)
         elif guest.state not in FAILED:
-            if guest.state in ON_STOPPED_VM:
-                self.down.append((guest, f"waits for an operation such as a backup (onevm show {guest.id})"))
+            return
         elif uptime < 0:
             self._wait_for_storage(guest, node)
         elif min(state.clock - guest.since, uptime) < START_TIMEOUT_S:

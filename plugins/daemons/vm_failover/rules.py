@@ -12,6 +12,7 @@ from .desired import failover_enabled, should_run
 from .faults import accepts_vms
 from .fencing import handle_failures, recover
 from .moves import Planner
+from .operations import end_operations, list_held
 from .restarts import reconcile
 from .state import CEPH_ACTIONS, Action, ClusterState, Decision, Policy, Step, perform
 
@@ -25,8 +26,11 @@ def decide(state: ClusterState, policy: Policy) -> Decision:
     begun = sum((recover(node, state, policy, planner) for node in state.nodes if node.name in state.marks), Decision())
     quick = replace(begun, steps=tuple(step for step in begun.steps if step.action not in CEPH_ACTIONS))
     slow = perform(*(step for step in begun.steps if step.action in CEPH_ACTIONS))
-    found = quick + reconcile(state, policy, planner) + handle_failures(state, policy) + slow
+    found = quick + reconcile(state, policy, planner)
+    found += end_operations(state, policy, found) + handle_failures(state, policy) + slow
     found += _list_stranded(state, found)
+    known = {guest.id for guest, _why in found.down}
+    found += Decision(down=tuple((guest, why) for guest, why in list_held(state) if guest.id not in known))
     return found if found.steps else found + _repair_groups(state, policy)
 
 

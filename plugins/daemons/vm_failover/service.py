@@ -30,6 +30,7 @@ from .network_steps import NetworkSteps
 from .node_steps import NodeSteps
 from .notes import plan_notes
 from .observer import Observer
+from .orphans import OrphanFinder
 from .restarts import RESTARTING
 from .rules import decide
 from .state import BLOCKLISTED, OFF, Action, ClusterState, Step
@@ -81,6 +82,7 @@ class HaManager:
         self._observer = Observer(self._config, self._oned, account)
         self._vms = VmSteps(self._oned, account, self._agents)
         self._stops = StopTracker()
+        self._orphans = OrphanFinder(self._config.witnesses)
         self._networks.close()
         self._networks = NetworkSteps(self._oned, self._config.policy)
         self._monitor.deactivate()
@@ -158,7 +160,7 @@ class HaManager:
     def _reconcile(self, seen: Observation) -> None:
         now = time.monotonic()
         self._logged = {text: when for text, when in self._logged.items() if now - when < REPEAT_S}
-        state = self._observer.read(seen)
+        state = self._orphans.update(self._observer.read(seen))
         state = replace(state, stops=self._stops.update(state, pause.is_shutdown(self._observer.pause)))
         locks.restore_all(self._oned, self._observer.pool.document)
         if pause.has_ended(self._observer.pause):

@@ -7,17 +7,14 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Sequence
 
+from ...module_utils._placement.lcm_states import Kind
 from ...module_utils._placement.scheduler import ACTIVE, Guest
 from .desired import SHUTDOWN_POWEROFF, is_up
-
-# LCM states in which a VM does not run and is not about to: failures, and operations on a stopped VM.
-FAILURES = (*range(36, 43), 44, *range(46, 51), 61)
-ON_STOPPED_VM = (27, 28, 33, 34, 43, 45, *range(51, 57), 63, 64, 65, 67, 68, 70, 71)
 
 
 def may_run(guest: Guest) -> bool:
     """Return whether a VM runs, or is in an operation during or after which it may."""
-    return guest.vm_state == ACTIVE and guest.state not in (*FAILURES, *ON_STOPPED_VM)
+    return guest.vm_state == ACTIVE and guest.lcm.kind not in (Kind.COLD, Kind.COLD_FAILED, Kind.START_FAILED)
 
 
 def is_stopping(guest: Guest) -> bool:

@@ -64,8 +64,8 @@ class Action(Enum):
     # Repeat an operation that failed or was interrupted, or declare it successful.
     RETRY = "retry"
     FINISH = "finish"
-    # Declare the backup of a VM on a fenced node as failed.
-    END_BACKUP = "end backup"
+    # Declare an interrupted operation failed.
+    FAIL = "fail"
     # Give up a failed start, and claim the VM.
     RESET = "reset"
     # Resume a paused VM on a working node.
@@ -173,8 +173,11 @@ class ClusterState:
     unchanged: Mapping[int, float] = field(default_factory=dict)
     # VMs that changed state after their node's report was requested.
     unverified: frozenset[int] = frozenset()
-    # VMs whose operation began under an earlier leader, and died with it.
+    # VMs whose operation was in progress when this leader first read them, and has not ended soon after.
     interrupted: frozenset[int] = frozenset()
+    # Those of them on which no driver works any more, and those of these whose QEMU lacks the hot-plugged device.
+    orphaned: frozenset[int] = frozenset()
+    unplugged: frozenset[int] = frozenset()
     # VMs that the manager has recently tried to live-migrate.
     migrated: frozenset[int] = frozenset()
     # Hosts that are also front-ends, and without which the zone has no quorum.

@@ -12,16 +12,17 @@ from functools import partial
 from ...module_utils._api.client import MERGE, CallError, Client
 from ...module_utils._api.model import FailureKind, template_text
 from ...module_utils._placement.scheduler import ACTIVE, RUNNING, Guest
+from ...module_utils._placement.vm_pool import BACKING_UP
 from ..journal import ERROR, WARNING, log
 from . import background, locks, ssh, vms
 from .account import Account
 from .agents import Agents
-from .desired import DESIRED_ATTRIBUTE, IN_PROGRESS, SHUTDOWN_POWEROFF, read_error
+from .desired import DESIRED_ATTRIBUTE, SHUTDOWN_POWEROFF, read_error
 from .state import Action, Step
 
 # The operation codes of one.vm.recover.
 FAILURE, SUCCESS, RETRY = 0, 1, 2
-RECOVERIES = {Action.RETRY: RETRY, Action.END_BACKUP: FAILURE}
+RECOVERIES = {Action.RETRY: RETRY, Action.FAIL: FAILURE}
 # The minimum interval between two equal steps for a VM. A step that is not listed may repeat at once.
 INTERVALS_S = {
     Action.CLAIM: 3.0,
@@ -30,7 +31,7 @@ INTERVALS_S = {
     Action.STOP: 3.0,
     Action.RESUME: 3.0,
     Action.RETRY: 5.0,
-    Action.END_BACKUP: 3.0,
+    Action.FAIL: 3.0,
     Action.RESET: 10.0,
     Action.UNPAUSE: 60.0,
     Action.MIGRATE: 600.0,
@@ -55,7 +56,7 @@ class VmSteps:
         self._account = account
         self._agents = agents
         # The earliest time for the next step of each kind on each VM.
-        self._next: dict[tuple[Action, int, bool], float] = {}
+        self._next: dict[tuple[Action, int, int], float] = {}
         # The times and messages of OpenNebula's rejections, by VM.
         self._rejections: dict[int, list[tuple[float, str]]] = {}
         # The earliest time for the next note on each VM whose last one OpenNebula rejected.
@@ -69,7 +70,7 @@ class VmSteps:
         """Return the VMs that were recently live-migrated."""
         now = time.monotonic()
         self._next = {key: when for key, when in self._next.items() if when > now}
-        return frozenset(vm for action, vm, _in_progress in self._next if action is Action.MIGRATE)
+        return frozenset(vm for action, vm, _state in self._next if action is Action.MIGRATE)
 
     def refused(self) -> Mapping[int, str]:
         """Return the VMs whose move OpenNebula keeps rejecting, with the last error."""
@@ -95,7 +96,10 @@ class VmSteps:
         if current is None:
             return False
         key, now = _key(step, guest), time.monotonic()
-        self._next[key] = now + (REPEAT_S if interrupted else INTERVALS_S.get(step.action, 0.0))
+        repeats = interrupted and step.action is not Action.FAIL
+        self._next[key] = now + (REPEAT_S if repeats else INTERVALS_S.get(step.action, 0.0))
+        if step.action is Action.FAIL and guest.state in BACKING_UP and not fenced:
+            background.spawn(partial(_abort_backup_job, step, guest), wake=False)
         try:
             if step.action is Action.UNPAUSE:
                 background.spawn(partial(_unpause, step, guest))
@@ -184,9 +188,16 @@ class VmSteps:
         return current is not None and (current.vm_state, current.state) == (ACTIVE, state)
 
 
-def _key(step: Step, guest: Guest) -> tuple[Action, int, bool]:
+def _key(step: Step, guest: Guest) -> tuple[Action, int, int]:
     """Identify equal steps. The retry of an interrupted operation must not delay the retry of a failed one."""
-    return step.action, guest.id, guest.state in IN_PROGRESS
+    return step.action, guest.id, guest.state
+
+
+def _abort_backup_job(step: Step, guest: Guest) -> None:
+    """End the job that an orphaned backup has left in libvirt, which would reject the VM's next backup or migration."""
+    domain = f"one-{guest.id}"
+    has_job = f"{ssh.VIRSH} domjobinfo {domain} | grep -q 'Operation: *Backup'"
+    ssh.run(step.node.name, f"{has_job} && {ssh.VIRSH} domjobabort {domain}")
 
 
 def _unpause(step: Step, guest: Guest) -> None:

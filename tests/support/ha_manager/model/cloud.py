@@ -13,9 +13,15 @@ ONEADMIN, USER, MANAGER, NOBODY = 0, 5, 7, -1
 # LCM states. A powered-off VM has LCM_INIT.
 OFF, BOOT, RUNNING, MIGRATE, UNKNOWN, SHUTDOWN, BOOT_POWEROFF, BOOT_FAILURE = 0, 2, 3, 4, 16, 18, 20, 36
 MOVE_OFF, MOVE_OFF_FAILURE, MOVE_UNKNOWN, MOVE_UNKNOWN_FAILURE = 43, 44, 60, 61
+SAVE_MIGRATE, MOVE_SAVED, RESTORE, RESTORE_FAILURE, MOVE_SAVED_FAILURE = 7, 8, 35, 37, 38
+# Users' long operations, each with the state before and after it: a NIC attachment, saved disks, snapshots and backups.
+LONG = {25: RUNNING, 26: RUNNING, 57: RUNNING, 69: RUNNING, 27: OFF, 51: OFF, 70: OFF}
+SAVING_DISK = (26, 27)
 RETRIES = {BOOT_FAILURE: BOOT, MOVE_OFF_FAILURE: MOVE_OFF, MOVE_UNKNOWN_FAILURE: MOVE_UNKNOWN}
+RETRIES |= {RESTORE_FAILURE: RESTORE, MOVE_SAVED_FAILURE: MOVE_SAVED}
 FAILURES = {state: failure for failure, state in RETRIES.items()}
-BUSY = (BOOT, MIGRATE, SHUTDOWN, BOOT_POWEROFF, MOVE_OFF, MOVE_UNKNOWN)
+BUSY = (BOOT, MIGRATE, SHUTDOWN, BOOT_POWEROFF, MOVE_OFF, MOVE_UNKNOWN, SAVE_MIGRATE, MOVE_SAVED, RESTORE)
+MIGRATIONS = (MIGRATE, SAVE_MIGRATE)
 UP = (RUNNING, UNKNOWN)
 # The codes of the actions in a VM's history records.
 MIGRATED, LIVE_MIGRATED, RESUMED, POWERED_OFF, POWERED_OFF_HARD, MONITORED = 1, 2, 11, 19, 20, 44
@@ -38,6 +44,8 @@ class Host:
     reboots_at: int = 0
     domains: set[int] = field(default_factory=set)
     outcomes: dict[int, str] = field(default_factory=dict)
+    # When the work of each VM's long operation ends. It outlasts the leader, but not the host's power.
+    jobs: dict[int, int] = field(default_factory=dict)
     blocklisted: bool = False
     armed: bool = True
     resets_at: int = 0
@@ -61,6 +69,7 @@ class Host:
     def power_off(self) -> None:
         for vm in list(self.domains):
             self.end(vm, "failed")
+        self.jobs.clear()
         self.powered = self.reachable = self.armed = False
         self.reboots_at = self.resets_at = self.disk_failed = 0
         self.faults.pop("hang", None)
@@ -130,6 +139,14 @@ class Cloud:
     def host(self, vm: Vm) -> Host:
         return self.hosts[vm.last.node]
 
+    def site(self, vm: Vm) -> Host:
+        """Return the host on which a VM's driver works."""
+        return self.hosts[vm.history[-2].node] if vm.state in MIGRATIONS else self.host(vm)
+
+    def progresses(self, vm: Vm) -> bool:
+        """Return whether a host is still working on a VM's long operation."""
+        return self.host(vm).jobs.get(vm.id, 0) > self.now and not self.host(vm).blocklisted
+
     def free(self, host: Host) -> int:
         return self.slots - sum(vm.last.node == host.id for vm in self.vms)
 
@@ -160,7 +177,12 @@ class Cloud:
             self._enter(vm, BOOT_POWEROFF)
 
     def migrate(self, vm: Vm, target: Host, user: int, live: bool = False) -> None:
-        if vm.state not in ((RUNNING,) if live else (OFF, UNKNOWN)) or target is self.host(vm) or self.free(target) < 1:
+        if vm.state not in ((RUNNING,) if live else (OFF, *UP)) or target is self.host(vm) or self.free(target) < 1:
+            return
+        if vm.state == RUNNING and not live:
+            vm.record(action=MIGRATED, user=user)
+            self._add_record(vm, target.id, action=MIGRATED, user=user)
+            self._enter(vm, SAVE_MIGRATE)
             return
         if live:
             vm.record(action=LIVE_MIGRATED, user=user)
@@ -179,6 +201,16 @@ class Cloud:
         ended = self.now if last.run_ended else 0
         self._add_record(vm, last.node, action=last.action, run_began=self.now, run_ended=ended)
 
+    def begin_operation(self, vm: Vm) -> None:
+        """Begin a long operation. A saved disk leaves no trace in the history."""
+        state = self.random.choice([state for state, before in LONG.items() if before == vm.state])
+        if state not in SAVING_DISK:
+            self.back_up(vm)
+        self._enter(vm, state)
+        vm.due = self.now + self.random.choice((8, 40, 200))
+        if self.host(vm).reachable:
+            self.host(vm).jobs[vm.id] = vm.due
+
     def retry(self, vm: Vm) -> None:
         if vm.state in (*BUSY, *RETRIES):
             self._enter(vm, RETRIES.get(vm.state, vm.state))
@@ -186,7 +218,15 @@ class Cloud:
     def succeed(self, vm: Vm) -> None:
         """Apply a driver's success, or `onevm recover --success`."""
         state = RETRIES.get(vm.state, vm.state)
-        if state in (BOOT, BOOT_POWEROFF):
+        if state in LONG:
+            self._enter(vm, LONG[state])
+        elif state == SAVE_MIGRATE:
+            vm.record(-2, run_ended=self.now)
+            self._enter(vm, MOVE_SAVED)
+        elif state == MOVE_SAVED:
+            vm.record(run_began=self.now)
+            self._enter(vm, RESTORE)
+        elif state in (BOOT, BOOT_POWEROFF, RESTORE):
             vm.record(action=0, user=NOBODY, run_ended=0)
             self._enter(vm, RUNNING)
         elif state in (MIGRATE, MOVE_UNKNOWN):
@@ -197,14 +237,17 @@ class Cloud:
             vm.record(run_ended=self.now)
             self._enter(vm, OFF)
 
-    def _fail(self, vm: Vm) -> None:
-        if vm.state == SHUTDOWN:
+    def fail(self, vm: Vm) -> None:
+        """Apply a driver's failure, or `onevm recover --failure`."""
+        if vm.state in LONG:
+            self._enter(vm, LONG[vm.state])
+        elif vm.state == SHUTDOWN:
             # OpenNebula forgets a poweroff that failed.
             vm.stop_failed |= vm.last.user == USER
             vm.template["ERROR"] = f"{self.now}: {'CANCEL' if vm.last.action == POWERED_OFF_HARD else 'SHUTDOWN'}: ssh"
             vm.record(action=0, user=NOBODY)
             self._enter(vm, RUNNING)
-        elif vm.state == MIGRATE:
+        elif vm.state in MIGRATIONS:
             # If the VM has arrived, it is now a zombie that OpenNebula no longer manages.
             arrived = vm.id not in self.hosts[vm.history[-2].node].domains and vm.id in self.host(vm).domains
             if vm.result or arrived:
@@ -214,16 +257,18 @@ class Cloud:
             self._enter(vm, RUNNING)
         else:
             # A user's resume that fails leaves the VM off, as it was.
-            vm.may_stay_off |= vm.sender == USER
-            if vm.state in (BOOT, BOOT_POWEROFF):
+            vm.may_stay_off |= vm.sender == USER and vm.state == BOOT_POWEROFF
+            if vm.state in (BOOT, BOOT_POWEROFF, RESTORE):
                 vm.record(run_ended=self.now)
             self._enter(vm, FAILURES.get(vm.state, OFF))
 
     def _act(self, vm: Vm) -> bool:
         """Carry out an operation on the host."""
-        host = self.host(vm)
+        host = self.site(vm) if vm.state == SAVE_MIGRATE else self.host(vm)
         if not host.reachable:
             return False
+        if vm.state in LONG:
+            return vm.id in host.jobs
         if vm.state == SHUTDOWN:
             hard = vm.last.action == POWERED_OFF_HARD
             if "libvirt" in host.faults:
@@ -233,8 +278,12 @@ class Cloud:
             return True
         if not host.has_storage or host.blocklisted or host.disk_failed:
             return False
-        if vm.state in (MOVE_OFF, MOVE_UNKNOWN):
+        if vm.state in (MOVE_OFF, MOVE_UNKNOWN, MOVE_SAVED):
             return True
+        if vm.state == SAVE_MIGRATE:
+            saved = vm.id in host.domains
+            host.end(vm.id, "stopped")
+            return saved
         if vm.id in host.domains or "libvirt" in host.faults or host.reboots_at:
             return False
         if vm.state == MIGRATE:
@@ -253,15 +302,14 @@ class Cloud:
         for vm in self.vms:
             if vm.due is None or vm.due > self.now:
                 continue
-            # The driver of a live migration runs on the source.
-            host = self.hosts[vm.history[-2].node] if vm.state == MIGRATE else self.host(vm)
+            host = self.site(vm)
             if vm.result is None:
                 vm.result = self._act(vm)
                 vm.due = self.now + TICK_S * (1 if host.reachable else self.random.randint(1, 8))
             elif vm.result and host.reachable:
                 self.succeed(vm)
             else:
-                self._fail(vm)
+                self.fail(vm)
 
     def kill_drivers(self) -> None:
         """Abort all driver operations, as a leader failure does. The next leader does not continue them."""
@@ -287,7 +335,7 @@ class Cloud:
             self._enter(vm, RUNNING)
         elif runs and vm.state == UNKNOWN:
             self._enter(vm, RUNNING)
-        elif vm.state in ((BOOT, BOOT_POWEROFF, BOOT_FAILURE) if runs else (SHUTDOWN,)):
+        elif vm.state in ((BOOT, BOOT_POWEROFF, BOOT_FAILURE, RESTORE, RESTORE_FAILURE) if runs else (SHUTDOWN,)):
             self.succeed(vm)
         elif not runs and vm.state in UP:
             vm.record(action=MONITORED, user=NOBODY, run_ended=self.now)

@@ -8,17 +8,32 @@ from dataclasses import replace
 
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover import state as ha
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agent.protocol import CEPH, SHARE, Report
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.desired import FAILOVER_ATTRIBUTE, IN_PROGRESS
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.desired import FAILOVER_ATTRIBUTE
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.state import Action, ClusterState, Lease, Step
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.stops import StopTracker
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.vm_steps import CLAIMS
 from ansible_collections.nebula.ha.plugins.module_utils._placement.scheduler import ACTIVE, POWEROFF, Guest, Node
 
-from .cloud import BOOT, BOOT_FAILURE, BOOT_POWEROFF, MANAGER, OFF, ONEADMIN, Cloud, Host, Vm
+from .cloud import (
+    BOOT,
+    BOOT_FAILURE,
+    BOOT_POWEROFF,
+    LONG,
+    MANAGER,
+    MIGRATE,
+    OFF,
+    ONEADMIN,
+    RESTORE,
+    RESTORE_FAILURE,
+    Cloud,
+    Host,
+    Vm,
+)
 
 # A node resets within WATCHDOG_S of its last renewal, and the leader waits for EXPIRY_S.
 WATCHDOG_S, EXPIRY_S = 40, 48
 BOOT_S = 40
+STARTS = (BOOT, BOOT_POWEROFF, BOOT_FAILURE, RESTORE, RESTORE_FAILURE)
 
 
 class Leader:
@@ -35,6 +50,7 @@ class Leader:
         # By VM: its current state, when this leader first saw that state, and whether that was at its first poll.
         self._phases: dict[int, tuple[object, int, bool]] = {}
         self._next_retry: dict[int, int] = {}
+        self._idle: dict[int, int] = {}
         self._stops = StopTracker()
 
     def _query(self, host: Host) -> Report | None:
@@ -79,7 +95,16 @@ class Leader:
 
     def observe(self, paused: bool) -> ClusterState:
         state = self._read(paused)
-        return replace(state, stops=self._stops.update(state))
+        idle = (vm for vm in self.cloud.vms if vm.id in state.interrupted and self._seems_idle(vm))
+        self._idle = {vm.id: self._idle.get(vm.id, 0) + 1 for vm in idle}
+        orphaned = frozenset(vm for vm, checks in self._idle.items() if checks >= 3)
+        return replace(state, stops=self._stops.update(state), orphaned=orphaned)
+
+    def _seems_idle(self, vm: Vm) -> bool:
+        """Return whether the process lists of the front-ends and the node show no work on a VM."""
+        site = self.cloud.site(vm)
+        works = vm.due is not None or site.jobs.get(vm.id, 0) > self.cloud.now
+        return vm.state != MIGRATE and site.name in self.reports and not works
 
     def _read(self, paused: bool) -> ClusterState:
         cloud, now, hosts = self.cloud, self.cloud.now, self.cloud.hosts.values()
@@ -115,9 +140,7 @@ class Leader:
                 one.id for one in guests if not unchanged[one.id] and cloud.hosts[one.node].name in self.reports
             ),
             interrupted=frozenset(
-                one.id
-                for one in guests
-                if self._phases[one.id][2] and one.state in IN_PROGRESS and unchanged[one.id] >= 15
+                one.id for one in guests if self._phases[one.id][2] and one.is_in_operation and unchanged[one.id] >= 15
             ),
         )
 
@@ -134,6 +157,7 @@ class Leader:
     def _execute_on_vm(self, step: Step, vm: Vm, state: ClusterState, completes: bool) -> None:
         cloud, action, host = self.cloud, step.action, self.cloud.host(vm)
         verified = (Action.CLAIM, Action.ABANDON, Action.RECORD_STOP, Action.MOVE, Action.RESET, Action.STOP)
+        assert vm.state not in LONG or not cloud.progresses(vm), f"{action.name} while vm{vm.id}'s operation progresses"
         if action in CLAIMS:
             self._stops.note_claim(vm.id, cloud.now)
         if host.mark not in (ha.OFF, ha.BLOCKLISTED) and action in verified:
@@ -159,9 +183,11 @@ class Leader:
             if cloud.now >= self._next_retry.get(vm.id, 0):
                 self._next_retry[vm.id] = cloud.now + (300 if vm.id in state.interrupted else 5)
                 cloud.retry(vm)
+        elif action is Action.FAIL:
+            cloud.fail(vm)
         else:
             # If the start never reached libvirt, the agent still reports the guest's earlier shutdown.
-            vm.may_stay_off |= vm.state in (BOOT, BOOT_POWEROFF, BOOT_FAILURE) and host.outcomes.get(vm.id) == "stopped"
+            vm.may_stay_off |= vm.state in STARTS and host.outcomes.get(vm.id) == "stopped"
             cloud.succeed(vm)
             if action is Action.RESET and completes:
                 cloud.poweroff(vm, MANAGER)
@@ -173,6 +199,8 @@ class Leader:
         elif step.action is Action.UNBLOCK:
             host.blocklisted, host.mark = False, ha.ON if host.waiting else ""
         elif host.reachable and "libvirt" not in host.faults:
+            # Ceph has rejected the writes of the node's operations.
+            host.jobs.clear()
             for vm in host.domains - set(step.stay):
                 host.end(vm, "failed")
             if completes:

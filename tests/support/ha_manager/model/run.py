@@ -4,15 +4,35 @@
 from __future__ import annotations
 
 from collections import Counter
+from dataclasses import replace
 from random import Random
 
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agent.protocol import Report
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.desired import DESIRED_ATTRIBUTE
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.notes import plan_notes
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.protection import Setup, evaluate
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.rules import decide
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.state import Action, Policy
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.state import Action, ClusterState, Policy
+from ansible_collections.nebula.ha.plugins.module_utils._health.vm_protection import DOWN
 
-from .cloud import BUSY, MIGRATE, MONITORED, OFF, RUNNING, TICK_S, UP, USER, Cloud, Host, Vm
+from .cloud import (
+    BOOT_POWEROFF,
+    BUSY,
+    LONG,
+    MIGRATE,
+    MIGRATIONS,
+    MONITORED,
+    MOVE_SAVED_FAILURE,
+    OFF,
+    RESTORE_FAILURE,
+    RUNNING,
+    TICK_S,
+    UP,
+    USER,
+    Cloud,
+    Host,
+    Vm,
+)
 from .leader import BOOT_S, WATCHDOG_S, Leader
 
 POLICY = Policy(reports=False)
@@ -21,6 +41,9 @@ FENCING = (("bmc",), ("ceph",), ("watchdog",), ("bmc", "ceph"), ("bmc", "watchdo
 HOST_FAULTS = ("power", "link", "route", "hang", "storage", "bmc", "libvirt", "agent")
 EVENTS = (*HOST_FAULTS, "disk", "reboot", "site", "nas", "pause", *["leader", "crash", "shutdown", "poweroff"] * 2)
 EVENTS += ("resume", "resume", "resume", "migrate", "migrate", "backup", "backup")
+EVENTS += ("operation", "operation", "operation", "cold migration")
+# The time after which the status must name a VM that has stopped running.
+REPORT_S = 12
 FAULT_TICKS = 90
 # Long enough for a node that never boots to be fenced again.
 RECOVERY_S = 2400
@@ -40,6 +63,8 @@ class Run:
         self._down: dict[int, str] = {}
         # The VMs that were off at the HA manager's last decision, and for which it planned no step.
         self._waited: set[int] = set()
+        # Since when the leader has seen each VM that should run without a working QEMU.
+        self._absent: dict[int, int] = {}
 
     def play(self) -> None:
         """Inject faults, end them except perhaps one power loss, and wait for the VMs."""
@@ -62,13 +87,18 @@ class Run:
         self.resumed, deadline, healthy_ticks = 0, cloud.now + RECOVERY_S, 0
         while healthy_ticks < 15:
             for vm in cloud.vms:
-                if vm.state in BUSY and vm.due is None and vm.sender == USER and cloud.now >= self.elected:
-                    # Users recover their own commands that died with a leader.
+                failed = vm.state in (RESTORE_FAILURE, MOVE_SAVED_FAILURE) and cloud.host(vm).reachable
+                if failed and vm.id in self._down and cloud.now >= self.elected:
+                    # The operator follows the remedy for a cold migration that has failed.
                     cloud.retry(vm)
             self._tick(False)
-            missing = [vm for vm in cloud.vms if self._is_missing(vm, dead)]
+            missing = [vm for vm in cloud.vms if self._is_missing(vm, dead) or self._is_stuck(vm, dead)]
             healthy_ticks = 0 if missing else healthy_ticks + 1
             assert not missing or cloud.now < deadline, f"stays down ({self._down.get(missing[0].id)}): {missing[0]}"
+
+    def _is_stuck(self, vm: Vm, dead: Host | None) -> bool:
+        hosts = (self.cloud.site(vm), self.cloud.host(vm))
+        return vm.state in (*LONG, *BUSY) and vm.state != MIGRATE and dead not in hosts
 
     def _is_missing(self, vm: Vm, dead: Host | None) -> bool:
         cloud = self.cloud
@@ -121,7 +151,7 @@ class Run:
             writers[0].end(vm.id, "stopped")
             vm.stopped, vm.stopped_on = True, writers[0]
             # Until oned has seen a start succeed, the manager takes the guest's shutdown for an earlier one.
-            vm.may_start |= vm.state not in (*UP, MIGRATE)
+            vm.may_start |= vm.state not in (*UP, MIGRATE, *LONG)
         elif cloud.now < self.elected:
             return
         elif event == "poweroff" and cloud.poweroff(vm, USER, self.random.random() < 0.5):
@@ -129,14 +159,14 @@ class Run:
         elif event == "resume" and vm.state == OFF and not writers:
             vm.want(stopped=False)
             cloud.resume(vm, USER)
-        elif event == "backup" and vm.state in (OFF, RUNNING):
+        elif event in ("backup", "operation") and vm.state in (OFF, RUNNING):
             # The manager stores the desired state only for a VM that it has seen waiting for a restart.
             vm.may_stay_off |= vm.state == OFF and vm.id not in self._waited
-            cloud.back_up(vm)
-        elif event == "migrate" and vm.state == RUNNING and not target.error:
-            cloud.migrate(vm, target, USER, live=True)
+            (cloud.back_up if event == "backup" else cloud.begin_operation)(vm)
+        elif event in ("migrate", "cold migration") and vm.state == RUNNING and not target.error:
+            cloud.migrate(vm, target, USER, live=event == "migrate")
             # A migration supersedes a stop that has failed.
-            vm.may_start |= vm.stop_failed and vm.state == MIGRATE
+            vm.may_start |= vm.stop_failed and vm.state in MIGRATIONS
 
     def _advance(self, host: Host) -> None:
         """Let a host's faults end, its watchdog fire, and its reboot proceed."""
@@ -190,17 +220,43 @@ class Run:
                 vm.may_stay_off = True
             return
         report = self.leader.last_reports.get(host.name, Report())
-        if vm.stopped_on and vm.state in (*UP, MIGRATE) and vm.id not in report.stopped and not host.reachable:
+        if (
+            vm.stopped_on
+            and vm.state in (*UP, *MIGRATIONS, *LONG)
+            and vm.id not in report.stopped
+            and not host.reachable
+        ):
             vm.may_start = True
         crashed = vm.state == OFF and vm.last.action == MONITORED and vm.id not in report.failed
         restarted = vm.state in UP and vm.id in report.stopped
         vm.may_stay_off |= not vm.stopped and not host.reachable and (crashed or restarted)
+
+    def _check_reported(self, state: ClusterState) -> None:
+        """Check that the status names each VM that should run and does not, even one whose failover is disabled."""
+        cloud = self.cloud
+        absent = [vm for vm in cloud.vms if not (vm.stopped or vm.may_stay_off or cloud.writers(vm))]
+        self._absent = {vm.id: self._absent.get(vm.id, cloud.now) for vm in absent if self._is_observable(vm, state)}
+        overdue = {vm for vm, since in self._absent.items() if cloud.now - since >= REPORT_S} - set(self._down)
+        if overdue:
+            setup = Setup(frozenset(node.name for node in state.nodes))
+            # The command `status` asks the agents again instead of waiting for their next reports.
+            overdue -= {
+                vm.id for vm in evaluate(replace(state, unverified=frozenset()), POLICY, setup).vms if vm.state == DOWN
+            }
+        assert not overdue, f"is down, but not reported: {[cloud.vms[vm] for vm in overdue]}"
+
+    def _is_observable(self, vm: Vm, state: ClusterState) -> bool:
+        """Return whether the leader can know that a VM is down. Otherwise the status names the node's agent."""
+        site = self.cloud.site(vm)
+        user_starts = vm.state == BOOT_POWEROFF and vm.sender == USER and vm.id not in state.orphaned
+        return (site.name in state.reports or not site.reachable) and not user_starts
 
     def _manage(self, leader_may_die: bool) -> None:
         cloud, leader = self.cloud, self.leader
         state = leader.observe(paused=cloud.now < self.resumed)
         decision = decide(state, POLICY)
         self._down = {guest.id: why for guest, why in decision.down}
+        self._check_reported(state)
         self._waited = {vm.id for vm in cloud.vms if vm.state == OFF} - {s.guest.id for s in decision.steps if s.guest}
         for guest, value in plan_notes(state, POLICY, decision.steps):
             cloud.vms[guest.id].template[DESIRED_ATTRIBUTE] = value

@@ -165,7 +165,7 @@ def test_higher_priority_vm_gets_scarce_capacity() -> None:
 @pytest.mark.parametrize("lcm_state", [69, 70])
 def test_running_backup_is_aborted_only_after_its_node_is_fenced(lcm_state: int) -> None:
     state = cloud(vm(1, state=lcm_state))
-    assert steps(make_unresponsive(state, OFF)) == [(Action.END_BACKUP, "vm1")]
+    assert steps(make_unresponsive(state, OFF)) == [(Action.FAIL, "vm1")]
     assert steps(make_unresponsive(state)) == FENCE
 
 

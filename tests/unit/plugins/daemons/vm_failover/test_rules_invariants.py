@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """The HA manager's invariants under random faults, leader changes and users' commands.
 
-No VM runs twice, none starts against its user's stop, no healthy node is fenced, and every protected VM that fits runs
-once the faults end. FAILOVER_RUNS sets the number of runs, and FAILOVER_SEED the first seed.
+No VM runs twice, none starts against its user's stop, no healthy node is fenced, and no operation is ended while it
+progresses. A VM that should run and does not is always reported. Once the faults end, every protected VM that fits
+runs, and none stays in an operation. FAILOVER_RUNS sets the number of runs, and FAILOVER_SEED the first seed.
 """
 
 from __future__ import annotations
@@ -31,5 +32,4 @@ def test_ha_manager_invariants_hold_under_random_faults() -> None:
         actions += run.actions
     if RUNS >= DEFAULT_RUNS:
         rare = {Action.UNPAUSE, Action.MIGRATE, Action.UNBLOCK, Action.RESET}
-        # The simulated cloud has no running backups for the HA manager to abort.
-        assert set(Action) - set(actions) <= {*rare, Action.END_BACKUP}
+        assert set(Action) - set(actions) <= rare
