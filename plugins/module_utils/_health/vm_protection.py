@@ -23,7 +23,7 @@ REMEDIES = {
     "opted_out": "To protect a VM, set NEBULA_HA_FAILOVER=YES in its user template (onevm update).",
     "report": "Set vm_failover_mode to act, and run nebula.ha.site.",
     "local_disks": "Recreate the VM in a system datastore on shared storage or Ceph.",
-    "bound": "Remove the PCI device or the CPU pinning, or run a second instance on another node.",
+    "bound": "Remove the PCI device, or run a second instance on another node.",
     "requirements": "Relax the VM's SCHED_REQUIREMENTS, or add a node that meets its requirements.",
     "cluster": "Add the datastore or network to the node's cluster (onecluster adddatastore, onecluster addvnet).",
     "local_state": "Set one_datastore_source, so that VM directories are on shared storage.",

@@ -6,8 +6,9 @@
 from __future__ import annotations
 
 import re
+from collections import Counter
 from collections.abc import Iterable
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import lru_cache
 from xml.etree import ElementTree
 
@@ -32,6 +33,15 @@ class HugePages:
 
 
 @dataclass(frozen=True)
+class Core:
+    """A CPU core: its NUMA node, the number of virtual CPUs that can still be pinned to it, and whether none is."""
+
+    numa_node: int
+    free: int
+    unused: bool
+
+
+@dataclass(frozen=True)
 class Node:
     """A host and its free capacity: memory in KiB, CPU in hundredths of a core."""
 
@@ -50,6 +60,7 @@ class Node:
     # The datastores and networks of other clusters that the host's cluster lacks, named as in Guest.resources. One that
     # no cluster lists is not among them, because it may be newer than the document of the clusters.
     foreign: frozenset[str] = field(default=frozenset(), compare=False)
+    cores: tuple[Core, ...] = field(default=(), compare=False)
 
     def satisfies(self, expression: str, vms: frozenset[int] | set[int] | None = None) -> bool:
         """Evaluate placement requirements, optionally with other VMs on the host. Raise ExpressionError if invalid."""
@@ -90,6 +101,7 @@ def parse_nodes(text: str, clusters: str = "", monitoring: str = "") -> list[Nod
                 vms=frozenset(int(number.text or "") for number in item.findall("VMS/ID")),
                 driver=item.findtext("VM_MAD", ""),
                 huge_pages=_parse_huge_pages(item),
+                cores=_parse_cores(item),
                 attributes=HostAttributes(item),
                 foreign=foreign.get(item.findtext("CLUSTER_ID"), frozenset()),
             )
@@ -106,11 +118,40 @@ def take_pages(pages: tuple[HugePages, ...], guest: Guest) -> tuple[HugePages, .
     """Return the huge pages that a VM leaves free, or None if no single NUMA node has enough for the VM."""
     if not guest.needs_numa:
         return pages
-    usable = [one for one in pages if one.size == guest.page_size and guest.numa_node in (-1, one.numa_node)]
-    best = max(usable, key=lambda one: one.free, default=None)
-    if best is None or best.free < guest.memory:
-        return None
-    return tuple(HugePages(one.numa_node, one.size, one.free - guest.memory) if one is best else one for one in pages)
+    for memory in [cell[1] for cell in guest.pinning.cells] if guest.pinning else [guest.memory]:
+        usable = [one for one in pages if one.size == guest.page_size and guest.numa_node in (-1, one.numa_node)]
+        best = max(usable, key=lambda one: one.free, default=None)
+        if best is None or best.free < memory:
+            return None
+        pages = tuple(replace(one, free=one.free - memory) if one is best else one for one in pages)
+    return pages
+
+
+def take_cores(cores: tuple[Core, ...], guest: Guest) -> tuple[Core, ...] | None:
+    """Return the cores as a VM leaves them, or None if its pinned CPUs do not fit.
+
+    As in HostShareNUMA::make_topology, each NUMA node of the VM takes its CPUs from the host's emptiest one.
+    """
+    pinning = guest.pinning
+    if pinning is None:
+        return cores
+
+    def count(core: Core) -> int:
+        return int(core.unused) if pinning.whole_cores else core.free - core.free % pinning.threads
+
+    left = list(cores)
+    for wanted, _memory in pinning.cells:
+        free: Counter[int] = Counter()
+        for core in left:
+            free[core.numa_node] += count(core)
+        if max(free.values(), default=0) < wanted:
+            return None
+        best, missing = free.most_common(1)[0][0], wanted
+        for index, core in enumerate(left):
+            if core.numa_node == best and (taken := min(count(core), missing)):
+                left[index] = Core(best, 0 if pinning.whole_cores else core.free - taken, unused=False)
+                missing -= taken
+    return tuple(left)
 
 
 def _list_items(text: str, tag: str) -> list[ElementTree.Element]:
@@ -120,6 +161,17 @@ def _list_items(text: str, tag: str) -> list[ElementTree.Element]:
 def _list_resources(cluster: ElementTree.Element) -> set[str]:
     paths = {"datastore": "DATASTORES/ID", "network": "VNETS/ID"}
     return {f"{kind} {number.text}" for kind, path in paths.items() for number in cluster.findall(path)}
+
+
+def _parse_cores(item: ElementTree.Element) -> tuple[Core, ...]:
+    """Read the cores. CPUS pairs each hardware thread with a VM's ID, -1 if it is free, or -2 if it is isolated."""
+    found = []
+    for numa_node in item.findall("HOST_SHARE/NUMA_NODES/NODE"):
+        for core in numa_node.findall("CORE"):
+            users = {thread.partition(":")[2] for thread in core.findtext("CPUS", "").split(",")}
+            free = int(core.findtext("FREE") or 0)
+            found.append(Core(int(numa_node.findtext("NODE_ID") or 0), free, free > 0 and users <= {"-1", "-2"}))
+    return tuple(found)
 
 
 def _parse_huge_pages(item: ElementTree.Element) -> tuple[HugePages, ...]:

@@ -13,7 +13,7 @@ from dataclasses import dataclass, field, replace
 from types import MappingProxyType
 
 from .affinity import Conflict, Locations, Role, VmGroup, find_conflicts, parse_groups, select_running
-from .host_pool import HugePages, Node, needs_monitoring, parse_nodes, take_pages
+from .host_pool import HugePages, Node, needs_monitoring, parse_nodes, take_cores, take_pages
 from .requirements import CURRENT_VMS, ExpressionError, parse_expression
 from .vm_pool import (
     ACTIVE,
@@ -101,21 +101,22 @@ class Plan:
 class _Target:
     """A host whose capacity shrinks while a plan is made."""
 
-    __slots__ = ("cpu", "id", "memory", "node", "pages", "vms")
+    __slots__ = ("cores", "cpu", "id", "memory", "node", "pages", "vms")
 
     def __init__(self, node: Node) -> None:
         self.node, self.id, self.vms = node, node.id, node.vms
         self.memory, self.cpu = node.memory, node.cpu
         self.pages: tuple[HugePages, ...] = node.huge_pages
+        self.cores = node.cores
 
-    def has_pages(self, unit: Sequence[Guest]) -> bool:
-        """Return whether the free huge pages suffice for all the given VMs."""
-        pages = self.pages
+    def fits_numa(self, unit: Sequence[Guest]) -> bool:
+        """Return whether the free huge pages and cores suffice for all the given VMs."""
+        pages, cores = self.pages, self.cores
         for guest in unit:
-            left = take_pages(pages, guest)
-            if left is None:
+            pages_left, cores_left = take_pages(pages, guest), take_cores(cores, guest)
+            if pages_left is None or cores_left is None:
                 return False
-            pages = left
+            pages, cores = pages_left, cores_left
         return True
 
     def take(self, guest: Guest) -> None:
@@ -123,6 +124,7 @@ class _Target:
         self.memory -= guest.memory
         self.cpu -= guest.cpu
         self.pages = take_pages(self.pages, guest) or self.pages
+        self.cores = take_cores(self.cores, guest) or self.cores
         self.vms |= {guest.id}
 
 
@@ -182,7 +184,7 @@ class _Planner:
             found = [one for one in found if one in allowed]
         memory, cpu = sum(guest.memory for guest in unit), sum(guest.cpu for guest in unit)
         found = [one for one in found if one.memory >= memory and one.cpu >= cpu]
-        return [one for one in found if one.has_pages(unit)] if any(guest.needs_numa for guest in unit) else found
+        return [one for one in found if one.fits_numa(unit)] if any(guest.needs_numa for guest in unit) else found
 
     def _rank(self, unit: Sequence[Guest], pack: bool) -> tuple[int, int, int, int]:
         """Return a unit's position in the queue. When packing, VMs with few possible hosts choose first."""
@@ -239,7 +241,9 @@ class _Planner:
             return GROUP, f"cannot move without breaking a rule of the strict VM group {name}"
         pages = f" in huge pages of {guest.page_size // 1024} MiB" if guest.page_size else ""
         numa = f" on NUMA node {guest.numa_node}" if guest.numa_node >= 0 else ""
-        demand = f"{guest.memory // 1024} MiB{pages}{numa} and {guest.cpu / 100:g} CPU"
+        demand = (
+            f"{guest.memory // 1024} MiB{pages}{numa} and {guest.cpu / 100:g}{' pinned' if guest.pinning else ''} CPU"
+        )
         which = "in its cluster" if len(self._find_allowed(guest)) == len(self._others) else "that it may use"
         return CAPACITY, f"needs {demand}, and no other node {which} has that capacity"
 
@@ -302,7 +306,9 @@ def after(nodes: Iterable[Node], residents: Iterable[Guest], plan: Plan) -> tupl
             )
         new = _Target(hosts[target.id])
         new.take(guest)
-        hosts[new.id] = replace(new.node, memory=new.memory, cpu=new.cpu, vms=new.vms, huge_pages=new.pages)
+        hosts[new.id] = replace(
+            new.node, memory=new.memory, cpu=new.cpu, vms=new.vms, huge_pages=new.pages, cores=new.cores
+        )
         state = RUNNING if guest.state == UNKNOWN else guest.state
         guests[guest.id] = replace(guest, node=target.id, before=guest.node, state=state)
     return list(hosts.values()), list(guests.values())
@@ -381,6 +387,8 @@ def _places_more(plan: Plan, other: Plan) -> bool:
 
 def _find_binding(guest: Guest, live: bool) -> str:
     """Return the reason why a VM cannot leave its host for any other, or an empty string."""
+    if live and guest.pinning and not guest.bound:
+        return "is pinned to CPUs of the node, which prevents live migration"
     if live and guest.has_filesystem_disk and not guest.bound:
         return "has a FILESYSTEM disk, which prevents live migration"
     return guest.bound

@@ -65,8 +65,18 @@ class HistoryRecord:
 
 
 @dataclass(frozen=True)
+class Pinning:
+    """The CPUs that a pinned VM needs: whole cores, or hardware threads in groups of `threads` from one core."""
+
+    whole_cores: bool
+    threads: int
+    # The number of CPUs and the memory in KiB of each of the VM's NUMA nodes.
+    cells: Tuple[Tuple[int, int], ...]
+
+
+@dataclass(frozen=True)
 class Guest:
-    """A VM that occupies a host. `bound` is the reason why it cannot migrate, if any."""
+    """A VM that occupies a host. `bound` is the reason why it cannot leave that host, if any."""
 
     id: int
     name: str
@@ -117,6 +127,7 @@ class Guest:
     copies_files: bool = field(default=False, compare=False)
     # The target of the disk, or the MAC address of the NIC, that is being attached or detached.
     hotplugged: str = field(default="", compare=False)
+    pinning: Pinning | None = field(default=None, compare=False)
 
     @property
     def lcm(self) -> LcmState:
@@ -135,8 +146,8 @@ class Guest:
 
     @property
     def needs_numa(self) -> bool:
-        """Whether the VM must fit on one NUMA node of its host."""
-        return bool(self.page_size) or self.numa_node >= 0
+        """Whether the VM must fit on the NUMA nodes of its host."""
+        return bool(self.page_size or self.pinning) or self.numa_node >= 0
 
     def __str__(self) -> str:
         return f"{self.name} ({self.id})"
@@ -196,7 +207,8 @@ def _parse_guest(item: ElementTree.Element, history: list[ElementTree.Element]) 
         state=int(item.findtext("LCM_STATE", "")),
         memory=int(template.findtext("MEMORY") or 0) * 1024,
         cpu=round(float(template.findtext("CPU") or 0) * 100),
-        bound=_find_constraint(template, topology),
+        bound="" if template.find("PCI") is None else "uses a PCI device of the node",
+        pinning=_parse_pinning(template, topology),
         datastore=int(history[-1].findtext("DS_ID") or 0),
         user_template=user_template,
         arriving=any(not int(one.findtext("ETIME") or 0) for one in history[:-1]),
@@ -314,9 +326,13 @@ def _is_own_image(disk: ElementTree.Element) -> bool:
     return in_ceph and (disk.findtext("SHAREABLE") or "").upper() != "YES"
 
 
-def _find_constraint(template: ElementTree.Element, topology: ElementTree.Element) -> str:
-    if template.find("PCI") is not None:
-        return "uses a PCI device of the node"
-    if (topology.findtext("PIN_POLICY") or "NONE").upper() != "NONE":
-        return "is pinned to CPUs of the node"
-    return ""
+def _parse_pinning(template: ElementTree.Element, topology: ElementTree.Element) -> Pinning | None:
+    policy = topology.findtext("PIN_POLICY", "").upper()
+    if policy in ("", "NONE"):
+        return None
+    cells = (
+        (_parse_count(cell.findtext("TOTAL_CPUS", ""), 0), _parse_count(cell.findtext("MEMORY", ""), 0))
+        for cell in template.findall("NUMA_NODE")
+    )
+    threads = _parse_count(topology.findtext("THREADS", ""), 0) or 1
+    return Pinning(policy == "CORE", threads, tuple(cell for cell in cells if all(cell)))

@@ -227,7 +227,7 @@ class Run:
             and not host.reachable
         ):
             vm.may_start = True
-        crashed = vm.state == OFF and vm.last.action == MONITORED and vm.id not in report.failed
+        crashed = LONG.get(vm.state, vm.state) == OFF and vm.last.action == MONITORED and vm.id not in report.failed
         restarted = vm.state in UP and vm.id in report.stopped
         vm.may_stay_off |= not vm.stopped and not host.reachable and (crashed or restarted)
 

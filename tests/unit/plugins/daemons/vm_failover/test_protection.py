@@ -151,7 +151,7 @@ def test_vm_on_slow_storage_that_still_completes_io_is_protected():
     ]
 
 
-@pytest.mark.parametrize("changes", [{"state": 2}, {"state": 4}, {"state": 18}, {"state": 0, "vm_state": POWEROFF}])
+@pytest.mark.parametrize("changes", [{"state": 2}, {"state": 18}, {"state": 0, "vm_state": POWEROFF}])
 def test_vm_with_a_users_operation_in_progress_is_not_reported_as_down(changes):
     guest = vm(history=(HistoryRecord(0, 0, 19, 5),), **changes)
     assert evaluate(cloud(guest, reports=reporting()), ACT, SETUP).vms == []

@@ -187,8 +187,8 @@ def test_fenced_node_is_probed_again_while_its_vm_is_shown_as_running() -> None:
 
 
 def test_stuck_vm_does_not_keep_its_fenced_node_powered_off() -> None:
-    hotplug = 17
-    state = replace(FENCED, guests=[replace(LOST[0], state=hotplug)])
+    restore = 71
+    state = replace(FENCED, guests=[replace(LOST[0], state=restore)])
     assert "onevm show 0" in messages(state)
     assert steps(replace(state, unresponsive={"node1": START_TIMEOUT_S})) == [(Action.START, "node1")]
     assert steps(replace(state, guests=[replace(LOST[0], state=START_FAILED[0])])) == [(Action.START, "node1")]

@@ -81,7 +81,7 @@ def test_parse_recorded_host_and_vm_pools(fixtures: Path) -> None:
     assert parse_guests(pool) == [Guest(3, "tiny-4", 5, 3, 32768, 10)]
     for template, bound in (
         ("<PCI><ADDRESS>0</ADDRESS></PCI>", "uses a PCI device of the node"),
-        ("<TOPOLOGY><PIN_POLICY>CORE</PIN_POLICY></TOPOLOGY>", "is pinned to CPUs of the node"),
+        ("<TOPOLOGY><PIN_POLICY>CORE</PIN_POLICY></TOPOLOGY>", ""),
         ("<TOPOLOGY><PIN_POLICY>NONE</PIN_POLICY></TOPOLOGY>", ""),
     ):
         assert parse_guests(pool.replace("</TEMPLATE>", f"{template}</TEMPLATE>"))[0].bound == bound
