@@ -20,7 +20,7 @@ from .wire import Scalar
 
 FIRST_VNC_PORT = 5900
 # Operations of one.vm.recover.
-SUCCESS, RETRY = 1, 2
+FAILURE, SUCCESS, RETRY = 0, 1, 2
 # The attributes that oned moves from a VM's USER_TEMPLATE to its TEMPLATE.
 _OWN = ("CPU", "CPU_MODEL", "VCPU", "MEMORY", "OS", "NIC", "DISK", "GRAPHICS", "CONTEXT", "VMGROUP")
 
@@ -190,10 +190,14 @@ def vm_action(request: Request) -> Scalar:
 
 
 def vm_recover(request: Request) -> Scalar:
-    """Declare the pending driver action a success, or repeat it. A repeated poweroff is always hard."""
+    """Declare the pending driver action a failure or a success, or repeat it. A repeated poweroff is always hard."""
     guest, operation = _guest(request), request.number(1)
-    if guest.state[0] != ACTIVE or operation not in (SUCCESS, RETRY):
+    if guest.state[0] != ACTIVE or operation not in (FAILURE, SUCCESS, RETRY):
         raise _wrong_state("Recover", guest)
+    if operation == FAILURE and guest.state in lifecycle.BUSY:
+        return _begin(request, lifecycle.failed(guest, int(time.time())))
+    if operation == FAILURE:
+        return guest.oid
     if operation == SUCCESS:
         return _begin(request, lifecycle.succeeded(guest, int(time.time())))
     if guest.state in lifecycle.RETRIES:
