@@ -62,9 +62,11 @@ def works_on_frontend(processes: Sequence[Process], vm: int, node: str) -> bool:
         # A thread has no process between two steps, so the queue may be in use before all threads are seen.
         if actions and 2 * len(actions) >= (int(threads[1]) if threads else DEFAULT_THREADS):
             return True
+        # Without --parallel, this driver queues an action behind any other for the same node.
+        serial = "one_vmm_exec" in driver.command and {"-p", "--parallel"}.isdisjoint(driver.command.split())
         for action in actions:
             named = _find_vms([action])
-            if str(vm) in named or (not named and node in re.split(r"[\s:@]", action.command)):
+            if str(vm) in named or ((serial or not named) and node in re.split(r"[\s:@]", action.command)):
                 return True
     return False
 

@@ -68,6 +68,12 @@ def test_drivers_action_on_a_frontend_counts_if_it_may_be_the_vms_or_delay_it(co
     assert works_on_frontend(parse_processes(FRONTEND + actions), 5, "node1") == works
 
 
+@pytest.mark.parametrize(("options", "works"), [("kvm -p", False), ("kvm", True)])
+def test_action_for_another_vm_counts_if_the_driver_serves_a_node_serially(options: str, works: bool) -> None:
+    listing = f"40 39 9000 ruby /usr/lib/one/mads/one_vmm_exec.rb -t 15 -r 0 {options}\n41 40 3 {COPY.format(6, 6)}"
+    assert works_on_frontend(parse_processes(listing), 5, "node1") == works
+
+
 def test_random_process_lists_raise_no_error() -> None:
     random, words = (
         Random(0),
