@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import importlib
 import json
 from collections.abc import Iterator
 
@@ -36,20 +37,38 @@ KINDS = {
 }
 
 
-def _run_ceph(options: probes.Options, *words: str) -> str:
-    access = ["--conf", options["conf"], "--id", options["user"], "--connect-timeout", str(int(options["timeout"]))]
-    return probes.output("ceph", *access, *words)
+def _query_monitors(options: probes.Options, prefix: str, output_format: str) -> str:
+    """Return the monitors' response to a query, as the cloud's Ceph user.
+
+    The ceph command needs twenty times the CPU time of its library, which can be too long for the timeout on a busy
+    host. It serves only interpreters that lack python3-rados.
+    """
+    timeout = str(int(options["timeout"]))
+    try:
+        rados = importlib.import_module("rados")
+    except ImportError:
+        access = ["--conf", options["conf"], "--id", options["user"], "--connect-timeout", timeout]
+        return probes.output("ceph", *access, *prefix.split(), "--format", output_format)
+    settings = {"client_mount_timeout": timeout}
+    try:
+        with rados.Rados(rados_id=options["user"], conffile=options["conf"], conf=settings) as cluster:
+            status, output, error = cluster.mon_command(json.dumps({"prefix": prefix, "format": output_format}), b"")
+    except rados.Error as cause:
+        raise probes.ProbeError(f"ceph: {cause}") from None
+    if status:
+        raise probes.ProbeError(f"ceph: {error or f'error {-status}'}")
+    return str(output.decode())
 
 
 def probe_blocklist(options: probes.Options) -> probes.ProbeValues:
     """Read the addresses and ranges on Ceph's blocklist."""
-    return {"networks": list(Blocklist.parse(_run_ceph(options, *LIST_COMMAND)).networks)}
+    return {"networks": list(Blocklist.parse(_query_monitors(options, " ".join(LIST_COMMAND), "plain")).networks)}
 
 
 def probe_ceph(options: probes.Options) -> probes.ProbeValues:
     """Read the pool's used and free space."""
     pool = options["pool"]
-    message = json.loads(_run_ceph(options, "df", "--format", "json"))
+    message = json.loads(_query_monitors(options, "df", "json"))
     of = {one["name"]: one["stats"] for one in message["pools"]}
     if pool not in of:
         raise probes.ProbeError(f"the pool {pool} does not exist")

@@ -3,7 +3,11 @@
 
 from __future__ import annotations
 
+import json
+import sys
+from contextlib import nullcontext
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 from ansible_collections.nebula.ha.plugins.module_utils._health.checks import ceph
@@ -78,5 +82,35 @@ def test_ceph_probe_returns_free_space_or_the_error(
     (tmp_path / "ceph").write_text(f"#!/bin/sh\n{program}\n")
     (tmp_path / "ceph").chmod(0o755)
     monkeypatch.setenv("PATH", f"{tmp_path}:/usr/bin:/bin")
+    monkeypatch.setitem(sys.modules, "rados", None)
     response = run_probe(ceph.probe_ceph, conf="/c", user="one", pool=pool, timeout=5)
     assert (response["failure"], response.get("free")) == (failure, None if failure else 7838315520)
+
+
+def install_librados(monkeypatch: pytest.MonkeyPatch, responses: dict[tuple[str, str], str]) -> None:
+    """Provide a module `rados` that admits only the user `one`, and no ceph command."""
+
+    def mon_command(command: str, _input: bytes) -> tuple[int, bytes, str]:
+        query = tuple(json.loads(command).values())
+        return (0, responses[query].encode(), "") if query in responses else (-13, b"", "access denied")
+
+    def connect(rados_id: str, conffile: str, conf: dict[str, str]) -> object:
+        if (rados_id, conffile, conf) != ("one", "/c", {"client_mount_timeout": "5"}):
+            raise ConnectionError("error connecting to the cluster")
+        return nullcontext(SimpleNamespace(mon_command=mon_command))
+
+    monkeypatch.setitem(sys.modules, "rados", SimpleNamespace(Rados=connect, Error=ConnectionError))
+    monkeypatch.setenv("PATH", "")
+
+
+def test_ceph_probes_use_librados_instead_of_the_slow_command(monkeypatch: pytest.MonkeyPatch) -> None:
+    blocklist = "10.1.0.2:0/0 2036-12-28T10:00:00.000000+0000\n"
+    install_librados(monkeypatch, {("df", "json"): DF.split("'")[1], ("osd blocklist ls", "plain"): blocklist})
+    assert run_probe(ceph.probe_ceph, conf="/c", user="one", pool="one", timeout=5)["free"] == 7838315520
+    assert run_probe(ceph.probe_blocklist, conf="/c", user="one", timeout=5)["networks"] == ["10.1.0.2"]
+
+
+@pytest.mark.parametrize(("user", "cause"), [("one", "access denied"), ("other", "error connecting to the cluster")])
+def test_error_of_librados_is_the_probes_failure(monkeypatch: pytest.MonkeyPatch, user: str, cause: str) -> None:
+    install_librados(monkeypatch, {})
+    assert run_probe(ceph.probe_ceph, conf="/c", user=user, pool="one", timeout=5)["failure"] == f"ceph: {cause}"
