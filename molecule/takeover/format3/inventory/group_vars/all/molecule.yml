@@ -16,6 +16,8 @@ kvm_node_qemu_conf:
   security_driver: '"none"'
 # The hosts share the lab server's disk, which may have less free space than Ceph's monitors require by default.
 ceph_cluster_options: {mon_data_avail_warn: 2, mon_data_avail_crit: 1}
+# Three hosts, an emulated VM and the tests' clients share two cores.
+health_timeout_s: 30
 
 # The tests start the backups, so the first scheduled one is twelve hours away. The test double has no backup jobs.
 lab_source_file: /var/lib/nebula-lab/{{ lab_name }}/source
