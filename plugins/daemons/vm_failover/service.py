@@ -214,7 +214,7 @@ class HaManager:
             names = []
         untried = frozenset(
             name
-            for name in state.bmcs - state.disabled
+            for name in state.bmcs - state.disabled - state.isolated
             if state.marks.get(name) == BLOCKLISTED and state.unresponsive.get(name, -1.0) >= policy.silence
             if not state.paused and not policy.reports
         )
