@@ -145,11 +145,11 @@ def _check_disks(guest: Guest, state: ClusterState, policy: Policy) -> VmStatus 
         return VmStatus(guest.id, guest.name, node.name, DOWN, "disks", reason or DISK_FAULTS[fault], remedy, managed)
     if fault not in DISK_FAULTS or fault == MEDIUM:
         return None
-    restart = f"onevm poweroff --hard {guest.id}, and once the VM is off: onevm resume {guest.id}"
+    restart = f"power the VM off (onevm poweroff --hard {guest.id}) and start it again (onevm resume {guest.id})."
     if fault == PAUSED:
-        remedy = f"Free space on the storage, or repair it. If the VM stays paused, run: {restart}"
+        remedy = f"Free space on the storage, or repair it. If the VM stays paused, {restart}"
     else:
-        remedy = f"When the storage works, run: {restart}"
+        remedy = f"When the storage works, {restart}"
     return VmStatus(guest.id, guest.name, node.name, DOWN, "disks", DISK_FAULTS[fault], remedy, managed)
 
 

@@ -19,7 +19,7 @@ STORAGE = "storage"
 # The remedy for each cause of an unprotected VM.
 REMEDIES = {
     "network": "On a front-end, with the VM's ID: sudo -u oneadmin nebula-vm-failover finish-network ID",
-    "medium": "Restart the VM when convenient: onevm poweroff ID, then onevm resume ID",
+    "medium": "When convenient, power the VM off (onevm poweroff) and start it again (onevm resume).",
     "opted_out": "To protect a VM, set NEBULA_HA_FAILOVER=YES in its user template (onevm update).",
     "report": "Set vm_failover_mode to act, and run nebula.ha.site.",
     "local_disks": "Recreate the VM in a system datastore on shared storage or Ceph.",

@@ -218,7 +218,7 @@ def main(config: Config) -> None:
     unlimited = resource.getrlimit(resource.RLIMIT_MEMLOCK)[0] == resource.RLIM_INFINITY
     if not unlimited or ctypes.CDLL(None).mlockall(LOCK_MEMORY):
         log("Cannot lock the agent's memory.", WARNING)
-    # Before 3.11.4, Python holds the GIL from vfork to exec, so a slow root disk would stop every thread.
+    # Python 3.11.2 holds the GIL from vfork to exec (gh-104372), so a slow root disk would stop every thread.
     vars(subprocess)["_USE_VFORK"] = False
     agent = Agent(config, Path(os.environ.get("STATE_DIRECTORY", protocol.STATE_DIRECTORY)))
     agent.run(stop)
