@@ -31,7 +31,8 @@ argument_specs:
         description: Former name of O(vm_failover_node_timeout_s).
         type: raw
       vm_failover_boot_timeout_s:
-        description: Seconds that a node gets to boot before it is fenced again. After a site-wide power cut, a late node gets two thirds of that.
+        description: >-
+          Seconds that a node gets to boot before it is fenced again. After a site-wide power cut, a late node gets two thirds of that.
         type: int
         default: 900
       vm_failover_max_failed_nodes:
