@@ -129,7 +129,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._api.connection import c
 from ansible_collections.nebula.ha.plugins.module_utils._api.long_wait import Reporter, long_wait_spec
 from ansible_collections.nebula.ha.plugins.module_utils._api.model import Host
 from ansible_collections.nebula.ha.plugins.module_utils._api.writer import PAUSE, ChangeError, change, retry_read
-from ansible_collections.nebula.ha.plugins.module_utils._migration.progress import Limits, Progress
+from ansible_collections.nebula.ha.plugins.module_utils._migration.progress import Job, Limits, Progress
 from ansible_collections.nebula.ha.plugins.module_utils._migration.source_host import SourceError, abort_job, read_job
 from ansible_collections.nebula.ha.plugins.module_utils._placement.lcm_states import Kind
 from ansible_collections.nebula.ha.plugins.module_utils._placement.scheduler import (
@@ -403,7 +403,8 @@ class EvacuationTask:
 
     def follow(self, vm: int, progress: Progress) -> Tuple[Optional[Guest], str]:
         """Poll a VM until it runs or the time is up. Return its state, and the reason for a timeout."""
-        job, detail, probed = None, "", progress.heard
+        job: Optional[Job] = None
+        detail, probed = "", progress.heard
         while (guest := self.find(vm)) and not guest.runs:
             now = time.monotonic()
             if guest.state != MIGRATE:

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import math
 import time
 from collections.abc import Iterable, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
@@ -61,10 +62,10 @@ class Shutdown:
     def run(self) -> list[Guest]:
         """Pause HA and power the VMs off. Return those that may still run on a working node."""
         leader.retry(self._config, self._oned, self._begin)
-        deadline, fewest = self._began + self._timeout + HARD_S, None
+        deadline, fewest = self._began + self._timeout + HARD_S, math.inf
         while True:
             left = leader.retry(self._config, self._oned, self._poll)
-            if fewest is None or len(left) < fewest:
+            if len(left) < fewest:
                 deadline, fewest = max(deadline, time.monotonic() + HARD_S), len(left)
             if not left or time.monotonic() >= deadline:
                 return left

@@ -162,3 +162,13 @@ def test_every_wait_for_a_booting_host_uses_the_reboot_timeout():
     wait = yaml.safe_load((tasks / "return.yml").read_text())[0]["ansible.builtin.wait_for_connection"]
     assert reboot["reboot_timeout"] == wait["timeout"] == "{{ maintain_reboot_timeout_s }}"
     assert yaml.safe_load((tasks.parent / "defaults/main.yml").read_text())["maintain_reboot_timeout_s"] >= 1200
+
+
+def test_returned_host_has_its_silence_shortened_before_its_vms_migrate_back(tmp_path):
+    results = {"ping": [{"ping": "pong"}], "evacuation": [PLAN]}
+    play = NODE.replace("maintain_reboot", "maintain_done")
+    results["cpu_model_info"] = [{"virt_type": "kvm", "cpu": {}}]
+    results["cpu_model"] = results["host"] = [{"errors": {}, "messages": []}]
+    calls = run_play(tmp_path, play, {"fe1": {}, "fe2": {}}, {"all": results}, one_monitoring=True)
+    steps = [given.get("duration", module) for _host, module, given in calls]
+    assert [step for step in steps if step in (14400, "host", 300, "evacuation")] == [14400, "host", 300, "evacuation"]
