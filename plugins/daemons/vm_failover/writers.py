@@ -121,5 +121,6 @@ def _list_candidates(steps: Sequence[Step], state: ClusterState) -> list[Guest]:
     """Return the VMs to check: those about to start, and those that move once OpenNebula has probed their node."""
     probed = [step.node for step in steps if step.action is Action.FORCE_PROBE and state.is_fenced(step.node)]
     guests = [step.guest for step in steps if step.guest and step.action in STARTS]
-    guests += [guest for node in probed for guest in state.guests_by_node[node.id] if guest.runs]
+    # A node serves until its probe has been ordered, which the checks must not delay.
+    guests += [guest for node in probed if not node.serves for guest in state.guests_by_node[node.id] if guest.runs]
     return sorted((guest for guest in guests if guest.own_images), key=lambda guest: -guest.priority)

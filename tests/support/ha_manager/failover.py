@@ -26,6 +26,7 @@ from plugins.daemons.vm_failover.agent.protocol import CEPH, PORT, SHARE, Channe
 from plugins.daemons.vm_failover.ssh import PID_DIRECTORY
 from plugins.daemons.vm_failover.state import BLOCKLISTED
 from tests.support.doubles.oned import SESSION
+from tests.support.doubles.pools import INIT
 from tests.support.ha_manager.simulated_site import RUNNING, Cloud
 from tests.support.pace import wait_until
 from tests.support.programs import installed
@@ -96,6 +97,7 @@ class TimedCloud(Cloud):
             with self._serving:
                 Cloud._host_status(self, number, status)
 
+        self.nodes[number].probes = [INIT]
         threading.Timer(PROBE_S, probe).start()
         return number
 

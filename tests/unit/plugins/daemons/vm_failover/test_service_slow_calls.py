@@ -15,6 +15,7 @@ from ansible_collections.nebula.ha.plugins.daemons.vm_failover.power_fencing imp
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.state import Lease
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.vm_steps import VmSteps
 
+from tests.support.doubles.pools import INIT
 from tests.support.ha_manager import simulated_site
 from tests.support.ha_manager.simulated_site import RUNNING, UNKNOWN
 from tests.support.pace import TIMEOUT_S, wait_until
@@ -160,6 +161,16 @@ def test_vm_moves_only_after_the_check_of_its_disks(site, ceph_hosts):
     site.finish("check")
     site.poll(1)
     assert site.cloud.guests[7] == (RUNNING, 1)
+
+
+def test_disks_are_checked_while_opennebula_probes_the_fenced_node(site, ceph_hosts, monkeypatch):
+    def begin_probe(number, _status):
+        site.cloud.nodes[number].probes = [INIT]
+        return number
+
+    monkeypatch.setattr(site.cloud, "_host_status", begin_probe)
+    hang(site, "check")
+    assert (site.cloud.guests[7], site.cloud.calls.count("host.status") >= 2) == ((RUNNING, 0), True)
 
 
 def test_moves_off_a_fenced_node_are_sent_together_in_the_order_of_priority(site, monkeypatch):
