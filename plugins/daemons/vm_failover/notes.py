@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from ...module_utils._placement.scheduler import POWEROFF, Guest
-from .desired import DESIRED_ATTRIBUTE, DUE, STOPPED, is_confirmed, is_managed, is_up, may_restart
+from .desired import DESIRED_ATTRIBUTE, DUE, MONITOR, STOPPED, is_confirmed, is_managed, is_up, may_restart
 from .state import Action, ClusterState, Policy, Step
 
 
@@ -20,7 +20,8 @@ def plan_notes(state: ClusterState, policy: Policy, steps: Sequence[Step]) -> li
     found = []
     for guest in state.guests:
         value = current = guest.user_template.get(DESIRED_ATTRIBUTE, "")
-        if guest.id in state.stops and (is_up(guest) or guest.id in failing):
+        # OpenNebula may find the VM off right after its stop has failed.
+        if guest.id in state.stops and (is_up(guest) or guest.id in failing or guest.history[-1].action == MONITOR):
             value = f"{STOPPED} {guest.history[-1].seq}" if may_restart(guest, state, policy) else current
         elif guest.vm_state == POWEROFF and guest.id not in busy and is_managed(guest, state):
             value = f"{DUE} {guest.history[-1].seq}" if may_restart(guest, state, policy) else current

@@ -121,6 +121,8 @@ def end_operations(state: ClusterState, policy: Policy, found: Decision) -> Deci
 
 def list_held(state: ClusterState) -> Iterator[tuple[Guest, str]]:
     """Yield the VMs that should run and do not, and that an operation or its failure keeps from being restarted."""
+    # A copy on a blocklisted node cannot write to its disks.
+    running = {vm for name, one in state.reports.items() if state.marks.get(name, ON) == ON for vm in one.running}
     for guest in state.guests:
         row, site = guest.lcm, find_site(guest, state)
         if guest.vm_state != ACTIVE or row.kind is Kind.UP:
@@ -132,7 +134,7 @@ def list_held(state: ClusterState) -> Iterator[tuple[Guest, str]]:
         report = state.reports.get(site.name)
         if lost:
             yield guest, f"is in the state {row.name} on {site.name}, which is unresponsive"
-        elif guest.id in state.running:
+        elif guest.id in running:
             continue
         elif row.kind is Kind.COLD_FAILED:
             yield guest, f"failed to move ({row.name})"

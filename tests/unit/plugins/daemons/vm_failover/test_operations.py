@@ -29,6 +29,7 @@ from tests.support.ha_manager.states import (
     cloud,
     make_unresponsive,
     messages,
+    off,
     record,
     report,
     steps,
@@ -166,6 +167,16 @@ def test_users_stop_is_noted_before_it_is_failed_on_a_fenced_node() -> None:
 
 def test_crashed_vm_is_reported_during_a_backup_that_began_after_opennebula_found_it_off() -> None:
     assert status(cloud(vm(1, record(MONITOR), state=NUMBERS["BACKUP_POWEROFF"]), node1=CRASHED)).state == DOWN
+
+
+def test_users_failed_stop_is_noted_even_if_opennebula_has_found_the_vm_off() -> None:
+    state = replace(cloud(off(1, record(MONITOR)), node1=CRASHED), stops=ONE)
+    assert [note for _guest, note in plan_notes(state, ACT_POLICY, [])] == ["stopped 0"]
+
+
+def test_stale_copy_on_a_blocklisted_node_does_not_hide_a_failed_start() -> None:
+    state = replace(cloud(busy("BOOT_MIGRATE_FAILURE"), node2=RUNS), marks={"node2": BLOCKLISTED}, paused=True)
+    assert status(state).state == DOWN
 
 
 def test_failed_first_start_is_reported_as_advice() -> None:
