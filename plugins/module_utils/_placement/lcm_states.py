@@ -81,20 +81,20 @@ _GIVE_UP = "Wait for the operation to end, or give it up: onevm recover --failur
 _REPEAT = "If the operation makes no progress, repeat it: onevm recover --retry {id}"
 _FIX = "Fix the cause (onevm show {id}), and run: onevm recover --retry {id}"
 _CHECK_FILES = (
-    "If no copy is in progress and the VM's directory is complete at its destination, run onevm recover --success "
-    "{id}. If the directory is still complete at its origin, run: onevm recover --retry {id}"
+    "If no copy is in progress and the VM's directory is complete at its destination, run `onevm recover --success "
+    "{id}`. If the directory is still complete at its origin, run: onevm recover --retry {id}"
 )
 _CHECK_DISK = (
-    "Wait for the operation to end. If it was interrupted, the VM's disk may be incomplete: run onevm recover "
-    "--failure {id}, and repeat the operation before the VM starts."
+    "Wait for the operation to end. If it was interrupted, the VM's disk may be incomplete: run `onevm recover "
+    "--failure {id}`, and repeat the operation before the VM starts."
 )
 _CHECK_DEVICE = (
-    "Wait for the operation to end. Otherwise onevm recover --success {id} keeps the device in the VM, and --failure "
-    "removes it."
+    "Wait for the operation to end. Otherwise `onevm recover --success {id}` keeps the device in the VM, and "
+    "`--failure` removes it."
 )
 _CANCEL = (
-    "Wait for the backup to end, or run onevm backup-cancel {id}. If the VM stays in that state, run: onevm recover "
-    "--failure {id}"
+    "Wait for the backup to end, or run `onevm backup-cancel {id}`. If the VM stays in that state, run: "
+    "onevm recover --failure {id}"
 )
 _CLEAN_UP = "Make sure that the VM runs on no node, and run: onevm recover --success {id}"
 
