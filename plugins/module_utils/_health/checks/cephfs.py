@@ -28,7 +28,8 @@ KINDS = {
         WARNING,
         YOU,
         "VM lost a file in CephFS",
-        "Restart its QEMU: onevm poweroff {vm}, with --hard if the guest hangs, then onevm resume {vm}",
+        "Power the VM off (onevm poweroff {vm}) and start it again (onevm resume {vm}). Add --hard to the first "
+        "command if the guest hangs.",
     ),
     "vm_needs_cephfs": row(
         ADVICE,
