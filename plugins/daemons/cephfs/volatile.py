@@ -32,6 +32,8 @@ STAGING = "NEBULA_HA_STAGING"
 WATCH_S, POLL_S = 45.0, 2.0
 # OpenNebula's LCM state in which libvirt resizes the disk of a running VM.
 DISK_RESIZE = "62"
+# The size, the format, the disk's path, and the IDs of the VM and the datastore.
+MKIMAGE_ARGUMENTS = 5
 _DISK = re.compile(r"(?P<host>[^:]+):.*/(?P<vm>[0-9]+)/disk\.(?P<disk>[0-9]+)")
 
 
@@ -133,8 +135,13 @@ def find_error(disk: ElementTree.Element, pool: str) -> str:
 def transfer(conf: str, user: str, pool: str, script: str, arguments: list[str]) -> int:
     """Carry out the script's action if its disk is a volatile one in RBD. Return the exit status."""
     action = os.path.basename(script)
+    if STAGING in os.environ:
+        return IS_FILE
+    # oned does not quote the user's FORMAT, so a second word in it would take the place of the disk's path.
+    if action == "mkimage" and (len(arguments) != MKIMAGE_ARGUMENTS or not _DISK.fullmatch(arguments[2])):
+        raise TransferError("The SIZE and FORMAT of a volatile disk must each be one word.")
     target = _DISK.fullmatch(arguments[2 if action == "mkimage" else 0])
-    if target is None or STAGING in os.environ:
+    if target is None:
         return IS_FILE
     vm = ElementTree.fromstring(run("onevm", "show", "-x", target["vm"]).stdout)
     disk = vm.find(f"TEMPLATE/DISK[DISK_ID='{target['disk']}']")

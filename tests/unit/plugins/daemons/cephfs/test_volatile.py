@@ -128,3 +128,13 @@ def test_invalid_attribute_is_refused_by_name(capsys: pytest.CaptureFixture[str]
     assert transfer("mkimage", "8", "raw", DISK, **{name: value}) == 1
     assert name in capsys.readouterr().err
     assert not Path("rbd.log").exists()
+
+
+@pytest.mark.parametrize("words", [("raw", "qcow2"), ("raw", DISK), ()])
+def test_format_that_is_not_one_word_is_refused_and_leaves_the_image(
+    capsys: pytest.CaptureFixture[str], words: tuple[str, ...]
+) -> None:
+    IMAGE.write_text("data")
+    assert transfer("mkimage", "8", *words, DISK) == 1
+    assert "FORMAT" in capsys.readouterr().err
+    assert IMAGE.read_text() == "data"
