@@ -20,7 +20,7 @@ import subprocess
 import sys
 import time
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from errno import EBUSY, ENOENT
 from xml.etree import ElementTree
 
@@ -35,6 +35,7 @@ DISK_RESIZE = "62"
 # The size, the format, the disk's path, and the IDs of the VM and the datastore.
 MKIMAGE_ARGUMENTS = 5
 _DISK = re.compile(r"(?P<host>[^:]+):.*/(?P<vm>[0-9]+)/disk\.(?P<disk>[0-9]+)")
+_DIRECTORY = re.compile(r"(?P<host>[^:]+):.*/[0-9]+/(?P<vm>[0-9]+)/?")
 
 
 class TransferError(Exception):
@@ -132,6 +133,21 @@ def find_error(disk: ElementTree.Element, pool: str) -> str:
     return f"The {invalid[0]} of a volatile disk must be one word." if invalid else ""
 
 
+def remove_leftovers(stem: Image) -> None:
+    """Remove the images whose name is the stem's and a disk ID, when their VM's directory is deleted.
+
+    oned forgets a disk whose attachment or detachment was interrupted. Its file would go with the directory. A failure
+    is only reported, so that a VM can be terminated regardless.
+    """
+    pool = stem.name.partition("/")[0]
+    try:
+        for name in stem.rbd("ls", pool).stdout.splitlines():
+            if re.fullmatch(f"{re.escape(stem.name)}[0-9]+", f"{pool}/{name}"):
+                replace(stem, name=f"{pool}/{name}").remove()
+    except (TransferError, OSError) as error:
+        sys.stderr.write(f"delete: Images named {stem.name}* may be left: {error}\n")
+
+
 def transfer(conf: str, user: str, pool: str, script: str, arguments: list[str]) -> int:
     """Carry out the script's action if its disk is a volatile one in RBD. Return the exit status."""
     action = os.path.basename(script)
@@ -142,6 +158,8 @@ def transfer(conf: str, user: str, pool: str, script: str, arguments: list[str])
         raise TransferError("The SIZE and FORMAT of a volatile disk must each be one word.")
     target = _DISK.fullmatch(arguments[2 if action == "mkimage" else 0])
     if target is None:
+        if action == "delete" and (directory := _DIRECTORY.fullmatch(arguments[0])):
+            remove_leftovers(Image(conf, user, f"{pool}/one-sys-{directory['vm']}-", directory["host"]))
         return IS_FILE
     vm = ElementTree.fromstring(run("onevm", "show", "-x", target["vm"]).stdout)
     disk = vm.find(f"TEMPLATE/DISK[DISK_ID='{target['disk']}']")

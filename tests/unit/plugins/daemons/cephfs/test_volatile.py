@@ -25,6 +25,7 @@ PROGRAMS = {
         for image; do :; done
         case "$1 $2" in
         create*) [ ! -e "$image" ] && truncate --size "${2#--size=}M" "$image" ;;
+        ls*) ls "$image" ;;
         "snap ls") [ -e "$image" ] || exit 2; cat snapshots ;;
         rm*) if rm watched; then echo still has watchers >&2; exit 16; fi; rm "$image" ;;
         esac""",
@@ -113,6 +114,20 @@ def test_files_and_images_are_left_to_the_driver(call: tuple[str, ...], attribut
     """A file from before the datastore's change inherits POOL_NAME at its next migration, but keeps its DISK_TYPE."""
     assert transfer(*call, **attributes) == volatile.IS_FILE
     assert not Path("rbd.log").exists()
+
+
+def test_deletion_of_a_directory_removes_only_the_leftover_images_of_its_vm() -> None:
+    others = {"one-sys-70-1", "one-sys-17-1", "one-sys-7-1-copy", "one-3-7-0"}
+    for name in {"one-sys-7-1", "one-sys-7-12", *others}:
+        Path("one", name).touch()
+    assert transfer("delete", DISK.removesuffix("/disk.1")) == volatile.IS_FILE
+    assert {path.name for path in Path("one").iterdir()} == others
+
+
+def test_directory_is_deleted_even_if_ceph_fails(capsys: pytest.CaptureFixture[str]) -> None:
+    Path("one").rmdir()
+    assert transfer("delete", DISK.removesuffix("/disk.1")) == volatile.IS_FILE
+    assert "one/one-sys-7-* may be left" in capsys.readouterr().err
 
 
 def test_directory_is_left_to_the_driver_but_a_disk_of_unknown_type_is_not() -> None:
