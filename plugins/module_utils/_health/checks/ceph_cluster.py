@@ -156,7 +156,8 @@ def _query(cluster: Any, prefix: str, **arguments: str) -> Any:
 def _probe_capacity(cluster: Any) -> probes.ProbeValues:
     """Predict the worst failure of a disk. Without a manager the result is empty, and `daemons` reports the cause."""
     cluster.conf_set("rados_mon_op_timeout", str(MANAGER_TIMEOUT_S))
-    with contextlib.suppress(probes.ProbeError):
+    # The result is only advice, so a response that cannot be parsed must not hide the state of the daemons.
+    with contextlib.suppress(probes.ProbeError, ValueError, KeyError):
         usage = _query(cluster, "osd df", output_method="tree")
         osd_map, rules, pool_usage = (_query(cluster, prefix) for prefix in CAPACITY_QUERIES)
         return summarize_capacity(osd_map, rules, pool_usage, usage)

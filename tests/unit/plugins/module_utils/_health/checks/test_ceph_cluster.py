@@ -195,6 +195,15 @@ def test_cluster_probe_predicts_a_disk_failure_only_while_a_manager_responds(mon
     assert session.mon_command.call_count == len(ceph_cluster.QUERIES)
 
 
+@pytest.mark.parametrize("response", ['{"score": inf}', "{}"])
+def test_unusable_capacity_response_does_not_fail_the_probe(monkeypatch: pytest.MonkeyPatch, response: str) -> None:
+    command = connect(monkeypatch, {**load(), **build_usage({name: [(4, 0.25, "ssd")] for name in HOSTS})}).mon_command
+    respond = command.side_effect
+    command.side_effect = lambda text, data: (0, response, "") if "osd dump" in text else respond(text, data)
+    found = ceph_cluster.probe_cluster({"monitors": [], "timeout": 10})
+    assert "osds" in found and "disk_loss" not in found
+
+
 def test_cluster_probe_returns_the_daemons_or_the_librados_error(monkeypatch: pytest.MonkeyPatch) -> None:
     command = connect(monkeypatch, load()).mon_command
     found = run_probe(ceph_cluster.probe_cluster, monitors=["one1"])
