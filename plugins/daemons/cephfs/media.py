@@ -69,11 +69,13 @@ def reinsert_all(mount_point: str, cds: Collection[DomainFile]) -> None:
     """Insert each CD again once it is readable. Return when none is left that is still in the same QEMU's drive."""
     due = dict.fromkeys(cds, 0.0)
     while due:
+        due = {cd: due[cd] for cd in list_cds(mount_point) if cd in due}
         for cd in [cd for cd, moment in due.items() if moment <= time.monotonic()]:
-            readable = is_readable(cd.path)
+            if not is_readable(cd.path):
+                continue
             # The VM may have ended or changed its CD while the read was waiting.
-            if cd not in list_cds(mount_point) or (readable and reinsert(cd)):
+            if cd not in list_cds(mount_point) or reinsert(cd):
                 del due[cd]
-            elif readable:
+            else:
                 due[cd] = time.monotonic() + RETRY_S
         time.sleep(POLL_S)

@@ -4,6 +4,7 @@ from __future__ import annotations
 import os
 import signal
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.cephfs import media, supervisor
@@ -49,6 +50,16 @@ def test_drive_that_has_changed_since_the_remount_is_left_alone(cd: Path, restar
     write_status(Path(), 7, 2, hda=str(cd)) if restarted else write_status(Path(), 7)
     media.reinsert_all(str(cd.parent), stale)
     assert stale and not Path("calls").exists()
+
+
+def test_status_files_are_read_once_a_poll_while_nothing_is_mounted(cd: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    for vm in range(10, 60):
+        write_status(Path(), vm, hda=f"{cd}{vm}")
+    stale = media.list_cds(str(cd.parent))
+    listing = Mock(side_effect=[stale, []])
+    monkeypatch.setattr(media, "list_cds", listing)
+    media.reinsert_all(str(cd.parent), stale)
+    assert (len(stale), listing.call_count) == (51, 2)
 
 
 def test_spellings_of_a_path_alternate_and_name_the_same_file() -> None:
