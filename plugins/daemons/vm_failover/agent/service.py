@@ -47,6 +47,7 @@ RELEASE_TIMEOUT_S = 30.0
 ANNOUNCE_TIMEOUT_S = 2.0
 # MCL_CURRENT | MCL_FUTURE | MCL_ONFAULT: lock pages once they are used.
 LOCK_MEMORY = 7
+CLONE_FILES = 0x400
 
 
 def read_key(path: Path) -> bytes:
@@ -56,10 +57,24 @@ def read_key(path: Path) -> bytes:
     return path.read_bytes()
 
 
-def repeat(work: Callable[[], None], interval: float) -> None:
+def _unshare_descriptors() -> None:
+    """Give the calling thread a descriptor table of its own, with only the standard streams.
+
+    A child process closes the descriptors that it inherits. On NFS and FUSE that waits for the file's pending writes,
+    so one hung write would keep all other threads from starting a program, and Ceph would seem lost too.
+    """
+    if ctypes.CDLL(None).unshare(CLONE_FILES):
+        log("Cannot unshare a thread's file descriptors.", WARNING)
+    else:
+        os.closerange(3, os.sysconf("SC_OPEN_MAX"))
+
+
+def repeat(work: Callable[[], None], interval: float, opens_shared_files: bool = False) -> None:
     """Call a function in a thread, again and again. An I/O error is logged once and stops nothing."""
 
     def loop() -> None:
+        if opens_shared_files:
+            _unshare_descriptors()
         last_error = ""
         while True:
             try:
@@ -130,14 +145,14 @@ class Agent:
         repeat(self._domains.update, TICK_S)
         repeat(self._disk.update, DISK_CHECK_S)
         for kind, check in self._storage.items():
-            repeat(check.update, checks.CEPH_INTERVAL_S if kind == CEPH else checks.INTERVAL_S)
+            repeat(check.update, checks.CEPH_INTERVAL_S if kind == CEPH else checks.INTERVAL_S, kind == SHARE)
         repeat(self.watch_progress, checks.INTERVAL_S)
         repeat(self._disks.update, disks.INTERVAL_S)
         repeat(self._disks.count, disks.COUNT_INTERVAL_S)
         repeat(self._disks.listen, disks.COUNT_INTERVAL_S)
         repeat(self._watchdog.renew, 1.0)
         repeat(self._watchdog.store, TICK_S)
-        repeat(FirmwareCopier().update, 1.0)
+        repeat(FirmwareCopier().update, 1.0, opens_shared_files=True)
         repeat(self._accept, 0.0)
         # At boot, libvirt starts only after this, so no VM runs under a recorded lease without the watchdog.
         self._tick()

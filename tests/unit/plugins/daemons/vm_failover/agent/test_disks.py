@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import errno
 import os
+import queue
 import random
 import socket
 import subprocess
@@ -195,6 +196,24 @@ def test_saturated_root_disk_counts_neither_as_dead_nor_as_the_loss_of_ceph(node
     node.agent.watch_progress()
     report = node.agent.report()
     assert (report.disk_failed, report.outage(CEPH)) == (0.1, 0)
+
+
+def test_child_processes_do_not_inherit_the_file_of_a_hung_storage_check(node):
+    """A child would block while it closes that file, and with it the check of Ceph."""
+    path, seen = node.directory / "alive", queue.SimpleQueue()
+
+    def list_open_files():
+        return {os.path.realpath(link) for link in Path("/proc/thread-self/fd").iterdir()}
+
+    def hang():
+        with path.open("w"):
+            seen.put(list_open_files())
+            threading.Event().wait()
+
+    with (node.directory / "watchdog").open("w") as device:
+        service.repeat(hang, 1.0, opens_shared_files=True)
+        assert seen.get(timeout=TIMEOUT_S) & {str(path), device.name} == {str(path)}
+        assert list_open_files() & {str(path), device.name} == {device.name}
 
 
 def test_counters_are_assigned_to_their_vms_although_some_commands_print_nothing():
