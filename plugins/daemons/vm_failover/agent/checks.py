@@ -25,6 +25,8 @@ CEPH_TIMEOUT_S = 20.0
 CEPH_OBJECT = "nebula-ha.probe"
 # A check that has not succeeded for this long counts as failed.
 STALE_S = 10.0
+# Successes at most this far apart are in a row. On a busy host, the check of Ceph may take 10 s after its pause.
+MAX_GAP_S = 15.0
 # Errors with which working storage refuses a write.
 REFUSALS = (errno.ENOSPC, errno.EDQUOT, errno.EACCES, errno.EPERM)
 MOUNTS = Path("/proc/self/mounts")
@@ -115,7 +117,7 @@ class StorageCheck:
         works, now = self._works(), time.monotonic()
         first, last = self._successes
         if works:
-            self._successes = now if first is None or now - last > STALE_S else first, now
+            self._successes = now if first is None or now - last > MAX_GAP_S else first, now
         else:
             self._successes = None, now if works is None else last
         self.is_known = works is not None

@@ -112,6 +112,15 @@ def test_storage_uptime_is_counted_anew_after_a_failed_or_hung_check(clock):
     assert check.seconds() == 0
 
 
+def test_slow_checks_that_succeed_keep_the_storage_uptime(clock):
+    check = checks.StorageCheck("Ceph", lambda: True)
+    check.update()
+    for _check in range(5):
+        clock.now += checks.CEPH_INTERVAL_S + 10
+        check.update()
+    assert check.seconds() == 70
+
+
 @pytest.mark.parametrize(("error", "seconds"), [(errno.EIO, 5), (errno.EROFS, 5), (errno.ENOSPC, 0)])
 def test_disk_check_fails_on_io_errors_but_not_when_full(tmp_path, monkeypatch, clock, error, seconds):
     check = checks.DiskCheck(tmp_path / "alive")
