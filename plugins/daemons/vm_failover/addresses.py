@@ -17,7 +17,7 @@ import time
 from collections.abc import Collection, Iterable, Mapping
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
-from dataclasses import asdict, dataclass
+from dataclasses import asdict, dataclass, field, replace
 from pathlib import Path
 
 from ..journal import WARNING, log
@@ -31,6 +31,7 @@ LOCAL = "localhost"
 # NAT bridges of libvirt and container engines get the same address on every host.
 NAT_BRIDGE = re.compile(r"(virbr|docker|lxcbr|lxdbr|incusbr|podman|cni|cni-podman)\d+|br-[0-9a-f]{12}")
 HOST_PREFIX = {"inet": 32, "inet6": 128}
+LINK_DOWN = ("DOWN", "LOWERLAYERDOWN")
 
 
 @dataclass(frozen=True)
@@ -39,11 +40,22 @@ class HostAddresses:
 
     fixed: tuple[str, ...] = ()
     movable: tuple[str, ...] = ()
+    # The interface of each fixed address, and the interfaces that have no link.
+    interfaces: Mapping[str, str] = field(default_factory=dict)
+    down: tuple[str, ...] = ()
 
     @property
     def all(self) -> frozenset[str]:
         """Both kinds of addresses."""
         return frozenset(self.fixed + self.movable)
+
+    def update(self, found: HostAddresses) -> HostAddresses:
+        """Return a newer result, plus the addresses that the host has lost with a link and will get back with it.
+
+        systemd-networkd and NetworkManager remove those, but Ceph's clients resume their writes from them.
+        """
+        kept = {address: name for address, name in self.interfaces.items() if name in found.down}
+        return replace(found, fixed=tuple(sorted({*kept, *found.fixed})), interfaces={**kept, **found.interfaces})
 
 
 def parse(output: str) -> HostAddresses:
@@ -54,15 +66,19 @@ def parse(output: str) -> HostAddresses:
     """
     links, *routes = (json.loads(line) for line in output.splitlines() if line.startswith("[{"))
     sources = {route[0].get("prefsrc") for route in routes}
-    fixed: set[str] = set()
+    fixed: dict[str, str] = {}
     movable: set[str] = set()
     for link in links:
         for item in link.get("addr_info", ()):
             if item.get("scope") not in ("global", "site") or NAT_BRIDGE.fullmatch(link["ifname"]):
                 continue
             moves = item.get("dynamic") or item.get("secondary") or item["prefixlen"] == HOST_PREFIX[item["family"]]
-            (movable if moves and item["local"] not in sources else fixed).add(item["local"])
-    return HostAddresses(tuple(sorted(fixed)), tuple(sorted(movable)))
+            if moves and item["local"] not in sources:
+                movable.add(item["local"])
+            else:
+                fixed[item["local"]] = link["ifname"]
+    down = tuple(link["ifname"] for link in links if link.get("operstate") in LINK_DOWN)
+    return HostAddresses(tuple(sorted(fixed)), tuple(sorted(movable)), fixed, down)
 
 
 def probe(host: str, monitors: Iterable[str] = ()) -> HostAddresses | None:
@@ -91,7 +107,7 @@ class AddressBook:
         self.hosts = frozenset({*inventory, LOCAL})
         with suppress(OSError, ValueError):  # the next poll rebuilds a missing or damaged file
             self._known = {
-                name: HostAddresses(tuple(item["fixed"]), tuple(item["movable"]))
+                name: HostAddresses(tuple(item["fixed"]), tuple(item["movable"]), item.get("interfaces", {}))
                 for name, item in json.loads(path.read_text(encoding="utf-8")).items()
                 if name in self.hosts
             }
@@ -113,7 +129,8 @@ class AddressBook:
         with ThreadPoolExecutor(16) as pool:
             results = dict(pool.map(lambda host: (host, probe(host, monitors)), hosts))
         with self._lock:
-            known = {**self._known, **{host: found for host, found in results.items() if found}}
+            polled = {host: self._known.get(host, found).update(found) for host, found in results.items() if found}
+            known = {**self._known, **polled}
             if known != self._known:
                 self._known = known
                 self._save()

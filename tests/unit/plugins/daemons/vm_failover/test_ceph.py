@@ -118,6 +118,18 @@ def test_source_address_of_the_route_to_ceph_always_counts_as_the_nodes_own(stor
     assert addresses.parse(output).fixed == ("10.1.0.1",)
 
 
+@pytest.mark.parametrize(("state", "expected"), [("DOWN", NODE0), ("LOWERLAYERDOWN", NODE0), ("UP", {"192.0.2.1"})])
+def test_removed_address_is_blocklisted_only_if_its_interface_has_lost_its_link(site, ceph_hosts, state, expected):
+    site.manager._nodes.book.refresh(site.config.addresses, Ceph("", "", ""))
+    ceph_hosts.links["node0"][1] = {"ifname": "eth1", "operstate": state, "addr_info": []}
+    for _poll in range(2):
+        site.restart()
+        site.manager._nodes.book.refresh(site.config.addresses, Ceph("", "", ""))
+    fail_node0(site)
+    site.poll(4)
+    assert ceph_hosts.blocklist == expected
+
+
 def test_blocklist_left_by_an_earlier_releases_interrupted_fencing_is_corrected(site, ceph_hosts):
     site.cloud.marks, ceph_hosts.blocklist = {0: "shuts-out 10.1.0.1 10.1.0.2 192.0.2.1"}, {"10.1.0.2"}
     fail_node0(site)
