@@ -36,6 +36,8 @@ BMC_HEAD_START_S = 3.0
 # A power-off without a confirmation may still have reached the BMC, so the node is left alone for this long.
 SETTLE_S = 10.0
 CEPH_PROBE_S = 3.0
+# The time that a guard gets to freeze the VMs before the order is repeated. Each attempt makes a new OSD map.
+FREEZE_RETRY_S = 20.0
 # The time that a busy node gets to finish its probes, because forcing another would abort them.
 PROBE_TIMEOUT_S = 180.0
 FENCINGS = (Action.FENCE, Action.BLOCKLIST, Action.EXPIRE)
@@ -59,6 +61,7 @@ class NodeSteps:
         self._pool = EMPTY_POOL
         self._unresponsive: Collection[str] = ()
         self._last_forced_probe: dict[str, float] = {}
+        self._next_freeze: dict[str, float] = {}
         # Time and message of each BMC's last failure, and errors from Ceph or libvirt, by node.
         self._bmc_failures: dict[str, tuple[float, str]] = {}
         self._ceph_errors: dict[str, str] = {}
@@ -184,7 +187,9 @@ class NodeSteps:
         elif step.action is Action.EXPIRE:
             self._mark_off(node, "reset by its watchdog")
         elif step.action is Action.BLOCKLIST:
-            self._tasks.start(node.name, Kind.BLOCKLIST, self._report_errors(step, self._blocklist(node, step.freeze)))
+            if not step.freeze or time.monotonic() >= self._next_freeze.get(node.name, float("-inf")):
+                script = self._report_errors(step, self._blocklist(node, step.freeze))
+                self._tasks.start(node.name, Kind.BLOCKLIST, script)
         elif step.action in RELEASES:
             self._tasks.start(node.name, Kind.RELEASE, self._report_errors(step, self._release(step)))
         elif step.action is Action.FORCE_PROBE:
@@ -315,7 +320,9 @@ class NodeSteps:
         if self._mark_unless_off(node, BLOCKLISTING, addresses):
             yield partial(ceph.add_to_blocklist, addresses)
             if freeze:
-                if not (yield partial(ssh.succeeds, node.name, f"touch {FENCED}")):
+                ordered = yield partial(ssh.succeeds, node.name, f"touch {FENCED}")
+                self._next_freeze[node.name] = time.monotonic() + FREEZE_RETRY_S
+                if not ordered:
                     raise CephError("its VMs cannot be frozen, because its sshd or nebula-vm-guard does not work")
             elif self._mark_unless_off(node, BLOCKLISTED, addresses):
                 self._record_fencing(node, "blocklisted in Ceph")

@@ -124,6 +124,15 @@ def test_vm_leaves_a_node_without_ceph_once_it_is_frozen_and_the_node_returns_wi
     assert (ceph_hosts.blocklist, site.cloud.marks, site.waits) == (set(), {0: ""}, "")
 
 
+def test_order_to_freeze_is_repeated_slowly_while_the_guard_is_broken(site, ceph_hosts, monkeypatch):
+    commands = site.directory / "commands"
+    site.restart(bmcs={}, ceph=Ceph("", "", ""))
+    monkeypatch.setattr(ssh, "SSH", ("sh", "-c", f'echo "$1" >>{commands}; false'))
+    site.stale = {"node0": with_ceph(-70, 7), "node1": with_ceph(1000)}
+    site.poll(15, interval=2)
+    assert (commands.read_text().count("touch"), "cannot be frozen" in site.waits) == (2, True)
+
+
 @pytest.mark.parametrize(
     ("own", "others", "followers", "pause", "kills"),
     [
