@@ -143,6 +143,10 @@ def _check_disks(guest: Guest, state: ClusterState, policy: Policy) -> VmStatus 
         reason = f"waits for {' and '.join(outages)}, where {node.name} completes no I/O" if outages else ""
         remedy = f"Repair the storage, or the connection of {node.name} to it. The VM then continues."
         return VmStatus(guest.id, guest.name, node.name, DOWN, "disks", reason or DISK_FAULTS[fault], remedy, managed)
+    if node.name in state.reports and state.reports[node.name].held:
+        reason = f"is frozen until {node.name} reads from Ceph that it is no longer blocklisted"
+        remedy = f"Repair the connection of {node.name} to Ceph."
+        return VmStatus(guest.id, guest.name, node.name, DOWN, "disks", reason, remedy, managed)
     if fault not in DISK_FAULTS or fault == MEDIUM:
         return None
     restart = f"power the VM off (onevm poweroff --hard {guest.id}) and start it again (onevm resume {guest.id})."

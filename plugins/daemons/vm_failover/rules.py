@@ -39,7 +39,7 @@ def _list_stranded(state: ClusterState, found: Decision) -> Decision:
     known = {guest.id for guest, _why in found.down}
     return Decision(
         down=tuple(
-            (guest, f"is on {node.name}, which is unresponsive")
+            (guest, f"is on {node.name}, which {'has lost Ceph' if node.name in state.isolated else 'is unresponsive'}")
             for node in state.nodes
             if node.name in state.unresponsive
             for guest in state.guests_by_node[node.id]

@@ -115,6 +115,11 @@ def test_ha_status_summary_names_the_nodes_that_lack_spare_capacity():
     [
         (cloud(vm(), reports=reporting(failed={1})), "is being restarted", []),
         (cloud(vm(), reports={"node1": Report()}, unresponsive={"node0": 8}), "which is unresponsive", []),
+        (
+            cloud(vm(), reports={"node1": Report()}, unresponsive={"node0": 70}, isolated=frozenset({"node0"})),
+            "which has lost Ceph",
+            ["storage"],
+        ),
         (cloud(vm(), reports=reporting(running={1}, disk_failed=60)), "root disk", ["disk"]),
         (cloud(vm(has_other_disks=True), reports=reporting(running={1}, storage={"share": -90})), "lost", ["storage"]),
         (cloud(vm(), reports=reporting(failed={1}), marks={"node0": "off"}), "which is fenced", []),
@@ -135,6 +140,7 @@ def test_down_vm_is_reported_with_its_reason(state, reason, problems):
         ({"disk_faults": {"1": "paused"}}, "paused", "Free space"),
         ({"disk_faults": {"1": "stalled"}}, "completes no I/O", "Repair the storage"),
         ({"storage": {"rados": -30}}, "waits for Ceph", "Repair the storage"),
+        ({"held": True}, "is frozen", "to Ceph"),
     ],
 )
 def test_vm_whose_disks_do_not_work_is_reported_as_down_and_left_running(report, reason, remedy):
