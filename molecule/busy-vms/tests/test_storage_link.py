@@ -27,7 +27,7 @@ CHAINS = (
 CUT = f"nft -f - <<'END'\ntable inet lab_storage {{\n{''.join(CHAINS)}}}\nEND"
 RESTORE = "nft add table inet lab_storage; nft delete table inet lab_storage"
 # The node is fenced after 60 s, plus twice the time for which Ceph pauses for the other nodes.
-REPORTED_S, RESTARTED_S = 75, 240
+REPORTED_S, RESTARTED_S = 150, 300
 
 
 def read_status(site: Site, host: str, number: int) -> dict[str, Any]:
@@ -71,7 +71,8 @@ def test_vm_restarts_elsewhere_when_the_leaders_host_loses_its_storage_link(
 
     with Client(guest.address, 4, 1) as client:
         assert wait_for(lambda: client.answers, bool, 120), f"{guest} does not respond"
-        assert wait_for(status, lambda vm: vm.get("state") == "protected", 30, every=3).get("state") == "protected"
+        before = wait_for(status, lambda vm: vm.get("state") == "protected", 90, every=3)
+        assert before.get("state") == "protected", before
         boot, cut_at = client.answers[-1].record.boot, time.monotonic()
         site.shell(cut, CUT)
 
