@@ -11,3 +11,4 @@ bugfixes:
     vm_failover - a node that has lost Ceph is noticed by a request to an OSD, so its own monitor no longer hides the fault. It can be
     fenced by blocklisting, and steps down first if it is the leader.
   - vm_failover - a node whose storage is slow but still completes I/O is no longer fenced.
+  - vm_failover - a node's address on the storage network is blocklisted even if it has disappeared with the link.
