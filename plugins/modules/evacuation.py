@@ -130,7 +130,12 @@ from ansible_collections.nebula.ha.plugins.module_utils._api.long_wait import Re
 from ansible_collections.nebula.ha.plugins.module_utils._api.model import Host
 from ansible_collections.nebula.ha.plugins.module_utils._api.writer import PAUSE, ChangeError, change, retry_read
 from ansible_collections.nebula.ha.plugins.module_utils._migration.progress import Job, Limits, Progress
-from ansible_collections.nebula.ha.plugins.module_utils._migration.source_host import SourceError, abort_job, read_job
+from ansible_collections.nebula.ha.plugins.module_utils._migration.source_host import (
+    LoginError,
+    SourceError,
+    abort_job,
+    read_job,
+)
 from ansible_collections.nebula.ha.plugins.module_utils._placement.lcm_states import Kind
 from ansible_collections.nebula.ha.plugins.module_utils._placement.scheduler import (
     MOVES,
@@ -216,7 +221,8 @@ class EvacuationTask:
             journal.conflicts += [conflict for conflict in conflicts if conflict not in journal.conflicts]
             if self.module.params["remember"]:
                 self.record(host, {**self.departures(host), **list_departures(found)})
-            for guest, target in found.moves:
+            # The node is not fenced now, so its other VMs do not wait behind one that is in a long operation.
+            for guest, target in sorted(found.moves, key=lambda move: not move[0].runs):
                 self.move(guest, target)
             found, conflicts = self.plan(host)
             self.require_all(found.sentence)
@@ -416,6 +422,9 @@ class EvacuationTask:
                     job = read_job(self.names[guest.before], vm)
                     detail = f"to {self.names.get(guest.node)}, {job or 'no transfer at present'}"
                     progress = replace(progress.observe(job, now) if job else progress, heard=time.monotonic())
+                except LoginError as error:
+                    # The host may be healthy, so the migration gets the time of one without a visible transfer.
+                    job, detail, progress = None, str(error), replace(progress, heard=time.monotonic())
                 except SourceError as error:
                     detail = str(error)
                 probed = time.monotonic()

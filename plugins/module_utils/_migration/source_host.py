@@ -14,6 +14,7 @@ from .progress import Job, parse_job
 
 SSH = ("ssh", "-F", "/dev/null", "-o", "BatchMode=yes", "-o", "StrictHostKeyChecking=yes", "-o", "ConnectTimeout=10")
 SSH_FAILED = 255
+REJECTED = ("Permission denied", "Host key verification failed")
 VIRSH = "env LC_ALL=C virsh --connect qemu:///system"
 USER = "oneadmin"
 TIMEOUT_S = 30.0
@@ -21,6 +22,10 @@ TIMEOUT_S = 30.0
 
 class SourceError(Exception):
     """The source host or its libvirt does not respond."""
+
+
+class LoginError(SourceError):
+    """This host cannot log in to the source host, which says nothing about the state of that host."""
 
 
 def run_virsh(host: str, arguments: str) -> str:
@@ -42,9 +47,10 @@ def run_virsh(host: str, arguments: str) -> str:
     except subprocess.TimeoutExpired:
         raise SourceError(f"{host} does not respond within {TIMEOUT_S:g} s") from None
     except (KeyError, OSError) as error:
-        raise SourceError(f"SSH to {host} as {USER} cannot start: {error}") from None
+        raise LoginError(f"SSH to {host} as {USER} cannot start: {error}") from None
     if done.returncode == SSH_FAILED:
-        raise SourceError(f"SSH to {host} fails: {done.stderr.strip().rstrip('.')}")
+        kind = LoginError if any(words in done.stderr for words in REJECTED) else SourceError
+        raise kind(f"SSH to {host} fails: {done.stderr.strip().rstrip('.')}")
     return str(done.stdout)
 
 

@@ -13,7 +13,7 @@ import pytest
 from ansible_collections.nebula.ha.plugins.module_utils._api import long_wait
 from ansible_collections.nebula.ha.plugins.module_utils._migration import progress
 from ansible_collections.nebula.ha.plugins.module_utils._migration.progress import Job
-from ansible_collections.nebula.ha.plugins.module_utils._migration.source_host import SourceError
+from ansible_collections.nebula.ha.plugins.module_utils._migration.source_host import LoginError, SourceError
 from ansible_collections.nebula.ha.plugins.modules import evacuation as module
 
 from tests.support.doubles.oned import SESSION
@@ -21,7 +21,7 @@ from tests.support.doubles.pools import DISABLED, MONITORED, Node, Pools, attrib
 
 from .conftest import Run
 
-MIGRATE, RUNNING = 4, 3
+MIGRATE, RUNNING, BACKUP = 4, 3, 69
 
 
 @dataclass
@@ -142,6 +142,12 @@ def test_nothing_changes_if_a_vm_cannot_migrate(run: Run, auth: str, template: s
         assert result["failed"] and "vm6 (6)" in result["msg"] and reason in result["msg"]
         assert not {"host.status", "vm.migrate"} & set(cloud.calls)
         assert reason in run_module(run, cloud, auth, check=True)["stays"]["vm6 (6)"]
+
+
+def test_running_vms_migrate_before_one_that_is_in_a_backup(run: Run, auth: str) -> None:
+    with Cloud(guests=[Guest(5, [(BACKUP, 1)]), Guest(6, [(RUNNING, 1)])]) as cloud:
+        assert "vm5 (5) is in state BACKUP" in run_module(run, cloud, auth, wait=1)["msg"]
+        assert cloud.guests[1].states == [(RUNNING, 2)]
 
 
 def test_failed_migration_stops_the_evacuation(run: Run, auth: str) -> None:
@@ -311,6 +317,19 @@ def test_evacuation_ends_soon_if_the_node_dies(run: Run, auth: str, monkeypatch:
         result, _messages = run_with_reports(run, cloud, auth, wait=0)
         assert f"is in state MIGRATE and has been out of reach for {progress.LOST_S:g} s (SSH to" in result["msg"]
         assert cloud.now <= 400
+
+
+def test_migration_is_awaited_if_its_source_rejects_the_login(
+    run: Run, auth: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def fail(_count: int) -> Job:
+        raise LoginError("SSH to kvm1 fails: Permission denied (publickey)")
+
+    with SlowCloud(guests=[Guest(5, [(RUNNING, 1)])], sample=fail, needed=9) as cloud:
+        cloud.install(monkeypatch)
+        result, messages = run_with_reports(run, cloud, auth, wait=0)
+        assert (result["moved"], cloud.aborted) == ({"vm5 (5)": "kvm2"}, [])
+        assert "Permission denied" in messages[0]
 
 
 @pytest.mark.parametrize("enable", [True, False])
