@@ -12,10 +12,16 @@ from concurrent.futures import Future, ThreadPoolExecutor
 from dataclasses import dataclass, replace
 from functools import partial
 
+from ...module_utils._opennebula.driver_processes import (
+    COMMAND,
+    Process,
+    parse_processes,
+    works_on_frontend,
+    works_on_node,
+)
 from ...module_utils._placement.scheduler import Guest
 from . import background, ssh
 from .desired import MIGRATING
-from .driver_processes import COMMAND, Process, parse_processes, works_on_frontend, works_on_node
 from .operations import find_site
 from .state import ClusterState
 

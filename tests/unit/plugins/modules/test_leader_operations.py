@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import time
 from dataclasses import dataclass
+from itertools import cycle
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
@@ -12,6 +13,7 @@ from typing import Any
 import pytest
 from ansible_collections.nebula.ha.plugins.module_utils._api.client import Client
 from ansible_collections.nebula.ha.plugins.module_utils._api.model import ServerState
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula.driver_processes import Process
 from ansible_collections.nebula.ha.plugins.modules import leader_operations as module
 
 from tests.support.doubles.oned import SESSION
@@ -20,7 +22,9 @@ from .conftest import Run
 from .test_evacuation import RUNNING, Cloud, Guest
 
 SAVEAS, BOOT_FAILURE = 26, 36
-IMAGE = "<IMAGE><ID>3</ID><NAME>debian</NAME><STATE>4</STATE><REGTIME>{}</REGTIME></IMAGE>"
+IMAGE = "<IMAGE><ID>3</ID><NAME>debian</NAME><STATE>4</STATE></IMAGE>"
+DRIVER = Process(10, 1, 900, "ruby /usr/lib/one/mads/one_tm.rb -t 15 -d dummy,ceph")
+ACTION = Process(11, 10, 5, "/bin/bash /var/lib/one/remotes/tm/ceph/cpds")
 
 
 @dataclass
@@ -37,6 +41,7 @@ class Zone(Cloud):
 def wait(run: Run, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Any:
     (tmp_path / "auth").write_text(SESSION)
     monkeypatch.setattr(module, "POLL_S", 0.01)
+    monkeypatch.setattr(module, "list_processes", lambda: [DRIVER, ACTION])
 
     def call(zone: Zone, state: ServerState = ServerState.LEADER, **arguments: Any) -> dict[str, Any]:
         monkeypatch.setattr(Client, "raft_status", lambda _self: SimpleNamespace(state=state))
@@ -55,7 +60,7 @@ def test_operation_is_named_and_awaited_until_it_ends(wait: Any) -> None:
 
 
 def test_operation_that_outlasts_the_wait_fails_the_task_and_names_the_setting(wait: Any) -> None:
-    with Zone(images=IMAGE.format(int(time.time()))) as zone:
+    with Zone(images=IMAGE) as zone:
         result = wait(zone, wait=60, setting="some_wait_s", resume={"began": time.monotonic() - 60})
         assert "would interrupt the copy of image debian (3)" in result["msg"]
         assert "raise some_wait_s" in result["msg"]
@@ -67,8 +72,39 @@ def test_no_wait_and_check_mode_only_warn(wait: Any, arguments: dict[str, Any]) 
         assert wait(zone, **arguments)["warnings"] == ["A leader change now interrupts VM vm5 (5) in HOTPLUG_SAVEAS."]
 
 
-def test_follower_and_stuck_image_cause_no_wait(wait: Any) -> None:
+def test_follower_causes_no_wait(wait: Any) -> None:
     with Zone(guests=[Guest(5, [(SAVEAS, 1)])]) as zone:
         assert wait(zone, ServerState.FOLLOWER, wait=0)["operations"] == []
-    with Zone(images=IMAGE.format(1)) as zone:
-        assert wait(zone, wait=0)["operations"] == []
+
+
+def test_frontend_without_credentials_causes_no_wait(run: Run, tmp_path: Path) -> None:
+    result = run("leader_operations", host="127.0.0.1", port=1, auth_file=str(tmp_path / "missing"))
+    assert (result["failed"], result["waited"]) == (False, False)
+
+
+def test_stuck_vm_and_image_are_named_and_not_awaited(wait: Any, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(module, "list_processes", lambda: [DRIVER])
+    with Zone(guests=[Guest(5, [(SAVEAS, 1)])], images=IMAGE) as zone:
+        result: dict[str, Any] = {"resume": {}}
+        for _poll in range(module.STUCK_POLLS):
+            result = wait(zone, report_s=1e-9, resume=result["resume"])
+        assert (result["failed"], result["waited"]) == (False, True)
+        assert "do not work on VM vm5 (5) in HOTPLUG_SAVEAS, the copy of image debian (3)" in result["warnings"][0]
+
+
+@pytest.mark.parametrize(
+    "listings", [[[DRIVER, ACTION]], [[DRIVER], [DRIVER], [DRIVER, ACTION]], [[]]], ids=["busy", "gaps", "unknown"]
+)
+def test_operation_is_awaited_while_a_driver_may_work(
+    wait: Any, monkeypatch: pytest.MonkeyPatch, listings: list[list[Process]]
+) -> None:
+    monkeypatch.setattr(module, "list_processes", cycle(listings).__next__)
+    guest = Guest(5, [*[(SAVEAS, 1)] * 2 * module.STUCK_POLLS, (RUNNING, 1)])
+    with Zone(guests=[guest]) as zone:
+        assert wait(zone)["waited"]
+        assert guest.states == [(RUNNING, 1)]
+
+
+def test_stuck_operation_stays_stuck_while_drivers_work_on_others() -> None:
+    counts = module.count_idle_polls({"old": module.STUCK_POLLS, "ended": 3}, ["old", "new"], idle=False)
+    assert counts == {"old": module.STUCK_POLLS, "new": 0}

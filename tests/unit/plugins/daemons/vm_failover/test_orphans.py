@@ -10,13 +10,13 @@ from random import Random
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover import orphans, ssh
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.driver_processes import (
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.state import ClusterState
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula.driver_processes import (
     COMMAND,
     parse_processes,
     works_on_frontend,
     works_on_node,
 )
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.state import ClusterState
 
 from tests.support.ha_manager.states import cloud, report, vm
 

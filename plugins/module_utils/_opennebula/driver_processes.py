@@ -55,6 +55,12 @@ def _find_vms(processes: Sequence[Process]) -> set[str]:
     return {number for one in processes for groups in _VM.findall(one.command) for number in groups if number}
 
 
+def are_drivers_idle(processes: Sequence[Process]) -> bool:
+    """Return whether a front-end's drivers are among its processes, and none of them runs an action."""
+    drivers = [one for one in processes if _DRIVER.search(one.command)]
+    return bool(drivers) and not any(_list_children(driver, processes) for driver in drivers)
+
+
 def works_on_frontend(processes: Sequence[Process], vm: int, node: str) -> bool:
     """Return whether a driver may be carrying out an action for a VM on a node, or may have one in its queue."""
     for driver in (one for one in processes if _DRIVER.search(one.command)):
