@@ -41,7 +41,6 @@
     setting: maintain_operation_wait_s
     report_s: "{{ __maintain_report_s }}"
     silence: "{{ __maintain_short_silence if __maintain_monitored else {} }}"
-  delegate_to: "{{ __maintain_peer.name }}"
   when: __maintain_endpoint | length > 0
 
 - name: Silence the host's alerts for the maintenance
@@ -83,8 +82,12 @@
     wait: "{{ maintain_operation_wait_s }}"
     setting: maintain_operation_wait_s
     report_s: "{{ __maintain_report_s }}"
-  delegate_to: "{{ __maintain_peer.name }}"
+  register: __maintain_late_operations
   when: __maintain_endpoint | length > 0 and not ansible_check_mode
+
+- name: Repeat the checks after that wait
+  ansible.builtin.include_tasks: redundancy.yml
+  when: __maintain_late_operations.waited | default(false)
 
 - name: Stop the services that fail over to other hosts
   ansible.builtin.systemd_service:

@@ -1,7 +1,8 @@
 ---
+# Earlier releases limited this wait with maintain_wait_s alone.
 - name: Wait until the host is reachable
   ansible.builtin.wait_for_connection:
-    timeout: "{{ maintain_reboot_timeout_s }}"
+    timeout: "{{ [maintain_reboot_timeout_s | int, maintain_wait_s | int] | max }}"
 
 # The work may have used up the silence, and Ceph's recovery can take hours.
 - name: Renew the host's alert silence

@@ -149,6 +149,15 @@ def test_failed_handover_restarts_oned_and_reports_what_cannot_be_undone(tmp_pat
     assert "WARNING: fe1 IS NOT BACK IN SERVICE: it may be disabled" in output
 
 
+def test_quorum_that_is_lost_during_the_last_wait_keeps_oned_running(tmp_path):
+    hosts = {"fe1": {}, "fe2": {}}
+    results = {"evacuation": [PLAN], "zone_health": [{}, {}, FAILURE], "leader_operations": [{}, {"waited": True}]}
+    calls = run_play(tmp_path, NODE, hosts, {"all": {"ping": [{"ping": "pong"}], **results}}, status=2)
+    modules = [module for _host, module, _given in calls]
+    assert (modules.count("zone_health"), modules.count("leader_operations")) == (3, 2)
+    assert "systemd_service" not in modules
+
+
 def test_host_that_does_not_boot_stays_out_of_service_and_raises_alerts(tmp_path):
     # The simulated host has no distribution, so the reboot fails.
     calls, output = fail_maintenance(tmp_path, setup=[FAILURE])
@@ -160,7 +169,8 @@ def test_every_wait_for_a_booting_host_uses_the_reboot_timeout():
     tasks = ROOT / "roles/maintain/tasks"
     reboot = yaml.safe_load((tasks / "work.yml").read_text())[-1]["ansible.builtin.reboot"]
     wait = yaml.safe_load((tasks / "return.yml").read_text())[0]["ansible.builtin.wait_for_connection"]
-    assert reboot["reboot_timeout"] == wait["timeout"] == "{{ maintain_reboot_timeout_s }}"
+    assert reboot["reboot_timeout"] == "{{ maintain_reboot_timeout_s }}"
+    assert wait["timeout"] == "{{ [maintain_reboot_timeout_s | int, maintain_wait_s | int] | max }}"
     assert yaml.safe_load((tasks.parent / "defaults/main.yml").read_text())["maintain_reboot_timeout_s"] >= 1200
 
 

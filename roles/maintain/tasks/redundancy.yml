@@ -1,0 +1,16 @@
+---
+- name: Wait until the zone has a quorum without the host
+  nebula.ha.zone_health:
+    host: "{{ __maintain_address }}"
+    port: "{{ __maintain_port }}"
+    wait: "{{ maintain_wait_s }}"
+    stopping: "{{ __maintain_endpoint }}"
+  delegate_to: "{{ __maintain_peer.name }}"
+  when: __maintain_endpoint | length > 0
+
+- name: Wait until Ceph can tolerate the loss of the host
+  nebula.ha.ceph_maintenance:
+    name: "{{ inventory_hostname }}"
+    state: expendable
+    wait: "{{ maintain_wait_s }}"
+  when: __maintain_ceph
