@@ -8,6 +8,7 @@ import time
 import xml.etree.ElementTree as ET
 from collections.abc import Iterator
 from pathlib import Path
+from typing import Any
 
 import pytest
 
@@ -26,14 +27,17 @@ STATES = {"saving": (3, 26), "snapshotting": (3, 57), "attaching": (3, 25), "bac
 NO_KERNEL = "OS=[BOOT=disk0]"
 IMAGE, DATASTORE, IMAGE_ERROR = "saved", "interrupted", "5"
 BACK_S = 240
+RECOVER_DELETE = 3
+STATUS = "runuser -u oneadmin -- /usr/local/bin/nebula-vm-failover status --json"
 HELD, WRAPPER, HOOK = "/run/lab-held", "/usr/local/bin/rbd", "/var/tmp/one/vnm/bridge/post.d/lab-slow"  # noqa: S108
-# Each driver carries out its real command and then waits for five minutes, as it would for a large disk or a slow hook.
+# Each driver carries out its real command and then waits for up to ten minutes, as for a large disk or a slow hook.
 THROTTLE = f"""
 install -d -m 777 {HELD}
 mkdir -p $(dirname {HOOK})
 cat >{HOOK} <<'END'
 #!/bin/sh
-if [ -d {HELD} ]; then touch {HELD}/$$; sleep 300; fi
+touch {HELD}/$$ 2>/dev/null || exit 0
+for second in $(seq 0 2 600); do [ -d {HELD} ] || break; sleep 2; done
 END
 cat >{WRAPPER} <<'END'
 #!/bin/sh
@@ -60,6 +64,11 @@ def read_guests(site: Site) -> dict[str, Guest]:
     return {}
 
 
+def are_up(status: dict[str, Any]) -> bool:
+    """Return whether the HA manager counts all of the test's VMs, and none of them as down."""
+    return STATES.keys() <= {vm["name"] for vm in status["vms"] if vm["state"] != "down"}
+
+
 def describe(site: Site) -> str:
     """Return the VMs, and the HA manager's log from each host that has power."""
     journal = "journalctl --no-pager --lines=40 --unit nebula-vm-failover --unit nebula-backup"
@@ -74,8 +83,13 @@ def leader(site: Site, inventory: Path) -> Iterator[Host]:
     yield host
     trial.heal(site)
     site.shell(host.name, f"rm -rf {HELD} {WRAPPER} {HOOK}")
-    for guest in read_guests(site).values():
-        site.call("one.vm.action", "terminate-hard", guest.number)
+    # If the test failed before the power loss, the operations finish only now.
+    settled = wait_for(lambda: read_guests(site), lambda vms: all(one.state == RUNNING for one in vms.values()), 120)
+    for guest in settled.values():
+        if guest.state == RUNNING:
+            site.call("one.vm.action", "terminate-hard", guest.number)
+        else:
+            site.call("one.vm.recover", guest.number, RECOVER_DELETE)
     assert not wait_for(lambda: STATES.keys() & site.guests().keys(), lambda left: not left, 120), describe(site)
     if IMAGE in (images := list_images(site)):
         site.call("one.image.delete", int(images[IMAGE].findtext("ID", "")), False)
@@ -109,7 +123,7 @@ def test_busy_vms_run_again_after_power_loss_of_the_leaders_host(
     site.call("one.vm.disksnapshotcreate", snapshotting.number, 0, "interrupted")
     site.call("one.vm.attachnic", attaching.number, f"NIC=[NETWORK={NETWORK},MODEL=virtio]")
     site.call("one.vm.backup", backing_up.number, backups, False)
-    held = wait_for(lambda: site.shell(leader.name, f"ls {HELD}").split(), lambda found: len(found) >= len(STATES), 90)
+    held = wait_for(lambda: site.shell(leader.name, f"ls {HELD}").split(), lambda ids: len(ids) >= len(STATES), 180, 2)
     assert {name: guest.state for name, guest in read_guests(site).items()} == STATES, describe(site)
     assert len(held) == len(STATES), describe(site)
     assert site.leader() == leader
@@ -125,8 +139,9 @@ def test_busy_vms_run_again_after_power_loss_of_the_leaders_host(
     figures.append(f"four busy VMs run again {time.monotonic() - began:.0f} s after the leader's host lost power")
     assert ask(saving, "records") == records
     assert [len(qemu.processes(site, guest)) for guest in moved.values()] == [1] * len(STATES)
-    status = json.loads(site.shell(survivor, "runuser -u oneadmin -- /usr/local/bin/nebula-vm-failover status --json"))
-    assert STATES.keys() <= {vm["name"] for vm in status["vms"] if vm["state"] != "down"}, status
+    # An agent reports a new VM a moment after OpenNebula does.
+    status = wait_for(lambda: json.loads(site.shell(survivor, STATUS, 120)), are_up, 90)
+    assert are_up(status), status
 
     # Each operation has failed cleanly.
     assert list_images(site)[IMAGE].findtext("STATE") == IMAGE_ERROR
