@@ -93,5 +93,7 @@ class VmCache:
             started = known.started if known and _run(known.guest) == _run(guest) else now
             return Entry(guest, now, started, complete, not self._filled)
         if known.complete and not complete:
-            guest = replace(guest, history=known.guest.history, before=known.guest.before)
+            # The pool lacks the earlier history records, from which these are derived.
+            old = known.guest
+            guest = replace(guest, history=old.history, before=old.before, copies_files=old.copies_files)
         return replace(known, guest=guest, complete=complete or known.complete)
