@@ -54,9 +54,10 @@ def _resolve(recovery: Recovery, guest: Guest, state: ClusterState) -> Recovery:
 def _risks_data(recovery: Recovery, guest: Guest, state: ClusterState) -> bool:
     """Return whether a recovery could delete or abandon files of which the interrupted driver left the only copy."""
     if guest.hotplugged and [record.action for record in guest.history[-2:-1]] == [DISK_DETACH]:
-        # The node may have the only current copy of a persistent image.
+        # The system datastore may have the only current copy of a persistent image, also if it is shared like fs_lvm.
         removes = Recovery.SUCCESS if guest.lcm.kind is Kind.COLD else Recovery.FAILURE
-        return recovery is removes and guest.datastore not in state.shared
+        has_copy = guest.datastore not in state.shared or (guest.copies_files and guest.system_driver != "ceph")
+        return recovery is removes and has_copy
     # Without its source, tm/ceph/mv of 7.4.0 deletes the VM's directory and then fails.
     stranded = guest.lcm.kind is Kind.MIGRATING and state.is_fenced(find_site(guest, state))
     moves = (guest.lcm.moves_files or stranded) and recovery in (Recovery.SUCCESS, Recovery.RETRY)

@@ -65,7 +65,7 @@ class LcmState:
     # The action is lost and QEMU does not run, as after a power cut or a crash.
     gone: Recovery
     remedy: str = ""
-    # Whether the driver moves the VM's directory. A repeated move first deletes the target, possibly the only copy.
+    # Whether the driver moves the VM's files. A repeated move first deletes the target, possibly the only copy.
     moves_files: bool = False
 
     @property
@@ -81,8 +81,8 @@ _GIVE_UP = "Wait for the operation to end, or give it up: onevm recover --failur
 _REPEAT = "If the operation makes no progress, repeat it: onevm recover --retry {id}"
 _FIX = "Fix the cause (onevm show {id}), and run: onevm recover --retry {id}"
 _CHECK_FILES = (
-    "If no copy is in progress and the VM's directory is complete at its destination, run `onevm recover --success "
-    "{id}`. If the directory is still complete at its origin, run: onevm recover --retry {id}"
+    "If no copy is in progress and the VM's files and persistent images are complete at their destination, run "
+    "`onevm recover --success {id}`. If they are still complete at their origin, run: onevm recover --retry {id}"
 )
 _CHECK_DISK = (
     "Wait for the operation to end. If it was interrupted, the VM's disk may be incomplete: run `onevm recover "
@@ -135,7 +135,8 @@ STATES = {
         (8, "PROLOG_MIGRATE", _PROLOG),
         (9, "PROLOG_RESUME", replace(_PROLOG, fenced=_FAILURE)),
         (10, "EPILOG_STOP", _EPILOG),
-        (11, "EPILOG", replace(_EPILOG, moves_files=False)),
+        # A repeated copy of a persistent image drops the snapshots that the driver has already deleted on the node.
+        (11, "EPILOG", _EPILOG),
         (12, "SHUTDOWN", _SHUTDOWN),
         (15, "CLEANUP_RESUBMIT", _CLEANUP),
         (16, "UNKNOWN", _UP),
@@ -164,7 +165,7 @@ STATES = {
         (37, "BOOT_MIGRATE_FAILURE", _START_FAILED),
         (38, "PROLOG_MIGRATE_FAILURE", replace(_START_FAILED, moves_files=True)),
         (39, "PROLOG_FAILURE", _NEVER_STARTED),
-        (40, "EPILOG_FAILURE", replace(_EPILOG_FAILED, moves_files=False)),
+        (40, "EPILOG_FAILURE", _EPILOG_FAILED),
         (41, "EPILOG_STOP_FAILURE", _EPILOG_FAILED),
         (42, "EPILOG_UNDEPLOY_FAILURE", _EPILOG_FAILED),
         (43, "PROLOG_MIGRATE_POWEROFF", _COLD_MOVE),

@@ -133,16 +133,21 @@ def test_vm_keeps_a_hot_plugged_device_that_its_qemu_has(name: str) -> None:
 
 
 @pytest.mark.parametrize(("name", "on_shared_storage"), [("HOTPLUG", FAIL), ("HOTPLUG_EPILOG_POWEROFF", FINISH)])
-def test_interrupted_detachment_is_completed_unless_the_disk_is_local(name: str, on_shared_storage: object) -> None:
+def test_interrupted_detachment_is_completed_unless_the_disk_is_a_copy(name: str, on_shared_storage: object) -> None:
     guest = vm(1, record(DISK_DETACH, USER), record(), state=NUMBERS[name], hotplugged="vdb")
     assert steps(orphan(cloud(guest, node1=CRASHED))) == on_shared_storage
-    assert "onevm recover" in messages(orphan(cloud(replace(guest, datastore=100), node1=CRASHED)))
+    in_ceph = replace(guest, copies_files=True, system_driver="ceph")
+    assert steps(orphan(cloud(in_ceph, node1=CRASHED))) == on_shared_storage
+    for copied in (replace(guest, datastore=100), replace(in_ceph, system_driver="fs_lvm")):
+        assert "onevm recover" in messages(orphan(cloud(copied, node1=CRASHED)))
 
 
-@pytest.mark.parametrize("name", ["PROLOG_MIGRATE", "PROLOG_MIGRATE_POWEROFF", "PROLOG_RESUME", "EPILOG_STOP"])
+@pytest.mark.parametrize(
+    "name", ["PROLOG_MIGRATE", "PROLOG_MIGRATE_POWEROFF", "PROLOG_RESUME", "EPILOG_STOP", "EPILOG"]
+)
 def test_interrupted_move_is_repeated_only_if_it_copies_no_files(name: str) -> None:
     assert steps(orphan(cloud(busy(name)))) == RETRY
-    assert "complete at its destination" in messages(orphan(cloud(busy(name, copies_files=True))))
+    assert "complete at their destination" in messages(orphan(cloud(busy(name, copies_files=True))))
 
 
 def test_cold_migration_continues_only_from_a_complete_checkpoint_that_the_vm_has_not_outlived() -> None:
