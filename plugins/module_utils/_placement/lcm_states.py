@@ -92,6 +92,10 @@ _CHECK_DEVICE = (
     "Wait for the operation to end. Otherwise `onevm recover --success {id}` keeps the device in the VM, and "
     "`--failure` removes it."
 )
+_CHECK_SIZE = (
+    "Wait for the operation to end, or run `onevm recover --success {id}`. If the disk has not grown then, resize it "
+    "again to a slightly larger size."
+)
 _CANCEL = (
     "Wait for the backup to end, or run `onevm backup-cancel {id}`. If the VM stays in that state, run: "
     "onevm recover --failure {id}"
@@ -104,6 +108,9 @@ _HOTPLUG = replace(_HOT, running=Recovery.BY_DEVICE, remedy=_CHECK_DEVICE)
 _COLD = replace(_HOT, kind=Kind.COLD)
 # The driver of an undeployed or stopped VM does not work on the VM's last node.
 _UNDEPLOYED = replace(_COLD, fenced=_NONE)
+# A disk may have grown already. If oned recorded the old size, a later resize to a size between the two would truncate
+# it, because the driver's `virsh blockresize` also shrinks.
+_GROW = LcmState("", Kind.COLD, _SUCCESS, _SUCCESS, _SUCCESS, _CHECK_SIZE)
 _REWRITE = LcmState("", Kind.COLD, _MANUAL, _MANUAL, _MANUAL, _CHECK_DISK)
 _COLD_MOVE = LcmState("", Kind.COLD, _SUCCESS, _MANUAL, _RETRY, _REPEAT, moves_files=True)
 # On a fenced node, --success makes a VM RUNNING, from where it fails over like the node's other VMs.
@@ -186,9 +193,9 @@ STATES = {
         # In this state the drivers move no files.
         (60, "PROLOG_MIGRATE_UNKNOWN", replace(_BOOT, running=_MANUAL)),
         (61, "PROLOG_MIGRATE_UNKNOWN_FAILURE", _START_FAILED),
-        (62, "DISK_RESIZE", _HOT),
-        (63, "DISK_RESIZE_POWEROFF", _COLD),
-        (64, "DISK_RESIZE_UNDEPLOYED", _UNDEPLOYED),
+        (62, "DISK_RESIZE", replace(_GROW, kind=Kind.HOT)),
+        (63, "DISK_RESIZE_POWEROFF", _GROW),
+        (64, "DISK_RESIZE_UNDEPLOYED", replace(_GROW, fenced=_NONE)),
         (65, "HOTPLUG_NIC_POWEROFF", _COLD),
         (66, "HOTPLUG_RESIZE", _HOT),
         (67, "HOTPLUG_SAVEAS_UNDEPLOYED", _UNDEPLOYED),

@@ -45,7 +45,6 @@ ON_RUNNING_VM = [
     "HOTPLUG_RESIZE",
     "DISK_SNAPSHOT",
     "DISK_SNAPSHOT_DELETE",
-    "DISK_RESIZE",
     "BACKUP",
 ]
 IN_TRANSIT = [
@@ -82,7 +81,7 @@ def status(state: ClusterState) -> VmStatus:
     return found
 
 
-@pytest.mark.parametrize("name", [*ON_RUNNING_VM, *IN_TRANSIT, "MIGRATE", "SAVE_MIGRATE"])
+@pytest.mark.parametrize("name", [*ON_RUNNING_VM, *IN_TRANSIT, "DISK_RESIZE", "MIGRATE", "SAVE_MIGRATE"])
 def test_vm_that_was_running_is_reported_as_down_after_any_fault(name: str) -> None:
     crashed = cloud(busy(name), node1=CRASHED)
     for state in (crashed, orphan(crashed), replace(orphan(crashed), paused=True)):
@@ -120,6 +119,12 @@ def test_operation_on_a_running_vm_is_failed_once_its_node_is_fenced_or_its_driv
     assert steps(replace(fence(busy(name)), interrupted=frozenset())) == FAIL
     assert steps(orphan(cloud(busy(name), node1=CRASHED))) == FAIL
     assert steps(replace(orphan(cloud(busy(name), node1=RUNS)), unplugged=ONE)) == FAIL
+
+
+@pytest.mark.parametrize("name", ["DISK_RESIZE", "DISK_RESIZE_POWEROFF"])
+def test_interrupted_resize_keeps_the_new_size_so_that_no_later_resize_truncates_the_disk(name: str) -> None:
+    for state in (fence(busy(name)), orphan(cloud(busy(name), node1=RUNS)), orphan(cloud(busy(name), node1=CRASHED))):
+        assert steps(state) == FINISH
 
 
 def test_operation_on_disks_outside_ceph_is_not_failed_after_blocklisting() -> None:
