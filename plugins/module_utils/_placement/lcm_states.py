@@ -80,6 +80,10 @@ _MANUAL, _SAVED = Recovery.MANUAL, Recovery.SUCCESS_IF_SAVED
 _GIVE_UP = "Wait for the operation to end, or give it up: onevm recover --failure {id}"
 _REPEAT = "If the operation makes no progress, repeat it: onevm recover --retry {id}"
 _FIX = "Fix the cause (onevm show {id}), and run: onevm recover --retry {id}"
+_FIX_OR_BOOT = (
+    "Fix the cause (onevm show {id}), and run `onevm recover --retry {id}`. If the saved memory is lost and the VM "
+    "runs nowhere, boot it: `onevm recover --success {id}`, `onevm poweroff --hard {id}`, `onevm resume {id}`."
+)
 _CHECK_FILES = (
     "If no copy is in progress and the VM's files and persistent images are complete at their destination, run "
     "`onevm recover --success {id}`. If they are still complete at their origin, run: onevm recover --retry {id}"
@@ -169,7 +173,7 @@ STATES = {
         (34, "HOTPLUG_EPILOG_POWEROFF", LcmState("", Kind.COLD, _SUCCESS, _MANUAL, _SUCCESS, _GIVE_UP)),
         (35, "BOOT_MIGRATE", _RESTORE),
         (36, "BOOT_FAILURE", _START_FAILED),
-        (37, "BOOT_MIGRATE_FAILURE", _START_FAILED),
+        (37, "BOOT_MIGRATE_FAILURE", replace(_START_FAILED, remedy=_FIX_OR_BOOT)),
         (38, "PROLOG_MIGRATE_FAILURE", replace(_START_FAILED, moves_files=True)),
         (39, "PROLOG_FAILURE", _NEVER_STARTED),
         (40, "EPILOG_FAILURE", _EPILOG_FAILED),
@@ -180,7 +184,7 @@ STATES = {
         (45, "PROLOG_MIGRATE_SUSPEND", _COLD_MOVE),
         (46, "PROLOG_MIGRATE_SUSPEND_FAILURE", _MOVE_FAILED),
         (47, "BOOT_UNDEPLOY_FAILURE", _NEVER_STARTED),
-        (48, "BOOT_STOPPED_FAILURE", _NEVER_STARTED),
+        (48, "BOOT_STOPPED_FAILURE", replace(_NEVER_STARTED, remedy=_FIX_OR_BOOT)),
         (49, "PROLOG_RESUME_FAILURE", replace(_NEVER_STARTED, moves_files=True)),
         (50, "PROLOG_UNDEPLOY_FAILURE", replace(_NEVER_STARTED, moves_files=True)),
         (51, "DISK_SNAPSHOT_POWEROFF", _COLD),

@@ -22,6 +22,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._placement.scheduler imp
 
 from tests.support.ha_manager.states import (
     ACT_POLICY,
+    MANAGER,
     MIGRATE,
     MONITOR,
     NAMES,
@@ -192,3 +193,15 @@ def test_stale_copy_on_a_blocklisted_node_does_not_hide_a_failed_start() -> None
 def test_failed_first_start_is_reported_as_advice() -> None:
     found = status(cloud(busy("PROLOG_FAILURE")))
     assert (found.state, found.managed, found.cause) == (DOWN, False, "operation")
+
+
+@pytest.mark.parametrize("name", ["BOOT_MIGRATE_FAILURE", "BOOT_STOPPED_FAILURE"])
+def test_remedy_of_a_failed_restore_works_without_the_checkpoint(name: str) -> None:
+    assert "onevm recover --success 1" in status(cloud(busy(name))).remedy
+
+
+@pytest.mark.parametrize("name", ["PROLOG_MIGRATE_UNKNOWN", "BOOT"])
+def test_start_that_waits_in_the_drivers_queue_is_reported_but_never_timed_out(name: str) -> None:
+    guest = vm(1, record(MIGRATE, MANAGER, 2), record(MIGRATE, MANAGER, ran=0, ago=3600), state=NUMBERS[name])
+    assert steps(cloud(guest)) == []
+    assert (status(cloud(guest)).state, status(cloud(guest)).managed) == (DOWN, True)
