@@ -14,7 +14,7 @@ from ...module_utils._api.model import FailureKind, template_text
 from ...module_utils._placement.scheduler import ACTIVE, RUNNING, Guest
 from ...module_utils._placement.vm_pool import BACKING_UP
 from ..journal import ERROR, WARNING, log
-from . import background, locks, ssh, vms
+from . import background, locks, saved_images, ssh, vms
 from .account import Account
 from .agents import Agents
 from .desired import DESIRED_ATTRIBUTE, SHUTDOWN_POWEROFF, read_error
@@ -158,6 +158,10 @@ class VmSteps:
             client.call("one.vm.recover", guest.id, SUCCESS)
             # The driver would wait for minutes on a connection that the reboot cuts.
             background.spawn(partial(ssh.disconnect, step.node.name))
+        elif action is Action.FAIL and saved_images.is_saving(guest):
+            # The VM leaves its state a moment after the call.
+            self._reaches(guest, RUNNING)
+            saved_images.delete_empty(self._oned, guest)
 
     def _finish_stop(self, guest: Guest) -> None:
         """Declare a poweroff on a fenced node successful. Attempts are limited, because the node waits for them."""
