@@ -54,12 +54,16 @@ class Recovery:
         for key in list(self._idle):
             vm = self._zone.vm(key[0])
             self._idle[key] = 0 if has_driver(vm) else self._idle[key] + 1
-            if not vm.is_backing_up or vm.since != key[1]:
+            if not _is_in_backup(vm, key[1]):
                 del self._idle[key]
             # The cleanup waits for a dead node, and the HA manager may have restarted the VM meanwhile.
-            elif self._idle[key] >= POLLS and _clean_up(vm) and self._zone.vm(vm.id).is_backing_up:
+            elif self._idle[key] >= POLLS and _clean_up(vm) and _is_in_backup(self._zone.vm(vm.id), key[1]):
                 log(f"The backup of VM {vm} was interrupted by a change of leader: ending it", WARNING)
                 self._zone.call("one.vm.recover", vm.id, FAILURE)
+
+
+def _is_in_backup(vm: Vm, began: int) -> bool:
+    return vm.is_backing_up and vm.since == began
 
 
 def _clean_up(vm: Vm) -> bool:

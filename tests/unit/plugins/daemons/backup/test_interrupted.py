@@ -1,0 +1,33 @@
+"""The backups that died with an earlier leader are failed, and no other operation is."""
+
+from dataclasses import replace
+from unittest.mock import Mock, call
+
+import pytest
+from ansible_collections.nebula.ha.plugins.daemons.backup import interrupted
+from ansible_collections.nebula.ha.plugins.daemons.backup.model import Vm
+
+ABANDONED = Vm(5, "web", 3, 69, node="node1", since=1000)
+
+
+@pytest.mark.parametrize(
+    ("after_cleanup", "calls"),
+    [
+        pytest.param(ABANDONED, [call("one.vm.recover", 5, interrupted.FAILURE)], id="unchanged"),
+        pytest.param(replace(ABANDONED, lcm_state=2, node="node2", since=1030), [], id="booting elsewhere"),
+        pytest.param(replace(ABANDONED, node="node2", since=1050), [], id="in a new backup"),
+    ],
+)
+def test_abandoned_backup_is_failed_only_if_it_outlasts_the_cleanup(monkeypatch, after_cleanup, calls):
+    zone = Mock(**{"vms.return_value": [ABANDONED], "vm.return_value": ABANDONED})
+
+    def clean_up(*_arguments, **_options):
+        zone.vm.return_value = after_cleanup
+        return b""
+
+    monkeypatch.setattr(interrupted, "has_driver", lambda _vm: False)
+    monkeypatch.setattr(interrupted, "run", clean_up)
+    recovery = interrupted.Recovery(zone)
+    for _poll in range(interrupted.POLLS):
+        recovery.poll()
+    assert zone.call.call_args_list == calls
