@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import subprocess
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from concurrent.futures import Future, ThreadPoolExecutor
 from dataclasses import dataclass, replace
 from functools import partial
@@ -74,9 +74,13 @@ def _find_idle(suspects: Sequence[_Suspect], frontends: Sequence[str]) -> dict[i
     """Return the VMs on which no process works, and for each whether its QEMU lacks the hot-plugged device."""
     hosts = [*frontends, *{one.node for one in suspects}]
     with ThreadPoolExecutor(WORKERS) as pool:
-        listings: Mapping[str, list[Process]] = dict(zip(hosts, pool.map(_list_remote, hosts)))
+        answers = dict(zip(hosts, pool.map(lambda host: ssh.run(host, COMMAND), hosts)))
+    # A connection to a dead host fails before the timeout. A front-end that is too busy to answer may run a driver.
+    if any(answers[host] is None for host in frontends):
+        return {}
+    listings = {host: _parse_answer(done) for host, done in answers.items()}
     own = _list_local()
-    # Another front-end that does not respond has usually failed. If its driver still works, the node shows that.
+    # A front-end that SSH cannot reach has usually failed. If its driver still works, the node shows that.
     drivers = [own, *(listings[host] for host in frontends)]
     found = {}
     for one in suspects:
@@ -89,9 +93,8 @@ def _find_idle(suspects: Sequence[_Suspect], frontends: Sequence[str]) -> dict[i
     return found
 
 
-def _list_remote(host: str) -> list[Process]:
-    """Return a host's processes, or none if the query fails."""
-    done = ssh.run(host, COMMAND)
+def _parse_answer(done: subprocess.CompletedProcess[str] | None) -> list[Process]:
+    """Return a host's processes, or none if the query has failed."""
     return parse_processes(done.stdout) if done and not done.returncode else []
 
 

@@ -125,3 +125,10 @@ def test_operation_is_not_orphaned_while_any_frontend_runs_its_driver(hosts: dic
 def test_operation_is_not_orphaned_if_its_node_cannot_be_queried(hosts: dict[str, str], failing: str) -> None:
     del hosts[failing]
     assert not check(4).orphaned
+
+
+@pytest.mark.usefixtures("hosts")
+def test_operation_is_not_orphaned_while_a_frontend_is_too_slow_to_answer(monkeypatch: pytest.MonkeyPatch) -> None:
+    run = ssh.run
+    monkeypatch.setattr(ssh, "run", lambda host, command: None if host == "oneadmin@fe2" else run(host, command))
+    assert not check(4).orphaned
