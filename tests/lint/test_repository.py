@@ -20,6 +20,10 @@ FORBIDDEN = {
     # A pause that prompts the user is not a fixed wait.
     "a fixed wait": re.compile(r"\bansible\.builtin\.pause:(?!\s+prompt:)"),
 }
+EXEMPT = {
+    "ignore_errors: true": "tests/unit/plugins/callback/test_phases.py",  # lets a task fail on purpose
+    "except Exception": "plugins/daemons/vm_failover/background.py",  # passes the exception on to another thread
+}
 
 
 def read(name: str) -> str:
@@ -34,9 +38,7 @@ def test_no_file_silences_a_failure_or_uses_a_fixed_wait(construct: str) -> None
         for name in TEXT
         if name != own and (name.endswith((".py", ".yml", ".sh", ".mk", ".j2")) or "." not in name)
     ]
-    # Exempt the callback plugin's test, which lets a task fail on purpose.
-    allowed = {"tests/unit/plugins/callback/test_phases.py"} if construct.startswith("ignore") else set()
-    assert [name for name in code if name not in allowed and FORBIDDEN[construct].search(read(name))] == []
+    assert [name for name in code if name != EXEMPT.get(construct) and FORBIDDEN[construct].search(read(name))] == []
 
 
 def test_no_group_vars_beside_the_playbooks() -> None:

@@ -18,15 +18,20 @@ FINISHED = threading.Event()
 REPEAT_S = 1.0
 
 
+def complete(call: Callable[[], Result], future: Future[Result]) -> None:
+    """Make a call, and store its result or its exception in a future."""
+    try:
+        future.set_result(call())
+    except Exception as error:  # noqa: BLE001 - the future raises it again
+        future.set_exception(error)
+
+
 def spawn(call: Callable[[], Result], wake: bool = True) -> Future[Result]:
     """Start a call in a thread of its own, because a pool would let calls that hang delay the others."""
     future: Future[Result] = Future()
 
     def run() -> None:
-        try:
-            future.set_result(call())
-        except Exception as error:  # noqa: BLE001 - the future raises it again
-            future.set_exception(error)
+        complete(call, future)
         if wake:
             FINISHED.set()
 

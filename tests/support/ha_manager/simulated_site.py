@@ -238,13 +238,6 @@ class Cloud(Pools):
         return number
 
 
-def complete(call: Callable[[], object], future: Future[Any]) -> None:
-    try:
-        future.set_result(call())
-    except Exception as error:  # noqa: BLE001 - the future raises it again
-        future.set_exception(error)
-
-
 @dataclass
 class Site:
     """A leading front-end, its oned and the BMC of node0."""
@@ -276,14 +269,14 @@ class Site:
         if name in self.slow:
             self.hanging.append((name, call, future))
         else:
-            complete(call, future)
+            background.complete(call, future)
         return future
 
     def finish(self, name: str) -> None:
         """Let the hanging calls of a function take effect and return."""
         self.slow.remove(name)
         for _name, call, future in (one for one in self.hanging if one[0] == name and not one[2].done()):
-            complete(call, future)
+            background.complete(call, future)
 
     def report(self, name: str) -> Report | None:
         if name in self.unreachable | self.without_agent:
