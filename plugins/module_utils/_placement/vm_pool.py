@@ -234,7 +234,7 @@ def _parse_guest(item: ElementTree.Element, history: list[ElementTree.Element]) 
         nics=tuple((nic.findtext("NIC_ID", ""), nic.findtext("VN_MAD", "")) for nic in template.findall("NIC")),
         network_drivers=parse_network_drivers(item),
         copies_files=_copies_files(history),
-        hotplugged=template.findtext("DISK[ATTACH='YES']/TARGET") or template.findtext("NIC[ATTACH='YES']/MAC", ""),
+        hotplugged=template.findtext("DISK[ATTACH='YES']/TARGET", "") or template.findtext("NIC[ATTACH='YES']/MAC", ""),
     )
 
 
