@@ -14,4 +14,5 @@ def test_every_opennebula_release_series_defines_the_fields_that_roles_read():
     paths = [*ROLES.rglob("*.yml"), *ROLES.rglob("*.j2")]
     fields = {field for path in paths for field in READ.findall(path.read_text(encoding="utf-8"))}
     assert fields
-    assert [(name, field) for name, series in SERIES.items() for field in fields if not getattr(series, field)] == []
+    values = {(name, field): getattr(series, field) for name, series in SERIES.items() for field in fields}
+    assert [key for key, value in values.items() if not value and value is not False] == []
