@@ -26,6 +26,9 @@ IN_RBD = (
 )
 # Every volatile disk that an earlier release has created has this type.
 IN_A_FILE = "DISK=[TYPE=fs,SIZE=4,FORMAT=raw,DEV_PREFIX=vd,DISK_TYPE=FILE]"
+FIND_CLIENT = """
+ps -o pid=,comm= --ppid $(systemctl show --value --property=MainPID nebula-cephfs) | awk '$2 == "ceph-fuse" {print $1}'
+"""
 
 
 def list_images(site: Site, guest: Guest) -> list[str]:
@@ -40,7 +43,7 @@ def followers(site: Site) -> Iterator[list[str]]:
     for host in site.lab.of(NODE):
         print(site.shell(host.name, "journalctl --no-pager --lines=25 -u nebula-vm-failover -u nebula-cephfs"))
     if guest := site.guests().get(NAME):
-        print(guest, site.shell(site.leader().name, f"tail -n 40 /var/log/one/{guest.number}.log || true"))
+        print(guest, site.read_log(guest))
         site.call("one.vm.action", "terminate-hard", guest.number)
         assert wait_for(lambda: NAME not in site.guests(), bool, 120), site.guests()[NAME]
         assert list_images(site, guest) == []
@@ -50,7 +53,7 @@ def count_working_files(site: Site, guest: Guest) -> int:
     """Return the number of the VM's files in CephFS that its QEMU has open and can access."""
     script = f"""
     for fd in /proc/$(cat /run/libvirt/qemu/one-{guest.number}.pid)/fd/*; do
-        case $(readlink $fd) in /var/lib/one/datastores/0/*) stat -L --format=%i $fd || true ;; esac
+        case $(readlink $fd) in /var/lib/one/datastores/0/*) if [ -e $fd ]; then stat -L --format=%i $fd; fi ;; esac
     done"""
     return len(set(site.shell(guest.node, script).split()))
 
@@ -70,10 +73,9 @@ def test_vm_with_volatile_disks_survives_a_crash_of_ceph_fuse(
             return wait_for(lambda: len(client.answers) > written + 2, bool, 120)
 
         assert writes_continue()
-        find_client = "pgrep --exact --parent $(systemctl show --value --property=MainPID nebula-cephfs) ceph-fuse"
-        killed = site.shell(guest.node, find_client).strip()
+        killed = site.shell(guest.node, FIND_CLIENT).strip()
         site.shell(guest.node, f"kill -s KILL {killed}")
-        assert wait_for(lambda: site.shell(guest.node, f"{find_client} || true").strip() not in ("", killed), bool, 60)
+        assert wait_for(lambda: site.shell(guest.node, FIND_CLIENT).strip() not in ("", killed), bool, 60)
         assert writes_continue()
         assert wait_for(lambda: count_working_files(site, guest), bool, 150) == 1, "the context CD is unreadable"
         assert qemu.running(site, guest) == process

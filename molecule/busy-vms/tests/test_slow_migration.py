@@ -29,9 +29,9 @@ def followers(site: Site) -> Iterator[list[str]]:
     yield [host.name for host in site.lab.of(NODE) if host.name != leader]
     print(site.shell(leader, "journalctl --no-pager --lines=25 -u nebula-vm-failover"))
     if guest := site.guests().get(NAME):
-        print(guest, site.shell(leader, f"tail -n 40 /var/log/one/{guest.number}.log || true"))
-        for host in site.lab.of(NODE):
-            site.shell(host.name, f"{VIRSH} migrate-setspeed one-{guest.number} 10000 || true")
+        print(guest, site.read_log(guest))
+        for process in qemu.processes(site, guest):
+            site.shell(process.node, f"{VIRSH} migrate-setspeed one-{guest.number} 10000")
         site.call("one.vm.action", "terminate-hard", site.running(NAME).number)
         assert wait_for(lambda: NAME not in site.guests(), bool, 120), site.guests()[NAME]
 

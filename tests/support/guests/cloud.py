@@ -147,6 +147,12 @@ class Site:
         assert done.returncode == 0, f"{host}: `{script}` exited with {done.returncode}: {done.stderr}"
         return done.stdout
 
+    def read_log(self, guest: Guest) -> str:
+        """Return the end of a VM's log on the leader, which has none if it has not handled the VM yet."""
+        return self.shell(
+            self.leader().name, f"find /var/log/one -maxdepth 1 -name {guest.number}.log -exec tail -n 40 {{}} +"
+        )
+
     def create(self, name: str, extra_template: str = "", node: str = "") -> None:
         """Create a VM from the template. If a node is given, deploy it there regardless of capacity."""
         pool = ET.fromstring(self.call("one.templatepool.info", ALL_OWNERS, ALL, ALL))
