@@ -313,6 +313,9 @@ class NodeSteps:
         """Blocklist a node's own addresses in Ceph."""
         if (ceph := self._config.ceph) is None:
             return
+        if self._config.own_ceph and node.name in self._config.bmcs and not self._pool.blocklisted.get(node.name):
+            # Recorded entries would keep the node off after its BMC's power-off, and a Ceph without quorum may need it.
+            yield partial(ceph.blocklist)
         addresses = yield partial(self._find_addresses, node, ceph)
         # An interrupted attempt may have listed other addresses, which the new mark would forget.
         yield from self._unblock(node, keep=addresses)

@@ -10,6 +10,7 @@ from pathlib import Path
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover import background, hosts, monitor, ssh
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.ceph import Ceph, CephError
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.leases import Leases
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.power_fencing import PowerFence
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.state import Lease
@@ -132,6 +133,19 @@ def test_hanging_blocklisting_delays_no_failover_by_bmc_and_is_undone_after_it_h
     site.finish("add_to_blocklist")
     site.poll(2)
     assert (mark(site), ceph_hosts.blocklist) == ("on", set())
+
+
+def test_node_with_a_slow_bmc_is_powered_on_even_if_its_own_ceph_has_no_quorum(site, ceph_hosts, monkeypatch):
+    def time_out(*_arguments, **_options):
+        raise CephError("timed out")
+
+    monkeypatch.setattr(Ceph, "_run", time_out)
+    site.restart(own_ceph=True)
+    hang(site, "power_off")
+    site.until(lambda: "cannot be blocklisted" in site.waits)
+    site.finish("power_off")
+    site.poll(5)
+    assert site.bmc_log == ["off", "status", "on"]
 
 
 def test_blocklisting_does_not_overwrite_an_operators_confirmation(site, ceph_hosts):
