@@ -91,8 +91,12 @@ class NodeSteps:
         self._tasks.advance()
 
     def spare(self, names: Collection[str]) -> None:
-        """Cancel the power-off of nodes that are no longer to be fenced."""
+        """Cancel the fencing of nodes that are no longer to be fenced."""
         self._cancelled.update(self.powering_off().intersection(names))
+        for name in names:
+            # A recorded blocklisting may have cost the VMs their disks, so it has to be completed.
+            if self._pool.marks.get(name) != BLOCKLISTING:
+                self._tasks.abandon(name, Kind.BLOCKLIST)
 
     def admit(self, step: Step) -> bool:
         """Return whether a step may begin beside those in progress. Cancel a BMC command that the step overrides."""

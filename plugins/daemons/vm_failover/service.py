@@ -171,7 +171,8 @@ class HaManager:
             pause.set_pause(self._oned, "")
         faulty = [node.name for node in state.nodes if describe_fault(node, state)]
         self._nodes.update(self._observer.pool, state.unresponsive, faulty)
-        self._nodes.spare(self._config.bmcs if state.paused else {*state.disabled, *state.reports.keys() - faulty})
+        spared = {*state.disabled, *state.reports.keys() - faulty}
+        self._nodes.spare(self._config.addresses if state.paused else spared)
         if state.marks != self._marks:
             self._marks, self._fast_until = state.marks, now + FAST_S
         state = replace(state, leases=self._leases.current(), back=self._nodes.back, refused=self._vms.refused())

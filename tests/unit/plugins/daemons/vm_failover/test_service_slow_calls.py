@@ -9,7 +9,7 @@ import threading
 from pathlib import Path
 
 import pytest
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover import background, hosts, monitor, ssh
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover import background, hosts, monitor, observer, ssh
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.ceph import Ceph, CephError
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.leases import Leases
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.power_fencing import PowerFence
@@ -146,6 +146,21 @@ def test_node_with_a_slow_bmc_is_powered_on_even_if_its_own_ceph_has_no_quorum(s
     site.finish("power_off")
     site.poll(5)
     assert site.bmc_log == ["off", "status", "on"]
+
+
+@pytest.mark.parametrize("change", ["returned", "paused"])
+def test_blocklisting_that_is_still_being_prepared_is_cancelled(site, ceph_hosts, monkeypatch, change):
+    site.slow = {"_find_addresses"}
+    fail_node0(site)
+    site.until(lambda: site.hanging)
+    if change == "returned":
+        site.reconnect()
+    else:
+        monkeypatch.setattr(observer, "read_pause", lambda _oned: "manual")
+    site.poll(1)
+    site.finish("_find_addresses")
+    site.poll(3)
+    assert (site.cloud.marks, ceph_hosts.blocklist) == ({}, set())
 
 
 def test_blocklisting_does_not_overwrite_an_operators_confirmation(site, ceph_hosts):
