@@ -274,6 +274,7 @@ class NodeSteps:
     def _release(self, step: Step) -> Script:
         """Carry out START, UNBLOCK or CLEAR."""
         node = step.node
+        responded = node.name not in self._unresponsive
         if step.action is Action.CLEAR and not (yield partial(ssh.destroy_vms, node.name, step.stay)):
             raise CephError("its libvirt has not destroyed the stale VMs. Unless it is still booting, restart it")
         yield from self._unblock(node)
@@ -289,6 +290,9 @@ class NodeSteps:
             self._monitor.restart_timeout(node.name)
             if node.name in self._config.bmcs:
                 self._tasks.start(node.name, Kind.POWER_ON, self._power_on(node))
+        if responded:
+            # A node that has failed again during its release is not booting.
+            self.back |= {node.name}
 
     def _report_errors(self, step: Step, script: Script) -> Script:
         """Run a step, and keep its failure in Ceph or libvirt for the operator."""

@@ -163,6 +163,21 @@ def test_blocklisting_that_is_still_being_prepared_is_cancelled(site, ceph_hosts
     assert (site.cloud.marks, ceph_hosts.blocklist) == ({}, set())
 
 
+def test_node_that_fails_again_during_its_release_is_fenced_without_the_boot_timeout(site, ceph_hosts):
+    fail_node0(site)
+    site.until(lambda: site.cloud.guests[7] == (RUNNING, 1))
+    site.slow = {"destroy_vms"}
+    site.reconnect()
+    site.until(lambda: site.hanging)
+    site.fail_node0()
+    site.poll(1, 4.0)
+    site.finish("destroy_vms")
+    site.poll(1, 1.0)
+    assert not ceph_hosts.blocklist
+    site.poll(4)
+    assert (mark(site), ceph_hosts.blocklist) == ("shut-out", NODE0)
+
+
 def test_blocklisting_does_not_overwrite_an_operators_confirmation(site, ceph_hosts):
     site.slow = {"add_to_blocklist", "check"}
     fail_node0(site)
