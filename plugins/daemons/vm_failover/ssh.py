@@ -67,7 +67,12 @@ def destroy_vms(node: str, stay: Collection[int]) -> bool:
     found = domains(node)
     if found and found - stays:
         # libvirt gives a QEMU that is frozen or waits for Ceph 10 s before SIGKILL, and serves only 20 calls at once.
-        destroy = f'kill -s KILL "$(cat "{PID_DIRECTORY}/$name.pid")"; {VIRSH} destroy "$name"'
+        # The PID file of a QEMU that has ended may name another VM's process by now.
+        destroy = (
+            f'pid=$(cat "{PID_DIRECTORY}/$name.pid"); '
+            'grep -qz "^guest=$name," "/proc/$pid/cmdline" && kill -s KILL "$pid"; '
+            f'{VIRSH} destroy "$name"'
+        )
         run(node, f"for name in {shlex.join(sorted(found - stays))}; do ({destroy}) & done; wait", DESTROY_TIMEOUT_S)
         found = domains(node)
     return found is not None and found <= stays

@@ -140,8 +140,10 @@ def serve_agents(report: Callable[[str], Report]) -> Iterator[None]:
 
 
 @contextmanager
-def running(*command: str, env: dict[str, str] | None = None) -> Iterator[subprocess.Popen[bytes]]:
-    with subprocess.Popen(command, env=env) as process:
+def running(
+    *command: str, env: dict[str, str] | None = None, executable: str | None = None
+) -> Iterator[subprocess.Popen[bytes]]:
+    with subprocess.Popen(command, env=env, executable=executable) as process:
         try:
             yield process
         finally:
@@ -184,7 +186,7 @@ def run_trial(dead_bmc: bool) -> tuple[float, float, float]:
         cloud = stack.enter_context(TimedCloud(datastores={0: {"SHARED": "YES"}}, guests=guests, capacity=2**29))
         environment, domains, reports = configure(directory, cloud, dead_bmc), directory / "domains", []
         for number in guests:
-            qemu = stack.enter_context(running("sleep", "600"))
+            qemu = stack.enter_context(running(f"guest=one-{number},debug-threads=on", "600", executable="sleep"))
             qemu.send_signal(signal.SIGSTOP)
             (domains / f"one-{number}.pid").write_text(f"{qemu.pid}\n")
 

@@ -259,8 +259,8 @@ def test_fence_agent_is_killed_with_its_children(tmp_path, monkeypatch, end):
     wait_until("the child has ended", lambda: not status.exists() or not status.read_bytes())
 
 
-def test_stale_vms_are_killed_and_destroyed_together(tmp_path, monkeypatch):
-    """Each `virsh destroy` returns only after all three have begun."""
+def test_stale_vms_are_killed_and_destroyed_together_and_no_other_process_is(tmp_path, monkeypatch):
+    """Each `virsh destroy` returns only after all three have begun. The PID file of VM 3 names the process of VM 34."""
     (tmp_path / "virsh").write_text(
         f"""cd {tmp_path}
         test $1 = list && {{ ls | sed -n 's/.pid$//p'; exit; }}
@@ -273,13 +273,16 @@ def test_stale_vms_are_killed_and_destroyed_together(tmp_path, monkeypatch):
     monkeypatch.setattr(ssh, "VIRSH", f"timeout {TIMEOUT_S} sh {tmp_path}/virsh")
     monkeypatch.setattr(ssh, "PID_DIRECTORY", str(tmp_path))
     monkeypatch.setattr(ssh.run, "__defaults__", (TIMEOUT_S,))
-    vms = {number: subprocess.Popen(["sleep", "600"]) for number in (1, 2, 3, 4)}
+    vms = {
+        number: subprocess.Popen([f"guest=one-{number},debug-threads=on", "600"], executable="sleep")
+        for number in (1, 2, 34)
+    }
     try:
-        for number, process in vms.items():
-            (tmp_path / f"one-{number}.pid").write_text(str(process.pid))
-        assert ssh.destroy_vms("node0", [4])
-        assert [vms[number].wait(TIMEOUT_S) for number in (1, 2, 3)] == [-signal.SIGKILL] * 3
-        assert vms[4].poll() is None
+        for number, owner in {1: 1, 2: 2, 3: 34, 34: 34}.items():
+            (tmp_path / f"one-{number}.pid").write_text(str(vms[owner].pid))
+        assert ssh.destroy_vms("node0", [34])
+        assert [vms[number].wait(TIMEOUT_S) for number in (1, 2)] == [-signal.SIGKILL] * 2
+        assert vms[34].poll() is None
     finally:
         for process in vms.values():
             process.kill()
