@@ -90,7 +90,8 @@ def recovery(site: Site, guest: Guest) -> None:
     """The leader dies after the node is fenced and before any VM has moved."""
     leads = site.leader()
     power(site, guest)
-    assert wait_for(lambda: site.hosts()[guest.node][2].split()[:1], PROVEN.__contains__, 60) in PROVEN
+    # A node with a BMC stays marked only until its VMs have moved, which may take a second.
+    assert wait_for(lambda: site.hosts()[guest.node][2].split()[:1], PROVEN.__contains__, 60, every=0.1) in PROVEN
     off(leads)
 
 
