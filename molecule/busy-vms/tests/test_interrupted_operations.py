@@ -31,9 +31,10 @@ RECOVER_DELETE = 3
 STATUS = "runuser -u oneadmin -- /usr/local/bin/nebula-vm-failover status --json"
 HELD, WRAPPER, HOOK = "/run/lab-held", "/usr/local/bin/rbd", "/var/tmp/one/vnm/bridge/post.d/lab-slow"  # noqa: S108
 # Each driver carries out its real command and then waits for up to ten minutes, as for a large disk or a slow hook.
+# oneadmin owns the hook's directory, or OpenNebula could not update the node's drivers and would stop monitoring it.
 THROTTLE = f"""
 install -d -m 777 {HELD}
-mkdir -p $(dirname {HOOK})
+install -d -o oneadmin $(dirname {HOOK})
 cat >{HOOK} <<'END'
 #!/bin/sh
 touch {HELD}/$$ 2>/dev/null || exit 0
