@@ -25,7 +25,7 @@
       register: __maintain_cancelled
       when: __maintain_node
 
-    - name: Let Ceph rebalance the host's data again
+    - name: Let Ceph rebalance the host's data again  # noqa: no-handler - a failed host runs none
       nebula.ha.ceph_maintenance:
         name: "{{ inventory_hostname }}"
         state: left
