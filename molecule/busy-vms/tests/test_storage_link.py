@@ -11,6 +11,7 @@ from typing import Any
 import pytest
 
 from lab.hosts.plan import NODE
+from plugins.daemons.vm_failover.guard import read_threads
 from tests.support.guests import qemu
 from tests.support.guests.client import Client
 from tests.support.guests.cloud import Site
@@ -53,7 +54,7 @@ def began(site: Site) -> Iterator[float]:
     print(guest := site.guests().get(NAME))
     site.wait_until_healthy(300)
     if guest:
-        site.call("one.vm.action", "terminate-hard", guest.number)
+        site.call("one.vm.action", "terminate-hard", site.running(NAME).number)
         assert wait_for(lambda: NAME not in site.guests(), bool, 120), site.guests()[NAME]
 
 
@@ -79,7 +80,9 @@ def test_vm_restarts_elsewhere_when_the_leaders_host_loses_its_storage_link(
         reported = wait_for(status, lambda vm: vm.get("state") == "down", REPORTED_S, every=5)
         assert (reported.get("state"), "Ceph" in reported.get("reason", "")) == ("down", True), reported
         assert wait_for(lambda: any(one.started > cut_at for one in qemu.processes(site, guest)), bool, RESTARTED_S)
-        assert Path(f"/proc/{stale.pid}/stat").read_text().rpartition(")")[2].split()[0] == "T", "it is not frozen"
+        # A thread that is blocked on the lost storage (D) stops as soon as it returns.
+        threads = read_threads(stale.pid)
+        assert {"T"} <= set(threads.values()) <= {"T", "D"}, f"the stale VM is not frozen: {threads}"
         assert wait_for(lambda: client.answers[-1].record.boot != boot, bool, 120), "the new VM does not respond"
         assert site.running(NAME).node in others
         assert [name for name, (_number, _serves, mark) in site.hosts().items() if mark] == [cut]

@@ -9,6 +9,7 @@ leader destroys the VMs that lost their disks and then removes the blocklist ent
 
 from __future__ import annotations
 
+import ctypes
 import json
 import os
 import signal
@@ -63,17 +64,27 @@ class Process:
     frozen: bool
 
 
+def read_threads(pid: int) -> dict[int, str]:
+    """Return the state of each thread of a process, by thread ID."""
+    states = {}
+    with suppress(OSError):  # the process has exited
+        for task in (PROCESSES / str(pid) / "task").iterdir():
+            with suppress(OSError, IndexError):
+                states[int(task.name)] = (task / "stat").read_text(errors="replace").rpartition(")")[2].split()[0]
+    return states
+
+
 def find_vms() -> Iterator[Process]:
     """List the processes of OpenNebula's VMs on this node."""
     for directory in PROCESSES.glob("[0-9]*"):
         try:
             words = (directory / "cmdline").read_text(errors="replace").split("\0")
-            state = (directory / "stat").read_text(errors="replace").rpartition(")")[2].split()[0]
-        except (OSError, IndexError):  # the process has exited
+        except OSError:  # the process has exited
             continue
         name = next((word for word in words if word.startswith("guest=one-")), "").partition(",")[0]
         if name:
-            yield Process(int(directory.name), name.partition("=")[2], state == STOPPED)
+            pid = int(directory.name)
+            yield Process(pid, name.partition("=")[2], STOPPED in read_threads(pid).values())
 
 
 def may_use_ceph(vm: Process) -> bool:
@@ -84,11 +95,25 @@ def may_use_ceph(vm: Process) -> bool:
         return True
 
 
+def freeze(pid: int) -> None:
+    """Stop every thread of a process.
+
+    Linux gives a signal for the process to one thread. If that one is blocked on lost storage, the others keep running.
+    """
+    os.kill(pid, signal.SIGSTOP)
+    signal_thread = ctypes.CDLL(None).tgkill
+    for thread in read_threads(pid):
+        signal_thread(pid, thread, signal.SIGSTOP)
+
+
 def set_frozen(vms: Collection[Process], frozen: bool, reason: str) -> None:
     """Freeze or resume VMs. All get the signal, because /proc may not show the previous signal's effect yet."""
     for vm in vms:
         with suppress(ProcessLookupError):
-            os.kill(vm.pid, signal.SIGSTOP if frozen else signal.SIGCONT)
+            if frozen:
+                freeze(vm.pid)
+            else:
+                os.kill(vm.pid, signal.SIGCONT)
     if names := sorted(vm.name for vm in vms if vm.frozen != frozen):
         log(f"{reason}: {'freezing' if frozen else 'resuming'} {', '.join(names)}.", NOTICE)
 

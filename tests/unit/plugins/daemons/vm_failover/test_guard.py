@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import json
+import os
 import subprocess
 import sys
 from collections.abc import Iterator, Sequence
@@ -18,7 +19,7 @@ from ansible_collections.nebula.ha.plugins.daemons.vm_failover.ceph import Ceph,
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.cli import main
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.guard import CephProbe, Guard
 
-from tests.support.pace import TIMEOUT_S
+from tests.support.pace import TIMEOUT_S, wait_until
 from tests.support.programs import DAEMONS
 
 OWN = "10.1.0.1"
@@ -228,3 +229,31 @@ def test_vms_stay_frozen_on_the_leaders_order_until_the_node_is_off_the_blocklis
     poll_guard(node, guard, 1)
     assert running(guests, [True] * 3) == [True] * 3
     assert not node_guard.FENCED.exists() and not node_guard.HELD.exists()
+
+
+# posix_spawn blocks the main thread uninterruptibly, as lost storage does, until its child has opened the FIFO.
+BLOCKED_QEMU = """
+import os, sys, threading
+threading.Thread(target=threading.Event().wait, daemon=True).start()
+os.posix_spawn("/bin/true", ["true"], {}, file_actions=[(os.POSIX_SPAWN_OPEN, 3, sys.argv[1], os.O_RDONLY, 0)])
+sys.stdin.read()
+"""
+
+
+def test_vm_is_frozen_and_resumed_while_its_main_thread_is_blocked_on_storage(tmp_path):
+    os.mkfifo(fifo := tmp_path / "storage")
+    with subprocess.Popen([sys.executable, "-Sc", BLOCKED_QEMU, fifo], stdin=subprocess.PIPE) as process:
+
+        def has_threads(*states):
+            return lambda: sorted(node_guard.read_threads(process.pid).values()) == list(states)
+
+        try:
+            wait_until("the main thread is blocked", has_threads("D", "S"))
+            vms = [node_guard.Process(process.pid, "one-1", False)]
+            node_guard.set_frozen(vms, True, "Fenced")
+            wait_until("the other thread has stopped", has_threads("D", "T"), 30)
+            node_guard.set_frozen(vms, False, "Released")
+            wait_until("the other thread continues", has_threads("D", "S"))
+        finally:
+            os.close(os.open(fifo, os.O_RDWR))
+            process.kill()
