@@ -7,6 +7,7 @@ import signal
 import subprocess
 import threading
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover import background, hosts, monitor, observer, ssh
@@ -15,6 +16,7 @@ from ansible_collections.nebula.ha.plugins.daemons.vm_failover.leases import Lea
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.power_fencing import PowerFence
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.state import Lease
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.vm_steps import VmSteps
+from ansible_collections.nebula.ha.plugins.module_utils._fencing import bmc
 
 from tests.support.doubles.pools import INIT
 from tests.support.ha_manager import simulated_site
@@ -251,10 +253,17 @@ def test_fence_agent_is_killed_with_its_children(tmp_path, monkeypatch, end):
     agent, child = tmp_path / "agent", tmp_path / "child"
     agent.write_text(f"#!/bin/sh\nsleep 600 &\necho $! >{child}.new\nmv {child}.new {child}\nwait\n")
     agent.chmod(0o755)
-    with monkeypatch.context() as patch:
-        patch.setattr("time.monotonic", lambda: 100.0 * (end == "timed out" and child.exists()))
-        bmc = PowerFence({"agent": str(agent)}, wanted=lambda: end == "timed out" or not child.exists())
-        assert end in bmc.power_on()
+    clock = SimpleNamespace(monotonic=lambda: 0.0)
+    monkeypatch.setattr(bmc, "time", clock)
+
+    def wanted():
+        """End the call once the child runs. The clock jumps only here, which is after the deadline was set."""
+        if not child.exists():
+            return True
+        clock.monotonic = lambda: bmc.TIMEOUT_S
+        return end == "timed out"
+
+    assert end in PowerFence({"agent": str(agent)}, wanted=wanted).power_on()
     status = Path(f"/proc/{child.read_text().strip()}/cmdline")
     wait_until("the child has ended", lambda: not status.exists() or not status.read_bytes())
 
