@@ -11,12 +11,12 @@ from dataclasses import replace
 
 from ...module_utils._api.client import CallError
 from ..journal import ERROR, log
-from . import catalog, control_plane, vm_backups
+from . import catalog, control_plane, retention, vm_backups
 from .access import explained_errors
 from .config import Config
 from .database import Database
 from .restic import Repository
-from .state import REQUEST_ATTRIBUTE, RESTORED_ATTRIBUTE, STATE_ATTRIBUTE, Due, State
+from .state import REQUEST_ATTRIBUTE, STATE_ATTRIBUTE, Due, State
 from .system import BackupError
 from .zone import Zone
 
@@ -77,20 +77,13 @@ class Run:
             # Only an operator's run makes room in a full repository. Scheduled ones would erode it unnoticed.
             if self._due.requested:
                 with contextlib.suppress(BackupError):
-                    self._prune(repository, repository_id)
+                    retention.clean_up(self._config, self._zone, repository, repository_id, make_room=True)
             raise
         self._record(
             saved=saved, control_run=self._began, location=self._config.location_digest, control_error=". ".join(errors)
         )
-        self._record(control_error=". ".join([*errors, *self._prune(repository, repository_id)]))
-
-    def _prune(self, repository: Repository, repository_id: str) -> list[str]:
-        if self._zone.attributes().get(RESTORED_ATTRIBUTE):
-            return []
-        kept = catalog.list_kept(repository.snapshots(), self._config.keep_days, time.time())
-        errors = vm_backups.prune(self._config, self._zone, repository_id, [backup.time for backup in kept])
-        control_plane.prune(repository, self._config.keep_days)
-        return errors
+        errors += retention.clean_up(self._config, self._zone, repository, repository_id)
+        self._record(control_error=". ".join(errors))
 
     def _record(self, **changes: int | str) -> None:
         self._state = replace(self._state, **changes)  # type: ignore[arg-type]

@@ -11,7 +11,7 @@ from collections.abc import Sequence
 from . import catalog, images
 from .database import Database
 from .restic import Repository, Snapshot
-from .system import BULK_S, Command, run
+from .system import Command, run
 from .zone import Zone
 
 # Relative to the root directory.
@@ -43,9 +43,3 @@ def save_database(database: Database, repository: Repository, tags: Sequence[str
         scratch.verify()
     run(repository.command("tag", f"--add={catalog.VERIFIED}", snapshot))
     return began
-
-
-def prune(repository: Repository, keep_days: int) -> None:
-    """Check the repository's structure, and delete what has expired."""
-    run(repository.command("check"), timeout=BULK_S)
-    repository.forget(catalog.find_expired(repository.snapshots(), keep_days, time.time()))

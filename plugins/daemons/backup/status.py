@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import asdict, dataclass
 from typing import Any
 
 from ...module_utils._backup.schedule import longest_interval
@@ -17,6 +18,34 @@ from .vm_plan import Support, find_obstacle
 INTERVALS = 2
 
 
+@dataclass(frozen=True)
+class RunProgress:
+    """How far the current run has got."""
+
+    began: int
+    # What the run does now, to follow "The backup is", such as "saving VM web (7)" or "waiting for its time window".
+    step: str
+    vms_done: int = 0
+    vms_total: int = 0
+    bytes_done: int = 0
+    bytes_total: int = 0
+    # The estimated time until the run ends, or None while no rate is known.
+    remaining_s: int | None = None
+
+
+@dataclass(frozen=True)
+class Pace:
+    """How long a round of all VMs takes without first backups, and how much time one interval offers. 0 is unknown."""
+
+    needed_s: int = 0
+    available_s: int = 0
+
+    @property
+    def is_too_slow(self) -> bool:
+        """Whether the VMs cannot all be backed up in every interval."""
+        return 0 < self.available_s < self.needed_s
+
+
 def summarize(
     attributes: Mapping[str, str],
     vms: Iterable[Vm],
@@ -24,6 +53,9 @@ def summarize(
     support: Support,
     schedule: Sequence[str],
     now: float,
+    *,
+    progress: RunProgress | None = None,
+    pace: Pace | None = None,
 ) -> dict[str, Any]:
     """Return the age of the control plane's backup, the last errors, and the VMs without a recent backup."""
     state, limit = State.parse(attributes.get(STATE_ATTRIBUTE, "")), INTERVALS * longest_interval(schedule)
@@ -48,4 +80,6 @@ def summarize(
         "restored": attributes.get(RESTORED_ATTRIBUTE, ""),
         "total": len(wanted),
         "without": [entry for entry in map(describe, wanted) if entry["overdue"] or entry["saved"] is None],
+        "run": asdict(progress) if progress else None,
+        "too_slow": asdict(pace) if pace and pace.is_too_slow else None,
     }

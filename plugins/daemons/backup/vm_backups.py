@@ -1,7 +1,7 @@
 # Copyright: Nebula HA contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Back up the VMs with OpenNebula's backup jobs, and delete expired backups."""
+"""Back up the VMs with OpenNebula's backup jobs."""
 
 from __future__ import annotations
 
@@ -11,13 +11,12 @@ from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
 from xml.etree.ElementTree import Element
 
-from ...module_utils._api.client import MERGE, CallError, Errno
+from ...module_utils._api.client import MERGE
 from ...module_utils._api.model import template_text
-from . import datastore, vm_plan
+from . import datastore, retention, vm_plan
 from .config import DATASTORES, HOME, Config
 from .images import is_in_ceph
-from .model import Image, Vm, number
-from .restic import VMS, Repository
+from .model import Vm, number
 from .system import BULK_S, BackupError, remote, require_space, run
 from .zone import Zone, wait_for
 
@@ -110,14 +109,6 @@ class Job:
         return self.settle()
 
 
-def _unlock_repositories(config: Config, images: Iterable[Image]) -> list[Repository]:
-    """Return the jobs' repositories that hold these backups, without the locks that a dead leader has left."""
-    repositories = [Repository.of(config, f"{VMS}/job_{job}") for job in {image.job for image in images} - {-1}]
-    for repository in repositories:
-        repository.unlock()
-    return repositories
-
-
 def save(config: Config, zone: Zone, repository_id: str, not_before: int) -> list[str]:
     """Back up the VMs, and return an error for each that failed. No chain from before `not_before` is continued."""
     if not any(vm.disks and (vm.wanted or vm.job >= 0) for vm in zone.vms()):
@@ -140,7 +131,7 @@ def save(config: Config, zone: Zone, repository_id: str, not_before: int) -> lis
     images, now = zone.images(), time.time()
     # An unusable repository fails its own job below, and must not stop the others.
     with contextlib.suppress(BackupError):
-        _unlock_repositories(config, (image for image in images if image.datastore == target))
+        retention.unlock_repositories(config, (image for image in images if image.datastore == target))
     for name, job in jobs.items():
         staying = (vm for vm in groups[names[name]] if vm.id not in failed_before) if name in names else iter(())
         Job(zone, job).configure(vm for vm in staying if vm_plan.continues_chain(vm, images, target, not_before, now))
@@ -152,24 +143,4 @@ def save(config: Config, zone: Zone, repository_id: str, not_before: int) -> lis
         failed = map(zone.vm, sorted(Job(zone, job).run(groups[mode, freeze])))
         # The VM's error has the driver's whole script, which is not for the zone's attribute that all users can read.
         errors += [f"The backup of VM {vm} failed: see its log" for vm in failed if vm.is_on_node]
-    return errors
-
-
-def prune(config: Config, zone: Zone, repository_id: str, control_planes: Iterable[float]) -> list[str]:
-    """Delete the expired backups that no control plane of these times needs. Return an error for each that stays."""
-    own, now, errors = datastore.find(zone, repository_id), time.time(), []
-    known = zone.images()
-    images = [image for image in known if image.datastore == own]
-    repositories = _unlock_repositories(config, images)
-    ended = {vm: zone.vm(vm).ended for vm in {image.vm for image in images} - {vm.id for vm in zone.vms()}}
-    needed = vm_plan.find_needed(images, ended, control_planes)
-    for image in (one for one in vm_plan.find_expired(images, ended, config.keep_days, now) if one.id not in needed):
-        try:
-            zone.delete_image(image)
-        except (BackupError, CallError) as error:
-            # An owner may lock a backup in order to keep it.
-            if not isinstance(error, CallError) or error.failure.errno != Errno.LOCKED:
-                errors.append(f"An expired backup stays: {error}")
-    for repository in repositories:
-        repository.forget(vm_plan.find_orphans(repository.snapshots(), known, config.keep_days, now))
     return errors
