@@ -1,0 +1,119 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Measure the data of a VM's disks, and check that its system datastore can stage them for a backup."""
+
+from __future__ import annotations
+
+import json
+import shlex
+from collections.abc import Iterable
+from dataclasses import dataclass
+from xml.etree.ElementTree import Element
+
+from ...module_utils._ceph.layout import CEPHFS_TYPE
+from .config import DATASTORES
+from .model import WITHOUT_DATA, Vm, number
+from .system import MAX_RESERVE_MB, MIB, BackupError, remote, run
+from .zone import Zone
+
+CEPH_OPTIONS = {"CEPH_USER": "--id", "CEPH_CONF": "--conf", "CEPH_KEY": "--keyfile"}
+# Without the feature fast-diff, rbd queries every possible object of an image.
+MEASURE_S = 3600
+# These add up the extents that `rbd diff` and `qemu-img map` print as JSON, without holding them in memory.
+SUM = """tr '}}' '\\n' | awk -F'"length": *' '{condition} {{ sum += $2 }} END {{ printf "%.0f\\n", sum }}'"""
+SUM_RBD, SUM_FILE = SUM.format(condition="NF > 1"), SUM.format(condition='/"data": true/ && /"zero": false/')
+# The margin covers qcow2's tables, and what the VM writes until and during its backup.
+MARGIN, MARGIN_MB = 0.1, 16
+# Ceph's default ratios are 0.85 for nearfull and 0.95 for full.
+CEPH_LIMIT, CEPH_FULL = 0.8, 0.95
+# The most that is staged on a root file system that does not hold the disks themselves.
+ROOT_LIMIT_MB = 1024
+
+
+@dataclass(frozen=True)
+class Size:
+    """Upper bounds for the MiB that a full backup and the next increment of a VM read."""
+
+    allocated_mb: int
+    changed_mb: int
+
+    def needed_mb(self, increment: bool) -> int:
+        """Return the space in which a backup is staged."""
+        return int((self.changed_mb if increment else self.allocated_mb) * (1 + MARGIN)) + MARGIN_MB
+
+
+def measure(zone: Zone, vm: Vm, volatile: bool) -> Size:
+    """Ask a VM's node how much data its disks hold. `volatile` tells whether volatile disks are backed up."""
+    script = write_script(zone.read("one.vm.info", vm.id), f"{DATASTORES}/{vm.datastore}/{vm.id}", volatile)
+    output = run(remote(vm.node, "bash -s"), given=script.encode(), timeout=MEASURE_S)
+    return Size(*(-(-int(size) // MIB) for size in output.split()[-2:]))
+
+
+def write_script(record: Element, directory: str, volatile: bool) -> str:
+    """Return the script that prints the allocated and the changed bytes of a VM. All of a file counts as changed."""
+    lines = ["set -e -o pipefail; allocated=0 changed=0"]
+    increment = number(record, "BACKUPS/BACKUP_CONFIG/LAST_INCREMENT_ID")
+    for disk in record.findall("TEMPLATE/DISK"):
+        kind, disk_id = disk.findtext("TYPE", "").upper(), number(disk, "DISK_ID")
+        if kind in WITHOUT_DATA or (kind == "FS" and not volatile):
+            continue
+        if disk.findtext("DISK_TYPE", "").upper() == "RBD":
+            image = _name_image(disk, number(record, "ID"))
+            diff = shlex.join(["rbd", *_list_options(disk), "diff", "--whole-object", "--format=json", image])
+            lines.append(f"all=$({diff} | {SUM_RBD}); new=$all")
+            if increment >= 0:
+                lines.append(f"new=$({diff} --from-snap=one_backup_{increment} | {SUM_RBD}) || new=$all")
+        else:
+            driver = (disk.findtext("DRIVER") or "raw").lower()
+            extents = shlex.join(
+                ["qemu-img", "map", "-U", "--output=json", "-f", driver, f"{directory}/disk.{disk_id}"]
+            )
+            lines.append(f"all=$({extents} | {SUM_FILE}); new=$all")
+        lines.append("allocated=$((allocated + all)) changed=$((changed + new))")
+    return "\n".join([*lines, "echo $allocated $changed\n"])
+
+
+def _name_image(disk: Element, vm: int) -> str:
+    suffix = f"-{vm}-{number(disk, 'DISK_ID')}"
+    if disk.findtext("TYPE", "").upper() == "FS":
+        return f"{disk.findtext('POOL_NAME')}/one-sys{suffix}"
+    return disk.findtext("SOURCE", "") + (suffix if disk.findtext("CLONE") == "YES" else "")
+
+
+def _list_options(template: Element) -> list[str]:
+    return [f"{option}={value}" for name, option in CEPH_OPTIONS.items() if (value := template.findtext(name))]
+
+
+def compute_spare_mb(total_mb: int, free_mb: int, ceph_used: float | None = None) -> int:
+    """Return how much of a file system staging may use. `ceph_used` is the used share of the Ceph that stores it."""
+    spare = free_mb - max(min(total_mb // 10, MAX_RESERVE_MB), free_mb // 10)
+    if ceph_used is not None:
+        # CephFS reports as free what fits until Ceph is full.
+        share = (CEPH_LIMIT - ceph_used) / (CEPH_FULL - ceph_used) if ceph_used < CEPH_LIMIT else 0
+        spare = min(spare, int(free_mb * share))
+    return max(spare, 0)
+
+
+def _read_ceph_usage(node: str, datastores: Iterable[Element]) -> float | None:
+    """Return the used share of Ceph's raw capacity, or None if no datastore gives access to Ceph."""
+    for datastore in datastores:
+        if datastore.findtext("DS_MAD") == "ceph" and (template := datastore.find("TEMPLATE")) is not None:
+            command = shlex.join(["ceph", *_list_options(template), "df", "--format=json"])
+            return float(json.loads(run(remote(node, command)))["stats"]["total_used_raw_ratio"])
+    return None
+
+
+def require_capacity(zone: Zone, vm: Vm, needed_mb: int) -> None:
+    """Raise BackupError unless a VM's system datastore can stage this much."""
+    path = f"{DATASTORES}/{vm.datastore}"
+    script = f"findmnt -rn -o TARGET,FSTYPE -T {path}/ && stat --file-system --format='%S %b %a' {path}/"
+    mount_point, kind, *blocks = run(remote(vm.node, script)).decode().split()[-5:]
+    block, total, free = map(int, blocks)
+    need = f"its staging needs {needed_mb} MiB in {path} on {vm.node}"
+    if mount_point == "/" and needed_mb > ROOT_LIMIT_MB and any(disk.in_ceph for disk in vm.disks):
+        raise BackupError(f"{need}, which is on the root file system: mount another file system there")
+    ceph_used = _read_ceph_usage(vm.node, zone.datastores().values()) if kind == CEPHFS_TYPE else None
+    spare = compute_spare_mb(total * block // MIB, free * block // MIB, ceph_used)
+    if spare < needed_mb:
+        raise BackupError(f"{need}, which can spare {spare} MiB")
