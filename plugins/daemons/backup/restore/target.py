@@ -1,0 +1,61 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Choose the datastore of a restored disk, and find what a restore would lack. No I/O."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping
+from xml.etree.ElementTree import Element
+
+from ..model import Image, number
+
+DEFAULT_DATASTORE = 1
+IMAGE_DATASTORE = 0
+# The datastore drivers whose images a restore can write, the preferred one first.
+DRIVERS = ("ceph", "fs")
+FUSE_DEVICE = "/dev/fuse"
+# What a restore needs on the front-end, and how to get it.
+TOOLS = {
+    "/usr/bin/restic": "the package restic",
+    "/usr/bin/qemu-img": "the package qemu-utils",
+    "/bin/fusermount3": "the package fuse3",
+    FUSE_DEVICE: "the kernel module fuse",
+}
+
+
+def select_datastore(original: int, datastores: Mapping[int, Element]) -> int:
+    """Return the datastore for a disk: its original one, or else one in Ceph or the default. -1 if none is usable."""
+    drivers = {oid: one.findtext("DS_MAD") for oid, one in datastores.items() if number(one, "TYPE") == IMAGE_DATASTORE}
+    others = (oid for driver in DRIVERS for oid in sorted(drivers) if drivers[oid] == driver)
+    return original if drivers.get(original) in DRIVERS else next(others, -1)
+
+
+def find_missing_tools(absent: Collection[str]) -> str:
+    """Return what a front-end lacks for any restore, or an empty string. `absent` has the missing paths of TOOLS."""
+    lacks = [remedy for path, remedy in TOOLS.items() if path in absent]
+    return f"the front-end lacks {' and '.join(lacks)}" if lacks else ""
+
+
+def find_missing_space(datastore: Element, needed_mb: int) -> str:
+    """Return how a datastore falls short of an amount of data, or an empty string, also until it is monitored."""
+    free = number(datastore, "FREE_MB", 0)
+    if number(datastore, "TOTAL_MB") <= 0 or needed_mb <= free:
+        return ""
+    return f"its data needs {needed_mb} MiB in the datastore {datastore.findtext('NAME')}, which has {free} MiB free"
+
+
+def find_lack(backup: Image, record: Element, datastores: Mapping[int, Element]) -> str:
+    """Return why the backup of the VM with this record could not be restored beside the VM, or an empty string.
+
+    A backup's size is known only for all disks and increments together. The disks' sizes limit it, and the result
+    is a lack only if the data would not fit however it is divided among the disks' datastores.
+    """
+    disks = [disk for disk in record.findall("TEMPLATE/DISK") if "CDROM" not in disk.findtext("TYPE", "").upper()]
+    origins = {number(disk, "DATASTORE_ID") for disk in disks if number(disk, "IMAGE_ID") >= 0} or {-1}
+    targets = {select_datastore(origin, datastores) for origin in origins}
+    if -1 in targets:
+        return "there is no image datastore with files or Ceph"
+    needed = min(backup.size_mb, sum(number(disk, "SIZE", 0) for disk in disks) or backup.size_mb)
+    largest, *others = sorted((datastores[oid] for oid in targets), key=lambda one: -number(one, "FREE_MB", 0))
+    return find_missing_space(largest, needed - sum(number(one, "FREE_MB", 0) for one in others))
