@@ -11,7 +11,8 @@ import pwd
 import shlex
 import subprocess
 import tempfile
-from collections.abc import Mapping, Sequence
+import time
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import IO, Any
 
@@ -22,6 +23,8 @@ SSH = ("ssh", "-o", "BatchMode=yes", "-o", f"ConnectTimeout={CONNECT_S}", "-o", 
 # Timeouts in seconds for queries, and for commands that move data.
 QUICK_S, BULK_S = 600, 43200
 MIB = 2**20
+# The bytes at the end of a command's output that are searched for its error or its progress.
+TAIL = 2**16
 # Staging leaves a tenth of a file system free, but needs no more than this many MiB.
 MAX_RESERVE_MB = 10240
 
@@ -52,13 +55,82 @@ def remote(host: str, script: str) -> Command:
 
 
 def run(*pipeline: Command, timeout: float = QUICK_S, given: bytes = b"") -> bytes:
-    """Run commands as a pipeline and return the output. Raise BackupError unless all succeed."""
+    """Run commands as a pipeline and return the output. Raise BackupError unless all succeed.
+
+    For commands whose duration depends on the amount of data, see transfer.py.
+    """
+    with start(pipeline, given) as running:
+        if late := running.wait(timeout):
+            raise running.unresponsive(late, f"timed out after {timeout:g} s")
+        return running.result()
+
+
+@dataclass(frozen=True)
+class Stage:
+    """A started command of a pipeline, with the file that gets its error output."""
+
+    command: Command
+    process: subprocess.Popen[bytes]
+    log: IO[bytes]
+
+    @property
+    def title(self) -> str:
+        """The command's name in errors."""
+        return self.command.title or self.command.arguments[0]
+
+    def read_errors(self) -> str:
+        """Summarize the error output so far."""
+        return summarize(_read_tail(self.log).decode(errors="replace"))
+
+
+@dataclass(frozen=True)
+class Pipeline:
+    """Started commands, with the file that gets the last one's output."""
+
+    stages: Sequence[Stage]
+    output: IO[bytes]
+
+    def wait(self, timeout: float) -> Stage | None:
+        """Wait for all commands. Return the last that is still running after the timeout."""
+        deadline = time.monotonic() + timeout
+        for stage in reversed(self.stages):
+            try:
+                stage.process.wait(max(deadline - time.monotonic(), 0))
+            except subprocess.TimeoutExpired:
+                return stage
+        return None
+
+    def unresponsive(self, stage: Stage, symptom: str) -> UnresponsiveError:
+        """Return the error for a command that does not end. The cause may be in another command's error output."""
+        causes = "; ".join(filter(None, (one.read_errors() for one in reversed(self.stages))))
+        return UnresponsiveError(f"{stage.title} {symptom}{': ' if causes else ''}{causes}")
+
+    def peek(self) -> bytes:
+        """Return the end of the output so far."""
+        return _read_tail(self.output)
+
+    def result(self) -> bytes:
+        """Return the output of the ended commands. Raise BackupError unless all have succeeded."""
+        failures = [
+            f"{stage.title} failed: {stage.read_errors() or f'exit status {stage.process.returncode}'}"
+            for stage in reversed(self.stages)
+            if stage.process.returncode not in stage.command.statuses
+        ]
+        if failures:
+            raise BackupError("; ".join(failures))
+        self.output.seek(0)
+        return self.output.read()
+
+
+@contextlib.contextmanager
+def start(pipeline: Sequence[Command], given: bytes = b"") -> Iterator[Pipeline]:
+    """Start commands as a pipeline, and kill those that still run when the block ends."""
     with contextlib.ExitStack() as stack:
         source, output, *logs = (stack.enter_context(tempfile.TemporaryFile()) for _file in range(len(pipeline) + 2))
         source.write(given)
         source.seek(0)
         stream: IO[bytes] | None = source
-        processes = []
+        stages = []
         for command, log in zip(pipeline, logs):
             process = stack.enter_context(_start(command, stream, output if log is logs[-1] else subprocess.PIPE, log))
             stack.callback(process.kill)
@@ -66,12 +138,13 @@ def run(*pipeline: Command, timeout: float = QUICK_S, given: bytes = b"") -> byt
             if stream is not None:
                 stream.close()
             stream = process.stdout
-            processes.append(process)
-        failures = [_await(*stage, timeout) for stage in reversed([*zip(pipeline, processes, logs)])]
-        if any(failures):
-            raise BackupError("; ".join(filter(None, failures)))
-        output.seek(0)
-        return output.read()
+            stages.append(Stage(command, process, log))
+        yield Pipeline(stages, output)
+
+
+def _read_tail(file: IO[bytes]) -> bytes:
+    # A process shares the file's offset and may still write.
+    return os.pread(file.fileno(), TAIL, max(os.fstat(file.fileno()).st_size - TAIL, 0))
 
 
 def _start(command: Command, stdin: Any, stdout: Any, stderr: Any) -> subprocess.Popen[bytes]:
@@ -85,20 +158,6 @@ def _start(command: Command, stdin: Any, stdout: Any, stderr: Any) -> subprocess
         )
     except OSError as error:
         raise BackupError(f"Cannot run {command.arguments[0]}: {error.strerror}") from None
-
-
-def _await(command: Command, process: subprocess.Popen[bytes], log: IO[bytes], timeout: float) -> str:
-    """Wait for a command, and return its error message if it fails."""
-    title = command.title or command.arguments[0]
-    try:
-        if process.wait(timeout) in command.statuses:
-            return ""
-    except subprocess.TimeoutExpired:
-        # The process shares the file's offset and may still write.
-        cause = summarize(os.pread(log.fileno(), os.fstat(log.fileno()).st_size, 0).decode(errors="replace"))
-        raise UnresponsiveError(f"{title} timed out after {timeout:g} s{': ' if cause else ''}{cause}") from None
-    log.seek(0)
-    return f"{title} failed: {summarize(log.read().decode(errors='replace')) or f'exit status {process.returncode}'}"
 
 
 def summarize(output: str) -> str:
