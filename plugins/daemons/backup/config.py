@@ -35,7 +35,12 @@ class Config:
     keep_days: int = 14
     # Whether VMs without the attribute NEBULA_HA_BACKUP are backed up.
     vms: bool = True
-    incremental: bool = True
+    # None keeps the mode that the cloud has.
+    incremental: bool | None = None
+    # The limit for uploads, or 0.
+    bandwidth_mbit: int = 0
+    # When a VM's scheduled backup may begin, as HH:MM-HH:MM; empty for any time.
+    window: str = ""
     s3_key: str = ""
     s3_secret: str = field(default="", repr=False)
     s3_region: str = ""
@@ -51,6 +56,11 @@ class Config:
     def vms_password(self) -> str:
         """The password for the VMs. Nodes and an SFTP server get it, so it must not open the control plane."""
         return hashlib.sha256(f"vms:{self.password}".encode()).hexdigest()
+
+    @property
+    def bandwidth_kib(self) -> int:
+        """The limit for uploads in restic's unit, KiB/s, in which 0 is no limit."""
+        return self.bandwidth_mbit * 10**6 // 8 // 1024
 
     @property
     def location_digest(self) -> str:

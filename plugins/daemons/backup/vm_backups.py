@@ -124,7 +124,7 @@ def save(config: Config, zone: Zone, repository_id: str, not_before: int) -> lis
             require_space(vm.node, f"{DATASTORES}/{vm.datastore}", vm_plan.staging_mb(vm, support), "its staging")
             if not all(disk.in_ceph for disk in support.disks_of(vm)):
                 _require_coherent_cache(vm)
-            groups.setdefault(vm_plan.settings_of(vm, config.incremental), []).append(vm)
+            groups.setdefault(vm_plan.settings_of(vm, bool(config.incremental)), []).append(vm)
         except BackupError as error:
             errors.append(f"VM {vm} was not backed up: {error}")
     names = {f"{PREFIX}{mode}-{freeze}".lower(): (mode, freeze) for mode, freeze in groups}

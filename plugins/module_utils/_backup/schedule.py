@@ -19,6 +19,7 @@ _TIME = re.compile(r"(?P<hour>\d{1,2})(?:[:.](?P<minute>[0-5]\d)(?::00)?)?(?P<ha
 _FOUR_DIGITS = re.compile(r"(?P<hour>\d\d)(?P<minute>[0-5]\d)(?P<half>)", re.ASCII)
 # Several hours with the same minute, as in the calendar events of systemd and Proxmox VE.
 _HOUR_LIST = re.compile(r"(?P<hours>\d{1,2}(?:,\d{1,2})+):(?P<minute>\d\d(?::00)?)", re.ASCII)
+_UNTIL = re.compile(r"\s*(?:[-\u2010-\u2015\u2212]+|\.\.|\bto\b|\buntil\b)\s*")
 
 
 def parse_time(value: str | int) -> str:
@@ -70,6 +71,44 @@ def _is_bare(word: str) -> bool:
     return word.isdigit() and len(word) <= len("HH")
 
 
+def parse_window(text: str) -> str:
+    """Return a daily period as HH:MM-HH:MM, or an empty string for the whole day."""
+    fix = 'write the start and the end, such as "22:00-06:00"'
+    words = [re.sub(r"\s+(?=[ap]m$)", "", word) for word in _UNTIL.split(text.lower())]
+    if len(words) != len(("start", "end")) or not all(words):
+        raise InvalidValueError("it is not one period of the day", fix)
+    if words[0].endswith("m") != words[1].endswith("m"):
+        raise InvalidValueError("only one of its times has am or pm", fix)
+    at_midnight = words[1] in ("24", "24:00", "24.00", "2400")
+    try:
+        start, end = parse_time(words[0]), "00:00" if at_midnight else parse_time(words[1])
+    except InvalidValueError as error:
+        raise InvalidValueError(error.problem, fix) from None
+    if start == end and not at_midnight:
+        raise InvalidValueError("it ends when it starts", f"remove it to allow any time, or {fix}")
+    return "" if start == end else f"{start}-{end}"
+
+
+def is_open(window: str, now: float) -> bool:
+    """Return whether a time is within a window of the host's time zone. An empty window is always open."""
+    if not window:
+        return True
+    (start, end), time = window.split("-"), f"{datetime.fromtimestamp(now):%H:%M}"
+    return start <= time < end if start < end else not end <= time < start
+
+
+def open_seconds(window: str) -> int:
+    """Return for how many seconds a day a window is open."""
+    if not window:
+        return DAY_S
+    start, end = map(_count_seconds, window.split("-"))
+    return (end - start) % DAY_S
+
+
+def _count_seconds(time: str) -> int:
+    return int(time[:2]) * 3600 + int(time[3:]) * 60
+
+
 def last_start(times: Sequence[str], now: float) -> float:
     """Return the latest scheduled start that is not after `now`. The times are in the host's time zone."""
     today = datetime.fromtimestamp(now).date()
@@ -81,5 +120,5 @@ def last_start(times: Sequence[str], now: float) -> float:
 
 def longest_interval(times: Sequence[str]) -> int:
     """Return the longest time between two scheduled starts, in seconds."""
-    starts = sorted({int(time[:2]) * 3600 + int(time[3:]) * 60 for time in times})
+    starts = sorted(set(map(_count_seconds, times)))
     return max(later - earlier for earlier, later in zip(starts, [*starts[1:], starts[0] + DAY_S]))

@@ -20,7 +20,7 @@ from typing import Any, Callable, List, Mapping, Tuple
 from urllib.parse import quote, unquote_to_bytes, urlsplit
 
 from .._backup.location import parse_location
-from .._backup.schedule import parse_time, parse_times
+from .._backup.schedule import parse_time, parse_times, parse_window
 from .._monitoring.config import IMPLICIT_TLS_PORT
 from .._network.proxy import parse_network
 from .._opennebula.rebalancing import OFF
@@ -416,6 +416,13 @@ def times_of_day(value: Any) -> List[str]:
     return sorted(set(found))
 
 
+def time_window(value: Any) -> str:
+    """Read a daily period as HH:MM-HH:MM."""
+    if not isinstance(value, str):
+        raise InvalidValueError("it is not a string", 'write the start and the end in quotes, such as "22:00-06:00"')
+    return parse_window(text(value))
+
+
 def nested(value: Any) -> Any:
     """Copy nested mappings and lists, which makes Ansible render the expressions in them."""
     if isinstance(value, Mapping):
@@ -466,6 +473,8 @@ BY_NAME: Mapping[str, Reader] = {
     "one_prometheus_servers": ip_networks,
     "one_backup_repository": backup_repository,
     "one_backup_schedule": times_of_day,
+    "one_backup_window": time_window,
+    "one_backup_bandwidth_mbit": limit,
     "one_backup_password": keep_unchanged,
     "one_backup_s3_secret": keep_unchanged,
     "one_datastore_fstype": word,

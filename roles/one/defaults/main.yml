@@ -243,8 +243,15 @@ one_backup_keep_days: 14
 # Whether VMs are backed up unless their attribute NEBULA_HA_BACKUP says otherwise.
 one_backup_vms: true
 
-# Whether VMs get incremental backups by default. OpenNebula refuses to take a snapshot of such a VM.
-one_backup_incremental: true
+# Whether VMs get incremental backups by default. OpenNebula refuses to take a snapshot of such a VM. Without a default: a new cloud makes
+# full backups, and an existing one keeps its mode.
+# one_backup_incremental:
+
+# Mbit/s that a backup may send to the repository. 0 is no limit.
+one_backup_bandwidth_mbit: 0
+
+# When a VM's scheduled backup may begin, such as 22:00-06:00, in the front-ends' time zone. Empty for any time.
+one_backup_window: ""
 
 # The access key ID of an S3 repository.
 one_backup_s3_key: ""

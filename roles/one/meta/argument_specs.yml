@@ -359,9 +359,18 @@ argument_specs:
         type: bool
         default: true
       one_backup_incremental:
-        description: Whether VMs get incremental backups by default. OpenNebula refuses to take a snapshot of such a VM.
+        description: >-
+          Whether VMs get incremental backups by default. OpenNebula refuses to take a snapshot of such a VM. Without a default:
+          a new cloud makes full backups, and an existing one keeps its mode.
         type: bool
-        default: true
+      one_backup_bandwidth_mbit:
+        description: Mbit/s that a backup may send to the repository. 0 is no limit.
+        type: int
+        default: 0
+      one_backup_window:
+        description: When a VM's scheduled backup may begin, such as 22:00-06:00, in the front-ends' time zone. Empty for any time.
+        type: str
+        default: ""
       one_backup_s3_key:
         description: The access key ID of an S3 repository.
         type: str

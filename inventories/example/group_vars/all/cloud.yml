@@ -146,7 +146,10 @@ one_timezone: Etc/UTC
 # one_backup_keep_days: 14
 # one_backup_vms: true
 # OpenNebula refuses to take snapshots of VMs with incremental backups.
-# one_backup_incremental: true
+# one_backup_incremental: false
+# one_backup_bandwidth_mbit: 0
+# The hours in which a VM's backup may begin:
+# one_backup_window: "22:00-06:00"
 # For a repository such as s3:https://s3.example.org/bucket. Put one_backup_s3_secret into the vault.
 # one_backup_s3_key: ACCESSKEY
 # Only if the server does not report the bucket's region:

@@ -16,6 +16,7 @@ from hypothesis import strategies as st
 from .inventories import hosts, list_errors, single_error
 
 REPOSITORY, SCHEDULE, PASSWORD = "one_backup_repository", "one_backup_schedule", "one_backup_password"
+WINDOW, BANDWIDTH = "one_backup_window", "one_backup_bandwidth_mbit"
 SFTP = {REPOSITORY: "sftp:me@nas:/srv/cloud", PASSWORD: "a-long-password", "one_version": "7.4"}
 REGION, FRANKFURT = "one_backup_s3_region", "s3.eu-central-1.amazonaws.com"
 S3 = {REPOSITORY: f"s3:https://{FRANKFURT}/backups", "one_backup_s3_key": "key", "one_backup_s3_secret": "123456"}
@@ -36,9 +37,17 @@ S3 = {REPOSITORY: f"s3:https://{FRANKFURT}/backups", "one_backup_s3_key": "key",
         (SCHEDULE, "0300 1430", ["03:00", "14:30"]),
         (SCHEDULE, "2:00; 14.30", ["02:00", "14:30"]),
         (SCHEDULE, [1380, 3, 2.3, "12 am", "1:15 PM"], ["00:00", "02:30", "03:00", "13:15", "23:00"]),
+        (WINDOW, " 22:00 \u2013 6:00\r", "22:00-06:00"),
+        (WINDOW, "22-6", "22:00-06:00"),
+        (WINDOW, "10 PM to 6.30am", "22:00-06:30"),
+        (WINDOW, "1800..2400", "18:00-00:00"),
+        (WINDOW, "00:00-24:00", ""),
+        (BANDWIDTH, " 80", 80),
+        (BANDWIDTH, "0", 0),
+        ("one_backup_incremental", "", None),
     ],
 )
-def test_backup_repository_and_schedule_are_normalized(variable, raw, value):
+def test_backup_settings_are_normalized(variable, raw, value):
     assert read(variable, raw) == value
     assert list_errors(hosts(**{**SFTP, variable: raw})) == []
 
@@ -97,6 +106,13 @@ def test_unquoted_yaml_time_is_parsed_correctly_or_rejected(form):
         ({PASSWORD: "123456"}, PASSWORD, "at least 12"),
         ({SCHEDULE: "25:00"}, SCHEDULE, "not a time of day"),
         ({SCHEDULE: "0 2 * * *"}, SCHEDULE, '"02:00"'),
+        ({WINDOW: "22:00"}, WINDOW, '"22:00-06:00"'),
+        ({WINDOW: [1320, 360]}, WINDOW, "in quotes"),
+        ({WINDOW: "1-5, 13-14"}, WINDOW, "not one period"),
+        ({WINDOW: "8-11pm"}, WINDOW, "am or pm"),
+        ({WINDOW: "22:00-25:00"}, WINDOW, "25:00 is not a time of day"),
+        ({WINDOW: "2:00-02:00"}, WINDOW, "ends when it starts"),
+        ({BANDWIDTH: "10 MB/s"}, BANDWIDTH, "only digits"),
         ({"one_backup_keep_days": "2 weeks"}, "one_backup_keep_days", "only digits"),
     ],
 )
@@ -111,8 +127,8 @@ def test_errors_name_the_variable_and_the_fix_but_no_secret(changed, variable, p
 @given(
     st.lists(st.sampled_from(["sftp:", "s3:", "//", "/", ":", "me@", "nas", "22", "[::1]", "'", " ", "-", "pm", "~"]))
 )
-def test_any_repository_or_schedule_is_rejected_or_normalized_to_a_shell_safe_form(parts):
-    for variable in (REPOSITORY, SCHEDULE):
+def test_any_repository_schedule_or_window_is_rejected_or_normalized_to_a_shell_safe_form(parts):
+    for variable in (REPOSITORY, SCHEDULE, WINDOW):
         value = read(variable, "".join(parts))
         if isinstance(value, InvalidSetting):
             continue
