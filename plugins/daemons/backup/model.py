@@ -68,6 +68,8 @@ class Vm:
     mode: str = ""
     freeze: str = "NONE"
     ended: int = 0
+    # When it stopped running. 0 while it runs or is suspended.
+    stopped: int = 0
 
     @classmethod
     def parse(cls, item: Element, default: bool = True) -> Vm:
@@ -96,6 +98,7 @@ class Vm:
             mode=MODES.get(item.findtext(f"USER_TEMPLATE/{BACKUP_ATTRIBUTE}", "").strip().lower(), ""),
             freeze=item.findtext("BACKUPS/BACKUP_CONFIG/FS_FREEZE") or "NONE",
             ended=number(item, "ETIME", 0),
+            stopped=number(record, "RETIME", 0),
         )
 
     @property

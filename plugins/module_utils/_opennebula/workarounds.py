@@ -132,5 +132,6 @@ TABLE = (
         "datastore_guard",
     ),
     Workaround(31, "the owner of a backup can run commands as oneadmin", "7.4.0", ("backup",), "backup_ids"),
+    Workaround(32, "deleting a backup locks and rewrites its repository", "7.4.0", ("backup",), "restic_prune"),
 )
 NAMES = tuple(sorted(workaround.name for workaround in TABLE if workaround.name))

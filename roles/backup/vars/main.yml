@@ -38,6 +38,7 @@ __backup_patches:
   - nebula_ceph_backup.rb
   - nebula_ceph_export.rb
   - nebula_live_backup.rb
+  - nebula_restic_prune.rb
   - nebula_stale_bitmaps.rb
 
 # The lines that load the patches into OpenNebula's drivers.
@@ -76,3 +77,7 @@ __backup_frontend_driver_lines:
   - files: [datastore/restic/restic.rb]
     line: require_relative '../../tm/lib/nebula_backup_ids'
     present: "{{ 'backup_ids' | nebula.ha.works_around }}"
+  # Deleting a backup does not prune the repository.
+  - files: [datastore/restic/restic.rb]
+    line: require_relative '../../tm/lib/nebula_restic_prune'
+    present: "{{ 'restic_prune' | nebula.ha.works_around }}"
