@@ -40,6 +40,8 @@ def describe(config: Config, directory: str) -> dict[str, str]:
     common = {"RESTIC_PASSWORD": config.vms_password, "DATASTORE_CAPACITY_CHECK": "NO"}
     # The workaround restic_prune leaves pruning to retention.py. Where it does not apply, the driver repacks little.
     common.update(NEBULA_HA_PRUNES="YES", RESTIC_PRUNE_MAX_UNUSED="20%", RESTIC_PRUNE_MAX_REPACK="1G")
+    # Also if 0, which is no limit, because an update keeps the attributes that it omits.
+    common["RESTIC_BWLIMIT"] = str(config.bandwidth_kib)
     if location.kind != S3:
         server = {
             "RESTIC_SFTP_SERVER": SERVER,

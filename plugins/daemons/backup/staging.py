@@ -22,7 +22,7 @@ CEPH_OPTIONS = {"CEPH_USER": "--id", "CEPH_CONF": "--conf", "CEPH_KEY": "--keyfi
 MEASURE_S = 3600
 # These add up the extents that `rbd diff` and `qemu-img map` print as JSON, without holding them in memory.
 SUM = """tr '}}' '\\n' | awk -F'"length": *' '{condition} {{ sum += $2 }} END {{ printf "%.0f\\n", sum }}'"""
-SUM_RBD, SUM_FILE = SUM.format(condition="NF > 1"), SUM.format(condition='/"data": true/ && /"zero": false/')
+SUM_RBD, SUM_FILE = SUM.format(condition="NF > 1"), SUM.format(condition='/"zero": false/')
 # The margin covers qcow2's tables, and what the VM writes until and during its backup.
 MARGIN, MARGIN_MB = 0.1, 16
 # Ceph's default ratios are 0.85 for nearfull and 0.95 for full.

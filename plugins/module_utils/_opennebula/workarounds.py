@@ -112,7 +112,7 @@ TABLE = (
     ),
     Workaround(
         28,
-        "a failed export of a Ceph disk counts as a backup, and an increment can exhaust the node's memory",
+        "the export of a Ceph disk takes space for its virtual size, can exhaust memory, and ignores errors",
         "7.4.0",
         ("backup",),
         "ceph_export",
@@ -133,5 +133,11 @@ TABLE = (
     ),
     Workaround(31, "the owner of a backup can run commands as oneadmin", "7.4.0", ("backup",), "backup_ids"),
     Workaround(32, "deleting a backup locks and rewrites its repository", "7.4.0", ("backup",), "restic_prune"),
+    Workaround(33, "`FS_FREEZE` has no effect on Ceph disks", "7.4.0", ("backup",), "ceph_freeze"),
+    Workaround(34, "a guest decides in which format its raw disk is backed up", "7.4.0", ("backup",), "file_export"),
+    Workaround(35, "a backup lacks the VM's UEFI variables", "7.4.0", ("backup",), "uefi_backup"),
+    Workaround(
+        36, "a long upload shows no progress, and fills the node's memory", "7.4.0", ("backup",), "restic_upload"
+    ),
 )
 NAMES = tuple(sorted(workaround.name for workaround in TABLE if workaround.name))

@@ -2,52 +2,42 @@
 
 # Written by nebula.ha.backup (docs/upstream.md, defect 28).
 # OpenNebula's export of a Ceph disk ignores errors, and holds an increment in memory and twice in /tmp.
-require 'json'
-require 'open3'
+require_relative 'nebula_sparse_copy'
 
 module NebulaCephExport
 
-    # qemu-io allocates a buffer for each read, and its command line is limited.
-    READ_BYTES = 16 * (2**20)
-    READS_PER_CALL = 1000
     # The options of QEMU and rbd, by environment variable.
     CREDENTIALS = { 'CEPH_USER' => 'id', 'CEPH_KEY' => 'keyfile', 'CEPH_CONF' => 'conf' }.freeze
 
     module_function
 
-    # Export a snapshot to a qcow2 file. `previous` is the snapshot of the last backup, or NONE.
-    def export(previous, snapshot, target)
-        options = CREDENTIALS.reject {|name, _| ENV[name].to_s.empty? }.map {|name, option| "#{option}=#{ENV[name]}" }
-        source = ["rbd:#{snapshot}", *options].join(':')
-        return run('qemu-img', 'convert', '-f', 'raw', '-O', 'qcow2', source, target) if previous.casecmp?('NONE')
-
-        changes = run('rbd', *options.map {|one| "--#{one}" }, 'diff', '--format=json', "--from-snap=#{previous}", snapshot)
-        copy_extents(source, JSON.parse(changes), target)
-    end
-
-    # Create an overlay with only the given extents. Reading through it copies them, and marks zeroed clusters.
-    def copy_extents(source, extents, target)
-        run('qemu-img', 'create', '-f', 'qcow2', '-F', 'raw', '-b', source, target)
-        extents.lazy.flat_map {|extent| list_reads(extent) }.each_slice(READS_PER_CALL) do |reads|
-            run('qemu-io', '--copy-on-read', '-f', 'qcow2', *reads.flat_map {|read| ['-c', read] }, '-c', 'flush', target)
+    # Export a snapshot to a qcow2 file. `previous` is the name of the last backup's snapshot, or NONE.
+    def export(image, previous, snapshot, target)
+        since = previous.casecmp?('NONE') ? [] : ["--from-snap=#{previous}"]
+        # Only a list of whole objects comes from the object map. An exact one queries every possible object.
+        lister = ['rbd', *list_options.map {|one| "--#{one}" }, 'diff', '--whole-object', '--format=json', *since, snapshot]
+        NebulaSparseCopy.new(target).run(*lister) do |copy|
+            read(snapshot) do |disk|
+                since.empty? ? copy.write(disk) : read("#{image}@#{previous}") {|base| copy.write(disk, base) }
+            end
         end
-        run('qemu-img', 'rebase', '-u', '-f', 'qcow2', '-b', '', target)
     end
 
-    def list_reads(extent)
-        last = extent['offset'] + extent['length']
-        extent['offset'].step(last - 1, READ_BYTES).map {|offset| "read -q #{offset} #{[READ_BYTES, last - offset].min}" }
+    def read(snapshot, &block)
+        NebulaNbdReader.serve(["rbd:#{snapshot}", *list_options].join(':'), 'raw', &block)
     end
 
-    def run(*command)
-        output, errors, status = Open3.capture3(*command)
-        abort "#{command.first} failed: #{errors.empty? ? output.lines.last : errors}" unless status.success?
-        output
+    def list_options
+        CREDENTIALS.reject {|name, _| ENV[name].to_s.empty? }.map {|name, option| "#{option}=#{ENV[name]}" }
     end
 
 end
 
 if File.basename($PROGRAM_NAME) == 'backup_rbd.rb'
-    NebulaCephExport.export(*ARGV[1, 3])
+    begin
+        NebulaCephExport.export(*ARGV[0, 4])
+    rescue StandardError => e
+        abort "The export of #{ARGV[2]} failed: #{e.message}"
+    end
     exit
 end

@@ -3,6 +3,8 @@
 # Written by nebula.ha.backup (docs/upstream.md, defect 25).
 # OpenNebula diverts a running VM's writes to a temporary overlay during a full backup, and a restart of the VM
 # discards that overlay. This reads the disks through libvirt's backup job instead, as OpenNebula does for increments.
+require_relative 'nebula_sparse_copy'
+
 module NebulaLiveBackup
 
     def backup_full_live(disk_ids)
@@ -15,7 +17,7 @@ module NebulaLiveBackup
             fsthaw
             @vm.get_elements('TEMPLATE/DISK').select {|disk| wanted.include?(disk.text('DISK_ID')) }.each do |disk|
                 target = "#{@bck_dir}/disk.#{disk.text('DISK_ID')}.0"
-                cmd(+'qemu-img convert -O qcow2', "'#{mkuri(disk.text('TARGET'))}' '#{target}'")
+                NebulaSparseCopy.copy_export(@socket, disk.text('TARGET'), target)
             end
         ensure
             fsthaw

@@ -37,9 +37,17 @@ __backup_patches:
   - nebula_backup_secrets.rb
   - nebula_ceph_backup.rb
   - nebula_ceph_export.rb
+  - nebula_ceph_freeze.rb
+  - nebula_ceph_script.rb
+  - nebula_file_export.rb
   - nebula_live_backup.rb
+  - nebula_nbd_reader.rb
+  - nebula_qcow2_writer.rb
   - nebula_restic_prune.rb
+  - nebula_restic_upload.rb
+  - nebula_sparse_copy.rb
   - nebula_stale_bitmaps.rb
+  - nebula_uefi_backup.rb
 
 # The lines that load the patches into OpenNebula's drivers.
 __backup_driver_lines:
@@ -53,6 +61,16 @@ __backup_driver_lines:
     line: require_relative 'nebula_stale_bitmaps'
     after: ^require_relative 'backup_kvm'$
     present: "{{ 'stale_bitmaps' | nebula.ha.works_around }}"
+  # Full backups read a powered-off VM's files in their declared format.
+  - files: [tm/lib/backup_qcow2.rb]
+    line: require_relative 'nebula_file_export'
+    after: ^require_relative 'backup_kvm'$
+    present: "{{ 'file_export' | nebula.ha.works_around }}"
+  # Backups include the UEFI variables.
+  - files: [tm/lib/backup_qcow2.rb]
+    line: require_relative 'nebula_uefi_backup'
+    after: ^require_relative 'backup_kvm'$
+    present: "{{ 'uefi_backup' | nebula.ha.works_around }}"
   # The export of Ceph disks is replaced.
   - files: [tm/lib/backup_rbd.rb]
     line: require_relative 'nebula_ceph_export'
@@ -73,6 +91,18 @@ __backup_frontend_driver_lines:
     line: "@type = @type&.downcase"
     after: ^ *@type = disk_xml
     present: "{{ 'ceph_backup' | nebula.ha.works_around }}"
+  # Full backups of Ceph disks use the replaced export, too.
+  - files: [tm/lib/ceph.rb]
+    line: require_relative 'nebula_ceph_script'
+    present: "{{ 'ceph_export' | nebula.ha.works_around }}"
+  # FS_FREEZE applies to Ceph disks.
+  - files: [tm/lib/ceph.rb]
+    line: require_relative 'nebula_ceph_freeze'
+    present: "{{ 'ceph_freeze' | nebula.ha.works_around }}"
+  # An upload reports its progress, and keeps its cache in the system datastore.
+  - files: [datastore/restic/restic.rb]
+    line: require_relative '../../tm/lib/nebula_restic_upload'
+    present: "{{ 'restic_upload' | nebula.ha.works_around }}"
   # The restic driver checks the IDs in backup images.
   - files: [datastore/restic/restic.rb]
     line: require_relative '../../tm/lib/nebula_backup_ids'

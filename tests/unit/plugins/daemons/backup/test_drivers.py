@@ -1,7 +1,5 @@
 """The patches for OpenNebula's backup drivers, loaded by minimal drivers with the same interface."""
 
-import json
-import os
 import shutil
 import subprocess
 import xml.etree.ElementTree as ET
@@ -13,7 +11,6 @@ from tests.support.drift.play import ROOT
 from .documents import FILE, RBD, vm
 
 FILES = ROOT / "roles/backup/files"
-MIB = 2**20
 
 
 def ruby(script):
@@ -54,42 +51,13 @@ def test_live_full_backup_thaws_the_vm_and_stops_libvirts_job_after_an_error():
             def initialize
                 @vm = REXML::Document.new('<VM><TEMPLATE><DISK><DISK_ID>0</DISK_ID></DISK></TEMPLATE></VM>').root
             end
-            %w[fsfreeze fsthaw start_backup stop_backup mkuri].each {|name| define_method(name) {|*| puts name } }
-            def cmd(*) = raise('the storage is full')
+            %w[fsfreeze fsthaw start_backup stop_backup].each {|name| define_method(name) {|*| puts name } }
         end
         require 'nebula_live_backup'
+        def NebulaSparseCopy.copy_export(*) = raise('the storage is full')
         begin; KVMDomain.new.backup_full_live('0'); rescue RuntimeError; puts 'failed'; end
     """)
-    assert steps.split() == ["fsfreeze", "start_backup", "fsthaw", "mkuri", "fsthaw", "stop_backup", "failed"]
-
-
-def test_incremental_ceph_backup_contains_only_changed_and_discarded_extents(tmp_path):
-    old, new, increment, merged = (tmp_path / name for name in ("old", "new", "increment", "merged"))
-    data = bytearray(b"o" * 40 * MIB)
-    old.write_bytes(data)
-    changes = {100: b"n" * 7, 2 * MIB: bytes(MIB), 10 * MIB + 1: b"n" * 17 * MIB}
-    changes.update({30 * MIB + 9 * number: b"n" for number in range(1100)})
-    for offset, written in changes.items():
-        data[offset : offset + len(written)] = written
-    new.write_bytes(data[:-MIB] + b"x" * MIB)
-    extents = json.dumps([{"offset": offset, "length": len(written)} for offset, written in changes.items()])
-    ruby(
-        f"require 'nebula_ceph_export'; NebulaCephExport.copy_extents('{new}', JSON.parse('{extents}'), '{increment}')"
-    )
-    assert b"backing" not in subprocess.check_output(["qemu-img", "info", increment])
-    subprocess.run(["qemu-img", "rebase", "-u", "-F", "raw", "-b", old, increment], check=True)
-    subprocess.run(["qemu-img", "convert", increment, merged], check=True)
-    assert (merged.read_bytes() == data) is True
-
-
-def test_backup_driver_fails_if_qemu_img_cannot_export_the_disk(tmp_path):
-    (tmp_path / "qemu-img").write_text('#!/bin/sh\necho "no space for $6" >&2; exit 1')
-    (tmp_path / "qemu-img").chmod(0o755)
-    (tmp_path / "backup_rbd.rb").write_text("require 'nebula_ceph_export'")
-    command = ["ruby", "-I", FILES, tmp_path / "backup_rbd.rb", "one/a", "NONE", "one/a@0", tmp_path / "disk"]
-    environment = {"PATH": f"{tmp_path}:{os.environ['PATH']}", "CEPH_USER": "one"}
-    done = subprocess.run(command, env=environment, capture_output=True, text=True, check=False)
-    assert (done.returncode, done.stderr) == (1, "qemu-img failed: no space for rbd:one/a@0:id=one\n")
+    assert steps.split() == ["fsfreeze", "start_backup", "fsthaw", "fsthaw", "stop_backup", "failed"]
 
 
 @pytest.mark.parametrize(

@@ -1,0 +1,24 @@
+# frozen_string_literal: true
+
+# Written by nebula.ha.backup (docs/upstream.md, defect 36).
+# During an upload, the restic driver collects restic's status lines in memory, and restic's cache grows on the node's
+# root file system. Before it, the driver reads all snapshots only to find out whether the repository exists.
+module NebulaResticUpload
+
+    # Keeps the last status in a file for the backup service (progress.py), and passes the summary on. It fails when
+    # the staging directory is removed, which ends restic. The driver's backticks allow no backslash or dollar sign.
+    FILTER = 'STDIN.each_line {|line| line.include?("percent_done") ? File.write(ARGV[0], line) : print(line) }'
+
+    def restic(command, options = {})
+        return super('cat config', options.merge('no-lock' => nil)) if command == 'stats'
+
+        staging = command[%r{\Abackup '([^']+)'/disk\.\* }, 1]
+        return super unless staging
+
+        upload = super(command, options.merge('cache-dir' => File.expand_path('../../.restic-cache', staging)))
+        "set -o pipefail; RESTIC_PROGRESS_FPS=0.2 #{upload} --cleanup-cache | ruby -e '#{FILTER}' '#{staging}/progress.upload'"
+    end
+
+end
+
+Restic.prepend(NebulaResticUpload)
