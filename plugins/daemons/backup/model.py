@@ -12,6 +12,9 @@ from ...module_utils._placement.vm_pool import ACTIVE, BACKING_UP, POWEROFF, RUN
 
 # The attribute with which a VM or an image opts in or out.
 BACKUP_ATTRIBUTE = "NEBULA_HA_BACKUP"
+# The attribute of an image that a restore is writing, or will delete with its VM: the image's ID, which a clone's
+# copy of the attribute does not match, and the words of its stage.
+RESTORE_ATTRIBUTE = "NEBULA_HA_RESTORE"
 # OpenNebula's modes, by the value of that attribute.
 FULL, INCREMENT = "FULL", "INCREMENT"
 MODES = {"full": FULL, "increment": INCREMENT, "incremental": INCREMENT}
@@ -147,11 +150,16 @@ class Image:
     job: int = -1
     owner: int = 0
     error: str = ""
+    format: str = ""
+    # The stage in RESTORE_ATTRIBUTE.
+    restore: tuple[str, ...] = ()
 
     @classmethod
     def parse(cls, item: Element) -> Image:
         """Read an IMAGE element."""
         source, created = item.findtext("SOURCE", ""), number(item, "REGTIME", 0)
+        words = item.findtext(f"TEMPLATE/{RESTORE_ATTRIBUTE}", "").split()
+        restore = tuple(words[1:]) if words[:1] == [item.findtext("ID")] else ()
         is_backup = number(item, "TYPE") == BACKUP_TYPE
         increments = tuple(
             Point(number(one, "DATE"), number(one, "ID"), one.findtext("SOURCE", ""))
@@ -166,13 +174,21 @@ class Image:
             created=created,
             size_mb=number(item, "SIZE", 0),
             persistent=number(item, "PERSISTENT") == 1,
-            wanted=opts_in(item.find("TEMPLATE"), True),
+            # A locked image keeps its mark, because it cannot be updated.
+            wanted=opts_in(item.find("TEMPLATE"), not restore or item.find("LOCK") is not None),
             vm=number(item, "VMS/ID") if is_backup else -1,
             points=(increments or (Point(created, -1, source),)) if is_backup else (),
             job=number(item, "TEMPLATE/BACKUP_JOB_ID"),
             owner=number(item, "UID"),
             error=item.findtext("TEMPLATE/ERROR", ""),
+            format=item.findtext("FORMAT", "").lower(),
+            restore=restore,
         )
+
+    @property
+    def restored(self) -> bool:
+        """Whether the image is a disk from a VM's backup that is incomplete, or lasts only as long as its VM."""
+        return bool(self.restore)
 
     @property
     def latest(self) -> int:

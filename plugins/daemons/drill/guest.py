@@ -16,7 +16,8 @@ from ..backup import images
 from ..backup.config import Config
 from ..backup.model import BACKUP_ATTRIBUTE, DONE, ERROR, READY, Image, Vm, number
 from ..backup.restore.control_plane import open_datastore
-from ..backup.restore.vm import DEFAULT_DATASTORE, VmRestore, list_backups
+from ..backup.restore.target import DEFAULT_DATASTORE
+from ..backup.restore.vm import VmRestore, list_backups
 from ..backup.system import BackupError, Command, remote, run, summarize
 from ..backup.zone import Zone, wait_for
 

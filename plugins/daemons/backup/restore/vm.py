@@ -3,38 +3,35 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Restore a VM from its backup, as a new VM with new disks. Nothing is overwritten.
 
-OpenNebula turns each disk into an image that is named after the backup. The VM is marked as pending until the last
-step, so the next run finds and finishes an interrupted restore.
+Each disk becomes an image that is named after the backup. The VM is marked as pending until the last step, so the
+next run finds and finishes an interrupted restore.
 """
 
 from __future__ import annotations
 
 import base64
-import math
-from collections import Counter
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from pathlib import PurePosixPath
 from xml.etree.ElementTree import Element
 
-from ....module_utils._api.client import CallError
-from ....module_utils._api.model import template_text
-from ....module_utils._backup.location import S3
+from ....module_utils._api.client import CallError, Errno
 from .. import catalog, datastore
 from ..access import explained_errors
-from ..config import SERVER, Config
+from ..config import Config
 from ..database import parse_body, serialize
-from ..images import is_in_ceph
-from ..model import DONE, ERROR, HOLD, READY, Image, Point, number
-from ..restic import VMS, Repository
-from ..system import BackupError, is_reachable, remote, require_space, run, summarize
-from ..zone import Zone, wait_for
-from . import vm_template
-from .vm_template import ORIGIN_ATTRIBUTE, PENDING
+from ..model import DONE, HOLD, Image, Point, number
+from ..restic import VMS, Repository, Snapshot
+from ..system import BackupError, run
+from ..transfer import Report
+from ..zone import Zone
+from . import uefi, vm_template
+from .disks import DiskRestore, SavedDisk, set_stage
+from .disposal import OF_VM
+from .vm_template import DISPOSABLE_ATTRIBUTE, ORIGIN_ATTRIBUTE, PENDING
 
-DEFAULT_DATASTORE = 1
-# One host holds a chain and its merged copy. A host of the datastore's BRIDGE_LIST then holds that and its conversion.
-STAGED_COPIES = 2
+# The files beside the disks in a snapshot.
+RECORD, TPM_STATE, UEFI_VARIABLES = "vm.xml", "disk.tpm.0", "disk.uefi.0"
 
 
 @dataclass(frozen=True)
@@ -88,6 +85,20 @@ def select_backup(backups: Sequence[Backup], wanted: str) -> Backup:
     return matches[-1]
 
 
+def list_disk_files(backup: Backup, snapshots: Iterable[Snapshot]) -> dict[int, list[str]]:
+    """Return the files of each disk as SNAPSHOT/PATH, from the full backup to the backup's increment."""
+    paths, layers = {snapshot.id: snapshot.paths for snapshot in snapshots}, []
+    for point in sorted(backup.image.points, key=lambda one: one.increment):
+        if point.increment <= backup.point.increment:
+            if point.snapshot not in paths:
+                raise BackupError(f"Backup {backup.name} is no longer complete in the repository. Choose another")
+            names = ((PurePosixPath(path).name.split("."), point.snapshot + path) for path in paths[point.snapshot])
+            layers.append({int(name[1]): path for name, path in names if name[0] == "disk" and name[1].isdecimal()})
+    if partial := [disk for disk in layers[-1] if any(disk not in layer for layer in layers)]:
+        raise BackupError(f"Backup {backup.name} has only some increments of disk {partial[0]}. Choose another")
+    return {disk: [layer[disk] for layer in layers] for disk in layers[-1]}
+
+
 class VmRestore:
     """The restore of one backup."""
 
@@ -122,20 +133,45 @@ class VmRestore:
             return f"VM {self._vm} exists and stays as it is. Its state of {time} becomes a new VM, on hold."
         return f"VM {self._vm} returns as a new VM with its state of {time}. Later changes to its disks are lost."
 
-    def execute(self, start: bool = True) -> str:
+    def execute(self, start: bool = True, report: Report | None = None) -> str:
         """Restore the VM, and return a message."""
-        record, disks, tpm_state = self._read_backup()
+        image = self._backup.image
+        repository = Repository.of(self._config, f"{VMS}/{f'job_{image.job}' if image.job >= 0 else image.vm}")
+        restore = DiskRestore(self._config, self._zone, repository, report)
+        snapshots = restore.retry(repository.snapshots)
+        files = list_disk_files(self._backup, snapshots)
+        (last,) = (snapshot for snapshot in snapshots if snapshot.id == self._backup.point.snapshot)
+
+        def read(name: str) -> bytes:
+            path = next((path for path in last.paths if PurePosixPath(path).name == name), "")
+            return restore.retry(lambda: run(repository.command("dump", "--no-lock", last.id, path))) if path else b""
+
+        record = parse_body({"body": base64.b64decode(read(RECORD))})
+        if record is None:
+            raise BackupError(f"Backup {self._backup.name} lacks the VM's record. Choose another")
+        tpm_state, variables = base64.b64encode(read(TPM_STATE)).decode(), read(UEFI_VARIABLES)
         if self.result < 0:
-            saved = (disk for disk in record.findall("TEMPLATE/DISK") if number(disk, "DISK_ID") in disks)
-            self.result = self._create(record, {number(disk, "DISK_ID"): self._import_disk(disk) for disk in saved})
+            origins = {number(one, "DISK_ID"): number(one, "DATASTORE_ID") for one in record.findall("TEMPLATE/DISK")}
+            saved = sorted(origins.keys() & files.keys())
+            restored = restore.execute(
+                {key: SavedDisk(self._name_image(key), origins[key], files[key]) for key in saved}
+            )
+            self._zone = restore.zone
+            self.result = self._create(record, restored)
+        owner = self._find_owner(record)
+        self._hand_over_images(record, owner)
 
         def set_attributes(origin: str) -> None:
             attributes = vm_template.build_user_template(record, origin, tpm_state)
             self._zone.call("one.vm.update", self.result, serialize(attributes), 0)
 
         set_attributes(self._origin + PENDING)
-        self._hand_over(record)
         vm = self._zone.vm(self.result)
+        if variables and vm.state == HOLD:
+            uefi.restore_variables(self._config, self._zone, record, vm, variables)
+        bits = (number(record, f"PERMISSIONS/{who}_{what}") for who in ("OWNER", "GROUP", "OTHER") for what in "UMA")
+        self._zone.call("one.vm.chmod", self.result, *bits)
+        self._zone.call("one.vm.chown", self.result, *owner)
         renamed = vm.name != self._vm.name
         if renamed or not start:
             addresses = ", with new addresses" if renamed else ""
@@ -146,83 +182,8 @@ class VmRestore:
         time = catalog.format_time(self._backup.point.time)
         return " ".join([f"VM {self._vm} of {time} was restored as {vm}.", *self._notes])
 
-    def _read_backup(self) -> tuple[Element, set[int], str]:
-        """Return the VM's record at the time of the backup, the IDs of the saved disks, and the TPM's state."""
-        image, snapshot = self._backup.image, self._backup.point.snapshot
-        repository = Repository.of(self._config, f"{VMS}/{f'job_{image.job}' if image.job >= 0 else image.vm}")
-        paths = {
-            PurePosixPath(path).name: path for one in repository.snapshots() if one.id == snapshot for path in one.paths
-        }
-
-        def read(name: str) -> bytes:
-            return run(repository.command("dump", "--no-lock", snapshot, paths[name])) if name in paths else b""
-
-        record = parse_body({"body": base64.b64decode(read("vm.xml"))})
-        if record is None:
-            raise BackupError(f"Backup {self._backup.name} is no longer in the repository. Choose another")
-        disks = {int(part) for name in paths for part in name.split(".")[1:2] if part.isdecimal()}
-        return record, disks, base64.b64encode(read("disk.tpm.0")).decode()
-
-    def _find_images(self, name: str) -> list[Image]:
-        """Return oneadmin's images whose name begins with that of this restore. Users can give theirs any name."""
-        prefix = f"restored-{self._vm.id}-{self._backup.name}-{name}"
-        return [image for image in self._zone.images() if image.owner == 0 and f"{image.name}-".startswith(prefix)]
-
-    def _import_disk(self, disk: Element) -> int:
-        """Return a new image with a disk's data."""
-        disk_id = number(disk, "DISK_ID")
-
-        def find() -> list[Image]:
-            return [one for one in self._find_images(f"disk-{disk_id}-") if one.name.endswith(f"-disk-{disk_id}")]
-
-        # The download of an interrupted restore goes on, unless it has died with its leader.
-        for image in find():
-            if image.state != READY and not self._is_downloading(image) and find()[0].state != READY:
-                self._zone.delete_image(image)
-        if not find():
-            self._download(disk)
-        term = self._zone.read("one.zone.raftstatus").findtext("TERM")
-
-        def find_ready() -> list[Image]:
-            (image,) = find()
-            if image.state == ERROR:
-                raise BackupError(f"Disk {disk_id} of VM {self._vm} was not restored: {summarize(image.error)}")
-            if self._zone.read("one.zone.raftstatus").findtext("TERM") != term:
-                raise BackupError("The leader changed during the restore. Run it again")
-            return [image] if image.state == READY else []
-
-        (image,) = wait_for(find_ready, "the download of the disk", math.inf)
-        if disk.findtext("PERSISTENT") == "YES" and not image.persistent:
-            self._zone.call("one.image.persistent", image.id, True)
-        return image.id
-
-    def _is_downloading(self, image: Image) -> bool:
-        # The brackets keep the pattern from matching this script.
-        script = f"pgrep -f '/[d]atastore/[a-z_]+/cp {image.id}$' | wc -l"
-        return run(remote(self._zone.frontend, script)).split()[-1] != b"0"
-
-    def _require_staging(self, target: Element) -> None:
-        """Check the hosts on which the drivers keep temporary copies."""
-        leader, size = self._zone.frontend, STAGED_COPIES * self._backup.image.size_mb
-        bridges = [leader if one == "localhost" else one for one in target.findtext("TEMPLATE/BRIDGE_LIST", "").split()]
-        staging = target.findtext("TEMPLATE/STAGING_DIR") or datastore.STAGING
-        location = self._config.location
-        merges = (leader, datastore.STAGING) if location.kind == S3 else (SERVER, location.path)
-        # The driver skips a host that is down.
-        conversions = [(host, staging) for host in bridges if is_reachable(host)]
-        for (host, path), stages in Counter([merges, *conversions]).items():
-            require_space(host, path, stages * size, "The restore")
-
-    def _download(self, disk: Element) -> None:
-        datastores, image = self._zone.datastores(), self._backup.image
-        usable = {oid: item for oid, item in datastores.items() if number(item, "TYPE") == 0}
-        in_ceph = (oid for oid, item in usable.items() if is_in_ceph(item))
-        target = next((oid for oid in (number(disk, "DATASTORE_ID"), *in_ceph) if oid in usable), DEFAULT_DATASTORE)
-        self._require_staging(datastores[target])
-        options = {"NAME": f"restored-{self._vm.id}-{self._backup.name}", "DISK_ID": disk.findtext("DISK_ID", "")}
-        if self._backup.point.increment >= 0:
-            options["INCREMENT_ID"] = str(self._backup.point.increment)
-        self._zone.call("one.image.restore", image.id, target, template_text(options))
+    def _name_image(self, disk: int) -> str:
+        return f"restored-{self._vm.id}-{self._backup.name}-disk-{disk}"
 
     def _create(self, record: Element, restored: dict[int, int]) -> int:
         """Create the VM on hold. If the original's addresses are taken, it becomes a copy."""
@@ -240,18 +201,32 @@ class VmRestore:
                 raise
         return allocate(True)
 
-    def _hand_over(self, record: Element) -> None:
-        """Give the VM and its images the original's owner and permissions, and free the images' names."""
-        owner = number(record, "UID"), number(record, "GID")
-        if owner[0] not in {number(user, "ID") for user in self._zone.read("one.userpool.info")}:
+    def _find_owner(self, record: Element) -> tuple[int, int]:
+        """Return the original's user and group, as far as they still exist."""
+        users = {
+            number(user, "ID"): number(user, "GID") for user in self._zone.read("one.userpool.info").findall("USER")
+        }
+        user, group = number(record, "UID"), number(record, "GID")
+        if user not in users:
             self._notes.append("Its owner no longer exists, so it belongs to oneadmin.")
-            owner = 0, 0
+            return 0, 0
+        groups = {number(one, "ID") for one in self._zone.read("one.grouppool.info").findall("GROUP")}
+        return user, group if group in groups else users[user]
+
+    def _hand_over_images(self, record: Element, owner: tuple[int, int]) -> None:
+        """Bind the images to the VM, free their names, and give them to the VM's owner."""
         disks = self._zone.read("one.vm.info", self.result).findall("TEMPLATE/DISK")
-        for image in self._find_images("disk-"):
-            if image.id in {number(disk, "IMAGE_ID") for disk in disks}:
-                if not image.name.endswith(suffix := f"-of-{self.result}"):
+        disposable = {number(disk, "IMAGE_ID"): bool(disk.findtext(DISPOSABLE_ATTRIBUTE)) for disk in disks}
+        names = {self._name_image(number(disk, "DISK_ID")) for disk in record.findall("TEMPLATE/DISK")}
+        suffix = f"-of-{self.result}"
+        for image in self._zone.images():
+            if image.id in disposable and image.owner == 0 and image.name.removesuffix(suffix) in names:
+                set_stage(self._zone, image.id, *((OF_VM, self.result) if disposable[image.id] else ()))
+                if image.name in names:
                     self._zone.call("one.image.rename", image.id, image.name + suffix)
-                self._zone.call("one.image.chown", image.id, *owner)
-        bits = (number(record, f"PERMISSIONS/{who}_{what}") for who in ("OWNER", "GROUP", "OTHER") for what in "UMA")
-        self._zone.call("one.vm.chmod", self.result, *bits)
-        self._zone.call("one.vm.chown", self.result, *owner)
+                try:
+                    self._zone.call("one.image.chown", image.id, *owner)
+                except CallError as error:
+                    if error.failure.errno != Errno.AUTHORIZATION:
+                        raise
+                    self._notes.append(f"Its image {image.id} exceeds the owner's quota, so it belongs to oneadmin.")

@@ -20,6 +20,8 @@ from ..model import Image, number
 ORIGIN_ATTRIBUTE, PENDING = "NEBULA_HA_RESTORED_FROM", " pending"
 # The attribute of a VM whose disks were lost with the whole cloud: whether to start its successor, and the backup.
 RECREATE_ATTRIBUTE = "NEBULA_HA_RECREATE"
+# The attribute of a restored disk that was not persistent. Its image is deleted with the VM.
+DISPOSABLE_ATTRIBUTE = "NEBULA_HA_DISPOSABLE"
 ADDRESSES = ("IP", "IP6", "MAC")
 # What oned adds to a template when it creates and deploys a VM, by the attribute that holds it.
 _NIC = r"AR_ID|BRIDGE.*|CLUSTER_ID|IP6_(GLOBAL|LINK|ULA)|NETWORK(_MODE|_UID|_UNAME)?|NIC_ID|.*VLAN_.*|PHYDEV|VN_MAD"
@@ -96,6 +98,8 @@ def _replace_disks(template: Element, restored: Mapping[int, int], known: Mappin
         new.extend(child for child in disk if ATTACHMENT.fullmatch(child.tag))
         if disk_id in restored or ("CDROM" in kind and number(disk, "IMAGE_ID") in known):
             set_text(new, "IMAGE_ID", restored.get(disk_id, number(disk, "IMAGE_ID")))
+            if disk_id in restored and (disk.findtext("PERSISTENT") != "YES" or disk.findtext(DISPOSABLE_ATTRIBUTE)):
+                set_text(new, DISPOSABLE_ATTRIBUTE, "YES")
         elif kind in ("FS", "SWAP"):
             new.extend(child for child in disk if child.tag in VOLATILE)
             notes += [f"Its volatile disk {disk_id} is empty."] if kind == "FS" else []

@@ -20,7 +20,7 @@ def test_restored_template_uses_the_new_images_and_renumbers_the_boot_order():
     record = vm(1, disks=disks, template="<OS><BOOT>disk0,disk1,nic0</BOOT></OS>")
     template, notes = vm_template.build(record, {1: 50}, [Image(9, "iso", 1, 1)], True)
     assert [children(disk) for disk in template.findall("DISK")] == [
-        {"TARGET": "vda", "IMAGE_ID": "50"},
+        {"TARGET": "vda", "IMAGE_ID": "50", "NEBULA_HA_DISPOSABLE": "YES"},
         {"SIZE": "100", "TYPE": "swap"},
         {"SIZE": "100", "TYPE": "fs"},
         {"IMAGE_ID": "9"},

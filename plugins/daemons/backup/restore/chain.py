@@ -1,0 +1,142 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Read a disk from the qcow2 files of a full backup and its increments, in place in the repository."""
+
+from __future__ import annotations
+
+import contextlib
+import gzip
+import io
+import json
+import signal
+import sys
+import tempfile
+import time
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import dataclass, replace
+from pathlib import Path
+from typing import Any, NamedTuple
+
+from ..config import SERVER
+from ..restic import Repository
+from ..system import SERVICE_USER, BackupError, Command, start
+from ..transfer import STALL_S, transfer
+from . import diff_stream
+
+# restic runs as root, who reads the mount. oneadmin has the SSH key and knows the server's.
+SFTP = f"setpriv --reuid={SERVICE_USER} --regid={SERVICE_USER} --clear-groups ssh {SERVER} -s sftp"
+# The mount is in a namespace of its own and restic ends with this program, so a killed restore leaves neither.
+ISOLATED = ("setpriv", "--pdeathsig=INT", "unshare", "--mount", "--propagation=slave")
+UNMOUNT_S, POLL_S = 20, 0.1
+
+
+class Extent(NamedTuple):
+    """A range of a disk, with the index of the file that has its data, and the data's offset there."""
+
+    start: int
+    length: int
+    layer: int
+    offset: int
+
+
+@contextlib.contextmanager
+def mount(repository: Repository) -> Iterator[str]:
+    """Yield a directory with a subdirectory for each snapshot.
+
+    restic's lock keeps a prune from starting. If one is running, or the repository is full or read-only, the data is
+    read without a lock: a read then fails if a prune has moved its data, which the next mount finds.
+    """
+    with contextlib.ExitStack() as stack:
+        try:
+            directory = stack.enter_context(_mount(repository))
+        except BackupError:
+            directory = stack.enter_context(_mount(repository, "--no-lock"))
+        yield directory
+
+
+@contextlib.contextmanager
+def _mount(repository: Repository, *options: str) -> Iterator[str]:
+    with tempfile.TemporaryDirectory(prefix="nebula-restore-", dir="/run") as point:
+        command = repository.command("mount", "--no-cache", f"--option=sftp.command={SFTP}", *options, point)
+        with start([replace(command, arguments=[*ISOLATED, *command.arguments], as_oneadmin=False)]) as running:
+            (stage,), deadline = running.stages, time.monotonic() + STALL_S
+            try:
+                while not _is_mounted(stage.process.pid, point):
+                    if not running.wait(POLL_S):
+                        raise BackupError(f"restic mount failed: {stage.read_errors()}")
+                    if time.monotonic() > deadline:
+                        raise running.unresponsive(stage, f"timed out after {STALL_S:g} s")
+                yield f"/proc/{stage.process.pid}/root{point}/ids"
+            finally:
+                # restic removes its lock on this signal.
+                stage.process.send_signal(signal.SIGINT)
+                running.wait(UNMOUNT_S)
+
+
+def _is_mounted(pid: int, point: str) -> bool:
+    try:
+        return f" {point} ".encode() in Path(f"/proc/{pid}/mounts").read_bytes()
+    except OSError:
+        return False
+
+
+def describe(files: Sequence[str]) -> str:
+    """Return QEMU's name for a chain, base first. It overrides the backing files that the files themselves name."""
+    node: dict[str, Any] | None = None
+    for path in files:
+        node = {"driver": "qcow2", "file": {"driver": "file", "filename": path, "locking": "off"}, "backing": node}
+    return f"json:{json.dumps(node)}"
+
+
+@dataclass(frozen=True)
+class Chain:
+    """The files of a disk, base first, and the output of `qemu-img map`, compressed because it can be long."""
+
+    files: Sequence[str]
+    layout: bytes
+
+    @classmethod
+    def read(cls, files: Sequence[str]) -> Chain:
+        """Read the files' metadata."""
+        command = Command(["qemu-img", "map", "--output=json", describe(files)], title="qemu-img map")
+        return cls(files, transfer(command, Command(["gzip", "-1"])))
+
+    def _entries(self) -> Iterator[dict[str, int]]:
+        with gzip.open(io.BytesIO(self.layout)) as lines:
+            yield from (json.loads(line.strip(b"[],\n")) for line in lines)
+
+    def size(self) -> int:
+        """Return the disk's virtual size at the time of the last increment."""
+        return sum(entry["length"] for entry in self._entries())
+
+    def extents(self, position: int) -> Iterator[Extent]:
+        """Yield the ranges from a position on that hold data. All others read as zeroes."""
+        for entry in self._entries():
+            skip = max(position - entry["start"], 0)
+            if entry["data"] and not entry["zero"] and skip < entry["length"]:
+                if "offset" not in entry:
+                    raise BackupError("The backup's disk is compressed or encrypted. Use oneimage restore")
+                layer = len(self.files) - 1 - entry["depth"]
+                yield Extent(entry["start"] + skip, entry["length"] - skip, layer, entry["offset"] + skip)
+
+    def reader(self) -> Command:
+        """Return the command that is given extents as JSON, and prints their data."""
+        arguments = [sys.executable, "-I", diff_stream.__file__, "read", *self.files]
+        return Command(arguments, title="Reading the repository")
+
+
+def split(extents: Iterable[Extent], limit: int) -> Iterator[list[Extent]]:
+    """Group extents into batches of `limit` bytes."""
+    batch, room = [], limit
+    for first, length, layer, offset in extents:
+        done = 0
+        while done < length:
+            part = min(length - done, room)
+            batch.append(Extent(first + done, part, layer, offset + done))
+            done, room = done + part, room - part
+            if not room:
+                yield batch
+                batch, room = [], limit
+    if batch:
+        yield batch

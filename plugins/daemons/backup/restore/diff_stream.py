@@ -1,0 +1,153 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The two ends of the pipeline that copies a disk's data, as a program that also runs on nodes, from its source.
+
+The stream has the format of `rbd export-diff`, version 1, with only records of written data.
+"""
+
+from __future__ import annotations
+
+import fcntl
+import json
+import os
+import signal
+import socket
+import struct
+import subprocess
+import sys
+import tempfile
+from collections import deque
+from collections.abc import Iterable, Iterator, Sequence
+from concurrent.futures import Future, ThreadPoolExecutor
+from typing import IO
+
+HEADER, WRITE, END = b"rbd diff v1\n", b"w", b"e"
+RANGE = struct.Struct("<QQ")
+# Parallel reads hide the repository's latency. Together they must fit into restic's cache of 64 MiB.
+READERS, PIECE = 4, 4 * 2**20
+CLUSTER = 2**16
+# A writer whose sender has lost power would otherwise keep the image locked.
+IDLE_S = 300
+NBD_REQUEST, NBD_REPLY = struct.Struct(">IHHQQI"), struct.Struct(">IIQ")
+NBD_MAGIC, NBD_WRITE, NBD_DISCONNECT, NBD_FLUSH = 0x25609513, 1, 2, 3
+# The client's flags (fixed newstyle, no padding), and the option that selects the default export.
+NBD_GREETING = struct.pack(">I8sII", 3, b"IHAVEOPT", 1, 0)
+
+
+def read_extents(files: Sequence[str], extents: Iterable[Sequence[int]]) -> Iterator[tuple[int, bytes]]:
+    """Yield the data of extents with its position on the disk. Zeroes are left out, as the target is empty."""
+    descriptors = [os.open(path, os.O_RDONLY) for path in files]
+
+    def read(start: int, length: int, layer: int, offset: int) -> tuple[int, bytes]:
+        data = b""
+        # A read is also short before an error, which only the next one reports.
+        while len(data) < length and (more := os.pread(descriptors[layer], length - len(data), offset + len(data))):
+            data += more
+        # A qcow2 file may end within its last cluster.
+        if length - len(data) >= CLUSTER:
+            raise OSError(f"{files[layer]} ends early")
+        return start, b"" if data == bytes(len(data)) else data
+
+    def read_ahead(pool: ThreadPoolExecutor) -> Iterator[Future[tuple[int, bytes]]]:
+        pending: deque[Future[tuple[int, bytes]]] = deque()
+        for start, length, layer, offset in extents:
+            for skip in range(0, length, PIECE):
+                pending.append(pool.submit(read, start + skip, min(PIECE, length - skip), layer, offset + skip))
+                if len(pending) > READERS:
+                    yield pending.popleft()
+        yield from pending
+
+    with ThreadPoolExecutor(READERS) as pool:
+        yield from ((start, data) for start, data in map(Future.result, read_ahead(pool)) if data)
+
+
+def encode(records: Iterable[tuple[int, bytes]], stream: IO[bytes]) -> None:
+    """Write a stream."""
+    stream.write(HEADER)
+    for start, data in records:
+        stream.writelines((WRITE, RANGE.pack(start, len(data)), data))
+    stream.write(END)
+    stream.flush()
+
+
+def decode(stream: IO[bytes]) -> Iterator[tuple[int, bytes]]:
+    """Yield the records of a stream. Raise OSError if it is incomplete."""
+
+    def read(length: int) -> bytes:
+        signal.alarm(IDLE_S)
+        try:
+            return _read_exactly(stream, length)
+        finally:
+            signal.alarm(0)
+
+    tag = read(len(HEADER))
+    while tag in (HEADER, WRITE) and (tag := read(1)) == WRITE:
+        start, length = RANGE.unpack(read(RANGE.size))
+        yield start, read(length)
+    if tag != END:
+        raise OSError("the data is malformed")
+
+
+def _read_exactly(stream: IO[bytes], length: int) -> bytes:
+    if len(data := stream.read(length)) < length:
+        raise OSError("the data ends early")
+    return data
+
+
+def write_rbd(records: Iterable[tuple[int, bytes]], command: Sequence[str], lock: int) -> int:
+    """Pass the records to `rbd import-diff`, and return its exit status."""
+    with subprocess.Popen(command, stdin=subprocess.PIPE, pass_fds=[lock]) as rbd:
+        if rbd.stdin:
+            encode(records, rbd.stdin)
+    return rbd.returncode
+
+
+def write_file(records: Iterable[tuple[int, bytes]], image_format: str, path: str) -> int:
+    """Write the records durably to an image file through qemu-nbd, and return its exit status."""
+    # With socket activation, the client can connect before the server has started.
+    script = 'LISTEN_FDS=1 LISTEN_PID=$$ exec qemu-nbd --format="$0" "$1" 3<&0'
+    client = socket.socket(socket.AF_UNIX)
+    with tempfile.TemporaryDirectory() as directory, socket.socket(socket.AF_UNIX) as listener:
+        listener.bind(f"{directory}/nbd")
+        listener.listen()
+        client.connect(f"{directory}/nbd")
+        server = subprocess.Popen(["/bin/sh", "-c", script, image_format, path], stdin=listener.fileno())
+    with server, client, client.makefile("rb") as replies:
+
+        def request(command: int, start: int = 0, data: bytes = b"") -> None:
+            client.sendall(NBD_REQUEST.pack(NBD_MAGIC, 0, command, 0, start, len(data)) + data)
+            if command != NBD_DISCONNECT and (error := NBD_REPLY.unpack(_read_exactly(replies, NBD_REPLY.size))[1]):
+                raise OSError(error, os.strerror(error), path)
+
+        try:
+            _read_exactly(replies, 18)
+            client.sendall(NBD_GREETING)
+            _read_exactly(replies, 10)
+            for start, data in records:
+                request(NBD_WRITE, start, data)
+            request(NBD_FLUSH)
+            request(NBD_DISCONNECT)
+        except OSError:
+            server.terminate()
+            raise
+    return server.returncode
+
+
+def main(mode: str, *arguments: str) -> int:
+    """Run `read FILE...` with the extents as JSON on stdin, `rbd LOCK COMMAND...`, or `file LOCK FORMAT PATH`."""
+    if mode == "read":
+        encode(read_extents(arguments, json.load(sys.stdin)), sys.stdout.buffer)
+        return 0
+    # The writer of an earlier run must have ended before this one can complete the image.
+    lock = os.open(arguments[0], os.O_RDONLY | os.O_CREAT, 0o600)
+    fcntl.flock(lock, fcntl.LOCK_EX)
+    records = decode(sys.stdin.buffer)
+    return write_rbd(records, arguments[1:], lock) if mode == "rbd" else write_file(records, *arguments[1:3])
+
+
+if __name__ == "__main__":
+    try:
+        sys.exit(main(*sys.argv[1:]))
+    except OSError as failure:
+        sys.exit(str(failure))

@@ -1,0 +1,228 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Copy the disks of a backup into new thin images, without staging them.
+
+An image is persistent, so that its data and its owner's quota count once, and the control plane's backup skips it.
+It is disabled until it is complete, and its attribute records how far it has been written.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import shlex
+import time
+import uuid
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass, replace
+from pathlib import Path
+from typing import TypeVar
+from xml.etree.ElementTree import Element
+
+from ....module_utils._api.client import MERGE, CallError
+from ....module_utils._api.model import template_text
+from .. import images
+from ..config import Config
+from ..model import DISABLED, ERROR, READY, RESTORE_ATTRIBUTE, Image
+from ..restic import Repository
+from ..system import MIB, QUICK_S, BackupError, Command, UnresponsiveError, is_reachable, remote, summarize
+from ..transfer import STALL_S, Progress, Report, transfer
+from ..zone import Zone, wait_for
+from . import chain, diff_stream, target
+from .chain import Chain
+
+# The stages of an image. COPYING is followed by the position and by the run that writes.
+COPYING, COPIED = "copying", "copied"
+# An interruption costs at most this much data.
+BATCH = 512 * MIB
+# How often a step may fail without progress although the repository responds, and the pause after each failure.
+ATTEMPTS, PAUSE_S = 4, 5.0
+# oned probes a datastore after it has created an image there.
+MONITOR_S = 60
+LOCKS = "/run/lock"
+
+Result = TypeVar("Result")
+
+
+class PermanentError(BackupError):
+    """Another attempt would fail in the same way, or do harm."""
+
+
+@dataclass(frozen=True)
+class SavedDisk:
+    """A disk in a backup: the name for its image, its original datastore, and its files as SNAPSHOT/PATH."""
+
+    name: str
+    datastore: int
+    files: Sequence[str]
+
+
+def set_stage(zone: Zone, image: int, *stage: object) -> None:
+    """Record an image's stage. Without one, it becomes an ordinary image."""
+    value = " ".join(map(str, (image, *stage))) if stage else ""
+    zone.call("one.image.update", image, template_text({RESTORE_ATTRIBUTE: value}), MERGE)
+
+
+def build_writer(image: Image, datastore: Element) -> Command:
+    """Return the command that writes the output of a chain's reader into an image."""
+    lock = f"{LOCKS}/nebula-restore-{image.id}"
+    if images.is_in_ceph(datastore):
+        # Without the cache, each write has been acknowledged by the OSDs when rbd ends.
+        rbd = images.rbd(datastore, "import-diff", "--no-progress", "--rbd-cache=false", "-", image.source)
+        arguments = ["rbd", lock, *rbd.arguments]
+    else:
+        arguments = ["file", lock, "qcow2" if image.format == "qcow2" else "raw", image.source]
+    source = Path(diff_stream.__file__).read_text(encoding="utf-8")
+    return Command(["python3", "-I", "-c", source, *arguments], as_oneadmin=True, title="Writing the image")
+
+
+class DiskRestore:
+    """The restore of a VM's disks from one repository. `zone` follows the leader."""
+
+    def __init__(self, config: Config, zone: Zone, repository: Repository, report: Report | None = None) -> None:
+        self.zone = zone
+        self._config = config
+        self._repository = repository
+        self._report = report
+        self._run = uuid.uuid4().hex[:8]
+        self._claimed: set[int] = set()
+        self._began = time.monotonic()
+        # The bytes that this run has copied, and those that remain.
+        self._done = self._remaining = 0
+
+    def execute(self, disks: Mapping[int, SavedDisk]) -> dict[int, int]:
+        """Return the complete image of each disk."""
+        if lack := target.find_missing_tools([path for path in target.TOOLS if not Path(path).exists()]):
+            raise BackupError(f"The disks cannot be restored: {lack}. Run nebula.ha.site")
+        try:
+            return self.retry(lambda: self._restore(disks))
+        except BackupError as error:
+            if not self._claimed:
+                raise
+            numbers = ",".join(map(str, sorted(self._claimed)))
+            hint = f"Repeat the restore to continue it, or discard it with: oneimage delete {numbers}"
+            raise type(error)(f"{error}. {hint}") from None
+
+    def retry(self, step: Callable[[], Result]) -> Result:
+        """Repeat a step across outages of the repository, prunes and changes of leader, while it makes progress."""
+        failures = 0
+        while True:
+            before = self._done
+            try:
+                return step()
+            except (BackupError, CallError) as error:
+                failures = failures + 1 if self._done == before else 1
+                refused = isinstance(error, CallError) and error.refused
+                if refused or isinstance(error, (PermanentError, UnresponsiveError)) or failures >= ATTEMPTS:
+                    raise
+                time.sleep(PAUSE_S)
+                if isinstance(error, CallError):
+                    self.zone = Zone.of_leader(self._config, STALL_S)
+                wait_for(self._is_repository_up, f"the repository ({error})", STALL_S)
+
+    def _is_repository_up(self) -> bool:
+        try:
+            return bool(self._repository.identify())
+        except BackupError:
+            time.sleep(PAUSE_S)
+            return False
+
+    def _restore(self, disks: Mapping[int, SavedDisk]) -> dict[int, int]:
+        # Users can give their images any name.
+        own = {image.name: image for image in self.zone.images() if image.owner == 0}
+        found = {key: own[disk.name] for key, disk in disks.items() if disk.name in own}
+        result = {key: image.id for key, image in found.items() if image.restore == (COPIED,)}
+        if unfinished := {key: disk for key, disk in disks.items() if key not in result}:
+            with chain.mount(self._repository) as root:
+                plans = []
+                for key, disk in unfinished.items():
+                    source = Chain.read([f"{root}/{path}" for path in disk.files])
+                    image, position = self._claim(found.get(key), disk, source)
+                    plans.append((source, image, position, sum(one.length for one in source.extents(position))))
+                    result[key] = image.id
+                self._remaining = sum(size for *_plan, size in plans)
+                for plan in plans:
+                    self._copy(*plan)
+        for image_id in result.values():
+            self.zone.call("one.image.enable", image_id, True)
+        return result
+
+    def _read_image(self, image: int) -> Image:
+        return Image.parse(self.zone.read("one.image.info", image))
+
+    def _claim(self, image: Image | None, disk: SavedDisk, source: Chain) -> tuple[Image, int]:
+        """Return the image to write, and the position from which to write it."""
+        if image and image.id in self._claimed:
+            self._require_claim(image)
+        if image and image.state == DISABLED and len(image.restore) == 3 and image.restore[0] == COPYING:
+            position = int(image.restore[1])
+        else:
+            # The contents are unknown if the image is from an earlier release, or if somebody has enabled it.
+            if image:
+                self.zone.delete_image(image)
+            image, position = self._allocate(disk, source.size()), 0
+        set_stage(self.zone, image.id, COPYING, position, self._run)
+        self._claimed.add(image.id)
+        return image, position
+
+    def _require_claim(self, image: Image) -> None:
+        current = self._read_image(image.id)
+        if current.state != DISABLED or current.restore[2:] != (self._run,):
+            self._claimed.clear()
+            raise PermanentError(f"The image {image} was enabled, or another restore has taken it over")
+
+    def _allocate(self, disk: SavedDisk, size: int) -> Image:
+        datastores = self.zone.datastores()
+        if (datastore := target.select_datastore(disk.datastore, datastores)) < 0:
+            raise PermanentError("There is no image datastore with files or Ceph")
+        attributes = {"NAME": disk.name, "TYPE": "OS", "PERSISTENT": "YES", "SIZE": str(-(-size // MIB))}
+        attributes["FORMAT"] = "raw" if images.is_in_ceph(datastores[datastore]) else "qcow2"
+        # The last argument skips oned's capacity check, which compares the free space with the virtual size.
+        oid = int(self.zone.call("one.image.allocate", template_text(attributes), datastore, True))
+        wait_for(lambda: self._read_image(oid).state in (READY, ERROR), f"the new image {oid}", QUICK_S)
+        if (image := self._read_image(oid)).state == ERROR:
+            raise PermanentError(f"The image {image} was not created: {summarize(image.error)}")
+        self.zone.call("one.image.enable", oid, False)
+        return image
+
+    def _copy(self, source: Chain, image: Image, position: int, size: int) -> None:
+        writer = self._place_writer(image, self.zone.read("one.datastore.info", image.datastore))
+        for batch in chain.split(source.extents(position), BATCH):
+            length = sum(extent.length for extent in batch)
+            self._require_space(image, size)
+            self._require_claim(image)
+            self._report_progress()
+            transfer(source.reader(), writer, given=json.dumps(batch).encode(), report=self._report_progress)
+            self._require_claim(image)
+            set_stage(self.zone, image.id, COPYING, batch[-1].start + batch[-1].length, self._run)
+            self._done, self._remaining, size = self._done + length, self._remaining - length, size - length
+        set_stage(self.zone, image.id, COPIED)
+        self._report_progress()
+
+    def _report_progress(self, batch: Progress | None = None) -> None:
+        if self._report:
+            done = self._done + min(batch.done if batch else 0, self._remaining)
+            self._report(Progress(done, self._done + self._remaining, time.monotonic() - self._began))
+
+    def _place_writer(self, image: Image, datastore: Element) -> Command:
+        """Write where OpenNebula's driver does: on a host of BRIDGE_LIST, or else on the leader."""
+        bridges = datastore.findtext("TEMPLATE/BRIDGE_LIST", "").split() or ["localhost"]
+        writer = build_writer(image, datastore)
+        for host in (self.zone.frontend if one == "localhost" else one for one in bridges):
+            if host == self._config.name:
+                return writer
+            if is_reachable(host):
+                return replace(remote(host, f"exec {shlex.join(writer.arguments)}"), title=f"{writer.title} on {host}")
+        raise BackupError(f"No host that writes to the datastore {datastore.findtext('NAME')} is reachable")
+
+    def _require_space(self, image: Image, size: int) -> None:
+        """Stop before the datastore is full, which would halt the VMs that use it."""
+
+        def find_lack() -> str:
+            return target.find_missing_space(self.zone.read("one.datastore.info", image.datastore), size // MIB)
+
+        with contextlib.suppress(BackupError):
+            wait_for(lambda: not find_lack(), "free space", MONITOR_S)
+            return
+        raise PermanentError(f"The image {image} cannot be restored: {find_lack() or 'its datastore was full'}")

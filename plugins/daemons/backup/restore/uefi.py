@@ -1,0 +1,50 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Put a restored VM's UEFI variables where its first start finds them."""
+
+from __future__ import annotations
+
+import shlex
+from xml.etree.ElementTree import Element
+
+from ..config import DATASTORES, Config
+from ..model import Vm, number
+from ..system import BackupError, remote, run
+from ..zone import Zone
+
+SYSTEM_DATASTORE = 1
+QCOW2_MAGIC = b"QFI\xfb"
+# A store that exists is from a node that shares the directory, or from a start.
+SCRIPT = """set -e
+[ ! -e "$1/$2" ] || exec cat >/dev/null
+mkdir -p "$(dirname "$1/$2")"
+cat >"$1/.variables"
+sync "$1/.variables"
+mv "$1/.variables" "$1/$2"
+"""
+
+
+def name_store(record: Element, vm: Vm, variables: bytes) -> str:
+    """Return the path of the variable store within a VM's directory."""
+    if record.findtext("TEMPLATE/OS/FIRMWARE", "").upper() != "UEFI":
+        # OpenNebula copies an empty store there unless the file exists.
+        return f"{vm.name}_VARS.fd"
+    # The hook of the role kvm_node gives this copy to libvirt.
+    return f"nvram/one-{vm.id}_VARS.{'qcow2' if variables.startswith(QCOW2_MAGIC) else 'fd'}"
+
+
+def restore_variables(config: Config, zone: Zone, record: Element, vm: Vm, variables: bytes) -> None:
+    """Write the store to each system datastore on each node, because the scheduler has yet to choose them."""
+    name = name_store(record, vm, variables)
+    stores = [oid for oid, one in zone.datastores().items() if number(one, "TYPE") == SYSTEM_DATASTORE]
+    errors = []
+    for node in config.nodes:
+        try:
+            for store in stores:
+                script = shlex.join(["sh", "-c", SCRIPT, "sh", f"{DATASTORES}/{store}/{vm.id}", name])
+                run(remote(node, script), given=variables)
+        except BackupError as error:
+            errors.append(str(error))
+    if errors and len(errors) == len(config.nodes):
+        raise BackupError(f"The UEFI variables of VM {vm} were not restored: {errors[0]}")

@@ -1,0 +1,47 @@
+"""The stream between a restore's reader and writer carries exactly the extents' data."""
+
+import io
+import random
+
+import pytest
+from ansible_collections.nebula.ha.plugins.daemons.backup.restore import diff_stream
+from ansible_collections.nebula.ha.plugins.daemons.backup.restore.chain import Extent, split
+
+
+def encode(records):
+    stream = io.BytesIO()
+    diff_stream.encode(records, stream)
+    return stream.getvalue()
+
+
+@pytest.mark.parametrize("seed", range(20))
+def test_random_extents_survive_batching_and_the_stream(tmp_path, monkeypatch, seed):
+    generator = random.Random(seed)
+    monkeypatch.setattr(diff_stream, "PIECE", 7)
+    data = bytes(20) + generator.randbytes(200)
+    (tmp_path / "file").write_bytes(data)
+    extents = [Extent(50 * n, generator.randint(1, 50), 0, generator.randrange(150)) for n in range(10)]
+    expected, written = bytearray(500), bytearray(500)
+    for start, length, _layer, offset in extents:
+        expected[start : start + length] = data[offset : offset + length]
+    limit = generator.randint(40, 200)
+    for batch in split(extents, limit):
+        assert sum(extent.length for extent in batch) <= limit
+        stream = encode(diff_stream.read_extents([tmp_path / "file"], batch))
+        for start, piece in diff_stream.decode(io.BytesIO(stream)):
+            assert any(piece)
+            written[start : start + len(piece)] = piece
+    assert written == expected
+
+
+def test_every_truncated_stream_is_an_error():
+    stream = encode([(5, b"data"), (20, b"e")])
+    for length in range(len(stream)):
+        with pytest.raises(OSError, match="ends early"):
+            list(diff_stream.decode(io.BytesIO(stream[:length])))
+
+
+def test_truncated_file_is_an_error(tmp_path):
+    (tmp_path / "file").write_bytes(b"data")
+    with pytest.raises(OSError, match="ends early"):
+        list(diff_stream.read_extents([tmp_path / "file"], [Extent(0, 2**17, 0, 0)]))

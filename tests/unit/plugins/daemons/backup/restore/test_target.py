@@ -1,0 +1,35 @@
+"""A restore's datastore is chosen, and its lacks are named, by the data and not by the virtual size."""
+
+import pytest
+from ansible_collections.nebula.ha.plugins.daemons.backup.model import Image
+from ansible_collections.nebula.ha.plugins.daemons.backup.restore import target
+
+from tests.unit.plugins.daemons.backup.documents import FILE, vm
+from tests.unit.plugins.daemons.backup.restore.oned import datastore
+
+STORES = {0: datastore(0, kind=1), 1: datastore(1, free=60), 2: datastore(2, "lvm"), 3: datastore(3, "ceph", 150)}
+
+
+@pytest.mark.parametrize(("original", "chosen"), [(1, 1), (0, 3), (2, 3), (99, 3)])
+def test_unusable_datastore_is_replaced_by_ceph(original, chosen):
+    assert target.select_datastore(original, STORES) == chosen
+
+
+@pytest.mark.parametrize(
+    ("origins", "size_mb", "lack"),
+    [
+        ([1], 60, ""),
+        ([1], 61, "its data needs 61 MiB in the datastore ds1, which has 60 MiB free"),
+        ([3], 5000, ""),
+        ([1, 3], 200, ""),
+        ([1, 3, 3], 211, "its data needs 151 MiB in the datastore ds3, which has 150 MiB free"),
+    ],
+)
+def test_data_is_compared_with_the_free_space(origins, size_mb, lack):
+    record = vm(1, disks=[f"{FILE}<DATASTORE_ID>{origin}</DATASTORE_ID>" for origin in origins])
+    assert target.find_lack(Image(9, "backup", 1, 100, size_mb=size_mb), record, STORES) == lack
+
+
+def test_missing_tool_is_named_by_its_package():
+    assert target.find_missing_tools(["/bin/fusermount3"]) == "the front-end lacks the package fuse3"
+    assert target.find_missing_tools([]) == ""

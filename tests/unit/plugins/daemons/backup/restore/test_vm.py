@@ -1,0 +1,208 @@
+"""A VM is restored from real qcow2 files into a real image, through the programs that run on hosts."""
+
+import base64
+import contextlib
+import shutil
+import subprocess
+import xml.etree.ElementTree as ET
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+from ansible_collections.nebula.ha.plugins.daemons.backup import system
+from ansible_collections.nebula.ha.plugins.daemons.backup.model import DISABLED, READY, Image
+from ansible_collections.nebula.ha.plugins.daemons.backup.restic import Repository, Snapshot
+from ansible_collections.nebula.ha.plugins.daemons.backup.restore import chain, disks, target, uefi
+from ansible_collections.nebula.ha.plugins.daemons.backup.restore.vm import Backup, VmRestore, list_disk_files
+from ansible_collections.nebula.ha.plugins.daemons.backup.restore.vm_template import set_text
+from ansible_collections.nebula.ha.plugins.daemons.backup.system import MIB, BackupError, Command
+
+from tests.unit.plugins.daemons.backup import documents
+from tests.unit.plugins.daemons.backup.restore.oned import CONFIG, Oned, datastore
+
+# Each layer's virtual size and writes. The disk grows, and an increment zeroes, overwrites and adds data.
+LAYERS = [
+    ("1T", ["write -P 1 0 3M", "write -P 2 512G 1M"]),
+    ("2T", ["write -z 1M 128k", "write -P 0 2M 64k", "write -P 3 512G 4k", "write -P 4 2047G 1M"]),
+]
+CONTENTS = ["1 0 1M", "0 1M 128k", "1 1152k 896k", "0 2M 64k", "1 2112k 960k", "0 3M 1M", "3 512G 4k", "4 2047G 1M"]
+
+
+class Cloud:
+    """A deleted VM of an ordinary user, with a backup in a directory that stands for the mounted repository."""
+
+    def __init__(self, directory):
+        self.directory, self.oned = directory, Oned(directory)
+        self.record = documents.vm(7, state=(6, 0), disks=[documents.FILE + "<DATASTORE_ID>1</DATASTORE_ID>"], uid=5)
+        set_text(self.record, "GID", 100)
+        self.oned.vm_pool[7] = self.record
+        self.image = Image.parse(documents.backup(9, 7, 100, 200))
+        self.batches, self.before_batch, self.reports = 0, lambda: None, []
+
+    def path(self, increment, name):
+        return self.directory / f"s9-{increment}" / name
+
+    def snapshots(self):
+        return [
+            Snapshot(one.name, 0, (), tuple(f"/{file.name}" for file in one.iterdir()))
+            for one in self.directory.glob("s9-*")
+        ]
+
+    def restore(self, increment=1):
+        self.path(increment, "vm.xml").write_bytes(base64.b64encode(ET.tostring(self.record)))
+        restore = VmRestore(CONFIG, self.oned, Backup(self.image, self.image.points[increment]))
+        return restore.execute(report=self.reports.append)
+
+    def only_image(self):
+        (image,) = self.oned.images()
+        return image
+
+    def fail_from(self, first, last=1000):
+        def fail():
+            if first <= self.batches <= last:
+                raise BackupError("Input/output error")
+
+        self.before_batch = fail
+
+
+def qemu_io(path, commands):
+    subprocess.run(["qemu-io", "-f", "qcow2", *(f"-c{one}" for one in commands), path], check=True, capture_output=True)
+
+
+def assert_restored(image):
+    qemu_io(image.source, [f"read -P {one}" for one in CONTENTS])
+
+
+@pytest.fixture(scope="module")
+def saved(tmp_path_factory):
+    directory, backing = tmp_path_factory.mktemp("repository"), []
+    for index, (size, writes) in enumerate(LAYERS):
+        path = directory / f"s9-{index}/disk.0.{index}"
+        path.parent.mkdir()
+        subprocess.run(["qemu-img", "create", "-qf", "qcow2", *backing, path, size], check=True)
+        qemu_io(path, writes)
+        backing = ["-F", "qcow2", "-b", path]
+    # An increment names the source of its backup as its backing file.
+    subprocess.run(["qemu-img", "rebase", "-uF", "raw", "-b", directory / "gone", path], check=True)
+    return directory
+
+
+@pytest.fixture
+def cloud(tmp_path, saved, monkeypatch):
+    shutil.copytree(saved, tmp_path, dirs_exist_ok=True)
+    cloud, transfer = Cloud(tmp_path), disks.transfer
+
+    def count_batch(*pipeline, **options):
+        cloud.batches += 1
+        cloud.before_batch()
+        return transfer(*(replace(one, as_oneadmin=False) for one in pipeline), **options)
+
+    def shell(host, script):
+        return Command(["sh", "-c", script], environment={"HOST": host})
+
+    monkeypatch.setattr(Repository, "snapshots", lambda _self: cloud.snapshots())
+    monkeypatch.setattr(Repository, "identify", lambda _self: "id")
+    monkeypatch.setattr(Repository, "command", lambda *words: Command(["cat", f"{tmp_path}/{words[-2]}{words[-1]}"]))
+    monkeypatch.setattr(chain, "mount", lambda _repository: contextlib.nullcontext(tmp_path))
+    monkeypatch.setattr(target, "TOOLS", {})
+    for name, value in {
+        "BATCH": 2 * MIB,
+        "PAUSE_S": 0,
+        "MONITOR_S": 0,
+        "LOCKS": tmp_path,
+        "transfer": count_batch,
+    }.items():
+        monkeypatch.setattr(disks, name, value)
+    for module in (disks, uefi, system):
+        monkeypatch.setattr(module, "remote", shell)
+    monkeypatch.setattr(uefi, "DATASTORES", tmp_path)
+    return cloud
+
+
+def test_resized_chain_is_restored_thin_for_its_owner(cloud):
+    cloud.restore()
+    image, record = cloud.only_image(), cloud.oned.vm_pool[8]
+    assert_restored(image)
+    assert (image.size_mb, image.owner, image.persistent, image.wanted) == (2 * 2**20, 5, True, False)
+    assert (image.name, image.restore) == ("restored-7-9.1-disk-0-of-8", ("of-vm", "8"))
+    assert Path(image.source).stat().st_size < 6 * MIB
+    assert [record.findtext(name) for name in ("UID", "GID", "STATE")] == ["5", "100", "1"]
+    assert {report.total for report in cloud.reports} == {cloud.reports[-1].done} == {5 * MIB - 2**17}
+
+
+def test_earlier_increment_of_a_persistent_disk_is_restored_through_a_bridge_host(cloud):
+    set_text(cloud.record.find("TEMPLATE/DISK"), "PERSISTENT", "YES")
+    set_text(ET.SubElement(cloud.oned.stores[1], "TEMPLATE"), "BRIDGE_LIST", "node1")
+    cloud.restore(0)
+    image = cloud.only_image()
+    qemu_io(image.source, ["read -P 1 0 3M", "read -P 2 512G 1M"])
+    assert (image.size_mb, image.restored, image.wanted) == (2**20, False, True)
+
+
+def test_interrupted_restore_leaves_a_disabled_image_and_resumes(cloud):
+    cloud.fail_from(3)
+    with pytest.raises(BackupError, match=r"Input/output error.*oneimage delete 50"):
+        cloud.restore()
+    assert (cloud.only_image().state, cloud.only_image().wanted, list(cloud.oned.vm_pool)) == (DISABLED, False, [7])
+    cloud.batches, cloud.before_batch = 0, lambda: None
+    cloud.restore()
+    assert (cloud.batches, cloud.only_image().id) == (1, 50)
+    assert_restored(cloud.only_image())
+
+
+def test_transient_read_error_is_retried(cloud):
+    cloud.fail_from(2, 2)
+    cloud.restore()
+    assert cloud.batches == 4
+    assert_restored(cloud.only_image())
+
+
+def test_incomplete_image_that_was_enabled_is_replaced(cloud):
+    cloud.before_batch = lambda: set_text(cloud.oned.image_pool[50], "STATE", READY)
+    with pytest.raises(BackupError, match="was enabled"):
+        cloud.restore()
+    cloud.before_batch = lambda: None
+    cloud.restore()
+    assert cloud.only_image().id == 51
+    assert_restored(cloud.only_image())
+
+
+def test_restore_stops_when_another_run_takes_the_image_over(cloud):
+    cloud.before_batch = lambda: disks.set_stage(cloud.oned, 50, disks.COPYING, 0, "other")
+    with pytest.raises(BackupError, match=r"taken it over$"):
+        cloud.restore()
+    assert (cloud.batches, cloud.only_image().restore) == (1, ("copying", "0", "other"))
+
+
+def test_data_that_exceeds_the_free_space_is_not_written(cloud):
+    cloud.oned.stores[1] = datastore(1, free=3)
+    with pytest.raises(BackupError, match="needs 4 MiB in the datastore ds1, which has 3 MiB free"):
+        cloud.restore()
+    assert cloud.batches == 0
+
+
+@pytest.mark.parametrize(("firmware", "store"), [("UEFI", "nvram/one-8_VARS.fd"), ("/OVMF.fd", "a $b_VARS.fd")])
+def test_uefi_variables_are_in_place_before_the_release(cloud, monkeypatch, firmware, store):
+    monkeypatch.setattr(disks, "BATCH", 8 * MIB)
+    set_text(cloud.record, "NAME", "a $b")
+    set_text(ET.SubElement(cloud.record.find("TEMPLATE"), "OS"), "FIRMWARE", firmware)
+    cloud.path(1, "disk.uefi.0").write_bytes(b"variables")
+    seen = []
+    cloud.oned.vm_action = lambda *_arguments: seen.append((cloud.directory / "0/8" / store).read_bytes())
+    cloud.restore()
+    assert seen == [b"variables"]
+
+
+def test_vm_returns_to_an_owner_without_image_quota_whose_group_is_gone(cloud, monkeypatch):
+    monkeypatch.setattr(disks, "BATCH", 8 * MIB)
+    cloud.oned.over_quota, cloud.oned.groups = True, [0, 1]
+    assert "image 50 exceeds the owner's quota" in cloud.restore()
+    assert [cloud.oned.vm_pool[8].findtext(name) for name in ("UID", "GID")] == ["5", "1"]
+
+
+@pytest.mark.parametrize(("base", "error"), [([], "no longer complete"), ([("/disk.1.0",)], "only some increments")])
+def test_chain_without_its_base_is_refused(base, error):
+    image = Image.parse(documents.backup(9, 7, 100, 200))
+    snapshots = [*(Snapshot("s9-0", 0, (), paths) for paths in base), Snapshot("s9-1", 0, (), ("/disk.0.1",))]
+    with pytest.raises(BackupError, match=error):
+        list_disk_files(Backup(image, image.points[1]), snapshots)
