@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import sys
 import time
 import uuid
 from collections.abc import Iterator
@@ -18,13 +19,14 @@ from .config import Config
 from .model import DONE
 from .restic import Repository
 from .restore import vm as vm_restore
-from .restore.control_plane import open_datastore
 from .state import REQUEST_ATTRIBUTE, RESTORED_ATTRIBUTE, STATE_ATTRIBUTE, State
 from .system import BackupError, UnresponsiveError
+from .transfer import Progress
 from .zone import Zone, wait_for
 
 # The first word of the output of a command that has changed nothing, which the playbooks look for.
 UNCHANGED = "Nothing"
+PROGRESS_S = 30
 
 
 def check(config: Config) -> Iterator[str]:
@@ -100,8 +102,15 @@ def restore_vm(config: Config, name: str, wanted: str, dry_run: bool) -> Iterato
     elif dry_run:
         yield restore.describe()
     else:
-        open_datastore(config, zone)
-        yield restore.execute()
+        shown = time.monotonic()
+
+        def show(progress: Progress) -> None:
+            nonlocal shown
+            if time.monotonic() - shown >= PROGRESS_S:
+                shown = time.monotonic()
+                print(f"Restored {progress}", file=sys.stderr, flush=True)
+
+        yield restore.execute(report=show)
 
 
 def confirm(config: Config, dry_run: bool) -> Iterator[str]:

@@ -21,6 +21,7 @@ from . import status, vm_backups
 from .backup_run import Run
 from .config import Config
 from .interrupted import Recovery
+from .restore.disposal import Disposal
 from .state import REQUEST_ATTRIBUTE, STATE_ATTRIBUTE, State, find_due
 from .zone import LeadershipLostError, Zone, read_term
 
@@ -35,6 +36,7 @@ class Service:
     def __init__(self, config: Config) -> None:
         self._config = config
         self._recovery: tuple[str, Recovery] | None = None
+        self._disposal = Disposal()
         self._reported: tuple[dict[str, str], float] = {}, float("-inf")
 
     def run(self) -> NoReturn:
@@ -60,11 +62,12 @@ class Service:
             Run(self._config, zone, due).execute()
 
     def recover(self) -> None:
-        """End the backups that an earlier leader has left unfinished."""
+        """End the backups that an earlier leader has left unfinished, and dispose of restored disks."""
         if term := read_term():
             if self._recovery is None or self._recovery[0] != term:
                 self._recovery = term, Recovery(Zone(self._config, term=term))
             self._recovery[1].poll()
+            self._disposal.poll(Zone(self._config, term=term))
 
     def report(self) -> None:
         """Write the status file, or touch it to show that it is still valid."""

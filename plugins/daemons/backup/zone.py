@@ -18,13 +18,15 @@ from ...module_utils._opennebula.paths import LEADER_MARKER, ONE_AUTH
 from ..vm_failover.pause import ZONE
 from .config import Config
 from .model import DONE, LOCKED, Image, Vm
-from .system import BULK_S, BackupError, summarize
+from .system import BackupError, summarize
 
 # The state filter of one.vmpool.infoextended for all VMs that are not DONE.
 NOT_DONE = -1
 # Some calls wait for a driver that reads the repository.
 CALL_TIMEOUT_S, PEER_TIMEOUT_S = 300.0, 3.0
 POLL_S = 1.0
+# oned reports no progress of a deletion, which takes hours for terabytes in Ceph.
+DELETION_S = 43200
 
 Result = TypeVar("Result")
 
@@ -125,7 +127,7 @@ class Zone:
             return not left
 
         self.call("one.image.delete", image.id, image.state == LOCKED)
-        wait_for(is_gone, f"the deletion of {image}", BULK_S)
+        wait_for(is_gone, f"the deletion of {image}", DELETION_S)
 
     def datastores(self) -> dict[int, Element]:
         """Return all datastores by ID."""

@@ -13,7 +13,7 @@
 # Nodes send the VMs' disks themselves, so they need the drivers' programs and access to an SFTP server.
 - name: Configure access to the repository and start the backup service
   nebula.ha.service:
-    packages: "{{ ['file', 'jq', 'libnbd-bin'] + (['restic'] if __backup_frontend else []) }}"
+    packages: "{{ ['file', 'jq', 'libnbd-bin'] + (['fuse3', 'qemu-utils', 'restic'] if __backup_frontend else []) }}"
     directories:
       /etc/nebula-ha/backup: {owner: root, group: root, mode: "0755"}
     files: "{{ (__backup_service.files if __backup_frontend else {}) | combine(__backup_ssh.files if __backup_sftp else {}) }}"

@@ -84,3 +84,16 @@ def dispose(zone: Zone) -> None:
             if not error.refused:
                 raise
             log(f"The restored image {image} stays: {error}", WARNING)
+
+
+class Disposal:
+    """The leader's regular check."""
+
+    def __init__(self) -> None:
+        self._due = 0.0
+
+    def poll(self, zone: Zone) -> None:
+        """Check the images if that is due."""
+        if time.monotonic() >= self._due:
+            self._due = time.monotonic() + INTERVAL_S
+            dispose(zone)
