@@ -14,11 +14,12 @@ from pathlib import Path
 
 from ...module_utils._api.client import CallError, CredentialsError
 from ...module_utils._punctuation import end_sentence
-from . import commands
+from . import commands, repair
 from .config import CONFIG, Config
 from .restore.control_plane import ControlPlaneRestore, read_position
 from .service import Service
 from .system import BackupError
+from .zone import Zone
 
 # A restore that a killed playbook has started may still be running.
 LOCK = Path("/run/nebula-restore.lock")
@@ -31,6 +32,9 @@ def parse_arguments(arguments: list[str]) -> argparse.Namespace:
     actions.add_parser("run", help="make a backup now").add_argument("--timeout", type=int, default=86400)
     actions.add_parser("list", help="list the backups")
     actions.add_parser("check", help="check that the repository is usable")
+    actions.add_parser("repair", help="repair the repositories that health reports as damaged").add_argument(
+        "--delete", action="store_true", help="also delete the backups that remain incomplete"
+    )
     vm = actions.add_parser("restore-vm", help="restore a VM as a new VM")
     vm.add_argument("vm", help="its ID or name")
     confirm = actions.add_parser("confirm", help="resume HA and pruning after a restore of the control plane")
@@ -72,6 +76,8 @@ def _execute(config: Config, options: argparse.Namespace) -> Iterator[str]:
         yield from commands.list_backups(config)
     elif options.command == "check":
         yield from commands.check(config)
+    elif options.command == "repair":
+        yield from repair.repair(config, Zone.of_leader(config), options.delete)
     elif options.command == "confirm":
         yield from commands.confirm(config, options.dry_run)
     elif options.command == "position":

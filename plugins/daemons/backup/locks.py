@@ -14,9 +14,9 @@ from typing import TypeVar
 
 from ..journal import log
 from .restic import Repository
-from .system import BULK_S, BackupError, run
+from .system import BackupError, run
 
-RETRY_S = 10.0
+RETRY_S, TIMEOUT_S = 10.0, 6 * 3600
 WAITING = "Waiting for the repository's lock. To end a prune, run on the leader: systemctl restart nebula-backup"
 
 Result = TypeVar("Result")
@@ -43,7 +43,7 @@ def is_in_use(repository: Repository) -> bool:
 
 def when_unlocked(repository: Repository, action: Callable[[], Result]) -> Result:
     """Repeat an action for as long as it fails because of another process's lock."""
-    deadline, reported = time.monotonic() + BULK_S, False
+    deadline, reported = time.monotonic() + TIMEOUT_S, False
     while True:
         try:
             return action()

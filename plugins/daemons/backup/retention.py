@@ -1,60 +1,178 @@
 # Copyright: Nebula HA contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Delete expired backups, and free their space."""
+"""Delete expired backups after every run, and free their space about once a week.
+
+Deleting only forgets snapshots. A prune reads all snapshots, locks the repository and may rewrite data.
+"""
 
 from __future__ import annotations
 
 import time
-from collections.abc import Iterable
+from collections.abc import Callable, Collection, Iterable, Sequence
 
 from ...module_utils._api.client import CallError, Errno
-from . import catalog, datastore, vm_plan
+from ...module_utils._backup.schedule import DAY_S
+from ..journal import log
+from . import catalog, datastore, images, locks, upkeep, vm_plan
 from .config import Config
 from .model import Image
-from .restic import VMS, Repository
+from .restic import CONTROL_PLANE, VMS, Repository, Snapshot
 from .state import RESTORED_ATTRIBUTE
-from .system import BULK_S, BackupError, run
+from .system import BackupError, run
+from .transfer import transfer
+from .upkeep import PRUNING_ATTRIBUTE, Pruning
 from .zone import Zone
+
+
+def unlock_repositories(config: Config, backups: Iterable[Image]) -> None:
+    """Remove the locks that a dead leader has left in the jobs' repositories that hold these backups."""
+    for job in {image.job for image in backups} - {-1}:
+        Repository.of(config, f"{VMS}/job_{job}").unlock()
 
 
 def clean_up(
     config: Config, zone: Zone, repository: Repository, repository_id: str, make_room: bool = False
 ) -> list[str]:
-    """Delete what has expired, while no VM is being backed up. Return an error for each backup that stays."""
+    """Delete what has expired, while no VM is being backed up. Return an error for each backup that stays.
+
+    `make_room` prunes at once, for a repository that may be full.
+    """
     if zone.attributes().get(RESTORED_ATTRIBUTE):
         return []
-    kept = catalog.list_kept(repository.snapshots(), config.keep_days, time.time())
-    errors = _expire_vms(config, zone, repository_id, [backup.time for backup in kept])
-    if not make_room:
-        run(repository.command("check"), timeout=BULK_S)
-    repository.forget(catalog.find_expired(repository.snapshots(), config.keep_days, time.time()))
-    return errors
+    return _CleanUp(config, zone, repository_id, make_room).execute(repository)
 
 
-def unlock_repositories(config: Config, images: Iterable[Image]) -> list[Repository]:
-    """Return the jobs' repositories that hold these backups, without the locks that a dead leader has left."""
-    repositories = [Repository.of(config, f"{VMS}/job_{job}") for job in {image.job for image in images} - {-1}]
-    for repository in repositories:
-        repository.unlock()
-    return repositories
+def forget(repository: Repository, snapshots: Collection[str]) -> None:
+    """Delete snapshots, and leave their data to the next prune."""
+    if snapshots:
+        run(repository.command("forget", *sorted(snapshots)))
 
 
-def _expire_vms(config: Config, zone: Zone, repository_id: str, control_planes: Iterable[float]) -> list[str]:
-    """Delete the expired backups that no control plane of these times needs. Return an error for each that stays."""
-    own, now, errors = datastore.find(zone, repository_id), time.time(), []
-    known = zone.images()
-    images = [image for image in known if image.datastore == own]
-    repositories = unlock_repositories(config, images)
-    ended = {vm: zone.vm(vm).ended for vm in {image.vm for image in images} - {vm.id for vm in zone.vms()}}
-    needed = vm_plan.find_needed(images, ended, control_planes)
-    for image in (one for one in vm_plan.find_expired(images, ended, config.keep_days, now) if one.id not in needed):
+def prune(repository: Repository, bandwidth_kib: int, urgent: bool) -> bool:
+    """Free unused space with a bounded amount of repacking. Return whether what remains is tolerable."""
+    percent = upkeep.URGENT_UNUSED_PERCENT if urgent else upkeep.UNUSED_PERCENT
+    # The cache would hold the file lists of all snapshots on the root file system: gigabytes for 10 TB.
+    options = ["--quiet=false", "--no-cache", f"--max-unused={percent}%", f"--limit-download={bandwidth_kib}"]
+    for size in upkeep.list_repack_sizes(upkeep.budget(bandwidth_kib), urgent):
+        output = transfer(repository.command("prune", *options, f"--max-repack-size={size}"))
+        if not upkeep.exceeds(output.decode(errors="replace"), percent):
+            return True
+    return False
+
+
+def _lacks_images(known: Iterable[Image], snapshots: Sequence[Snapshot]) -> bool:
+    """Return whether an image is yet to be saved for the first time."""
+    saved = {snapshot.value(images.IMAGE) for snapshot in snapshots}
+    wanted = (image for image in known if image.wanted and images.has_data(image) and not image.persistent)
+    return any(images.key_of(image) not in saved for image in wanted)
+
+
+class _CleanUp:
+    """One pass over all repositories. A failure in one does not stop the others."""
+
+    def __init__(self, config: Config, zone: Zone, repository_id: str, make_room: bool) -> None:
+        self._config = config
+        self._zone = zone
+        self._id = repository_id
+        self._make_room = make_room
+        self._now = int(time.time())
+        self._keep_s = int(config.keep_days * DAY_S)
+        attributes = zone.attributes()
+        self._stored = attributes.get(PRUNING_ATTRIBUTE, "")
+        self._records = upkeep.parse(self._stored, repository_id, Pruning)
+        checks = upkeep.parse(attributes.get(upkeep.VERIFICATION_ATTRIBUTE, ""), repository_id, upkeep.Check)
+        self._damaged = {name for name, check in checks.items() if check.damaged}
+        self._errors: list[str] = []
+
+    def execute(self, repository: Repository) -> list[str]:
+        """Clean up, and return the errors."""
+        days, snapshots = self._config.keep_days, repository.snapshots()
+        own, known, vms = datastore.find(self._zone, self._id), self._zone.images(), self._zone.vms()
+        backups = [image for image in known if image.datastore == own and image.points]
+        ended = {vm: self._zone.vm(vm).ended for vm in {image.vm for image in backups} - {vm.id for vm in vms}}
+        needed = vm_plan.find_needed(
+            backups, ended, [one.time for one in catalog.list_kept(snapshots, days, self._now)]
+        )
+        expired = [image for image in vm_plan.find_expired(backups, ended, days, self._now) if image.id not in needed]
+        uploading = upkeep.awaits_first_upload(vms, backups)
+        in_use = {CONTROL_PLANE, *map(upkeep.directory_of, backups)}
+        for name in in_use - self._records.keys():
+            self._records[name] = Pruning(self._now + upkeep.WEEKLY_S, self._keep_s)
+        self._store()
+
+        def find_orphans(found: Sequence[Snapshot]) -> set[str]:
+            return vm_plan.find_orphans(found, known, days, self._now)
+
+        for name in sorted(self._records.keys() - {CONTROL_PLANE}):
+            own_expired = [image for image in expired if upkeep.directory_of(image) == name]
+            pruned = self._clean(name, own_expired, find_orphans, uploading)
+            # A repository without backups is remembered until its space is free.
+            if name not in in_use and (pruned or self._now > self._records[name].due + upkeep.POSTPONE_S):
+                del self._records[name]
+        uploading = _lacks_images(known, snapshots)
+        self._clean(CONTROL_PLANE, [], lambda found: catalog.find_expired(found, days, self._now), uploading)
+        self._store()
+        return self._errors
+
+    def _clean(
+        self, name: str, expired: Iterable[Image], select: Callable[[Sequence[Snapshot]], set[str]], uploading: bool
+    ) -> bool:
+        """Delete a repository's expired backups and the selected snapshots. Return whether it was also pruned."""
+        repository, record = Repository.of(self._config, name), self._records[name]
+        # An operator who lowers the retention needs the space now.
+        lowered = self._keep_s < record.keep_s
+        # The older backups of a damaged repository may be the only intact ones.
+        if name in self._damaged and not lowered:
+            return False
         try:
-            zone.delete_image(image)
+            for image in expired:
+                self._delete(repository, image)
+            _require_idle(repository)
+            forget(repository, select(repository.snapshots()))
+            if lowered or upkeep.is_prune_due(record, self._now, uploading=uploading, make_room=self._make_room):
+                return self._prune(name, repository, urgent=lowered or self._make_room)
+            self._records[name] = Pruning(record.due, self._keep_s)
+        except BackupError as error:
+            if locks.is_locked(error) and not lowered and self._now < record.due + upkeep.POSTPONE_S:
+                log(f"The clean-up of {name} is left to the next run: {error}")
+            else:
+                self._errors.append(f"Expired backups stay in {name}: {error}")
+        return False
+
+    def _delete(self, repository: Repository, image: Image) -> None:
+        # The driver would wait five minutes for a restore's lock, and then leave the image in the state ERROR.
+        _require_idle(repository)
+        try:
+            self._zone.delete_image(image)
         except (BackupError, CallError) as error:
             # An owner may lock a backup in order to keep it.
             if not isinstance(error, CallError) or error.failure.errno != Errno.LOCKED:
-                errors.append(f"An expired backup stays: {error}")
-    for repository in repositories:
-        repository.forget(vm_plan.find_orphans(repository.snapshots(), known, config.keep_days, now))
-    return errors
+                self._errors.append(f"An expired backup stays: {error}")
+
+    def _prune(self, name: str, repository: Repository, urgent: bool) -> bool:
+        before = self._records[name]
+        # Stored first, so that a prune which an operator has ended for a restore does not start again at once.
+        self._records[name] = Pruning(self._now + upkeep.DAILY_S, self._keep_s)
+        self._store()
+        log(f"Pruning {name}")
+        try:
+            complete = prune(repository, self._config.bandwidth_kib, urgent)
+        except BackupError as error:
+            self._records[name] = (
+                before if locks.is_locked(error) else Pruning(self._now + upkeep.DAILY_S, before.keep_s)
+            )
+            raise
+        if complete:
+            self._records[name] = Pruning(self._now + upkeep.WEEKLY_S, self._keep_s)
+        return complete
+
+    def _store(self) -> None:
+        if (text := upkeep.serialize(self._records, self._id)) != self._stored:
+            self._zone.set_attributes({PRUNING_ATTRIBUTE: text})
+            self._stored = text
+
+
+def _require_idle(repository: Repository) -> None:
+    if locks.is_in_use(repository):
+        raise BackupError("the repository is already locked, as by a restore")

@@ -1,0 +1,129 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""When each repository is pruned and verified, and how much at a time. The records are stored in the zone. No I/O."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Mapping
+from dataclasses import astuple, dataclass, fields
+from typing import TypeVar
+from urllib.parse import parse_qsl, urlencode
+
+from ...module_utils._backup.schedule import DAY_S
+from .model import Image, Vm
+from .restic import VMS
+from .vm_plan import Support, find_obstacle
+
+# Two zone attributes, because pruning and verification run in different threads.
+PRUNING_ATTRIBUTE, VERIFICATION_ATTRIBUTE = "NEBULA_HA_BACKUP_PRUNING", "NEBULA_HA_BACKUP_VERIFICATION"
+MIB, HOUR_S = 2**20, 3600
+# A day and a week, less the hours by which the end of a run varies.
+DAILY_S, WEEKLY_S = DAY_S - 4 * HOUR_S, 7 * DAY_S - 4 * HOUR_S
+# A prune waits this long for an interrupted first upload, or for a lock without reporting it.
+POSTPONE_S = 21 * DAY_S
+# The unused part of a repository that is left alone, normally and when the operator needs space.
+UNUSED_PERCENT, URGENT_UNUSED_PERCENT = 20, 5
+# What one prune repacks or one check reads at most: 46 minutes at 100 Mbit/s.
+BUDGET = 32 * 2**30
+# restic's usual size of a pack file, and the most subsets that `restic check` accepts.
+PACK, MAX_PARTS = 16 * MIB, 256
+# A repository is read within this many days if the budget allows, and in parts of at least SMALL bytes.
+CYCLE, SMALL = 32, 2**30
+
+
+@dataclass(frozen=True)
+class Pruning:
+    """When a repository's next prune is due, and the retention in seconds at its last one."""
+
+    due: int
+    keep_s: int
+
+
+@dataclass(frozen=True)
+class Check:
+    """The verification of a repository. `passed` begins as the time at which the repository was first seen."""
+
+    due: int
+    passed: int
+    # The number of checks that have passed, which selects the next part.
+    count: int = 0
+    # When damage was first found, or 0.
+    damaged: int = 0
+
+
+Record = TypeVar("Record", Pruning, Check)
+
+
+def read_repository_id(attributes: Mapping[str, str]) -> str:
+    """Return the ID of the control plane's repository at the last clean-up, or an empty string."""
+    return dict(parse_qsl(attributes.get(PRUNING_ATTRIBUTE, ""))).get("id", "")
+
+
+def parse(text: str, repository_id: str, kind: type[Record]) -> dict[str, Record]:
+    """Return an attribute's records by directory. Those of an earlier repository and invalid ones are dropped."""
+    given = dict(parse_qsl(text))
+    if given.pop("id", None) != repository_id:
+        return {}
+    valid = re.compile("-".join([r"\d{1,12}"] * len(fields(kind))))
+    return {name: kind(*map(int, value.split("-"))) for name, value in given.items() if valid.fullmatch(value)}
+
+
+def serialize(records: Mapping[str, Record], repository_id: str) -> str:
+    """Format a zone attribute."""
+    values = {name: "-".join(map(str, astuple(record))) for name, record in sorted(records.items())}
+    return urlencode({"id": repository_id, **values})
+
+
+def read_checks(attributes: Mapping[str, str]) -> dict[str, Check]:
+    """Return the verification records of the repositories that are in use."""
+    repository_id = read_repository_id(attributes)
+    known = parse(attributes.get(PRUNING_ATTRIBUTE, ""), repository_id, Pruning)
+    checks = parse(attributes.get(VERIFICATION_ATTRIBUTE, ""), repository_id, Check)
+    return {name: check for name, check in checks.items() if name in known}
+
+
+def directory_of(image: Image) -> str:
+    """Return the repository in which OpenNebula's driver stores a backup."""
+    return f"{VMS}/job_{image.job}" if image.job >= 0 else f"{VMS}/{image.vm}"
+
+
+def awaits_first_upload(vms: Iterable[Vm], images: Iterable[Image]) -> bool:
+    """Return whether the repositories may hold a part of a VM's first backup, which no snapshot refers to yet."""
+    saved, support = (
+        {image.vm for image in images if image.is_usable_backup},
+        Support(volatile=False, ceph_on_files=True),
+    )
+    return any(vm.wanted and vm.id not in saved and not find_obstacle(vm, support) for vm in vms)
+
+
+def budget(bandwidth_kib: int) -> int:
+    """Return the bytes that one prune repacks or one check reads: about an hour's worth."""
+    return min(bandwidth_kib * 1024 * HOUR_S or BUDGET, BUDGET)
+
+
+def is_prune_due(record: Pruning, now: float, *, uploading: bool, make_room: bool) -> bool:
+    """Decide whether to prune. A date that is too far ahead comes from a wrong clock."""
+    if uploading:
+        return now >= record.due + POSTPONE_S
+    return make_room or not now < record.due <= now + WEEKLY_S
+
+
+def list_repack_sizes(limit: int, urgent: bool) -> list[int]:
+    """Return the most that each pass of a prune repacks. In a full repository, each pass makes room for the next."""
+    return [0, limit // 512, limit // 64, limit // 8, limit] if urgent else [limit]
+
+
+def exceeds(output: str, percent: int) -> bool:
+    """Return whether `restic prune` reports that it has left more unused data than is tolerated."""
+    found = re.search(r"unused size after prune: .*\((\d+)\.\d+% of remaining size\)", output)
+    return found is not None and int(found[1]) > percent
+
+
+def select_part(count: int, packs: int, limit: int) -> str:
+    """Return the value of --read-data-subset for a repository's next check."""
+    size, parts = packs * PACK, 1
+    while parts < MAX_PARTS and size / parts > min(max(size / CYCLE, SMALL), limit):
+        parts *= 2
+    return f"{count % parts + 1}/{parts}"

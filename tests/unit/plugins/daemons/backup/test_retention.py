@@ -1,0 +1,170 @@
+"""Expiry, pruning and verification, with the real restic and a zone in memory."""
+
+import os
+import shutil
+import subprocess
+import time
+import xml.etree.ElementTree as ET
+from dataclasses import replace
+
+import pytest
+from ansible_collections.nebula.ha.plugins.daemons.backup import locks, repair, retention, upkeep, verification
+from ansible_collections.nebula.ha.plugins.daemons.backup.config import Config
+from ansible_collections.nebula.ha.plugins.daemons.backup.model import READY, Disk, Image, Point, Vm
+from ansible_collections.nebula.ha.plugins.daemons.backup.restic import CONTROL_PLANE, Repository
+from ansible_collections.nebula.ha.plugins.daemons.backup.system import BackupError, run
+from ansible_collections.nebula.ha.plugins.daemons.backup.upkeep import Check, Pruning
+from ansible_collections.nebula.ha.plugins.daemons.backup.zone import wait_for
+
+from . import empty_repository
+from .samples import DAY
+
+CONFIG, JOB, ID = Config("one1", {}), "vms/job_1", "abcd1234"
+pytestmark = pytest.mark.skipif(not shutil.which("restic"), reason="needs restic")
+
+
+class Site:
+    """A zone with VM 1, and its repositories in a directory."""
+
+    def __init__(self, root):
+        self.root, self.stored, self.backups = root, {}, []
+        self.guests = [Vm(1, "web", 3, 3, disks=(Disk(1, True, False),), node="node1")]
+        for name in (CONTROL_PLANE, JOB):
+            empty_repository.create(root / name, "test")
+
+    def open(self, _config=CONFIG, directory=CONTROL_PLANE):
+        environment = {"RESTIC_PASSWORD": "test", "RESTIC_CACHE_DIR": str(self.root / "cache")}
+        return Repository(str(self.root / directory), environment, as_oneadmin=False)
+
+    @property
+    def job(self):
+        return self.open(directory=JOB)
+
+    def attributes(self):
+        return dict(self.stored)
+
+    def set_attributes(self, attributes):
+        self.stored.update(attributes)
+
+    def datastores(self):
+        return {100: ET.fromstring(f"<DATASTORE><NAME>backup-{ID}</NAME></DATASTORE>")}
+
+    def images(self):
+        return list(self.backups)
+
+    def vms(self):
+        return self.guests
+
+    def vm(self, vm):
+        return self.guests[0]
+
+    def delete_image(self, image):
+        retention.forget(self.job, [image.source])
+        self.backups.remove(image)
+
+    def back_up(self, days_ago, data=None):
+        """Back up VM 1, and return the largest new pack file."""
+        before, at = self.packs(), int(time.time()) - days_ago * DAY
+        (self.root / "disk").write_bytes(data or os.urandom(100_000))
+        output = run(self.job.command("backup", "--json", "--force", str(self.root / "disk"))).decode()
+        snapshot = output.partition('"snapshot_id":"')[2][:8]
+        self.backups.append(Image(at, "", READY, 100, snapshot, at, vm=1, points=(Point(at, -1, snapshot),), job=1))
+        return max(self.packs() - before, key=lambda path: path.stat().st_size)
+
+    def packs(self):
+        return set((self.root / JOB).glob("data/*/*"))
+
+    def clean_up(self, config=CONFIG, **options):
+        return retention.clean_up(config, self, self.open(), ID, **options)
+
+    def make_prune_due(self):
+        self.stored[upkeep.PRUNING_ATTRIBUTE] = upkeep.serialize({JOB: Pruning(int(time.time()), 14 * DAY)}, ID)
+
+    def verify(self):
+        verification.verify(CONFIG, self, JOB, upkeep.read_checks(self.stored).get(JOB, Check(0, 0)))
+        return upkeep.read_checks(self.stored)[JOB]
+
+
+@pytest.fixture
+def site(tmp_path, monkeypatch):
+    site = Site(tmp_path)
+    monkeypatch.setattr(Repository, "of", site.open)
+    return site
+
+
+def corrupt(pack):
+    data = pack.read_bytes()
+    pack.chmod(0o600)
+    pack.write_bytes(data[:100] + bytes([data[100] ^ 1]) + data[101:])
+    return data
+
+
+def test_expired_backup_is_deleted_at_once_and_its_data_with_the_weekly_prune(site):
+    old, new = site.back_up(20), site.back_up(1)
+    assert (site.clean_up(), len(site.backups), old.exists()) == ([], 1, True)
+    site.make_prune_due()
+    assert (site.clean_up(), old.exists(), new.exists()) == ([], False, True)
+    assert upkeep.parse(site.stored[upkeep.PRUNING_ATTRIBUTE], ID, Pruning)[JOB].due > time.time() + 6 * DAY
+
+
+def test_data_of_an_interrupted_first_upload_stays_until_the_retention_is_lowered(site):
+    partial = site.back_up(0)
+    site.delete_image(site.backups[0])
+    site.make_prune_due()
+    assert (site.clean_up(make_room=True), partial.exists()) == ([], True)
+    assert (site.clean_up(replace(CONFIG, keep_days=7)), partial.exists()) == ([], False)
+
+
+def test_nothing_is_deleted_while_a_reader_holds_a_lock(site):
+    old, _new = site.back_up(20), site.back_up(1)
+    site.make_prune_due()
+    command = site.job.command("dump", site.backups[0].source, str(site.root / "disk"))
+    # The file exceeds the pipe's buffer, so restic keeps its lock until the pipe is read.
+    environment = {"PATH": os.environ["PATH"], **command.environment}
+    with subprocess.Popen(command.arguments, env=environment, stdout=subprocess.PIPE) as reader:
+        wait_for(lambda: os.read(reader.stdout.fileno(), 1), "the dump", 60)
+        assert (site.clean_up(), len(site.backups), old.exists()) == ([], 2, True)
+        with pytest.raises(BackupError) as caught:
+            retention.prune(site.job, 0, urgent=False)
+        assert (locks.is_locked(caught.value), locks.is_unwritable(caught.value)) == (True, False)
+        reader.communicate()
+    assert reader.returncode == 0
+
+
+def test_flipped_bit_is_found_and_suspends_expiry_until_a_check_passes(site):
+    site.back_up(20)
+    pack = site.back_up(1)
+    site.make_prune_due()
+    intact = corrupt(pack)
+    assert site.verify().damaged
+    assert (site.clean_up(), len(site.backups)) == ([], 2)
+    pack.write_bytes(intact)
+    check = site.verify()
+    assert (check.damaged, check.count) == (0, 1)
+
+
+def test_unreachable_repository_is_neither_damaged_nor_verified(site):
+    site.make_prune_due()
+    shutil.rmtree(site.root / JOB)
+    check = site.verify()
+    assert (check.damaged, check.passed, check.count) == (0, 0, 0)
+
+
+@pytest.mark.skipif("ONE_RESTIC" not in os.environ, reason="needs the path of restic 0.18 in ONE_RESTIC")
+@pytest.mark.parametrize("still_exists", [True, False])
+@pytest.mark.parametrize("damage", [corrupt, os.unlink])
+def test_repair_completes_a_backup_whose_data_still_exists_and_deletes_the_others(
+    site, monkeypatch, still_exists, damage
+):
+    monkeypatch.setattr(repair, "RESTIC", os.environ["ONE_RESTIC"])
+    data = os.urandom(100_000)
+    damage(site.back_up(2, data))
+    site.make_prune_due()
+    assert site.verify().damaged
+    lines = []
+    with pytest.raises(BackupError, match="repair --delete"):
+        lines.extend(repair.repair(CONFIG, site, delete=False))
+    assert lines == [f"Incomplete: the backup {site.backups[0].id} of VM web (1)"]
+    site.back_up(1, data if still_exists else None)
+    assert list(repair.repair(CONFIG, site, delete=True))[-1] == f"{JOB} is repaired."
+    assert (len(site.backups), site.verify().damaged) == (2 if still_exists else 1, 0)
