@@ -17,12 +17,13 @@ from ...module_utils._api.client import CallError, CredentialsError
 from ...module_utils._backup.schedule import STATUS_FILE
 from ..journal import WARNING, log
 from ..json_file import write_json
-from . import status, vm_backups
+from . import report
 from .backup_run import Run
 from .config import Config
 from .interrupted import Recovery
 from .restore.disposal import Disposal
 from .state import REQUEST_ATTRIBUTE, STATE_ATTRIBUTE, State, find_due
+from .verification import Verification
 from .zone import LeadershipLostError, Zone, read_term
 
 POLL_S = 5.0
@@ -31,7 +32,7 @@ STATUS_S = 300.0
 
 
 class Service:
-    """Three loops, because a backup takes hours."""
+    """Separate loops, because a backup takes hours."""
 
     def __init__(self, config: Config) -> None:
         self._config = config
@@ -41,7 +42,7 @@ class Service:
 
     def run(self) -> NoReturn:
         """Run until the process is stopped, or a loop dies of an unexpected error. systemd then restarts it."""
-        steps = (self.back_up, self.recover, self.report)
+        steps = (self.back_up, self.recover, self.report, Verification(self._config).poll)
         threads = [threading.Thread(target=_repeat, args=(step,), daemon=True) for step in steps]
         for thread in threads:
             thread.start()
@@ -76,8 +77,7 @@ class Service:
         if attributes == self._reported[0] and 0 <= now - self._reported[1] < STATUS_S:
             os.utime(STATUS_FILE)
             return
-        support = vm_backups.read_support(zone.datastores())
-        summary = status.summarize(attributes, zone.vms(), zone.images(), support, self._config.schedule, now)
+        summary = report.collect(self._config, zone, attributes, now)
         write_json(Path(STATUS_FILE), summary)
         self._reported = attributes, now
 

@@ -5,17 +5,20 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+import re
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import asdict, dataclass
 from typing import Any
 
-from ...module_utils._backup.schedule import longest_interval
+from ...module_utils._backup.schedule import DAY_S, longest_interval
+from . import upkeep
 from .model import Image, Vm
 from .state import RESTORED_ATTRIBUTE, STATE_ATTRIBUTE, State
 from .vm_plan import Support, find_obstacle
 
 # A backup is overdue after this many of the schedule's longest intervals.
 INTERVALS = 2
+UNVERIFIED_S = 7 * DAY_S
 
 
 @dataclass(frozen=True)
@@ -46,6 +49,17 @@ class Pace:
         return 0 < self.available_s < self.needed_s
 
 
+def find_latest(images: Iterable[Image]) -> dict[int, Image]:
+    """Return each VM's latest usable backup."""
+    return {one.vm: one for one in sorted((one for one in images if one.is_usable_backup), key=lambda one: one.latest)}
+
+
+def _has_failed(vm: Vm, errors: str) -> bool:
+    """Return whether a run's errors concern a VM. Errors that name no VM concern all."""
+    named = re.findall(r" \((\d+)\) (?:failed|was not)", errors)
+    return str(vm.id) in named if named else bool(errors)
+
+
 def summarize(
     attributes: Mapping[str, str],
     vms: Iterable[Vm],
@@ -56,21 +70,26 @@ def summarize(
     *,
     progress: RunProgress | None = None,
     pace: Pace | None = None,
+    other_jobs: Collection[int] = (),
 ) -> dict[str, Any]:
-    """Return the age of the control plane's backup, the last errors, and the VMs without a recent backup."""
+    """Return the age of the control plane's backup, the last errors, and the VMs without a recent backup.
+
+    `other_jobs` has the backup jobs that are not the service's.
+    """
     state, limit = State.parse(attributes.get(STATE_ATTRIBUTE, "")), INTERVALS * longest_interval(schedule)
-    latest: dict[int, int] = {}
-    for image in images:
-        if image.is_usable_backup:
-            latest[image.vm] = max(image.latest, latest.get(image.vm, 0))
+    latest = {vm: image.latest for vm, image in find_latest(images).items()}
     wanted = [vm for vm in vms if vm.wanted and vm.disks and vm.node]
+    checks = upkeep.read_checks(attributes)
 
     def describe(vm: Vm) -> dict[str, Any]:
-        # A VM that is undeployed, stopped or suspended does not change.
-        resting = vm.id in latest and not vm.is_on_node
-        overdue = not resting and now - max(latest.get(vm.id, 0), vm.created, state.since or now) > limit
-        reason = find_obstacle(vm, support)
-        return {"id": vm.id, "name": vm.name, "saved": latest.get(vm.id), "overdue": overdue, "reason": reason}
+        saved, reason = latest.get(vm.id), find_obstacle(vm, support)
+        # A VM that is undeployed, stopped or suspended does not change, so its backup does not age.
+        until = vm.stopped if saved and not vm.is_on_node else now
+        overdue = until - max(saved or 0, vm.created, state.since or now) > limit
+        # The first round may take many intervals, and a VM that was just started has not had its turn.
+        queued = (saved is None and progress is not None) or now - vm.since < limit
+        waiting = vm.job in other_jobs or (queued and not reason and not _has_failed(vm, state.vms_error))
+        return {"id": vm.id, "name": vm.name, "saved": saved, "overdue": overdue, "reason": reason, "waiting": waiting}
 
     return {
         "at": now,
@@ -82,4 +101,9 @@ def summarize(
         "without": [entry for entry in map(describe, wanted) if entry["overdue"] or entry["saved"] is None],
         "run": asdict(progress) if progress else None,
         "too_slow": asdict(pace) if pace and pace.is_too_slow else None,
+        "verified": min((check.passed for check in checks.values() if check.count), default=None),
+        "damaged": sorted(name for name, check in checks.items() if check.damaged),
+        "unverified": sorted(
+            name for name, check in checks.items() if not check.damaged and now - check.passed > UNVERIFIED_S
+        ),
     }

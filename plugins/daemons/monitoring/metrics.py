@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import time
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from typing import Any
 
 from ...module_utils._health.problems import listed
 from ...module_utils._health.reports.grouping import group_problems
@@ -59,8 +60,27 @@ def format_metrics(name: str, snapshot: Snapshot, tracker: Tracker, since: float
             "The used part of the storage for VMs.",
             [({"storage": kind}, ratio) for kind, ratio in snapshot.storage.items()],
         ),
+        **_backups(health.get("backups") or {}),
     }
     return "".join(line for metric, family in families.items() for line in _format_family(f"nebula_{metric}", *family))
+
+
+def _backups(backups: Mapping[str, Any]) -> dict[str, tuple[str, Iterable[Sample]]]:
+    """Return the metrics of the backups. An unknown value has no sample."""
+    run = backups.get("run") or {}
+    without = len(backups["without"]) if backups else None
+    values = {
+        "saved_timestamp_seconds": ("When the control plane was last backed up.", backups.get("saved")),
+        "verified_timestamp_seconds": ("The oldest of the repositories' last checks.", backups.get("verified")),
+        "missing_vms": ("The VMs that have no backup, or an overdue one.", without),
+        "running": ("1 during a backup run.", bool(run) if backups else None),
+        "run_done_vms": ("The VMs that the current run has finished.", run.get("vms_done")),
+        "run_planned_vms": ("The VMs of the current run.", run.get("vms_total")),
+        "run_done_bytes": ("The data that the current run has saved.", run.get("bytes_done")),
+        "run_planned_bytes": ("The estimated data of the current run.", run.get("bytes_total")),
+        "run_remaining_seconds": ("The estimated time until the current run ends.", run.get("remaining_s")),
+    }
+    return {f"backup_{name}": (text, [] if value is None else [({}, value)]) for name, (text, value) in values.items()}
 
 
 def _format_family(metric: str, text: str, samples: Iterable[Sample]) -> Iterator[str]:

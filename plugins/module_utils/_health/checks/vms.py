@@ -140,7 +140,7 @@ def managers(view: View) -> Iterator[Problem]:
             continue
         if state != "active":
             message = f"The HA manager on {host.name} is {state}: no VM is restarted while {host.name} leads."
-            yield _advise_unless(acts, view.problem("ha_manager_down", host, "frontends", message))
+            yield advise_unless(acts, view.problem("ha_manager_down", host, "frontends", message))
         if host.name != view.leader or _get_status(view) is not None:
             continue
         why, outdated = host.failed("protection"), host.value("protection", "outdated", False)
@@ -148,7 +148,7 @@ def managers(view: View) -> Iterator[Problem]:
             cause = why or ("its HA manager is outdated" if outdated else "its health agent does not show it as leader")
             message = f"{host.name} cannot report whether VMs run and are protected: {cause.rstrip('.')}."
             problem = view.problem("ha_status_unknown", host, "frontends", message, int(outdated))
-            yield _advise_unless(acts and bool(why), problem)
+            yield advise_unless(acts and bool(why), problem)
 
 
 def nodes(view: View) -> Iterator[Problem]:
@@ -159,7 +159,7 @@ def nodes(view: View) -> Iterator[Problem]:
         if host is not None and code is not None:
             # A watchdog without an error is usually about to be armed.
             serious = {"agent": status["mode"] == "act", "watchdog": bool(item["error"])}.get(item["kind"], True)
-            yield _advise_unless(serious, view.problem(code, host, "nodes", end_sentence(item["message"])))
+            yield advise_unless(serious, view.problem(code, host, "nodes", end_sentence(item["message"])))
 
 
 def guests(view: View) -> Iterator[Problem]:
@@ -173,7 +173,7 @@ def guests(view: View) -> Iterator[Problem]:
         if vm.state != PROTECTED:
             code = "vm_down" if vm.state == DOWN else "vm_unprotected"
             problem = view.problem(code, None, "nodes", f"VM {vm} {vm.predicate}", remedy=vm.remedy)
-            yield _advise_unless(vm.managed, replace(problem, vm=str(vm)))
+            yield advise_unless(vm.managed, replace(problem, vm=str(vm)))
     for conflict in status["conflicts"]:
         yield view.problem("vm_group_conflict", None, "nodes", f"{conflict['message']}.")
 
@@ -214,7 +214,8 @@ def _list_vms(view: View, status: Mapping[str, Any]) -> list[VmStatus]:
     return discount_bmcs(vms, failed)
 
 
-def _advise_unless(serious: bool, problem: Problem) -> Problem:
+def advise_unless(serious: bool, problem: Problem) -> Problem:
+    """Return a problem as it is, or as advice."""
     return problem if serious else replace(problem, kind=replace(problem.kind, severity=ADVICE))
 
 
