@@ -3,12 +3,8 @@
 from __future__ import annotations
 
 import xml.etree.ElementTree as ET
-from collections.abc import Iterator
 from pathlib import Path
 
-import pytest
-
-from lab.hosts.plan import NODE
 from tests.support.backup.steps import ask, real
 from tests.support.guests import qemu
 from tests.support.guests.client import Client
@@ -33,20 +29,6 @@ ps -o pid=,comm= --ppid $(systemctl show --value --property=MainPID nebula-cephf
 
 def list_images(site: Site, guest: Guest) -> list[str]:
     return sorted(name for name in site.shell("one1", "rbd ls one").split() if f"one-sys-{guest.number}-" in name)
-
-
-@pytest.fixture
-def followers(site: Site) -> Iterator[list[str]]:
-    """The nodes that do not lead. Afterwards the logs are printed for pytest's report, and the VM is terminated."""
-    leader = site.leader().name
-    yield [host.name for host in site.lab.of(NODE) if host.name != leader]
-    for host in site.lab.of(NODE):
-        print(site.shell(host.name, "journalctl --no-pager --lines=25 -u nebula-vm-failover -u nebula-cephfs"))
-    if guest := site.guests().get(NAME):
-        print(guest, site.read_log(guest))
-        site.call("one.vm.action", "terminate-hard", guest.number)
-        assert wait_for(lambda: NAME not in site.guests(), bool, 120), site.guests()[NAME]
-        assert list_images(site, guest) == []
 
 
 def count_working_files(site: Site, guest: Guest) -> int:

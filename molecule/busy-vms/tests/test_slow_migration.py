@@ -3,12 +3,10 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 
-from lab.hosts.plan import NODE
 from plugins.module_utils._migration.progress import Job, parse_job
 from tests.support.backup.steps import real
 from tests.support.drift.play import run
@@ -20,20 +18,6 @@ from tests.support.zone.api import wait_for
 NAME = "slow"
 VIRSH = "virsh --connect qemu:///system"
 OWN_STEPS = 'FEATURES=[ACPI=YES,MIGRATE_AUTO_CONVERGE="30,10"]'
-
-
-@pytest.fixture
-def followers(site: Site) -> Iterator[list[str]]:
-    """The nodes that do not lead. Afterwards the logs are printed for pytest's report, and the VM is terminated."""
-    leader = site.leader().name
-    yield [host.name for host in site.lab.of(NODE) if host.name != leader]
-    print(site.shell(leader, "journalctl --no-pager --lines=25 -u nebula-vm-failover"))
-    if guest := site.guests().get(NAME):
-        print(guest, site.read_log(guest))
-        for process in qemu.processes(site, guest):
-            site.shell(process.node, f"{VIRSH} migrate-setspeed one-{guest.number} 10000")
-        site.call("one.vm.action", "terminate-hard", site.running(NAME).number)
-        assert wait_for(lambda: NAME not in site.guests(), bool, 120), site.guests()[NAME]
 
 
 def start_throttled(site: Site, node: str, template: str = "") -> Guest:

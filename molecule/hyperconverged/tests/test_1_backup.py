@@ -9,13 +9,11 @@ from pathlib import Path
 import pytest
 
 from tests.support.backup.sftp_server import BackupServer
-from tests.support.backup.steps import back_up, edited_config, restore
+from tests.support.backup.steps import SETTINGS, back_up, edited_config, restore
 from tests.support.drift.play import run
 from tests.support.guests.cloud import Site
 from tests.support.guests.hyperconverged import health, spread
 from tests.support.zone.api import wait_for
-
-SETTINGS = "molecule/hyperconverged/backup.yml"
 
 
 def fail_to_back_up(inventory: Path) -> str:

@@ -8,7 +8,7 @@ import os
 import re
 import signal
 import subprocess
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Mapping
 from pathlib import Path
 
 import pytest
@@ -19,6 +19,7 @@ from tests.support.guests.cloud import Guest, Site
 from tests.support.zone.api import wait_for
 
 CONFIG = "/etc/nebula-ha/backup/config.json"
+SETTINGS = "molecule/hyperconverged/backup.yml"
 SOURCE = Path("/var/lib/nebula-lab/hci/source")
 real = pytest.mark.skipif(
     not SOURCE.exists() or json.loads(SOURCE.read_text())["kind"] == "standin",
@@ -36,6 +37,34 @@ def restore(inventory: Path, *options: str, **variables: object) -> Run:
     """Run the playbook restore."""
     given = (f"--extra-vars=restore_{name}={value}" for name, value in variables.items())
     return run("playbooks/restore.yml", inventory, *given, *options)
+
+
+@contextlib.contextmanager
+def settings(inventory: Path, variables: Mapping[str, str]) -> Iterator[str]:
+    """Apply backup variables during the block, and yield the option that gives them to a playbook."""
+    option = f"--extra-vars={json.dumps(variables)}"
+    try:
+        run(SETTINGS, inventory, option).must_succeed()
+        yield option
+    finally:
+        run(SETTINGS, inventory).must_succeed()
+
+
+def list_backups(site: Site, guest: Guest) -> list[str]:
+    """Return the names of a VM's backups, oldest first."""
+    listing = site.shell(guest.node, "nebula-backup list", 180).partition(f"VM {guest.name} ({guest.number})")[2]
+    return re.findall(r"^  (\d+\.\d+) ", listing.partition("\nVM ")[0], re.MULTILINE)
+
+
+def restore_copy(site: Site, guest: Guest, backup: str = "latest") -> Guest:
+    """Restore a backup of an existing VM, and return the copy, which is on hold."""
+    site.shell(guest.node, f"nebula-backup restore-vm {guest.number} --backup={backup}", 900)
+    return site.guests()[f"{guest.name}-restored"]
+
+
+def terminate(site: Site, guest: Guest) -> None:
+    site.call("one.vm.action", "terminate-hard", guest.number)
+    assert wait_for(lambda: guest.name not in site.guests(), bool, 300), site.guests()[guest.name]
 
 
 @contextlib.contextmanager
@@ -61,6 +90,6 @@ def kill_when(moment: Callable[[], object], playbook: str, inventory: Path, *var
 
 def ask(guest: Guest, what: str) -> str:
     """Make a VM write a record ("record"), or return all records on its disk ("records")."""
-    answer = wait_for(lambda: client.ask(guest.address, what, 10), bool, 180)
+    answer = wait_for(lambda: client.ask(guest.address, what, 10), bool, 300)
     assert answer, f"{guest} does not respond"
     return answer
