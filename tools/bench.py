@@ -7,6 +7,7 @@
     python tools/bench.py ceph            the same with disks in Ceph, and without BMCs
     python tools/bench.py hyperconverged  each of three hosts that run everything loses power, then its link
     python tools/bench.py watchdog        a node without a BMC is partitioned, and its watchdog fences it
+    python tools/bench.py backup          VM backups beside plain rbd export and restic; needs ONE_SOURCE
     python tools/bench.py scale           the HA manager with 50 nodes and 2,000 VMs; needs no lab
     python tools/bench.py failover        a simulated node with 30 VMs and a dead BMC fails and returns; needs no lab
     python tools/bench.py suite           make test, compared with the commit LONG_SUITE
@@ -47,6 +48,7 @@ STEPS = {
     "ceph": "external-ceph",
     "kernel": "own-kernel-soak",
     "hyperconverged": "hyperconverged-checks-soak",
+    "backup": "large-backups",
 }
 # The timing profile that molecule deploys comes first, because each further profile costs a run of site.yml.
 PROFILES = "default:10,fast:10,upstream:3"
@@ -55,6 +57,10 @@ OUTPUT = ROOT / "tests" / "output"
 LONG_SUITE = "7bb42d9"
 # The target for the median time from a power loss until QEMU runs elsewhere, with disks in Ceph.
 CEPH_FAILOVER_S = 15.0
+# The targets for a backup: its time against plain restic's, its upload against the changed data, and its memory on a
+# huge disk against that for the same data on a small one.
+BACKUP_TIME_RATIO, BACKUP_EXTRA_S, BACKUP_UPLOAD_RATIO, BACKUP_MEMORY_RATIO = 1.5, 20.0, 3.0, 1.25
+MIB = 2**20
 
 
 def timed(command: list[str], cwd: Path, environment: dict[str, str]) -> float:
@@ -212,6 +218,39 @@ def hyperconverged() -> bool:
     return passed
 
 
+def compare_backup(record: Mapping[str, Any], records: Sequence[Mapping[str, Any]]) -> tuple[str, bool]:
+    """Return a backup's ratio to its reference, and whether that meets the target."""
+    if record["step"] in ("contiguous", "scattered"):
+        ratio = record["uploaded"] / record["written"]
+        return f"{ratio:.1f} x the changed data", ratio <= BACKUP_UPLOAD_RATIO
+    same = {one["step"]: one for one in records if (one["mode"], one["data"]) == (record["mode"], record["data"])}
+    if record["step"] == "first":
+        seconds, plain = record["seconds"], same["plain"]["seconds"]
+        return f"{seconds / plain:.1f} x the plain time", seconds <= BACKUP_TIME_RATIO * plain + BACKUP_EXTRA_S
+    if record["step"] == "thin" and "first" in same:
+        ratio = record["memory"] / same["first"]["memory"]
+        return f"{ratio:.1f} x the small disk's memory", ratio <= BACKUP_MEMORY_RATIO
+    return "", True
+
+
+def report_backups(records: Sequence[Mapping[str, Any]]) -> bool:
+    """Print the costs of backups. Return whether all targets were met."""
+    rows = [["MODE", "DATA MIB", "BACKUP", "RUN S", "OF THAT THE VM S", "UPLOAD MIB", "MEMORY MIB", "RATIO", "TARGET"]]
+    for record in records:
+        ratio, is_met = compare_backup(record, records)
+        numbers = record["seconds"], record["vm_seconds"], record["uploaded"] / MIB, record["memory"] / MIB
+        subject = record["mode"], f"{record['data'] / MIB:.0f}", record["step"]
+        rows.append([*subject, *(f"{one:.1f}" for one in numbers), ratio, ratio and ("met" if is_met else "missed")])
+    print("\nA VM is backed up by SFTP\n" + "\n".join(aligned(rows)), flush=True)
+    return all(row[-1] != "missed" for row in rows)
+
+
+def backup() -> bool:
+    """Measure VM backups. Return whether all tests passed and all targets were met."""
+    passed, records = trials("backup", {"PYTEST_ADDOPTS": "-k test_4_cost"})
+    return report_backups(records) and passed
+
+
 def simulate(module: str) -> int:
     """Measure the HA manager in a network namespace, where it may ping and can reach nothing but its mocks."""
     script = 'ip link set lo up && echo 0 0 >/proc/sys/net/ipv4/ping_group_range && exec "$0" -m "$1"'
@@ -281,6 +320,8 @@ def main(arguments: Sequence[str]) -> int:
         return 0 if guests(arguments[0]) else 1
     if list(arguments) == ["hyperconverged"]:
         return 0 if hyperconverged() else 1
+    if list(arguments) == ["backup"]:
+        return 0 if backup() else 1
     if list(arguments) == ["watchdog"]:
         return 0 if guests("kernel") else 1
     if list(arguments[:1]) == ["site"]:

@@ -7,6 +7,7 @@ import hashlib
 import re
 import shutil
 import tempfile
+from collections.abc import Iterable
 from pathlib import Path
 
 from lab.hosts.plan import CACHE
@@ -32,7 +33,7 @@ def built() -> Path:
             part = folder.with_suffix(".part")
             part.mkdir(parents=True)
             with tempfile.TemporaryDirectory() as scratch:
-                build(Path(scratch), part)
+                build(Path(scratch), part, MODULES, {})
             part.rename(folder)
     return folder
 
@@ -47,15 +48,15 @@ def unpack(package: str, scratch: Path) -> Path:
     return folder
 
 
-def build(scratch: Path, folder: Path) -> None:
+def build(scratch: Path, folder: Path, wanted_modules: Iterable[str], extra_files: dict[str, bytes]) -> None:
     depends = run(["apt-cache", "depends", "--important", KERNEL])
     kernel = unpack(depends.partition("Depends: ")[2].split()[0], scratch)
     (image,) = kernel.glob("boot/vmlinuz-*")
     shutil.copy(image, folder / "kernel")
     (modules,) = kernel.glob("lib/modules/*")
-    files = {name: (HERE / name).read_bytes() for name in PROGRAMS}
+    files = {name: (HERE / name).read_bytes() for name in PROGRAMS} | extra_files
     files["bin/busybox"] = next(unpack(BUSYBOX, scratch).glob("**/bin/busybox")).read_bytes()
-    order = order_modules(modules)
+    order = order_modules(modules, wanted_modules)
     files["modules/order"] = "".join(f"{path.stem}\n" for path in order).encode()
     files |= {f"modules/{path.name}": path.read_bytes() for path in order}
     (folder / "initrd").write_bytes(gzip.compress(archive(files), 6))
@@ -63,7 +64,7 @@ def build(scratch: Path, folder: Path) -> None:
         disk.truncate(DISK_MIB << 20)
 
 
-def order_modules(modules: Path) -> list[Path]:
+def order_modules(modules: Path, wanted: Iterable[str]) -> list[Path]:
     """Return the files of the wanted kernel modules, each after its dependencies."""
     found = {path.stem.replace("-", "_"): path for path in modules.glob("kernel/**/*.ko")}
     order: list[str] = []
@@ -75,7 +76,7 @@ def order_modules(modules: Path) -> list[Path]:
                 add(other)
         order.append(name)
 
-    for name in MODULES:
+    for name in wanted:
         add(name)
     return [found[name] for name in order]
 

@@ -1,0 +1,48 @@
+"""Build a variant of the guest with Debian's QEMU guest agent, which mounts ext4 on its second disk."""
+
+from __future__ import annotations
+
+import gzip
+import hashlib
+import re
+import shutil
+import tempfile
+from pathlib import Path
+
+from lab.guest import image
+from lab.hosts.plan import CACHE
+from lab.hosts.run import locked, run
+
+INIT = "agent-init"
+# The contents of the file that INIT leaves in the page cache.
+UNSYNCED = b"written without sync"
+MODULES = (*image.MODULES, "virtio_console")
+
+
+def built() -> Path:
+    """Return the cached directory with the files kernel and initrd, building it if necessary."""
+    recipe = b"".join((image.HERE / name).read_bytes() for name in (*image.PROGRAMS, INIT, "image.py", "agent.py"))
+    directory = CACHE / f"agent-{hashlib.sha256(recipe).hexdigest()[:12]}"
+    with locked(CACHE / ".agent.lock"):
+        if not directory.exists():
+            for old in CACHE.glob("agent-*"):
+                shutil.rmtree(old)
+            part = directory.with_suffix(".part")
+            part.mkdir(parents=True)
+            with tempfile.TemporaryDirectory() as scratch:
+                image.build(Path(scratch), part, MODULES, collect_files(Path(scratch)))
+            part.rename(directory)
+    return directory
+
+
+def collect_files(scratch: Path) -> dict[str, bytes]:
+    """Return the additional files. The lab server has the agent's libraries, because QEMU needs the same ones."""
+    agent = image.unpack("qemu-guest-agent", scratch) / "usr/sbin/qemu-ga"
+    libraries = re.findall(r"/(\S+) \(0x", run(["ldd", agent]))
+    run(["mke2fs", "-q", "-t", "ext4", scratch / "ext4", f"{image.DISK_MIB}M"])
+    return {
+        INIT: (image.HERE / INIT).read_bytes(),
+        "bin/qemu-ga": agent.read_bytes(),
+        "ext4.gz": gzip.compress((scratch / "ext4").read_bytes()),
+        **{name: Path("/", name).read_bytes() for name in libraries},
+    }

@@ -1,0 +1,23 @@
+---
+# Backups and restores at size, by SFTP and by S3, of a frozen file system and of an earlier release. It needs a real OpenNebula.
+scenario:
+  test_sequence:
+    - dependency
+    - destroy
+    - create
+    - verify
+    - destroy
+ansible:
+  env:
+    NEBULA_SNAPSHOT: converged
+    NEBULA_INVENTORY: molecule/hyperconverged/inventory
+    ANSIBLE_VAULT_PASSWORD_FILE: ${MOLECULE_PROJECT_DIRECTORY}/molecule/hyperconverged/inventory/.vault-password
+  executor:
+    args:
+      ansible_playbook:
+        - --inventory=${MOLECULE_PROJECT_DIRECTORY}/molecule/hyperconverged/inventory
+verifier:
+  options:
+    ansible-inventory: ${MOLECULE_PROJECT_DIRECTORY}/molecule/hyperconverged/inventory
+dependency:
+  command: python -m lab.molecule.secrets molecule/hyperconverged/inventory

@@ -1,0 +1,74 @@
+"""Measure the time, upload and memory of a backup."""
+
+from __future__ import annotations
+
+import contextlib
+import dataclasses
+import os
+import re
+import time
+from concurrent.futures import ThreadPoolExecutor, wait
+from pathlib import Path
+
+from lab.hosts.cgroups import groups
+from tests.support.backup.disks import MIB
+from tests.support.guests.cloud import Guest, Site
+
+BACKUP = (3, 69)
+TIMEOUT_S, SAMPLE_S = 1800, 1.0
+# The command lines of the backup service, of OpenNebula's backup drivers, and of the programs that move the data.
+PROCESSES = re.compile(r"^(\S*/)?(restic|rbd|qemu-img|qemu-io|qemu-nbd|nbd\w+) |^\S*(ruby|python3)\S* .*backup")
+
+
+@dataclasses.dataclass(frozen=True)
+class Cost:
+    """What a command has cost."""
+
+    seconds: float
+    # The part of that time in which the VM was in the state BACKUP.
+    vm_seconds: float
+    uploaded: int
+    memory: int
+
+    def __str__(self) -> str:
+        return (
+            f"{self.seconds:.0f} s ({self.vm_seconds:.0f} s for the VM), {self.uploaded / MIB:.1f} MiB uploaded, "
+            f"{self.memory / MIB:.0f} MiB of memory"
+        )
+
+
+def read_memory(site: Site) -> int:
+    """Return the anonymous resident memory of the backup's processes on all hosts, in bytes."""
+    total = 0
+    for pid in (pid for host in site.lab.hosts for pid in groups().pids(host)):
+        with contextlib.suppress(OSError):  # the process has ended
+            if PROCESSES.search(Path(f"/proc/{pid}/cmdline").read_text(errors="replace").replace("\0", " ")):
+                total += sum(map(int, re.findall(r"RssAnon:\s*(\d+)", Path(f"/proc/{pid}/status").read_text()))) * 1024
+    return total
+
+
+def list_sizes(directory: Path) -> dict[Path, int]:
+    sizes = {}
+    for path in (Path(parent, name) for parent, _directories, names in os.walk(directory) for name in names):
+        with contextlib.suppress(FileNotFoundError):  # a lock was removed
+            sizes[path] = path.stat().st_size
+    return sizes
+
+
+def measure(site: Site, guest: Guest, repository: Path, script: str = "nebula-backup run") -> Cost:
+    """Run a script on a VM's node. restic never rewrites a file, so the repository's new files are the upload."""
+    known, memory, vm_seconds = list_sizes(repository), 0, 0.0
+    began = sampled = time.monotonic()
+
+    def run() -> float:
+        site.shell(guest.node, script, TIMEOUT_S)
+        return time.monotonic() - began
+
+    with ThreadPoolExecutor(1) as executor:
+        seconds = executor.submit(run)
+        while wait([seconds], SAMPLE_S).not_done:
+            memory = max(memory, read_memory(site))
+            is_backing_up, previous, sampled = site.guests()[guest.name].state == BACKUP, sampled, time.monotonic()
+            vm_seconds += sampled - previous if is_backing_up else 0
+    uploaded = sum(size for path, size in list_sizes(repository).items() if path not in known)
+    return Cost(seconds.result(), vm_seconds, uploaded, memory)
