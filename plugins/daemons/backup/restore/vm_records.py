@@ -15,12 +15,15 @@ from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass
 from xml.etree.ElementTree import Element
 
+from ....module_utils._placement.lcm_states import Kind, look_up
 from ....module_utils._placement.vm_pool import ACTIVE, POWEROFF, RUNNING
 from ..model import DONE, number
 from .survey import Survey, sequence
 from .vm_template import RECREATE_ATTRIBUTE, remove, set_text
 
 START, KEEP_OFF = "start", "hold"
+# A VM that is off is also ACTIVE during an operation, such as its backup.
+OFF = (Kind.COLD, Kind.COLD_FAILED, Kind.STOPPING)
 
 
 class Source(enum.Enum):
@@ -88,7 +91,8 @@ def correct(outcome: Outcome, record: Element, host: Element | None, recreate: s
     result = copy.deepcopy(record)
     if outcome.gone:
         if recreate and not outcome.node:
-            wish = START if number(record, "STATE") == ACTIVE else KEEP_OFF
+            is_off = number(record, "STATE") != ACTIVE or look_up(number(record, "LCM_STATE")).kind in OFF
+            wish = KEEP_OFF if is_off else START
             set_text(result.findall("TEMPLATE")[0], RECREATE_ATTRIBUTE, f"{recreate} {wish}")
         _set_state(result, DONE, 0)
         set_text(result, "ETIME", now)

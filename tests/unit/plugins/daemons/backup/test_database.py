@@ -192,12 +192,12 @@ def test_restore_without_a_current_database_reads_vm_states_from_the_nodes(saved
 
 
 def test_whole_cloud_restore_marks_vms_without_disks_for_recreation(saved, current):
-    add_vms(current, vm(1), vm(2, state=(8, 0)), vm(3, state=(8, 0)))
+    add_vms(current, vm(1), vm(2, state=(8, 0)), vm(3, state=(8, 0)), vm(4, state=(3, 69)), vm(5, state=(3, 70)))
     survey = observe(stored=[vm(1), vm(3)])
     survey.rbd.remove("one/one-0-1-0")
     Merge(saved, current, survey).execute(NODES, "abcd")
     marks = {oid: one.findtext("TEMPLATE/NEBULA_HA_RECREATE") for oid, one in saved.documents("vm_pool").items()}
-    assert marks == {1: "abcd start", 2: "abcd hold", 3: None}
+    assert marks == {1: "abcd start", 2: "abcd hold", 3: None, 4: "abcd start", 5: "abcd hold"}
 
 
 def test_restore_is_aborted_if_a_vm_runs_on_two_nodes():

@@ -45,7 +45,7 @@ def test_pipeline_reports_the_bytes_that_its_consumer_has_read(tmp_path, monkeyp
 def test_stalled_command_is_killed_with_its_children(tmp_path):
     fifo = tmp_path / "fifo"
     os.mkfifo(fifo)
-    with open(os.open(fifo, os.O_RDONLY | os.O_NONBLOCK), "rb") as reader:
+    with os.fdopen(os.open(fifo, os.O_RDONLY | os.O_NONBLOCK), "rb") as reader:
         ticks = iter(range(10**9))
         script = shell(f"(echo no route >&2; echo started; exec sleep 600 2>&3) 3>{fifo} & wait")
         with pytest.raises(UnresponsiveError, match=r"The script made no progress for 0\.1 s: no route"):
