@@ -6,40 +6,96 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Sequence
+from collections.abc import Callable, Mapping, Sequence
+from functools import partial
+from xml.etree.ElementTree import Element
 
 from . import catalog, images
 from .database import Database
+from .locks import when_unlocked
+from .model import Image
 from .restic import Repository, Snapshot
-from .system import Command, run
+from .system import BackupError, Command, run
+from .transfer import Progress
 from .zone import Zone
 
 # Relative to the root directory.
 FILES = ("etc/one", "etc/nebula-ha", "var/lib/one/.one", "var/lib/one/remotes")
 SCRATCH = "nebula_backup_check"
+# The database waits for no more than this many bytes of images. Between further images, it is saved at this interval.
+SMALL_IMAGES, INTERVAL_S = 2**30, 3600
 
 
 def save(
-    zone: Zone, database: Database, repository: Repository, snapshots: Sequence[Snapshot]
+    zone: Zone,
+    database: Database,
+    repository: Repository,
+    snapshots: Sequence[Snapshot],
+    *,
+    report: Callable[[str, Progress], None] | None = None,
+    on_saved: Callable[[int], None] | None = None,
+    large_images: bool = True,
 ) -> tuple[int, list[str]]:
-    """Make a backup and verify it. Return the time of its database, and an error for each image that it lacks."""
+    """Make a backup and verify it. Return the time of its database, and an error for each image that it lacks.
+
+    Large images follow a backup without them, whose time `on_saved` gets. The next run continues from that backup.
+    """
     cloud = [f"{catalog.CLOUD}={database.identify()}"]
-    earlier = [
-        part for backup in catalog.list_backups(snapshots)[-1:] for part in catalog.list_parts(backup, snapshots)
-    ]
-    parts, errors = images.save_images(repository, zone.images(), zone.datastores(), earlier, cloud)
-    archive = Command(["tar", "--create", "--directory=/", "--exclude=etc/nebula-ha/backup", *FILES])
-    parts.append(repository.save_stream(archive, [*cloud, catalog.FILES]))
-    # A former leader's database may be behind.
-    zone.attributes()
-    return save_database(database, repository, [*cloud, *(f"{catalog.USES}={part}" for part in parts)]), errors
+    earlier = {
+        part.value(images.IMAGE): part
+        for backup in catalog.list_backups(snapshots)[-1:]
+        for part in catalog.list_parts(backup, snapshots)
+    }
+    parts = {key: part.id for key, part in earlier.items()}
+    idle = images.select_idle(zone.images(), zone.vm_records())
+    idle_ids = {image.id for image in idle}
+
+    def commit() -> int:
+        archive = Command(["tar", "--create", "--directory=/", "--exclude=etc/nebula-ha/backup", *FILES])
+        files = when_unlocked(repository, lambda: repository.save_stream(archive, [*cloud, catalog.FILES]))
+        # This call fails on a former leader, whose database may be behind.
+        keys = [images.key_of(image) for image in zone.images() if image.wanted or image.id in idle_ids]
+        used = [*(parts[key] for key in keys if key in parts), files]
+        return save_database(database, repository, [*cloud, *(f"{catalog.USES}={part}" for part in used)])
+
+    changes, errors = _find_changes(idle, zone.datastores(), earlier)
+    size, due = 0, time.monotonic()
+    for change in changes:
+        size += change.size
+        if size > SMALL_IMAGES and not large_images:
+            break
+        if size > SMALL_IMAGES and time.monotonic() >= due:
+            saved, due = commit(), time.monotonic() + INTERVAL_S
+            if on_saved:
+                on_saved(saved)
+        try:
+            progress = partial(report, f"the image {change.image}") if report else None
+            parts[images.key_of(change.image)] = images.save(repository, change, cloud, progress)
+        except BackupError as error:
+            errors[change.image] = str(error)
+    saved, existing = commit(), {image.id for image in zone.images()}
+    return saved, [f"The image {one} was not saved: {error}" for one, error in errors.items() if one.id in existing]
+
+
+def _find_changes(
+    idle: Sequence[Image], datastores: Mapping[int, Element], earlier: Mapping[str, Snapshot]
+) -> tuple[list[images.Change], dict[Image, str]]:
+    """Return the images to save, smallest first, and the error of each that cannot be examined."""
+    changes, errors = [], {}
+    for image in idle:
+        try:
+            changes.append(images.find_change(image, datastores[image.datastore], earlier.get(images.key_of(image))))
+        except BackupError as error:
+            errors[image] = str(error)
+    return sorted(filter(None, changes), key=lambda change: change.size), errors
 
 
 def save_database(database: Database, repository: Repository, tags: Sequence[str]) -> int:
     """Save the database, read it back into a scratch database, and only then mark it as verified."""
     began, size = int(time.time()), database.size_mb()
-    snapshot = repository.save_stream(database.dump(), [*tags, f"{catalog.SIZE}={size}"])
+    own = [*tags, f"{catalog.SIZE}={size}"]
+    snapshot = when_unlocked(repository, lambda: repository.save_stream(database.dump(), own))
     with database.scratch_copy(SCRATCH, repository.stream(snapshot), size) as scratch:
         scratch.verify()
-    run(repository.command("tag", f"--add={catalog.VERIFIED}", snapshot))
+    when_unlocked(repository, lambda: run(repository.command("tag", f"--add={catalog.VERIFIED}", snapshot)))
     return began

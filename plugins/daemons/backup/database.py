@@ -15,7 +15,8 @@ import pymysql
 
 from ...module_utils._api.xml_names import without_namespaces
 from ...module_utils._database.mariadb import NO_TLS, text
-from .system import BULK_S, MIB, BackupError, Command, require_space, run
+from .system import MIB, BackupError, Command, require_space
+from .transfer import transfer
 
 # oned rebuilds these tables from what the nodes report.
 MONITORING = ("host_monitoring", "vm_monitoring")
@@ -93,7 +94,7 @@ class Database:
         )
         collation = text(rows[0]["name"]) if rows else "utf8mb4_general_ci"
         self.query(f"CREATE OR REPLACE DATABASE {{db}} COLLATE {collation}")
-        run(*producer, self._client("mariadb"), timeout=BULK_S)
+        transfer(*producer, self._client("mariadb"))
 
     @contextlib.contextmanager
     def scratch_copy(self, name: str, producer: Command, size_mb: int) -> Iterator[Database]:

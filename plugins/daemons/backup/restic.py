@@ -16,7 +16,8 @@ from typing import Any
 from ...module_utils._backup.location import S3
 from ...module_utils._network.proxy import RUNNER
 from .config import SERVER, Config
-from .system import BULK_S, BackupError, Command, UnresponsiveError, run
+from .system import BackupError, Command, UnresponsiveError, run
+from .transfer import Report, transfer
 
 CONTROL_PLANE, VMS = "control-plane", "vms"
 # The length of the IDs that restic shows and OpenNebula stores.
@@ -61,7 +62,9 @@ def parse_snapshots(items: Iterable[Mapping[str, Any]] | None) -> list[Snapshot]
 class Repository:
     """One repository. restic runs as oneadmin, who has the SSH key and may read storage with root_squash."""
 
-    def __init__(self, url: str, environment: Mapping[str, str], as_oneadmin: bool = True) -> None:
+    def __init__(self, url: str, environment: Mapping[str, str], as_oneadmin: bool = True, upload_kib: int = 0) -> None:
+        # The cache holds only metadata. Without --cleanup-cache, that of a former repository would stay for good.
+        self._options = ["--quiet", "--cleanup-cache", *([f"--limit-upload={upload_kib}"] if upload_kib else [])]
         self._command = Command((), as_oneadmin, {"RESTIC_REPOSITORY": url, **environment})
 
     @classmethod
@@ -70,17 +73,17 @@ class Repository:
         location = config.location
         environment = {"RESTIC_PASSWORD": config.password if directory == CONTROL_PLANE else config.vms_password}
         if location.kind != S3:
-            return cls(f"sftp:{SERVER}:{location.path}/{directory}", environment)
+            return cls(f"sftp:{SERVER}:{location.path}/{directory}", environment, upload_kib=config.bandwidth_kib)
         environment.update(
             AWS_ACCESS_KEY_ID=config.s3_key, AWS_SECRET_ACCESS_KEY=config.s3_secret, AWS_DEFAULT_REGION=config.s3_region
         )
-        return cls(f"{location}/{directory}", environment)
+        return cls(f"{location}/{directory}", environment, upload_kib=config.bandwidth_kib)
 
     def command(self, *arguments: str) -> Command:
         """Return a restic command for this repository."""
         runner = [RUNNER] if os.path.exists(RUNNER) else []
         return replace(
-            self._command, arguments=[*runner, "restic", "--quiet", *arguments], title=f"restic {arguments[0]}"
+            self._command, arguments=[*runner, "restic", *self._options, *arguments], title=f"restic {arguments[0]}"
         )
 
     def identify(self, create: bool = False) -> str:
@@ -107,14 +110,10 @@ class Repository:
         """List all snapshots, oldest first."""
         return parse_snapshots(json.loads(run(self.command("snapshots", "--json", "--no-lock"))))
 
-    def save_stream(self, producer: Command, tags: Iterable[str]) -> str:
+    def save_stream(self, producer: Command, tags: Iterable[str], total: int = 0, report: Report | None = None) -> str:
         """Save a command's output and return the snapshot's ID. A failed command leaves an unused one."""
         backup = self.command("backup", "--json", "--stdin", f"--stdin-filename={STREAM}", *_tag_options(tags))
-        return _read_snapshot_id(run(producer, backup, timeout=BULK_S))
-
-    def save_files(self, paths: Iterable[str], tags: Iterable[str]) -> str:
-        """Save files and return the snapshot's ID."""
-        return _read_snapshot_id(run(self.command("backup", "--json", *_tag_options(tags), *paths), timeout=BULK_S))
+        return _read_snapshot_id(transfer(producer, backup, total=total, report=report))
 
     def stream(self, snapshot: str) -> Command:
         """Return the command that prints what save_stream has saved."""
@@ -127,7 +126,7 @@ class Repository:
     def forget(self, snapshots: Collection[str]) -> None:
         """Delete snapshots and their data."""
         if snapshots:
-            run(self.command("forget", "--prune", *sorted(snapshots)), timeout=BULK_S)
+            transfer(self.command("forget", "--prune", *sorted(snapshots)))
 
 
 def _tag_options(tags: Iterable[str]) -> list[str]:

@@ -16,9 +16,8 @@ import time
 from collections.abc import Iterator
 from pathlib import Path
 
-from ....module_utils._api.client import CallError
 from ...vm_failover.pause import ZONE
-from .. import catalog, datastore, images
+from .. import catalog, datastore
 from ..access import explained_errors
 from ..backup_run import open_repository
 from ..config import HOME, Config
@@ -26,12 +25,13 @@ from ..database import Database
 from ..model import DONE, Image, Vm
 from ..restic import Repository
 from ..state import RESTORED_ATTRIBUTE
-from ..system import BULK_S, PATH, SERVICE_USER, BackupError, Command, remote, require_space, run, summarize
+from ..system import PATH, SERVICE_USER, BackupError, Command, remote, require_space, run, summarize
+from ..transfer import transfer
 from ..zone import Zone
 from . import report, zone_reset
+from .data import DataRestore
 from .merge import LIVING, Merge
 from .survey import take_survey
-from .vm import VmRestore, read_backups
 from .vm_records import START
 from .vm_template import RECREATE_ATTRIBUTE
 
@@ -41,7 +41,6 @@ SCRATCH = "nebula_restore"
 KEY = Path(HOME, ".one/one_key")
 # onedb refuses to run while this file exists, which a killed oned leaves.
 ONED_LOCK = Path("/var/lock/one/one")
-IN_USE = "What a VM has written to this persistent image since is in that VM's backup."
 FSCK_LOG = "/var/log/one/onedb-fsck.log"
 # A node's monitor reports under the ID that its host had in the replaced database. oned starts a new one.
 STOP_MONITORS = """
@@ -100,7 +99,7 @@ class ControlPlaneRestore:
             unrepaired = _recount(restored)
             restored.verify()
             partial = self._prepared.with_suffix(".partial")
-            run(restored.dump(), Command(["dd", f"of={partial}", "conv=fsync"]), timeout=BULK_S)
+            transfer(restored.dump(), Command(["dd", f"of={partial}", "conv=fsync"]))
         partial.replace(self._prepared)
         return unrepaired
 
@@ -121,41 +120,15 @@ class ControlPlaneRestore:
 
     def finish(self) -> Iterator[str]:
         """Put back the images that are missing and, for a whole cloud, the VMs. The zone must be running."""
-        zone = Zone.of_leader(self._config)
-        datastores, saved = zone.datastores(), {part.value(images.IMAGE): part for part in self._parts}
-        for image in images.find_missing(zone.images(), datastores):
-            if snapshot := saved.get(images.key_of(image)):
-                images.restore_image(self._repository, image, datastores[image.datastore], snapshot.id)
-                when = f" as of {catalog.format_time(snapshot.time)}. {IN_USE}" if image.persistent else "."
-                yield f"The image {image} was restored{when}"
-            else:
-                hint = f" {IN_USE}" if image.persistent else ""
-                yield f"The image {image} has no data in this backup.{hint} Delete it: oneimage delete {image.id}"
-        if self._whole:
-            yield from self._restore_vms(zone)
-
-    def _restore_vms(self, zone: Zone) -> Iterator[str]:
-        marked = self._database.documents("vm_pool", f"state = {DONE} AND body LIKE '%<{RECREATE_ATTRIBUTE}>%'")
+        condition = f"state = {DONE} AND body LIKE '%<{RECREATE_ATTRIBUTE}>%'"
+        marked = self._database.documents("vm_pool", condition) if self._whole else {}
         marks = {
             vm: record.findtext(f"TEMPLATE/{RECREATE_ATTRIBUTE}", "").partition(" ") for vm, record in marked.items()
         }
         # The marks of an earlier restore stay, and their VMs have successors.
-        lost = {vm: wish for vm, (backup, _space, wish) in marks.items() if backup == self.backup.id}
-        backups = read_backups(self._config, zone)
-        if lost.keys() & backups.keys():
-            open_datastore(self._config, zone)
-        errors = []
-        for vm in sorted(lost):
-            record = marked[vm]
-            if vm not in backups:
-                yield f"VM {Vm.parse(record)} has no backup, and is lost."
-            elif not (restore := VmRestore(self._config, zone, backups[vm][-1])).is_complete():
-                try:
-                    yield restore.execute(start=lost[vm] == START)
-                except (BackupError, CallError) as error:
-                    errors.append(f"VM {Vm.parse(record)} was not restored: {error}")
-        if errors:
-            raise BackupError(". ".join(errors))
+        lost = {vm: marked[vm] for vm, (backup, _space, _wish) in marks.items() if backup == self.backup.id}
+        starts = {vm for vm in lost if marks[vm][2] == START}
+        return DataRestore(self._config, self._repository).execute(self._parts, lost, starts)
 
     @contextlib.contextmanager
     def _merge(self) -> Iterator[tuple[Database, list[str]]]:
@@ -225,7 +198,7 @@ def _recount(restored: Database) -> list[str]:
         command = Command(
             ["sh", "-c", script, restored.name], environment=environment, title="onedb fsck", statuses=(0, 1, 255)
         )
-        output = run(command, timeout=BULK_S).decode(errors="replace")
+        output = transfer(command).decode(errors="replace")
     # Otherwise oneadmin could not run onedb fsck any more.
     with contextlib.suppress(FileNotFoundError):
         shutil.chown(FSCK_LOG, SERVICE_USER, SERVICE_USER)

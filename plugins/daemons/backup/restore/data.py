@@ -1,0 +1,157 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Restore the images and VMs of a restored control plane, several at a time. A failure stops no other."""
+
+from __future__ import annotations
+
+import queue
+import threading
+import time
+from collections import Counter
+from collections.abc import Callable, Collection, Iterator, Mapping
+from functools import partial
+from xml.etree.ElementTree import Element
+
+from ....module_utils._api.client import CallError
+from ....module_utils._placement.vm_pool import PRIORITY_ATTRIBUTE, parse_priority
+from ...journal import log
+from .. import catalog
+from ..config import Config
+from ..images import IMAGE, key_of
+from ..model import USED_PERSISTENT, Image, Vm
+from ..restic import Repository, Snapshot
+from ..system import MIB, BackupError
+from ..transfer import Progress, Report
+from ..zone import Zone
+from .images import ImageRestore, find_missing
+from .order import Item, list_needs, select_next, sort_items
+from .vm import Backup, VmRestore, read_backups
+from .vm_template import ORIGIN_ATTRIBUTE
+
+SLOTS = 3
+REPORT_S = 10.0
+IN_USE = "What a VM has written to this persistent image since is in that VM's backup."
+
+# Restores an item, and returns a message.
+Action = Callable[[Report], str]
+
+
+def execute(actions: Mapping[Item, Action], report: Callable[[str], None] = log) -> Iterator[str]:
+    """Run the actions in order, and yield their messages. Raise BackupError at the end if any has failed."""
+    waiting, began, errors = sort_items(actions), time.monotonic(), []
+    running: dict[Item, Progress] = {}
+    ended: queue.Queue[tuple[Item, str, bool]] = queue.Queue()
+    # The items that have ended, and the bytes of those that were restored.
+    count = moved = 0
+
+    def work(item: Item) -> None:
+        try:
+            ended.put((item, actions[item](partial(running.__setitem__, item)), True))
+        except Exception as error:  # noqa: BLE001 (not even a bug may stop the other items)
+            cause = error if isinstance(error, (BackupError, CallError)) else repr(error)
+            ended.put((item, f"{item.title} was not restored: {cause}", False))
+
+    while waiting or running:
+        for item in select_next(waiting, list(running), SLOTS):
+            waiting.remove(item)
+            running[item] = Progress(0, item.size)
+            threading.Thread(target=work, args=(item,), daemon=True).start()
+        done = moved + sum(one.done for one in running.values())
+        left = sum(one.size for one in waiting) + sum(max(one.total - one.done, 0) for one in running.values())
+        whole = Progress(done, done + left, time.monotonic() - began)
+        counts = f"{count} of {len(actions)} images and VMs are done{f', {len(errors)} failed' if errors else ''}"
+        report(". ".join([f"{counts}: {whole}", *(f"{item.title}: {one}" for item, one in running.items())]))
+        try:
+            item, message, restored = ended.get(timeout=REPORT_S)
+        except queue.Empty:
+            continue
+        count, last = count + 1, running.pop(item)
+        moved += max(last.total, last.done) if restored else last.done
+        if restored:
+            yield message
+        else:
+            errors.append(message)
+    if errors:
+        raise BackupError(f"{len(errors)} of {len(actions)} failed; the next run retries them. {'. '.join(errors)}")
+
+
+def choose_backups(lost: Mapping[int, Element], backups: Mapping[int, list[Backup]]) -> dict[int, Backup]:
+    """Return each VM's last backup. A restored VM that has none yet gets the one that it came from, if that is free."""
+    chosen = {vm: backups[vm][-1] for vm in lost if vm in backups}
+    origins = {
+        vm: tuple(record.findtext(f"USER_TEMPLATE/{ORIGIN_ATTRIBUTE}", "").split()) for vm, record in lost.items()
+    }
+    copies = Counter(origin[:1] for origin in origins.values())
+    free = {(str(vm), one.name): one for vm, own in backups.items() if vm not in lost for one in own}
+    inherited = {vm: free[origin] for vm, origin in origins.items() if origin in free and copies[origin[:1]] == 1}
+    return {**inherited, **chosen}
+
+
+def _delete(zone: Zone, image: Image) -> bool:
+    """Delete the record of an earlier restore's disk, which a new restore could take for its own work."""
+    try:
+        zone.delete_image(image)
+    except (BackupError, CallError):
+        return False
+    return True
+
+
+class DataRestore:
+    """Restores what is still missing, so that a repeated run continues."""
+
+    def __init__(self, config: Config, repository: Repository) -> None:
+        self._config = config
+        self._repository = repository
+        self._actions: dict[Item, Action] = {}
+        # The images that have no data yet.
+        self._missing: dict[int, Image] = {}
+
+    def execute(
+        self, parts: Collection[Snapshot], lost: Mapping[int, Element], starts: Collection[int]
+    ) -> Iterator[str]:
+        """Restore the missing images from `parts`, and the VMs with the records `lost`."""
+        zone = Zone.of_leader(self._config)
+        yield from self._add_images(zone, parts, bool(lost))
+        if lost:
+            yield from self._add_vms(zone, lost, starts)
+        yield from execute(self._actions)
+
+    def _add_images(self, zone: Zone, parts: Collection[Snapshot], vms_lost: bool) -> Iterator[str]:
+        datastores, saved = zone.datastores(), {part.value(IMAGE): part for part in parts}
+        self._missing = {image.id: image for image in find_missing(zone.images(), datastores)}
+        for image in self._missing.values():
+            if snapshot := saved.get(key_of(image)):
+                restore = ImageRestore(self._repository, image, datastores[image.datastore], snapshot)
+                item = Item(False, image.id, f"The image {image}", restore.size)
+                self._actions[item] = partial(self._restore_image, restore, image, snapshot)
+            elif vms_lost and image.restored and image.state != USED_PERSISTENT and _delete(zone, image):
+                yield f"The image {image}, a disk of a lost VM, was deleted."
+            else:
+                hint = f" {IN_USE}" if image.persistent else ""
+                yield f"The image {image} has no data in this backup.{hint} Delete it: oneimage delete {image.id}"
+
+    def _restore_image(self, restore: ImageRestore, image: Image, snapshot: Snapshot, report: Report) -> str:
+        restore.execute(report)
+        del self._missing[image.id]
+        when = f" as of {catalog.format_time(snapshot.time)}. {IN_USE}" if image.persistent else "."
+        return f"The image {image} was restored{when}"
+
+    def _add_vms(self, zone: Zone, lost: Mapping[int, Element], starts: Collection[int]) -> Iterator[str]:
+        backups = choose_backups(lost, read_backups(self._config, zone))
+        for vm, record in sorted(lost.items()):
+            title = f"VM {Vm.parse(record)}"
+            if vm not in backups:
+                yield f"{title} has no backup, and is lost."
+            elif not VmRestore(self._config, zone, backups[vm]).is_complete():
+                priority = parse_priority(record.findtext(f"USER_TEMPLATE/{PRIORITY_ATTRIBUTE}", ""))
+                needs = list_needs(record, self._missing.values())
+                item = Item(True, vm, title, backups[vm].image.size_mb * MIB, priority, vm in starts, needs)
+                self._actions[item] = partial(self._restore_vm, item, backups[vm])
+
+    def _restore_vm(self, item: Item, backup: Backup, report: Report) -> str:
+        lacking = [str(image) for image in map(self._missing.get, sorted(item.needs)) if image]
+        # The leader may have changed since the first item.
+        restore = VmRestore(self._config, Zone.of_leader(self._config), backup)
+        message = restore.execute(item.starts and not lacking, report)
+        return f"{item.title} needs the missing image {', '.join(lacking)}. {message}" if lacking else message
