@@ -1,7 +1,10 @@
 ---
-- name: Find the reachable front-ends
-  ansible.builtin.ping:
-  register: __restore_ping
+- name: Find the reachable front-ends and the running restores
+  ansible.builtin.command:  # noqa: command-instead-of-module (no module lists units by a pattern)
+    argv: [systemctl, list-units, --state=running, --no-legend, nebula-restore-*]
+  register: __restore_jobs
+  changed_when: false
+  check_mode: false
   ignore_unreachable: true
 
 - name: Require a front-end
@@ -10,18 +13,36 @@
   when: __restore_reachable | length == 0
   run_once: true
 
-- name: Restore the images and VMs, or confirm the restore
+- name: Restore the images and VMs
+  nebula.ha.restore_job:
+    argv: "{{ [__restore_command] + __restore_arguments }}"
+    report_s: 30
+  register: __restore_job
+  changed_when: __restore_job.stdout_lines | default([]) | reject('match', 'Nothing') | list | length > 0
+  delegate_to: "{{ __restore_worker }}"
+  when: not (restore_confirm | bool or ansible_check_mode)
+  run_once: true
+
+- name: Confirm the restore, or plan that of a VM
   ansible.builtin.command:
     argv: "{{ [__restore_command] + __restore_arguments }}"
   register: __restore_result
   changed_when: __restore_result.stdout_lines | reject('match', 'Nothing') | list | length > 0
   check_mode: false
-  delegate_to: "{{ __restore_reachable | first }}"
-  when: not (__restore_zone and ansible_check_mode)
+  delegate_to: "{{ __restore_worker }}"
+  when: __restore_job is skipped and not __restore_zone
   run_once: true
 
 - name: Show the result
   ansible.builtin.debug:
-    msg: "{{ __restore_result.stdout_lines + ([__restore_reminder] if __restore_zone else []) }}"
-  when: __restore_result is not skipped
+    msg: >-
+      {{ (__restore_result if __restore_job is skipped else __restore_job).stdout_lines
+      + ([__restore_reminder] if __restore_zone else []) }}
+  when: __restore_job is not skipped or __restore_result is not skipped
+  run_once: true
+
+- name: Report the declared resources that failed
+  ansible.builtin.fail:
+    msg: "{{ (['The cloud is restored. nebula.ha.site retries these resources:'] + __restore_resource_errors) | join('\n') }}"
+  when: __restore_resource_errors | length > 0
   run_once: true

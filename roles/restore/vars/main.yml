@@ -10,8 +10,15 @@ __restore_not_ready: >-
   {{ __restore_frontends | reject('in', ansible_play_hosts | map('extract', hostvars) | selectattr('__restore_installed.stat', 'defined')
   | selectattr('__restore_installed.stat.exists') | map(attribute='inventory_hostname') | list) | list }}
 __restore_reachable: >-
-  {{ ansible_play_hosts | map('extract', hostvars) | selectattr('__restore_ping.ping', 'defined') | map(attribute='inventory_hostname')
+  {{ ansible_play_hosts | map('extract', hostvars) | selectattr('__restore_jobs.rc', 'defined') | map(attribute='inventory_hostname')
   | list }}
+# A front-end on which a restore is running comes first.
+__restore_worker: >-
+  {{ (__restore_reachable | map('extract', hostvars) | selectattr('__restore_jobs.stdout') | map(attribute='inventory_hostname') | list
+  + __restore_reachable) | first }}
+__restore_resource_errors: >-
+  {{ groups['frontends'] | map('extract', hostvars) | selectattr('__resources_result.failures', 'defined')
+  | map(attribute='__resources_result.failures') | first | default([]) }}
 __restore_dump_errors: >-
   {{ ansible_play_hosts | map('extract', hostvars) | selectattr('__restore_dump_error', 'defined') | map(attribute='__restore_dump_error')
   | list }}
@@ -28,4 +35,4 @@ __restore_arguments: >-
   else (['confirm'] if restore_confirm | bool else ['restore-vm', '--backup=' ~ restore_backup])
   + (['--dry-run'] if ansible_check_mode else []) + (['--', __restore_vm] if __restore_vm else []) }}
 __restore_reminder: >-
-  HA, fencing and the pruning of backups are paused. Check the VMs, then run: nebula.ha.restore -e restore_confirm=true
+  HA, fencing and the pruning of backups are paused. Check the VMs and nebula.ha.health, then run: nebula.ha.restore -e restore_confirm=true
