@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable, Collection, Iterable, Sequence
+from dataclasses import replace
 
 from ...module_utils._api.client import CallError, Errno
 from ...module_utils._backup.schedule import DAY_S
@@ -129,10 +130,14 @@ class _CleanUp:
             for image in expired:
                 self._delete(repository, image)
             _require_idle(repository)
-            forget(repository, select(repository.snapshots()))
-            if lowered or upkeep.is_prune_due(record, self._now, uploading=uploading, make_room=self._make_room):
-                return self._prune(name, repository, urgent=lowered or self._make_room)
-            self._records[name] = Pruning(record.due, self._keep_s)
+            if snapshots := select(repository.snapshots()):
+                forget(repository, snapshots)
+                record = self._records[name] = replace(record, forgotten=1)
+            # Only the service deletes the control plane's backups, so it knows when there is nothing to free.
+            make_room = self._make_room and (name != CONTROL_PLANE or bool(record.forgotten))
+            if lowered or upkeep.is_prune_due(record, self._now, uploading=uploading, make_room=make_room):
+                return self._prune(name, repository, urgent=lowered or make_room)
+            self._records[name] = replace(record, keep_s=self._keep_s)
         except BackupError as error:
             if locks.is_locked(error) and not lowered and self._now < record.due + upkeep.POSTPONE_S:
                 log(f"The clean-up of {name} is left to the next run: {error}")
@@ -153,15 +158,13 @@ class _CleanUp:
     def _prune(self, name: str, repository: Repository, urgent: bool) -> bool:
         before = self._records[name]
         # Stored first, so that a prune which an operator has ended for a restore does not start again at once.
-        self._records[name] = Pruning(self._now + upkeep.DAILY_S, self._keep_s)
+        self._records[name] = replace(before, due=self._now + upkeep.DAILY_S, keep_s=self._keep_s)
         self._store()
         log(f"Pruning {name}")
         try:
             complete = prune(repository, self._config.bandwidth_kib, urgent)
         except BackupError as error:
-            self._records[name] = (
-                before if locks.is_locked(error) else Pruning(self._now + upkeep.DAILY_S, before.keep_s)
-            )
+            self._records[name] = before if locks.is_locked(error) else replace(before, due=self._now + upkeep.DAILY_S)
             raise
         if complete:
             self._records[name] = Pruning(self._now + upkeep.WEEKLY_S, self._keep_s)

@@ -39,6 +39,8 @@ class Pruning:
 
     due: int
     keep_s: int
+    # 1 if the service has forgotten snapshots since then.
+    forgotten: int = 0
 
 
 @dataclass(frozen=True)

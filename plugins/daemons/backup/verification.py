@@ -113,5 +113,7 @@ class Verification:
         """Make a check if one is due and the pause after the last is over."""
         began = time.monotonic()
         if began >= self._paused_until and (term := read_term()):
-            verify_next(self._config, Zone(self._config, term=term), time.time())
-            self._paused_until = time.monotonic() + max(PAUSE * (time.monotonic() - began), POLL_S)
+            try:
+                verify_next(self._config, Zone(self._config, term=term), time.time())
+            finally:
+                self._paused_until = time.monotonic() + max(PAUSE * (time.monotonic() - began), POLL_S)

@@ -107,6 +107,22 @@ def test_expired_backup_is_deleted_at_once_and_its_data_with_the_weekly_prune(si
     assert upkeep.parse(site.stored[upkeep.PRUNING_ATTRIBUTE], ID, Pruning)[JOB].due > time.time() + 6 * DAY
 
 
+def test_prune_rewrites_data_only_beyond_the_tolerance_and_within_the_budget(site, monkeypatch):
+    kept, dropped = site.root / "kept", site.root / "dropped"
+    kept.write_bytes(os.urandom(900_000))
+    dropped.write_bytes(os.urandom(100_000))
+    run(site.job.command("backup", str(kept), str(dropped)))
+    (first,), pack = site.job.snapshots(), max(site.packs(), key=os.path.getsize)
+    run(site.job.command("backup", str(kept)))
+    retention.forget(site.job, [first.id])
+    assert (retention.prune(site.job, 0, urgent=False), pack.exists()) == (True, True)
+    monkeypatch.setattr(upkeep, "UNUSED_PERCENT", 5)
+    monkeypatch.setattr(upkeep, "BUDGET", 100_000)
+    assert (retention.prune(site.job, 0, urgent=False), pack.exists()) == (False, True)
+    monkeypatch.setattr(upkeep, "BUDGET", 2**30)
+    assert (retention.prune(site.job, 0, urgent=True), pack.exists()) == (True, False)
+
+
 def test_data_of_an_interrupted_first_upload_stays_until_the_retention_is_lowered(site):
     partial = site.back_up(0)
     site.delete_image(site.backups[0])
@@ -141,6 +157,17 @@ def test_flipped_bit_is_found_and_suspends_expiry_until_a_check_passes(site):
     pack.write_bytes(intact)
     check = site.verify()
     assert (check.damaged, check.count) == (0, 1)
+
+
+def test_new_repository_is_verified_after_an_hour_within_the_window(site):
+    site.make_prune_due()
+    now = time.time()
+    closed = replace(CONFIG, window="-".join(time.strftime("%H:%M", time.localtime(now + h * 3600)) for h in (6, 8)))
+    counts = []
+    for config, later in ((CONFIG, 0), (CONFIG, 60), (closed, 3601), (CONFIG, 3601), (CONFIG, 7200)):
+        verification.verify_next(config, site, now + later)
+        counts.append(upkeep.read_checks(site.stored)[JOB].count)
+    assert counts == [0, 0, 0, 1, 1]
 
 
 def test_unreachable_repository_is_neither_damaged_nor_verified(site):
