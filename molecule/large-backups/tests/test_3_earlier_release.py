@@ -26,7 +26,7 @@ EXPORT = "nebula_ceph_export.rb"
 # The earlier role adds its own lines to OpenNebula's drivers, but would leave those of later releases.
 UNPATCH_DRIVERS = r"""
 added="^require_relative '.*nebula_[a-z0-9_]*'$"
-grep -rlI "$added" /var/lib/one/remotes /var/tmp/one | xargs sed -i "/$added/d"
+grep -rlI --exclude='nebula_*' "$added" /var/lib/one/remotes /var/tmp/one | xargs sed -i "/$added/d"
 """
 
 
