@@ -18,7 +18,7 @@ from tests.support.guests.cloud import Guest, Site
 
 pytestmark = real
 RECORDS = ROOT / "tests" / "output" / "backup.jsonl"
-SIZES = {"small": 205 * MIB, "large": 2048 * MIB}
+SIZES = {"205MiB": 205 * MIB, "2GiB": 2048 * MIB}
 RESTIC = "runuser -u oneadmin -- env RESTIC_PASSWORD=plain restic --quiet --repo=sftp:nebula-backup:/srv/backups/{}"
 
 Recorder = Callable[[str, int, str, int, Cost], None]
@@ -75,5 +75,5 @@ def test_backups_of_a_filled_disk_upload_all_new_data(
 
 def test_backup_of_a_huge_disk_uploads_all_data(site: Site, backup_server: BackupServer, record: Recorder) -> None:
     """There is no plain backup to compare with, because `rbd export` would print 2 TiB."""
-    guest, _disk, written = start(site, "FULL", 2 * TIB, SIZES["small"])
-    record("FULL", SIZES["small"], "thin", written, measure(site, guest, backup_server.backups / "vms"))
+    guest, _disk, written = start(site, "FULL", 2 * TIB, SIZES["205MiB"])
+    record("FULL", SIZES["205MiB"], "thin", written, measure(site, guest, backup_server.backups / "vms"))
