@@ -14,7 +14,7 @@ import pytest
 from lab.hosts import machines
 from lab.hosts.cgroups import groups
 from tests.support.backup.sftp_server import BackupServer
-from tests.support.backup.steps import ask, back_up, edited_config, kill_when, real, restore
+from tests.support.backup.steps import ask, back_up, edited_config, kill_when, real, restore, terminate
 from tests.support.drift.play import run
 from tests.support.guests import qemu, trial
 from tests.support.guests.cloud import ALL, ALL_OWNERS, DISK, RUNNING, Guest, Site, provide
@@ -44,11 +44,6 @@ def disk_checksum(site: Site, guest: Guest) -> str:
     checksum = site.shell(guest.node, script).split()[0]
     assert checksum != hashlib.sha256(b"").hexdigest()
     return checksum
-
-
-def terminate(site: Site, guest: Guest) -> None:
-    site.call("one.vm.action", "terminate-hard", guest.number)
-    assert wait_for(lambda: guest.name not in site.guests(), bool, 120)
 
 
 def assert_monitoring_agents_have_their_host_id(site: Site) -> None:
