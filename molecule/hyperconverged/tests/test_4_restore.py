@@ -24,6 +24,7 @@ from tests.support.zone.api import wait_for
 pytestmark = [pytest.mark.soak, real, pytest.mark.usefixtures("backup_server")]
 BACKUP = (3, 69)
 WITH_SWAP = '''DISK=[IMAGE=records] DISK=[TYPE=swap,SIZE=8] CONTEXT=[NETWORK=YES,SCRIPT="$KEPT"] KEPT="echo $HOME"'''
+INCREMENTS = " NEBULA_HA_BACKUP=INCREMENT"
 WHOLE_CLOUD_S = 20 * 60
 
 
@@ -63,7 +64,7 @@ def start_on_a_file(site: Site, name: str, image: str) -> Guest:
         template = f"NAME={image} TYPE=OS DEV_PREFIX=vd PATH=/var/tmp/guest.qcow2 PERSISTENT={persistent}"
         number = site.call("one.image.allocate", template, int(store), True)
         wait_for(lambda: ET.fromstring(site.call("one.image.info", number)).findtext("STATE"), "1".__eq__, 60)
-    return site.instantiate(name, f"DISK=[IMAGE={image}]", node="one2")
+    return site.instantiate(name, f"DISK=[IMAGE={image}]{INCREMENTS}", node="one2")
 
 
 @pytest.mark.parametrize("storage", ["ceph", "file", "persistent"])
@@ -74,7 +75,10 @@ def test_deleted_vm_is_restored_with_the_same_disk_checksum(site: Site, inventor
         earlier = start_on_a_file(site, "earlier", storage)
         back_up(inventory)
         terminate(site, earlier)
-    guest = site.instantiate(name, WITH_SWAP, "one3") if storage == "ceph" else start_on_a_file(site, name, storage)
+    if storage == "ceph":
+        guest = site.instantiate(name, WITH_SWAP + INCREMENTS, "one3")
+    else:
+        guest = start_on_a_file(site, name, storage)
     ask(guest, "record")
     back_up(inventory)
     ask(guest, "record")
