@@ -1,7 +1,7 @@
 # Copyright: Nebula HA contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""One run: back up the VMs and the control plane, prune, and record the result in the zone."""
+"""One run: carry out the steps of a round, and record the results in the zone."""
 
 from __future__ import annotations
 
@@ -10,15 +10,24 @@ import time
 from dataclasses import replace
 
 from ...module_utils._api.client import CallError
-from ..journal import ERROR, log
-from . import catalog, control_plane, retention, vm_backups
+from ...module_utils._backup.schedule import last_start
+from ..journal import ERROR, WARNING, log
+from . import catalog, control_plane, pace, retention, vm_backups
 from .access import explained_errors
 from .config import Config
 from .database import Database
+from .model import FULL, INCREMENT
 from .restic import Repository
-from .state import REQUEST_ATTRIBUTE, STATE_ATTRIBUTE, Due, State
+from .rounds import Candidate, Failure, Round, Step
+from .run_progress import Meter
+from .state import REQUEST_ATTRIBUTE, STATE_ATTRIBUTE, State
+from .status import RunProgress
 from .system import BackupError
+from .vm_backups import TransferError, VmBackups
 from .zone import Zone
+
+# The pauses of a run that waits.
+PAUSES = {Step.AWAIT_VM: 5.0, Step.AWAIT_WINDOW: 30.0}
 
 
 def open_repository(config: Config, create: bool) -> tuple[Repository, str]:
@@ -31,59 +40,220 @@ def open_repository(config: Config, create: bool) -> tuple[Repository, str]:
 
 
 class Run:
-    """A run on the leader."""
+    """A run on the leader. `failures` outlasts it, so that the next run of the same round leaves those VMs alone."""
 
-    def __init__(self, config: Config, zone: Zone, due: Due) -> None:
+    def __init__(self, config: Config, zone: Zone, failures: dict[int, Failure]) -> None:
         self._config = config
         self._zone = zone
-        self._due = due
         attributes = zone.attributes()
         self._state = State.parse(attributes.get(STATE_ATTRIBUTE, ""))
-        self._request = attributes.get(REQUEST_ATTRIBUTE, "") if due.requested else self._state.request
         self._began = int(time.time())
+        self._request = self._state.find_request(attributes.get(REQUEST_ATTRIBUTE, ""))
+        if self._request and self._request != self._state.accepted:
+            failures.clear()
+            self._record(accepted=self._request, asked=self._began, control_run=0, cleaned=0)
+        asked = self._state.asked if self._request else 0
+        began = max(asked, int(last_start(config.schedule, self._began)))
+        control, cleaned = self._state.control_run, self._state.cleaned
+        self._round = Round(config.schedule, config.window, began, asked, control, cleaned, failures=failures)
+        self._repository, self._repository_id = Repository.of(config), ""
+        self._vms: VmBackups | None = None
+        self._candidates: list[Candidate] = []
+        self._renewals: set[int] = set()
+        self._meter = Meter(config.window)
+        self._vm_began = time.monotonic()
+        # The error that has ended the VMs' part of the run, and those of the last save and cleanup.
+        self._obstacle = ""
+        self._errors: dict[Step, list[str]] = {}
+        self._may_make_room = bool(self._request)
+        self.progress = RunProgress(self._began, "opening the repository")
 
     def execute(self) -> None:
-        """Do what is due. The control plane is saved even if VMs fail."""
+        """Take steps until the round ends, or until a new request begins another."""
         log("Backup started")
         try:
             # A repository that has vanished, as with an unmounted disk, is created again only on request.
-            create = self._due.requested or self._state.location != self._config.location_digest
-            repository, repository_id = open_repository(self._config, create)
-            repository.unlock()
-            if self._due.vms:
-                self._save_vms(repository_id)
-            self._save_control_plane(repository, repository_id)
+            create = bool(self._request) or self._state.location != self._config.location_digest
+            self._repository, self._repository_id = open_repository(self._config, create)
+            self._repository.unlock()
+        except BackupError as error:
+            self._finish(control_error=str(error), control_run=0, finished=int(time.time()))
+            return
+        if self._round.is_control_plane_due(time.time()):
+            self._save_control_plane()
+        self._prepare_vms()
+        while not self._is_superseded():
+            self._survey()
+            step, vm = self._round.decide(self._candidates, time.time())
+            if step is Step.FINISH:
+                self._conclude()
+                return
+            self._take(step, vm)
+
+    def _take(self, step: Step, vm: int) -> None:
+        if step is Step.CONTROL_PLANE:
+            self._save_control_plane()
+        elif step is Step.CLEAN_UP:
+            self._clean_up()
+        elif step is Step.VM and self._vms:
+            self._save_vm(self._vms, vm)
+        else:
+            self._show(step.value)
+            time.sleep(PAUSES[step])
+
+    def _is_superseded(self) -> bool:
+        return self._state.find_request(self._zone.attributes().get(REQUEST_ATTRIBUTE, "")) not in ("", self._request)
+
+    def _save_control_plane(self) -> None:
+        self._show(Step.CONTROL_PLANE.value)
+        began, database = time.time(), Database(self._config.socket, self._config.database)
+        try:
+            saved, errors = control_plane.save(self._zone, database, self._repository, self._repository.snapshots())
         except (BackupError, CallError) as error:
-            self._state = replace(self._state, control_error=str(error))
-        self._record(finished=int(time.time()), request=self._request)
+            if self._make_room():
+                self._save_control_plane()
+                return
+            self._round.record_control_plane(began, time.time(), failed=True)
+            self._record_errors(Step.CONTROL_PLANE, [str(error)], control_run=0)
+        else:
+            self._round.record_control_plane(began, time.time(), failed=False)
+            self._record_errors(
+                Step.CONTROL_PLANE,
+                errors,
+                saved=saved,
+                control_run=self._round.control,
+                location=self._config.location_digest,
+            )
+
+    def _clean_up(self) -> None:
+        self._show(Step.CLEAN_UP.value)
+        self._round.record_clean_up(time.time())
+        try:
+            errors = retention.clean_up(self._config, self._zone, self._repository, self._repository_id)
+        except (BackupError, CallError) as error:
+            errors = [str(error)]
+        self._record_errors(Step.CLEAN_UP, errors, cleaned=self._round.cleaned)
+
+    def _make_room(self) -> bool:
+        """Prune once after a failure in an operator's run. Scheduled runs would erode a full repository unnoticed."""
+        if not self._may_make_room or any(vm.is_backing_up for vm in self._zone.vms()):
+            return False
+        self._may_make_room = False
+        with contextlib.suppress(BackupError, CallError):
+            retention.clean_up(self._config, self._zone, self._repository, self._repository_id, make_room=True)
+        return True
+
+    def _prepare_vms(self) -> None:
+        chosen = {True: INCREMENT, False: FULL, None: self._state.mode}[self._config.incremental]
+        mode = chosen or vm_backups.read_default_mode(self._zone)
+        if mode != self._state.mode:
+            self._record(mode=mode)
+        if not vm_backups.is_needed(self._zone):
+            return
+        try:
+            self._vms = VmBackups(self._config, self._zone, self._repository_id, mode, self._state.since)
+        except (BackupError, CallError) as error:
+            self._obstacle = str(error)
+            return
+        self._survey()
+        self._vms.resume(self._tick)
+        self._survey()
+        self._round.unsaved = any(vm.saved >= self._state.saved for vm in self._candidates if vm.saved)
+        timings = pace.parse_timings(self._state.timings)
+        schedule, window = self._config.schedule, self._config.window
+        self._renewals = pace.select_renewals(self._vms.chains, timings, schedule, window, time.time())
+
+    def _survey(self) -> None:
+        self._candidates = self._vms.survey() if self._vms else []
+
+    def _is_full(self, vms: VmBackups, vm: int) -> bool:
+        return vm not in vms.chains or vm in self._renewals
+
+    def _save_vm(self, vms: VmBackups, vm: int) -> None:
+        name, full, self._vm_began = str(vms.members[vm]), self._is_full(vms, vm), time.monotonic()
+        first = not any(one.saved for one in self._candidates if one.id == vm)
+        error = ""
+        self._show(f"{Step.VM.value} {vm}")
+        try:
+            self._meter.sizes[vm] = vms.check(vm, full)
+            vms.save(vm, full, self._tick)
+        except TransferError:
+            # The VM's own error has the driver's whole script, which is not for an attribute that all users can read.
+            error = f"The backup of VM {name} failed: see its log"
+            self._diagnose()
+        except BackupError as refusal:
+            error = f"VM {name} was not backed up: {refusal}"
+        except CallError as refusal:
+            error = f"VM {name} was not backed up: {refusal}"
+            # The backup may have begun, and may yet succeed.
+            vms.resume(self._tick)
+            self._round.unsaved = True
+        seconds, timings = time.monotonic() - self._vm_began, pace.parse_timings(self._state.timings)
+        self._round.record_vm(vm, time.time(), error)
+        if error:
+            log(error, WARNING)
+        else:
+            log(f"VM {name} was backed up in {seconds:.0f} s")
+            self._meter.add(vm, seconds)
+            timings[vm] = timings.get(vm, pace.Timing()).update(seconds, first, full)
+        self._record(timings=pace.format_timings(timings), vms_error=self._list_vm_errors())
+
+    def _diagnose(self) -> None:
+        """End the VMs' part if the repository is gone, since every further attempt would only cost a VM its chain."""
+        try:
+            open_repository(self._config, create=False)
+        except BackupError as error:
+            self._vms, self._obstacle = None, str(error)
+        else:
+            self._make_room()
+
+    def _tick(self, vm: int, sent: int) -> None:
+        """Use the time of a VM's backup to save the control plane, and to measure another VM for the estimate."""
+        if self._round.is_control_plane_due(time.time()):
+            self._save_control_plane()
+        unknown = [one.id for one in self._round.list_pending(self._candidates) if one.id not in self._meter.sizes]
+        if unknown and self._vms:
+            self._meter.sizes[unknown[0]] = 0
+            with contextlib.suppress(BackupError, CallError):
+                self._meter.sizes[unknown[0]] = self._vms.measure(unknown[0], self._is_full(self._vms, unknown[0]))
+        self._show(f"{Step.VM.value} {vm}", sent, time.monotonic() - self._vm_began)
+
+    def _show(self, step: str, sent: int = 0, elapsed: float = 0) -> None:
+        pending, total = [vm.id for vm in self._round.list_pending(self._candidates)], len(self._candidates)
+        estimate = self._meter.estimate(pending, sent, elapsed)
+        self.progress = RunProgress(self._began, step, total - len(pending), total, *estimate)
+
+    def _list_vm_errors(self) -> str:
+        """Return the errors of the VMs that have had no backup since they failed."""
+        failures = self._round.failures
+        failed = (vm.id for vm in self._round.list_pending(self._candidates) if vm.id in failures)
+        return self._obstacle or ". ".join(failures[vm].error for vm in failed)
+
+    def _conclude(self) -> None:
+        """Record the round's result. What is left to do is tried again after an hour."""
+        members = self._vms.members if self._vms else {}
+        pending = (vm.id for vm in self._round.list_pending(self._candidates) if vm.id not in self._round.failures)
+        busy = (f"VM {members[vm]} was not backed up: it is in another operation or state" for vm in pending)
+        error = ". ".join(filter(None, (self._list_vm_errors(), *busy)))
+        is_complete = not self._obstacle and self._round.is_complete(self._candidates)
+        timings = pace.parse_timings(self._state.timings)
+        self._finish(
+            vms_error=error,
+            vms_run=self._round.began if is_complete else 0,
+            finished=0 if is_complete and not self._round.control_failed else int(time.time()),
+            timings=pace.format_timings({vm: one for vm, one in timings.items() if vm in members or self._obstacle}),
+        )
+
+    def _finish(self, **changes: int | str) -> None:
+        self._record(request=self._request or self._state.request, **changes)
         if self._state.error:
             log(f"Backup failed: {self._state.error}", ERROR)
         else:
-            log(f"Backup completed in {self._state.finished - self._began} s")
+            log(f"Backup completed in {time.time() - self._began:.0f} s")
 
-    def _save_vms(self, repository_id: str) -> None:
-        try:
-            errors = vm_backups.save(self._config, self._zone, repository_id, self._state.since)
-        except (BackupError, CallError) as error:
-            self._record(vms_error=str(error))
-        else:
-            self._record(vms_error=". ".join(errors), vms_run=self._began)
-
-    def _save_control_plane(self, repository: Repository, repository_id: str) -> None:
-        database = Database(self._config.socket, self._config.database)
-        try:
-            saved, errors = control_plane.save(self._zone, database, repository, repository.snapshots())
-        except BackupError:
-            # Only an operator's run makes room in a full repository. Scheduled ones would erode it unnoticed.
-            if self._due.requested:
-                with contextlib.suppress(BackupError):
-                    retention.clean_up(self._config, self._zone, repository, repository_id, make_room=True)
-            raise
-        self._record(
-            saved=saved, control_run=self._began, location=self._config.location_digest, control_error=". ".join(errors)
-        )
-        errors += retention.clean_up(self._config, self._zone, repository, repository_id)
-        self._record(control_error=". ".join(errors))
+    def _record_errors(self, step: Step, errors: list[str], **changes: int | str) -> None:
+        self._errors[step] = errors
+        self._record(control_error=". ".join(error for own in self._errors.values() for error in own), **changes)
 
     def _record(self, **changes: int | str) -> None:
         self._state = replace(self._state, **changes)  # type: ignore[arg-type]

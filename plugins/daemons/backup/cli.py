@@ -14,7 +14,7 @@ from pathlib import Path
 
 from ...module_utils._api.client import CallError, CredentialsError
 from ...module_utils._punctuation import end_sentence
-from . import commands, repair
+from . import commands, repair, request
 from .config import CONFIG, Config
 from .restore.control_plane import ControlPlaneRestore, read_position
 from .service import Service
@@ -29,7 +29,9 @@ def parse_arguments(arguments: list[str]) -> argparse.Namespace:
     """Parse the command line."""
     parser = argparse.ArgumentParser("nebula-backup", description="Back up and restore the cloud. Run this as root.")
     actions = parser.add_subparsers(dest="command", metavar="COMMAND", required=True)
-    actions.add_parser("run", help="make a backup now").add_argument("--timeout", type=int, default=86400)
+    run = actions.add_parser("run", help="make a backup now, and show its progress")
+    run.add_argument("--timeout", type=int, default=0, help="seconds to wait (default: until it ends)")
+    run.add_argument("--request", default="", help="an ID with which a later call continues to wait (internal)")
     actions.add_parser("list", help="list the backups")
     actions.add_parser("check", help="check that the repository is usable")
     actions.add_parser("repair", help="repair the repositories that health reports as damaged").add_argument(
@@ -71,7 +73,7 @@ def _execute(config: Config, options: argparse.Namespace) -> Iterator[str]:
     if options.command == "serve":
         Service(config).run()
     elif options.command == "run":
-        yield from commands.back_up(config, options.timeout)
+        yield from request.back_up(config, options.timeout, options.request)
     elif options.command == "list":
         yield from commands.list_backups(config)
     elif options.command == "check":

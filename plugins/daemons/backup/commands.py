@@ -7,10 +7,8 @@ from __future__ import annotations
 
 import sys
 import time
-import uuid
 from collections.abc import Iterator
 
-from ...module_utils._api.client import CallError
 from ..vm_failover.pause import PAUSE_ATTRIBUTE
 from . import catalog, datastore
 from .access import explained_errors
@@ -19,10 +17,10 @@ from .config import Config
 from .model import DONE
 from .restic import Repository
 from .restore import vm as vm_restore
-from .state import REQUEST_ATTRIBUTE, RESTORED_ATTRIBUTE, STATE_ATTRIBUTE, State
+from .state import RESTORED_ATTRIBUTE, STATE_ATTRIBUTE, State
 from .system import BackupError, UnresponsiveError
 from .transfer import Progress
-from .zone import Zone, wait_for
+from .zone import Zone
 
 # The first word of the output of a command that has changed nothing, which the playbooks look for.
 UNCHANGED = "Nothing"
@@ -42,34 +40,6 @@ def check(config: Config) -> Iterator[str]:
     if config.vms and config.nodes:
         datastore.check_server(config)
     yield f"{config.repository} is ready."
-
-
-def back_up(config: Config, timeout: float) -> Iterator[str]:
-    """Ask the leader's service for a backup, and wait for it across changes of leader."""
-    zone = Zone.of_leader(config)
-    attributes, request = zone.attributes(), uuid.uuid4().hex[:12]
-    # Replacing a pending request would leave its sender waiting.
-    if (pending := attributes.get(REQUEST_ATTRIBUTE)) and pending != State.parse(
-        attributes.get(STATE_ATTRIBUTE, "")
-    ).request:
-        _await_request(config, pending, timeout)
-        zone = Zone.of_leader(config)
-    began = time.monotonic()
-    zone.set_attributes({REQUEST_ATTRIBUTE: request})
-    if error := _await_request(config, request, timeout).error:
-        raise BackupError(error)
-    yield f"The backup was completed in {time.monotonic() - began:.0f} s."
-
-
-def _await_request(config: Config, request: str, timeout: float) -> State:
-    def read() -> State | None:
-        try:
-            state = State.parse(Zone.of_leader(config).attributes().get(STATE_ATTRIBUTE, ""))
-        except CallError:
-            return None
-        return state if state.request == request else None
-
-    return wait_for(read, "the backup, which goes on (on the leader: journalctl -u nebula-backup)", timeout)
 
 
 def list_backups(config: Config) -> Iterator[str]:

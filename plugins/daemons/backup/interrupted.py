@@ -20,12 +20,13 @@ FAILURE = 0
 # A backup is abandoned if it had no driver in this many polls, which covers the gaps between its steps.
 POLLS = 2
 NODE_TIMEOUT_S = 60
-# The node may still be exporting the disks. Afterwards, libvirt's backup job and the staged files must go.
+# Without its staging directory, an export or upload on the node stops. libvirt's backup job must then go, too.
 CLEAN_UP = """
+rm -rf {directory}/backup
 pgrep -f '{pattern}' >/dev/null && echo busy && exit
 virsh="virsh --connect qemu:///system"
 $virsh domjobinfo one-{id} 2>/dev/null | grep -q 'Operation: *Backup' && $virsh domjobabort one-{id}
-rm -rf {directory}/backup
+true
 """
 
 

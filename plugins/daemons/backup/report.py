@@ -10,7 +10,7 @@ import re
 from collections.abc import Mapping
 from typing import Any
 
-from . import datastore, status, upkeep, vm_backups
+from . import backup_job, datastore, status, upkeep, vm_backups
 from .config import Config
 from .model import Vm, number
 from .restore import target
@@ -44,7 +44,7 @@ def collect(
         now,
         progress=progress,
         pace=pace,
-        other_jobs=jobs and jobs - set(vm_backups.find_jobs(zone).values()),
+        other_jobs=jobs and jobs - {job.id for job in backup_job.find_jobs(zone).values()},
     )
     latest = status.find_latest(images)
     lacks = ((vm, target.find_lack(latest[vm.id], records[vm.id], datastores)) for vm in vms if vm.id in latest)

@@ -17,32 +17,38 @@ from ...module_utils._api.client import CallError, CredentialsError
 from ...module_utils._backup.schedule import STATUS_FILE
 from ..journal import WARNING, log
 from ..json_file import write_json
-from . import report
+from . import pace, report, run_progress
 from .backup_run import Run
 from .config import Config
 from .interrupted import Recovery
 from .restore.disposal import Disposal
-from .state import REQUEST_ATTRIBUTE, STATE_ATTRIBUTE, State, find_due
+from .rounds import Failure
+from .run_progress import PROGRESS_ATTRIBUTE
+from .state import REQUEST_ATTRIBUTE, STATE_ATTRIBUTE, State, is_due
 from .verification import Verification
 from .zone import LeadershipLostError, Zone, read_term
 
 POLL_S = 5.0
 # The status lists all VMs and images, so it is renewed only this often while the zone's attributes stay the same.
 STATUS_S = 300.0
+PROGRESS_S = 60.0
 
 
 class Service:
-    """Separate loops, because a backup takes hours."""
+    """Separate loops, because a backup can take days."""
 
     def __init__(self, config: Config) -> None:
         self._config = config
+        self._run: Run | None = None
+        self._failures: dict[int, Failure] = {}
+        self._published: tuple[Run | None, str, float] = None, "", 0
         self._recovery: tuple[str, Recovery] | None = None
         self._disposal = Disposal()
         self._reported: tuple[dict[str, str], float] = {}, float("-inf")
 
     def run(self) -> NoReturn:
         """Run until the process is stopped, or a loop dies of an unexpected error. systemd then restarts it."""
-        steps = (self.back_up, self.recover, self.report, Verification(self._config).poll)
+        steps = (self.back_up, self.publish, self.recover, self.report, Verification(self._config).poll)
         threads = [threading.Thread(target=_repeat, args=(step,), daemon=True) for step in steps]
         for thread in threads:
             thread.start()
@@ -59,8 +65,22 @@ class Service:
         state = State.parse(attributes.get(STATE_ATTRIBUTE, ""))
         if not state.since:
             zone.set_attributes({STATE_ATTRIBUTE: replace(state, since=int(now)).serialize()})
-        elif (due := find_due(state, attributes.get(REQUEST_ATTRIBUTE, ""), self._config.schedule, now)).control_plane:
-            Run(self._config, zone, due).execute()
+        elif is_due(state, attributes.get(REQUEST_ATTRIBUTE, ""), self._config.schedule, now):
+            self._run = Run(self._config, zone, self._failures)
+            try:
+                self._run.execute()
+            finally:
+                self._run = None
+
+    def publish(self) -> None:
+        """Store a run's progress in the zone, where every front-end reads it, and remove it after the run."""
+        run, term, now = self._run, read_term(), time.monotonic()
+        if not term or ((run, term) == self._published[:2] and (not run or now - self._published[2] < PROGRESS_S)):
+            return
+        zone, text = Zone(self._config, term=term), run_progress.serialize(run.progress, time.time()) if run else ""
+        if text != zone.attributes().get(PROGRESS_ATTRIBUTE, ""):
+            zone.set_attributes({PROGRESS_ATTRIBUTE: text})
+        self._published = run, term, now
 
     def recover(self) -> None:
         """End the backups that an earlier leader has left unfinished, and dispose of restored disks."""
@@ -77,7 +97,15 @@ class Service:
         if attributes == self._reported[0] and 0 <= now - self._reported[1] < STATUS_S:
             os.utime(STATUS_FILE)
             return
-        summary = report.collect(self._config, zone, attributes, now)
+        timings = pace.parse_timings(State.parse(attributes.get(STATE_ATTRIBUTE, "")).timings)
+        summary = report.collect(
+            self._config,
+            zone,
+            attributes,
+            now,
+            progress=run_progress.parse(attributes.get(PROGRESS_ATTRIBUTE, "")),
+            pace=pace.measure(timings, self._config.schedule, self._config.window),
+        )
         write_json(Path(STATUS_FILE), summary)
         self._reported = attributes, now
 

@@ -25,15 +25,23 @@ class State:
 
     # When backups were enabled, or the control plane was restored.
     since: int = 0
+    # When the last run ended, if it has left something to be tried again.
     finished: int = 0
-    # When the last run began that completed its VMs, and the last that saved a verified control plane.
+    # When the last round began that completed its VMs, the last save of a verified control plane, and the last cleanup.
     vms_run: int = 0
     control_run: int = 0
+    cleaned: int = 0
     # When the last verified control plane was read.
     saved: int = 0
     # The last request that was served, and a digest of the location that has received a backup.
     request: str = ""
     location: str = ""
+    # The last request for which a round has begun, and when.
+    accepted: str = ""
+    asked: int = 0
+    # The mode of VMs that ask for none, and how long each VM's backups take, as pace.py formats it.
+    mode: str = ""
+    timings: str = ""
     vms_error: str = ""
     control_error: str = ""
 
@@ -48,7 +56,15 @@ class State:
 
     def serialize(self) -> str:
         """Format the zone attribute, without characters that oned's parser would change."""
-        return urlencode({name: str(value)[:MAX_ERROR_LENGTH] for name, value in asdict(self).items() if value})
+        errors = {
+            "vms_error": self.vms_error[:MAX_ERROR_LENGTH],
+            "control_error": self.control_error[:MAX_ERROR_LENGTH],
+        }
+        return urlencode({name: value for name, value in {**asdict(self), **errors}.items() if value})
+
+    def find_request(self, attribute: str) -> str:
+        """Return the request in the zone's attribute, unless it has been served."""
+        return "" if attribute == self.request else attribute
 
     @property
     def error(self) -> str:
@@ -57,21 +73,11 @@ class State:
         return ". ".join(sorted(errors, key=ends_in_literal))
 
 
-@dataclass(frozen=True)
-class Due:
-    """The parts of a run that are due. VMs come first, so that the saved database lists their backups."""
-
-    vms: bool
-    control_plane: bool
-    requested: bool = False
-
-
-def find_due(state: State, request: str, schedule: Sequence[str], now: float) -> Due:
-    """Decide what to back up now. An interrupted run has recorded nothing, so the next leader repeats it."""
-    if request and request != state.request:
-        return Due(True, True, requested=True)
+def is_due(state: State, request: str, schedule: Sequence[str], now: float) -> bool:
+    """Decide whether to run now. An interrupted run has not recorded its end, so the next leader continues it."""
+    if state.find_request(request):
+        return True
     start = last_start(schedule, now)
     if start < state.since or (start <= state.finished <= now < state.finished + RETRY_S):
-        return Due(False, False)
-    vms = state.vms_run < start
-    return Due(vms, vms or state.control_run < start)
+        return False
+    return min(state.vms_run, state.control_run) < start

@@ -1,34 +1,43 @@
 # Copyright: Nebula HA contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Back up the VMs with OpenNebula's backup jobs."""
+"""Back up single VMs with OpenNebula's backup jobs."""
 
 from __future__ import annotations
 
 import contextlib
 import time
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping
 from pathlib import Path
 from xml.etree.ElementTree import Element
 
-from ...module_utils._api.client import MERGE
-from ...module_utils._api.model import template_text
-from . import datastore, retention, vm_plan
+from ...module_utils._api.client import CallError
+from ..journal import WARNING, log
+from . import backup_job, datastore, progress, retention, staging, vm_plan
+from .backup_job import Job
 from .config import DATASTORES, HOME, Config
 from .images import is_in_ceph
-from .model import Vm, number
-from .system import BULK_S, BackupError, remote, require_space, run
-from .zone import Zone, wait_for
+from .model import FULL, INCREMENT, Vm
+from .rounds import Candidate
+from .system import MIB, BackupError, remote, run
+from .transfer import STALL_S
+from .zone import POLL_S, Zone
 
-PREFIX = "nebula-ha-"
-# oned updates a job right after the VM whose backup has ended.
-JOB_UPDATE_S = 10
 # The role backup adds the workaround ceph_backup to this driver, and a package update removes it.
 DRIVER, WORKAROUND = Path(HOME, "remotes/tm/shared/prebackup_live"), "nebula_ceph_backup"
 CACHE_PROBE = (
     "yes stale | head -c 4096 >{path}; yes fresh | dd of={path} bs=4096 count=1 iflag=fullblock oflag=direct "
     "conv=notrunc status=none && head -1 {path}; rm -f {path}"
 )
+# How often a backup's progress is read, how long it may be unknown, and how long a cancelled backup may take to end.
+SAMPLE_S, UNKNOWN_S, CANCEL_S = 30, 12 * 3600, 600
+
+# Called during a backup with its VM's ID and the bytes that restic has read.
+Tick = Callable[[int, int], None]
+
+
+class TransferError(BackupError):
+    """OpenNebula has begun a VM's backup, and it has failed."""
 
 
 def read_support(datastores: Mapping[int, Element]) -> vm_plan.Support:
@@ -37,10 +46,18 @@ def read_support(datastores: Mapping[int, Element]) -> vm_plan.Support:
     return vm_plan.Support(not any(map(is_in_ceph, datastores.values())), has_workaround)
 
 
-def find_jobs(zone: Zone) -> dict[str, int]:
-    """Return the IDs of this program's jobs by name."""
-    jobs = {job.findtext("NAME", ""): number(job, "ID") for job in zone.pool("backupjob") if number(job, "UID") == 0}
-    return {name: job for name, job in jobs.items() if name.startswith(PREFIX)}
+def is_needed(zone: Zone) -> bool:
+    """Return whether any VM is to be backed up, or may have to leave a job."""
+    return any(vm.disks and (vm.wanted or vm.job >= 0) for vm in zone.vms())
+
+
+def read_default_mode(zone: Zone) -> str:
+    """Return the mode that a cloud has used for VMs that ask for none, or FULL for a new cloud."""
+    if not (vms := [vm for vm in zone.vms() if vm.job >= 0 and not vm.mode]):
+        return FULL
+    prefix = backup_job.name_of(INCREMENT, "")
+    jobs = {job.id for name, job in backup_job.find_jobs(zone).items() if name.startswith(prefix)}
+    return INCREMENT if any(vm.job in jobs for vm in vms) else FULL
 
 
 def _require_coherent_cache(vm: Vm) -> None:
@@ -53,94 +70,115 @@ def _require_coherent_cache(vm: Vm) -> None:
         )
 
 
-def _list_ids(job: Element, collection: str) -> set[int]:
-    return {int(one.text or "") for one in job.findall(f"{collection}/ID")}
+class VmBackups:
+    """The VMs and jobs of a run. `mode` is the default, and no chain from before `not_before` is continued."""
 
-
-class Job:
-    """A backup job. It handles one VM at a time, so that only one is staged."""
-
-    def __init__(self, zone: Zone, job: int) -> None:
+    def __init__(self, config: Config, zone: Zone, repository_id: str, mode: str, not_before: int) -> None:
         self._zone = zone
-        self._id = job
-
-    def configure(self, vms: Iterable[Vm], **attributes: str) -> None:
-        """Set the job's VMs. OpenNebula begins a new chain for a VM that was removed and added again."""
-        members = ",".join(str(vm.id) for vm in vms)
-        self._zone.call("one.backupjob.update", self._id, template_text({"BACKUP_VMS": members, **attributes}), MERGE)
-
-    def settle(self) -> set[int]:
-        """Wait until no backup is pending, and return the VMs whose backup has failed."""
-
-        def read() -> list[Element]:
-            job = self._zone.read("one.backupjob.info", self._id)
-            active = _list_ids(job, "BACKING_UP_VMS")
-            # A VM that is deleted during its backup would block the job for good.
-            if active and not any(self._zone.vm(vm).is_backing_up for vm in active):
-                self._release(active)
-            return [] if active or _list_ids(job, "OUTDATED_VMS") else [job]
-
-        (job,) = wait_for(read, f"the backup job {self._id}", 4 * BULK_S)
-        return _list_ids(job, "ERROR_VMS")
-
-    def _release(self, ended: set[int]) -> None:
-        """Remove the VMs that the job still lists as active, after oned had the time to update it."""
-
-        def is_updated() -> bool:
-            return not ended & _list_ids(self._zone.read("one.backupjob.info", self._id), "BACKING_UP_VMS")
-
+        self._incremental = mode == INCREMENT
+        self._not_before = not_before
+        self._target = datastore.prepare(config, zone, repository_id)
+        self._support = read_support(zone.datastores())
+        self._jobs = backup_job.find_jobs(zone)
+        # The VMs that are to have backups, and when the chains began that may be continued.
+        self.members: dict[int, Vm] = {}
+        self.chains: dict[int, int] = {}
+        # An unusable repository fails its own job later, and must not stop the others.
         with contextlib.suppress(BackupError):
-            wait_for(is_updated, f"the backup job {self._id}", JOB_UPDATE_S)
-        job = self._zone.read("one.backupjob.info", self._id)
-        if stale := ended & _list_ids(job, "BACKING_UP_VMS"):
-            members = {int(vm) for vm in job.findtext("TEMPLATE/BACKUP_VMS", "").split(",") if vm}
-            self.configure(map(self._zone.vm, sorted(members - stale)))
+            retention.unlock_repositories(config, (one for one in zone.images() if one.datastore == self._target))
 
-    def run(self, members: Sequence[Vm]) -> set[int]:
-        """Back up all members, and return those that failed twice.
+    def resume(self, tick: Tick) -> None:
+        """Wait for a backup that an earlier run has left running, and release the VMs that need no job."""
+        ended = [vm for job in self._jobs.values() for vm in job.settle(lambda vm: self._follow(vm, tick))]
+        self.survey()
+        self._release(ended)
 
-        The second attempt is a full backup, because QEMU's record of changed blocks does not survive a crash.
+    def survey(self) -> list[Candidate]:
+        """Read the VMs and their backups."""
+        vms = vm_plan.select_members(self._zone.vms(), [job.id for job in self._jobs.values()], self._support)
+        images = {one.id: one for one in self._zone.images() if one.is_usable_backup and one.datastore == self._target}
+        saved = vm_plan.find_latest(images.values(), time.time())
+        self.members = {vm.id: vm for vm in vms}
+        self.chains = {
+            vm.id: images[vm.chain].created
+            for vm in vms
+            if vm.chain in images and images[vm.chain].created > self._not_before and self._is_in_its_job(vm)
+        }
+        return [Candidate(vm.id, saved.get(vm.id, 0), vm.created, vm_plan.is_idle(vm)) for vm in vms]
+
+    def measure(self, vm: int, full: bool) -> int:
+        """Return the bytes that a VM's backup reads at most."""
+        size = staging.measure(self._zone, self.members[vm], self._support.volatile)
+        return (size.allocated_mb if full else size.changed_mb) * MIB
+
+    def check(self, vm: int, full: bool) -> int:
+        """Raise BackupError unless a VM's backup can be staged now. Return the bytes that it reads at most."""
+        member = self.members[vm]
+        size = staging.measure(self._zone, member, self._support.volatile)
+        staging.require_capacity(self._zone, member, size.needed_mb(not full))
+        if not all(disk.in_ceph for disk in self._support.disks_of(member)):
+            _require_coherent_cache(member)
+        return (size.allocated_mb if full else size.changed_mb) * MIB
+
+    def save(self, vm: int, full: bool, tick: Tick) -> None:
+        """Back up a VM, or raise BackupError.
+
+        A failure ends the VM's chain, because the record of its changed blocks may be gone.
         """
-        self._zone.call("one.backupjob.backup", self._id)
-        if not self.settle():
-            return set()
-        self.configure(members, RESET="YES")
-        self._zone.call("one.backupjob.retry", self._id)
-        return self.settle()
+        mode, freeze = vm_plan.settings_of(self.members[vm], self._incremental)
+        name, before = backup_job.name_of(mode, freeze), self._list_snapshots(vm)
+        if name not in self._jobs:
+            self._jobs[name] = Job.create(self._zone, name)
+        self._release([vm] if full else [])
+        self._jobs[name].start(
+            vm,
+            MODE=mode,
+            FS_FREEZE=freeze,
+            DATASTORE_ID=str(self._target),
+            KEEP_LAST="0",
+            BACKUP_VOLATILE="YES" if self._support.volatile else "NO",
+        )
+        failed = self._jobs[name].settle(lambda running: self._follow(running, tick))
+        self.survey()
+        self._release(failed)
+        if vm in failed:
+            raise TransferError("see its log")
+        if self._list_snapshots(vm) <= before:
+            raise BackupError("OpenNebula did not begin its backup: see /var/log/one/oned.log")
 
+    def _list_snapshots(self, vm: int) -> set[str]:
+        return {point.snapshot for image in self._zone.images() if image.vm == vm for point in image.points}
 
-def save(config: Config, zone: Zone, repository_id: str, not_before: int) -> list[str]:
-    """Back up the VMs, and return an error for each that failed. No chain from before `not_before` is continued."""
-    if not any(vm.disks and (vm.wanted or vm.job >= 0) for vm in zone.vms()):
-        return []
-    target, support = datastore.prepare(config, zone, repository_id), read_support(zone.datastores())
-    jobs = find_jobs(zone)
-    # An earlier leader's run may still be going on.
-    failed_before = {vm for job in jobs.values() for vm in Job(zone, job).settle()}
-    groups: dict[tuple[str, str], list[Vm]] = {}
-    errors = []
-    for vm in vm_plan.select_members(zone.vms(), jobs.values(), support):
-        try:
-            require_space(vm.node, f"{DATASTORES}/{vm.datastore}", vm_plan.staging_mb(vm, support), "its staging")
-            if not all(disk.in_ceph for disk in support.disks_of(vm)):
-                _require_coherent_cache(vm)
-            groups.setdefault(vm_plan.settings_of(vm, bool(config.incremental)), []).append(vm)
-        except BackupError as error:
-            errors.append(f"VM {vm} was not backed up: {error}")
-    names = {f"{PREFIX}{mode}-{freeze}".lower(): (mode, freeze) for mode, freeze in groups}
-    images, now = zone.images(), time.time()
-    # An unusable repository fails its own job below, and must not stop the others.
-    with contextlib.suppress(BackupError):
-        retention.unlock_repositories(config, (image for image in images if image.datastore == target))
-    for name, job in jobs.items():
-        staying = (vm for vm in groups[names[name]] if vm.id not in failed_before) if name in names else iter(())
-        Job(zone, job).configure(vm for vm in staying if vm_plan.continues_chain(vm, images, target, not_before, now))
-    common = {"DATASTORE_ID": str(target), "EXECUTION": "SEQUENTIAL", "KEEP_LAST": "0", "RESET": "NO", "DISK_IDS": ""}
-    common["BACKUP_VOLATILE"] = "YES" if support.volatile else "NO"
-    for name, (mode, freeze) in names.items():
-        job = jobs[name] if name in jobs else int(zone.call("one.backupjob.allocate", template_text({"NAME": name})))
-        Job(zone, job).configure(groups[mode, freeze], MODE=mode, FS_FREEZE=freeze, **common)
-        failed = map(zone.vm, sorted(Job(zone, job).run(groups[mode, freeze])))
-        # The VM's error has the driver's whole script, which is not for the zone's attribute that all users can read.
-        errors += [f"The backup of VM {vm} failed: see its log" for vm in failed if vm.is_on_node]
-    return errors
+    def _is_in_its_job(self, vm: Vm) -> bool:
+        job = self._jobs.get(backup_job.name_of(*vm_plan.settings_of(vm, self._incremental)))
+        return job is not None and job.id == vm.job
+
+    def _release(self, ended: Collection[int]) -> None:
+        """Leave only the VMs whose chains continue in the jobs. A running backup gets its repository from its job."""
+        running = {vm.id for vm in self._zone.vms() if vm.is_backing_up}
+        self.chains = {vm: began for vm, began in self.chains.items() if vm not in ended}
+        for job in self._jobs.values():
+            job.keep({*self.chains, *running})
+
+    def _follow(self, vm: int, tick: Tick) -> None:
+        """Wait for the end of a VM's backup, and cancel it if it stalls."""
+        last, unchanged_s = None, 0
+        while current := self._await_end(vm, SAMPLE_S):
+            sample = progress.read(current)
+            last, unchanged_s = sample, unchanged_s + SAMPLE_S if sample == last else 0
+            if unchanged_s >= (STALL_S if sample else UNKNOWN_S):
+                log(f"The backup of VM {current} makes no progress: cancelling it", WARNING)
+                with contextlib.suppress(CallError):
+                    self._zone.call("one.vm.backupcancel", vm)
+                self._await_end(vm, CANCEL_S)
+                return
+            tick(vm, sample.done if sample and sample.phase == progress.UPLOAD else 0)
+
+    def _await_end(self, vm: int, seconds: float) -> Vm | None:
+        """Return the VM if its backup still runs after this time."""
+        deadline = time.monotonic() + seconds
+        while (current := self._zone.vm(vm)).is_backing_up:
+            if time.monotonic() >= deadline:
+                return current
+            time.sleep(POLL_S)
+        return None

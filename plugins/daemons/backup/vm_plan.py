@@ -1,7 +1,7 @@
 # Copyright: Nebula HA contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Decide which VMs to back up, where a new chain of increments begins, and which chains have expired. No I/O.
+"""Decide which VMs to back up, and which chains have expired. No I/O.
 
 Chains are renewed and deleted whole. OpenNebula's KEEP_LAST would download and rewrite each full backup every day, and
 blocks a VM's backups for good if the leader fails meanwhile.
@@ -13,11 +13,14 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 
 from ...module_utils._backup.schedule import DAY_S
+from ...module_utils._placement.vm_pool import POWEROFF
 from .model import FULL, INCREMENT, Disk, Image, Vm
 from .restic import Snapshot
 
-# A chain ends after a week, so that a restore reads few increments and old chains can expire.
-CHAIN_S = 7 * DAY_S - 3600
+# The age at which a chain is renewed even if there is no time for it, so that old backups can expire.
+LONGEST_CHAIN_S = 42 * DAY_S
+# How far the front-ends' clocks may differ.
+SKEW_S = 60
 
 
 @dataclass(frozen=True)
@@ -57,15 +60,15 @@ def settings_of(vm: Vm, incremental: bool) -> tuple[str, str]:
     return vm.mode or (INCREMENT if incremental else FULL), vm.freeze
 
 
-def staging_mb(vm: Vm, support: Support) -> int:
-    """Return the most that a backup stages in a VM's directory. A full export from Ceph is converted there."""
-    return sum(disk.size_mb * (2 if disk.in_ceph else 1) for disk in support.disks_of(vm))
+def is_idle(vm: Vm) -> bool:
+    """Return whether OpenNebula would begin a VM's backup now."""
+    return vm.is_running or vm.state == POWEROFF
 
 
-def continues_chain(vm: Vm, images: Iterable[Image], datastore: int, not_before: float, now: float) -> bool:
-    """Return whether a VM's next backup may be an increment. After a restore, its disks may be ahead."""
-    heads = (image for image in images if image.id == vm.chain and image.is_usable_backup)
-    return any(head.datastore == datastore and max(not_before, now - CHAIN_S) < head.created for head in heads)
+def find_latest(backups: Iterable[Image], now: float) -> dict[int, int]:
+    """Return the time of each VM's latest backup. One that a wrong clock has dated ahead would hold up the next."""
+    points = sorted((point.time, image.vm) for image in backups for point in image.points)
+    return {vm: time for time, vm in points if time <= now + SKEW_S}
 
 
 def find_expired(images: Iterable[Image], ended: Mapping[int, int], keep_days: int, now: float) -> list[Image]:
@@ -95,4 +98,6 @@ def find_needed(images: Iterable[Image], ended: Mapping[int, int], moments: Iter
 def find_orphans(snapshots: Sequence[Snapshot], images: Iterable[Image], keep_days: int, now: float) -> set[str]:
     """Return the old snapshots that OpenNebula does not know, which interrupted backups and restores leave."""
     known = {point.snapshot for image in images for point in image.points}
-    return {one.id for one in snapshots if one.id not in known and now - one.time >= keep_days * DAY_S + CHAIN_S}
+    return {
+        one.id for one in snapshots if one.id not in known and now - one.time >= keep_days * DAY_S + LONGEST_CHAIN_S
+    }

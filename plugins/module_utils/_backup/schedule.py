@@ -105,6 +105,16 @@ def open_seconds(window: str) -> int:
     return (end - start) % DAY_S
 
 
+def longest_open_interval(times: Sequence[str], window: str) -> int:
+    """Return the most seconds for which a window is open between two scheduled starts."""
+    if not window:
+        return longest_interval(times)
+    opens, length = _count_seconds(window.partition("-")[0]), open_seconds(window)
+    starts = sorted((_count_seconds(time) - opens) % DAY_S for time in times)
+    passed = [min(start, length) for start in starts]
+    return max(later - earlier for earlier, later in zip(passed, [*passed[1:], passed[0] + length]))
+
+
 def _count_seconds(time: str) -> int:
     return int(time[:2]) * 3600 + int(time[3:]) * 60
 

@@ -1,4 +1,4 @@
-"""Which VMs are backed up, when a backup chain starts, and when it expires."""
+"""Which VMs are backed up, and when a backup chain expires."""
 
 from dataclasses import replace
 
@@ -45,19 +45,9 @@ def test_vm_in_an_operators_backup_job_is_not_added_to_the_managed_job():
     assert [one.job for one in vm_plan.select_members(vms, [3], SUPPORT)] == [3]
 
 
-@pytest.mark.parametrize(
-    ("head", "not_before", "continues"),
-    [
-        (backup(7, 1, NOW - 6 * DAY), 0, True),
-        (backup(7, 1, NOW - 7 * DAY), 0, False),
-        (backup(7, 1, NOW - DAY, datastore=101), 0, False),
-        (backup(7, 1, NOW - DAY), NOW - HOUR, False),
-        (backup(8, 1, NOW - DAY), 0, False),
-    ],
-)
-def test_new_backup_chain_starts_after_a_week_a_repository_change_or_a_restore(head, not_before, continues):
-    guest = replace(Vm.parse(vm(1)), chain=7)
-    assert vm_plan.continues_chain(guest, [Image.parse(head)], 100, not_before, NOW) == continues
+def test_backup_that_is_dated_in_the_future_is_not_the_latest():
+    images = [Image.parse(backup(1, 5, NOW - DAY, NOW - HOUR, NOW + DAY)), Image.parse(backup(2, 5, NOW - 2 * DAY))]
+    assert vm_plan.find_latest(images, NOW) == {5: NOW - HOUR}
 
 
 def test_last_backup_chain_of_a_deleted_vm_is_kept_for_the_retention_period():
@@ -82,5 +72,5 @@ def test_vm_backup_chains_referenced_by_a_retained_control_plane_backup_are_kept
 
 
 def test_only_old_restic_snapshots_without_an_opennebula_backup_image_count_as_orphans():
-    snapshots = [snapshot("s1-0", 99), snapshot("lost", 22), snapshot("recent", 20)]
+    snapshots = [snapshot("s1-0", 99), snapshot("lost", 57), snapshot("recent", 55)]
     assert vm_plan.find_orphans(snapshots, [Image.parse(backup(1, 1, 5))], 14, NOW) == {"lost"}

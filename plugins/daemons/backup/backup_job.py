@@ -1,0 +1,106 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""OpenNebula's backup jobs, made to back up one VM at a time.
+
+A job runs all its VMs in the order of BACKUP_VMS, and a VM that leaves its job loses its chain of increments. The VM
+is therefore put first, and once its backup has begun, the job gets DISK_IDS that no VM has. oned 7.4.0 then rejects the
+other VMs without changing them, until the job is cancelled. Cancelling alone could hit the next VM's backup.
+"""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Callable, Collection, Iterable
+from xml.etree.ElementTree import Element
+
+from ...module_utils._api.client import MERGE
+from ...module_utils._api.model import template_text
+from .model import number
+from .system import BackupError
+from .zone import Zone, wait_for
+
+PREFIX = "nebula-ha-"
+NO_SUCH_DISK = "999999"
+# oned starts backups every MANAGER_TIMER seconds, unless other jobs have reached MAX_BACKUPS or MAX_BACKUPS_HOST.
+START_S = 1800
+
+
+def name_of(mode: str, freeze: str) -> str:
+    """Return the name of the job for these settings."""
+    return f"{PREFIX}{mode}-{freeze}".lower()
+
+
+def find_jobs(zone: Zone) -> dict[str, Job]:
+    """Return this program's jobs by name."""
+    jobs = {job.findtext("NAME", ""): number(job, "ID") for job in zone.pool("backupjob") if number(job, "UID") == 0}
+    return {name: Job(zone, job) for name, job in jobs.items() if name.startswith(PREFIX)}
+
+
+def _list_ids(job: Element, collection: str) -> set[int]:
+    return {int(one.text or "") for one in job.findall(f"{collection}/ID")}
+
+
+def _list_members(job: Element) -> list[int]:
+    return [int(vm) for vm in job.findtext("TEMPLATE/BACKUP_VMS", "").split(",") if vm]
+
+
+class Job:
+    """A backup job."""
+
+    def __init__(self, zone: Zone, job: int) -> None:
+        self._zone = zone
+        self.id = job
+
+    @classmethod
+    def create(cls, zone: Zone, name: str) -> Job:
+        """Create a job without VMs."""
+        return cls(zone, int(zone.call("one.backupjob.allocate", template_text({"NAME": name}))))
+
+    def keep(self, vms: Collection[int]) -> None:
+        """Remove all other VMs, which ends their chains."""
+        members = _list_members(self._read())
+        if not set(members) <= set(vms):
+            self._update(BACKUP_VMS=_join(vm for vm in members if vm in vms))
+
+    def start(self, vm: int, **attributes: str) -> None:
+        """Begin a VM's backup. `settle` must follow."""
+        # If oned refuses the VM, it begins the next at once. That is the VM that has changed the least since.
+        members = [vm, *(other for other in _list_members(self._read()) if other != vm)]
+        self._update(BACKUP_VMS=_join(members), DISK_IDS="", EXECUTION="SEQUENTIAL", RESET="NO", **attributes)
+        self._zone.call("one.backupjob.backup", self.id)
+        with contextlib.suppress(BackupError):
+            wait_for(lambda: vm not in _list_ids(self._read(), "OUTDATED_VMS"), "the backup job", START_S)
+        self._update(DISK_IDS=NO_SUCH_DISK)
+
+    def settle(self, follow: Callable[[int], None]) -> list[int]:
+        """Let the job begin no further backup, call `follow` with a running one, and make the job idle.
+
+        Return the VMs whose backup has begun and has not succeeded.
+        """
+        job = self._read()
+        is_active = any(_list_ids(job, name) for name in ("OUTDATED_VMS", "BACKING_UP_VMS"))
+        if not is_active and job.findtext("TEMPLATE/DISK_IDS") != NO_SUCH_DISK:
+            return []
+        self._update(DISK_IDS=NO_SUCH_DISK)
+        running = _list_ids(self._read(), "BACKING_UP_VMS")
+        for vm in running:
+            follow(vm)
+        # Only a retry clears the errors of the rejected VMs.
+        self._zone.call("one.backupjob.retry", self.id)
+        self._zone.call("one.backupjob.cancel", self.id)
+        self._update(DISK_IDS="")
+        began = number(job, "LAST_BACKUP_TIME")
+        saved = {image.vm for image in self._zone.images() if image.is_usable_backup and image.latest >= began}
+        tried = running | {vm for vm in _list_members(job)[:1] if self._zone.vm(vm).since >= began}
+        return sorted(tried - saved)
+
+    def _read(self) -> Element:
+        return self._zone.read("one.backupjob.info", self.id)
+
+    def _update(self, **attributes: str) -> None:
+        self._zone.call("one.backupjob.update", self.id, template_text(attributes), MERGE)
+
+
+def _join(vms: Iterable[int]) -> str:
+    return ",".join(map(str, vms))

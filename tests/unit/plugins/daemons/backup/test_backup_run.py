@@ -1,0 +1,205 @@
+"""Runs of the service against a model of oned's backup jobs."""
+
+from dataclasses import replace
+from unittest.mock import Mock
+
+import pytest
+from ansible_collections.nebula.ha.plugins.daemons.backup import (
+    backup_run,
+    progress,
+    run_progress,
+    service,
+    staging,
+    vm_backups,
+    zone,
+)
+from ansible_collections.nebula.ha.plugins.daemons.backup.config import Config
+from ansible_collections.nebula.ha.plugins.daemons.backup.run_progress import PROGRESS_ATTRIBUTE
+from ansible_collections.nebula.ha.plugins.daemons.backup.state import REQUEST_ATTRIBUTE, STATE_ATTRIBUTE, State
+from ansible_collections.nebula.ha.plugins.daemons.backup.system import MIB, BackupError
+
+from .oned import BACKUP, DATASTORE, MIGRATE, RUNNING, Guest, Oned
+from .samples import DAY, HOUR, START
+
+CONTROL, CLEAN = "control plane", "cleanup"
+
+
+class Cloud(Oned):
+    """A zone with its backup service, without nodes and a repository."""
+
+    def __init__(self, monkeypatch, guests, settings):
+        super().__init__(START + 1, guests)
+        self.template[STATE_ATTRIBUTE] = State(since=START - 1).serialize()
+        self.config = Config("one1", {}, repository="sftp:me@nas:/srv", **settings)
+        self.service = service.Service(self.config)
+        self.open_repository, self.require_capacity = Mock(return_value=(Mock(), "id")), Mock()
+        for module in (backup_run, service, vm_backups, zone):
+            monkeypatch.setattr(module, "time", self)
+        for module, name, value in (
+            (service, "read_term", lambda: "1"),
+            (service, "Zone", lambda *_arguments, **_options: self),
+            (backup_run, "open_repository", self.open_repository),
+            (backup_run, "control_plane", Mock(save=self._save_control_plane)),
+            (backup_run, "retention", Mock(clean_up=self._clean_up)),
+            (vm_backups, "retention", Mock()),
+            (vm_backups, "datastore", Mock(**{"prepare.return_value": DATASTORE})),
+            (staging, "measure", lambda *_arguments: staging.Size(1000, 10)),
+            (staging, "require_capacity", self.require_capacity),
+            (progress, "read", self._read_progress),
+        ):
+            monkeypatch.setattr(module, name, value)
+
+    def _save_control_plane(self, *_arguments, **_options):
+        self.events.append(CONTROL)
+        self.sleep(5)
+        return int(self.now), []
+
+    def _clean_up(self, *_arguments, make_room=False):
+        assert BACKUP not in [guest.lcm_state for guest in self.guests.values()]
+        self.events.append("room" if make_room else CLEAN)
+        return []
+
+    def _read_progress(self, vm):
+        share = (self.now - vm.since) / self.guests[vm.id].seconds
+        return progress.Progress(progress.UPLOAD, int(share * 1000 * MIB), 1000 * MIB)
+
+    @property
+    def state(self):
+        return State.parse(self.template[STATE_ATTRIBUTE])
+
+    def run(self, at=0):
+        """Let the service do what is due, and return the events."""
+        self.now, self.events = max(self.now, at), []
+        self.service.back_up()
+        return self.events
+
+    def restart(self, **settings):
+        self.service = service.Service(replace(self.config, **settings))
+
+    def list_chains(self):
+        return [(vm, len(times)) for vm, times in self.backups]
+
+
+@pytest.fixture(name="cloud_of")
+def fixture_cloud_of(monkeypatch):
+    return lambda *guests, **settings: Cloud(monkeypatch, guests, settings)
+
+
+def test_new_cloud_makes_full_backups_between_two_saves_of_the_control_plane(cloud_of):
+    cloud = cloud_of(Guest(), Guest(has_snapshots=True))
+    assert cloud.run() == [CONTROL, 0, 1, CONTROL, CLEAN]
+    assert [guest.mode for guest in cloud.guests.values()] == ["FULL", "FULL"]
+    assert (cloud.run(START + 2 * HOUR), cloud.state.error) == ([], "")
+
+
+def test_cloud_of_an_earlier_release_keeps_its_chains_until_increments_are_turned_off(cloud_of):
+    cloud = cloud_of(Guest(), Guest(), incremental=True)
+    cloud.run()
+    cloud.template[STATE_ATTRIBUTE] = replace(cloud.state, mode="", timings="").serialize()
+    cloud.restart(incremental=None)
+    cloud.run(START + DAY)
+    assert cloud.list_chains() == [(0, 2), (1, 2)]
+    cloud.restart(incremental=False)
+    cloud.run(START + 2 * DAY)
+    assert (cloud.list_chains()[2:], cloud.guests[0].mode) == ([(0, 1), (1, 1)], "FULL")
+
+
+def test_chains_of_the_same_age_are_renewed_on_different_nights(cloud_of):
+    cloud = cloud_of(Guest(), Guest(), Guest(), incremental=True)
+    for day in range(11):
+        cloud.run(START + day * DAY)
+    assert cloud.list_chains()[:3] == [(0, 7), (1, 8), (2, 9)]
+
+
+def test_failures_stop_no_other_vm_and_only_a_failed_transfer_ends_a_chain(cloud_of):
+    def require_capacity(_zone, vm, _needed_mb):
+        if vm.id == 1:
+            raise BackupError("its staging needs more")
+
+    cloud = cloud_of(Guest(), Guest(), Guest(), Guest(), incremental=True)
+    cloud.run()
+    cloud.guests[0].failures, cloud.guests[2].lcm_state = 1, MIGRATE
+    cloud.require_capacity.side_effect = require_capacity
+    assert cloud.run(START + DAY) == [CONTROL, 0, 3, 0, CONTROL, CLEAN]
+    assert cloud.state.error == (
+        "VM vm1 (1) was not backed up: its staging needs more. "
+        "VM vm2 (2) was not backed up: it is in another operation or state"
+    )
+    cloud.guests[2].lcm_state, cloud.require_capacity.side_effect = RUNNING, None
+    assert (cloud.run(), cloud.run(cloud.now + HOUR)) == ([], [2, CONTROL])
+    assert cloud.run(START + 2 * DAY)[1] == 1
+    assert (cloud.list_chains(), cloud.state.error) == ([(0, 1), (1, 2), (2, 3), (3, 3), (0, 2)], "")
+
+
+def test_vm_that_oned_refuses_is_reported_and_costs_no_chain(cloud_of):
+    cloud = cloud_of(Guest(), Guest(), incremental=True)
+    cloud.run()
+    cloud.guests[0].over_quota = True
+    cloud.run(START + DAY)
+    assert "vm0 (0) was not backed up: OpenNebula did not begin" in cloud.state.error
+    assert [guest.chain for guest in cloud.guests.values()] == [0, 1]
+
+
+def test_repository_outage_spares_the_other_chains_and_is_retried_after_an_hour(cloud_of):
+    cloud = cloud_of(Guest(), Guest(), incremental=True)
+    cloud.run()
+    cloud.guests[0].failures = 1
+    cloud.open_repository.side_effect = [(Mock(), "id"), BackupError("No route to host"), (Mock(), "id")]
+    assert (1 in cloud.run(START + DAY), cloud.state.error) == (False, "No route to host")
+    assert (cloud.run(cloud.now + HOUR), cloud.state.error) == ([1, CONTROL, 0, CONTROL], "")
+
+
+@pytest.mark.parametrize("fails", [False, True])
+def test_next_leader_continues_a_request_without_repeating_finished_vms(cloud_of, fails):
+    def lose_leadership():
+        if cloud.guests[1].lcm_state == BACKUP and cloud.now > cloud.guests[1].since:
+            raise zone.LeadershipLostError
+
+    cloud = cloud_of(Guest(), Guest(), Guest(), incremental=True)
+    cloud.run()
+    cloud.template[REQUEST_ATTRIBUTE], cloud.on_sleep, cloud.guests[1].failures = "now", lose_leadership, int(fails)
+    with pytest.raises(zone.LeadershipLostError):
+        cloud.run(START + HOUR)
+    cloud.on_sleep, cloud.events = lambda: None, []
+    cloud.sleep(600)
+    assert cloud.events == []
+    cloud.restart()
+    assert cloud.run() == [*[1] * fails, 2, CONTROL, CLEAN]
+    assert cloud.list_chains() == ([(0, 2), (1, 1), (2, 2), (1, 1)] if fails else [(0, 2), (1, 2), (2, 2)])
+    assert (cloud.state.request, cloud.state.error) == ("now", "")
+
+
+def test_vm_that_outlasts_the_window_finishes_while_the_control_plane_stays_on_schedule(cloud_of):
+    cloud = cloud_of(Guest(), Guest(seconds=4 * HOUR), Guest(), schedule=["02:00", "05:00"], window="01:00-03:00")
+    cloud.sleep = lambda seconds: Cloud.sleep(cloud, seconds * 10)
+    assert cloud.run() == [CONTROL, 0, 1, CONTROL, CONTROL, CONTROL, CLEAN, 2, CONTROL]
+    assert START + 23 * HOUR <= cloud.guests[2].since < START + 24 * HOUR
+
+
+def test_request_begins_outside_the_window(cloud_of):
+    cloud = cloud_of(Guest(), window="22:00-01:00")
+    cloud.template[REQUEST_ATTRIBUTE] = "now"
+    assert cloud.run() == [CONTROL, 0, CONTROL, CLEAN]
+    assert cloud.now < START + HOUR
+
+
+def test_stalled_backup_is_cancelled_and_the_other_vms_go_first(cloud_of):
+    cloud = cloud_of(Guest(seconds=float("inf")), Guest())
+    assert [event for event in cloud.run() if event not in (CONTROL, CLEAN)] == [0, 1, 0]
+    assert cloud.state.error == "The backup of VM vm0 (0) failed: see its log"
+    assert HOUR < cloud.now - START < 2 * HOUR
+
+
+def test_progress_with_an_estimate_is_in_the_zone_only_during_a_run(cloud_of):
+    def publish():
+        cloud.service.publish()
+        seen[cloud.now] = run_progress.parse(cloud.template[PROGRESS_ATTRIBUTE])
+
+    cloud, seen = cloud_of(Guest(seconds=1200), Guest(seconds=1200)), {}
+    cloud.on_sleep = publish
+    cloud.run()
+    middle = seen[START + 1 + 1800]
+    assert run_progress.describe(middle).startswith("The backup is saving VM 1, 1 of 2 VMs done, 1.4 GiB of 2.0 GiB")
+    assert middle.remaining_s == pytest.approx(cloud.now - START - 1800, abs=120)
+    publish()
+    assert seen[cloud.now] is None
