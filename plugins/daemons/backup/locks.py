@@ -27,11 +27,6 @@ def is_locked(error: BackupError) -> bool:
     return "already locked" in str(error) or "remove stale locks" in str(error)
 
 
-def is_unwritable(error: BackupError) -> bool:
-    """Return whether restic could not write its lock, as in a full or read-only repository."""
-    return "unable to create lock" in str(error) and not is_locked(error)
-
-
 def is_in_use(repository: Repository) -> bool:
     """Return whether a process that is not known to be dead holds a lock."""
     listing = repository.command("list", "locks", "--no-lock")

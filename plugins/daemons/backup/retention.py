@@ -62,11 +62,10 @@ def prune(repository: Repository, bandwidth_kib: int, urgent: bool) -> bool:
     return False
 
 
-def _lacks_images(known: Iterable[Image], snapshots: Sequence[Snapshot]) -> bool:
+def _lacks_images(wanted: Iterable[Image], snapshots: Sequence[Snapshot]) -> bool:
     """Return whether an image is yet to be saved for the first time."""
-    saved = {snapshot.value(images.IMAGE) for snapshot in snapshots}
-    wanted = (image for image in known if image.wanted and images.has_data(image) and not image.persistent)
-    return any(images.key_of(image) not in saved for image in wanted)
+    parts = (part for last in catalog.list_backups(snapshots)[-1:] for part in catalog.list_parts(last, snapshots))
+    return bool(set(map(images.key_of, wanted)) - {part.value(images.IMAGE) for part in parts})
 
 
 class _CleanUp:
@@ -111,7 +110,7 @@ class _CleanUp:
             # A repository without backups is remembered until its space is free.
             if name not in in_use and (pruned or self._now > self._records[name].due + upkeep.POSTPONE_S):
                 del self._records[name]
-        uploading = _lacks_images(known, snapshots)
+        uploading = _lacks_images(images.select_idle(known, self._zone.vm_records()), snapshots)
         self._clean(CONTROL_PLANE, [], lambda found: catalog.find_expired(found, days, self._now), uploading)
         self._store()
         return self._errors

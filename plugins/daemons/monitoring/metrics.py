@@ -69,7 +69,7 @@ def _backups(backups: Mapping[str, Any]) -> dict[str, tuple[str, Iterable[Sample
     """Return the metrics of the backups. An unknown value has no sample."""
     run = backups.get("run") or {}
     without = len(backups["without"]) if backups else None
-    values = {
+    values: dict[str, tuple[str, float | None]] = {
         "saved_timestamp_seconds": ("When the control plane was last backed up.", backups.get("saved")),
         "verified_timestamp_seconds": ("The oldest of the repositories' last checks.", backups.get("verified")),
         "missing_vms": ("The VMs that have no backup, or an overdue one.", without),

@@ -55,6 +55,9 @@ class Site:
     def vms(self):
         return self.guests
 
+    def vm_records(self):
+        return []
+
     def vm(self, vm):
         return self.guests[0]
 
@@ -142,7 +145,7 @@ def test_nothing_is_deleted_while_a_reader_holds_a_lock(site):
         assert (site.clean_up(), len(site.backups), old.exists()) == ([], 2, True)
         with pytest.raises(BackupError) as caught:
             retention.prune(site.job, 0, urgent=False)
-        assert (locks.is_locked(caught.value), locks.is_unwritable(caught.value)) == (True, False)
+        assert locks.is_locked(caught.value)
         reader.communicate()
     assert reader.returncode == 0
 
