@@ -8,12 +8,13 @@ A restore holds a shared lock while it reads. Nothing is deleted from a reposito
 
 from __future__ import annotations
 
+import contextlib
 import time
 from collections.abc import Callable
 from typing import TypeVar
 
 from ..journal import log
-from .restic import Repository
+from .restic import OPEN_S, Repository
 from .system import BackupError, run
 
 RETRY_S, TIMEOUT_S = 10.0, 6 * 3600
@@ -50,3 +51,9 @@ def when_unlocked(repository: Repository, action: Callable[[], Result]) -> Resul
             reported = True
         time.sleep(RETRY_S)
         repository.unlock()
+
+
+def await_prune(repository: Repository) -> None:
+    """Wait for the end of a running prune. A repository that accepts no lock cannot be pruned either."""
+    with contextlib.suppress(BackupError):
+        when_unlocked(repository, lambda: run(repository.command("cat", "config"), timeout=OPEN_S))

@@ -17,7 +17,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from ...vm_failover.pause import ZONE
-from .. import catalog, datastore
+from .. import catalog, datastore, locks
 from ..access import explained_errors
 from ..backup_run import open_repository
 from ..config import HOME, Config
@@ -90,6 +90,9 @@ class ControlPlaneRestore:
         """Write the edited database to a file, while oned is stopped everywhere. Return what stays inconsistent."""
         if self._prepared.exists():
             return []
+        # No further prune begins: it needs oned, and the restored zone pauses pruning. A lost cloud's lock is stale.
+        if not self._whole:
+            locks.await_prune(self._repository)
         with self._merge() as (restored, _lines):
             zone_reset.keep_passwords(restored)
             zone_reset.reset_zone(restored, self._config, self.backup)

@@ -6,6 +6,7 @@ import subprocess
 import time
 import xml.etree.ElementTree as ET
 from dataclasses import replace
+from unittest.mock import Mock
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.backup import locks, repair, retention, upkeep, verification
@@ -148,6 +149,15 @@ def test_nothing_is_deleted_while_a_reader_holds_a_lock(site):
         assert locks.is_locked(caught.value)
         reader.communicate()
     assert reader.returncode == 0
+
+
+def test_restore_waits_until_a_prune_has_released_its_lock(site, monkeypatch):
+    locked = BackupError("restic cat failed: repository is already locked exclusively by PID 7 on one2")
+    attempts = Mock(side_effect=[locked, locked, b"{}"])
+    monkeypatch.setattr(locks, "run", attempts)
+    monkeypatch.setattr(locks, "RETRY_S", 0)
+    locks.await_prune(site.job)
+    assert attempts.call_count == 3
 
 
 def test_flipped_bit_is_found_and_suspends_expiry_until_a_check_passes(site):
