@@ -11,6 +11,7 @@ class NebulaNbdReader
     OPTION_EXPORT_NAME = 1
     REQUEST_MAGIC = 0x25609513
     REPLY_MAGIC = 0x67446698
+    EXIT_TIMEOUT_S = 30
 
     attr_reader :size
 
@@ -31,9 +32,9 @@ class NebulaNbdReader
         end
         yield new(socket, '')
     ensure
-        # The server only reads, and would not end by itself while its storage hangs.
-        Process.kill(:KILL, server) && Process.wait(server) if server
         socket&.close
+        # A killed client of Ceph delays the operations on its image for 30 s, so only a hanging server is killed.
+        Process.kill(:KILL, server) if server && !Process.detach(server).join(EXIT_TIMEOUT_S)
     end
 
     def initialize(socket, export)

@@ -33,12 +33,13 @@ def assert_same(first, second):
 @pytest.fixture
 def ceph(tmp_path):
     """Return a function that starts the Ceph exporter. A snapshot is the file of its name, and rbd prints `extents`."""
+    qemu_nbd = shutil.which("qemu-nbd")
     programs = {
         "rbd": "exec cat extents",
-        "qemu-nbd": f'name=${{3#rbd:}}; exec {shutil.which("qemu-nbd")} "$1" "$2" "${{name%:id=one}}"',
+        "qemu-nbd": f"name=${{3#rbd:}}; (LISTEN_PID=$BASHPID exec {qemu_nbd} $1 $2 ${{name%:id=one}}) && echo >>closed",
     }
     for name, script in programs.items():
-        (tmp_path / name).write_text(f"#!/bin/sh\n{script}\n")
+        (tmp_path / name).write_text(f"#!/bin/bash\n{script}\n")
         (tmp_path / name).chmod(0o755)
     (tmp_path / "backup_rbd.rb").write_text("require 'nebula_ceph_export'")
     environment = {"PATH": f"{tmp_path}:{os.environ['PATH']}", "CEPH_USER": "one"}
@@ -92,6 +93,8 @@ def test_ceph_increment_holds_only_changed_and_discarded_clusters(tmp_path, ceph
     (tmp_path / "extents").write_text(json.dumps(generator.sample(extents, len(extents))))
     with ceph("old") as export:
         assert (export.stderr.read(), export.wait()) == ("", 0)
+    # Both servers have ended by themselves.
+    assert (tmp_path / "closed").read_text() == "\n\n"
     assert (tmp_path / "disk.0.1").stat().st_size <= (8 * 4 + 5) * CLUSTER
     subprocess.run(["qemu-img", "rebase", "-u", "-F", "raw", "-b", "a@old", tmp_path / "disk.0.1"], check=True)
     assert_same(tmp_path / "a@new", tmp_path / "disk.0.1")
