@@ -11,6 +11,7 @@ import uuid
 from collections.abc import Iterator
 
 from ...module_utils._api.client import CallError
+from ...module_utils._backup.schedule import COMPLETED
 from . import run_progress
 from .config import Config
 from .run_progress import PROGRESS_ATTRIBUTE
@@ -51,7 +52,7 @@ def back_up(config: Config, timeout: float, request: str = "") -> Iterator[str]:
         time.sleep(POLL_S)
     if state.error:
         raise BackupError(state.error)
-    yield f"The backup was completed in {time.time() - state.asked:.0f} s."
+    yield f"{COMPLETED} in {time.time() - state.asked:.0f} s."
 
 
 def _poll(config: Config, request: str) -> dict[str, str]:

@@ -109,11 +109,6 @@ class Round:
         """Return the VMs that have no backup from this round."""
         return [vm for vm in vms if vm.saved <= self.began and vm.id not in self._done]
 
-    def find_failure(self, vm: int) -> Failure | None:
-        """Return how a VM has failed in this round."""
-        failure = self.failures.get(vm)
-        return failure if failure and failure.time >= self.began else None
-
     def is_complete(self, vms: Iterable[Candidate]) -> bool:
         """Return whether no VM has an attempt left."""
         return all(self._count_failures(vm.id) >= ATTEMPTS for vm in self.list_pending(vms))
@@ -145,7 +140,8 @@ class Round:
         return is_open(self.window, now) or last_start(self.window.split("-")[1:], now) <= self.asked
 
     def _count_failures(self, vm: int) -> int:
-        return failure.count if vm in self.failures and (failure := self.find_failure(vm)) else 0
+        failure = self.failures.get(vm)
+        return failure.count if failure and failure.time >= self.began else 0
 
     def _is_pausing(self, vm: int, now: float) -> bool:
         return vm in self.failures and 0 <= now - self.failures[vm].time < PAUSE_S

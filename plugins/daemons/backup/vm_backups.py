@@ -162,7 +162,8 @@ class VmBackups:
 
     def _follow(self, vm: int, tick: Tick) -> None:
         """Wait for the end of a VM's backup, and cancel it if it stalls."""
-        last, unchanged_s = None, 0
+        last: progress.Progress | None = None
+        unchanged_s = 0
         while current := self._await_end(vm, SAMPLE_S):
             sample = progress.read(current)
             last, unchanged_s = sample, unchanged_s + SAMPLE_S if sample == last else 0

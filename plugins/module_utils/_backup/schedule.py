@@ -12,6 +12,8 @@ from datetime import datetime, timedelta
 from .._inventory.errors import InvalidValueError
 
 STATUS_FILE = "/run/nebula-backup/status.json"
+# How the output of `nebula-backup run` begins its last line after a success.
+COMPLETED = "The backup was completed"
 HOURS, MINUTES = 24, 60
 DAY_S = 86400
 EXAMPLES = 'write times in quotes, such as "02:00" or ["02:00", "14:00"]'

@@ -9,5 +9,5 @@ backup_of: service
 # With backup_stage=now, only list the backups.
 backup_list: false
 
-# Seconds to wait for the backup, which continues afterwards. 0 waits for up to 100 days.
+# Seconds to wait for the backup, which continues afterwards. 0 waits until it ends.
 backup_timeout_s: 0

@@ -18,6 +18,6 @@ argument_specs:
         type: bool
         default: false
       backup_timeout_s:
-        description: Seconds to wait for the backup, which continues afterwards. 0 waits for up to 100 days.
+        description: Seconds to wait for the backup, which continues afterwards. 0 waits until it ends.
         type: int
         default: 0

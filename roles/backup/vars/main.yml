@@ -10,9 +10,6 @@ __backup_access: "{{ 'one_backup_repository' | nebula.ha.setting | nebula.ha.bac
 __backup_ready: >-
   {{ ansible_play_hosts | map('extract', hostvars) | selectattr('__backup_installed.stat', 'defined')
   | selectattr('__backup_installed.stat.exists') | map(attribute='inventory_hostname') | list }}
-# Without a timeout, the list of waits lasts for 100 days.
-__backup_wait_s: "{{ backup_timeout_s | int if backup_timeout_s | int > 0 else 100 * 86400 }}"
-__backup_result: "{{ __backup_waits.results | last }}"
 
 __backup_files: >-
   {{ lookup('nebula.ha.program', 'backup', directory=__backup_program, launchers={__backup_program ~ '/__main__.py': 'cli'})
