@@ -6,28 +6,30 @@
 from __future__ import annotations
 
 import contextlib
-import gzip
-import io
-import json
 import signal
+import subprocess
 import sys
 import tempfile
+import threading
 import time
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 from ..config import SERVER
 from ..restic import Repository
 from ..system import SERVICE_USER, BackupError, Command, start
-from ..transfer import STALL_S, transfer
-from . import diff_stream
+from ..transfer import IDLE_BYTES, SAMPLE_S, STALL_S, StallWatch, transfer
+from . import diff_stream, qcow2_map
 
 # restic runs as root, who reads the mount. oneadmin has the SSH key and knows the server's.
 SFTP = f"setpriv --reuid={SERVICE_USER} --regid={SERVICE_USER} --clear-groups ssh {SERVER} -s sftp"
 # The mount is in a namespace of its own and restic ends with this program, so a killed restore leaves neither.
-ISOLATED = ("setpriv", "--pdeathsig=INT", "unshare", "--mount", "--propagation=slave")
+ISOLATED = ("setpriv", "--pdeathsig=INT", "unshare", "--mount", "--propagation=slave", "--uts")
+# oneadmin's `restic unlock` would remove the lock of a process on the same host that it cannot signal.
+RENAMED = ("sh", "-ec", 'hostname nebula-restore; exec "$@"', "sh")
+TITLE = "Reading the backup"
 UNMOUNT_S, POLL_S = 20, 0.1
 
 
@@ -59,7 +61,8 @@ def mount(repository: Repository) -> Iterator[str]:
 def _mount(repository: Repository, *options: str) -> Iterator[str]:
     with tempfile.TemporaryDirectory(prefix="nebula-restore-", dir="/run") as point:
         command = repository.command("mount", "--no-cache", f"--option=sftp.command={SFTP}", *options, point)
-        with start([replace(command, arguments=[*ISOLATED, *command.arguments], as_oneadmin=False)]) as running:
+        command = replace(command, arguments=[*ISOLATED, *RENAMED, *command.arguments], as_oneadmin=False)
+        with start([command]) as running:
             (stage,), deadline = running.stages, time.monotonic() + STALL_S
             try:
                 while not _is_mounted(stage.process.pid, point):
@@ -67,11 +70,22 @@ def _mount(repository: Repository, *options: str) -> Iterator[str]:
                         raise BackupError(f"restic mount failed: {stage.read_errors()}")
                     if time.monotonic() > deadline:
                         raise running.unresponsive(stage, f"timed out after {STALL_S:g} s")
+                threading.Thread(target=_end_if_stalled, args=(stage.process,), daemon=True).start()
                 yield f"/proc/{stage.process.pid}/root{point}/ids"
             finally:
                 # restic removes its lock on this signal.
                 stage.process.send_signal(signal.SIGINT)
                 running.wait(UNMOUNT_S)
+
+
+def _end_if_stalled(restic: subprocess.Popen[bytes]) -> None:
+    """Kill restic once it receives no data. A process that waits for its response cannot end, even if it is killed."""
+    watch = StallWatch(STALL_S, IDLE_BYTES)
+    with contextlib.suppress(OSError, IndexError):
+        while restic.returncode is None:
+            if watch.is_stalled(int(Path(f"/proc/{restic.pid}/io").read_bytes().split()[1])):
+                restic.kill()
+            time.sleep(SAMPLE_S)
 
 
 def _is_mounted(pid: int, point: str) -> bool:
@@ -81,49 +95,32 @@ def _is_mounted(pid: int, point: str) -> bool:
         return False
 
 
-def describe(files: Sequence[str]) -> str:
-    """Return QEMU's name for a chain, base first. It overrides the backing files that the files themselves name."""
-    node: dict[str, Any] | None = None
-    for path in files:
-        node = {"driver": "qcow2", "file": {"driver": "file", "filename": path, "locking": "off"}, "backing": node}
-    return f"json:{json.dumps(node)}"
-
-
 @dataclass(frozen=True)
 class Chain:
-    """The files of a disk, base first, and the output of `qemu-img map`, compressed because it can be long."""
+    """The files of a disk, base first, and the output of qcow2_map for them."""
 
     files: Sequence[str]
     layout: bytes
 
     @classmethod
     def read(cls, files: Sequence[str]) -> Chain:
-        """Read the files' metadata."""
-        command = Command(["qemu-img", "map", "--output=json", describe(files)], title="qemu-img map")
-        return cls(files, transfer(command, Command(["gzip", "-1"])))
-
-    def _entries(self) -> Iterator[dict[str, int]]:
-        with gzip.open(io.BytesIO(self.layout)) as lines:
-            yield from (json.loads(line.strip(b"[],\n")) for line in lines)
+        """Read the files' metadata. Like the data, it is read by a process that can be ended if it stalls."""
+        return cls(files, transfer(Command([sys.executable, "-I", qcow2_map.__file__, *files], title=TITLE)))
 
     def size(self) -> int:
         """Return the disk's virtual size at the time of the last increment."""
-        return sum(entry["length"] for entry in self._entries())
+        return int(qcow2_map.SIZE.unpack_from(self.layout)[0])
 
     def extents(self, position: int) -> Iterator[Extent]:
         """Yield the ranges from a position on that hold data. All others read as zeroes."""
-        for entry in self._entries():
-            skip = max(position - entry["start"], 0)
-            if entry["data"] and not entry["zero"] and skip < entry["length"]:
-                if "offset" not in entry:
-                    raise BackupError("The backup's disk is compressed or encrypted. Use oneimage restore")
-                layer = len(self.files) - 1 - entry["depth"]
-                yield Extent(entry["start"] + skip, entry["length"] - skip, layer, entry["offset"] + skip)
+        for first, length, layer, offset in qcow2_map.EXTENT.iter_unpack(self.layout[qcow2_map.SIZE.size :]):
+            if (skip := max(position - first, 0)) < length:
+                yield Extent(first + skip, length - skip, layer, offset + skip)
 
     def reader(self) -> Command:
         """Return the command that is given extents as JSON, and prints their data."""
         arguments = [sys.executable, "-I", diff_stream.__file__, "read", *self.files]
-        return Command(arguments, title="Reading the repository")
+        return Command(arguments, title=TITLE)
 
 
 def split(extents: Iterable[Extent], limit: int) -> Iterator[list[Extent]]:

@@ -18,7 +18,7 @@ FUSE_DEVICE = "/dev/fuse"
 # What a restore needs on the front-end, and how to get it.
 TOOLS = {
     "/usr/bin/restic": "the package restic",
-    "/usr/bin/qemu-img": "the package qemu-utils",
+    "/usr/bin/qemu-nbd": "the package qemu-utils",
     "/bin/fusermount3": "the package fuse3",
     FUSE_DEVICE: "the kernel module fuse",
 }
