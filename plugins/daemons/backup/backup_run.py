@@ -23,6 +23,7 @@ from .run_progress import Meter
 from .state import REQUEST_ATTRIBUTE, STATE_ATTRIBUTE, State
 from .status import RunProgress
 from .system import BackupError
+from .transfer import Progress
 from .vm_backups import TransferError, VmBackups
 from .zone import Zone
 
@@ -104,14 +105,22 @@ class Run:
     def _is_superseded(self) -> bool:
         return self._state.find_request(self._zone.attributes().get(REQUEST_ATTRIBUTE, "")) not in ("", self._request)
 
-    def _save_control_plane(self) -> None:
+    def _save_control_plane(self, large_images: bool = True) -> None:
         self._show(Step.CONTROL_PLANE.value)
         began, database = time.time(), Database(self._config.socket, self._config.database)
         try:
-            saved, errors = control_plane.save(self._zone, database, self._repository, self._repository.snapshots())
+            saved, errors = control_plane.save(
+                self._zone,
+                database,
+                self._repository,
+                self._repository.snapshots(),
+                report=self._show_image,
+                on_saved=lambda moment: self._record(saved=moment, location=self._config.location_digest),
+                large_images=large_images,
+            )
         except (BackupError, CallError) as error:
             if self._make_room():
-                self._save_control_plane()
+                self._save_control_plane(large_images)
                 return
             self._round.record_control_plane(began, time.time(), failed=True)
             self._record_errors(Step.CONTROL_PLANE, [str(error)], control_run=0)
@@ -210,7 +219,7 @@ class Run:
     def _tick(self, vm: int, sent: int) -> None:
         """Use the time of a VM's backup to save the control plane, and to measure another VM for the estimate."""
         if self._round.is_control_plane_due(time.time()):
-            self._save_control_plane()
+            self._save_control_plane(large_images=False)
         unknown = [one.id for one in self._round.list_pending(self._candidates) if one.id not in self._meter.sizes]
         if unknown and self._vms:
             self._meter.sizes[unknown[0]] = 0
@@ -222,6 +231,9 @@ class Run:
         pending, total = [vm.id for vm in self._round.list_pending(self._candidates)], len(self._candidates)
         estimate = self._meter.estimate(pending, sent, elapsed)
         self.progress = RunProgress(self._began, step, total - len(pending), total, *estimate)
+
+    def _show_image(self, image: int, progress: Progress) -> None:
+        self._show(f"saving image {image}: {progress}")
 
     def _list_vm_errors(self) -> str:
         """Return the errors of the VMs that have had no backup since they failed."""

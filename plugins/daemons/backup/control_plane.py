@@ -32,7 +32,7 @@ def save(
     repository: Repository,
     snapshots: Sequence[Snapshot],
     *,
-    report: Callable[[str, Progress], None] | None = None,
+    report: Callable[[int, Progress], None] | None = None,
     on_saved: Callable[[int], None] | None = None,
     large_images: bool = True,
 ) -> tuple[int, list[str]]:
@@ -69,7 +69,7 @@ def save(
             if on_saved:
                 on_saved(saved)
         try:
-            progress = partial(report, f"the image {change.image}") if report else None
+            progress = partial(report, change.image.id) if report else None
             parts[images.key_of(change.image)] = images.save(repository, change, cloud, progress)
         except BackupError as error:
             errors[change.image] = str(error)

@@ -8,7 +8,7 @@ from __future__ import annotations
 import json
 import os
 import re
-from collections.abc import Collection, Iterable, Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, replace
 from datetime import datetime
 from typing import Any
@@ -122,11 +122,6 @@ class Repository:
     def unlock(self) -> None:
         """Remove the locks of processes that have died. restic waits 30 minutes for those of another host."""
         run(self.command("unlock"))
-
-    def forget(self, snapshots: Collection[str]) -> None:
-        """Delete snapshots and their data."""
-        if snapshots:
-            transfer(self.command("forget", "--prune", *sorted(snapshots)))
 
 
 def _tag_options(tags: Iterable[str]) -> list[str]:

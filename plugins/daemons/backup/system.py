@@ -20,8 +20,8 @@ SERVICE_USER = "oneadmin"
 PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 CONNECT_S = 10
 SSH = ("ssh", "-o", "BatchMode=yes", "-o", f"ConnectTimeout={CONNECT_S}", "-o", "ControlPath=none")
-# Timeouts in seconds for queries, and for commands that move data.
-QUICK_S, BULK_S = 600, 43200
+# The timeout of commands that move no data.
+QUICK_S = 600
 MIB = 2**20
 # The bytes at the end of a command's output that are searched for its error or its progress.
 TAIL = 2**16

@@ -92,6 +92,20 @@ def test_new_cloud_makes_full_backups_between_two_saves_of_the_control_plane(clo
     assert (cloud.run(START + 2 * HOUR), cloud.state.error) == ([], "")
 
 
+def test_database_counts_as_saved_before_large_images_which_wait_while_a_vm_is_sent(cloud_of):
+    cloud, calls = cloud_of(Guest(), Guest(seconds=3 * HOUR)), []
+
+    def save(*_arguments, on_saved, large_images, **_options):
+        on_saved(int(cloud.now))
+        assert cloud.state.saved == int(cloud.now)
+        calls.append((cloud.guests[1].lcm_state, large_images))
+        return cloud._save_control_plane()
+
+    backup_run.control_plane.save = save
+    cloud.run()
+    assert set(calls) == {(RUNNING, True), (BACKUP, False)}
+
+
 def test_cloud_of_an_earlier_release_keeps_its_chains_until_increments_are_turned_off(cloud_of):
     cloud = cloud_of(Guest(), Guest(), incremental=True)
     cloud.run()
