@@ -104,6 +104,7 @@ def test_deleted_vm_is_restored_with_the_same_disk_checksum(site: Site, inventor
     before, after = ([one.findtext("TEMPLATE/CONTEXT/SCRIPT"), len(one.findall("TEMPLATE/DISK"))] for one in documents)
     assert before == after
     assert not restore(inventory, vm=guest.number).must_succeed().changes
+    assert documents[1].findtext("TEMPLATE/DISK/PERSISTENT") == "YES"
     terminate(site, returned)
 
 
@@ -127,6 +128,13 @@ def test_existing_vm_is_restored_as_a_copy(site: Site, inventory: Path) -> None:
     assert copy.address not in ("", guest.address)
     assert qemu.running(site, guest) == process
     terminate(site, copy)
+
+    def list_restored() -> list[str]:
+        return [name for name in names(site, "image") if name.startswith("restored-")]
+
+    # Of the four restored VMs, only one had a persistent disk.
+    (kept,) = wait_for(list_restored, lambda found: len(found) <= 1, 240)
+    assert not kept.endswith(f"-of-{copy.number}")
 
 
 def test_a_failed_backup_shows_no_credentials(site: Site, inventory: Path) -> None:

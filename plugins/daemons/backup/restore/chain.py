@@ -29,6 +29,8 @@ SFTP = f"setpriv --reuid={SERVICE_USER} --regid={SERVICE_USER} --clear-groups ss
 ISOLATED = ("setpriv", "--pdeathsig=INT", "unshare", "--mount", "--propagation=slave", "--uts")
 # oneadmin's `restic unlock` would remove the lock of a process on the same host that it cannot signal.
 RENAMED = ("sh", "-ec", 'hostname nebula-restore; exec "$@"', "sh")
+# Read at once, because `site` may replace this program's files during a long restore.
+MAPPER, STREAMER = (Path(str(module.__file__)).read_text(encoding="utf-8") for module in (qcow2_map, diff_stream))
 TITLE = "Reading the backup"
 UNMOUNT_S, POLL_S = 20, 0.1
 
@@ -105,7 +107,7 @@ class Chain:
     @classmethod
     def read(cls, files: Sequence[str]) -> Chain:
         """Read the files' metadata. Like the data, it is read by a process that can be ended if it stalls."""
-        return cls(files, transfer(Command([sys.executable, "-I", qcow2_map.__file__, *files], title=TITLE)))
+        return cls(files, transfer(Command([sys.executable, "-I", "-c", MAPPER, *files], title=TITLE)))
 
     def size(self) -> int:
         """Return the disk's virtual size at the time of the last increment."""
@@ -119,7 +121,7 @@ class Chain:
 
     def reader(self) -> Command:
         """Return the command that is given extents as JSON, and prints their data."""
-        arguments = [sys.executable, "-I", diff_stream.__file__, "read", *self.files]
+        arguments = [sys.executable, "-I", "-c", STREAMER, "read", *self.files]
         return Command(arguments, title=TITLE)
 
 

@@ -29,7 +29,7 @@ from ..restic import Repository
 from ..system import MIB, QUICK_S, BackupError, Command, UnresponsiveError, is_reachable, remote, summarize
 from ..transfer import STALL_S, Progress, Report, transfer
 from ..zone import Zone, wait_for
-from . import chain, diff_stream, target
+from . import chain, target
 from .chain import Chain
 
 # The stages of an image. COPYING is followed by the position and by the run that writes.
@@ -73,8 +73,7 @@ def build_writer(image: Image, datastore: Element) -> Command:
         arguments = ["rbd", lock, *rbd.arguments]
     else:
         arguments = ["file", lock, "qcow2" if image.format == "qcow2" else "raw", image.source]
-    source = Path(diff_stream.__file__).read_text(encoding="utf-8")
-    return Command(["python3", "-I", "-c", source, *arguments], as_oneadmin=True, title="Writing the image")
+    return Command(["python3", "-I", "-c", chain.STREAMER, *arguments], as_oneadmin=True, title="Writing the image")
 
 
 class DiskRestore:
