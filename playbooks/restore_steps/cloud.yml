@@ -17,7 +17,7 @@
     resources_images: {}
     resources_templates: {}
     health_stage: report
-    health_looks: 1
+    health_attempts: 1
     health_failures: []
   when:
     - not ansible_check_mode
@@ -31,6 +31,6 @@
   import_playbook: nebula.ha.site
   vars:
     health_stage: report
-    health_looks: 1
+    health_attempts: 1
     health_failures: []
   when: not ansible_check_mode

@@ -39,7 +39,8 @@ Action = Callable[[Report], str]
 
 def execute(actions: Mapping[Item, Action], report: Callable[[str], None] = log) -> Iterator[str]:
     """Run the actions in order, and yield their messages. Raise BackupError at the end if any has failed."""
-    waiting, began, errors = sort_items(actions), time.monotonic(), []
+    waiting, began = sort_items(actions), time.monotonic()
+    errors: list[str] = []
     running: dict[Item, Progress] = {}
     ended: queue.Queue[tuple[Item, str, bool]] = queue.Queue()
     # The items that have ended, and the bytes of those that were restored.
