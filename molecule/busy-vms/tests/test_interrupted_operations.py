@@ -1,4 +1,4 @@
-"""The leader's host loses power while its VMs are in a disk-saveas, a disk snapshot, a NIC attachment and a backup."""
+"""The leader fails while VMs are in a disk-saveas, a disk snapshot, a NIC attachment or a backup."""
 
 from __future__ import annotations
 
@@ -27,6 +27,8 @@ STATES = {"saving": (3, 26), "snapshotting": (3, 57), "attaching": (3, 25), "bac
 NO_KERNEL = "OS=[BOOT=disk0]"
 IMAGE, DATASTORE, IMAGE_ERROR = "saved", "interrupted", "5"
 BACK_S = 240
+# Twice the time after which a new leader ends an operation that no driver works on.
+OBSERVE_S = 60
 RECOVER_DELETE = 3
 STATUS = "runuser -u oneadmin -- /usr/local/bin/nebula-vm-failover status --json"
 HELD, WRAPPER, HOOK = "/run/lab-held", "/usr/local/bin/rbd", "/var/tmp/one/vnm/bridge/post.d/lab-slow"  # noqa: S108
@@ -83,7 +85,8 @@ def leader(site: Site, inventory: Path) -> Iterator[Host]:
     host = site.leader()
     yield host
     trial.heal(site)
-    site.shell(host.name, f"rm -rf {HELD} {WRAPPER} {HOOK}")
+    for node in site.lab.of(NODE):
+        site.shell(node.name, f"rm -rf {HELD} {WRAPPER} {HOOK}")
     # If the test failed before the power loss, the operations finish only now.
     settled = wait_for(lambda: read_guests(site), lambda vms: all(one.state == RUNNING for one in vms.values()), 120)
     for guest in settled.values():
@@ -153,3 +156,27 @@ def test_busy_vms_run_again_after_power_loss_of_the_leaders_host(
     site.call("one.vm.disksnapshotcreate", snapshotting.number, 0, "repeated")
     site.running(snapshotting.name)
     assert [one.text for one in read_vm(site, snapshotting).findall("SNAPSHOTS/SNAPSHOT/NAME")] == ["repeated"]
+
+
+def test_operation_on_a_working_node_is_failed_once_its_driver_has_ended(site: Site, leader: Host) -> None:
+    node = next(host.name for host in site.lab.of(NODE) if host != leader)
+    site.create("saving", NO_KERNEL, node)
+    guest = site.running("saving", node)
+    processes = qemu.processes(site, guest)
+    site.shell(node, THROTTLE)
+    site.call("one.vm.disksaveas", guest.number, 0, IMAGE, "", -1)
+    assert wait_for(lambda: site.shell(node, f"ls {HELD}").split(), bool, 180, 2), describe(site)
+
+    def await_running(timeout_s: int) -> tuple[int, int]:
+        guests = wait_for(
+            lambda: read_guests(site), lambda vms: RUNNING in [vm.state for vm in vms.values()], timeout_s
+        )
+        return guests["saving"].state
+
+    site.shell(leader.name, "systemctl kill --kill-whom=main --signal=KILL opennebula")
+    assert await_running(OBSERVE_S) == STATES["saving"], describe(site)
+
+    site.shell(node, f"rm -r {HELD}")
+    assert await_running(BACK_S) == RUNNING, describe(site)
+    assert list_images(site)[IMAGE].findtext("STATE") == IMAGE_ERROR
+    assert qemu.processes(site, guest) == processes
