@@ -24,7 +24,7 @@ def fail_to_back_up(inventory: Path) -> str:
 @pytest.mark.slow
 def test_backup_contains_the_database_and_the_image(site: Site, inventory: Path, backup_server: BackupServer) -> None:
     backup = back_up(inventory)
-    assert f"  {backup}  " in site.shell("one3", "nebula-backup list").partition("images: 1")[0]
+    assert re.search(rf"^  {backup}  .*  images: 1$", site.shell("one3", "nebula-backup list"), re.MULTILINE)
     report = wait_for(lambda: health(inventory), lambda found: found["backups"]["saved"], 30)
     assert report["backups"]["age"] < 120
     assert not {code for code in report["codes"] if "backup" in code}
