@@ -72,6 +72,7 @@ class StallWatch:
         """Record the counter's value, and return whether it has stalled."""
         if abs(count - self._count) >= self._least:
             self._count, self._since = count, self._clock()
+            return False
         return self._clock() - self._since >= self._limit_s
 
 

@@ -46,7 +46,7 @@ def test_stalled_command_is_killed_with_its_children(tmp_path):
     fifo = tmp_path / "fifo"
     os.mkfifo(fifo)
     with os.fdopen(os.open(fifo, os.O_RDONLY | os.O_NONBLOCK), "rb") as reader:
-        ticks = iter(range(10**9))
+        ticks = iter(range(1, 10**9))
         script = shell(f"(echo no route >&2; echo started; exec sleep 600 2>&3) 3>{fifo} & wait")
         with pytest.raises(UnresponsiveError, match=r"The script made no progress for 0\.1 s: no route"):
             transfer(script, measure=lambda output: 0 if output else next(ticks), stall_s=0.1)
