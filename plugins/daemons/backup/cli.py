@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import argparse
+import contextlib
 import fcntl
 import json
 import sys
@@ -52,13 +53,29 @@ def parse_arguments(arguments: list[str]) -> argparse.Namespace:
     return parser.parse_args(arguments)
 
 
-def _restore(config: Config, options: argparse.Namespace) -> Iterator[str]:
+@contextlib.contextmanager
+def _take_turn() -> Iterator[None]:
     with LOCK.open("w") as lock:
-        fcntl.flock(lock, fcntl.LOCK_EX)
-        if options.command == "restore-vm":
-            yield from commands.restore_vm(config, options.vm.strip(), options.backup.strip(), options.dry_run)
-            return
-        restore = ControlPlaneRestore(config, options.backup.strip(), options.whole)
+        try:
+            fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        except BlockingIOError:
+            print("Waiting for another restore on this front-end", file=sys.stderr, flush=True)
+            fcntl.flock(lock, fcntl.LOCK_EX)
+        yield
+
+
+def _restore_vm(config: Config, options: argparse.Namespace) -> Iterator[str]:
+    with contextlib.nullcontext() if options.dry_run else _take_turn():
+        yield from commands.restore_vm(config, options.vm.strip(), options.backup.strip(), options.dry_run)
+
+
+def _restore_zone(config: Config, options: argparse.Namespace) -> Iterator[str]:
+    restore = ControlPlaneRestore(config, options.backup.strip(), options.whole)
+    # A repeated playbook passes this step on its way to follow `finish`, which may hold the lock for days.
+    if options.step == "plan" and restore.is_loaded():
+        yield json.dumps({"backup": restore.backup.id, "lines": []})
+        return
+    with _take_turn():
         if options.step == "plan":
             yield json.dumps({"backup": restore.backup.id, "lines": restore.plan()})
         elif options.step == "prepare":
@@ -84,8 +101,10 @@ def _execute(config: Config, options: argparse.Namespace) -> Iterator[str]:
         yield from commands.confirm(config, options.dry_run)
     elif options.command == "position":
         yield json.dumps(read_position(config))
+    elif options.command == "restore-vm":
+        yield from _restore_vm(config, options)
     else:
-        yield from _restore(config, options)
+        yield from _restore_zone(config, options)
 
 
 def main(arguments: list[str]) -> int:

@@ -79,6 +79,11 @@ class ControlPlaneRestore:
         # The edited database. While it exists, the front-ends' own may be partly replaced.
         self._prepared = DIRECTORY / f"{self.backup.id}.sql"
 
+    def is_loaded(self) -> bool:
+        """Return whether the zone is an unconfirmed restore of this backup, which only `finish` continues."""
+        position = read_position(self._config)
+        return not position["prepared"] and position["restored"] == self.backup.id
+
     def plan(self) -> list[str]:
         """Tell what the restore would change. Only a scratch database is written."""
         if self._prepared.exists():
