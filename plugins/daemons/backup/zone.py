@@ -117,8 +117,8 @@ class Zone:
         """Return all images and VM backups."""
         return [Image.parse(item) for item in self.pool("image")]
 
-    def delete_image(self, image: Image) -> None:
-        """Delete an image or a backup, and wait until its driver has finished."""
+    def delete_image(self, image: Image, force: bool = False) -> None:
+        """Delete an image or a backup, and wait until its driver has finished. `force` ignores the driver's failure."""
 
         def is_gone() -> bool:
             left = [one for one in self.images() if one.id == image.id]
@@ -126,7 +126,7 @@ class Zone:
                 raise BackupError(f"{image} was not deleted: {summarize(left[0].error)}")
             return not left
 
-        self.call("one.image.delete", image.id, image.state == LOCKED)
+        self.call("one.image.delete", image.id, force or image.state == LOCKED)
         wait_for(is_gone, f"the deletion of {image}", DELETION_S)
 
     def datastores(self) -> dict[int, Element]:

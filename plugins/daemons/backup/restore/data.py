@@ -92,7 +92,8 @@ def choose_backups(lost: Mapping[int, Element], backups: Mapping[int, list[Backu
 def _delete(zone: Zone, image: Image) -> bool:
     """Delete the record of an earlier restore's disk, which a new restore could take for its own work."""
     try:
-        zone.delete_image(image)
+        # The Ceph driver fails if the data is missing.
+        zone.delete_image(image, force=True)
     except (BackupError, CallError):
         return False
     return True
@@ -130,7 +131,8 @@ class DataRestore:
                 yield f"The image {image}, a disk of a lost VM, was deleted."
             else:
                 hint = f" {IN_USE}" if image.persistent else ""
-                yield f"The image {image} has no data in this backup.{hint} Delete it: oneimage delete {image.id}"
+                remedy = f"Delete it: oneimage delete --force {image.id}"
+                yield f"The image {image} has no data in this backup.{hint} {remedy}"
 
     def _restore_image(self, restore: ImageRestore, image: Image, snapshot: Snapshot, report: Report) -> str:
         restore.execute(report)
