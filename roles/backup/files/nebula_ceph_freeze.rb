@@ -8,11 +8,12 @@ module NebulaCephFreeze
 
     # virsh's commands, by FS_FREEZE.
     COMMANDS = { 'AGENT' => ['domfsfreeze', 'domfsthaw'], 'SUSPEND' => ['suspend', 'resume'] }.freeze
-    # A guest is thawed after this time even if Ceph has not made the snapshots.
+    # The backup waits this long for a guest to freeze, and the guest this long for Ceph's snapshots.
     LIMIT_S = 60
 
     # Return the shell code for before and after the snapshots. A separate process thaws the guest when its input
     # closes, which also happens if the script fails or is killed. A guest that cannot be frozen is still backed up.
+    # libvirt waits forever for a guest's agent. That request keeps the input open, so a late freeze is thawed too.
     def fsfreeze(record, domain, mode = nil)
         mode ||= REXML::Document.new(record.to_s).text('VM/BACKUPS/BACKUP_CONFIG/FS_FREEZE')
         freeze, thaw = COMMANDS[mode.to_s.upcase]
@@ -21,12 +22,12 @@ module NebulaCephFreeze
         log = "logger -t nebula-backup -- VM #{File.basename(@vm_dir.to_s)}:"
         [<<~BEFORE, <<~AFTER]
             exec 8> >(
-                exec >/dev/null 2>&1
+                exec >/dev/null 2>&1 9>&-
                 set +e
                 trap '' HUP INT TERM
                 read -r -t #{LIMIT_S}
                 if [ $? -gt 128 ]; then
-                    #{virsh} #{thaw} #{domain}
+                    #{virsh} #{thaw} #{domain} && thawed=yes
                     #{log} thawed after #{LIMIT_S} s, so the backup may be only crash-consistent
                     read -r
                 fi
@@ -34,18 +35,21 @@ module NebulaCephFreeze
                     #{virsh} #{thaw} #{domain} && exit
                     sleep 1
                 done
-                exit 1
+                [ -n "$thawed" ]
             )
-            thawer=$! frozen=
-            if #{virsh} #{freeze} #{domain}; then
-                frozen=yes
+            thawer=$!
+            frozen=$(
+                read -r -t #{LIMIT_S} < <(exec 2>/dev/null 9>&-; #{virsh} #{freeze} #{domain} >/dev/null && echo yes) || true
+                echo "$REPLY"
+            )
+            if [ -n "$frozen" ]; then
                 #{log} frozen for its backup || true
             else
                 #{log} cannot be frozen, so the backup is only crash-consistent || true
             fi
         BEFORE
             exec 8>&-
-            if ! wait $thawer && [ -n "$frozen" ]; then
+            if [ -n "$frozen" ] && ! wait $thawer; then
                 echo 'The guest cannot be thawed: run virsh #{thaw} #{domain} on its node' >&2
                 exit 1
             fi

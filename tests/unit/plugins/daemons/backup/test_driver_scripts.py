@@ -38,13 +38,24 @@ def snapshot_frozen(directory, mode, snapshot, virsh="true", limit_s=60):
         ("NONE", "echo snapshot", "true", ["snapshot", "export"]),
         ("AGENT", "false", "true", ["domfsfreeze", "domfsthaw"]),
         ("AGENT", "kill -9 $$", "true", ["domfsfreeze", "domfsthaw"]),
-        ("AGENT", "echo snapshot", "false", ["domfsfreeze", "snapshot", "domfsthaw", "export"]),
         ("AGENT", "echo snapshot", "[ $1 = domfsfreeze ]", ["domfsfreeze", "snapshot", "domfsthaw"]),
     ],
-    ids=["agent", "suspend", "none", "snapshot fails", "script is killed", "no agent", "thaw fails"],
+    ids=["agent", "suspend", "none", "snapshot fails", "script is killed", "thaw fails"],
 )
 def test_guest_is_frozen_for_its_ceph_snapshots_and_always_thawed(tmp_path, mode, snapshot, virsh, steps):
     assert snapshot_frozen(tmp_path, mode, snapshot, virsh) == steps
+
+
+def test_guest_without_an_agent_is_backed_up(tmp_path):
+    assert {"snapshot", "export"} <= set(snapshot_frozen(tmp_path, "AGENT", "echo snapshot", "false"))
+
+
+def test_guest_whose_freeze_hangs_is_backed_up_and_thawed_afterwards(tmp_path):
+    hang = f"timeout 20 sh -c 'until [ -e {tmp_path}/saved ]; do /bin/sleep 0.05; done'; touch {tmp_path}/frozen"
+    virsh = f"if [ $1 = domfsfreeze ]; then {hang}; echo frozen >&7; else rm {tmp_path}/frozen; fi"
+    steps = snapshot_frozen(tmp_path, "AGENT", f"echo snapshot; touch {tmp_path}/saved", virsh, limit_s=0.1)
+    assert steps.index("snapshot") < steps.index("frozen")
+    assert not (tmp_path / "frozen").exists()
 
 
 def test_guest_is_thawed_while_its_snapshot_hangs(tmp_path):
