@@ -18,6 +18,7 @@ NODE_TIMEOUT_S = 60
 # OpenNebula's own exports write no progress file, so the staged files' sizes stand for it.
 PROBE = """
 cd {directory} 2>/dev/null || exit 0
+echo begun
 pgrep -f '[r]estic .* backup {directory}/' >/dev/null && echo uploading
 stat --format='size %n %s' disk.* 2>/dev/null
 grep -H '' progress.* 2>/dev/null
@@ -53,7 +54,8 @@ def parse(output: str) -> Progress | None:
         # restic omits a counter that is zero.
         done = re.search(r'"bytes_done":([0-9]+)', upload[1])
         return Progress(UPLOAD, int(done[1]) if done else 0, sum(sizes.values()))
-    if not sizes or "uploading" in output.splitlines():
+    # A backup can stall before its first file, as when a guest does not freeze.
+    if "begun" not in output.splitlines() or "uploading" in output.splitlines():
         return None
     disks = {name: (size, size) for name, size in sizes.items()}
     for name, copied, total in re.findall(r"^progress\.(disk\S+):([0-9]+) ([0-9]+)$", output, re.MULTILINE):

@@ -14,14 +14,14 @@ STAGED = {"disk.0.0": "12345", "disk.1.0": "123", "vm.xml": "record"}
 @pytest.mark.parametrize(
     ("files", "uploading", "expected"),
     [
-        ({"vm.xml": "record"}, False, None),
+        ({"vm.xml": "record"}, False, Progress(EXPORT, 0, 0)),
         (STAGED, False, Progress(EXPORT, 8, 8)),
         ({**STAGED, "progress.disk.1.0": "10 40\n"}, False, Progress(EXPORT, 15, 45)),
         ({**STAGED, "progress.upload": STATUS % ""}, True, Progress(UPLOAD, 0, 8)),
         ({**STAGED, "progress.upload": STATUS % ',"bytes_done":4'}, True, Progress(UPLOAD, 4, 8)),
         ({**STAGED, "progress.upload": STATUS[:40]}, True, None),
     ],
-    ids=["not begun", "upstream's export", "export", "upload begins", "upload", "status is being written"],
+    ids=["no file yet", "upstream's export", "export", "upload begins", "upload", "status is being written"],
 )
 def test_progress_follows_the_staged_files(tmp_path, files, uploading, expected):
     for name, content in files.items():
@@ -30,9 +30,13 @@ def test_progress_follows_the_staged_files(tmp_path, files, uploading, expected)
     assert parse(output) == expected
 
 
+def test_progress_is_unknown_without_a_staging_directory(tmp_path):
+    assert parse(run_script(tmp_path, PROBE.format(directory=tmp_path / "backup")).stdout) is None
+
+
 def test_truncated_lines_never_raise_or_exceed_the_real_progress():
     generator = random.Random(1)
     lines = ["size disk.0.0 500", "progress.disk.0.0:400 500", "progress.upload:" + STATUS % ',"bytes_done":300']
     for _case in range(500):
-        found = parse("\n".join(line[: generator.randrange(2 * len(line))] for line in lines))
+        found = parse("\n".join(["begun", *(line[: generator.randrange(2 * len(line))] for line in lines)]))
         assert found is None or 0 <= found.done <= 500
