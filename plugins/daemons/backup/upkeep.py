@@ -14,7 +14,7 @@ from urllib.parse import parse_qsl, urlencode
 from ...module_utils._backup.schedule import DAY_S
 from .model import Image, Vm
 from .restic import VMS
-from .vm_plan import Support, find_obstacle
+from .vm_plan import Support, select_members
 
 # Two zone attributes, because pruning and verification run in different threads.
 PRUNING_ATTRIBUTE, VERIFICATION_ATTRIBUTE = "NEBULA_HA_BACKUP_PRUNING", "NEBULA_HA_BACKUP_VERIFICATION"
@@ -93,11 +93,9 @@ def directory_of(image: Image) -> str:
 
 def awaits_first_upload(vms: Iterable[Vm], images: Iterable[Image]) -> bool:
     """Return whether the repositories may hold a part of a VM's first backup, which no snapshot refers to yet."""
-    saved, support = (
-        {image.vm for image in images if image.is_usable_backup},
-        Support(volatile=False, ceph_on_files=True),
-    )
-    return any(vm.wanted and vm.id not in saved and not find_obstacle(vm, support) for vm in vms)
+    saved = {image.vm for image in images if image.is_usable_backup}
+    # Between its backups, a VM without a chain is in no job of the service.
+    return any(vm.id not in saved for vm in select_members(vms, (), Support(volatile=False, ceph_on_files=True)))
 
 
 def budget(bandwidth_kib: int) -> int:
