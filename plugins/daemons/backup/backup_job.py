@@ -79,21 +79,25 @@ class Job:
         Return the VMs whose backup has begun and has not succeeded.
         """
         job = self._read()
-        is_active = any(_list_ids(job, name) for name in ("OUTDATED_VMS", "BACKING_UP_VMS"))
-        if not is_active and job.findtext("TEMPLATE/DISK_IDS") != NO_SUCH_DISK:
-            return []
+        is_blocked = job.findtext("TEMPLATE/DISK_IDS") == NO_SUCH_DISK
+        # An earlier release, or a leader that failed during `start`, has let the job run all its VMs.
+        failed = set() if is_blocked else _list_ids(job, "ERROR_VMS")
+        if not is_blocked and not any(_list_ids(job, name) for name in ("OUTDATED_VMS", "BACKING_UP_VMS")):
+            return sorted(failed)
         self._update(DISK_IDS=NO_SUCH_DISK)
         running = _list_ids(self._read(), "BACKING_UP_VMS")
         for vm in running:
             follow(vm)
-        # Only a retry clears the errors of the rejected VMs.
-        self._zone.call("one.backupjob.retry", self.id)
         self._zone.call("one.backupjob.cancel", self.id)
+        # Rejected VMs must not count as failed later. Only a retry clears their errors, and oned may reject them again.
+        while _list_ids(self._read(), "ERROR_VMS"):
+            self._zone.call("one.backupjob.retry", self.id)
+            self._zone.call("one.backupjob.cancel", self.id)
         self._update(DISK_IDS="")
         began = number(job, "LAST_BACKUP_TIME")
         saved = {image.vm for image in self._zone.images() if image.is_usable_backup and image.latest >= began}
         tried = running | {vm for vm in _list_members(job)[:1] if self._zone.vm(vm).since >= began}
-        return sorted(tried - saved)
+        return sorted(failed | (tried - saved))
 
     def _read(self) -> Element:
         return self._zone.read("one.backupjob.info", self.id)

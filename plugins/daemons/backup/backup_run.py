@@ -161,11 +161,11 @@ class Run:
             return
         try:
             self._vms = VmBackups(self._config, self._zone, self._repository_id, mode, self._state.since)
+            self._survey()
+            self._vms.resume(self._tick)
         except (BackupError, CallError) as error:
-            self._obstacle = str(error)
+            self._vms, self._obstacle = None, str(error)
             return
-        self._survey()
-        self._vms.resume(self._tick)
         self._survey()
         self._round.unsaved = any(vm.saved >= self._state.saved for vm in self._candidates if vm.saved)
         timings = pace.parse_timings(self._state.timings)
@@ -242,17 +242,18 @@ class Run:
         return self._obstacle or ". ".join(failures[vm].error for vm in failed)
 
     def _conclude(self) -> None:
-        """Record the round's result. What is left to do is tried again after an hour."""
+        """Record the round's result. What is left to do is tried again after an hour, or by the next round."""
         members = self._vms.members if self._vms else {}
         pending = (vm.id for vm in self._round.list_pending(self._candidates) if vm.id not in self._round.failures)
         busy = (f"VM {members[vm]} was not backed up: it is in another operation or state" for vm in pending)
         error = ". ".join(filter(None, (self._list_vm_errors(), *busy)))
         is_complete = not self._obstacle and self._round.is_complete(self._candidates)
-        timings = pace.parse_timings(self._state.timings)
+        timings, now = pace.parse_timings(self._state.timings), int(time.time())
+        is_overtaken = last_start(self._config.schedule, now) > self._round.began
         self._finish(
             vms_error=error,
             vms_run=self._round.began if is_complete else 0,
-            finished=0 if is_complete and not self._round.control_failed else int(time.time()),
+            finished=0 if is_overtaken or (is_complete and not self._round.control_failed) else now,
             timings=pace.format_timings({vm: one for vm, one in timings.items() if vm in members or self._obstacle}),
         )
 

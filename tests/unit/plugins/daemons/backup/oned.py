@@ -109,7 +109,7 @@ class Oned(Zone):
 
     def _describe(self, number):
         job = self.jobs[number]
-        lists = {"OUTDATED_VMS": job.outdated, "BACKING_UP_VMS": job.backing_up}
+        lists = {"OUTDATED_VMS": job.outdated, "BACKING_UP_VMS": job.backing_up, "ERROR_VMS": job.error}
         return (
             f"<BACKUPJOB><ID>{number}</ID><UID>0</UID><NAME>{job.template['NAME']}</NAME>"
             f"<LAST_BACKUP_TIME>{job.began}</LAST_BACKUP_TIME>"

@@ -17,8 +17,9 @@ from ansible_collections.nebula.ha.plugins.daemons.backup.config import Config
 from ansible_collections.nebula.ha.plugins.daemons.backup.run_progress import PROGRESS_ATTRIBUTE
 from ansible_collections.nebula.ha.plugins.daemons.backup.state import REQUEST_ATTRIBUTE, STATE_ATTRIBUTE, State
 from ansible_collections.nebula.ha.plugins.daemons.backup.system import MIB, BackupError
+from ansible_collections.nebula.ha.plugins.module_utils._api.client import CallError
 
-from .oned import BACKUP, DATASTORE, MIGRATE, RUNNING, Guest, Oned
+from .oned import BACKUP, DATASTORE, MANAGER_TIMER, MIGRATE, RUNNING, Guest, Oned
 from .samples import DAY, HOUR, START
 
 CONTROL, CLEAN = "control plane", "cleanup"
@@ -181,6 +182,61 @@ def test_next_leader_continues_a_request_without_repeating_finished_vms(cloud_of
     assert cloud.run() == [*[1] * fails, 2, CONTROL, CLEAN]
     assert cloud.list_chains() == ([(0, 2), (1, 1), (2, 2), (1, 1)] if fails else [(0, 2), (1, 2), (2, 2)])
     assert (cloud.state.request, cloud.state.error) == ("now", "")
+
+
+@pytest.mark.parametrize("unattended_s", [45, 600])
+def test_vm_that_failed_while_its_job_ran_unattended_begins_a_new_chain(cloud_of, unattended_s):
+    cloud = cloud_of(Guest(), Guest(), Guest(), incremental=True)
+    cloud.run()
+    cloud.now = START + DAY + 1
+    cloud.guests[1].failures, cloud.guests[2].seconds, cloud.guests[0].seconds = 1, 5, 300
+    cloud.call("one.backupjob.backup", 0)
+    cloud.sleep(unattended_s)
+    cloud.run()
+    assert (cloud.list_chains(), cloud.state.error) == ([(0, 2), (1, 1), (2, 2), (1, 1)], "")
+
+
+def test_vms_that_oned_rejects_while_the_job_is_being_stopped_keep_their_chains(cloud_of):
+    def call(method, *arguments):
+        """Let oned's timer fire before the first cancellation and after the first retry of each backup."""
+        fires = method in pending
+        pending.difference_update({method})
+        if fires and method == "one.backupjob.cancel":
+            cloud.sleep(MANAGER_TIMER)
+        result = Cloud.call(cloud, method, *arguments)
+        if fires and method == "one.backupjob.retry":
+            cloud.sleep(MANAGER_TIMER)
+        if method == "one.backupjob.backup":
+            pending.update({"one.backupjob.cancel", "one.backupjob.retry"})
+        return result
+
+    cloud, pending = cloud_of(Guest(), Guest(), Guest(), incremental=True), set()
+    cloud.call = call
+    cloud.run()
+    assert cloud.run(START + DAY) == [CONTROL, 0, 1, 2, CONTROL, CLEAN]
+    assert cloud.list_chains() == [(0, 2), (1, 2), (2, 2)]
+
+
+def test_job_that_cannot_be_changed_fails_the_request_instead_of_repeating_it(cloud_of):
+    def call(method, *arguments):
+        if method == "one.backupjob.update":
+            raise CallError("one1", method, Mock(detail="the job is locked"))
+        return Cloud.call(cloud, method, *arguments)
+
+    cloud = cloud_of(Guest(), incremental=True)
+    cloud.run()
+    cloud.guests[0].chain, cloud.call, cloud.template[REQUEST_ATTRIBUTE] = -1, call, "now"
+    assert cloud.run(START + HOUR) == [CONTROL, CLEAN]
+    assert (cloud.state.request, "the job is locked" in cloud.state.error) == ("now", True)
+
+
+def test_vm_that_stays_busy_does_not_delay_the_next_round_beyond_its_window(cloud_of):
+    cloud = cloud_of(Guest(), Guest(lcm_state=MIGRATE), window="02:00-03:00")
+    cloud.sleep = lambda seconds: Cloud.sleep(cloud, seconds * 10)
+    cloud.run()
+    cloud.run(START + 2 * HOUR)
+    assert 0 in cloud.run()
+    assert START + DAY < cloud.guests[0].since < START + DAY + HOUR
 
 
 def test_vm_that_outlasts_the_window_finishes_while_the_control_plane_stays_on_schedule(cloud_of):
