@@ -35,6 +35,20 @@ NBD_MAGIC, NBD_WRITE, NBD_DISCONNECT, NBD_FLUSH = 0x25609513, 1, 2, 3
 NBD_GREETING = struct.pack(">I8sII", 3, b"IHAVEOPT", 1, 0)
 
 
+def plan_reads(extents: Iterable[Sequence[int]]) -> list[list[tuple[int, int, int, int]]]:
+    """Group extents by the piece of a file that holds them, in the order of the files.
+
+    restic downloads about 2 MiB for the smallest read. In the disk's order, a long chain would displace that from its
+    cache before the next read, and restic 0.14 repeats the download for each reader that is waiting for it.
+    """
+    pieces: dict[tuple[int, int], list[tuple[int, int, int, int]]] = {}
+    for start, length, layer, offset in extents:
+        for piece in range(offset // PIECE, (offset + length - 1) // PIECE + 1):
+            first, end = max(offset, piece * PIECE), min(offset + length, (piece + 1) * PIECE)
+            pieces.setdefault((layer, piece), []).append((start + first - offset, end - first, layer, first))
+    return [pieces[key] for key in sorted(pieces)]
+
+
 def read_extents(files: Sequence[str], extents: Iterable[Sequence[int]]) -> Iterator[tuple[int, bytes]]:
     """Yield the data of extents with its position on the disk. Zeroes are left out, as the target is empty."""
     descriptors = [os.open(path, os.O_RDONLY) for path in files]
@@ -49,17 +63,16 @@ def read_extents(files: Sequence[str], extents: Iterable[Sequence[int]]) -> Iter
             raise OSError(f"{files[layer]} ends early")
         return start, b"" if data == bytes(len(data)) else data
 
-    def read_ahead(pool: ThreadPoolExecutor) -> Iterator[Future[tuple[int, bytes]]]:
-        pending: deque[Future[tuple[int, bytes]]] = deque()
-        for start, length, layer, offset in extents:
-            for skip in range(0, length, PIECE):
-                pending.append(pool.submit(read, start + skip, min(PIECE, length - skip), layer, offset + skip))
-                if len(pending) > READERS:
-                    yield pending.popleft()
+    def read_ahead(pool: ThreadPoolExecutor) -> Iterator[Future[list[tuple[int, bytes]]]]:
+        pending: deque[Future[list[tuple[int, bytes]]]] = deque()
+        for piece in plan_reads(extents):
+            pending.append(pool.submit(lambda parts: [read(*part) for part in parts], piece))
+            if len(pending) > READERS:
+                yield pending.popleft()
         yield from pending
 
     with ThreadPoolExecutor(READERS) as pool:
-        yield from ((start, data) for start, data in map(Future.result, read_ahead(pool)) if data)
+        yield from ((start, data) for piece in read_ahead(pool) for start, data in piece.result() if data)
 
 
 def encode(records: Iterable[tuple[int, bytes]], stream: IO[bytes]) -> None:

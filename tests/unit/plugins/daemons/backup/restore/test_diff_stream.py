@@ -34,6 +34,21 @@ def test_random_extents_survive_batching_and_the_stream(tmp_path, monkeypatch, s
     assert written == expected
 
 
+def test_interleaved_increments_are_read_file_by_file_with_one_reader_for_each_piece(tmp_path, monkeypatch):
+    monkeypatch.setattr(diff_stream, "PIECE", 8)
+    extents = [Extent(10 * n, 3, n % 2, 3 * (n // 2)) for n in range(6)]
+    assert diff_stream.plan_reads(extents) == [
+        [(0, 3, 0, 0), (20, 3, 0, 3), (40, 2, 0, 6)],
+        [(42, 1, 0, 8)],
+        [(10, 3, 1, 0), (30, 3, 1, 3), (50, 2, 1, 6)],
+        [(52, 1, 1, 8)],
+    ]
+    files = [tmp_path / "base", tmp_path / "increment"]
+    files[0].write_bytes(b"123456789")
+    files[1].write_bytes(b"abcdefghi")
+    assert b"".join(data for _start, data in diff_stream.read_extents(files, extents)) == b"123456789abcdefghi"
+
+
 def test_every_truncated_stream_is_an_error():
     stream = encode([(5, b"data"), (20, b"e")])
     for length in range(len(stream)):
