@@ -9,6 +9,7 @@ from collections.abc import Collection, Mapping
 from xml.etree.ElementTree import Element
 
 from ..model import Image, number
+from ..system import MAX_RESERVE_MB
 
 DEFAULT_DATASTORE = 1
 IMAGE_DATASTORE = 0
@@ -37,12 +38,17 @@ def find_missing_tools(absent: Collection[str]) -> str:
     return f"the front-end lacks {' and '.join(lacks)}" if lacks else ""
 
 
+def _spare_mb(datastore: Element) -> int:
+    """Return the free space less a reserve for the running VMs, which halt when their datastore is full."""
+    return max(number(datastore, "FREE_MB", 0) - min(number(datastore, "TOTAL_MB", 0) // 10, MAX_RESERVE_MB), 0)
+
+
 def find_missing_space(datastore: Element, needed_mb: int) -> str:
     """Return how a datastore falls short of an amount of data, or an empty string, also until it is monitored."""
-    free = number(datastore, "FREE_MB", 0)
-    if number(datastore, "TOTAL_MB") <= 0 or needed_mb <= free:
+    spare, name = _spare_mb(datastore), datastore.findtext("NAME")
+    if number(datastore, "TOTAL_MB") <= 0 or needed_mb <= spare:
         return ""
-    return f"its data needs {needed_mb} MiB in the datastore {datastore.findtext('NAME')}, which has {free} MiB free"
+    return f"its data needs {needed_mb} MiB in the datastore {name}, which can spare {spare} MiB"
 
 
 def find_lack(backup: Image, record: Element, datastores: Mapping[int, Element]) -> str:
@@ -57,5 +63,5 @@ def find_lack(backup: Image, record: Element, datastores: Mapping[int, Element])
     if -1 in targets:
         return "there is no image datastore with files or Ceph"
     needed = min(backup.size_mb, sum(number(disk, "SIZE", 0) for disk in disks) or backup.size_mb)
-    largest, *others = sorted((datastores[oid] for oid in targets), key=lambda one: -number(one, "FREE_MB", 0))
-    return find_missing_space(largest, needed - sum(number(one, "FREE_MB", 0) for one in others))
+    largest, *others = sorted((datastores[oid] for oid in targets), key=_spare_mb, reverse=True)
+    return find_missing_space(largest, needed - sum(map(_spare_mb, others)))

@@ -174,9 +174,9 @@ def test_restore_stops_when_another_run_takes_the_image_over(cloud):
     assert (cloud.batches, cloud.only_image().restore) == (1, ("copying", "0", "other"))
 
 
-def test_data_that_exceeds_the_free_space_is_not_written(cloud):
-    cloud.oned.stores[1] = datastore(1, free=3)
-    with pytest.raises(BackupError, match="needs 4 MiB in the datastore ds1, which has 3 MiB free"):
+def test_data_that_would_use_the_reserve_of_the_datastore_is_not_written(cloud):
+    cloud.oned.stores[1] = datastore(1, free=203)
+    with pytest.raises(BackupError, match="needs 4 MiB in the datastore ds1, which can spare 3 MiB"):
         cloud.restore()
     assert cloud.batches == 0
 
