@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import re
 from dataclasses import dataclass
 from xml.etree.ElementTree import Element
 
@@ -27,9 +28,9 @@ WITHOUT_DATA = ("SWAP", "CDROM", "RBD_CDROM", "FILESYSTEM")
 
 
 def number(item: Element, path: str, default: int = -1) -> int:
-    """Read an integer from a document."""
+    """Read an integer from a document. Users can put any text into their templates."""
     text = (item.findtext(path) or "").strip()
-    return int(text) if text.lstrip("-").isdecimal() else default
+    return int(text) if re.fullmatch(r"-?[0-9]{1,18}", text) else default
 
 
 def opts_in(template: Element | None, default: bool) -> bool:

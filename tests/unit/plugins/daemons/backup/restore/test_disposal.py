@@ -24,8 +24,9 @@ def build(mark="50 of-vm 8", disks=(DISK,), state=6, ended=ENDED, refers="<IMAGE
     return oned
 
 
-def test_image_of_a_terminated_vm_is_deleted():
-    disposal.dispose(oned := build())
+@pytest.mark.parametrize("other", ["3", "--50", "5" * 5000], ids=["valid", "two signs", "too long"])
+def test_image_of_a_terminated_vm_is_deleted_whatever_id_a_template_has(other):
+    disposal.dispose(oned := build(refers=f"<IMAGE_ID>{other}</IMAGE_ID>"))
     assert not oned.images()
 
 
