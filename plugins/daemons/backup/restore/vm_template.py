@@ -14,7 +14,7 @@ import re
 from collections.abc import Iterable, Mapping
 from xml.etree.ElementTree import Element, SubElement
 
-from ..model import Image, number
+from ..model import Image, Vm, number
 
 # The attribute of a restored VM: the ID of the original and the backup's name, and PENDING until it is complete.
 ORIGIN_ATTRIBUTE, PENDING = "NEBULA_HA_RESTORED_FROM", " pending"
@@ -72,6 +72,8 @@ def build(
         remove(nic, *given[keep_addresses:])
     for context in template.findall("CONTEXT"):
         _restore_context(template, context, known.values())
+    if (freeze := Vm.parse(record).freeze) != "NONE":
+        set_text(SubElement(template, "BACKUP_CONFIG"), "FS_FREEZE", freeze)
     return template, _replace_disks(template, restored, known)
 
 

@@ -42,6 +42,14 @@ def test_restored_vm_keeps_its_nic_with_network_mode_dummy():
     assert children(kept) == {**children(copy), "MAC": "m"}
 
 
+def test_restored_vm_keeps_freezing_its_file_systems_but_leaves_its_job_and_chain():
+    record = ET.fromstring(
+        "<VM><TEMPLATE/><BACKUPS><BACKUP_CONFIG><FS_FREEZE>AGENT</FS_FREEZE><BACKUP_JOB_ID>3</BACKUP_JOB_ID>"
+        "<INCREMENTAL_BACKUP_ID>9</INCREMENTAL_BACKUP_ID></BACKUP_CONFIG></BACKUPS></VM>"
+    )
+    assert children(vm_template.build(record, {}, [], True)[0].find("BACKUP_CONFIG")) == {"FS_FREEZE": "AGENT"}
+
+
 def test_user_template_attributes_are_not_copied_into_the_vm_template():
     record = vm(1, user="<DISK><IMAGE_ID>77</IMAGE_ID></DISK><LABELS>web</LABELS><ERROR>old</ERROR>")
     assert "77" not in ET.tostring(vm_template.build(record, {0: 5}, [], True)[0], encoding="unicode")
