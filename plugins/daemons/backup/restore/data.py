@@ -5,11 +5,10 @@
 
 from __future__ import annotations
 
-import queue
-import threading
 import time
 from collections import Counter
 from collections.abc import Callable, Collection, Iterator, Mapping
+from concurrent.futures import FIRST_COMPLETED, Future, ThreadPoolExecutor, wait
 from functools import partial
 from xml.etree.ElementTree import Element
 
@@ -42,37 +41,30 @@ def execute(actions: Mapping[Item, Action], report: Callable[[str], None] = log)
     waiting, began = sort_items(actions), time.monotonic()
     errors: list[str] = []
     running: dict[Item, Progress] = {}
-    ended: queue.Queue[tuple[Item, str, bool]] = queue.Queue()
+    items: dict[Future[str], Item] = {}
     # The items that have ended, and the bytes of those that were restored.
     count = moved = 0
-
-    def work(item: Item) -> None:
-        try:
-            ended.put((item, actions[item](partial(running.__setitem__, item)), True))
-        except Exception as error:  # noqa: BLE001 (not even a bug may stop the other items)
-            cause = error if isinstance(error, (BackupError, CallError)) else repr(error)
-            ended.put((item, f"{item.title} was not restored: {cause}", False))
-
-    while waiting or running:
-        for item in select_next(waiting, list(running), SLOTS):
-            waiting.remove(item)
-            running[item] = Progress(0, item.size)
-            threading.Thread(target=work, args=(item,), daemon=True).start()
-        done = moved + sum(one.done for one in running.values())
-        left = sum(one.size for one in waiting) + sum(max(one.total - one.done, 0) for one in running.values())
-        whole = Progress(done, done + left, time.monotonic() - began)
-        counts = f"{count} of {len(actions)} images and VMs are done{f', {len(errors)} failed' if errors else ''}"
-        report(". ".join([f"{counts}: {whole}", *(f"{item.title}: {one}" for item, one in running.items())]))
-        try:
-            item, message, restored = ended.get(timeout=REPORT_S)
-        except queue.Empty:
-            continue
-        count, last = count + 1, running.pop(item)
-        moved += max(last.total, last.done) if restored else last.done
-        if restored:
-            yield message
-        else:
-            errors.append(message)
+    with ThreadPoolExecutor(SLOTS) as pool:
+        while waiting or running:
+            for item in select_next(waiting, list(running), SLOTS):
+                waiting.remove(item)
+                running[item] = Progress(0, item.size)
+                items[pool.submit(actions[item], partial(running.__setitem__, item))] = item
+            done = moved + sum(one.done for one in running.values())
+            left = sum(one.size for one in waiting) + sum(max(one.total - one.done, 0) for one in running.values())
+            whole = Progress(done, done + left, time.monotonic() - began)
+            counts = f"{count} of {len(actions)} images and VMs are done{f', {len(errors)} failed' if errors else ''}"
+            report(". ".join([f"{counts}: {whole}", *(f"{item.title}: {one}" for item, one in running.items())]))
+            for future in wait(items, REPORT_S, FIRST_COMPLETED).done:
+                item = items.pop(future)
+                count, last = count + 1, running.pop(item)
+                if error := future.exception():
+                    moved += last.done
+                    cause = error if isinstance(error, (BackupError, CallError)) else repr(error)
+                    errors.append(f"{item.title} was not restored: {cause}")
+                else:
+                    moved += max(last.total, last.done)
+                    yield future.result()
     if errors:
         raise BackupError(f"{len(errors)} of {len(actions)} failed; the next run retries them. {'. '.join(errors)}")
 
