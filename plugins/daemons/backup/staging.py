@@ -27,8 +27,6 @@ SUM_RBD, SUM_FILE = SUM.format(condition="NF > 1"), SUM.format(condition='/"zero
 MARGIN, MARGIN_MB = 0.1, 16
 # Ceph's default ratios are 0.85 for nearfull and 0.95 for full.
 CEPH_LIMIT, CEPH_FULL = 0.8, 0.95
-# The most that is staged on a root file system that does not hold the disks themselves.
-ROOT_LIMIT_MB = 1024
 
 
 @dataclass(frozen=True)
@@ -110,10 +108,14 @@ def require_capacity(zone: Zone, vm: Vm, needed_mb: int) -> None:
     script = f"findmnt -rn -o TARGET,FSTYPE -T {path}/ && stat --file-system --format='%S %b %a' {path}/"
     mount_point, kind, *blocks = run(remote(vm.node, script)).decode().split()[-5:]
     block, total, free = map(int, blocks)
-    need = f"its staging needs {needed_mb} MiB in {path} on {vm.node}"
-    if mount_point == "/" and needed_mb > ROOT_LIMIT_MB and any(disk.in_ceph for disk in vm.disks):
-        raise BackupError(f"{need}, which is on the root file system: mount another file system there")
     ceph_used = _read_ceph_usage(vm.node, zone.datastores().values()) if kind == CEPHFS_TYPE else None
     spare = compute_spare_mb(total * block // MIB, free * block // MIB, ceph_used)
+    remedy = ""
+    if mount_point == "/":
+        # A full root file system would stop the node.
+        spare = min(spare, free * block // MIB // 2)
+        remedy = ", at most half of the root file system's free space: free some, or mount a larger file system there"
     if spare < needed_mb:
-        raise BackupError(f"{need}, which can spare {spare} MiB")
+        raise BackupError(
+            f"its staging needs {needed_mb} MiB in {path} on {vm.node}, which can spare {spare} MiB{remedy}"
+        )

@@ -66,9 +66,9 @@ def test_staging_never_makes_ceph_near_full(used):
         ("/share nfs4", RBD, 90000, ""),
         ("/share nfs4", RBD, 90001, "can spare 90000 MiB"),
         ("/share fuse.ceph-fuse", RBD, 90000, "can spare 57142 MiB"),
-        ("/ ext4", RBD, 1024, ""),
-        ("/ ext4", RBD, 1025, "root file system"),
-        ("/ ext4", FILE, 1025, ""),
+        ("/ ext4", RBD, 50000, ""),
+        ("/ ext4", RBD, 50001, "can spare 50000 MiB.*mount a larger file system"),
+        ("/ ext4", FILE, 50001, "root file system"),
     ],
 )
 def test_staging_is_refused_where_it_would_do_harm(monkeypatch, mount, disk, needed_mb, error):
