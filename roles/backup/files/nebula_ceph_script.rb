@@ -30,7 +30,7 @@ module NebulaCephScript
         def backup_disks_sh(*)
             <<~SCRIPT
                 trap '' PIPE
-                exec 9>/tmp/nebula-backup-#{File.basename(@vm_dir.to_s)}.lock || exit
+                mkdir -p #{@vm_dir} && exec 9>#{@vm_dir}/.backup.lock || exit
                 flock --verbose --timeout #{LOCK_TIMEOUT_S} 9 >&2 || exit
                 #{super}
             SCRIPT

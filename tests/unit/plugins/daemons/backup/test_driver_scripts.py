@@ -114,3 +114,18 @@ def test_upload_keeps_its_last_status_and_passes_on_summary_and_exit_status(tmp_
     done = run_script(tmp_path, f'output=`{command}` || failed=$?; echo "$output ${{failed:-0}}"', restic=restic)
     assert done.stdout == f"summary {tmp_path}/.restic-cache {status}\n"
     assert (staging / "progress.upload").read_text() == "percent_done 2\n"
+
+
+def test_ceph_script_holds_a_lock_that_is_removed_with_the_directory_of_its_vm(tmp_path):
+    script = ruby(f"""
+        module TransferManager; module Ceph
+            class Disk; end
+            class VM
+                def initialize = @vm_dir = '{tmp_path}/7'
+                def backup_disks_sh(*) = 'flock --nonblock {tmp_path}/7/.backup.lock echo free || echo held'
+            end
+        end; end
+        require 'nebula_ceph_script'
+        print TransferManager::Ceph::VM.new.backup_disks_sh
+    """)
+    assert run_script(tmp_path, script).stdout == "held\n"
