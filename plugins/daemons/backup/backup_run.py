@@ -57,6 +57,7 @@ class Run:
         began = max(asked, int(last_start(config.schedule, self._began)))
         control, cleaned = self._state.control_run, self._state.cleaned
         self._round = Round(config.schedule, config.window, began, asked, control, cleaned, failures=failures)
+        self._round.images_deferred = bool(self._state.images_deferred)
         self._repository, self._repository_id = Repository.of(config), ""
         self._vms: VmBackups | None = None
         self._candidates: list[Candidate] = []
@@ -94,6 +95,9 @@ class Run:
     def _take(self, step: Step, vm: int) -> None:
         if step is Step.CONTROL_PLANE:
             self._save_control_plane()
+        elif step is Step.IMAGES:
+            self._round.images_tried = True
+            self._save_control_plane(large_images=True)
         elif step is Step.CLEAN_UP:
             self._clean_up()
         elif step is Step.VM and self._vms:
@@ -105,11 +109,11 @@ class Run:
     def _is_superseded(self) -> bool:
         return self._state.find_request(self._zone.attributes().get(REQUEST_ATTRIBUTE, "")) not in ("", self._request)
 
-    def _save_control_plane(self, large_images: bool = True) -> None:
-        self._show(Step.CONTROL_PLANE.value)
+    def _save_control_plane(self, large_images: bool = False) -> None:
+        self._show((Step.IMAGES if large_images else Step.CONTROL_PLANE).value)
         began, database = time.time(), Database(self._config.socket, self._config.database)
         try:
-            saved, errors = control_plane.save(
+            saved, errors, self._round.images_deferred = control_plane.save(
                 self._zone,
                 database,
                 self._repository,
@@ -130,6 +134,7 @@ class Run:
                 Step.CONTROL_PLANE,
                 errors,
                 saved=saved,
+                images_deferred=saved if self._round.images_deferred else 0,
                 control_run=self._round.control,
                 location=self._config.location_digest,
             )
@@ -219,7 +224,7 @@ class Run:
     def _tick(self, vm: int, sent: int) -> None:
         """Use the time of a VM's backup to save the control plane, and to measure another VM for the estimate."""
         if self._round.is_control_plane_due(time.time()):
-            self._save_control_plane(large_images=False)
+            self._save_control_plane()
         unknown = [one.id for one in self._round.list_pending(self._candidates) if one.id not in self._meter.sizes]
         if unknown and self._vms:
             self._meter.sizes[unknown[0]] = 0

@@ -35,8 +35,8 @@ def save(
     report: Callable[[int, Progress], None] | None = None,
     on_saved: Callable[[int], None] | None = None,
     large_images: bool = True,
-) -> tuple[int, list[str]]:
-    """Make a backup and verify it. Return the time of its database, and an error for each image that it lacks.
+) -> tuple[int, list[str], bool]:
+    """Make a backup and verify it. Return its database's time, each failed image's error, and whether images wait.
 
     Large images follow a backup without them, whose time `on_saved` gets. The next run continues from that backup.
     """
@@ -74,7 +74,8 @@ def save(
         except BackupError as error:
             errors[change.image] = str(error)
     saved, existing = commit(), {image.id for image in zone.images()}
-    return saved, [f"The image {one} was not saved: {error}" for one, error in errors.items() if one.id in existing]
+    failures = [f"The image {one} was not saved: {error}" for one, error in errors.items() if one.id in existing]
+    return saved, failures, size > SMALL_IMAGES and not large_images
 
 
 def _find_changes(

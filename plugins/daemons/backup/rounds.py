@@ -28,6 +28,7 @@ class Step(Enum):
 
     CONTROL_PLANE = "saving the control plane"
     VM = "saving VM"
+    IMAGES = "saving large images"
     CLEAN_UP = "deleting expired backups"
     AWAIT_WINDOW = "waiting for its time window"
     AWAIT_VM = "waiting for a VM that has failed or is in another operation"
@@ -69,6 +70,9 @@ class Round:
     unsaved: bool = False
     failures: dict[int, Failure] = field(default_factory=dict)
     control_failed: bool = False
+    # Whether the saved control plane lacks large images. One attempt is made, so that the round ends.
+    images_deferred: bool = False
+    images_tried: bool = False
     _control_s: float = 0
     # The clock may be set back, so the times of backups alone would not end the round.
     _done: set[int] = field(default_factory=set)
@@ -90,12 +94,16 @@ class Round:
         return self._decide_idle(bool(due), now), -1
 
     def _decide_idle(self, unfinished: bool, now: float) -> Step:
+        awaits_window = unfinished and not self._is_open(now)
+        # Large images follow the VMs of every round, also of one that has overrun the next start.
+        if self.images_deferred and not (self.images_tried or self.control_failed or awaits_window):
+            return Step.IMAGES
         if self.unsaved:
             return Step.CONTROL_PLANE
         # Without new backups, expiry would erode the repository.
         if not self.control_failed and self.cleaned < self._last_start(now):
             return Step.CLEAN_UP
-        return Step.AWAIT_WINDOW if unfinished and not self._is_open(now) else Step.FINISH
+        return Step.AWAIT_WINDOW if awaits_window else Step.FINISH
 
     def is_control_plane_due(self, now: float) -> bool:
         """Return whether to save the control plane, also in the middle of a VM's backup."""

@@ -33,6 +33,8 @@ class State:
     cleaned: int = 0
     # When the last verified control plane was read.
     saved: int = 0
+    # When a save of the control plane left out large images, if they still wait.
+    images_deferred: int = 0
     # The last request that was served, and a digest of the location that has received a backup.
     request: str = ""
     location: str = ""

@@ -22,7 +22,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._api.client import CallE
 from .oned import BACKUP, DATASTORE, MANAGER_TIMER, MIGRATE, RUNNING, Guest, Oned
 from .samples import DAY, HOUR, START
 
-CONTROL, CLEAN = "control plane", "cleanup"
+CONTROL, IMAGES, CLEAN = "control plane", "large images", "cleanup"
 
 
 class Cloud(Oned):
@@ -33,6 +33,8 @@ class Cloud(Oned):
         self.template[STATE_ATTRIBUTE] = State(since=START - 1).serialize()
         self.config = Config("one1", {}, repository="sftp:me@nas:/srv", **settings)
         self.service = service.Service(self.config)
+        # How long the upload of large images takes, if there are any. They change all the time.
+        self.images_s = 0
         self.open_repository, self.require_capacity = Mock(return_value=(Mock(), "id")), Mock()
         for module in (backup_run, service, vm_backups, zone):
             monkeypatch.setattr(module, "time", self)
@@ -50,10 +52,14 @@ class Cloud(Oned):
         ):
             monkeypatch.setattr(module, name, value)
 
-    def _save_control_plane(self, *_arguments, **_options):
-        self.events.append(CONTROL)
+    def _save_control_plane(self, *_arguments, on_saved, large_images, **_options):
+        self.events.append(IMAGES if large_images else CONTROL)
+        if large_images:
+            on_saved(int(self.now))
+            assert self.state.saved == int(self.now)
+            self.now += self.images_s
         self.sleep(5)
-        return int(self.now), []
+        return int(self.now), [], bool(self.images_s) and not large_images
 
     def _clean_up(self, *_arguments, make_room=False):
         assert BACKUP not in [guest.lcm_state for guest in self.guests.values()]
@@ -93,18 +99,23 @@ def test_new_cloud_makes_full_backups_between_two_saves_of_the_control_plane(clo
     assert (cloud.run(START + 2 * HOUR), cloud.state.error) == ([], "")
 
 
-def test_database_counts_as_saved_before_large_images_which_wait_while_a_vm_is_sent(cloud_of):
-    cloud, calls = cloud_of(Guest(), Guest(seconds=3 * HOUR)), []
+def test_large_images_follow_the_vms_once_in_each_of_overrunning_rounds(cloud_of):
+    cloud = cloud_of(Guest(seconds=2 * HOUR), Guest(), schedule=[f"{hour:02}:00" for hour in range(24)])
+    cloud.images_s, cloud.sleep = 2 * DAY, lambda seconds: Cloud.sleep(cloud, seconds * 10)
+    for _round in range(2):
+        events = cloud.run()
+        assert events[0] in (CONTROL, 0)
+        assert [event for event in events if event not in (CONTROL, CLEAN)] == [0, 1, IMAGES]
 
-    def save(*_arguments, on_saved, large_images, **_options):
-        on_saved(int(cloud.now))
-        assert cloud.state.saved == int(cloud.now)
-        calls.append((cloud.guests[1].lcm_state, large_images))
-        return cloud._save_control_plane()
 
-    backup_run.control_plane.save = save
-    cloud.run()
-    assert set(calls) == {(RUNNING, True), (BACKUP, False)}
+def test_next_leader_saves_the_large_images_that_a_round_has_deferred(cloud_of):
+    cloud = cloud_of(Guest())
+    cloud.images_s, cloud.require_capacity.side_effect = 60, zone.LeadershipLostError
+    with pytest.raises(zone.LeadershipLostError):
+        cloud.run()
+    cloud.guests.clear()
+    cloud.restart()
+    assert (cloud.run(), cloud.state.images_deferred) == ([IMAGES, CLEAN], 0)
 
 
 def test_cloud_of_an_earlier_release_keeps_its_chains_until_increments_are_turned_off(cloud_of):

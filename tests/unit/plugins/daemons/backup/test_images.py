@@ -26,6 +26,7 @@ class Cloud:
 
     def __init__(self, directory, monkeypatch, **sizes):
         self.stored, self.events, self.records, self.while_reading = [], [], [], lambda _name: None
+        self.deferred = False
         self.pool = [
             Image(oid, name, READY, 1, str(directory / name), persistent=True) for oid, name in enumerate(sizes)
         ]
@@ -54,19 +55,21 @@ class Cloud:
     def back_up(self, **options):
         self.events = []
         zone = SimpleNamespace(images=lambda: self.pool, vm_records=lambda: self.records, datastores=lambda: {1: FILES})
-        return control_plane.save(zone, SimpleNamespace(identify=str), self, list(self.stored), **options)[1]
+        database = SimpleNamespace(identify=str)
+        _saved, errors, self.deferred = control_plane.save(zone, database, self, list(self.stored), **options)
+        return errors
 
 
 def test_database_is_saved_before_a_large_image_and_unchanged_images_are_not_read(tmp_path, monkeypatch):
     cloud = Cloud(tmp_path, monkeypatch, large=2**20, small=10)
     cloud.back_up(on_saved=cloud.records.append)
     assert (cloud.events, cloud.records.pop()) == (["small", {"small"}, "large", {"small", "large"}], 1)
-    cloud.back_up()
-    assert cloud.events == [{"small", "large"}]
+    cloud.back_up(large_images=False)
+    assert (cloud.events, cloud.deferred) == ([{"small", "large"}], False)
     for name in ("small", "large"):
         os.utime(tmp_path / name, (1, 1))
     cloud.back_up(large_images=False)
-    assert cloud.events == ["small", {"small", "large"}]
+    assert (cloud.events, cloud.deferred) == (["small", {"small", "large"}], True)
 
 
 def test_image_that_is_missing_or_changes_while_it_is_read_is_reported_and_stops_no_other(tmp_path, monkeypatch):
