@@ -12,7 +12,7 @@ from dataclasses import replace
 from ...module_utils._api.client import CallError
 from ...module_utils._backup.schedule import last_start
 from ..journal import ERROR, WARNING, log
-from . import catalog, control_plane, pace, retention, vm_backups
+from . import catalog, control_plane, pace, retention, upkeep, vm_backups
 from .access import explained_errors
 from .config import Config
 from .database import Database
@@ -123,7 +123,7 @@ class Run:
                 large_images=large_images,
             )
         except (BackupError, CallError) as error:
-            if self._make_room():
+            if self._make_room(str(error)):
                 self._save_control_plane(large_images)
                 return
             self._round.record_control_plane(began, time.time(), failed=True)
@@ -148,9 +148,13 @@ class Run:
             errors = [str(error)]
         self._record_errors(Step.CLEAN_UP, errors, cleaned=self._round.cleaned)
 
-    def _make_room(self) -> bool:
-        """Prune once after a failure in an operator's run. Scheduled runs would erode a full repository unnoticed."""
+    def _make_room(self, error: str) -> bool:
+        """Prune once if an operator's run lacks space. Scheduled runs would erode a full repository unnoticed."""
         if not self._may_make_room or any(vm.is_backing_up for vm in self._zone.vms()):
+            return False
+        stored = self._zone.attributes().get(upkeep.PRUNING_ATTRIBUTE, "")
+        records = upkeep.parse(stored, self._repository_id, upkeep.Pruning)
+        if not upkeep.needs_room(error, records.values(), self._config.keep_days):
             return False
         self._may_make_room = False
         with contextlib.suppress(BackupError, CallError):
@@ -191,10 +195,10 @@ class Run:
         try:
             self._meter.sizes[vm] = vms.check(vm, full)
             vms.save(vm, full, self._tick)
-        except TransferError:
+        except TransferError as failure:
             # The VM's own error has the driver's whole script, which is not for an attribute that all users can read.
             error = f"The backup of VM {name} failed: see its log"
-            self._diagnose()
+            self._diagnose(failure.output)
         except BackupError as refusal:
             error = f"VM {name} was not backed up: {refusal}"
         except CallError as refusal:
@@ -212,14 +216,14 @@ class Run:
             timings[vm] = timings.get(vm, pace.Timing()).update(seconds, first, full)
         self._record(timings=pace.format_timings(timings), vms_error=self._list_vm_errors())
 
-    def _diagnose(self) -> None:
+    def _diagnose(self, output: str) -> None:
         """End the VMs' part if the repository is gone, since every further attempt would only cost a VM its chain."""
         try:
             open_repository(self._config, create=False)
         except BackupError as error:
             self._vms, self._obstacle = None, str(error)
         else:
-            self._make_room()
+            self._make_room(output)
 
     def _tick(self, vm: int, sent: int) -> None:
         """Use the time of a VM's backup to save the control plane, and to measure another VM for the estimate."""

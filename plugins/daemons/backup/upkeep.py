@@ -31,6 +31,10 @@ BUDGET = 32 * 2**30
 PACK, MAX_PARTS = 16 * MIB, 256
 # A repository is read within this many days if the budget allows, and in parts of at least SMALL bytes.
 CYCLE, SMALL = 32, 2**30
+# How restic reports a full SFTP server or bucket. Other programs capitalize "No space left" and "Disk quota".
+_NO_SPACE = re.compile(
+    r"no space left on device|(disk|Bucket) quota exceeded|QuotaExceeded|SSH_FX_FAILURE|minimum free (disk|drive)"
+)
 
 
 @dataclass(frozen=True)
@@ -108,6 +112,11 @@ def is_prune_due(record: Pruning, now: float, *, uploading: bool, make_room: boo
     if uploading:
         return now >= record.due + POSTPONE_S
     return make_room or not now < record.due <= now + WEEKLY_S
+
+
+def needs_room(error: str, records: Iterable[Pruning], keep_days: float) -> bool:
+    """Return whether a prune may fix a failure: the repository is full, or an operator has lowered the retention."""
+    return bool(_NO_SPACE.search(error)) or any(int(keep_days * DAY_S) < record.keep_s for record in records)
 
 
 def list_repack_sizes(limit: int, urgent: bool) -> list[int]:

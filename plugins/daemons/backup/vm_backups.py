@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import contextlib
+import os
 import time
 from collections.abc import Callable, Collection, Mapping
 from pathlib import Path
@@ -25,6 +26,7 @@ from .zone import POLL_S, Zone
 
 # The role backup adds the workaround ceph_backup to this driver, and a package update removes it.
 DRIVER, WORKAROUND = Path(HOME, "remotes/tm/shared/prebackup_live"), "nebula_ceph_backup"
+LOGS, LOG_TAIL = Path("/var/log/one"), 2**16
 CACHE_PROBE = (
     "yes stale | head -c 4096 >{path}; yes fresh | dd of={path} bs=4096 count=1 iflag=fullblock oflag=direct "
     "conv=notrunc status=none && head -1 {path}; rm -f {path}"
@@ -37,7 +39,19 @@ Tick = Callable[[int, int], None]
 
 
 class TransferError(BackupError):
-    """OpenNebula has begun a VM's backup, and it has failed."""
+    """OpenNebula has begun a VM's backup, and it has failed. `output` is what the VM's log has gained meanwhile."""
+
+    output = ""
+
+
+def _read_log(vm: int, start: int = 0) -> tuple[str, int]:
+    """Return the end of a VM's log, from an offset at the earliest, and the log's size."""
+    try:
+        with (LOGS / f"{vm}.log").open("rb") as file:
+            file.seek(max(start, os.fstat(file.fileno()).st_size - LOG_TAIL))
+            return file.read().decode(errors="replace"), file.tell()
+    except OSError:
+        return "", 0
 
 
 def read_support(datastores: Mapping[int, Element]) -> vm_plan.Support:
@@ -130,6 +144,7 @@ class VmBackups:
         if name not in self._jobs:
             self._jobs[name] = Job.create(self._zone, name)
         self._release([vm] if full else [])
+        logged = _read_log(vm)[1]
         self._jobs[name].start(
             vm,
             MODE=mode,
@@ -142,7 +157,9 @@ class VmBackups:
         self.survey()
         self._release(failed)
         if vm in failed:
-            raise TransferError("see its log")
+            error = TransferError("see its log")
+            error.output = _read_log(vm, logged)[0]
+            raise error
         if self._list_snapshots(vm) <= before:
             raise BackupError("OpenNebula did not begin its backup: see /var/log/one/oned.log")
 

@@ -10,6 +10,7 @@ from ansible_collections.nebula.ha.plugins.daemons.backup import (
     run_progress,
     service,
     staging,
+    upkeep,
     vm_backups,
     zone,
 )
@@ -255,6 +256,27 @@ def test_vm_that_outlasts_the_window_finishes_while_the_control_plane_stays_on_s
     cloud.sleep = lambda seconds: Cloud.sleep(cloud, seconds * 10)
     assert cloud.run() == [CONTROL, 0, 1, CONTROL, CONTROL, CONTROL, CLEAN, 2, CONTROL]
     assert START + 23 * HOUR <= cloud.guests[2].since < START + 24 * HOUR
+
+
+@pytest.mark.parametrize(
+    ("logged", "kept_days", "prunes"),
+    [
+        ("ssh: connection lost", 14, False),
+        ("No space left on device @ io_write - disk.0.0", 14, False),
+        ("Fatal: unable to save snapshot: sftp: no space left on device", 14, True),
+        ("an unknown server's refusal", 30, True),
+    ],
+)
+def test_failed_request_prunes_only_a_full_repository_or_after_lowered_retention(
+    cloud_of, monkeypatch, tmp_path, logged, kept_days, prunes
+):
+    cloud, earlier = cloud_of(Guest(failures=1), keep_days=14), "no space left on device\n"
+    monkeypatch.setattr(vm_backups, "LOGS", tmp_path)
+    (tmp_path / "0.log").write_text(earlier)
+    cloud.on_sleep = lambda: 0 in cloud.events and (tmp_path / "0.log").write_text(earlier + logged)
+    cloud.template[upkeep.PRUNING_ATTRIBUTE] = upkeep.serialize({"vms": upkeep.Pruning(START, kept_days * DAY)}, "id")
+    cloud.template[REQUEST_ATTRIBUTE] = "now"
+    assert cloud.run() == [CONTROL, 0, *["room"] * prunes, 0, CONTROL, CLEAN]
 
 
 def test_request_begins_outside_the_window(cloud_of):
