@@ -18,6 +18,7 @@ from .config import Config
 from .database import Database
 from .model import FULL, INCREMENT
 from .restic import Repository
+from .restore import uefi
 from .rounds import Candidate, Failure, Round, Step
 from .run_progress import Meter
 from .state import REQUEST_ATTRIBUTE, STATE_ATTRIBUTE, State
@@ -143,6 +144,7 @@ class Run:
         self._show(Step.CLEAN_UP.value)
         self._round.record_clean_up(time.time())
         try:
+            uefi.remove_unused(self._config, self._zone)
             errors = retention.clean_up(self._config, self._zone, self._repository, self._repository_id)
         except (BackupError, CallError) as error:
             errors = [str(error)]

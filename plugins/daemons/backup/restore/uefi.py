@@ -1,15 +1,17 @@
 # Copyright: Nebula HA contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Put a restored VM's UEFI variables where its first start finds them."""
+"""Put a restored VM's UEFI variables where its first start finds them, and later remove the unused copies."""
 
 from __future__ import annotations
 
+import re
 import shlex
 from xml.etree.ElementTree import Element
 
+from ...journal import WARNING, log
 from ..config import DATASTORES, Config
-from ..model import Vm, number
+from ..model import DONE, Vm, number
 from ..system import BackupError, remote, run
 from ..zone import Zone
 
@@ -19,10 +21,22 @@ QCOW2_MAGIC = b"QFI\xfb"
 SCRIPT = """set -e
 [ ! -e "$1/$2" ] || exec cat >/dev/null
 mkdir -p "$(dirname "$1/$2")"
+touch "$1/.restored-uefi"
 cat >"$1/.variables"
 sync "$1/.variables"
 mv "$1/.variables" "$1/$2"
 """
+# A directory in which a VM has been deployed only loses its mark.
+REMOVE = """cd "$1" || exit
+if ! ls | grep -qE '^(disk|deployment)[.]'; then
+    rm -f -- nvram/one-*_VARS.* *_VARS.fd .*_VARS.fd .variables
+    rmdir nvram
+fi
+rm -f .restored-uefi
+rmdir "$1" || true
+"""
+# The STATE and LCM_STATE of VMs that have started and whose files are at rest: running, suspended and powered off.
+SETTLED = ((3, 3), (5, 0), (8, 0))
 
 
 def name_store(record: Element, vm: Vm, variables: bytes) -> str:
@@ -48,3 +62,16 @@ def restore_variables(config: Config, zone: Zone, record: Element, vm: Vm, varia
             errors.append(str(error))
     if errors and len(errors) == len(config.nodes):
         raise BackupError(f"The UEFI variables of VM {vm} were not restored: {errors[0]}")
+
+
+def remove_unused(config: Config, zone: Zone) -> None:
+    """Remove the copies that started or terminated VMs do not use. An unreachable node keeps them until next time."""
+    for node in config.nodes:
+        try:
+            marks = run(remote(node, f"ls -d {DATASTORES}/*/*/.restored-uefi 2>/dev/null || true"))
+            for store, oid in re.findall(r"/([0-9]+)/([0-9]+)/\.restored-uefi", marks.decode(errors="replace")):
+                vm = zone.vm(int(oid))
+                if vm.state == DONE or (vm.state, vm.lcm_state) in SETTLED:
+                    run(remote(node, shlex.join(["sh", "-c", REMOVE, "sh", f"{DATASTORES}/{store}/{oid}"])))
+        except BackupError as error:
+            log(f"Unused copies of restored UEFI variables may stay on {node}: {error}", WARNING)

@@ -193,6 +193,18 @@ def test_uefi_variables_are_in_place_before_the_release(cloud, monkeypatch, firm
     assert seen == [b"variables"]
 
 
+@pytest.mark.parametrize(("state", "left"), [(2, ["0", "100"]), (8, ["0"]), (6, ["0"])], ids=["hold", "off", "done"])
+def test_unused_uefi_variables_are_removed_after_the_first_start(cloud, state, left):
+    cloud.oned.stores[100] = datastore(100, kind=1)
+    record = cloud.oned.vm_pool[8] = documents.vm(8, state=(state, 0))
+    set_text(ET.SubElement(record.find("TEMPLATE"), "OS"), "FIRMWARE", "UEFI")
+    uefi.restore_variables(CONFIG, cloud.oned, record, cloud.oned.vm(8), b"variables")
+    (cloud.directory / "0/8/deployment.0").touch()
+    uefi.remove_unused(CONFIG, cloud.oned)
+    assert sorted(path.parent.name for path in cloud.directory.glob("*/8")) == left
+    assert (cloud.directory / "0/8/nvram/one-8_VARS.fd").read_bytes() == b"variables"
+
+
 def test_vm_returns_to_an_owner_without_image_quota_whose_group_is_gone(cloud, monkeypatch):
     monkeypatch.setattr(disks, "BATCH", 8 * MIB)
     cloud.oned.over_quota, cloud.oned.groups = True, [0, 1]
