@@ -33,8 +33,9 @@ if ! ls | grep -qE '^(disk|deployment)[.]'; then
     rmdir nvram
 fi
 rm -f .restored-uefi
-rmdir "$1" || true
+rmdir --ignore-fail-on-non-empty "$1"
 """
+LIST_MARKS = 'for mark in {}/*/*/.restored-uefi; do [ ! -e "$mark" ] || echo "$mark"; done'
 # The STATE and LCM_STATE of VMs that have started and whose files are at rest: running, suspended and powered off.
 SETTLED = ((3, 3), (5, 0), (8, 0))
 
@@ -68,7 +69,7 @@ def remove_unused(config: Config, zone: Zone) -> None:
     """Remove the copies that started or terminated VMs do not use. An unreachable node keeps them until next time."""
     for node in config.nodes:
         try:
-            marks = run(remote(node, f"ls -d {DATASTORES}/*/*/.restored-uefi 2>/dev/null || true"))
+            marks = run(remote(node, LIST_MARKS.format(DATASTORES)))
             for store, oid in re.findall(r"/([0-9]+)/([0-9]+)/\.restored-uefi", marks.decode(errors="replace")):
                 vm = zone.vm(int(oid))
                 if vm.state == DONE or (vm.state, vm.lcm_state) in SETTLED:
