@@ -16,7 +16,7 @@ from tests.support.backup.measure import measure
 from tests.support.backup.s3_server import S3Server
 from tests.support.backup.sftp_server import BackupServer
 from tests.support.backup.steps import ask, real, restore, settings, terminate
-from tests.support.guests.cloud import ALL, ALL_OWNERS, KERNEL, RUNNING, Guest, Site
+from tests.support.guests.cloud import ALL, ALL_OWNERS, CMDLINE, KERNEL, RUNNING, Guest, Site
 from tests.support.zone.api import wait_for
 
 pytestmark = real
@@ -24,7 +24,7 @@ DISK, DATA = 2 * TIB, GIB
 USERS, BACKUP_IMAGE = 1, "6"
 UEFI = f"""
 MEMORY=256
-OS=[ARCH=x86_64,MACHINE=q35,FIRMWARE=UEFI,KERNEL="/{KERNEL}/kernel",INITRD="/{KERNEL}/initrd",KERNEL_CMD=quiet]
+OS=[ARCH=x86_64,MACHINE=q35,FIRMWARE=UEFI,KERNEL="/{KERNEL}/kernel",INITRD="/{KERNEL}/initrd",KERNEL_CMD="{CMDLINE}"]
 """
 # An overlay keeps the drivers in /var/tmp/one available.
 LIMIT_VAR_TMP = """

@@ -10,7 +10,7 @@ from tests.support.backup.disks import MIB, TIB, Disk, declare_disk
 from tests.support.backup.measure import measure
 from tests.support.backup.sftp_server import BackupServer
 from tests.support.backup.steps import ask, list_backups, real, restore_copy, terminate
-from tests.support.guests.cloud import IMAGE, Site
+from tests.support.guests.cloud import CMDLINE, IMAGE, Site
 
 pytestmark = real
 DATA = 32 * MIB
@@ -19,7 +19,7 @@ WITH_AGENT = f"""
 MEMORY=128
 DISK=[IMAGE={IMAGE}]
 DISK=[IMAGE={IMAGE}]
-OS=[KERNEL="/{FILES}/kernel",INITRD="/{FILES}/initrd",KERNEL_CMD="quiet rdinit=/{agent.INIT}"]
+OS=[KERNEL="/{FILES}/kernel",INITRD="/{FILES}/initrd",KERNEL_CMD="{CMDLINE} rdinit=/{agent.INIT}"]
 FEATURES=[ACPI=YES,GUEST_AGENT=YES]
 BACKUP_CONFIG=[FS_FREEZE=AGENT]
 """

@@ -3,7 +3,7 @@
 import pytest
 
 from tests.support.guests import client, qemu, trial
-from tests.support.guests.cloud import KERNEL
+from tests.support.guests.cloud import CMDLINE, KERNEL
 from tests.support.guests.scenario import real_only
 from tests.support.zone.api import wait_for
 
@@ -12,7 +12,7 @@ pytestmark = [pytest.mark.soak, real_only]
 FIRMWARE = f"""
 MEMORY = 256
 OS = [ ARCH = "x86_64", MACHINE = "q35", FIRMWARE = "UEFI",
-       KERNEL = "/{KERNEL}/kernel", INITRD = "/{KERNEL}/initrd", KERNEL_CMD = "quiet" ]
+       KERNEL = "/{KERNEL}/kernel", INITRD = "/{KERNEL}/initrd", KERNEL_CMD = "{CMDLINE}" ]
 TPM = [ MODEL = "tpm-crb" ]
 """
 # TPM2_NV_DefineSpace by the owner with an empty password, and TPM2_NV_ReadPublic (TPM 2.0 Library, part 3).

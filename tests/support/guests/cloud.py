@@ -23,6 +23,8 @@ NETWORK, IMAGE, TEMPLATE = "guests", "records", "recorder"
 # The paths of the guest's kernel on every node, and of its empty disk on every front-end.
 KERNEL, DISK = "srv/guest", "var/tmp/guest.img"
 ALL_OWNERS, ALL = -2, -1
+# On a busy host, the timer test of an emulated kernel can fail, and the guest panics.
+CMDLINE = "quiet no_timer_check"
 RUNNING, POWEROFF = (3, 3), (8, 0)
 # State 1 is a monitored host that is being probed again.
 MONITORED = ("1", "2")
@@ -58,7 +60,7 @@ def resources(lab: Lab, datastore: str = "default") -> dict[str, Any]:
                 "MEMORY": 96,
                 "DISK": {"IMAGE": IMAGE},
                 "NIC": {"NETWORK": NETWORK, "MODEL": "virtio"},
-                "OS": {"KERNEL": f"/{KERNEL}/kernel", "INITRD": f"/{KERNEL}/initrd", "KERNEL_CMD": "quiet"},
+                "OS": {"KERNEL": f"/{KERNEL}/kernel", "INITRD": f"/{KERNEL}/initrd", "KERNEL_CMD": CMDLINE},
             }
         },
     }
