@@ -194,6 +194,12 @@ def _is_readable(database: Database) -> bool:
     return True
 
 
+def explain_fsck(output: str) -> str:
+    """Return why onedb fsck has failed, without its stack trace and its advice on a dump that was never made."""
+    noise = r"(?m)^(/\S+:\d+:in .*|MySQL dump stored .*|Use 'onedb restore' .*|mysql -u .*|exit)$"
+    return summarize(re.sub(noise, "", output.partition("Error running fsck")[0]))
+
+
 def _recount(restored: Database) -> list[str]:
     """Have onedb derive the leases, the hosts' usage, the quotas and the images' use from the VMs."""
     ONED_LOCK.unlink(missing_ok=True)
@@ -211,6 +217,5 @@ def _recount(restored: Database) -> list[str]:
     with contextlib.suppress(FileNotFoundError):
         shutil.chown(FSCK_LOG, SERVICE_USER, SERVICE_USER)
     if "Total errors found" not in output:
-        cause = re.sub(r"(?m)^/\S+:\d+:in .*$", "", output.partition("Error running fsck")[0])
-        raise BackupError(f"onedb fsck failed: {summarize(cause)}")
+        raise BackupError(f"onedb fsck failed: {explain_fsck(output)}")
     return [line for line in output.splitlines() if line.startswith("[UNREPAIRED]")]
