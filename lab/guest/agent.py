@@ -3,15 +3,11 @@
 from __future__ import annotations
 
 import gzip
-import hashlib
 import re
-import shutil
-import tempfile
 from pathlib import Path
 
 from lab.guest import image
-from lab.hosts.plan import CACHE
-from lab.hosts.run import locked, run
+from lab.hosts.run import run
 
 INIT = "agent-init"
 # The contents of the file that INIT leaves in the page cache.
@@ -21,18 +17,11 @@ MODULES = (*image.MODULES, "virtio_console")
 
 def built() -> Path:
     """Return the cached directory with the files kernel and initrd, building it if necessary."""
-    recipe = b"".join((image.HERE / name).read_bytes() for name in (*image.PROGRAMS, INIT, "image.py", "agent.py"))
-    directory = CACHE / f"agent-{hashlib.sha256(recipe).hexdigest()[:12]}"
-    with locked(CACHE / ".agent.lock"):
-        if not directory.exists():
-            for old in CACHE.glob("agent-*"):
-                shutil.rmtree(old)
-            part = directory.with_suffix(".part")
-            part.mkdir(parents=True)
-            with tempfile.TemporaryDirectory() as scratch:
-                image.build(Path(scratch), part, MODULES, collect_files(Path(scratch)))
-            part.rename(directory)
-    return directory
+    return image.cached(
+        "agent",
+        (INIT, "agent.py"),
+        lambda scratch, target: image.build(scratch, target, MODULES, collect_files(scratch)),
+    )
 
 
 def collect_files(scratch: Path) -> dict[str, bytes]:

@@ -7,7 +7,7 @@ import hashlib
 import re
 import shutil
 import tempfile
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from pathlib import Path
 
 from lab.hosts.plan import CACHE
@@ -24,18 +24,23 @@ FILE, FOLDER = 0o100755, 0o040755
 
 def built() -> Path:
     """Return the cached directory with the files kernel, initrd and disk, building it if necessary."""
-    recipe = b"".join((HERE / name).read_bytes() for name in (*PROGRAMS, "image.py"))
-    folder = CACHE / f"guest-{hashlib.sha256(recipe).hexdigest()[:12]}"
-    with locked(CACHE / ".guest.lock"):
-        if not folder.exists():
-            for old in CACHE.glob("guest-*"):
+    return cached("guest", (), lambda scratch, target: build(scratch, target, MODULES, {}))
+
+
+def cached(name: str, sources: tuple[str, ...], make: Callable[[Path, Path], None]) -> Path:
+    """Return a guest's cache directory. `make` fills it, using a scratch directory, whenever a source has changed."""
+    recipe = b"".join((HERE / source).read_bytes() for source in (*PROGRAMS, "image.py", *sources))
+    directory = CACHE / f"{name}-{hashlib.sha256(recipe).hexdigest()[:12]}"
+    with locked(CACHE / f".{name}.lock"):
+        if not directory.exists():
+            for old in CACHE.glob(f"{name}-*"):
                 shutil.rmtree(old)
-            part = folder.with_suffix(".part")
+            part = directory.with_suffix(".part")
             part.mkdir(parents=True)
             with tempfile.TemporaryDirectory() as scratch:
-                build(Path(scratch), part, MODULES, {})
-            part.rename(folder)
-    return folder
+                make(Path(scratch), part)
+            part.rename(directory)
+    return directory
 
 
 def unpack(package: str, scratch: Path) -> Path:
