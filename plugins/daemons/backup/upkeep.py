@@ -14,11 +14,12 @@ from urllib.parse import parse_qsl, urlencode
 from ...module_utils._backup.schedule import DAY_S
 from .model import Image, Vm
 from .restic import VMS
+from .system import MIB
 from .vm_plan import Support, select_members
 
 # Two zone attributes, because pruning and verification run in different threads.
 PRUNING_ATTRIBUTE, VERIFICATION_ATTRIBUTE = "NEBULA_HA_BACKUP_PRUNING", "NEBULA_HA_BACKUP_VERIFICATION"
-MIB, HOUR_S = 2**20, 3600
+HOUR_S = 3600
 # A day and a week, less the hours by which the end of a run varies.
 DAILY_S, WEEKLY_S = DAY_S - 4 * HOUR_S, 7 * DAY_S - 4 * HOUR_S
 # A prune waits this long for an interrupted first upload, or for a lock without reporting it.
