@@ -27,7 +27,7 @@ true
 
 
 @dataclass(frozen=True)
-class Progress:
+class Sample:
     """The bytes done in a phase. During an export, `total` covers only the disks that have been begun.
 
     An upload counts the bytes that restic has read, including those that the repository already has.
@@ -38,7 +38,7 @@ class Progress:
     total: int
 
 
-def read(vm: Vm) -> Progress | None:
+def read(vm: Vm) -> Sample | None:
     """Return the progress of a VM's backup, or None if it is unknown, as between the phases."""
     script = PROBE.format(directory=f"{DATASTORES}/{vm.datastore}/{vm.id}/backup")
     try:
@@ -47,17 +47,17 @@ def read(vm: Vm) -> Progress | None:
         return None
 
 
-def parse(output: str) -> Progress | None:
+def parse(output: str) -> Sample | None:
     """Parse the output of PROBE."""
     sizes = {name: int(size) for name, size in re.findall(r"^size (\S+) ([0-9]+)$", output, re.MULTILINE)}
     if upload := re.search(r'^progress\.upload:(\{"message_type":"status".*\})$', output, re.MULTILINE):
         # restic omits a counter that is zero.
         done = re.search(r'"bytes_done":([0-9]+)', upload[1])
-        return Progress(UPLOAD, int(done[1]) if done else 0, sum(sizes.values()))
+        return Sample(UPLOAD, int(done[1]) if done else 0, sum(sizes.values()))
     # A backup can stall before its first file, as when a guest does not freeze.
     if "begun" not in output.splitlines() or "uploading" in output.splitlines():
         return None
     disks = {name: (size, size) for name, size in sizes.items()}
     for name, copied, total in re.findall(r"^progress\.(disk\S+):([0-9]+) ([0-9]+)$", output, re.MULTILINE):
         disks[name] = int(copied), int(total)
-    return Progress(EXPORT, sum(one[0] for one in disks.values()), sum(one[1] for one in disks.values()))
+    return Sample(EXPORT, sum(one[0] for one in disks.values()), sum(one[1] for one in disks.values()))

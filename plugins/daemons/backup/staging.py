@@ -36,9 +36,12 @@ class Size:
     allocated_mb: int
     changed_mb: int
 
+    def read_mb(self, increment: bool) -> int:
+        return self.changed_mb if increment else self.allocated_mb
+
     def needed_mb(self, increment: bool) -> int:
         """Return the space in which a backup is staged."""
-        return int((self.changed_mb if increment else self.allocated_mb) * (1 + MARGIN)) + MARGIN_MB
+        return int(self.read_mb(increment) * (1 + MARGIN)) + MARGIN_MB
 
 
 def measure(zone: Zone, vm: Vm, volatile: bool) -> Size:

@@ -122,8 +122,7 @@ class VmBackups:
 
     def measure(self, vm: int, full: bool) -> int:
         """Return the bytes that a VM's backup reads at most."""
-        size = staging.measure(self._zone, self.members[vm], self._support.volatile)
-        return (size.allocated_mb if full else size.changed_mb) * MIB
+        return staging.measure(self._zone, self.members[vm], self._support.volatile).read_mb(not full) * MIB
 
     def check(self, vm: int, full: bool) -> int:
         """Raise BackupError unless a VM's backup can be staged now. Return the bytes that it reads at most."""
@@ -132,7 +131,7 @@ class VmBackups:
         staging.require_capacity(self._zone, member, size.needed_mb(not full))
         if not all(disk.in_ceph for disk in self._support.disks_of(member)):
             _require_coherent_cache(member)
-        return (size.allocated_mb if full else size.changed_mb) * MIB
+        return size.read_mb(not full) * MIB
 
     def save(self, vm: int, full: bool, tick: Tick) -> None:
         """Back up a VM, or raise BackupError.
@@ -179,7 +178,7 @@ class VmBackups:
 
     def _follow(self, vm: int, tick: Tick) -> None:
         """Wait for the end of a VM's backup, and cancel it if it stalls."""
-        last: progress.Progress | None = None
+        last: progress.Sample | None = None
         unchanged_s = 0
         while current := self._await_end(vm, SAMPLE_S):
             sample = progress.read(current)

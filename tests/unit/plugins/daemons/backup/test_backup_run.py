@@ -69,7 +69,7 @@ class Cloud(Oned):
 
     def _read_progress(self, vm):
         share = (self.now - vm.since) / self.guests[vm.id].seconds
-        return progress.Progress(progress.UPLOAD, int(share * 1000 * MIB), 1000 * MIB)
+        return progress.Sample(progress.UPLOAD, int(share * 1000 * MIB), 1000 * MIB)
 
     @property
     def state(self):

@@ -3,7 +3,7 @@
 import random
 
 import pytest
-from ansible_collections.nebula.ha.plugins.daemons.backup.progress import EXPORT, PROBE, UPLOAD, Progress, parse
+from ansible_collections.nebula.ha.plugins.daemons.backup.progress import EXPORT, PROBE, UPLOAD, Sample, parse
 
 from .test_driver_scripts import run_script
 
@@ -14,11 +14,11 @@ STAGED = {"disk.0.0": "12345", "disk.1.0": "123", "vm.xml": "record"}
 @pytest.mark.parametrize(
     ("files", "uploading", "expected"),
     [
-        ({"vm.xml": "record"}, False, Progress(EXPORT, 0, 0)),
-        (STAGED, False, Progress(EXPORT, 8, 8)),
-        ({**STAGED, "progress.disk.1.0": "10 40\n"}, False, Progress(EXPORT, 15, 45)),
-        ({**STAGED, "progress.upload": STATUS % ""}, True, Progress(UPLOAD, 0, 8)),
-        ({**STAGED, "progress.upload": STATUS % ',"bytes_done":4'}, True, Progress(UPLOAD, 4, 8)),
+        ({"vm.xml": "record"}, False, Sample(EXPORT, 0, 0)),
+        (STAGED, False, Sample(EXPORT, 8, 8)),
+        ({**STAGED, "progress.disk.1.0": "10 40\n"}, False, Sample(EXPORT, 15, 45)),
+        ({**STAGED, "progress.upload": STATUS % ""}, True, Sample(UPLOAD, 0, 8)),
+        ({**STAGED, "progress.upload": STATUS % ',"bytes_done":4'}, True, Sample(UPLOAD, 4, 8)),
         ({**STAGED, "progress.upload": STATUS[:40]}, True, None),
     ],
     ids=["no file yet", "upstream's export", "export", "upload begins", "upload", "status is being written"],
