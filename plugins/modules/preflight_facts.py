@@ -190,8 +190,12 @@ facts:
       description: >-
         The installed version (version), each package's version (packages), the packages on hold (held), whether this
         collection installed OpenNebula (ours), whether there is an SQLite zone (sqlite), whether the given passwords
-        match (oneadmin_password_fits and db_password_fits, null if there is nothing to compare), the DB section of
-        oned.conf without the password (database), and the zone's servers in the local database (servers).
+        match (oneadmin_password_fits and db_password_fits, null if there is nothing to compare), whether those in
+        use are weak (oneadmin_password_weak and db_password_weak), whether an adoption is unfinished (adopting),
+        the virtual IP of oned's Raft hook (hook_address),
+        whether the datastore directory has local files (local_files), the DB section of oned.conf without the password
+        (database), whether the database that it names contains a zone (populated), and the zone's servers in the
+        local database (servers).
       type: dict
     deployed:
       description: Whether this collection has already been deployed on the host.
@@ -214,7 +218,15 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.nebula.ha.plugins.module_utils._api.model import DocumentError, parse_zone
 from ansible_collections.nebula.ha.plugins.module_utils._database.mariadb import NO_TLS
 from ansible_collections.nebula.ha.plugins.module_utils._network.packet_filter import foreign_filters
-from ansible_collections.nebula.ha.plugins.module_utils._opennebula.oned_conf import ConfError, parse
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula.installation import (
+    DATASTORES,
+    find_hook_address,
+    get_section,
+    has_datastore_files,
+    read_oneadmin_password,
+    read_oned_conf,
+)
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula.passwords import is_weak
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.releases import outdated, own_packages
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.releases import parse as parse_release
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.series import SERIES
@@ -227,6 +239,8 @@ DATABASE_MARK = "etc/mysql/mariadb.conf.d/90-opennebula.cnf"
 NEBULA_MARK = "etc/systemd/system/opennebula.service.d/nebula-ha.conf"
 # The firewall role creates this directory on every host of a cloud.
 CLOUD_MARK = "etc/nebula-ha"
+# A link that exists from the start of an adoption until its end.
+ADOPTION_MARK = "var/lib/nebula-ha-adoption"
 # Directories that a fresh MariaDB installation can have.
 OWN_DATABASES = ("mysql", "performance_schema", "sys", "information_schema", "test", "lost+found")
 # Any of these packages identifies the installed version.
@@ -418,25 +432,6 @@ def compare_passwords(wanted: Optional[str], used: Optional[str]) -> Optional[bo
     return None if not wanted or used is None else wanted == used
 
 
-def oneadmin_password(root: str) -> Optional[str]:
-    """Return oneadmin's password from one_auth."""
-    line = read(os.path.join(root, "var/lib/one/.one/one_auth")).split("\n", 1)[0].strip()
-    _user, colon, password = line.partition(":")
-    return password if colon else None
-
-
-def db_block(root: str) -> Dict[str, str]:
-    """Return the DB section of oned.conf."""
-    try:
-        entries = parse(read(os.path.join(root, "etc/one/oned.conf")))
-    except ConfError:
-        return {}
-    for entry in entries:
-        if entry.name.upper() == "DB" and entry.is_vector:
-            return {item.key.upper(): item.value for item in entry.items}
-    return {}
-
-
 def zone_servers(module: AnsibleModule) -> Optional[List[Dict[str, str]]]:
     """Return the zone's servers from the local MariaDB, or None if they cannot be read."""
     program = module.get_bin_path("mariadb")
@@ -485,7 +480,9 @@ def main() -> None:
     own = {name: packages[name][0]["version"] for name in own_packages(packages)}
     wanted = parse_release(params["release"])
     database = database_facts(root, params["database"])
-    block = db_block(root)
+    conf = read_oned_conf(root)
+    block = get_section(conf, "DB")
+    oneadmin = read_oneadmin_password(root)
     ours = os.path.exists(os.path.join(root, NEBULA_MARK))
     found = links(module)
     interface = next((link["ifname"] for link in found or [] if params["address"] in addresses(link)), "")
@@ -512,8 +509,14 @@ def main() -> None:
             "held": own_packages(row[1] for row in rows if len(row) == 3 and row[0][0] == "h"),
             "ours": ours,
             "sqlite": os.path.exists(os.path.join(root, "var/lib/one/one.db")),
-            "oneadmin_password_fits": compare_passwords(params["oneadmin_password"], oneadmin_password(root)),
+            "oneadmin_password_fits": compare_passwords(params["oneadmin_password"], oneadmin),
             "db_password_fits": compare_passwords(params["db_password"], block.get("PASSWD")),
+            "oneadmin_password_weak": is_weak(oneadmin),
+            "db_password_weak": is_weak(block.get("PASSWD")),
+            "populated": "DB_NAME" in block and database_facts(root, block["DB_NAME"])["populated"],
+            "adopting": os.path.lexists(os.path.join(root, ADOPTION_MARK)),
+            "hook_address": find_hook_address(conf),
+            "local_files": not is_mounted(DATASTORES, read("/proc/self/mountinfo")) and has_datastore_files(root),
             "database": {key: value for key, value in block.items() if key != "PASSWD"},
             "servers": zone_servers(module) if database["populated"] else None,
         },

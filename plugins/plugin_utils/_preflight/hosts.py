@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import re
 from dataclasses import dataclass, field
-from typing import AbstractSet, Any, Dict, Iterable, List, Mapping, Optional, Sequence, Tuple
+from typing import Any, Dict, Iterable, List, Mapping, Optional, Sequence, Tuple
 
 from ansible_collections.nebula.ha.plugins.module_utils._api.model import ZoneServer, endpoint_key
 from ansible_collections.nebula.ha.plugins.module_utils._ceph.layout import CEPHFS_SOURCE
@@ -18,6 +18,15 @@ from ansible_collections.nebula.ha.plugins.module_utils._opennebula.releases imp
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.series import NEWEST, Series, series_of
 from ansible_collections.nebula.ha.plugins.module_utils._raft.endpoints import find_moved_servers
 
+from .addresses import parse_address
+from .adoption import (
+    SECRETS_IN_USE,
+    check_installations,
+    has_zone,
+    may_hold_virtual_ip,
+    warn_about_hook_address,
+    warn_about_weak_passwords,
+)
 from .cloud import PRIVATE_NETWORKS
 from .findings import Finding, format_value
 from .other_firewall import Network, check_firewalls
@@ -115,8 +124,6 @@ def check_hosts(found: Mapping[str, Mapping[str, Any]], settings: Settings, limi
         findings += _check_system(name, facts, settings)
         findings += _check_capacity(name, facts, settings, limits)
         findings += _check_host_address(name, facts, settings.addresses.get(name))
-        if settings.in_group(name, "frontends"):
-            findings += _check_existing_installation(name, facts, settings, known)
         findings += _check_version(
             name, packaged(str(facts.get("opennebula", {}).get("version") or "")), parse(settings.version)
         )
@@ -124,6 +131,7 @@ def check_hosts(found: Mapping[str, Mapping[str, Any]], settings: Settings, limi
         findings += _check_mounted_storage(name, facts, settings)
         if not facts.get("deployed"):
             findings += check_firewalls(name, facts.get("firewalls") or (), settings.network)
+    findings += check_installations(found, settings, known)
     findings += _check_image_storage(found, settings)
     findings += _check_virtual_ip(found, settings)
     findings += check_clocks(found, limits.clock_tolerance)
@@ -210,6 +218,8 @@ def collect_host_warnings(found: Mapping[str, Mapping[str, Any]], settings: Sett
         + _warn_about_mixed_frontends(found, settings)
         + _warn_about_mixed_nodes(found, settings)
         + _warn_about_moved_frontends(found, settings)
+        + warn_about_weak_passwords(found, settings)
+        + warn_about_hook_address(found, settings)
         + _warn_about_hung_cephfs(found, settings)
         + _warn_about_sunstone_sessions(settings)
     )
@@ -274,6 +284,8 @@ def _warn_about_moved_frontends(found: Mapping[str, Mapping[str, Any]], settings
     for facts in found.values():
         listed = enumerate(facts.get("opennebula", {}).get("servers") or ())
         servers = [ZoneServer(number, server["name"], server["endpoint"]) for number, server in listed]
+        # An adopted zone may list its servers by host name, which does not show that they have moved.
+        servers = [server for server in servers if parse_address(endpoint_key(server.endpoint)[1]) is not None]
         old = {server.name: server.endpoint for server in servers}
         moved.update({name: old[name] for name in find_moved_servers(servers, endpoints)})
     if not moved:
@@ -299,7 +311,7 @@ def _check_capacity(name: str, facts: Mapping[str, Any], settings: Settings, lim
     # Directories on one file system share its free space, so report them together.
     paths_by_space: Dict[int, List[str]] = {}
     needed = limits.needed(limits.disk_mb, parts) + monitors * monitoring.DISK_MB
-    if facts.get("deployed"):
+    if facts.get("deployed") or has_zone(facts):
         # Packages, database and logs already occupy their part.
         needed //= 2
     for path, free in sorted(facts.get("free_mb", {}).items()):
@@ -321,65 +333,6 @@ def _check_host_address(name: str, facts: Mapping[str, Any], address: Any) -> Li
     return [Finding("one_address", format_value("", address), name, "no interface of the host has this address", fix)]
 
 
-def _check_existing_installation(
-    name: str, facts: Mapping[str, Any], settings: Settings, known: AbstractSet[str]
-) -> List[Finding]:
-    findings = []
-    database = facts.get("database", {})
-    nebula = facts.get("opennebula", {})
-    # A manually installed zone may use a different database name.
-    adopted = (nebula.get("database") or {}).get("DB_NAME") if settings.adopt and not nebula.get("ours") else None
-    others = sorted(set(database.get("names", ())) - {settings.database, adopted})
-    if others and not database.get("ours"):
-        fix = "choose a host without an existing MariaDB, or move those databases elsewhere"
-        findings.append(
-            Finding("MariaDB", f"a server with {', '.join(others)}", name, "another application uses it", fix)
-        )
-    if nebula.get("sqlite") and not nebula.get("ours"):
-        fix = "choose another host, or back up and then remove OpenNebula and /var/lib/one/one.db"
-        findings.append(Finding("OpenNebula", "a zone on SQLite", name, "this collection did not create it", fix))
-    if database.get("populated") and not nebula.get("ours") and not settings.adopt:
-        fix = (
-            "set one_adopt: true to adopt the existing zone, choose another host, or back up and then drop "
-            "that database"
-        )
-        value = f"a zone in the database {settings.database}"
-        findings.append(Finding("OpenNebula", value, name, "this collection did not create it", fix))
-    elif database.get("populated") and nebula.get("ours"):
-        findings += _check_zone_passwords(name, nebula, known)
-    elif adopted in database.get("names", ()):
-        findings += _check_adoption(name, nebula, settings)
-    return findings
-
-
-def _check_adoption(name: str, nebula: Mapping[str, Any], settings: Settings) -> List[Finding]:
-    """Report where the inventory contradicts a zone being adopted, in settings that cannot be changed live."""
-    findings = []
-    for key, (variable, where) in SECRETS_IN_USE.items():
-        if nebula.get(key) is False:
-            fix = f"store that password in the vault (ansible-vault edit group_vars/all/vault.yml) as {variable}"
-            findings.append(Finding(variable, "", name, f"the zone uses a different password, stored in {where}", fix))
-    block = nebula.get("database") or {}
-    wanted = {"USER": ("one_db_user", settings.database_user), "DB_NAME": ("one_db_name", settings.database)}
-    for key, (variable, value) in wanted.items():
-        if block.get(key, value) != value:
-            problem = f"the zone uses {block[key]} (/etc/one/oned.conf)"
-            findings.append(Finding(variable, format_value("", value), name, problem, f"set it to {block[key]}"))
-    if block.get("SERVER", "localhost") not in ("localhost", "127.0.0.1", "::1"):
-        problem = "this collection requires a local MariaDB on each front-end"
-        fix = "copy the database to this host first, and set the DB server in its oned.conf to localhost"
-        findings.append(Finding("MariaDB", str(block["SERVER"]), name, problem, fix))
-    names = {address: host for host, address in settings.addresses.items()}
-    for server in nebula.get("servers") or ():
-        host = names.get(str(endpoint_key(server["endpoint"])[1]))
-        if host == name and server["name"] != name:
-            problem = f"this host is named {server['name']} in the zone, and zone servers cannot be renamed"
-            findings.append(
-                Finding("inventory", f"'{name}'", name, problem, f"rename it to {server['name']} in the inventory")
-            )
-    return findings
-
-
 def _check_version(name: str, installed: Optional[Release], wanted: Optional[Release]) -> List[Finding]:
     if installed is None or wanted is None:
         return []
@@ -387,29 +340,9 @@ def _check_version(name: str, installed: Optional[Release], wanted: Optional[Rel
         return []  # a later release of the same series is a rolling upgrade
     problem = f"the cloud is set to {wanted}, but only upgrades within a series are supported"
     fix = f"set one_version to '{installed}', or reinstall the host"
+    if series_of(str(installed)) is None:
+        fix = f"upgrade the host to {wanted.series} first, or reinstall it"
     return [Finding("OpenNebula", str(installed), name, problem, fix)]
-
-
-# For each password comparison of preflight_facts: the variable, and the file that holds the password in use.
-SECRETS_IN_USE = {
-    "oneadmin_password_fits": ("one_oneadmin_password", "/var/lib/one/.one/one_auth"),
-    "db_password_fits": ("one_db_password", "/etc/one/oned.conf"),
-}
-
-
-def _check_zone_passwords(name: str, nebula: Mapping[str, Any], known: AbstractSet[str]) -> List[Finding]:
-    """Report passwords that differ from the running zone's, as with a second controller or a regenerated vault.
-
-    A password that matches on another front-end is correct. This host's file was then edited by hand and will be
-    repaired.
-    """
-    findings = []
-    for key, (variable, where) in SECRETS_IN_USE.items():
-        if nebula.get(key) is False and key not in known:
-            problem = f"the running zone uses a different password ({where}), which this run does not change"
-            fix = "use the inventory and the vault of the controller that deployed the zone"
-            findings.append(Finding(variable, "", name, problem, fix))
-    return findings
 
 
 def _check_test_double(name: str, facts: Mapping[str, Any], settings: Settings) -> List[Finding]:
@@ -467,7 +400,7 @@ def _check_mounted_storage(name: str, facts: Mapping[str, Any], settings: Settin
 def _check_image_storage(found: Mapping[str, Mapping[str, Any]], settings: Settings) -> List[Finding]:
     """Reject storage with which a new cloud would not survive a host failure. Running clouds only get advice."""
     frontends = [facts for name, facts in found.items() if settings.in_group(name, "frontends")]
-    new = frontends and not any(facts.get("database", {}).get("populated") for facts in frontends)
+    new = frontends and not any(map(has_zone, frontends))
     guests = any("nodes" in parts for parts in settings.parts.values())
     if not new or not guests:
         return []
@@ -504,7 +437,8 @@ def _check_virtual_ip(found: Mapping[str, Mapping[str, Any]], settings: Settings
     foreign_macs = set()
     owners = {mac: name for name, facts in found.items() for mac in facts.get("hardware") or ()}
     for name, facts in found.items():
-        if settings.floating and settings.floating in (facts.get("addresses") or ()) and name not in balancers:
+        allowed = name in balancers or may_hold_virtual_ip(name, found, settings)
+        if settings.floating and settings.floating in (facts.get("addresses") or ()) and not allowed:
             findings.append(Finding(variable, value, name, "this host has the address but is not a load balancer", fix))
         foreign_macs |= {mac for mac in facts.get("floating_answers") or () if mac not in owners}
     # An unknown MAC address is foreign only if the facts of all load balancers are available.

@@ -13,6 +13,11 @@ from typing import Any, Dict, List, Mapping, Optional, Sequence, Tuple
 from ansible_collections.nebula.ha.plugins.module_utils._api.model import DEFAULT_PORT
 from ansible_collections.nebula.ha.plugins.module_utils._inventory.redaction import is_sensitive
 from ansible_collections.nebula.ha.plugins.module_utils._network.ports import map_host_groups
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula.passwords import (
+    MIN_SECRET_LENGTH,
+    find_forbidden_character,
+    validate_secret,
+)
 
 from .addresses import check_addresses
 from .backup import check_backup
@@ -32,13 +37,7 @@ from .vm_groups import check_vm_groups, warn_about_vm_groups
 GROUP = "frontends"
 # Per-host variables. All others must have the same value on every host.
 PER_HOST_VARIABLES = ("one_address", "one_storage_address", "one_migration_address", "one_ceph_disks")
-MIN_SECRET_LENGTH = 12
 ONED_CONF_STRINGS = ("one_zone_name", "one_db_name", "one_db_user")
-_PLACEHOLDER = re.compile(
-    r"(change|replace|set|put|insert|your|my)[-_ ]?(me|this|it|here|your|secret|pass\w*)"
-    r"|pass(word|wort|wd)|secret|geheim|opennebula|oneadmin|example|todo|fixme|default|admin|qwert|letmein|12345|<.*>|xxxx",
-    re.IGNORECASE,
-)
 _LABEL = re.compile(r"(?!-)[A-Za-z0-9-]{1,63}(?<!-)")
 
 
@@ -229,43 +228,17 @@ def _check_passwords(cloud: Cloud) -> List[Finding]:
             problem = "it contains a space, which oned does not allow in passwords"
         if problem:
             fix = "generate it with nebula.ha.secrets, or choose a long password of letters and digits"
+            if cloud.values.get("one_adopt") is True:
+                fix = (
+                    f"store a new password of at least {MIN_SECRET_LENGTH} letters and digits in the vault: "
+                    "nebula.ha.site replaces the adopted cloud's weak password with it"
+                )
             findings.append(Finding(variable, "", None, problem, fix))
     for variable in OLD_PASSWORDS:
         if variable in cloud.values:
             problem = "a password rotation was interrupted, and some hosts may still use the old password"
             findings.append(Finding(variable, "", None, problem, "run nebula.ha.passwords again to complete it"))
     return findings
-
-
-def validate_secret(value: Any) -> str:
-    """Return why a secret is unusable, without quoting it, or an empty string."""
-    if not isinstance(value, str):
-        return f"it is of type {type(value).__name__}, not a string (put it in quotes)"
-    if not value.strip():
-        return "it is empty"
-    forbidden = _find_forbidden_character(value)
-    if forbidden:
-        return f"it contains {forbidden}, which is not allowed in oned.conf"
-    if value != value.strip():
-        return "it begins or ends with whitespace"
-    if len(value) < MIN_SECRET_LENGTH:
-        return f"it has {len(value)} characters, and the minimum is {MIN_SECRET_LENGTH}"
-    if len(set(value)) < 5 or (len(value) < 24 and _PLACEHOLDER.search(value)):
-        return "it looks like a placeholder"
-    return ""
-
-
-def _find_forbidden_character(value: str) -> str:
-    """Describe a character in the value that oned.conf cannot hold. Empty if there is none."""
-    if '"' in value:
-        return "a double quote"
-    if "'" in value:
-        return "a single quote"
-    if "\\" in value:
-        return "a backslash"
-    if any(ord(char) < 32 or ord(char) == 127 for char in value):
-        return "a line break or another control character"
-    return ""
 
 
 def _check_rpc_port(values: Mapping[str, Any]) -> List[Finding]:
@@ -291,7 +264,7 @@ def _check_oned_conf_strings(values: Mapping[str, Any]) -> List[Finding]:
         if variable not in values:
             continue
         value = values[variable]
-        forbidden = _find_forbidden_character(value)
+        forbidden = find_forbidden_character(value)
         if forbidden:
             findings.append(
                 Finding(

@@ -26,6 +26,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._opennebula.releases imp
 )
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.series import NEWEST, SERIES, series_of
 
+from .adoption import has_zone
 from .findings import Finding, format_value
 
 VERSION, SOURCE, KEY, TOKEN = "one_version", "one_source", "one_source_key", "one_enterprise_token"
@@ -171,7 +172,7 @@ def select_package_hosts(
         groups = parts.get(name, ())
         if "opennebula" in facts and set(PACKAGED) & set(groups):
             packages = facts["opennebula"].get("packages") or {}
-            zone = bool(facts.get("database", {}).get("populated"))
+            zone = has_zone(facts)
             hosts[name] = PackageHost(packages, "frontends" in groups, zone, facts["opennebula"].get("held") or ())
     return hosts
 
@@ -204,6 +205,8 @@ def select_release(
         problem = f"the cloud's current release cannot be read from {', '.join(unreachable)}"
         fix = "retry when a front-end is reachable, or set it to the current release"
         return Choice(None, [Finding(VERSION, wanted.version_text, None, problem, fix)])
+    if current is not None and (unsupported := check_running_series(current)):
+        return Choice(None, [unsupported])
     if release is not None and current is not None and release.series != current.series:
         return Choice(None, [_describe_series_change(wanted, current)])
     failed = [name for name, offer in offers.items() if offer.failed]
@@ -233,6 +236,19 @@ def select_release(
     return Choice(
         chosen, _merge_hosts(findings), advice, {name: packages for name, packages in left.items() if packages}
     )
+
+
+def check_running_series(current: Release) -> Optional[Finding]:
+    """Return the error for a cloud that runs a series which the collection does not support."""
+    if current.series in SERIES:
+        return None
+    fix = (
+        f"upgrade the cloud to {NEWEST.name} first, with OpenNebula's upgrade guide and the notes in the collection's "
+        "docs/series.md"
+    )
+    if current > (parse(NEWEST.name) or current):
+        fix = "use a newer release of this collection"
+    return Finding("OpenNebula", str(current), None, f"this collection supports only {' and '.join(SERIES)}", fix)
 
 
 def _describe_series_change(wanted: PackageSettings, current: Release) -> Finding:

@@ -9,6 +9,7 @@ from typing import Any, Iterator, List, Mapping, Optional, Sequence, Set
 
 from ansible_collections.nebula.ha.plugins.module_utils._resources.attributes import Attributes, get_string, get_vectors
 
+from .adoption import has_zone
 from .findings import Finding
 
 VARIABLE = "one_networks"
@@ -30,8 +31,8 @@ def check_networks(
     `found`, `addresses` and `groups` are keyed by host. `dedicated` has the addresses by network, then by host.
     """
     protected = {"address": addresses, **{f"{kind} address": own for kind, own in (dedicated or {}).items()}}
-    databases = [facts.get("database") for host, facts in found.items() if "frontends" in groups.get(host, ())]
-    new_cloud = databases and all(database and not database.get("populated") for database in databases)
+    frontends = [facts for host, facts in found.items() if "frontends" in groups.get(host, ())]
+    new_cloud = frontends and all(facts.get("database") and not has_zone(facts) for facts in frontends)
     findings = []
     for name, network in networks.items():
         # In a running cloud, a declaration may set just a few attributes of an existing network.

@@ -83,8 +83,26 @@ def test_facts_describe_a_manually_installed_zone(run: Run, root: Path, monkeypa
     nebula = run_module(run, root)["opennebula"]
     assert nebula["database"] == {"BACKEND": "mysql", "USER": "one", "DB_NAME": "opennebula"}
     assert nebula["servers"] == [{"name": "frontend1", "endpoint": "http://x/RPC2"}]
+    assert run_module(run, root, database="other")["opennebula"]["populated"] is True
     write_file(root, "bin/mariadb", "#!/bin/sh\nexit 1\n")
     assert run_module(run, root)["opennebula"]["servers"] is None
+
+
+def test_weak_password_in_use_is_detected(run: Run, root: Path) -> None:
+    write_file(root, "var/lib/one/.one/one_auth", "oneadmin:kNo8zq2LmVx0\n")
+    write_file(root, "etc/one/oned.conf", 'DB = [ BACKEND = "mysql", PASSWD = "opennebula" ]')
+    nebula = run_module(run, root)["opennebula"]
+    assert (nebula["oneadmin_password_weak"], nebula["db_password_weak"]) == (False, True)
+
+
+def test_raft_hooks_address_and_local_datastore_files_are_detected(run: Run, root: Path) -> None:
+    write_file(root, "var/lib/one/datastores/0/.monitor")
+    nebula = run_module(run, root)["opennebula"]
+    assert (nebula["hook_address"], nebula["local_files"]) == ("", False)
+    write_file(root, "var/lib/one/datastores/0/7/disk.0")
+    write_file(root, "etc/one/oned.conf", 'RAFT_LEADER_HOOK = [ COMMAND = "x", ARGUMENTS = "leader 0 192.0.2.9/24" ]')
+    nebula = run_module(run, root)["opennebula"]
+    assert (nebula["hook_address"], nebula["local_files"]) == ("192.0.2.9", True)
 
 
 def test_sqlite_zone_is_detected(run: Run, root: Path) -> None:

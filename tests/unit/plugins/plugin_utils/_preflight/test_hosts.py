@@ -131,6 +131,7 @@ def test_manually_installed_zone_is_rejected_unless_the_variable_one_adopt_is_se
             "MariaDB",
             "requires a local MariaDB on each front-end",
         ),
+        ({"servers": [{"name": "first", "endpoint": "http://FE1:2633/RPC2"}]}, "inventory", "rename it to first"),
         (
             {"servers": [{"name": "frontend1", "endpoint": "http://192.0.2.11:2633/RPC2"}]},
             "inventory",
@@ -148,7 +149,7 @@ def test_inventory_must_match_the_adopted_zone(changes: dict[str, Any], variable
 
 def test_database_name_of_an_adopted_zone_must_be_declared() -> None:
     named = {"database__names": ["one"], "database__populated": False, "opennebula__database": {"DB_NAME": "one"}}
-    (finding,) = check_front_end(ADOPT, **{**MANUAL_INSTALL, **named})
+    (finding,) = check_front_end(ADOPT, **{**MANUAL_INSTALL, **named}, opennebula__populated=True)
     assert (finding.variable, finding.fix) == ("one_db_name", "set it to one")
 
 

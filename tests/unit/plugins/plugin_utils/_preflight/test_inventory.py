@@ -6,12 +6,12 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula.passwords import validate_secret
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.findings import SECRETS, Unrenderable, report
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.inventory import (
     check_inventory,
     collect_inventory_warnings,
     validate_host_name,
-    validate_secret,
 )
 from ansible_collections.nebula.ha.plugins.plugin_utils._settings.cloud_variables import SETTINGS, read
 from hypothesis import given, settings

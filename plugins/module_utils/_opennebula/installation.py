@@ -1,0 +1,58 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Read how OpenNebula is installed on a host, from the files below a root directory."""
+
+from __future__ import annotations
+
+import ipaddress
+import os
+
+from .._system.facts import read
+from .oned_conf import ConfError, Entry, parse
+from .paths import ONE_AUTH
+
+DATASTORES = "/var/lib/one/datastores"
+
+
+def read_oned_conf(root: str) -> dict[str, Entry]:
+    """Return the first entry of each name in oned.conf, by upper-case name. Empty if the file is missing or invalid."""
+    try:
+        entries = parse(read(os.path.join(root, "etc/one/oned.conf")))
+    except ConfError:
+        return {}
+    return {entry.name.upper(): entry for entry in reversed(entries)}
+
+
+def get_section(conf: dict[str, Entry], name: str) -> dict[str, str]:
+    """Return a vector of oned.conf with upper-case keys. Empty if there is none."""
+    return {item.key.upper(): item.value for item in conf[name].items} if name in conf else {}
+
+
+def read_oneadmin_password(root: str) -> str | None:
+    """Return oneadmin's password from one_auth."""
+    line = read(os.path.join(root, ONE_AUTH[1:])).split("\n", 1)[0].strip()
+    _user, colon, password = line.partition(":")
+    return password if colon else None
+
+
+def find_hook_address(conf: dict[str, Entry]) -> str:
+    """Return the virtual IP that a Raft hook gives to the leader, as in `leader eth0 192.0.2.10/24`. Empty if none."""
+    for word in get_section(conf, "RAFT_LEADER_HOOK").get("ARGUMENTS", "").split():
+        try:
+            return str(ipaddress.IPv4Interface(word).ip)
+        except ValueError:
+            continue
+    return ""
+
+
+def has_datastore_files(root: str) -> bool:
+    """Return whether the datastore directory has images, VM files or links. It must not be a mount, which may hang."""
+    top = os.path.join(root, DATASTORES[1:])
+    if os.path.islink(top):
+        return True
+    # OpenNebula leaves .monitor in empty datastores.
+    return any(
+        set(files) - {".monitor"} or any(os.path.islink(os.path.join(path, name)) for name in directories)
+        for path, directories, files in os.walk(top)
+    )
