@@ -30,6 +30,11 @@ options:
     type: str
     default: present
     choices: [present, latest, absent]
+  purge:
+    description: Whether V(absent) also deletes the packages' configuration.
+    type: bool
+    default: false
+    version_added: 0.7.0
   install_recommends:
     description: Whether to install recommended packages. Defaults to apt's configuration.
     type: bool
