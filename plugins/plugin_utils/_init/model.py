@@ -5,9 +5,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
-from ipaddress import IPv4Interface
+from ipaddress import IPv4Address, IPv4Interface
 from typing import Any
 
 
@@ -29,6 +29,30 @@ class Host:
     hardware: Mapping[str, Any] = field(default_factory=dict)
     # What the role has read from an existing OpenNebula. Empty on a blank host.
     survey: Mapping[str, Any] = field(default_factory=dict)
+    # The ansible_* variables with which the host was reached.
+    connection: Mapping[str, Any] = field(default_factory=dict, repr=False)
+    # Why the module host_network could not put the address on a bridge.
+    bridge_problems: Sequence[Mapping[str, str]] = ()
+
+
+@dataclass(frozen=True)
+class Request:
+    """What the user has asked for, and what the hosts' facts do not show."""
+
+    # The collection's variables among the extra variables, normalized.
+    given: Mapping[str, Any] = field(default_factory=dict, repr=False)
+    vm_range: Sequence[IPv4Address] = ()
+    # The addresses that responded to the scan.
+    used: Collection[str] = ()
+    public_key: str = ""
+
+
+class ProposalError(Exception):
+    """No inventory can be written. Each problem is a message with its fix."""
+
+    def __init__(self, *problems: str) -> None:
+        super().__init__(*problems)
+        self.problems = problems
 
 
 @dataclass(frozen=True)
@@ -37,12 +61,6 @@ class Setting:
 
     value: Any
     comment: str = ""
-
-
-class Expression(str):
-    """A Jinja expression. All other strings are written so that Ansible does not template them."""
-
-    __slots__ = ()
 
 
 @dataclass
@@ -65,7 +83,7 @@ class Proposal:
     # For group_vars/all/cloud.yml.
     settings: dict[str, Setting] = field(default_factory=dict)
     # For the vault. The role `secrets` generates the others.
-    secrets: dict[str, str] = field(default_factory=dict, repr=False)
+    secrets: dict[str, Any] = field(default_factory=dict, repr=False)
     # What could not be decided, or should be checked. Shown, and written at the top of cloud.yml.
     questions: list[str] = field(default_factory=list)
     # Why no inventory can be written, each with its fix.

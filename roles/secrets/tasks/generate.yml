@@ -58,12 +58,3 @@
     dest: "{{ secrets_ca_file }}"
     mode: "0644"
   when: "'one_ca_certificate' in __secrets_stored or (__secrets_ca_missing and not ansible_check_mode)"
-
-- name: Show where the secrets are stored
-  ansible.builtin.debug:
-    msg:
-      - "The secrets are in {{ secrets_vault }}, the vault password in {{ secrets_password_file }}. Back up both, and keep them out of git."
-      - "Give {{ secrets_ca_file }} to users: it is the CA certificate that clients need to verify this cloud's certificates."
-      - ""
-      - "To let Ansible read the secrets, run this in every shell that you use:"
-      - "  export ANSIBLE_VAULT_PASSWORD_FILE={{ secrets_password_file | quote }}"

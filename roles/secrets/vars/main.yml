@@ -1,6 +1,8 @@
 ---
 __secrets_password: "{{ lookup('ansible.builtin.file', secrets_password_file) }}"
-__secrets_stored: "{{ __secrets_plain | from_yaml | default({}, true) }}"
+# from_yaml rejects the tag !unsafe, which a secret with braces needs.
+__secrets_stored: >-
+  {{ __secrets_plain | regex_replace('(?<=[:,[-]) *!unsafe ', ' ') | from_yaml | default({}, true) }}
 __secrets_missing: "{{ (secrets_names + __secrets_ceph + __secrets_backup) | difference(__secrets_stored.keys()) }}"
 # Ceph's secret is not in secrets_names, which passwords.yml rotates, because the cluster's ID depends on it.
 __secrets_ceph: "{{ ['one_ceph_secret'] if groups['ceph_hosts'] | default([]) else [] }}"

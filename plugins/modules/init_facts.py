@@ -1,0 +1,126 @@
+#!/usr/bin/python
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Gather what nebula.ha.init needs to know about a host, beyond preflight's facts."""
+
+from __future__ import annotations
+
+DOCUMENTATION = r"""
+module: init_facts
+short_description: Report a host's disks, addresses, gateways and CPU features
+version_added: 0.7.0
+author:
+  - Nebula HA contributors (@nebula-ha)
+description:
+  - Gathers the facts from which M(nebula.ha.init_inventory) proposes an inventory. Changes nothing.
+extends_documentation_fragment:
+  - nebula.ha.attributes.read_only
+  - nebula.ha.internal
+options: {}
+"""
+
+EXAMPLES = r"""
+- name: Read the host's disks and network
+  nebula.ha.init_facts:
+"""
+
+RETURN = r"""
+facts:
+  description: The facts.
+  returned: success
+  type: dict
+  contains:
+    hostname:
+      description: The host name.
+      type: str
+    timezone:
+      description: The time zone, or an empty string.
+      type: str
+    cpu_flags:
+      description: Those of V(vmx), V(svm), V(sse2) and V(sse4_2) that the CPU has.
+      type: list
+      elements: str
+    links:
+      description: The interfaces by name, with their C(kind), static C(addresses) and C(leased) addresses.
+      type: dict
+    gateways:
+      description: The gateways of the default routes.
+      type: list
+      elements: str
+    neighbors:
+      description: The IPv4 addresses that the host has resolved to a MAC address.
+      type: list
+      elements: str
+    dns:
+      description: The DNS servers, without those on the loopback interface.
+      type: list
+      elements: str
+    disks:
+      description: The whole disks, with their stable C(name), and their state in C(device).
+      type: list
+      elements: dict
+    labelled:
+      description: The devices that hold a Ceph OSD.
+      type: list
+      elements: dict
+"""
+
+import json
+import os
+from dataclasses import asdict
+from typing import Any
+
+from ansible.module_utils.basic import AnsibleModule
+from ansible_collections.nebula.ha.plugins.module_utils._ceph import devices
+from ansible_collections.nebula.ha.plugins.module_utils._ceph.discovery import list_disks
+from ansible_collections.nebula.ha.plugins.module_utils._host_network.links import parse_links
+from ansible_collections.nebula.ha.plugins.module_utils._system.facts import read
+
+CPU_FLAGS = {"vmx", "svm", "sse2", "sse4_2"}
+# With systemd-resolved, the first file names only a stub on the loopback interface.
+RESOLVER_FILES = ("/etc/resolv.conf", "/run/systemd/resolve/resolv.conf")
+
+
+def query_ip(module: AnsibleModule, *arguments: str) -> Any:
+    """Return the parsed output of an `ip` command."""
+    program = module.get_bin_path("ip", required=True)
+    return json.loads(module.run_command([program, "-json", *arguments], check_rc=True)[1].strip() or "[]")
+
+
+def list_dns_servers(text: str) -> list[str]:
+    """Return the servers of a resolv.conf that VMs could use, too."""
+    rows = (line.split() for line in text.splitlines())
+    servers = (row[1] for row in rows if len(row) > 1 and row[0] == "nameserver")
+    return [server for server in dict.fromkeys(servers) if not server.startswith("127.") and ":" not in server]
+
+
+def list_gateways(routes: list[dict[str, Any]]) -> list[str]:
+    """Return the gateways of the default routes, including those with several next hops."""
+    hops = (hop for route in routes if route.get("dst") == "default" for hop in route.get("nexthops", [route]))
+    return [hop["gateway"] for hop in hops if "gateway" in hop]
+
+
+def main() -> None:
+    """Gather the facts and exit."""
+    module = AnsibleModule(argument_spec={}, supports_check_mode=True)
+    links = parse_links(query_ip(module, "-details", "address", "show"))
+    facts = {
+        "hostname": os.uname().nodename,
+        "timezone": os.readlink("/etc/localtime").partition("zoneinfo/")[2] if os.path.islink("/etc/localtime") else "",
+        "cpu_flags": sorted(CPU_FLAGS.intersection(read("/proc/cpuinfo").split())),
+        "links": {
+            name: {"kind": link.kind, "addresses": link.addresses, "leased": link.leased}
+            for name, link in links.items()
+        },
+        "gateways": list_gateways(query_ip(module, "-4", "route", "show")),
+        "neighbors": [entry["dst"] for entry in query_ip(module, "-4", "neighbor", "show") if "lladdr" in entry],
+        "dns": list_dns_servers("\n".join(map(read, RESOLVER_FILES))),
+        "disks": [{**asdict(disk), "device": asdict(devices.inspect(disk.name))} for disk in list_disks()],
+        "labelled": [asdict(device) for device in devices.find_labelled()],
+    }
+    module.exit_json(changed=False, facts=facts)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,95 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Propose a new cloud for hosts without OpenNebula."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+from ansible_collections.nebula.ha.plugins.module_utils._ceph.disks import GIB
+from ansible_collections.nebula.ha.plugins.module_utils._network.ports import map_host_groups
+
+from .disks import Disks, select_disks
+from .layout import FRONTENDS, OSD_MEMORY_MB, Layout, has_kvm, plan_with_ceph, plan_without_ceph
+from .model import Host, Member, Proposal, ProposalError, Setting
+from .names import name_hosts
+from .subnet import list_shared
+
+_OTHER_STORAGE = ("one_datastore_source", "one_ceph_monitors", "one_allow_local_images")
+
+
+def propose_blank(hosts: Sequence[Host], given: Mapping[str, Any]) -> Proposal:
+    """Return the hosts' groups and storage. Raise ProposalError if no layout fits."""
+    if len(hosts) < FRONTENDS:
+        raise ProposalError(f"A cloud needs {FRONTENDS} hosts for its quorum, and -i lists {len(hosts)}: add more.")
+    named = dict(zip(name_hosts(hosts), hosts))
+    proposal = Proposal(members={name: Member(host) for name, host in named.items()})
+    if given.get("one_ceph_disks") or not any(map(given.get, _OTHER_STORAGE)):
+        disks = select_disks(named, given.get("one_ceph_disks", ()))
+        layout = plan_with_ceph(named, disks, given)
+        _add_ceph(proposal, layout, disks)
+        storage = f"Ceph on {len(layout.disks)} of them"
+    else:
+        layout = plan_without_ceph(named)
+        storage = "your shared storage" if given.get("one_datastore_source") else "no shared storage"
+        proposal.questions.append(
+            "The VMs of a failed node restart only after it is fenced: set up fencing as docs/vm-ha.md describes."
+        )
+    proposal.groups = layout.groups
+    for name in named.keys() - map_host_groups(layout.groups).keys():
+        del proposal.members[name]
+        proposal.questions.append(f"{named[name].target} is left out: it lacks VT-x or AMD-V, and a disk for Ceph.")
+    proposal.summary = f"A new cloud on {len(proposal.members)} hosts, with {storage}."
+    proposal.settings["vm_failover_mode"] = Setting("act", "Restart VMs after a crash, and those of a failed node.")
+    zones = {host.hardware["timezone"] for host in hosts}
+    if len(zones) == 1 and not zones & {"", "UTC", "Etc/UTC"}:
+        proposal.settings["one_timezone"] = Setting(zones.pop(), "The hosts' current time zone.")
+    proposal.questions += _review_hosts(named, layout)
+    return proposal
+
+
+def _add_ceph(proposal: Proposal, layout: Layout, disks: Mapping[str, Disks]) -> None:
+    if layout.osd_memory_mb != OSD_MEMORY_MB[0]:
+        comment = f"Memory per Ceph disk. The default of {OSD_MEMORY_MB[0]} would leave too little for VMs."
+        proposal.settings["one_ceph_osd_memory_mb"] = Setting(layout.osd_memory_mb, comment)
+    wipes = []
+    for name, own in disks.items():
+        chosen = layout.disks.get(name, [])
+        if chosen:
+            sizes = ", ".join(f"{own.usable[disk].size / GIB:.0f} GiB" for disk in chosen)
+            proposal.members[name].variables["one_ceph_disks"] = Setting(
+                chosen, f"Ceph overwrites these disks: {sizes}."
+            )
+        wipes += [f"{name}:{disk}" for disk in chosen if own.usable[disk].contents]
+        left = {disk: "the host's memory or CPU does not allow it" for disk in own.usable if disk not in chosen}
+        proposal.questions += [
+            f"{name}: Ceph does not get {disk}, because {reason}."
+            for disk, reason in {**left, **own.unusable}.items()
+            if reason != "it is in use"
+        ]
+    if slow := [name for name in layout.disks if disks[name].rotational]:
+        proposal.questions.append(f"{', '.join(slow)}: Ceph gets disks that report as hard disks, and will be slow.")
+    if wipes:
+        proposal.questions.append(
+            "Some of the named disks hold data, so nebula.ha.site refuses them. To erase them, run it once with "
+            f"-e one_ceph_wipe={','.join(wipes)}"
+        )
+
+
+def _review_hosts(hosts: Mapping[str, Host], layout: Layout) -> list[str]:
+    questions = []
+    if renamed := [
+        f"{host.target} ({host.hostname}) to {name}" for name, host in hosts.items() if name != host.hostname
+    ]:
+        questions.append(f"Host names must be valid and unique, so nebula.ha.site will rename {', '.join(renamed)}.")
+    if emulated := [name for name in layout.groups["nodes"] if not has_kvm(hosts[name])]:
+        questions.append(f"{', '.join(emulated)}: VMs will be emulated and very slow. Enable VT-x or AMD-V.")
+    own = {host.address.network for host in hosts.values()}
+    if others := [str(one) for one in list_shared([host.hardware for host in hosts.values()]) if one not in own]:
+        questions.append(
+            f"The hosts also share {', '.join(others)}. To use such a network, set one_storage_subnet or "
+            "one_migration_subnet before the first deployment."
+        )
+    return questions
