@@ -24,7 +24,7 @@ one_no_proxy: []
 # Accept the test double of the lab in place of OpenNebula.
 one_allow_standin: false
 
-# Adopt a manually installed zone in which each server has its own MariaDB. Otherwise preflight rejects such a zone.
+# Adopt a cloud that was installed in another way, and replace its weak passwords. Otherwise preflight rejects it.
 one_adopt: false
 
 # Address at which other hosts reach this host.

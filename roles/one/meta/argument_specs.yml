@@ -43,7 +43,7 @@ argument_specs:
         type: bool
         default: false
       one_adopt:
-        description: Adopt a manually installed zone in which each server has its own MariaDB. Otherwise preflight rejects such a zone.
+        description: Adopt a cloud that was installed in another way, and replace its weak passwords. Otherwise preflight rejects it.
         type: bool
         default: false
       one_address:

@@ -167,7 +167,7 @@ one_timezone: Etc/UTC
 # Seconds that the load balancers queue a call while there is no leader.
 # one_leader_wait_s: 10
 
-# Set to true once to take over a manually installed zone (docs/install.md).
+# Set to true to take over a cloud that was installed in another way (docs/adopt.md).
 # one_adopt: false
 
 # Workarounds to disable, by their names in docs/upstream.md (example).
