@@ -11,9 +11,11 @@ from collections.abc import Mapping
 from ...module_utils._api.client import Client
 from ...module_utils._api.model import HostState
 from ...module_utils._placement.scheduler import ACTIVE, UNKNOWN, VmGroup, needs_monitoring, parse_groups
+from ...module_utils._system.mounts import read_mounts
 from .account import Account
 from .agent.protocol import Report
 from .config import Config
+from .datastores import select_shared
 from .desired import DESIRED_ATTRIBUTE, is_resumed, is_up, should_run
 from .hosts import EMPTY_POOL, HostPool
 from .monitor import Observation
@@ -84,8 +86,7 @@ class Observer:
         return self._previous
 
     def _read_everything(self) -> None:
-        stores = self._oned.datastores()
-        self._shared = frozenset(one.id for one in stores if one.attributes.get("SHARED", "").upper() == "YES")
+        self._shared = select_shared(self._oned.datastores(), self._config.share, read_mounts())
         self._clusters = self._oned.call("one.clusterpool.info")
         self._vms.read_pool()
 
