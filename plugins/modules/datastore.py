@@ -47,6 +47,14 @@ options:
       - The attributes to set. Names are converted to upper case, as in OpenNebula.
     type: dict
     required: true
+  only_unused:
+    description:
+      - For the switch of O(ids) to a shared transfer driver. Leaves out the datastores that have images or VMs, and
+        image datastores that are not directories.
+      - Fails without any change if a driver that stays does not work on shared storage.
+    type: bool
+    default: false
+    version_added: 0.7.0
   wait:
     description:
       - Seconds to wait for oned to respond, and again for the change to become visible.
@@ -72,13 +80,21 @@ datastore:
   sample: {id: 1, name: default, template: {TM_MAD: shared, DS_MAD: fs, CLONE_TARGET: SYSTEM}}
 """
 
-from typing import Any, Dict, Optional
+from typing import Any, Dict, List, Optional
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils._api.client import Client
+from ansible_collections.nebula.ha.plugins.module_utils._api.client import ALL_OWNERS, Client
 from ansible_collections.nebula.ha.plugins.module_utils._api.connection import connection_spec, run_task
 from ansible_collections.nebula.ha.plugins.module_utils._api.model import Datastore, template_text
 from ansible_collections.nebula.ha.plugins.module_utils._api.writer import ChangeError, change, retry_read
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula.transfer_drivers import (
+    find_conflict,
+    keeps_driver,
+    parse_usage,
+)
+
+# As an ID range and a state filter, -1 selects all VMs that are not DONE.
+ALL = -1
 
 
 class DatastoreTask:
@@ -145,11 +161,25 @@ class DatastoreTask:
         }
 
 
+def select_unused(client: Client, ids: List[int]) -> List[int]:
+    """Return the datastores whose driver may change. Raise ChangeError if another has a harmful one."""
+    vms = client.info(str, "one.vmpool.info", ALL_OWNERS, ALL, ALL, ALL)
+    usage = client.info(lambda text: parse_usage(text, vms), "one.datastorepool.info")
+    kept = [number for number in ids if number in usage and keeps_driver(usage[number])]
+    if conflicts := " ".join(filter(None, (find_conflict(usage[number]) for number in kept))):
+        raise ChangeError(conflicts)
+    return [number for number in ids if number not in kept]
+
+
 def update_datastores(module: AnsibleModule, client: Client) -> None:
     """Update the selected datastores, and exit."""
     if module.params["ids"] is None:
         module.exit_json(**DatastoreTask(module, client).run())
-    results = {number: DatastoreTask(module, client, number).run() for number in module.params["ids"]}
+    ids = module.params["ids"]
+    if module.params["only_unused"]:
+        unused = retry_read(module, lambda: select_unused(client, module.params["ids"]), module.params["wait"])
+        ids = ids if unused is None else unused
+    results = {number: DatastoreTask(module, client, number).run() for number in ids}
     diff = [
         {**result["diff"], "before_header": f"datastore {number}", "after_header": f"datastore {number}"}
         for number, result in results.items()
@@ -167,6 +197,7 @@ def main() -> None:
             "ids": {"type": "list", "elements": "int"},
             "name": {"type": "str"},
             "template": {"type": "dict", "required": True},
+            "only_unused": {"type": "bool", "default": False},
             "wait": {"type": "float", "default": 30},
         },
         required_one_of=[("id", "ids", "name")],

@@ -136,7 +136,7 @@ def protect(module: AnsibleModule, path: Path, mounted: bool) -> bool:
     if files and not mounted:
         module.fail_json(
             msg=f"{path} contains {len(files)} local file(s), such as {files[0]}, which the shared storage would hide. "
-            "Move them to the storage with their paths and owners, then run this again."
+            "Stop the VMs that use them, and move them as 'Protect local images and VMs' in docs/adopt.md describes."
         )
     if files:
         module.warn(f"The shared storage hides {len(files)} file(s) on the local disk, such as {files[0]}.")

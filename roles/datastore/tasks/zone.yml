@@ -1,11 +1,12 @@
 ---
-- name: Set the datastores' transfer driver
+- name: Set the transfer driver of the datastores without images and VMs
   nebula.ha.datastore:
     host: "{{ datastore_address }}"
     port: "{{ datastore_port }}"
     ids: "{{ datastore_ids }}"
     template:
       TM_MAD: "{{ datastore_tm_mad }}"
+    only_unused: true
   run_once: true
   # The driver needs the shared storage, which a run that skips `configure` has not mounted.
   when: "'configure' not in ansible_skip_tags"

@@ -66,7 +66,8 @@ KINDS = {
         ADVICE,
         YOU,
         "no shared storage",
-        "Set one_datastore_source to storage that all front-ends and nodes can reach, and run nebula.ha.site.",
+        "Set one_datastore_source to storage that all front-ends and nodes can reach, and run nebula.ha.site. "
+        "With existing images or VMs, follow 'Protect local images and VMs' in docs/adopt.md.",
     ),
 }
 

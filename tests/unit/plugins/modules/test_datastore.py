@@ -49,6 +49,43 @@ def test_several_datastores_are_updated_in_one_call(run: Run, auth: str) -> None
         assert run_module(run, oned.port, auth, ids=[0, 2])["changed"] is False
 
 
+class UsedPools(Pools):
+    """The three default datastores. Datastore 0 has a VM and the others an image, if their ID is in `used`."""
+
+    used: tuple[int, ...] = ()
+
+    def _datastorepool_info(self) -> str:
+        text = super()._datastorepool_info()
+        for number, kind in enumerate((1, 0, 2)):
+            images = "<ID>5</ID>" if number and number in self.used else ""
+            text = text.replace(f"ds{number}</NAME>", f"ds{number}</NAME><TYPE>{kind}</TYPE><IMAGES>{images}</IMAGES>")
+        return text
+
+    def _vmpool_info(self, *_filters: int) -> str:
+        vm = "<VM><ID>9</ID><HISTORY_RECORDS><HISTORY><DS_ID>0</DS_ID></HISTORY></HISTORY_RECORDS></VM>"
+        return f"<VM_POOL>{vm if 0 in self.used else ''}</VM_POOL>"
+
+
+@pytest.mark.parametrize(
+    ("before", "used", "after", "error"),
+    [
+        ("local local local", (), "shared shared shared", ""),
+        ("qcow2 qcow2 ssh", (0, 1, 2), "qcow2 qcow2 ssh", ""),
+        ("ssh ceph ssh", (), "shared ceph shared", ""),
+        ("ssh ssh ssh", (0,), "ssh ssh ssh", "ds0 has VMs (9) with the driver ssh"),
+        ("local local local", (1,), "local local local", "ds1 has images (5) with the driver local"),
+    ],
+)
+def test_driver_is_never_switched_under_images_or_vms(
+    run: Run, auth: str, before: str, used: tuple[int, ...], after: str, error: str
+) -> None:
+    with UsedPools(datastores={number: {"TM_MAD": name} for number, name in enumerate(before.split())}) as oned:
+        oned.used = used
+        result = run_module(run, oned.port, auth, ids=[0, 1, 2], only_unused=True)
+        assert result["failed"] == bool(error) and error in result.get("msg", "")
+        assert [template["TM_MAD"] for template in oned.datastores.values()] == after.split()
+
+
 def test_check_mode_shows_the_diff_and_writes_nothing(run: Run, auth: str) -> None:
     with Pools(datastores={0: dict(SSH)}) as oned:
         result = run_module(run, oned.port, auth, id=0, check=True)
