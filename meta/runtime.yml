@@ -8,6 +8,7 @@ action_groups:
     - datastore
     - evacuation
     - host
+    - host_names
     - leader_operations
     - rebalancing
     - resources

@@ -70,6 +70,18 @@
     - name: Update the authorized keys and known hosts
       ansible.builtin.import_role: {name: nebula.ha.oneadmin_ssh, rolespec_validate: false}
 
+# After /etc/hosts and the SSH keys, by which oned reaches a node under its new name, and before the zone changes.
+- name: Name the nodes of an adopted cloud
+  hosts: nodes
+  become: true
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Rename the registered hosts
+      ansible.builtin.import_role: {name: nebula.ha.kvm_node, rolespec_validate: false}
+      vars:
+        kvm_node_stage: names
+
 - name: Install the session caches
   hosts: caches
   become: true

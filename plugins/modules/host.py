@@ -74,7 +74,7 @@ options:
     default: present
   im_mad:
     description:
-      - The monitoring driver.
+      - The monitoring driver. With V(kvm), a host keeps V(qemu), which has the same probes.
     type: str
     default: kvm
   vm_mad:
@@ -236,6 +236,9 @@ class HostTask:
         """Register the host if needed, and set its drivers, cluster and enabled state."""
         host = self.register() if before is None else before
         im_mad, vm_mad, cluster = self.params["im_mad"], self.params["vm_mad"], self.params["cluster"]
+        if (host.im_mad, im_mad) == ("qemu", "kvm"):
+            # The probes are the same, and after a change a second monitoring client would run on the node.
+            im_mad = host.im_mad
         if (host.im_mad, host.vm_mad) != (im_mad, vm_mad):
             host = self.apply_change(
                 "changing the drivers of",

@@ -82,7 +82,7 @@ METHODS: dict[str, Method] = {
     "one.hostpool.monitoring": _read("i", cloud.hostpool_monitoring, admin=True),
     "one.host.allocate": _write("sssi", cloud.host_allocate),
     "one.host.update": _write("isi", cloud.host_update),
-    "one.host.rename": _write("is", cloud.host_rename),
+    "one.host.rename": _write("is", vm_calls.host_rename),
     "one.host.status": _write("ii", cloud.host_status),
     "one.host.delete": _write("i", cloud.host_delete),
     "one.cluster.info": _read("i?b", cloud.cluster_info),

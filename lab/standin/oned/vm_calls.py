@@ -7,7 +7,7 @@ import time
 from dataclasses import replace
 from xml.etree import ElementTree
 
-from . import lifecycle
+from . import cloud, lifecycle
 from .api import ACTION, INTERNAL, Refused, Request, find, pick, sql_insert, sql_last_id, updated
 from .capacity import fits, residents
 from .cloud import MONITORED, Datastore, Host, hosts
@@ -204,6 +204,16 @@ def vm_recover(request: Request) -> Scalar:
         return _begin(request, replace(guest, state=lifecycle.RETRIES[guest.state]))
     request.node.drive(guest.oid, hard=guest.state == SHUTDOWN_POWEROFF)
     return guest.oid
+
+
+def host_rename(request: Request) -> Scalar:
+    """Handle one.host.rename. As in the real oned, the host's VMs get the new name in their last history record."""
+    oid = cloud.host_rename(request)
+    for guest in guests(request.store):
+        if guest.history and guest.history[-1].host == oid:
+            last = replace(guest.history[-1], name=request.text(1))
+            request.node.write(save(replace(guest, history=(*guest.history[:-1], last))))
+    return oid
 
 
 def vm_update(request: Request) -> Scalar:

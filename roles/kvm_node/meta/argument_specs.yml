@@ -7,10 +7,10 @@ argument_specs:
     options:
       kvm_node_stage:
         description: >-
-          The stage to run. C(host) installs the hypervisor, C(drivers) configures OpenNebula's driver on front-ends and nodes, C(zone)
-          registers the host, and C(leave) deletes it from the zone.
+          The stage to run. C(host) installs the hypervisor, C(drivers) configures OpenNebula's driver on front-ends and nodes, C(names)
+          renames the hosts of an adopted cloud, C(zone) registers the host, and C(leave) deletes it from the zone.
         type: str
-        choices: [host, drivers, zone, leave]
+        choices: [host, drivers, names, zone, leave]
         default: host
       kvm_node_of:
         description: Former name of O(kvm_node_stage).

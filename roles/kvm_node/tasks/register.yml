@@ -8,6 +8,7 @@
 - name: Collect the node's settings
   ansible.builtin.set_fact:
     __kvm_node_entry:
+      identity: "{{ __kvm_node_identity }}"
       host:
         name: "{{ kvm_node_name | string }}"
         vm_mad: "{{ __kvm_node_probe.virt_type }}"
@@ -26,14 +27,26 @@
   # Otherwise an unreachable front-end would fail only the first node, and the others would continue without a result.
   any_errors_fatal: true
   vars:
-    __kvm_node_entries: "{{ ansible_play_batch | map('extract', hostvars, '__kvm_node_entry') | select('defined') | list }}"
+    # Check mode renames nothing, so a node that awaits its name would seem to be new.
+    __kvm_node_accepted: >-
+      {{ __kvm_node_entries | rejectattr('host.name', 'in', __kvm_node_names.errors)
+      | rejectattr('host.name', 'in', __kvm_node_names.renamed if ansible_check_mode else []) }}
   block:
-    # First, so that no VM starts without the model or on a node that lacks it.
+    - name: Rename the hosts that are registered under another name
+      nebula.ha.host_names:
+        host: "{{ __kvm_node_frontend_address }}"
+        port: "{{ kvm_node_port }}"
+        nodes: "{{ __kvm_node_entries | map(attribute='identity') }}"
+        reserved: "{{ __kvm_node_reserved_names }}"
+        wait: "{{ [kvm_node_wait_s | int, 10] | max }}"
+      register: __kvm_node_names
+
+    # Before the registration, so that no VM starts without the model or on a node that lacks it.
     - name: Set the default CPU model of the clusters
       nebula.ha.cpu_model:
         host: "{{ __kvm_node_frontend_address }}"
         port: "{{ kvm_node_port }}"
-        nodes: "{{ __kvm_node_entries | map(attribute='cpu') }}"
+        nodes: "{{ __kvm_node_accepted | map(attribute='cpu') }}"
         wait: "{{ [kvm_node_wait_s | int, 10] | max }}"
       register: __kvm_node_cpu_models
 
@@ -41,7 +54,7 @@
       nebula.ha.host:
         host: "{{ __kvm_node_frontend_address }}"
         port: "{{ kvm_node_port }}"
-        hosts: "{{ __kvm_node_entries | map(attribute='host') | rejectattr('name', 'in', __kvm_node_cpu_models.errors) }}"
+        hosts: "{{ __kvm_node_accepted | map(attribute='host') | rejectattr('name', 'in', __kvm_node_cpu_models.errors) }}"
       register: __kvm_node_registration
 
 - name: Show the messages about CPU models
@@ -54,5 +67,16 @@
   ansible.builtin.fail:
     msg: "{{ __kvm_node_errors[__kvm_node_entry.host.name] }}"
   vars:
-    __kvm_node_errors: "{{ __kvm_node_cpu_models.errors | combine(__kvm_node_registration.errors) }}"
+    __kvm_node_errors: "{{ __kvm_node_names.errors | combine(__kvm_node_cpu_models.errors, __kvm_node_registration.errors) }}"
   when: __kvm_node_entry.host.name in __kvm_node_errors
+
+# monitord starts a new client when the reports stop.
+- name: Stop the probes that run under the node's former name
+  ansible.builtin.command:
+    argv: [sh, -s, "{{ __kvm_node_names.ids[__kvm_node_entry.host.name] | string }}", "{{ __kvm_node_entry.host.name }}"]
+    stdin: "{{ lookup('ansible.builtin.file', 'stop-former-probes') }}"
+  register: __kvm_node_former_probes
+  changed_when: __kvm_node_former_probes.stdout | length > 0
+  when:
+    - __kvm_node_entry.host.name in __kvm_node_names.ids
+    - __kvm_node_entry.host.name in __kvm_node_names.renamed or 'one_adopt' | nebula.ha.setting

@@ -28,3 +28,12 @@ __kvm_node_links: >-
   | combine('firmware_links' | nebula.ha.of_system if 'ovmf' in kvm_node_packages else {}) }}
 
 __kvm_node_frontend_address: "{{ kvm_node_frontend | nebula.ha.host_address(hostvars) }}"
+
+# What tells the node apart in oned's host pool. Preflight has read the host name before the role common changes it.
+__kvm_node_identity:
+  name: "{{ kvm_node_name | string }}"
+  addresses: >-
+    {{ [inventory_hostname | nebula.ha.host_address(hostvars)] + __preflight_facts.facts.addresses | default([], true) }}
+  hostnames: "{{ [inventory_hostname, ansible_facts['own_name'] | default('')] | select }}"
+__kvm_node_reserved_names: "{{ groups['nodes'] | default([]) | difference(ansible_play_batch) }}"
+__kvm_node_entries: "{{ ansible_play_batch | map('extract', hostvars, '__kvm_node_entry') | select('defined') | list }}"

@@ -25,6 +25,7 @@ class Node:
     vms: list[int] = field(default_factory=list)
     probes: list[int] = field(default_factory=lambda: [MONITORED])
     reserved_mem: str = ""
+    hostname: str = ""
 
     def document(self) -> str:
         state = self.probes.pop(0) if len(self.probes) > 1 else self.probes[0]
@@ -33,7 +34,8 @@ class Node:
             f"<HOST><ID>{self.id}</ID><NAME>{escape(self.name)}</NAME><STATE>{state}</STATE>"
             f"<IM_MAD><![CDATA[{self.im_mad}]]></IM_MAD><VM_MAD><![CDATA[{self.vm_mad}]]></VM_MAD>"
             f"<CLUSTER>{self.cluster}</CLUSTER><VMS>{''.join(f'<ID>{vm}</ID>' for vm in self.vms)}</VMS>"
-            f"<TEMPLATE>{error}<RESERVED_MEM>{self.reserved_mem}</RESERVED_MEM></TEMPLATE></HOST>"
+            f"<TEMPLATE>{error}<HOSTNAME>{self.hostname}</HOSTNAME>"
+            f"<RESERVED_MEM>{self.reserved_mem}</RESERVED_MEM></TEMPLATE></HOST>"
         )
 
 

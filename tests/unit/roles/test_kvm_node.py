@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """Migration address, AppArmor rules and UEFI firmware paths of a node on each system."""
 
+import os
 import subprocess
+from contextlib import ExitStack
 
 import pytest
 
@@ -108,7 +110,7 @@ REGISTER = """
 NODES = [f"node{number}" for number in range(20)]
 
 
-def register(tmp_path, errors, cpu_errors, *options, status=0):
+def register(tmp_path, errors, cpu_errors, *options, status=0, names=None):
     """Return the list in each call on the front-end, and the nodes that are still in the play afterwards."""
     hosts = {"fe1": {}, **{name: {} for name in NODES}, "node7": {"kvm_node_name": "kvm7", "kvm_node_cluster": "gpu"}}
     hosts["node4"]["kvm_node_cpu_model"] = False
@@ -116,6 +118,8 @@ def register(tmp_path, errors, cpu_errors, *options, status=0):
     results = {
         "all": {
             "cpu_model_info": [{"virt_type": "kvm", "cpu": cpu}],
+            "host_names": [{"errors": {}, "ids": {}, "renamed": {}, **(names or {})}],
+            "command": [{"rc": 0, "stdout": ""}],
             "cpu_model": [{"errors": cpu_errors, "messages": ["Some advice"]}],
             "host": [{"errors": errors}],
         },
@@ -123,7 +127,8 @@ def register(tmp_path, errors, cpu_errors, *options, status=0):
     }
     calls = run_play(tmp_path, REGISTER, hosts, results, *options, status=status, kvm_node_frontend="fe1")
     remaining = {host for host, module, _given in calls if module == "ping"}
-    return [given.get("nodes") or given["hosts"] for host, _module, given in calls if host == "fe1"], remaining
+    lists = [given.get("nodes") or given["hosts"] for _host, module, given in calls if module in ("cpu_model", "host")]
+    return lists, remaining
 
 
 def test_nodes_are_registered_in_a_single_module_call_that_reports_errors_per_node(tmp_path):
@@ -137,6 +142,45 @@ def test_nodes_are_registered_in_a_single_module_call_that_reports_errors_per_no
     assert remaining == set(NODES) - {"node7", "node19"}
     output = (tmp_path / "output").read_text()
     assert [output.count(text) for text in ("kvm7 cannot be", "node19 lacks", "Some advice")] == [1, 1, 1]
+
+
+def test_node_with_a_doubtful_host_is_not_registered_and_a_renamed_one_stops_its_former_probes(tmp_path):
+    names = {"errors": {"node1": "node1 may already be"}, "ids": {"node2": 0, "node3": 1}, "renamed": {"node2": "old"}}
+    (_cpus, entries), remaining = register(tmp_path, {}, {}, "--limit=node1,node2,node3", status=2, names=names)
+    assert {entry["name"] for entry in entries} == remaining == {"node2", "node3"}
+    (command,) = [line for line in (tmp_path / "calls").read_text().splitlines() if " command " in line]
+    assert command.startswith("node2") and '["sh", "-s", "0", "node2"]' in command
+
+
+def test_adoption_renames_through_every_front_end_and_stops_at_an_error(tmp_path):
+    facts = {"__preflight_facts": {"facts": {"addresses": ["198.51.100.1"]}}}
+    hosts = {"fe1": {}, "node1": {"one_address": "192.0.2.1", **facts}, "node2": {"one_address": "192.0.2.2"}}
+    results = {"all": {"host_names": [{"errors": {}}]}, "fe1": {"host_names": [{"errors": {"node2": "In doubt."}}]}}
+    calls = run_play(tmp_path, REGISTER.replace("zone", "names"), hosts, results, status=2, one_adopt=True)
+    assert [(host, module) for host, module, _given in calls] == [(name, "host_names") for name in hosts]
+    node = {"name": "node1", "addresses": ["192.0.2.1", "198.51.100.1"], "hostnames": ["node1"]}
+    assert (calls[0][2]["nodes"][0], len(calls[0][2]["nodes"]), calls[0][2]["optional"]) == (node, 2, True)
+    assert "In doubt." in (tmp_path / "output").read_text()
+
+
+def test_only_monitoring_clients_with_a_former_name_are_stopped(tmp_path):
+    # No real host has this ID, so the script finds no process of a lab.
+    number = str(10**9 + os.getpid())
+    client = tmp_path / "monitord-client.rb"
+    client.write_text("read line\n")
+    arguments = [
+        ("kvm", number, "localhost"),
+        ("qemu", number, "n10"),
+        ("kvm", number, "n1"),
+        ("kvm", f"{number}0", "x"),
+    ]
+    with ExitStack() as stack:
+        clients = [
+            stack.enter_context(subprocess.Popen(["sh", client, *one], stdin=subprocess.PIPE)) for one in arguments
+        ]
+        stopped = subprocess.check_output([ROOT / "roles/kvm_node/files/stop-former-probes", number, "n1"], text=True)
+        assert set(map(int, stopped.split())) == {one.pid for one in clients[:2]}
+    assert [one.returncode for one in clients] == [-9, -9, 1, 1]
 
 
 def test_ansible_limit_registers_only_the_selected_nodes(tmp_path):

@@ -7,10 +7,12 @@ from __future__ import annotations
 
 import socket
 from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import asdict
 from typing import Any
 
 from ..._api.client import CallError, Client, CredentialsError, endpoint_url, read_session
-from ..._api.model import HostState, host_dict
+from ..._api.model import HostState, host_dict, parse_hosts
+from ..._opennebula.host_names import Node, Record, advise_deletion, find_duplicates, parse_records, resolve_records
 from ..._punctuation import end_sentence
 from .. import probes
 from ..cloud_view import Checks, Problem, View
@@ -50,6 +52,7 @@ KINDS = {
         "Follow the message. For details, run on {name}: journalctl -u nebula-vm-failover",
     ),
     "names_lost": row(WARNING, RUN, "cannot resolve node names", "Run nebula.ha.site to rewrite /etc/hosts on {name}."),
+    "node_duplicate": row(WARNING, YOU, "registered twice in OpenNebula", "{remedy}"),
     "host_unknown": row(
         ADVICE, YOU, "not in the inventory", "Add the host to the group 'nodes', or remove it: onehost delete {id}"
     ),
@@ -81,10 +84,12 @@ def probe_hosts(options: probes.Options) -> probes.ProbeValues:
     """Read the host pool from the local oned."""
     try:
         session = read_session(options["auth_file"])
-        found = Client(endpoint_url(options["address"], options["port"]), session, options["timeout"]).hosts()
+        client = Client(endpoint_url(options["address"], options["port"]), session, options["timeout"])
+        found, records = client.info(lambda text: (parse_hosts(text), parse_records(text)), "one.hostpool.info")
     except (CallError, CredentialsError) as error:
         raise probes.ProbeError(str(error)) from None
-    return {"hosts": [host_dict(host) for host in found]}
+    resolved = resolve_records(records, options["names"])
+    return {"hosts": [host_dict(host) for host in found], "records": [asdict(record) for record in resolved]}
 
 
 def probe_names(options: probes.Options) -> probes.ProbeValues | None:
@@ -126,6 +131,16 @@ def nodes(view: View) -> Iterator[Problem]:
             yield view.problem("node_unmonitored", machine, "nodes", message, int(state.disabled), id=host["id"])
 
 
+def duplicates(view: View) -> Iterator[Problem]:
+    """Report nodes that are registered more than once."""
+    for machine, records in _find_duplicates(view):
+        message = (
+            f"{machine.name} is registered as {' and '.join(map(str, records))}: its capacity is counted more than "
+            "once, and VMs under another name than the inventory's are not protected."
+        )
+        yield view.problem("node_duplicate", machine, "nodes", message, remedy=advise_deletion(records))
+
+
 def failover(view: View) -> Iterator[Problem]:
     """Report why VMs of a failed node have not been restarted."""
     for host in view.of("frontends"):
@@ -137,6 +152,7 @@ def failover(view: View) -> Iterator[Problem]:
 def unknown_hosts(view: View) -> Iterator[Problem]:
     """Report OpenNebula hosts that are not in the inventory."""
     ours = {value for machine in view.of("nodes") for value in (machine.name, machine.address)}
+    ours |= {record.name for _machine, records in _find_duplicates(view) for record in records}
     for host in _hosts(view) or ():
         if host["name"] not in ours:
             message = f"OpenNebula's host {host['name']} ({host['state']}) is not in the inventory."
@@ -163,22 +179,30 @@ def summarize_state(view: View, machine: Host) -> str:
     return "runs libvirt" if host is None else f"{host['state']}, {counted(len(host['vms']), 'VM')}"
 
 
-def _hosts(view: View) -> list[Mapping[str, Any]] | None:
+def _find_duplicates(view: View) -> Iterator[tuple[Host, list[Record]]]:
+    records = [Record(**values) for values in _hosts(view, "records") or ()]
+    names = {machine.name for machine in view.of("nodes")}
+    for machine in view.of("nodes"):
+        if found := find_duplicates(records, Node(machine.name, (machine.address,)), names):
+            yield machine, found
+
+
+def _hosts(view: View, key: str = "hosts") -> list[Mapping[str, Any]] | None:
     """Return the host pool from the leader, or else from any front-end. None if no front-end returned it."""
     for host in sorted(view.of("frontends"), key=lambda host: host.name != view.leader):
-        found = host.value("hosts", "hosts")
+        found = host.value("hosts", key)
         if found is not None:
             return list(found)
     return None
 
 
 def _host_of(machine: Host, hosts: Sequence[Mapping[str, Any]]) -> Mapping[str, Any] | None:
-    return next((host for host in hosts if host["name"] in (machine.name, machine.address)), None)
+    return next((host for name in (machine.name, machine.address) for host in hosts if host["name"] == name), None)
 
 
 CHECKS = Checks(
     KINDS,
-    problems=(nodes, failover, unknown_hosts, names),
+    problems=(nodes, duplicates, failover, unknown_hosts, names),
     probes=(
         probes.Probe("libvirt", probe_libvirt, of="node"),
         probes.Probe("hosts", probe_hosts, of="frontend"),

@@ -38,6 +38,11 @@ def test_new_host_is_added_and_awaited_until_monitored(run: Run, auth: str) -> N
         assert oned.writes == ["host.allocate"]
 
 
+def test_host_keeps_the_monitoring_driver_qemu(run: Run, auth: str) -> None:
+    with Pools(nodes=[Node(0, "kvm1", "qemu", "qemu")]) as oned:
+        assert (run_module(run, oned.port, auth, vm_mad="qemu")["changed"], oned.writes) == (False, [])
+
+
 def test_host_that_stays_in_init_times_out(run: Run, auth: str) -> None:
     with Pools(probes=[INIT]) as oned:
         result = run_module(run, oned.port, auth, wait=0.7)

@@ -9,6 +9,7 @@ import pytest
 from ansible_collections.nebula.ha.plugins.module_utils._api.model import ServerState
 from ansible_collections.nebula.ha.plugins.module_utils._health.checks import node
 
+from tests.support.doubles.pools import Node, Pools
 from tests.unit.plugins.module_utils._api import zones
 
 from ..clouds import (
@@ -26,7 +27,15 @@ from ..clouds import (
 from ..probing import LOOPBACK, run_probe
 
 NODES = (host("node1", 0), host("node2", 1))
+ORIGINAL = {"id": 7, "name": "node1.example.org", "addresses": [ADDRESS["node1"]], "vms": [3]}
 CASES = {
+    "a node is also registered by its FQDN": Case(
+        probe_returns("fe1", "hosts", records=[ORIGINAL, {"id": 8, "name": "node1"}, {"id": 1, "name": "node2"}]),
+        {"node_duplicate": ["node1"]},
+        "degraded",
+        ("node1", "degraded", "registered twice in OpenNebula"),
+        ["node1.example.org (ID 7) and node1 (ID 8)", "onehost delete 8."],
+    ),
     "a node is not registered": Case(
         host_pool(NODES[0]), {"node_missing": ["node2"]}, "degraded", ("node2", "down", "not registered in OpenNebula")
     ),
@@ -134,3 +143,13 @@ def test_hosts_probe_fails_without_credentials_or_oned(auth: str, tmp_path: Path
     oned = {"address": LOOPBACK, "port": 1}
     assert "does not exist" in run_probe(node.probe_hosts, **oned, auth_file=str(tmp_path / "no"))["failure"]
     assert "connection refused" in run_probe(node.probe_hosts, **oned, auth_file=auth)["failure"]
+
+
+def test_hosts_probe_resolves_only_names_outside_the_inventory(auth: str) -> None:
+    with Pools(nodes=[Node(0, "192.0.2.1", hostname="node1"), Node(1, "192.0.2.2")]) as oned:
+        oned.sessions = {Path(auth).read_text().strip()}
+        result = run_probe(node.probe_hosts, address=LOOPBACK, port=oned.port, auth_file=auth, names=["192.0.2.2"])
+    assert [(one["hostname"], list(one["addresses"])) for one in result["records"]] == [
+        ("node1", ["192.0.2.1"]),
+        ("", []),
+    ]
