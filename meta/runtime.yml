@@ -18,6 +18,7 @@ action_groups:
     - zone_member
     - zone_name
     - zone_password
+    - zone_relist
     - zone_server
 
 # The import paths of earlier releases: see plugins/module_utils/_compat.

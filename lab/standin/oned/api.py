@@ -711,5 +711,10 @@ def system_version(_: Request) -> Scalar:
     return VERSION
 
 
+def system_sql(request: Request) -> Scalar:
+    request.node.write(request.text(0))
+    return 0
+
+
 def system_config(request: Request) -> Scalar:
     return request.node.configuration()

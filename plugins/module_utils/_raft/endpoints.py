@@ -5,14 +5,21 @@
 
 If too few servers remain at their registered addresses, no leader can be elected, and only a leader accepts changes to
 the zone. Each database is therefore updated directly while oned is stopped everywhere.
+
+A server that the zone lists by host name has not moved. Its entry gets the address through Raft, while all servers run.
 """
 
 from __future__ import annotations
 
-from typing import List, Mapping, Sequence
+import ipaddress
+import re
+from typing import Dict, List, Mapping, Sequence
 from xml.etree import ElementTree
 
 from .._api.model import ZoneServer, endpoint_key
+
+# These characters need no escaping in SQL or XML.
+PLAIN_ENDPOINT = re.compile(r"https?://[\w.:/\[\]-]+", re.ASCII)
 
 
 def find_moved_servers(servers: Sequence[ZoneServer], endpoints: Mapping[str, str]) -> List[str]:
@@ -26,6 +33,36 @@ def find_moved_servers(servers: Sequence[ZoneServer], endpoints: Mapping[str, st
         if endpoint_key(endpoints.get(server.name, server.endpoint)) != endpoint_key(server.endpoint)
     ]
     return found if 2 * (len(servers) - len(found)) <= len(servers) else []
+
+
+def find_named_servers(servers: Sequence[ZoneServer], endpoints: Mapping[str, str]) -> Dict[str, str]:
+    """Return the new endpoints, by server name, of the entries that only have a host name in place of the address."""
+    found = {}
+    for server in servers:
+        wanted = endpoints.get(server.name, server.endpoint)
+        old, new = endpoint_key(server.endpoint), endpoint_key(wanted)
+        plain = PLAIN_ENDPOINT.fullmatch(server.endpoint) and PLAIN_ENDPOINT.fullmatch(wanted)
+        if plain and old != new and (old[0], new[1], *old[2:]) == new and not _is_address(old[1]):
+            found[server.name] = wanted
+    return found
+
+
+def _is_address(host: str) -> bool:
+    try:
+        ipaddress.ip_address(host)
+    except ValueError:
+        return False
+    return True
+
+
+def relist_statement(zone_id: int, servers: Sequence[ZoneServer], endpoints: Mapping[str, str]) -> str:
+    """Return the SQL that replaces host names by addresses. It edits in place, so no concurrent change is lost."""
+    named = find_named_servers(servers, endpoints)
+    body = "body"
+    for server in servers:
+        if server.name in named:
+            body = f"REPLACE({body}, '{server.endpoint}', '{named[server.name]}')"
+    return f"UPDATE zone_pool SET body = {body} WHERE oid = {zone_id:d}"  # noqa: S608 - see PLAIN_ENDPOINT
 
 
 def with_endpoints(zone: str, endpoints: Mapping[str, str]) -> str:

@@ -20,7 +20,7 @@ from dataclasses import replace as replace_fields
 from typing import Any, Mapping, Optional, Sequence
 
 from ansible_collections.nebula.ha.plugins.module_utils._api.model import ZoneServer, endpoint_key
-from ansible_collections.nebula.ha.plugins.module_utils._raft.endpoints import find_moved_servers
+from ansible_collections.nebula.ha.plugins.module_utils._raft.endpoints import find_moved_servers, find_named_servers
 from ansible_collections.nebula.ha.plugins.module_utils._raft.member import RUNS, SOLO, Member
 
 # The ways in which a server receives a copy of the zone's database.
@@ -53,6 +53,8 @@ class Plan:
 
     The rest of the plan assumes that these have been updated.
     """
+    relist: dict[str, str] = field(default_factory=dict)
+    """The new endpoints of running servers that the zone lists by host name. The rest of the plan assumes them too."""
     stop: list[str] = field(default_factory=list)
     ids: dict[str, int] = field(default_factory=dict)
     """The SERVER_ID to restore, by front-end, where oned.conf was edited while oned runs with the right ID."""
@@ -104,6 +106,8 @@ def find_needs(
     - `missing`: servers that are unreachable.
     """
     endpoints = {member.name: member.endpoint for member in found}
+    named = _find_named_servers(found, endpoints)
+    found = [_apply_new_endpoints(member, named) for member in found]
     moved = [member.name for member in found if find_moved_servers(member.servers, endpoints)]
     found = [_apply_new_endpoints(member, endpoints) if member.name in moved else member for member in found]
     members = [member for member in found if member.name not in forget]
@@ -112,7 +116,9 @@ def find_needs(
         plan = _bootstrap(members, authority, replace)
     else:
         plan = _ZonePlanner(found, members, authority, replace, forget, missing).plan
-    plan.move = moved
+    plan.move, plan.relist = moved, named
+    if named:
+        plan.why.insert(0, f"The zone lists {', '.join(named)} by host name: the entries will get the addresses.")
     if moved:
         names = ", ".join(moved)
         plan.why.insert(0, f"The servers' addresses have changed and will be updated in the databases of {names}.")
@@ -122,6 +128,16 @@ def find_needs(
         _plan_credentials(members, plan)
     plan.restart_first = authority is not None and _can_restart_first(plan, len(authority.servers))
     return plan
+
+
+def _find_named_servers(found: Sequence[Member], endpoints: Mapping[str, str]) -> dict[str, str]:
+    """Return the endpoints to change through Raft. Without a running quorum, the servers count as moved instead."""
+    named: dict[str, str] = {}
+    for member in found:
+        running = sum(other.alive and other.born == member.born for other in found)
+        if 2 * running > len(member.servers):
+            named.update(find_named_servers(member.servers, endpoints))
+    return named
 
 
 def _apply_new_endpoints(member: Member, endpoints: Mapping[str, str]) -> Member:

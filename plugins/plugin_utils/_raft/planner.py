@@ -26,6 +26,7 @@ from .steps import (
     Open,
     Refresh,
     Rejoin,
+    Relist,
     Repair,
     Restart,
     Start,
@@ -85,6 +86,8 @@ class _StepPlanner:
         if self.plan.move:
             endpoints = {member.name: member.endpoint for member in self.found.values()}
             yield Move(**self._common_fields(*self.found), endpoints=endpoints, databases=self.plan.move)
+        elif self.plan.relist:
+            yield Relist(**self._common_fields(self.plan.seed), endpoints=self.plan.relist)
 
     def elect_leader(self, zone_name: str, zone_endpoint: str) -> Iterator[Step]:
         """Stage 2: start every server that can run, and wait for a leader."""
@@ -157,6 +160,7 @@ class _StepPlanner:
             servers=[{"name": name, "endpoint": self.found[name].endpoint} for name in plan.together],
             followers=[name for name in plan.together if name != plan.seed],
             dump=plan.keep,
+            in_use=self.found[plan.seed].used and self.found[plan.seed].solo,
         )
 
     def _forget(self, entry: Mapping[str, Any]) -> Forget:

@@ -44,6 +44,16 @@ class Move(Step):
 
 
 @dataclass(frozen=True)
+class Relist(Step):
+    """Replace host names by addresses in the server list of a running zone."""
+
+    endpoints: dict[str, str]
+
+    def describe(self) -> dict[str, str]:
+        return dict.fromkeys(self.hosts, "The zone would list its servers by address. No server stops for that.")
+
+
+@dataclass(frozen=True)
 class Bootstrap(Step):
     """Create a new zone on `seed`."""
 
@@ -52,6 +62,7 @@ class Bootstrap(Step):
     servers: list[dict[str, str]]  # name and endpoint of the servers that start together
     followers: list[str]  # servers that receive a database copy
     dump: list[str]  # followers whose old database is dumped first
+    in_use: bool  # the seed serves a cloud, whose operations are awaited
 
     def describe(self) -> dict[str, str]:
         return {server["name"]: f"{server['name']} would become a server of the new zone." for server in self.servers}

@@ -11,4 +11,4 @@
 - name: Remove leaving front-ends from the zone
   ansible.builtin.import_tasks: zone.yml
   vars:
-    __frontend_only: [move, forget]
+    __frontend_only: [move, relist, forget]

@@ -14,7 +14,6 @@ __frontend_settings:
     PASSWD: "{{ frontend_db_password }}"
     DB_NAME: "{{ frontend_db_name }}"
     CONNECTIONS: "{{ frontend_db_connections }}"
-    COMPARE_BINARY: "no"
     TIMEOUT: ~
   RAFT:
     LIMIT_PURGE: "{{ frontend_limit_purge }}"

@@ -9,6 +9,10 @@
     state: stopped
   when: inventory_hostname in step.stop
 
+- name: Let a single front-end finish its operations
+  ansible.builtin.import_tasks: parts/idle.yml
+  when: step.in_use and inventory_hostname == step.seed
+
 - name: Create the zone on the first front-end
   when: step.solo and inventory_hostname == step.seed
   block:
