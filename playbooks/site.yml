@@ -10,6 +10,18 @@
 - name: Check the inventory and the hosts
   import_playbook: nebula.ha.preflight
 
+# Preflight puts front-ends with a foreign zone into this group. Without an adoption, its plays have no hosts.
+- name: Begin the adoption
+  hosts: ~^nebula_adopting$
+  become: true
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Show the plan and save the database
+      ansible.builtin.import_role: {name: nebula.ha.adoption, rolespec_validate: false}
+      vars:
+        adoption_stage: save
+
 - name: Install base packages and chrony
   hosts: ~^(frontends|one_web_hosts|sunstones|balancers|caches|nodes|ceph_hosts)$
   become: true
@@ -32,7 +44,7 @@
       ansible.builtin.import_role: {name: nebula.ha.host_network, rolespec_validate: false}
 
 - name: Configure the firewalls
-  hosts: ~^(frontends|one_web_hosts|sunstones|balancers|caches|nodes|ceph_hosts)$
+  hosts: ~^(frontends|one_web_hosts|sunstones|balancers|caches|nodes|ceph_hosts)$,!~^nebula_adopting$
   become: true
   gather_facts: false
   tasks:
@@ -98,6 +110,17 @@
     - name: Rotate OpenNebula's logs
       ansible.builtin.import_role: {name: nebula.ha.logs, rolespec_validate: false}
 
+- name: Prepare the adopted front-ends
+  hosts: ~^nebula_adopting$
+  become: true
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Add the new passwords and hold the virtual IP
+      ansible.builtin.import_role: {name: nebula.ha.adoption, rolespec_validate: false}
+      vars:
+        adoption_stage: prepare
+
 - name: Set up the loopback proxies
   hosts: ~^(one_web_hosts|sunstones)$,frontends
   become: true
@@ -143,6 +166,18 @@
   tasks:
     - name: Configure the leader's services
       ansible.builtin.import_role: {name: nebula.ha.leader_services, rolespec_validate: false}
+
+# As early as possible, because the old address no longer leads to OneGate and OneFlow.
+- name: Take over the virtual IP
+  hosts: ~^nebula_handover$
+  become: true
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Move the virtual IP from the Raft hooks to keepalived
+      ansible.builtin.import_role: {name: nebula.ha.adoption, rolespec_validate: false}
+      vars:
+        adoption_stage: handover
 
 - name: Protect the declared bridges from OpenNebula
   hosts: frontends:nodes
@@ -259,6 +294,17 @@
   tasks:
     - name: Configure HAProxy and keepalived
       ansible.builtin.import_role: {name: nebula.ha.balancer, rolespec_validate: false}
+
+- name: Finish the adoption
+  hosts: ~^nebula_adopting$
+  become: true
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Apply the firewall and revoke the old passwords
+      ansible.builtin.import_role: {name: nebula.ha.adoption, rolespec_validate: false}
+      vars:
+        adoption_stage: finish
 
 # After the load balancers, so that the cloud is reachable while images are downloaded.
 - name: Create the declared resources

@@ -111,6 +111,9 @@ ansible_facts:
     onecfg_due:
       description: Whether an update of OpenNebula was interrupted before C(onecfg upgrade) had run.
       type: bool
+    adopting:
+      description: Whether the host has a zone that this collection did not create, or an unfinished adoption.
+      type: bool
     own_units:
       description: The systemd services of this collection that are installed, such as V(nebula-backup.service).
       type: list
@@ -215,6 +218,7 @@ import time
 from typing import Any, Dict, List, Optional
 
 from ansible.module_utils.basic import AnsibleModule
+from ansible_collections.nebula.ha.plugins.module_utils._adoption.original import MARKER as ADOPTION_MARKER
 from ansible_collections.nebula.ha.plugins.module_utils._api.model import DocumentError, parse_zone
 from ansible_collections.nebula.ha.plugins.module_utils._database.mariadb import NO_TLS
 from ansible_collections.nebula.ha.plugins.module_utils._network.packet_filter import foreign_filters
@@ -239,8 +243,6 @@ DATABASE_MARK = "etc/mysql/mariadb.conf.d/90-opennebula.cnf"
 NEBULA_MARK = "etc/systemd/system/opennebula.service.d/nebula-ha.conf"
 # The firewall role creates this directory on every host of a cloud.
 CLOUD_MARK = "etc/nebula-ha"
-# A link that exists from the start of an adoption until its end.
-ADOPTION_MARK = "var/lib/nebula-ha-adoption"
 # Directories that a fresh MariaDB installation can have.
 OWN_DATABASES = ("mysql", "performance_schema", "sys", "information_schema", "test", "lost+found")
 # Any of these packages identifies the installed version.
@@ -484,6 +486,8 @@ def main() -> None:
     block = get_section(conf, "DB")
     oneadmin = read_oneadmin_password(root)
     ours = os.path.exists(os.path.join(root, NEBULA_MARK))
+    sqlite = os.path.exists(os.path.join(root, "var/lib/one/one.db"))
+    adopting = os.path.lexists(os.path.join(root, ADOPTION_MARKER))
     found = links(module)
     interface = next((link["ifname"] for link in found or [] if params["address"] in addresses(link)), "")
     virtual_ip = params["floating_address"]
@@ -508,13 +512,13 @@ def main() -> None:
             "packages": own,
             "held": own_packages(row[1] for row in rows if len(row) == 3 and row[0][0] == "h"),
             "ours": ours,
-            "sqlite": os.path.exists(os.path.join(root, "var/lib/one/one.db")),
+            "sqlite": sqlite,
             "oneadmin_password_fits": compare_passwords(params["oneadmin_password"], oneadmin),
             "db_password_fits": compare_passwords(params["db_password"], block.get("PASSWD")),
             "oneadmin_password_weak": is_weak(oneadmin),
             "db_password_weak": is_weak(block.get("PASSWD")),
             "populated": "DB_NAME" in block and database_facts(root, block["DB_NAME"])["populated"],
-            "adopting": os.path.lexists(os.path.join(root, ADOPTION_MARK)),
+            "adopting": adopting,
             "hook_address": find_hook_address(conf),
             "local_files": not is_mounted(DATASTORES, read("/proc/self/mountinfo")) and has_datastore_files(root),
             "database": {key: value for key, value in block.items() if key != "PASSWD"},
@@ -536,6 +540,7 @@ def main() -> None:
             "packages_outdated": [] if wanted is None or wanted.is_series else outdated(own, wanted),
             "packages_half_installed": half_installed(rows, root),
             "onecfg_due": os.path.exists(os.path.join(root, ONECFG_MARKER)),
+            "adopting": adopting or (bool(block) and not ours and (database["populated"] or sqlite)),
             "own_units": own_units(root),
             "own_name": own_name(root),
             "own_timezone": own_timezone(root),

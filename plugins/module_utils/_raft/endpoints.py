@@ -62,7 +62,7 @@ def relist_statement(zone_id: int, servers: Sequence[ZoneServer], endpoints: Map
     for server in servers:
         if server.name in named:
             body = f"REPLACE({body}, '{server.endpoint}', '{named[server.name]}')"
-    return f"UPDATE zone_pool SET body = {body} WHERE oid = {zone_id:d}"  # noqa: S608 - see PLAIN_ENDPOINT
+    return f"UPDATE zone_pool SET body = {body} WHERE oid = {zone_id:d}"
 
 
 def with_endpoints(zone: str, endpoints: Mapping[str, str]) -> str:

@@ -60,5 +60,5 @@
     file: first_start.yml
     apply:
       tags: [configure, service]
-  when: __balancer_is_new
+  when: __balancer_is_new and not __balancer_defers_start
   tags: [configure, service]

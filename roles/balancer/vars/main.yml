@@ -11,7 +11,10 @@ __balancer_units: >-
   if balancer_virtual_ip else {}) }}
 # Whether this run installs keepalived here. Until its peer knows it, a new instance gets no advertisements and would take the virtual IP.
 __balancer_is_new: >-
-  {{ balancer_virtual_ip | length > 0 and 'keepalived' not in ansible_facts['packages'] | default(['keepalived']) }}
+  {{ __balancer_defers_start
+  or (balancer_virtual_ip | length > 0 and 'keepalived' not in ansible_facts['packages'] | default(['keepalived'])) }}
+# Set by the role adoption, which starts keepalived once the virtual IP is free.
+__balancer_defers_start: false
 __balancer_turns: "{{ '__balancer_service' | nebula.ha.turns(balancer_hosts) }}"
 
 __balancer_haproxy_files:

@@ -10,6 +10,7 @@ __database_restart: >-
   {{ __database_available and 'configure' not in ansible_skip_tags
   and [__database_row.bind_address, __database_row.isolation, __database_row.max_connections]
   != [database_bind_address, database_isolation | upper, database_max_connections | string] }}
+# During an adoption, the user also has the password of the running oned, until the role adoption revokes it.
 __database_needs_grants: >-
-  {{ __database_available and [__database_row.has_database, __database_row.has_user, __database_row.has_rights,
-  __database_row.has_anonymous] != [1, 1, 1, 0] }}
+  {{ __database_available and ([__database_row.has_database, __database_row.has_rights] != [1, 1]
+  or ([__database_row.has_user, __database_row.has_anonymous] != [1, 0] and 'nebula_adopting' not in group_names)) }}

@@ -6,6 +6,15 @@
       host: "{{ frontend_address }}"
       port: "{{ frontend_port }}"
   block:
+    # The role adoption has shown its own plan.
+    - name: End a check run that cannot read an adopted database yet
+      ansible.builtin.meta: end_role
+      when:
+        - ansible_check_mode
+        - >-
+          groups['nebula_adopting'] | default([]) | map('extract', hostvars, ['ansible_facts', 'packages'])
+          | reject('contains', 'python3-pymysql') | list | length > 0
+
     - name: Read all front-ends and compute the plan
       ansible.builtin.import_tasks: plan.yml
 

@@ -69,6 +69,14 @@
   run_once: true
   when: __preflight_machines.advice | length > 0
 
+- name: Select the front-ends to adopt
+  ansible.builtin.add_host:
+    name: "{{ item }}"
+    groups: nebula_adopting
+  loop: "{{ groups['frontends'] | select('in', ansible_play_hosts) }}"
+  changed_when: false # changes only the inventory in memory
+  when: hostvars[item].ansible_facts.adopting | default(false)
+
 - name: Record the outdated OpenNebula packages
   ansible.builtin.set_fact:  # noqa: var-naming[no-role-prefix] - a fact that other roles read
     packages_outdated: "{{ __preflight_machines.outdated[item] }}"

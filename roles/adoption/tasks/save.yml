@@ -1,0 +1,24 @@
+---
+- name: Require a complete run
+  ansible.builtin.fail:
+    msg: >-
+      The adoption of {{ ansible_play_hosts | join(', ') }} needs all steps on all front-ends and load balancers: run nebula.ha.site
+      without --limit, --tags and --skip-tags.
+  when: >-
+    __adoption_excluded | length > 0 or 'all' not in ansible_run_tags
+    or ansible_skip_tags | intersect(['install', 'configure', 'service']) | length > 0
+  run_once: true
+
+- name: Save the database and the configuration
+  nebula.ha.adoption:
+    state: saved
+  register: __adoption_saved
+
+- name: Show the plan of the adoption
+  ansible.builtin.debug:
+    msg: >-
+      {{ ['Adoption of ' ~ ansible_play_hosts | join(', ') ~ '. VMs keep running.',
+      'The database and the configuration are saved first, in ' ~ adoption_directory ~ '/adoption-TIME on each of these hosts.']
+      + ansible_play_hosts | map('extract', hostvars, ['__adoption_saved', 'plan']) | flatten | unique
+      + (["oneadmin's password is replaced with the vault's."] if __adoption_rotates_oneadmin else []) }}
+  run_once: true
