@@ -20,7 +20,7 @@ from .log import Log
 from .raft import RECORDED, Quirks
 from .release import RELEASE
 from .server import Server
-from .store import RecordError, Store, StoreError
+from .store import RecordError, Store, StoreError, open_store
 from .web import Web
 
 FAILED = 255
@@ -137,7 +137,7 @@ def serve(configuration: conf.Conf, paths: Paths, log: Log) -> None:
         signal.signal(number, lambda *_: stop.set())
     read_auth(paths.auth)
     one_key = write_new(paths.credentials / "one_key", secrets.token_hex(32))
-    store = Store(configuration)
+    store = open_store(configuration, paths.var / "one.db")
     bootstrap_database(store, paths, configuration)
     warmup = int(os.environ.get("STANDIN_WARMUP_MS") or WARMUP_MS) / 1000
     monitor_interval = int(os.environ.get("STANDIN_MONITOR_MS") or MONITOR_MS) / 1000

@@ -1,15 +1,18 @@
-"""MariaDB: the state tables, the log and the vote."""
+"""MariaDB or SQLite: the state tables, the log and the vote."""
 
 from __future__ import annotations
 
 import base64
 import os
 import queue
+import re
+import sqlite3
 import threading
 import time
 import zlib
 from collections.abc import Iterator
 from contextlib import contextmanager
+from pathlib import Path
 from typing import Any
 
 import pymysql
@@ -74,8 +77,6 @@ class Store:
 
     def __init__(self, conf: Conf) -> None:
         db = conf.vector("DB")
-        if db.get("BACKEND", "sqlite").lower() != "mysql":
-            raise StoreError('oned.conf: the stand-in knows DB = [ BACKEND = "mysql", ... ] only')
         port, server = int(db.get("PORT", "0")), db.get("SERVER", "localhost")
         where: dict[str, Any] = {"host": server, "port": port or 3306}
         if server == "localhost" and not port:
@@ -155,6 +156,50 @@ class Store:
     def body(self, table: str, oid: int) -> str | None:
         found = self.bodies(table, f"oid = {oid}")
         return found[0] if found else None
+
+
+class SqliteStore(Store):
+    """The packaged default, for a solo server: one connection to one.db."""
+
+    # The escapes of quote(), which SQLite does not know.
+    ESCAPES = {"'": "''", "n": "\n", "r": "\r", "Z": "\x1a"}
+
+    def __init__(self, path: Path) -> None:
+        self._connection = sqlite3.connect(path, timeout=2.5, check_same_thread=False)
+        self._lock = threading.Lock()
+
+    def _run(self, *statements: str) -> list[tuple[Any, ...]]:
+        rows = []
+        try:
+            with self._lock, self._connection:
+                for sql in statements:
+                    plain = re.sub(r"\\(.)", lambda escape: self.ESCAPES.get(escape[1], escape[1]), sql)
+                    rows = self._connection.execute(plain).fetchall()
+        except sqlite3.IntegrityError as error:
+            raise RecordError(str(error)) from error
+        except sqlite3.Error as error:
+            raise StoreError(f"the database failed: {error}") from error
+        return rows
+
+    def rows(self, sql: str) -> list[tuple[Any, ...]]:
+        return self._run(sql)
+
+    def execute(self, *statements: str) -> None:
+        self._run(*statements)
+
+    def create_tables(self) -> bool:
+        self._run(*(f"CREATE TABLE IF NOT EXISTS {name} ({columns})" for name, columns in TABLES.items()))
+        return not self.rows("SELECT oid FROM local_db_versioning")
+
+
+def open_store(conf: Conf, sqlite_path: Path) -> Store:
+    """Return the back end that oned.conf names."""
+    backend = conf.vector("DB").get("BACKEND", "sqlite")
+    if backend == "mysql":
+        return Store(conf)
+    if backend == "sqlite" and conf.number("FEDERATION", "SERVER_ID", -1) == -1:
+        return SqliteStore(sqlite_path)
+    raise StoreError('oned.conf: DB needs BACKEND = "mysql", or "sqlite" with SERVER_ID = -1')
 
 
 class LogDisk:
