@@ -13,9 +13,23 @@
 - name: Install OpenNebula
   ansible.builtin.import_tasks: "{{ 'predict' if ansible_check_mode else 'install' }}.yml"
 
+- name: Take over the existing front-end's database and files
+  ansible.builtin.include_tasks:
+    file: origin.yml
+    apply:
+      tags: [always]
+  when: "'one_adopt' | nebula.ha.setting"
+  tags: "{{ 'configure service' | nebula.ha.step_tags }}"
+
 - name: Configure oned
   ansible.builtin.import_tasks: configure.yml
   tags: [configure]
+
+# The zone plan reads MariaDB, and would predict a new zone.
+- name: End the role in check mode if the zone is still in SQLite
+  ansible.builtin.meta: end_role
+  when: ansible_check_mode and __frontend_origin.on_sqlite | default(false)
+  tags: [service]
 
 - name: Join all front-ends into one zone
   ansible.builtin.import_tasks: zone.yml
