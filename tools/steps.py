@@ -99,7 +99,7 @@ FORMATS = sorted(read_formats())
 
 # The scenarios of make test-all that start from a snapshot, by the scenario that saves it.
 SHARED = {
-    "hyperconverged-install": ("hyperconverged-checks", "ceph-operations"),
+    "hyperconverged-install": ("hyperconverged-checks", "ceph-operations", "import-vm"),
     "default": (
         "separate-hosts",
         "drift",
@@ -111,7 +111,7 @@ SHARED = {
     ),
 }
 # Those of them that have tests with the marker `soak`.
-WITH_SOAK_TESTS = [name for names in SHARED.values() for name in names if name != "quorum-loss"]
+WITH_SOAK_TESTS = [name for names in SHARED.values() for name in names if name not in ("quorum-loss", "import-vm")]
 
 TEST = [*WITHOUT_HOSTS, *QUICK_SCENARIOS]
 TEST_ALL = [
@@ -127,6 +127,9 @@ TEST_ALL = [
         for step in (scenario(install), *(scenario(name, needs=install) for name in names))
     ),
     scenario("interrupted-deploy"),
+    scenario("first-install"),
+    scenario("adopt-one-deploy"),
+    scenario("adopt-sqlite"),
     OWN_KERNEL,
     scenario("takeover", f"NEBULA_FORMAT={FORMATS[-1]}"),
 ]

@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from lab.hosts import access, disks, image, installer, kernel, layers, network, qemu, state
+from lab.hosts import access, disks, image, installer, kernel, layers, network, preinstalled, qemu, state
 from lab.hosts.cgroups import Groups, groups, nspawn
 from lab.hosts.plan import BRIDGE, NFS, NODE, STATE, STORAGE, SUITES, Host, Lab, LabError
 from lab.hosts.run import locked, run
@@ -129,6 +129,8 @@ def build_hosts(lab: Lab, missing: list[Host]) -> None:
         host.folder.mkdir(parents=True, exist_ok=True)
         apt = apts[host.debian]
         stack = installer.stack(host.groups, apt, mirrors) if host.own_kernel else (image.base(apt),)
+        if preinstalled.GROUP in host.groups:
+            stack = preinstalled.stack(apt, mirrors, lab.source)
         for group in host.groups & STORAGE:
             stack = image.storage(apt, mirrors, group)
             host.disk.mkdir(exist_ok=True)

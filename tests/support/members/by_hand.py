@@ -83,7 +83,7 @@ def secrets(inventory: Path) -> dict[str, str]:
 
 def install(frontend: Frontend, passwords: dict[str, str]) -> None:
     """Install the packages, create a MariaDB user, configure oned for it, and enable OneFlow and OneGate."""
-    root, secret = frontend.host.root, passwords["one_db_password"]
+    root = frontend.host.root
     (root / "etc/apt/sources.list.d/by-hand.list").write_text(SOURCE)
     (root / "etc/apt/preferences.d/by-hand").write_text(PIN)
     frontend.run(
@@ -93,13 +93,18 @@ def install(frontend: Frontend, passwords: dict[str, str]) -> None:
         "systemctl stop opennebula",
         "systemctl enable opennebula opennebula-flow opennebula-gate",
     )
+    use_mariadb(frontend, passwords["one_db_password"])
+    (root / "var/lib/one/.one/one_auth").write_text(f"{credentials(passwords)}\n")
+
+
+def use_mariadb(frontend: Frontend, secret: str) -> None:
+    """Create the database and its user, and configure oned for them."""
     frontend.sql(
         "CREATE DATABASE opennebula; SET GLOBAL TRANSACTION ISOLATION LEVEL READ COMMITTED; "
         f"GRANT ALL ON opennebula.* TO oneadmin@localhost IDENTIFIED BY '{secret}'"
     )
     values = 'BACKEND = "mysql", SERVER = "localhost", PORT = 0, USER = "oneadmin", DB_NAME = "opennebula"'
     frontend.edit(r"^DB *= *\[.*?\]", f'DB = [ {values}, PASSWD = "{secret}", CONNECTIONS = 25 ]')
-    (root / "var/lib/one/.one/one_auth").write_text(f"{credentials(passwords)}\n")
 
 
 def credentials(passwords: dict[str, str]) -> str:
@@ -111,12 +116,19 @@ def make_zone(frontends: Sequence[Frontend], passwords: dict[str, str]) -> float
     """Build a zone server by server. Return the seconds from the first start until the last server follows."""
     with ThreadPoolExecutor() as pool:
         list(pool.map(lambda frontend: install(frontend, passwords), frontends))
-    session, started = credentials(passwords), time.monotonic()
+    started = time.monotonic()
+    join_servers(frontends, credentials(passwords))
+    return time.monotonic() - started
+
+
+def join_servers(frontends: Sequence[Frontend], session: str, by_name: bool = False) -> None:
+    """Start the first front-end and join the others. The zone lists their addresses, or their host names."""
     first = frontends[0]
     first.run("systemctl start opennebula")
     first.becomes(SOLO, session)
     for number, frontend in enumerate(frontends):
-        first.run(f"sudo -u oneadmin onezone server-add 0 --name {frontend.name} --rpc {frontend.endpoint}")
+        endpoint = f"http://{frontend.name}:2633/RPC2" if by_name else frontend.endpoint
+        first.run(f"sudo -u oneadmin onezone server-add 0 --name {frontend.name} --rpc {endpoint}")
         if frontend is first:
             first.restart_as(0)
             first.becomes(LEADER, session)
@@ -129,7 +141,6 @@ def make_zone(frontends: Sequence[Frontend], passwords: dict[str, str]) -> float
         frontend.run("mariadb opennebula < /root/by-hand.sql")
         frontend.restart_as(number)
         frontend.becomes(FOLLOWER, session)
-    return time.monotonic() - started
 
 
 def make_alone(frontend: Frontend, passwords: dict[str, str], document: str) -> None:

@@ -1,0 +1,106 @@
+"""Build the system disk of a Debian guest with its own bootloader, as another hypervisor would have run it.
+
+The guest takes its network settings from a data disk, keeps its records there, and serves that disk over HTTP.
+"""
+
+from __future__ import annotations
+
+import os
+import struct
+from pathlib import Path
+
+from lab.guest.image import HERE, cached
+from lab.hosts.image import machine_apt
+from lab.hosts.run import run
+
+SUITE = "trixie"
+PACKAGES = "busybox grub-pc-bin initramfs-tools linux-image-amd64 systemd systemd-sysv udev zstd"
+# An initramfs with all drivers would take long to unpack under emulation.
+MODULES = "ahci ata_piix ext4 mptspi sd_mod sym53c8xx virtio_blk virtio_pci virtio_scsi vmw_pvscsi"
+UNUSED = ("drivers/gpu", "drivers/infiniband", "drivers/media", "drivers/net/wireless", "drivers/usb", "sound")
+EXCLUDED = (*(f"/usr/share/{name}" for name in ("doc", "locale", "man")), *(f"*/kernel/{name}" for name in UNUSED))
+MIB, SYSTEM_MIB, DATA_MIB = 2**20, 512, 32
+CMDLINE = "root=LABEL=system rw console=ttyS0 quiet no_timer_check"
+FILES = {
+    "boot/grub/grub.cfg": f"linux /vmlinuz {CMDLINE}\ninitrd /initrd.img\nboot\n",
+    "etc/fstab": "LABEL=data /srv ext4 defaults,x-systemd.device-timeout=0 0 0\n",
+    "etc/hostname": "imported\n",
+    "etc/systemd/system/guest.service": "[Unit]\nRequiresMountsFor=/srv\n[Service]\nExecStart=/usr/local/bin/serve\n",
+}
+
+
+def built() -> Path:
+    """Return the cached directory with system.vmdk and system.qcow2, building it if necessary."""
+    return cached("debian", ("debian.py", "debian-serve"), build)
+
+
+def build(scratch: Path, directory: Path) -> None:
+    apt, root, disk = machine_apt(SUITE), scratch / "root", scratch / "system.raw"
+    (scratch / "sources.list").write_text("".join(f"{line}\n" for line in apt.sources))
+    scratch.chmod(0o755)  # apt downloads as an unprivileged user
+    settings = '"$1"/etc/initramfs-tools/conf.d'
+    options = [
+        *(f"--aptopt={line}" for line in apt.options),
+        *(f"--dpkgopt=path-exclude={path}/*" for path in EXCLUDED),
+        f"--setup-hook=mkdir -p {settings} && echo MODULES=list > {settings}/lab",
+        f"--setup-hook=printf '%s\\n' {MODULES} > {settings}/../modules",
+        f"--include={PACKAGES}",
+    ]
+    command = ["mmdebstrap", "--mode=root", "--variant=essential", *options, SUITE, root, scratch / "sources.list"]
+    run(command, env={**os.environ, "DEBIAN_FRONTEND": "noninteractive", "LC_ALL": "C"})
+    for name, text in FILES.items():
+        (root / name).parent.mkdir(exist_ok=True)
+        (root / name).write_text(text)
+    (root / "usr/local/bin/serve").write_text((HERE / "debian-serve").read_text())
+    (root / "usr/local/bin/serve").chmod(0o755)
+    run(["systemctl", f"--root={root}", "add-wants", "multi-user.target", "guest.service"])
+    modules = ("biosdisk", "part_msdos", "ext2", "linux", "normal")
+    image = ("grub-mkimage", "--format=i386-pc", "--prefix=(,msdos1)/boot/grub", "--output=/boot/grub/core.img")
+    run(["chroot", root, *image, *modules])
+    disk.write_bytes(render_boot_sectors(root))
+    run(
+        [
+            "mke2fs",
+            "-qF",
+            "-t",
+            "ext4",
+            "-E",
+            f"offset={MIB},nodiscard",
+            "-L",
+            "system",
+            "-d",
+            root,
+            disk,
+            f"{SYSTEM_MIB}M",
+        ]
+    )
+    for name in ("system.vmdk", "system.qcow2"):
+        convert(disk, directory / name)
+
+
+def render_boot_sectors(root: Path) -> bytes:
+    """Return an MBR with one partition, followed by GRUB's core. grub-install would need a mounted block device."""
+    code = (root / "usr/lib/grub/i386-pc/boot.img").read_bytes()[:440]
+    partition = struct.pack("<B3xB3xII", 0x80, 0x83, MIB // 512, SYSTEM_MIB * MIB // 512)
+    return (code + bytes(6) + partition).ljust(510, b"\0") + b"\x55\xaa" + (root / "boot/grub/core.img").read_bytes()
+
+
+def convert(raw: Path, target: Path) -> None:
+    """Write a raw disk in the format of the target's suffix. A VMDK is streamOptimized, as in VMware's exports."""
+    options = ["-o", "subformat=streamOptimized"] if target.suffix == ".vmdk" else []
+    run(["qemu-img", "convert", "-f", "raw", "-O", target.suffix[1:], *options, raw, target])
+
+
+def make_data_disk(disk: Path, mac: str, interface: str, payload: str) -> None:
+    """Create a raw data disk. The guest sets the address `interface` only on a NIC that has this MAC address."""
+    content = disk.with_suffix(".content")
+    (content / "cgi-bin").mkdir(parents=True)
+    (content / "network").write_text(f"{mac} {interface}\n")
+    scripts = {name: (HERE / name).read_text().replace("/dev/vda", "/srv/records") for name in ("record", "records")}
+    scripts["payload"] = "#!/bin/sh\nprintf 'Content-Type: text/plain\\r\\n\\r\\n'\ncat /srv/payload\n"
+    for name, text in scripts.items():
+        (content / "cgi-bin" / name).write_text(text)
+        (content / "cgi-bin" / name).chmod(0o755)
+    (content / "payload").write_text(payload)
+    (content / "records").touch()
+    run(["mke2fs", "-q", "-t", "ext4", "-L", "data", "-d", content, disk, f"{DATA_MIB}M"])

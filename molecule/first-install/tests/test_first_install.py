@@ -1,0 +1,79 @@
+"""The stages of a trial that starts over, in order. Each can be repeated with -k on the existing lab."""
+
+from __future__ import annotations
+
+import pytest
+
+from tests.support.backup.steps import ask, terminate
+from tests.support.guests import cloud
+from tests.support.guests.hyperconverged import ceph
+from tests.support.new_inventory import Operator
+
+UNINSTALL = ("uninstall", "--extra-vars=uninstall_confirm=yes uninstall_erase=all")
+
+
+def init(operator: Operator) -> None:
+    """Accept the proposal, except for Debian's cloud image, which the lab cannot download."""
+    declared = cloud.hyperconverged_resources(operator.lab)
+    del declared["one_networks"]
+    declared["one_templates"][cloud.TEMPLATE]["NIC"]["NETWORK"] = "lan"
+    # The hosts share the lab server's disk, which may have less free space than Ceph's monitors require by default.
+    operator.init(**declared, ceph_cluster_options={"mon_data_avail_warn": 2, "mon_data_avail_crit": 1})
+    assert operator.read_settings()["one_subnet"] == str(operator.lab.subnet)
+
+
+def deploy(operator: Operator) -> None:
+    """Run `site`, and require a healthy, empty cloud that uses all hosts and disks."""
+    cloud.provide(operator.lab)
+    operator.run("site").must_succeed()
+    operator.wait_until_healthy()
+    site = operator.connect()
+    site.wait_until_healthy()
+    assert sorted(site.hosts()) == [host.name for host in operator.lab.hosts]
+    assert ceph(site, "osd", "stat")["num_up_osds"] == len(operator.lab.hosts)
+    assert site.guests() == {}
+
+
+@pytest.fixture
+def deployed(operator: Operator) -> cloud.Site:
+    return operator.connect()
+
+
+def test_1_init_writes_an_inventory_for_blank_hosts(operator: Operator) -> None:
+    init(operator)
+
+
+def test_2_site_deploys_a_healthy_cloud(operator: Operator) -> None:
+    deploy(operator)
+
+
+def test_3_uninstall_is_refused_while_a_vm_exists(operator: Operator, deployed: cloud.Site) -> None:
+    guest = deployed.kept()
+    records = ask(guest, "records")
+    done = operator.run(*UNINSTALL)
+    assert done.returncode != 0
+    assert guest.name in "\n".join([*done.failures, *done.debug_lines])
+    assert done.changes == ()
+    assert ask(deployed.running(guest.name), "records") == records
+    terminate(deployed, guest)
+
+
+def test_4_uninstall_leaves_no_service_or_package(operator: Operator) -> None:
+    operator.run(*UNINSTALL).must_succeed()
+    for name, machine in operator.machines.items():
+        assert not machine.package("opennebula").is_installed, name
+        units = "systemctl list-units --no-legend --type=service --state=active,activating"
+        assert (
+            machine.check_output(f"{units} 'opennebula*' 'nebula-*' 'ceph-*@*' haproxy.service keepalived.service")
+            == ""
+        ), name
+
+
+def test_5_init_writes_another_inventory(operator: Operator) -> None:
+    init(operator)
+    assert not operator.read_settings().get("one_adopt")
+
+
+def test_6_site_deploys_a_healthy_cloud_again(operator: Operator) -> None:
+    deploy(operator)
+    ask(operator.connect().kept(), "record")

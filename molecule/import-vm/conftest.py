@@ -1,0 +1,1 @@
+../hyperconverged/conftest.py

@@ -1,0 +1,105 @@
+"""An operator who runs the playbooks on an inventory that `init` has written, and edits no file."""
+
+from __future__ import annotations
+
+import dataclasses
+import json
+import shlex
+import shutil
+from collections.abc import Mapping
+from pathlib import Path
+from typing import Any
+
+import pytest
+import yaml
+from testinfra.host import Host as Machine
+
+from lab import source
+from lab.hosts import access
+from lab.hosts.plan import USER, Lab
+from tests.support.drift.play import ROOT, Run, run
+from tests.support.guests.cloud import Site
+from tests.support.zone.api import wait_for
+
+# Containers give VMs only the CPU cgroup controller and cannot use a security driver.
+QEMU_CONF = {"cgroup_controllers": '[ "cpu" ]', "security_driver": '"none"'}
+
+
+def read_session(lab: Lab) -> str:
+    """Return oneadmin's current credentials, from the first host."""
+    return (lab.hosts[0].root / "var/lib/one/.one/one_auth").read_text().strip()
+
+
+def get_source(lab: Lab) -> source.Choice:
+    choice = source.stored(lab)
+    assert choice is not None, "the lab does not exist"
+    return choice
+
+
+@dataclasses.dataclass(frozen=True)
+class Operator:
+    lab: Lab
+    machines: Mapping[str, Machine]
+
+    @property
+    def inventory(self) -> Path:
+        return self.lab.folder / "inventory"
+
+    @property
+    def endpoints(self) -> dict[str, str]:
+        return {host.name: f"http://{host.address}:2633/RPC2" for host in self.lab.hosts}
+
+    def init(self, **variables: object) -> Run:
+        """Write a new inventory from the hosts' addresses, what the lab requires, and these variables."""
+        shutil.rmtree(self.inventory, ignore_errors=True)
+        given = {
+            "init_inventory": str(self.inventory),
+            "init_confirm": "yes",
+            "ansible_ssh_common_args": shlex.join(access.ssh_options(self.lab)),
+            "ansible_control_path_dir": str(self.lab.masters),
+            "one_source": get_source(self.lab).one_source,
+            "one_allow_standin": True,
+            "one_trusted_sources": [str(self.lab.gateway)],
+            "kvm_node_qemu_conf": QEMU_CONF,
+            **variables,
+        }
+        addresses = Path("".join(f"{host.address}," for host in self.lab.hosts))
+        options = (f"--user={USER}", f"--private-key={self.lab.key}", f"--extra-vars={json.dumps(given)}")
+        return self._run("init", addresses, *options).must_succeed()
+
+    def run(self, playbook: str, *options: str) -> Run:
+        return self._run(playbook, self.inventory, f"--vault-password-file={self.inventory}/.vault-password", *options)
+
+    def _run(self, playbook: str, inventory: Path, *options: str) -> Run:
+        """Run a playbook, and append its messages, changes and failures to a log in tests/output."""
+        access.close_masters(self.lab.masters)  # a shared connection to a host that has lost power would hang
+        with pytest.MonkeyPatch.context() as environment:
+            environment.delenv("ANSIBLE_VAULT_PASSWORD_FILE", raising=False)  # belongs to the lab's own inventory
+            done = run(f"nebula.ha.{playbook}", inventory, *options, env={"ANSIBLE_TIMEOUT": "60"})
+        changes = (f"changed: {change.host}: {change.task}" for change in done.changes)
+        lines = [f"== {playbook}: exit status {done.returncode}", *changes, *done.debug_lines, *done.failures]
+        (ROOT / "tests/output").mkdir(exist_ok=True)
+        with (ROOT / f"tests/output/{self.lab.name}-playbooks.log").open("a") as log:
+            print(*lines, done.stderr, sep="\n", file=log)
+        return done
+
+    def read_settings(self) -> dict[str, Any]:
+        return dict(yaml.safe_load((self.inventory / "group_vars/all/cloud.yml").read_text()))
+
+    def connect(self) -> Site:
+        """Return the deployed cloud, at the virtual IP and with the CA of the written inventory."""
+        api = f"https://{self.read_settings()['one_virtual_ip']}:2633/RPC2"
+        ca = str(self.inventory / "group_vars/all/ca.crt")
+        return Site(self.lab, api, ca, read_session(self.lab), self.endpoints, self.machines, timeout=300)
+
+    def wait_until_healthy(self, seconds: float = 120) -> list[dict[str, Any]]:
+        """Require that the playbook health reports a healthy cloud, and return its remaining warnings."""
+
+        def report() -> dict[str, Any]:
+            done = self.run("health", "--extra-vars=health_format=json")
+            assert done.debug_lines, done.failures
+            return dict(json.loads(done.debug_lines[-1]))
+
+        found = wait_for(report, lambda found: found["healthy"], seconds)
+        assert found["healthy"], found["problems"]
+        return list(found["problems"])
