@@ -14,18 +14,14 @@ from lab.hosts.image import machine_apt
 from lab.hosts.run import run
 
 SUITE = "trixie"
-PACKAGES = "busybox grub-pc-bin initramfs-tools linux-image-amd64 systemd systemd-sysv udev zstd"
-# An initramfs with all drivers would take long to unpack under emulation.
-MODULES = "ahci ata_piix ext4 mptspi sd_mod sym53c8xx virtio_blk virtio_pci virtio_scsi vmw_pvscsi"
-UNUSED = ("drivers/gpu", "drivers/infiniband", "drivers/media", "drivers/net/wireless", "drivers/usb", "sound")
-EXCLUDED = (*(f"/usr/share/{name}" for name in ("doc", "locale", "man")), *(f"*/kernel/{name}" for name in UNUSED))
+# Under emulation, the generic kernel and systemd need more than a minute of CPU time to boot.
+PACKAGES = "busybox grub-pc-bin initramfs-tools linux-image-cloud-amd64 mount sysvinit-core udev zstd"
+MODULES = "ext4 sd_mod virtio_blk virtio_net virtio_pci virtio_scsi"
 MIB, SYSTEM_MIB, DATA_MIB = 2**20, 512, 32
-CMDLINE = "root=LABEL=system rw console=ttyS0 quiet no_timer_check"
+CMDLINE = "root=LABEL=system rw console=ttyS0 quiet no_timer_check net.ifnames=0"
 FILES = {
     "boot/grub/grub.cfg": f"linux /vmlinuz {CMDLINE}\ninitrd /initrd.img\nboot\n",
-    "etc/fstab": "LABEL=data /srv ext4 defaults,x-systemd.device-timeout=0 0 0\n",
-    "etc/hostname": "imported\n",
-    "etc/systemd/system/guest.service": "[Unit]\nRequiresMountsFor=/srv\n[Service]\nExecStart=/usr/local/bin/serve\n",
+    "etc/inittab": "id:2:initdefault:\nsv:2:respawn:/usr/local/bin/serve >/dev/console 2>&1\n",
 }
 
 
@@ -41,7 +37,7 @@ def build(scratch: Path, directory: Path) -> None:
     settings = '"$1"/etc/initramfs-tools/conf.d'
     options = [
         *(f"--aptopt={line}" for line in apt.options),
-        *(f"--dpkgopt=path-exclude={path}/*" for path in EXCLUDED),
+        *(f"--dpkgopt=path-exclude=/usr/share/{name}/*" for name in ("doc", "locale", "man")),
         f"--setup-hook=mkdir -p {settings} && echo MODULES=list > {settings}/lab",
         f"--setup-hook=printf '%s\\n' {MODULES} > {settings}/../modules",
         f"--include={PACKAGES}",
@@ -53,7 +49,6 @@ def build(scratch: Path, directory: Path) -> None:
         (root / name).write_text(text)
     (root / "usr/local/bin/serve").write_text((HERE / "debian-serve").read_text())
     (root / "usr/local/bin/serve").chmod(0o755)
-    run(["systemctl", f"--root={root}", "add-wants", "multi-user.target", "guest.service"])
     modules = ("biosdisk", "part_msdos", "ext2", "linux", "normal")
     image = ("grub-mkimage", "--format=i386-pc", "--prefix=(,msdos1)/boot/grub", "--output=/boot/grub/core.img")
     run(["chroot", root, *image, *modules])

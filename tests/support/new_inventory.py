@@ -55,6 +55,7 @@ class Operator:
         given = {
             "init_inventory": str(self.inventory),
             "init_confirm": "yes",
+            "init_scan_rate": 200,
             "ansible_ssh_common_args": shlex.join(access.ssh_options(self.lab)),
             "ansible_control_path_dir": str(self.lab.masters),
             "one_source": get_source(self.lab).one_source,
