@@ -1,12 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 """Run the README's commands in order in a fresh clone, up to the first SSH connection.
 
-The clone is made from this checkout, and gets local copies of what `make run-tools` would download. The inventory's
-hosts do not exist: a test double for ssh reports each as unreachable.
+The clone is made from this checkout, and gets local copies of what `make run-tools` would download. The hosts do not
+exist: init reads simulated ones, and afterwards a test double for ssh reports each as unreachable.
 """
 
 from __future__ import annotations
 
+import json
 import os
 import re
 import shutil
@@ -15,11 +16,12 @@ from pathlib import Path
 
 import pytest
 
+from tests.support.blank_hosts import simulate
+
 ROOT = Path(__file__).resolve().parents[2]
 HOSTS = ("one1", "one2", "one3")
+SIMULATION = {"RESULTS": "results", "LOG": "calls", "PAYLOADS": "payloads"}
 PROGRAMS = {
-    # The example inventory needs no edits, so the fake editor only checks that its two files exist.
-    "editor": "test -f $1 && test -f $2",
     "ssh": 'echo "ssh: connect to host made-up port 22: No route to host" >&2; exit 255',
 }
 
@@ -33,15 +35,15 @@ def read_commands(page: str, *headings: str) -> list[str]:
 
 
 def build_script(commands: list[str], tools: str) -> str:
-    """Join the commands into a script that stops at the first failure. Preflight is expected to fail."""
+    """Join the commands into a script that stops at the first failure. site is expected to fail."""
     lines = ["set -eo pipefail"]
     for command in commands:
         if command.startswith("make "):
             lines += [tools, command]
-        elif command.endswith("nebula.ha.preflight"):
-            lines.append(f"if {command}; then echo 'Preflight passed although no host is reachable'; exit 9; fi")
+        elif command.endswith("nebula.ha.init"):
+            lines.append(f"{command} --connection simulated -e init_confirm=true")
         elif command.endswith("nebula.ha.site"):
-            lines.append(f"{command} --syntax-check")  # a real run would fail in preflight again
+            lines.append(f"if {command}; then echo 'site passed although no host is reachable'; exit 9; fi")
         else:
             lines.append(command)
     return "\n".join(lines)
@@ -56,7 +58,7 @@ def list_uncommitted() -> list[str]:
 
 @pytest.fixture
 def empty(tmp_path: Path) -> Path:
-    """Return an empty directory, next to one with test doubles for the editor and ssh."""
+    """Return an empty directory, next to one with a test double for ssh."""
     programs = tmp_path / "bin"
     programs.mkdir()
     for name, text in PROGRAMS.items():
@@ -73,6 +75,9 @@ def test_readme_commands_work_up_to_the_first_ssh_connection(empty: Path) -> Non
     # The clone has only committed files, so copy the uncommitted ones.
     changed = " ".join(f"'{name}'" for name in list_uncommitted() if (ROOT / name).exists())
     tools = f"(cd {ROOT} && tar -c .cache/collections {changed}) | tar -x; ln -s {(ROOT / '.venv').resolve()} .venv"
+    (empty.parent / "results").write_text(json.dumps(simulate()))
+    (empty.parent / "calls").touch()
+    (empty.parent / "payloads").mkdir()
     done = subprocess.run(
         ["bash", "-c", build_script(commands, tools)],
         cwd=empty,
@@ -80,6 +85,8 @@ def test_readme_commands_work_up_to_the_first_ssh_connection(empty: Path) -> Non
             "HOME": str(empty.parent),
             "PATH": f"{empty.parent / 'bin'}:{os.defpath}",
             "LANG": "C.UTF-8",
+            "ANSIBLE_CONNECTION_PLUGINS": str(ROOT / "tests/unit/roles/connection"),
+            **{f"SIMULATED_{name}": str(empty.parent / file) for name, file in SIMULATION.items()},
             # Without ANSIBLE_CORE, `make run-tools` would put the locked ansible-core back into the shared .venv.
             "ANSIBLE_CORE": os.environ.get("ANSIBLE_CORE", ""),
         },

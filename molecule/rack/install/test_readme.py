@@ -15,8 +15,8 @@ from lab.source import stored
 from tests.support.drift.play import ROOT
 from tests.support.kernel.guest import provide, resources
 
+FRONTENDS = ("one1", "one2", "one3")
 VLAN = {"VN_MAD": "802.1Q", "PHYDEV": "bond0", "VLAN_ID": 20, "AR": {"TYPE": "IP4", "IP": "198.51.100.10", "SIZE": 5}}
-EDITOR = 'editor() { for file; do cp "$EDITED/${file##*/}" "$file"; done; }'
 
 
 def readme_commands():
@@ -24,18 +24,16 @@ def readme_commands():
     return re.findall(r"^\$ (.+)", section.split("```")[1], re.MULTILINE)
 
 
-def edited_hosts(lab):
-    hosts = yaml.safe_load((ROOT / "inventories/compact/hosts.yml").read_text())
-    for name, variables in hosts["frontends"]["hosts"].items():
-        variables["ansible_host"] = str(lab.host(name).address)
-    return {**hosts, "nodes": {"children": {"frontends": {}}}}
+def adapt(command, lab, variables):
+    """Give init the lab's hosts and variables, and confirm its proposal."""
+    hosts = ",".join(str(lab.host(name).address) for name in FRONTENDS)
+    return re.sub(r"-i \S+ -u \w+(?= nebula.ha.init)", f"-i {hosts} -e @{variables} -e init_confirm=true", command)
 
 
-def edited_cloud(lab):
+def site_variables(lab):
     nas, declared = str(lab.host("nas").address), resources(lab)
     declared["one_networks"]["tagged"] = VLAN
     return {
-        **yaml.safe_load((ROOT / "inventories/compact/group_vars/all/cloud.yml").read_text()),
         **yaml.safe_load(Path(__file__).with_name("emulation.yml").read_text()),
         **declared,
         "ansible_user": USER,
@@ -57,18 +55,17 @@ def test_readme_commands_deploy_a_healthy_cloud(lab, checkout, tmp_path):
     checkout.mkdir(exist_ok=True)
     copy = 'git ls-files -z | tar --create --null --files-from=- | tar --extract --directory="$0"'
     subprocess.run(["bash", "-o", "pipefail", "-c", copy, checkout], cwd=ROOT, check=True)
-    for name, content in (("hosts.yml", edited_hosts(lab)), ("cloud.yml", edited_cloud(lab))):
-        (tmp_path / name).write_text(yaml.safe_dump(content, sort_keys=False))
-    commands = readme_commands()
+    (tmp_path / "site.yml").write_text(yaml.safe_dump(site_variables(lab), sort_keys=False))
+    commands = [adapt(command, lab, tmp_path / "site.yml") for command in readme_commands()]
     assert commands[-1].endswith("nebula.ha.site")
     ours = ("ANSIBLE_", "MOLECULE_", "PYTHON", "MAKE")
     environment = {name: value for name, value in os.environ.items() if not name.startswith(ours)}
     log = lab.folder / "readme.log"
     with log.open("w") as output:
         done = subprocess.run(
-            ["bash", "-c", "\n".join([EDITOR, *(f"{{ {command}\n}} || exit" for command in commands)])],
+            ["bash", "-c", "\n".join(f"{{ {command}\n}} || exit" for command in commands)],
             cwd=checkout,
-            env={**environment, "EDITED": str(tmp_path)},
+            env=environment,
             stdin=subprocess.DEVNULL,
             stdout=output,
             stderr=subprocess.STDOUT,

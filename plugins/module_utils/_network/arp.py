@@ -34,8 +34,10 @@ def scan(interface: str, addresses: Sequence[str], rate: float) -> set[str]:
         for number, address in enumerate(addresses, 1):
             link.send(build_probe(own, address))
             end = time.monotonic() + (LAST_REPLY_S if number == len(addresses) else 1 / rate)
-            while (left := end - time.monotonic()) > 0 and select.select([link], [], [], left)[0]:
+            while select.select([link], [], [], max(0.0, end - time.monotonic()))[0]:
                 sender = link.recv(128)[28:32]
                 if len(sender) == 4 and any(sender):
                     claimed.add(socket.inet_ntoa(sender))
+                if time.monotonic() > end:
+                    break
     return claimed

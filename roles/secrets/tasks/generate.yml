@@ -25,11 +25,19 @@
   diff: false
   no_log: true
 
-# The vault's existing text is preserved exactly, and missing secrets are appended.
+# The lookup `file` would need the password from Ansible, which does not know that of a vault that init has just written.
 - name: Read the vault
+  ansible.builtin.slurp:
+    src: "{{ secrets_vault }}"
+  register: __secrets_encrypted
+  when: __secrets_found.results[0].stat.exists
+  no_log: true
+
+# The vault's existing text is preserved exactly, and missing secrets are appended.
+- name: Decrypt the vault
   ansible.builtin.set_fact:
     __secrets_plain: >-
-      {{ lookup('ansible.builtin.file', secrets_vault, rstrip=false) | ansible.builtin.unvault(__secrets_password)
+      {{ __secrets_encrypted.content | b64decode | ansible.builtin.unvault(__secrets_password)
       if __secrets_found.results[0].stat.exists else '' }}
   no_log: true
 
