@@ -55,6 +55,10 @@ def _copy_sqlite(source: str, target: str) -> None:
     """Copy the database with SQLite's backup API, which gives a consistent copy while oned writes."""
     try:
         with contextlib.closing(sqlite3.connect(source)) as live, contextlib.closing(sqlite3.connect(target)) as copy:
+            # oned's writes wait for the copy, and fail after 2.5 s. So the lock is never held while waiting for a disk:
+            # the file is read into the page cache first, and the caller syncs the copy.
+            shutil.copyfile(source, os.devnull)
+            copy.execute("PRAGMA synchronous = OFF")
             live.backup(copy)
     except sqlite3.Error as error:
         raise OSError(f"{source}: {error}") from error

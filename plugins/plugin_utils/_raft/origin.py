@@ -15,8 +15,8 @@ from typing import Mapping
 MIB = 2**20
 # An allowance for oned to stop, to add itself to its zone, and to elect itself.
 RESTART_S = 90
-# The conversion's speed on two slow cores, rounded down.
-BYTES_PER_S = 8 * MIB
+# The conversion's speed on two slow, busy cores, rounded down.
+BYTES_PER_S = 4 * MIB
 
 
 @dataclass(frozen=True)
