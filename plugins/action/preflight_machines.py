@@ -19,7 +19,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._monitoring.settings imp
 from ansible_collections.nebula.ha.plugins.module_utils._network.ports import CEPH_HOSTS, map_host_groups
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.series import of_every
 from ansible_collections.nebula.ha.plugins.plugin_utils._network.dedicated import NETWORKS, STORAGE, address_on
-from ansible_collections.nebula.ha.plugins.plugin_utils._preflight import host_network
+from ansible_collections.nebula.ha.plugins.plugin_utils._preflight import adoption, host_network
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.ceph import CephSettings, check_ceph_hosts
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.findings import Finding, InvalidSetting, report
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.former_names import TypedNames
@@ -50,7 +50,18 @@ class ActionModule(ActionBase):
     TRANSFERS_FILES = False
     _requires_connection = False
     _VALID_ARGS = frozenset(
-        ("found", "ceph", "plans", "offers", "elsewhere", "silent", "memory_mb", "disk_mb", "clock_tolerance")
+        (
+            "found",
+            "ceph",
+            "plans",
+            "surveys",
+            "offers",
+            "elsewhere",
+            "silent",
+            "memory_mb",
+            "disk_mb",
+            "clock_tolerance",
+        )
     )
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
@@ -61,6 +72,7 @@ class ActionModule(ActionBase):
                 "found": {"type": "dict", "required": True},
                 "ceph": {"type": "dict", "default": {}},
                 "plans": {"type": "dict", "default": {}},
+                "surveys": {"type": "dict", "default": {}},
                 "offers": {"type": "dict", "default": {}},
                 "elsewhere": {"type": "dict", "default": {}},
                 "silent": {"type": "list", "elements": "str", "default": []},
@@ -98,9 +110,14 @@ class ActionModule(ActionBase):
         )
         ceph_faults, ceph_advice = self._check_ceph(args["ceph"], found, settings, variables)
         findings += ceph_faults
+        zones = adoption.load_zones({name: one.get("survey", {}) for name, one in args["surveys"].items()})
+        findings += adoption.check_federation(zones)
+        local_data = adoption.warn_about_local_data(zones, list(frontends))
         own = variables["inventory_hostname"]
         typed = TypedNames(variables["groups"], {own: variables["hostvars"][own]})
-        advice = [] if findings else [*collect_host_warnings(found, settings), *choice.advice, *ceph_advice]
+        advice = (
+            [] if findings else [*collect_host_warnings(found, settings), *choice.advice, *ceph_advice, *local_data]
+        )
         # Repository URLs and the errors of apt and Ansible can contain credentials.
         findings = [typed.restore_in(finding).redacted(()) for finding in findings]
         result.update(

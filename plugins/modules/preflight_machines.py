@@ -37,6 +37,12 @@ options:
       - The results of M(nebula.ha.host_network) with C(state=inspected), by host.
     type: dict
     default: {}
+  surveys:
+    description:
+      - The results of M(nebula.ha.cloud_survey) on the front-ends of a cloud that is being adopted, by host.
+    type: dict
+    default: {}
+    version_added: 0.7.0
   offers:
     description:
       - The results of M(nebula.ha.repository_offer), by host. They determine the release for all hosts.

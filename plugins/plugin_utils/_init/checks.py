@@ -23,7 +23,7 @@ from .model import Proposal
 _UNCHECKED = ("one_ca_", "one_certificate")
 
 
-def check_proposal(proposal: Proposal, generated: Iterable[str], blank: bool) -> list[str]:
+def check_proposal(proposal: Proposal, generated: Iterable[str]) -> list[str]:
     """Return preflight's errors. `generated` names the secrets that the vault will get later."""
     shared: dict[str, Any] = {
         **{name: option["default"] for name, option in load_options(ROLES / "one").items() if "default" in option},
@@ -42,12 +42,13 @@ def check_proposal(proposal: Proposal, generated: Iterable[str], blank: bool) ->
         for name, member in proposal.members.items()
     }
     findings = [one for one in check_inventory(proposal.groups, hosts) if not one.variable.startswith(_UNCHECKED)]
-    if blank and not findings:
+    if not findings:
         settings = Settings(
             version=values["one_version"],
             allow_standin=values["one_allow_standin"],
             adopt=values["one_adopt"],
             database=values["one_db_name"],
+            database_user=values["one_db_user"],
             floating=values.get("one_virtual_ip", ""),
             share=values["one_datastore_source"] or (CEPHFS_SOURCE if CEPH_HOSTS in proposal.groups else ""),
             share_options=values["one_datastore_options"],

@@ -11,6 +11,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._network.ports import CE
 
 from .._preflight.findings import PASSWORDS
 from .addresses import choose_virtual_ip, list_candidates, list_known, list_ranges
+from .adoption import propose_adoption
 from .blank import propose_blank
 from .checks import check_proposal
 from .given import is_secret
@@ -26,9 +27,7 @@ def propose(hosts: Sequence[Host], request: Request) -> Proposal:
             f"This collection has already deployed a cloud on {', '.join(deployed)}: use that cloud's inventory, or "
             "remove the cloud with nebula.ha.uninstall first."
         )
-    if installed:
-        raise ProposalError(f"OpenNebula is installed on {installed[0].target}: list only blank hosts.")
-    proposal = propose_blank(hosts, request.given)
+    proposal = (propose_adoption if installed else propose_blank)(hosts, request.given)
     if proposal.problems:
         raise ProposalError(*proposal.problems)
     own, proposal.settings = proposal.settings, {}
@@ -42,7 +41,7 @@ def propose(hosts: Sequence[Host], request: Request) -> Proposal:
         add_resources(proposal, hosts, request, used)
     _add_given(proposal, request)
     generated = [*list_passwords(proposal), "one_backup_password"]
-    if problems := proposal.problems or check_proposal(proposal, generated, not installed):
+    if problems := proposal.problems or check_proposal(proposal, generated):
         raise ProposalError(*problems)
     return proposal
 

@@ -5,12 +5,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
 from ansible_collections.nebula.ha.plugins.module_utils._api.model import endpoint_key
 from ansible_collections.nebula.ha.plugins.module_utils._ceph.layout import CEPHFS_SOURCE
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.installation import DATASTORES
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula.survey import ZoneSurvey
 
 from .findings import Finding, format_value
 
@@ -24,6 +25,8 @@ SECRETS_IN_USE = {
     "db_password_fits": ("one_db_password", "/etc/one/oned.conf"),
 }
 PROTECTION = "the collection's docs/adopt.md#protect-local-images-and-vms"
+# The number of images or VMs that a message names.
+LISTED = 8
 
 
 def _get_db_section(facts: Facts) -> Mapping[str, str]:
@@ -191,3 +194,42 @@ def warn_about_hook_address(found: Mapping[str, Facts], settings: Settings) -> l
         for address in sorted(filter(None, hooked - {settings.floating}))
         if settings.adopt
     ]
+
+
+def load_zones(surveys: Mapping[str, Mapping[str, Any]]) -> dict[str, ZoneSurvey]:
+    """Return the zone as each front-end sees it, from the `survey` that cloud_survey has returned there."""
+    return {name: ZoneSurvey.load(survey["zone"]) for name, survey in surveys.items() if survey.get("zone")}
+
+
+def check_federation(zones: Mapping[str, ZoneSurvey]) -> list[Finding]:
+    """Refuse a zone that shares its users with other zones, because the roles configure a standalone one."""
+    names = ", ".join(name for name, zone in zones.items() if zone.federated)
+    problem, fix = "this collection supports only standalone zones", "deploy a new cloud, and move the VMs there"
+    return [Finding("OpenNebula", "part of a federation", names, problem, fix)] if names else []
+
+
+def warn_about_local_data(zones: Mapping[str, ZoneSurvey], frontends: Sequence[str]) -> list[str]:
+    """Name the images that some front-ends lack, and the VMs whose disks are on their node."""
+    holders: dict[str, list[str]] = {}
+    for name, zone in zones.items():
+        for image in zone.local_images:
+            holders.setdefault(image, []).append(name)
+    images: dict[str, list[str]] = {}
+    for image, names in holders.items():
+        if set(frontends) - set(names):
+            images.setdefault(" and ".join(names), []).append(image)
+    warnings = [
+        f"These images are stored only on {place}: {_shorten(own)}. No VM can start from them while another front-end "
+        f"is the leader, and they are lost with that disk. To protect them, follow {PROTECTION}."
+        for place, own in images.items()
+    ]
+    if vms := list(dict.fromkeys(vm for zone in zones.values() for vm in zone.local_vms)):
+        warnings.append(
+            f"These VMs are stored on their node's own disk: {_shorten(vms)}. They cannot restart on another node, "
+            f"and are lost with that disk. To protect them, follow {PROTECTION}."
+        )
+    return warnings
+
+
+def _shorten(names: Sequence[str]) -> str:
+    return ", ".join(names[:LISTED]) + (f" and {len(names) - LISTED} more" if len(names) > LISTED else "")

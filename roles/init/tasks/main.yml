@@ -7,6 +7,13 @@
   nebula.ha.init_facts:
   register: __init_hardware
 
+- name: Read the existing cloud
+  nebula.ha.cloud_survey:
+    secrets: true
+  register: __init_survey
+  no_log: true
+  when: __init_system.facts.opennebula.version is not none
+
 - name: Select the hosts' subnet
   nebula.ha.init_inventory:
     state: located

@@ -54,6 +54,7 @@
     found: "{{ __preflight_all }}"
     ceph: "{{ __preflight_disks }}"
     plans: "{{ __preflight_plans }}"
+    surveys: "{{ __preflight_surveys }}"
     offers: "{{ dict(__preflight_queries | zip(__preflight_queries | map('extract', hostvars, ['__repository_offer']))) }}"
     elsewhere: "{{ __preflight_releases }}"
     silent: "{{ __preflight_unreachable }}"
