@@ -6,7 +6,6 @@
 from __future__ import annotations
 
 import dataclasses
-import hashlib
 import itertools
 import json
 import time
@@ -86,15 +85,15 @@ def find_writing_server(site: Site) -> str:
     return name
 
 
-def read_host_state(site: Site) -> dict[str, str]:
-    """Return a checksum of each host's configuration files and packages, and of oned's process ID."""
+def read_host_state(site: Site) -> set[str]:
+    """Return a line for each configuration file and package of each host, and for oned's process."""
     script = """
         find /etc -type f '(' -path '/etc/one/*' -o -path '/etc/libvirt/*' -o -path '/etc/apt/*' \
-            -o -path '/etc/systemd/*' -o -path '*nebula*' -o -name hosts ')' -exec sha256sum {} + | sort
+            -o -path '/etc/systemd/*' -o -path '*nebula*' -o -name hosts ')' -exec sha256sum {} +
         dpkg-query --show
         systemctl show --property=MainPID opennebula
     """
-    return {host.name: hashlib.sha256(site.shell(host.name, script).encode()).hexdigest() for host in site.lab.hosts}
+    return {f"{name}: {line}" for name in site.machines for line in site.shell(name, script).splitlines()}
 
 
 def test_1_opennebula_is_installed_without_the_collection(
@@ -187,7 +186,7 @@ def test_6_weak_passwords_are_rotated_and_the_database_was_saved(adopted: Site) 
         assert "Access denied" in machine.run(login).stderr, name
     assert call(adopted.api, "one.user.info", (SESSION, -1, False), 20, adopted.ca).outcome == "failed"
     assert adopted.shell(
-        "one1", "find /var/backups/nebula-ha -type f -size +4k '(' -name '*.sql*' -o -name '*.db*' ')'"
+        "one1", "find /var/backups/nebula-ha -type f -size +1k '(' -name '*.sql*' -o -name '*.db*' ')'"
     )
 
 

@@ -52,7 +52,7 @@ def test_3_uninstall_is_refused_while_a_vm_exists(operator: Operator, deployed: 
     records = ask(guest, "records")
     done = operator.run(*UNINSTALL)
     assert done.returncode != 0
-    assert guest.name in "\n".join([*done.failures, *done.debug_lines])
+    assert f"VMs run on {guest.node}" in "\n".join(done.failures), done.failures
     assert done.changes == ()
     assert ask(deployed.running(guest.name), "records") == records
     terminate(deployed, guest)

@@ -140,7 +140,14 @@ def run_one_deploy(lab: Lab, frontends: Sequence[Frontend]) -> None:
     log.parent.mkdir(exist_ok=True)
     with log.open("w") as output:
         done = subprocess.run(
-            command, cwd=checkout, env=environment, stdout=output, stderr=output, timeout=TIMEOUT_S, check=False
+            command,
+            cwd=checkout,
+            env=environment,
+            stdin=subprocess.DEVNULL,
+            stdout=output,
+            stderr=output,
+            timeout=TIMEOUT_S,
+            check=False,
         )
     access.close_masters(lab.masters)
     assert done.returncode == 0, f"one-deploy failed: see {log}"

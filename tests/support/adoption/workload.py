@@ -38,14 +38,14 @@ def start_vm(site: Site, node: str, real: bool) -> Guest:
     """Create a network, an image, a template and a user, and start her VM on a node."""
     provide(site.lab)
     addresses = f"AR=[TYPE=IP4,IP={site.lab.subnet[130]},SIZE=20]"
-    network = site.call("one.vn.allocate", f"NAME=office\nVN_MAD=bridge\nBRIDGE={BRIDGE}\n{addresses}", -1)
+    site.call("one.vn.allocate", f"NAME=office\nVN_MAD=bridge\nBRIDGE={BRIDGE}\n{addresses}", -1)
     disk = f'NAME=records\nPATH="/{DISK}"\nTYPE=DATABLOCK\nFORMAT=raw\nDEV_PREFIX=vd'
     image = site.call("one.image.allocate", disk, IMAGE_DATASTORE, True)
     state = wait_for(lambda: states(site.call("one.imagepool.info", *EVERYTHING))["records"], READY.__eq__, 120)
     assert state == READY, site.call("one.image.info", image)
     template = site.call(
         "one.template.allocate",
-        f"NAME=recorder\nCPU=0.1\nMEMORY=96\nDISK=[IMAGE_ID={image}]\nNIC=[NETWORK_ID={network},MODEL=virtio]\n"
+        f"NAME=recorder\nCPU=0.1\nMEMORY=96\nDISK=[IMAGE_ID={image}]\nNIC=[NETWORK=office,MODEL=virtio]\n"
         f'OS=[KERNEL="/{KERNEL}/kernel",INITRD="/{KERNEL}/initrd",KERNEL_CMD="{CMDLINE}"]',
     )
     # The test double has no one.vm.chown, and lets only the group of administrators create VMs.

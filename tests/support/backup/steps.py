@@ -23,7 +23,7 @@ SETTINGS = "molecule/hyperconverged/backup.yml"
 SOURCE = Path("/var/lib/nebula-lab/hci/source")
 real = pytest.mark.skipif(
     not SOURCE.exists() or json.loads(SOURCE.read_text())["kind"] == "standin",
-    reason="needs a real OpenNebula (ONE_SOURCE): the test double has neither backup jobs nor onedb",
+    reason="needs a real OpenNebula (ONE_SOURCE): the test double has no backup jobs, onedb or persistent images",
 )
 
 
