@@ -103,7 +103,7 @@ from pathlib import Path
 from typing import Any, Dict, List, Mapping, Sequence, Tuple
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils._host_network import ifupdown, networkd, sysctl
+from ansible_collections.nebula.ha.plugins.module_utils._host_network import dhcp, ifupdown, networkd, sysctl
 from ansible_collections.nebula.ha.plugins.module_utils._host_network.links import Link, parse_links, strip_prefix
 from ansible_collections.nebula.ha.plugins.module_utils._host_network.plan import (
     DIRECTORY,
@@ -129,6 +129,8 @@ CONFIRMED = Path(DIRECTORY, "done")
 LOG = Path(DIRECTORY, "last.log")
 UNIT = "nebula-network-change.service"
 NETWORKD_DIRECTORIES = ("/usr/lib/systemd/network", "/run/systemd/network", "/etc/systemd/network")
+# With systemd-resolved, the first file has only the local stub.
+RESOLVERS = ("/etc/resolv.conf", "/run/systemd/resolve/resolv.conf")
 POLL_S = 0.3
 # The share of the timeout after which a change that fails its checks is given up. The rest is for the confirmation.
 VERIFY_SHARE = 0.75
@@ -198,6 +200,17 @@ def read_networks(document: Sequence[Mapping[str, Any]]) -> Dict[str, Tuple[str,
     return networks
 
 
+def read_iaids(document: Sequence[Mapping[str, Any]]) -> Dict[str, int]:
+    """Return the IAID of each interface that has a DHCP lease from networkd."""
+    found = {item["ifname"]: dhcp.find_iaid(read(f"/run/systemd/netif/leases/{item['ifindex']}")) for item in document}
+    return {name: iaid for name, iaid in found.items() if iaid is not None}
+
+
+def read_name_servers() -> List[str]:
+    """Return the host's IPv4 name servers."""
+    return dhcp.list_name_servers(map(read, RESOLVERS))
+
+
 def observe(module: AnsibleModule) -> Host:
     """Read the host's interfaces and their configuration."""
     document = query_ip(module, "-details", "address", "show")
@@ -206,7 +219,7 @@ def observe(module: AnsibleModule) -> Host:
     files = {path: read(path) for path in paths if os.path.isfile(path)}
     backends: List[Backend] = []
     if is_active(module, "systemd-networkd.service"):
-        backends.append(networkd.Networkd(read_networks(document), dict(files), read_netdevs()))
+        backends.append(networkd.Networkd(read_networks(document), dict(files), read_netdevs(), read_iaids(document)))
     if module.get_bin_path("ifup") and not os.path.isdir("/usr/share/ifupdown2"):
         own = read_interfaces_files(ifupdown.MAIN, {})
         backends.append(ifupdown.Ifupdown(own, os.path.isdir(os.path.dirname(ifupdown.CLOUD_INIT))))
@@ -251,9 +264,11 @@ def start(module: AnsibleModule, host: Host, plan: Plan) -> None:
     stage(STAGED / "back", plan.back)
     if plan.stops_keepalived and is_active(module, "keepalived.service"):
         (STAGED / "keepalived").touch()
+    renews_lease = any(host.links[name].leased for name in plan.restarted if name in host.links)
     expected = {
         "links": {name: asdict(plan.links[name]) for name in plan.restarted if name in plan.links},
         "routes": plan.routes,
+        "name_servers": read_name_servers() if renews_lease else [],
         "sizes": {address: size for address, size in sizes.items() if address not in unresponsive},
         "deadline": time.monotonic() + timeout * VERIFY_SHARE,
     }
@@ -271,7 +286,10 @@ def verify(module: AnsibleModule) -> bool:
     while expected and PENDING.exists():
         wanted = {name: Link(**link) for name, link in expected["links"].items()}
         links = parse_links(query_ip(module, "-details", "address", "show"))
-        defects = list(list_defects(wanted, expected["routes"], links, read_routes(module))) or [
+        lost = sorted(set(expected["name_servers"]) - set(read_name_servers()))
+        defects = list(list_defects(wanted, expected["routes"], links, read_routes(module)))
+        defects += [f"the name server {server} is missing" for server in lost]
+        defects = defects or [
             f"{address} does not respond to pings of {expected['sizes'][address]} bytes"
             for address in find_unresponsive(expected["sizes"])
         ]

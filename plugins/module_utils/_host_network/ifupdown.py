@@ -11,7 +11,7 @@ import re
 from dataclasses import replace
 from typing import AbstractSet, Dict, Iterator, List, Mapping, Optional, Sequence, Set, Tuple
 
-from . import bonds
+from . import bonds, dhcp
 from .declaration import Problem
 from .ifupdown_checks import check_move, check_references, check_selector, check_takeover
 from .ifupdown_options import (
@@ -150,6 +150,9 @@ class Ifupdown:
 
     def _list_options(self, name: str) -> List[str]:
         return [option for stanza in self._select(name) for option in stanza.options]
+
+    def _uses_dhcp(self, name: str) -> bool:
+        return any(stanza.words[3:] == ("dhcp",) for stanza in self._select(name))
 
     def find_bond_mode(self, name: str) -> str:
         """Return the mode that the configuration gives a bond, or an empty string."""
@@ -322,12 +325,16 @@ class Ifupdown:
         return Ifupdown({path: files.get(path) or "" for path in self._files})
 
     def stop(self, names: Sequence[str]) -> List[List[str]]:
-        """Return the commands that run the operator's down hooks. The packages' scripts would delete bridges."""
-        return [
+        """Return the commands that stop DHCP and run the operator's down hooks. Other scripts would delete bridges."""
+        return [command for name in filter(self._uses_dhcp, names) for command in dhcp.stop_clients(name)] + [
             ["ifdown", "--no-scripts", "--ignore-errors", name]
             for name in names
             if any(get_key(option) in HOOKS[3:] for option in self._list_options(name))
         ]
+
+    def move_leases(self, moves: Mapping[str, str]) -> List[List[str]]:
+        """Return the commands that let each interface continue the DHCP lease of its predecessor."""
+        return [dhcp.copy_leases(old, new) for old, new in moves.items() if self._uses_dhcp(old)]
 
     def await_start(self, name: str) -> List[List[str]]:
         """Return no commands: ifup returns when it is done."""
@@ -348,4 +355,6 @@ class Ifupdown:
             # For a VLAN named PARENT.ID, --force would configure the parent again, which takes a bond's ports down.
             forget = ["rm", "--force", f"/run/network/ifstate.{name}"]
             commands += [forget, [*ifup, name]] if "." in name else [[*ifup, "--force", name]]
+            if self._uses_dhcp(name):
+                commands[-1] = dhcp.detach(name, commands[-1])
         return commands

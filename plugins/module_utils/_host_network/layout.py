@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, field, replace
-from typing import Callable, Dict, Iterator, List, Mapping, Sequence, Set, Tuple
+from typing import Callable, Dict, Iterator, List, Mapping, Sequence, Tuple
 
 from . import bonds
 from .declaration import MANAGEMENT, Interface, Interfaces, Problem, check_bond_options, find_declared_mtu, find_masters
@@ -143,7 +143,17 @@ class Layout:
                     problems.append(Problem(f"{name} lists one_address", "write networks: [management] instead"))
                 elif holder and holder not in self.managed | self.removed:
                     problems.append(Problem(f"{address} of {name} is already on {holder}", f"declare {holder} too"))
-        return problems + ([] if missing else list(self._check_mtus()))
+        return problems + ([] if missing else [*self._check_mtus(), *self._check_lease()])
+
+    def _check_lease(self) -> Iterator[Problem]:
+        leased = self._links.get(self.source, Link()).leased
+        if leased and not self._shares_nic(self.build_links()):
+            problem = f"{self.source} has {leased[0]} from DHCP, and {self.carrier} would have another MAC address"
+            yield Problem(problem, "configure the address statically first")
+
+    def _shares_nic(self, links: Links) -> bool:
+        """Return whether the host's address stays on one of its NICs, given the planned interfaces."""
+        return bool(list_stack(self.carrier, links) & list_stack(self.source, self._links))
 
     def _check_device(self, name: str) -> Iterator[Problem]:
         link, interface = self._links[name], self._interfaces.get(name, Interface())
@@ -170,10 +180,7 @@ class Layout:
 
     def _check_addresses(self, name: str) -> Iterator[Problem]:
         link = self._links[name]
-        if link.leased:
-            fix = "configure the address statically first, because a DHCP server may give a new interface another"
-            yield Problem(f"{name} has {link.leased[0]} from DHCP", fix)
-        lost = [address for address in link.addresses if address not in self.declared_addresses]
+        lost = [address for address in link.addresses + link.leased if address not in self.declared_addresses]
         if lost and name != self.source and (name in self._masters or name in self.removed):
             fix = "add it to the addresses of a declared interface, or remove it from the host"
             yield Problem(f"{name} would lose the address {lost[0]}", fix)
@@ -247,8 +254,9 @@ class Layout:
             *(address for address in kept if address not in self.declared_addresses),
             *self._added.get(name, ()),
         ]
+        leased = [address for source in self._list_sources(name) for address in self._links.get(source, Link()).leased]
         mtu = self._find_mtu(master if bonded else name)
-        return replace(link, master=master, mtu=mtu, up=True, addresses=tuple(addresses))
+        return replace(link, master=master, mtu=mtu, up=True, addresses=tuple(addresses), leased=tuple(leased))
 
     def build_links(self) -> Dict[str, Link]:
         """Return all interfaces of the host after the change."""
@@ -264,8 +272,7 @@ class Layout:
         """Return the settings of the managed interfaces, in start order."""
         links = self.build_links()
         # On other NICs, the MAC address would exist twice in the network.
-        shared: Set[str] = list_stack(self.carrier, links) & list_stack(self.source, self._links)
-        keeps_mac = self.carrier != self.source and self.carrier in self._defined and bool(shared)
+        keeps_mac = self.carrier != self.source and self.carrier in self._defined and self._shares_nic(links)
         return {
             name: Target(
                 links[name],

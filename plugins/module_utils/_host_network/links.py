@@ -158,4 +158,5 @@ def compare(name: str, wanted: Link, links: Links) -> Iterator[str]:
             yield f"the {label} of {name} is {value or 'none'} instead of {expected or 'none'}"
     if wanted.up and not link.up:
         yield f"{name} is down"
-    yield from (f"{name} lacks {address}" for address in wanted.addresses if address not in link.addresses)
+    present = link.addresses + link.leased
+    yield from (f"{name} lacks {address}" for address in wanted.addresses + wanted.leased if address not in present)

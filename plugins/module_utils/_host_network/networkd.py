@@ -105,7 +105,10 @@ def find_netdev_name(content: str) -> str:
 
 
 class Networkd:
-    """The .network and .netdev file in effect for each interface, as its path and its content with all drop-ins."""
+    """The .network and .netdev file in effect for each interface, as its path and its content with all drop-ins.
+
+    `iaids` has the IAID of each interface's DHCP lease.
+    """
 
     rebuilds_bonds = False
     packages: Mapping[str, str] = {}
@@ -115,8 +118,9 @@ class Networkd:
         networks: Mapping[str, Tuple[str, str]],
         files: Mapping[str, str],
         netdevs: Optional[Mapping[str, Tuple[str, str]]] = None,
+        iaids: Optional[Mapping[str, int]] = None,
     ) -> None:
-        self._networks, self._files, self._netdevs = networks, files, netdevs or {}
+        self._networks, self._files, self._netdevs, self._iaids = networks, files, netdevs or {}, iaids or {}
 
     def _read(self, name: str) -> List[Section]:
         return parse(self._files.get(f"{PREFIX}{name}.network") or self._networks.get(name, ("", ""))[1])
@@ -214,6 +218,10 @@ class Networkd:
             if tuple(entries) != _NO_IP:
                 network += entries
             sections += [section for section in found if section[0] not in ("Match", "Network", *_DEVICE_SECTIONS)]
+            # The default IAID depends on the interface's name, so the DHCP server would see another client.
+            pinned = "IAID" in dict(_select(sections, "DHCPv4") + _select(sections, "DHCP"))
+            if source != name and source in self._iaids and not pinned:
+                sections.append(("DHCPv4", [("IAID", str(self._iaids[source]))]))
         foreign = list_foreign(target, declared)
         sections = [item for item in sections if strip_prefix(dict(item[1]).get("Address", "")) not in foreign]
         present = {strip_prefix(value) for key, value in network + _select(sections, "Address") if key == "Address"}
@@ -226,6 +234,10 @@ class Networkd:
 
     def stop(self, names: Sequence[str]) -> List[List[str]]:
         """Return no commands: networkd has no hooks."""
+        return []
+
+    def move_leases(self, moves: Mapping[str, str]) -> List[List[str]]:
+        """Return no commands: the files have the client identifier."""
         return []
 
     def await_start(self, name: str) -> List[List[str]]:

@@ -35,6 +35,7 @@ DIRECTORY = "/var/lib/nebula-ha-network"
 RECORD = f"{DIRECTORY}/record.json"
 KEEPALIVED = "/etc/keepalived/keepalived.conf"
 _VRRP_INTERFACE = re.compile(r"(?m)^(\s*interface )(\S+)$")
+_ADD_MISSING_ADDRESS = 'ip -4 -oneline address show dev "$2" | grep -qF " $1 " || ip address add "$1" dev "$2"'
 
 Backend = Union[Ifupdown, Networkd]
 Command = List[str]
@@ -154,11 +155,12 @@ def _plan_change(layout: Layout, backend: Backend, host: Host) -> Plan:
     files = {path: content for path, content in files.items() if content != host.files.get(path)}
     undone = {path: host.files.get(path) for path in files}
     back = _build_transition(restarted, undone, (new, following), (old, backend), tolerant=True)
+    forward = _build_transition(restarted, files, (old, backend), (new, following), tolerant=False)
     return Plan(
         new,
         restarted=sorted(restarted),
         packages=sorted({backend.packages[new[name].kind] for name in targets if new[name].kind in backend.packages}),
-        forward=_build_transition(restarted, files, (old, backend), (new, following), tolerant=False),
+        forward=replace(forward, after=[*backend.move_leases(map_moves(targets)), *forward.after]),
         back=replace(back, after=[*back.after, *_restore_unconfigured(restarted, host, backend)]),
         stops_keepalived=bool(vrrp and vrrp[2] in restarted),
         routes=[(to, gateway) for to, gateway, name in host.routes if name in {layout.source, *restarted}],
@@ -168,9 +170,12 @@ def _plan_change(layout: Layout, backend: Backend, host: Host) -> Plan:
 def _restore_unconfigured(names: AbstractSet[str], host: Host, backend: Backend) -> Iterator[Command]:
     """Yield the commands that bring back addresses and routes that were added by hand, as the controller may need."""
     for name in sorted(names & host.links.keys()):
-        if host.links[name].addresses:
+        link = host.links[name]
+        if link.addresses or link.leased:
             yield from backend.await_start(name)
-        yield from (["ip", "address", "replace", address, "dev", name] for address in host.links[name].addresses)
+        yield from (["ip", "address", "replace", address, "dev", name] for address in link.addresses)
+        # The host stays reachable even if the change has failed because the DHCP server is down.
+        yield from (["sh", "-c", _ADD_MISSING_ADDRESS, "-", address, name] for address in link.leased)
     for to, gateway, name in host.routes:
         if name in names:
             yield [
