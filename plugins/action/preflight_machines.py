@@ -118,6 +118,7 @@ class ActionModule(ActionBase):
         advice = (
             [] if findings else [*collect_host_warnings(found, settings), *choice.advice, *ceph_advice, *local_data]
         )
+        advice += [] if findings else host_network.warn_about_leases(found, settings.addresses)
         # Repository URLs and the errors of apt and Ansible can contain credentials.
         findings = [typed.restore_in(finding).redacted(()) for finding in findings]
         result.update(

@@ -154,6 +154,10 @@ facts:
     free_mb:
       description: Free disk space in MiB, by directory.
       type: dict
+    leased:
+      description: The host's IP addresses that expire, as those from DHCP do.
+      type: list
+      elements: str
     addresses:
       description: The host's IP addresses. Null if they could not be listed.
       type: list
@@ -498,6 +502,7 @@ def main() -> None:
         "memory_mb": memory_mb(read("/proc/meminfo")),
         "free_mb": {path: free for path, free in free_space.items() if free is not None},
         "addresses": None if found is None else [address for link in found for address in addresses(link)],
+        "leased": [info["local"] for link in found or [] for info in link.get("addr_info", []) if info.get("dynamic")],
         "interfaces": {
             link["ifname"]: {"addresses": addresses(link), "master": link.get("master"), "parent": link.get("link")}
             for link in found or []

@@ -75,6 +75,16 @@ def check_plans(plans: Mapping[str, Mapping[str, Any]]) -> List[Finding]:
     return findings
 
 
+def warn_about_leases(found: Mapping[str, Mapping[str, Any]], addresses: Mapping[str, str]) -> List[str]:
+    """Warn about the hosts whose one_address comes from DHCP."""
+    leased = [f"{name} ({own})" for name, own in addresses.items() if own in found.get(name, {}).get("leased", ())]
+    message = (
+        f"Warning: DHCP assigns the addresses of {', '.join(leased)}. Reserve them in the DHCP server, because a host "
+        "that gets another address drops out of the cloud."
+    )
+    return [message] if leased else []
+
+
 def foresee(
     found: Mapping[str, Mapping[str, Any]], plans: Mapping[str, Mapping[str, Any]]
 ) -> Dict[str, Mapping[str, Any]]:

@@ -49,7 +49,10 @@ def test_networkd_bridge_keeps_the_client_identifier() -> None:
 
 
 def test_copied_leases_keep_the_duid_and_name_the_new_interface(tmp_path) -> None:
-    for name, text in (("dhcp/dhclient.eno1.leases", 'default-duid "d";\n  interface "eno1";\n'), ("dhcpcd/eno1.lease", "x")):
+    for name, text in (
+        ("dhcp/dhclient.eno1.leases", 'default-duid "d";\n  interface "eno1";\n'),
+        ("dhcpcd/eno1.lease", "x"),
+    ):
         (tmp_path / name).parent.mkdir()
         (tmp_path / name).write_text(text)
     subprocess.run([word.replace("/var/lib", str(tmp_path)) for word in dhcp.copy_leases("eno1", "br0")], check=True)

@@ -87,3 +87,10 @@ def test_the_advice_for_another_firewall_covers_the_dedicated_subnets() -> None:
     )
     assert "sudo ufw allow from 192.0.2.0/24 && sudo ufw allow from 10.0.1.0/24" in node
     assert "10.0.1.0/24" not in frontend
+
+
+def test_only_a_leased_one_address_is_warned_about() -> None:
+    found = {"a": {"leased": ["192.0.2.11"]}, "b": {"leased": ["10.0.0.2"]}, "c": {"unreachable": "timeout"}}
+    (warning,) = host_network.warn_about_leases(found, {"a": "192.0.2.11", "b": "192.0.2.12", "c": "192.0.2.13"})
+    assert "addresses of a (192.0.2.11). Reserve them" in warning
+    assert host_network.warn_about_leases(found, {"b": "192.0.2.12"}) == []
