@@ -4,7 +4,7 @@
 """Copy OpenNebula's SQLite database into MariaDB, and verify the copy.
 
 oned and its migrators send the same CREATE statements to both back ends, so the schema comes from the SQLite file.
-`onedb sqlite2mysql` is not used: in 7.4.0 it fails on a database in utf8mb4, Debian's default, and it verifies nothing.
+`onedb sqlite2mysql` is not used: in 7.4.0 it fails with the defaults of MariaDB 11.8, and it verifies nothing.
 """
 
 from __future__ import annotations
