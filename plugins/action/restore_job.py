@@ -19,15 +19,15 @@ class ActionModule(LongWait):
     """Call the module until the restore has ended."""
 
     def _execute_module(self, *arguments: Any, **options: Any) -> dict[str, Any]:
-        deadline = None
+        deadline, kind = None, self._task.args.get("kind", "restore")
         while True:
             try:
                 return dict(super()._execute_module(*arguments, **options))
             except AnsibleConnectionFailure as error:
                 if deadline is not None and time.monotonic() >= deadline:
-                    hint = "A restore that has begun continues there. Run the playbook again to follow it"
+                    hint = f"If the {kind} has begun, it continues there. Run the playbook again to follow it"
                     raise AnsibleConnectionFailure(f"{str(error).strip().rstrip('.')}. {hint}.") from None
             if deadline is None:
-                Display().display("The connection was lost. Reconnecting; the restore continues.")
+                Display().display(f"The connection was lost. Reconnecting; the {kind} continues.")
                 deadline = time.monotonic() + RECONNECT_S
             time.sleep(RETRY_S)

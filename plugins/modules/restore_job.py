@@ -8,7 +8,7 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: restore_job
-short_description: Run a restore that outlives the connection, and show its progress
+short_description: Run a restore or an import that outlives the connection, and show its progress
 version_added: 0.7.0
 author:
   - Nebula HA contributors (@nebula-ha)
@@ -35,6 +35,11 @@ options:
     type: list
     elements: str
     required: true
+  kind:
+    description: What the command does, for the unit's name and for messages.
+    type: str
+    choices: [restore, import]
+    default: restore
 """
 
 EXAMPLES = r"""
@@ -63,6 +68,7 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.nebula.ha.plugins.module_utils._api.long_wait import Reporter, long_wait_spec
 
 DIRECTORY = Path("/run/nebula-restore")
+DESCRIPTIONS = {"restore": "Restore from a backup", "import": "Import a VM"}
 POLL_S = 1.0
 TAIL = 2**20
 
@@ -74,7 +80,7 @@ class Job:
         self._module = module
         self._command = shlex.join(argv)
         name = hashlib.sha256(self._command.encode()).hexdigest()[:8]
-        self.unit = f"nebula-restore-{name}.service"
+        self.unit = f"nebula-{module.params['kind']}-{name}.service"
         self._directory = DIRECTORY / name
 
     def is_running(self) -> bool:
@@ -90,7 +96,8 @@ class Job:
         self._directory.mkdir()
         script, here = self._directory / "script", shlex.quote(str(self._directory))
         script.write_text(f"{self._command} >{here}/output 2>{here}/progress\necho $? >{here}/status\n", "utf-8")
-        options = [f"--unit={self.unit}", "--description=Restore from a backup", "--collect", "--quiet"]
+        description = DESCRIPTIONS[self._module.params["kind"]]
+        options = [f"--unit={self.unit}", f"--description={description}", "--collect", "--quiet"]
         self._module.run_command(["systemd-run", *options, "/bin/sh", str(script)], check_rc=True)
 
     def read(self, name: str) -> str:
@@ -110,20 +117,24 @@ class Job:
 def main() -> None:
     """Start the command unless it is running, and wait."""
     module = AnsibleModule(
-        argument_spec={**long_wait_spec(), "argv": {"type": "list", "elements": "str", "required": True}}
+        argument_spec={
+            **long_wait_spec(),
+            "argv": {"type": "list", "elements": "str", "required": True},
+            "kind": {"type": "str", "choices": ["restore", "import"], "default": "restore"},
+        }
     )
-    job, reporter = Job(module, module.params["argv"]), Reporter(module)
+    job, reporter, kind = Job(module, module.params["argv"]), Reporter(module), module.params["kind"]
     if not module.params["resume"] and not job.is_running():
         job.start()
     while job.is_running():
-        reporter.report_if_due(job.read_last_line() or "The restore is running", {"unit": job.unit})
+        reporter.report_if_due(job.read_last_line() or f"The {kind} is running", {"unit": job.unit})
         time.sleep(POLL_S)
     status, output = job.read("status"), job.read("output")
     if not status:
-        module.fail_json(msg="The restore was interrupted. Run the playbook again to continue it.", stdout=output)
+        module.fail_json(msg=f"The {kind} was interrupted. Run the playbook again to continue it.", stdout=output)
     if status != "0":
         killed = int(status) > 128 or not job.read_last_line()
-        cause = f"The restore ended with exit status {status}." if killed else job.read_last_line()
+        cause = f"The {kind} ended with exit status {status}." if killed else job.read_last_line()
         module.fail_json(msg=cause, stdout=output)
     module.exit_json(changed=True, stdout=output)
 

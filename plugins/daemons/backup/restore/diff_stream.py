@@ -8,9 +8,11 @@ The stream has the format of `rbd export-diff`, version 1, with only records of 
 
 from __future__ import annotations
 
+import contextlib
 import fcntl
 import json
 import os
+import re
 import signal
 import socket
 import struct
@@ -18,7 +20,7 @@ import subprocess
 import sys
 import tempfile
 from collections import deque
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from concurrent.futures import Future, ThreadPoolExecutor
 from typing import IO
 
@@ -30,7 +32,7 @@ CLUSTER = 2**16
 # A writer whose sender has lost power would otherwise keep the image locked.
 IDLE_S = 300
 NBD_REQUEST, NBD_REPLY = struct.Struct(">IHHQQI"), struct.Struct(">IIQ")
-NBD_MAGIC, NBD_WRITE, NBD_DISCONNECT, NBD_FLUSH = 0x25609513, 1, 2, 3
+NBD_MAGIC, NBD_READ, NBD_WRITE, NBD_DISCONNECT, NBD_FLUSH = 0x25609513, 0, 1, 2, 3
 # The client's flags (fixed newstyle, no padding), and the option that selects the default export.
 NBD_GREETING = struct.pack(">I8sII", 3, b"IHAVEOPT", 1, 0)
 
@@ -116,39 +118,65 @@ def write_rbd(records: Iterable[tuple[int, bytes]], command: Sequence[str], lock
     return rbd.returncode
 
 
-def write_file(records: Iterable[tuple[int, bytes]], image_format: str, path: str) -> int:
-    """Write the records durably to an image file through qemu-nbd, and return its exit status."""
+@contextlib.contextmanager
+def _serve(*arguments: str) -> Iterator[tuple[subprocess.Popen[bytes], Callable[..., bytes]]]:
+    """Start qemu-nbd, and yield it with a function that makes a request and returns the data of a read."""
     # With socket activation, the client can connect before the server has started.
-    script = 'LISTEN_FDS=1 LISTEN_PID=$$ exec qemu-nbd --format="$0" "$1" 3<&0'
+    script = 'LISTEN_FDS=1 LISTEN_PID=$$ exec qemu-nbd "$@" 3<&0'
     client = socket.socket(socket.AF_UNIX)
     with tempfile.TemporaryDirectory() as directory, socket.socket(socket.AF_UNIX) as listener:
         listener.bind(f"{directory}/nbd")
         listener.listen()
         client.connect(f"{directory}/nbd")
-        server = subprocess.Popen(["/bin/sh", "-c", script, image_format, path], stdin=listener.fileno())
+        server = subprocess.Popen(["/bin/sh", "-c", script, "sh", *arguments], stdin=listener.fileno())
     with server, client, client.makefile("rb") as replies:
 
-        def request(command: int, start: int = 0, data: bytes = b"") -> None:
-            client.sendall(NBD_REQUEST.pack(NBD_MAGIC, 0, command, 0, start, len(data)) + data)
+        def request(command: int, start: int = 0, data: bytes = b"", length: int = 0) -> bytes:
+            client.sendall(NBD_REQUEST.pack(NBD_MAGIC, 0, command, 0, start, length or len(data)) + data)
             if command != NBD_DISCONNECT and (error := NBD_REPLY.unpack(_read_exactly(replies, NBD_REPLY.size))[1]):
-                raise OSError(error, os.strerror(error), path)
+                raise OSError(error, os.strerror(error), arguments[-1])
+            return _read_exactly(replies, length)
 
         try:
             _read_exactly(replies, 18)
             client.sendall(NBD_GREETING)
             _read_exactly(replies, 10)
-            for start, data in records:
-                request(NBD_WRITE, start, data)
-            request(NBD_FLUSH)
+            yield server, request
             request(NBD_DISCONNECT)
         except OSError:
             server.terminate()
             raise
+
+
+def write_file(records: Iterable[tuple[int, bytes]], image_format: str, path: str) -> int:
+    """Write the records durably to an image file through qemu-nbd, and return its exit status."""
+    with _serve(f"--format={image_format}", path) as (server, request):
+        for start, data in records:
+            request(NBD_WRITE, start, data)
+        request(NBD_FLUSH)
     return server.returncode
 
 
+def read_image(address: str, shift: int, ranges: Iterable[Sequence[int]]) -> Iterator[tuple[int, bytes]]:
+    """Yield the ranges of an image that qemu-nbd can open, moved by `shift`, without the clusters of zeroes."""
+    zeroes = bytes(CLUSTER)
+    with _serve("--read-only", address) as (_server, request):
+        for first, length in ranges:
+            for start in range(first, first + length, PIECE):
+                data = request(NBD_READ, start, length=min(PIECE, first + length - start))
+                used = bytes(not zeroes.startswith(data[at : at + CLUSTER]) for at in range(0, len(data), CLUSTER))
+                for run in re.finditer(b"\x01+", used):
+                    yield shift + start + run.start() * CLUSTER, data[run.start() * CLUSTER : run.end() * CLUSTER]
+
+
 def main(mode: str, *arguments: str) -> int:
-    """Run `read FILE...` with the extents as JSON on stdin, `rbd LOCK COMMAND...`, or `file LOCK FORMAT PATH`."""
+    """Run `rbd LOCK COMMAND...` or `file LOCK FORMAT PATH` to write.
+
+    To read, run `read FILE...` or `read-image ADDRESS SHIFT`, with the extents or ranges as JSON on stdin.
+    """
+    if mode == "read-image":
+        encode(read_image(arguments[0], int(arguments[1]), json.load(sys.stdin)), sys.stdout.buffer)
+        return 0
     if mode == "read":
         encode(read_extents(arguments, json.load(sys.stdin)), sys.stdout.buffer)
         return 0

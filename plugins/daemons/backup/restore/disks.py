@@ -76,6 +76,18 @@ def build_writer(image: Image, datastore: Element) -> Command:
     return Command(["python3", "-I", "-c", chain.STREAMER, *arguments], as_oneadmin=True, title="Writing the image")
 
 
+def place_writer(config: Config, zone: Zone, image: Image, datastore: Element) -> Command:
+    """Write where OpenNebula's driver does: on a host of BRIDGE_LIST, or else on the leader."""
+    bridges = datastore.findtext("TEMPLATE/BRIDGE_LIST", "").split() or ["localhost"]
+    writer = build_writer(image, datastore)
+    for host in (zone.frontend if one == "localhost" else one for one in bridges):
+        if host == config.name:
+            return writer
+        if is_reachable(host):
+            return replace(remote(host, f"exec {shlex.join(writer.arguments)}"), title=f"{writer.title} on {host}")
+    raise BackupError(f"No host that writes to the datastore {datastore.findtext('NAME')} is reachable")
+
+
 class DiskRestore:
     """The restore of a VM's disks from one repository. `zone` follows the leader."""
 
@@ -186,7 +198,7 @@ class DiskRestore:
         return image
 
     def _copy(self, source: Chain, image: Image, position: int, size: int) -> None:
-        writer = self._place_writer(image, self.zone.read("one.datastore.info", image.datastore))
+        writer = place_writer(self._config, self.zone, image, self.zone.read("one.datastore.info", image.datastore))
         for batch in chain.split(source.extents(position), BATCH):
             length = sum(extent.length for extent in batch)
             self._require_space(image, size)
@@ -203,17 +215,6 @@ class DiskRestore:
         if self._report:
             done = self._done + min(batch.done if batch else 0, self._remaining)
             self._report(Progress(done, self._done + self._remaining, time.monotonic() - self._began))
-
-    def _place_writer(self, image: Image, datastore: Element) -> Command:
-        """Write where OpenNebula's driver does: on a host of BRIDGE_LIST, or else on the leader."""
-        bridges = datastore.findtext("TEMPLATE/BRIDGE_LIST", "").split() or ["localhost"]
-        writer = build_writer(image, datastore)
-        for host in (self.zone.frontend if one == "localhost" else one for one in bridges):
-            if host == self._config.name:
-                return writer
-            if is_reachable(host):
-                return replace(remote(host, f"exec {shlex.join(writer.arguments)}"), title=f"{writer.title} on {host}")
-        raise BackupError(f"No host that writes to the datastore {datastore.findtext('NAME')} is reachable")
 
     def _require_space(self, image: Image, size: int) -> None:
         """Stop before the datastore is full, which would halt the VMs that use it."""

@@ -1,0 +1,123 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The hardware of a guest, as its source describes it, and the operator's request. No I/O."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+
+from ..backup.system import BackupError
+
+VIRTIO, SCSI, SATA, IDE = "virtio", "scsi", "sata", "ide"
+# qemu-img's formats by file extension.
+FORMATS = {".qcow2": "qcow2", ".vmdk": "vmdk", ".vhdx": "vhdx", ".raw": "raw"}
+# The attribute of everything that an import creates: the import's key, and on the VM its stage.
+MARK = "NEBULA_HA_IMPORT"
+
+
+class InputError(BackupError):
+    """The source or the request cannot be imported, and another attempt would not change that."""
+
+
+@dataclass(frozen=True)
+class Disk:
+    """A disk. `files` has the relative paths at which it may be, best first, and is empty for a blank disk."""
+
+    label: str
+    bus: str
+    files: tuple[str, ...] = ()
+    # Empty if the file's extension decides.
+    format: str = ""
+    # The bytes that the disk must at least have.
+    size: int = 0
+
+
+@dataclass(frozen=True)
+class Nic:
+    """A NIC. `network` is the name in the source, which ends in .TAG for a tagged VLAN."""
+
+    label: str
+    network: str
+    mac: str = ""
+    model: str = VIRTIO
+    vlan: str = ""
+
+
+@dataclass(frozen=True)
+class Guest:
+    """A VM to import. `boot` has labels of disks and NICs, and `notes` reports what does not carry over."""
+
+    name: str
+    disks: tuple[Disk, ...]
+    nics: tuple[Nic, ...] = ()
+    cpus: int = 1
+    cores_per_socket: int = 1
+    memory_mb: int = 1024
+    uefi: bool = False
+    secure_boot: bool = False
+    variables: Disk | None = None
+    q35: bool = False
+    windows: bool = False
+    local_time: bool = False
+    tpm: bool = False
+    uuid: str = ""
+    boot: tuple[str, ...] = ()
+    notes: tuple[str, ...] = ()
+
+
+@dataclass(frozen=True)
+class Request:
+    """The variables of the role import_vm without their prefix. An empty value leaves the choice to the source."""
+
+    source: str
+    name: str = ""
+    # The cloud's network by the source's name. The key "" stands for all others.
+    networks: Mapping[str, str] = field(default_factory=dict)
+    owner: str = ""
+    group: str = ""
+    datastore: str = ""
+    cpus: int = 0
+    memory_mb: int = 0
+    firmware: str = ""
+    disk_bus: str = ""
+    format: str = ""
+    keep_mac: bool = True
+    start: bool = True
+
+
+def parse_networks(value: object) -> dict[str, str]:
+    """Read import_vm_networks: a mapping, one network, or FROM:TO pairs in a list or with commas."""
+    if isinstance(value, Mapping):
+        return {str(key).strip(): str("none" if target is None else target).strip() for key, target in value.items()}
+    items = value if isinstance(value, list) else ("" if value is None else str(value)).split(",")
+    # OpenNebula allows no colon in a network's name, but a source may have one.
+    pairs = [str(item).rpartition(":" if ":" in str(item) else "=") for item in items if str(item).strip()]
+    networks = {key.strip(): target.strip() for key, _separator, target in pairs}
+    if len(networks) < len(pairs):
+        raise InputError(f"import_vm_networks is ambiguous: {value}. Write it as vmbr0:lan,vmbr0.20:dmz")
+    return networks
+
+
+def parse_count(text: str, what: str) -> int:
+    """Read a positive integer from a source."""
+    if not re.fullmatch(r"[0-9]{1,19}", text.strip()) or not int(text):
+        raise InputError(f"{what} is not a positive number: {text[:40]!r}. Correct the source")
+    return int(text)
+
+
+def parse_mac(text: str, what: str) -> str:
+    """Return a unicast MAC address as oned writes it, or an empty string if the source has none."""
+    digits = re.sub(r"[:-]", "", text.strip().lower())
+    if not digits.strip("0"):
+        return ""
+    if not re.fullmatch(r"[0-9a-f][02468ace][0-9a-f]{10}", digits):
+        raise InputError(f"{what} has the invalid MAC address {text[:40]!r}. Correct or remove it in the source")
+    return ":".join(re.findall("..", digits))
+
+
+def decode_text(data: bytes) -> str:
+    """Decode a text file, also one that Windows has saved."""
+    return data.decode("utf-16" if data[:2] in (b"\xff\xfe", b"\xfe\xff") else "utf-8-sig", errors="replace")

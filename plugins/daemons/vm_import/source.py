@@ -1,0 +1,122 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Open an OVA, an OVF descriptor, a Proxmox VE configuration or a disk file. Nothing is written."""
+
+from __future__ import annotations
+
+import hashlib
+import io
+import os
+import posixpath
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass, field, replace
+from functools import partial
+from pathlib import Path, PurePosixPath
+
+from ..backup.restore import diff_stream
+from . import ovf, proxmox
+from .files import Archive, Directory, File
+from .model import FORMATS, VIRTIO, Disk, Guest, InputError, Nic, Request, decode_text
+from .volume import MAGIC, Volume, open_volume
+
+# The size of the variable store of OVMF's 4 MB build, which the nodes have.
+STORE_SIZE = 540672
+
+
+@dataclass(frozen=True)
+class Source:
+    """A guest with the contents of its disks. `checksums` has the manifest's algorithm and checksum by file."""
+
+    guest: Guest
+    volumes: tuple[Volume, ...]
+    files: tuple[File, ...]
+    variables: bytes = b""
+    checksums: Mapping[File, tuple[str, str]] = field(default_factory=dict)
+
+    def fingerprint(self) -> str:
+        """Identify the state of the files without reading them."""
+        states = [(file, os.stat(file.path).st_size, os.stat(file.path).st_mtime_ns) for file in self.files]
+        return hashlib.sha256(repr([(file.path, file.offset, *rest) for file, *rest in states]).encode()).hexdigest()
+
+    def verify(self, report: Callable[[File, int], None]) -> None:
+        """Compare the files with the manifest, and check the images' structure."""
+        for file, (algorithm, checksum) in self.checksums.items():
+            if file.hash(algorithm, partial(report, file)) != checksum:
+                raise InputError(f"{file.name} does not match its checksum in the manifest. Copy or export it again")
+        for part in (part for volume in self.volumes for part in volume.parts if part.format != "raw"):
+            part.check()
+
+
+def open_source(request: Request) -> Source:
+    """Read the description of a guest, and find its disks."""
+    path = Path(request.source)
+    directory, kind = Directory(path.parent), path.suffix.lower()
+    file = directory.find([path.name], "The source")
+    if kind == ".ova":
+        archive = Archive(file)
+        # macOS adds a file ._NAME for each file's attributes.
+        found = [one for name, one in archive.members.items() if PurePosixPath(name.lower()).match("[!.]*.ovf")]
+        if len(found) != 1:
+            raise InputError(f"{path.name} has {len(found)} OVF descriptors, but an OVA has one")
+        return _open_ovf(archive, found[0])
+    if kind == ".ovf":
+        return _open_ovf(directory, file)
+    if kind == ".conf":
+        return _open_disks(directory, file, proxmox.parse(decode_text(file.read_text()), path.stem))
+    if not request.format and kind not in FORMATS:
+        # Cloud images in qcow2 often end in .img, but a guest can also write such a header to its raw disk.
+        if kind != ".img" or file.read(8).startswith(tuple(MAGIC.values())):
+            raise InputError(
+                f"The name of {path.name} does not tell its format. Give an .ova, .ovf or .conf file, or set "
+                f"import_vm_format to one of {', '.join(FORMATS.values())}"
+            )
+    nics = tuple(Nic(f"NIC {index}", name) for index, name in enumerate(request.networks))
+    return _open_disks(
+        directory, file, Guest(path.stem, (Disk(path.name, VIRTIO, (path.name,), request.format),), nics)
+    )
+
+
+def _open_disks(directory: Directory, description: File, guest: Guest) -> Source:
+    if not guest.disks:
+        raise InputError(f"{description.name} describes no disk")
+    volumes = tuple(open_volume(directory, disk) for disk in guest.disks)
+    store = open_volume(directory, guest.variables) if guest.variables else Volume(0)
+    files = [file for volume in (*volumes, store) for file in volume.files]
+    places = [(file.path, file.offset) for file in files]
+    if shared := [file for file, place in zip(files, places) if places.count(place) > 1]:
+        raise InputError(
+            f"Two disks would be read from {shared[0].name}. If Proxmox VE has that name on two storages, put each "
+            "volume into a directory that is named after its storage"
+        )
+    return Source(guest, volumes, tuple(dict.fromkeys([description, *files])), _read_variables(store))
+
+
+def _read_variables(store: Volume) -> bytes:
+    """Return the UEFI variables, or nothing if the nodes' firmware could not use them."""
+    if not store.parts or store.parts[0].size < STORE_SIZE:
+        return b""
+    content = io.BytesIO(bytes(STORE_SIZE))
+    for start, data in diff_stream.read_image(store.parts[0].address, 0, [(0, STORE_SIZE)]):
+        content.seek(start)
+        content.write(data)
+    # The header of a firmware volume has its length and its signature.
+    variables = content.getvalue()
+    return variables if variables[32:44] == STORE_SIZE.to_bytes(8, "little") + b"_FVH" else b""
+
+
+def _open_ovf(directory: Directory, descriptor: File) -> Source:
+    base, name = posixpath.split(descriptor.name)
+    guest = ovf.parse(descriptor.read_text(), PurePosixPath(name).stem)
+    disks = [replace(disk, files=tuple(posixpath.join(base, one) for one in disk.files)) for disk in guest.disks]
+    source = _open_disks(directory, descriptor, replace(guest, disks=tuple(disks)))
+    manifests = [f"{descriptor.name[:-4]}.mf"]
+    if isinstance(directory, Archive):
+        manifests += [one for one in directory.members if PurePosixPath(one.lower()).match("[!.]*.mf")]
+    if not (manifest := next(filter(None, map(directory.get, manifests)), None)):
+        return source
+    entries = ovf.parse_manifest(decode_text(manifest.read_text()))
+    listed = {posixpath.normpath(posixpath.join(base, one)): checksum for one, checksum in entries.items()}
+    checksums = {file: listed[key] for file in source.files if (key := posixpath.normpath(file.name)) in listed}
+    notes = [f"The manifest has no checksum for {file.name}." for file in source.files if file not in checksums]
+    return replace(source, checksums=checksums, guest=replace(source.guest, notes=(*guest.notes, *notes)))
