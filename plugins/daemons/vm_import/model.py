@@ -44,6 +44,7 @@ class Nic:
     mac: str = ""
     model: str = VIRTIO
     vlan: str = ""
+    connected: bool = True
 
 
 @dataclass(frozen=True)

@@ -76,7 +76,7 @@ def _read_items(envelope: Element, hardware: Element) -> list[Item]:
         configurations = item.get("configuration", "").split()
         applies = not (configurations and chosen) or chosen[0] in configurations
         if item.tag.endswith("Item") and applies and item.get("bound", "normal") == "normal":
-            values = {child.tag: (child.text or "").strip() for child in item}
+            values = {child.tag.replace("InstanceId", "InstanceID"): (child.text or "").strip() for child in item}
             key = (values.get("InstanceID"), values.get("ResourceType")) if configurations else position
             same = (old for old, one in items.items() if (one.get("InstanceID"), one.get("ResourceType")) == key)
             items.setdefault(next(same, position), {}).update(values)
@@ -137,16 +137,14 @@ def _read_disks(envelope: Element, items: Sequence[Item], windows: bool) -> Iter
         yield _read_disk(envelope, item, bus)
 
 
-def _read_nics(system: Element, items: Sequence[Item], windows: bool, notes: list[str]) -> Iterator[Nic]:
+def _read_nics(system: Element, items: Sequence[Item], windows: bool) -> Iterator[Nic]:
     adapters = system.findall("Machine/Hardware/Network/Adapter[@enabled='true']")
     for index, item in enumerate(_select(items, ETHERNET)):
         name, kind = item.get("ElementName") or f"NIC {index}", item.get("ResourceSubType", "").lower()
         address = item.get("Address") or (adapters[index].get("MACAddress", "") if index < len(adapters) else "")
-        if item.get("AutomaticAllocation") in ("false", "0"):
-            notes.append(f"The disconnected NIC {name} is left out.")
-        else:
-            model = kind if kind in ("e1000", "e1000e") else "e1000e" if windows else VIRTIO
-            yield Nic(f"NIC {index}", item.get("Connection") or name, parse_mac(address, name), model)
+        model = kind if kind in ("e1000", "e1000e") else "e1000e" if windows else VIRTIO
+        connected = item.get("AutomaticAllocation") not in ("false", "0")
+        yield Nic(f"NIC {index}", item.get("Connection") or name, parse_mac(address, name), model, connected=connected)
 
 
 def parse(data: bytes, default_name: str) -> Guest:
@@ -171,7 +169,7 @@ def parse(data: bytes, default_name: str) -> Guest:
     uefi = any(firmware.startswith("efi") for firmware in firmwares)
     secure = "true" in (settings.get("bootOptions.efiSecureBootEnabled"), settings.get("uefi.secureBoot.enabled"))
     disks = tuple(_read_disks(envelope, items, windows))
-    nics = tuple(_read_nics(system, items, windows, notes))
+    nics = tuple(_read_nics(system, items, windows))
     if any(item.get("HostResource") for item in _select(items, *REMOVABLE)):
         notes.append("CD-ROM and floppy images are left out.")
     if system.find("ProductSection/Property") is not None:

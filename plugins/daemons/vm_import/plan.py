@@ -118,7 +118,9 @@ def make_plan(guest: Guest, request: Request, cloud: Cloud, size_mb: int) -> Pla
     if unknown := sorted(request.networks.keys() - {"", *(nic.network for nic in guest.nics)}):
         known = ", ".join(dict.fromkeys(nic.network for nic in guest.nics)) or "none"
         raise InputError(f"import_vm_networks maps {unknown[0]}, but the source's networks are: {known}")
-    links = tuple(_link_all(guest.nics, request, cloud))
+    # OpenNebula cannot disconnect a NIC.
+    unplugged = [nic for nic in guest.nics if not nic.connected and nic.network not in request.networks]
+    links = tuple(_link_all([nic for nic in guest.nics if nic not in unplugged], request, cloud))
     places = [datastore, *(link.network for link in links)]
     if not set.intersection(*({one.text for one in place.findall("CLUSTERS/ID")} for place in places)):
         names = ", ".join(place.findtext("NAME", "") for place in places)
@@ -128,6 +130,10 @@ def make_plan(guest: Guest, request: Request, cloud: Cloud, size_mb: int) -> Pla
         f"{link.nic.label} was in VLAN {link.nic.vlan}, which the network {link.network.findtext('NAME')} does not set."
         for link in links
         if link.nic.vlan and link.nic.vlan != link.network.findtext("VLAN_ID")
+    ]
+    notes += [
+        f"The disconnected {nic.label} is left out, because import_vm_networks has no entry for {nic.network}."
+        for nic in unplugged
     ]
     if datastore.findtext("TM_MAD") in ("ssh", "local"):
         notes.append(f"The datastore {datastore.findtext('NAME')} is not shared, so the VM cannot fail over.")
@@ -181,7 +187,7 @@ def _link_all(nics: Sequence[Nic], request: Request, cloud: Cloud) -> Iterator[L
             raise InputError(
                 f"The cloud has no network {nic.network}, but has: "
                 f"{', '.join(one.findtext('NAME', '') for one in trusted[:20]) or 'none'}. "
-                f"Map the source's networks with -e \"import_vm_networks='{pairs}'\""
+                f"Map the source's networks with `-e \"import_vm_networks='{pairs}'\"`"
             )
 
 

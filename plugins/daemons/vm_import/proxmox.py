@@ -82,15 +82,12 @@ def _read_nics(settings: Mapping[str, str], notes: list[str]) -> Iterator[Nic]:
         models = (key for key in options if re.match(r"virtio|e1000|i825|ne2k|pcnet|rtl8139|vmxnet3", key))
         model = options.get("model") or next(models, VIRTIO)
         mac, tag = parse_mac(options.get("macaddr") or options.get(model, ""), label), options.get("tag", "")
-        if options.get("link_down") in TRUE:
-            notes.append(f"The disconnected NIC {label} is left out.")
-            continue
         if options.get("firewall") in TRUE:
             notes.append(f"The firewall rules of {label} are not imported. The network's security groups apply.")
         if "trunks" in options:
             notes.append(f"{label} is a VLAN trunk, which its new network must also be.")
         network = ".".join(filter(None, (options.get("bridge", label), tag)))
-        yield Nic(label, network, mac, NIC_MODELS.get(model, "e1000"), tag)
+        yield Nic(label, network, mac, NIC_MODELS.get(model, "e1000"), tag, options.get("link_down") not in TRUE)
 
 
 def parse(text: str, default_name: str) -> Guest:

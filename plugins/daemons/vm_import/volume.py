@@ -114,7 +114,7 @@ def _open_part(file: File, image_format: str) -> Part:
     try:
         return replace(part, size=int(json.loads(run(_qemu_img(part, "info")))["virtual-size"]))
     except BackupError as error:
-        raise InputError(str(error).replace(part.address, file.name)) from None
+        raise InputError(f"{file.name} cannot be opened as {image_format}: {str(error).rpartition(': ')[2]}") from None
 
 
 def _open_extents(directory: Directory, descriptor: File) -> Iterator[Part]:
@@ -122,18 +122,14 @@ def _open_extents(directory: Directory, descriptor: File) -> Iterator[Part]:
     if _has_parent(text):
         raise InputError(f"{descriptor.name} is a snapshot, which depends on a parent disk. {FLATTEN}")
     for line in re.findall(r"^[ \t]*(?:RW|RDONLY|NOACCESS) .*", decode_text(text), re.MULTILINE):
-        found = re.fullmatch(r'\w+ +([0-9]{1,15}) +(FLAT|VMFS|SPARSE) +"([^"]+)"(?: +([0-9]{1,15}))?', line.strip())
+        found = re.fullmatch(r'\w+ +([0-9]{1,15}) +(?:FLAT|VMFS) +"([^"]+)"(?: +([0-9]{1,15}))?', line.strip())
         if not found:
-            raise InputError(f"{descriptor.name} has an extent that is neither flat nor sparse. {FLATTEN}")
-        size, offset = int(found[1]) * SECTOR, int(found[4] or 0) * SECTOR
-        file = directory.find([posixpath.join(posixpath.dirname(descriptor.name), found[3])], "An extent")
-        if found[2] == "SPARSE":
-            part = _open_part(file, "vmdk")
-        else:
-            part = Part(replace(file, offset=file.offset + offset, size=size), "raw", size=file.size - offset)
-        if part.size < size:
+            raise InputError(f"{descriptor.name} has extents that are not flat. {FLATTEN}")
+        size, offset = int(found[1]) * SECTOR, int(found[3] or 0) * SECTOR
+        file = directory.find([posixpath.join(posixpath.dirname(descriptor.name), found[2])], "An extent")
+        if file.size < offset + size:
             raise InputError(f"{file.name} is smaller than {descriptor.name} says. Copy it again")
-        yield replace(part, start=start, size=size)
+        yield Part(replace(file, offset=file.offset + offset, size=size), "raw", start, size)
         start += size
 
 
