@@ -14,11 +14,12 @@ import json
 import os
 from typing import Any, List, Sequence, Tuple
 
+from .._network.packet_filter import OWN_TABLE_PREFIX
 from .._system.systemd import unit_state
 from .._system.text_file import read_or_empty
 from .original import MARKER
 
-TABLE = ("ip", "nebula_adoption")
+TABLE = ("ip", f"{OWN_TABLE_PREFIX}adoption")
 ORIGINAL = ".original"
 # A copy of this program on a front-end that joins the zone runs the original.
 SUSPENDED = f"""#!/bin/sh

@@ -21,7 +21,12 @@ SEARCHED = (
 UNMARKED = (
     *("etc/apt/keyrings/opennebula.asc", "etc/haproxy/one.pem*", "var/lib/one/.ssh/id_rsa", "var/tmp/sunstone"),
     *("var/lib/one/.ssh/id_rsa.pub", "var/tmp/one", "run/nebula-guard", "run/nebula-restore", "run/nebula-drill*"),
-    *("usr/local/lib/nebula-ha", "var/lib/nebula-ha-onecfg", "var/lib/nebula-ha-updating"),
+    *(
+        "usr/local/lib/nebula-ha",
+        "var/lib/nebula-ha-onecfg",
+        "var/lib/nebula-ha-updating",
+        "var/lib/nebula-ha-adoption",
+    ),
 )
 # Files of others that get marked blocks. The block in /etc/hosts stays, because sudo resolves the host name.
 WITH_BLOCKS = (

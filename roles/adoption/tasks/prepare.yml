@@ -1,4 +1,13 @@
 ---
+# The hooks of a front-end that was left out would still move the virtual IP.
+- name: Check that no front-end has failed in this run
+  ansible.builtin.fail:
+    msg: >-
+      {{ groups['nebula_adopting'] | difference(ansible_play_hosts) | join(', ') }} failed earlier in this run. Fix the error shown above,
+      then run the playbook again. The zone was not changed.
+  when: groups['nebula_adopting'] | difference(ansible_play_hosts) | length > 0
+  run_once: true
+
 - name: Install nftables for the virtual IP
   nebula.ha.packages:
     name: [nftables]

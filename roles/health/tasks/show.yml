@@ -7,7 +7,8 @@
     __health_lines:
       json: "{{ __health_result | nebula.ha.cloud_report('.json') }}"
       table: >-
-        {{ ['There is no zone yet: the first run creates it.'] if __health_undeployed
+        {{ ['There is no zone yet: the first run creates it.' if __health_result.bare
+        else 'The cloud is not adopted yet: a run without --check adopts it.'] if __health_undeployed
         else __health_result | nebula.ha.health_table
         + __health_result | nebula.ha.next_steps(inventory_dir, 'one_certificate' | nebula.ha.setting,
         {} if health_failures else 'one_templates' | nebula.ha.setting) }}

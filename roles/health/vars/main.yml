@@ -58,6 +58,6 @@ __health_shared_storage:
   sentinel: "{{ health_storage_sentinel }}"
   belongs_to: "{{ health_storage_owner }}"
 
-# In check mode before the first deployment, OpenNebula is not installed anywhere, which is not an error.
-__health_undeployed: "{{ ansible_check_mode and __health_result.bare }}"
+# In check mode before the first deployment or an adoption, the cloud's services are missing, which is not an error.
+__health_undeployed: "{{ ansible_check_mode and (__health_result.bare or 'nebula_adopting' in groups) }}"
 __health_retry: "{{ not __health_result.healthy and not __health_undeployed }}"
