@@ -136,6 +136,11 @@ from ansible_collections.nebula.ha.plugins.module_utils._migration.source_host i
     abort_job,
     read_job,
 )
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula.host_names import (
+    advise_deletion,
+    parse_records,
+    resolve_duplicates,
+)
 from ansible_collections.nebula.ha.plugins.module_utils._placement.lcm_states import Kind
 from ansible_collections.nebula.ha.plugins.module_utils._placement.scheduler import (
     MOVES,
@@ -304,7 +309,12 @@ class EvacuationTask:
         if awaited:
             guests = self.guests()
         monitoring = self.client.call("one.hostpool.monitoring", LATEST) if needs_monitoring(guests) else ""
-        nodes = parse_nodes(self.client.call("one.hostpool.info"), self.client.call("one.clusterpool.info"), monitoring)
+        pool = self.client.call("one.hostpool.info")
+        # The other entry's VMs would stay on the node, and a migration to that entry can delete a VM's disks.
+        if duplicates := resolve_duplicates(parse_records(pool), self.name):
+            listed = " and ".join(map(str, duplicates))
+            raise ChangeError(f"{self.name} is registered as {listed}. {advise_deletion(duplicates)}")
+        nodes = parse_nodes(pool, self.client.call("one.clusterpool.info"), monitoring)
         return nodes, guests, parse_groups(self.client.call("one.vmgrouppool.info", ALL_OWNERS, ALL, ALL))
 
     def guests(self) -> List[Guest]:

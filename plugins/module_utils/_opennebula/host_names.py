@@ -71,7 +71,7 @@ def parse_records(text: str) -> list[Record]:
 
 
 def resolve_records(records: Iterable[Record], known: Collection[str]) -> list[Record]:
-    """Add the addresses of the records whose names are not in `known`. This is the only I/O in this file."""
+    """Add the addresses of the records whose names are not in `known`."""
     return [one if one.name in known else replace(one, addresses=_resolve(one.name)) for one in records]
 
 
@@ -105,6 +105,16 @@ def find_duplicates(records: Sequence[Record], node: Node, names: Collection[str
     reported = tuple(record.hostname for record in records if record.name == node.name)
     node = replace(node, hostnames=(*node.hostnames, *reported))
     found = [one for one in _exclude_others(records, node, names) if is_node(one, node) or _reports_hostname(one, node)]
+    return found if len(found) > 1 else []
+
+
+def resolve_duplicates(records: Sequence[Record], name: str) -> list[Record]:
+    """Return all records of a node that has several, without the inventory: they share a host name and an address."""
+    reported = tuple(record.hostname for record in records if record.name == name and record.hostname)
+    suspects = [record for record in records if record.hostname in reported]
+    if len(suspects) < 2:
+        return []
+    found = find_records(resolve_records(suspects, [name]), Node(name, _resolve(name), reported))
     return found if len(found) > 1 else []
 
 

@@ -179,6 +179,7 @@ def test_returned_host_has_its_silence_shortened_before_its_vms_migrate_back(tmp
     play = NODE.replace("maintain_reboot", "maintain_done")
     results["cpu_model_info"] = [{"virt_type": "kvm", "cpu": {}}]
     results["cpu_model"] = results["host"] = [{"errors": {}, "messages": []}]
+    results["host_names"] = [{"errors": {}, "ids": {}, "renamed": {}}]
     calls = run_play(tmp_path, play, {"fe1": {}, "fe2": {}}, {"all": results}, one_monitoring=True)
     steps = [given.get("duration", module) for _host, module, given in calls]
     assert [step for step in steps if step in (14400, "host", 300, "evacuation")] == [14400, "host", 300, "evacuation"]

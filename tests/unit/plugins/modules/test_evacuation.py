@@ -14,6 +14,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._api import long_wait
 from ansible_collections.nebula.ha.plugins.module_utils._migration import progress
 from ansible_collections.nebula.ha.plugins.module_utils._migration.progress import Job
 from ansible_collections.nebula.ha.plugins.module_utils._migration.source_host import LoginError, SourceError
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula import host_names
 from ansible_collections.nebula.ha.plugins.modules import evacuation as module
 
 from tests.support.doubles.oned import SESSION
@@ -345,3 +346,16 @@ def test_cancellation_aborts_only_migrations_from_the_node(
         result = run_module(run, cloud, auth, state="cancelled", enable=enable)
         assert (result["stays"], cloud.aborted, cloud.nodes[0].probes != [DISABLED]) == ({}, [("kvm1", 5)], enable)
         assert not run_module(run, cloud, auth, state="cancelled", enable=enable)["changed"]
+
+
+@pytest.mark.parametrize(("address", "refused"), [("192.0.2.1", True), ("192.0.2.3", False)])
+def test_node_that_is_registered_twice_is_not_evacuated(
+    run: Run, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, address: str, refused: bool
+) -> None:
+    """Another host with the same host name, but another address, is a clone and no duplicate."""
+    monkeypatch.setattr(host_names, "_resolve", lambda name: (name.replace("kvm", "192.0.2."),))
+    (tmp_path / "auth").write_text(SESSION)
+    with Cloud(nodes=[Node(1, "kvm1", hostname="debian"), Node(0, address, hostname="debian", vms=[4])]) as cloud:
+        result = run("evacuation", host="127.0.0.1", port=cloud.port, auth_file=str(tmp_path / "auth"), name="kvm1")
+        assert (result["failed"], "host.status" in cloud.writes) == (refused, not refused)
+        assert ("onehost delete 1." in result.get("msg", "")) == refused
