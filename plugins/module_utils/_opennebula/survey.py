@@ -71,7 +71,8 @@ def parse_networks(text: str) -> tuple[list[str], list[tuple[str, int]]]:
     ranges = [
         (item.findtext("IP", "").strip(), item.findtext("SIZE", "").strip())
         for network in networks
-        for item in network.findall("AR_POOL/AR")
+        # Until a network is ready, its ranges are in its template.
+        for item in network.iter("AR")
     ]
     names = sorted(network.findtext("NAME", "") for network in networks)
     return names, [(first, int(size)) for first, size in ranges if first and size.isdecimal()]

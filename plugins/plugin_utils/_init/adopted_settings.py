@@ -14,7 +14,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._api.model import endpoi
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.installation import DATASTORES
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.survey import LOCAL_DRIVERS, ZoneSurvey
 
-from .._preflight.adoption import PROTECTION, SECRETS_IN_USE, uses_sqlite
+from .._preflight.adoption import PROTECTION, SECRETS_IN_USE, shorten, uses_sqlite
 from .._preflight.cloud import SOFT_MOUNT_OPTIONS
 from .._settings.role_specs import ROLES, load_options
 from .model import Host, Proposal, Setting
@@ -41,7 +41,7 @@ def add_settings(proposal: Proposal, existing: Sequence[Host], zone: ZoneSurvey,
     _review_services(proposal)
     if zone.networks:
         proposal.questions.append(
-            f"The {len(zone.networks)} virtual network(s), the images and the templates stay as they are, and need no "
+            f"The virtual networks ({shorten(zone.networks)}), images and templates stay as they are, and need no "
             "entry in this inventory."
         )
     proposal.questions.append("No VM is restarted automatically yet: set up fencing as docs/vm-ha.md describes.")

@@ -25,7 +25,7 @@ SECRETS_IN_USE = {
     "db_password_fits": ("one_db_password", "/etc/one/oned.conf"),
 }
 PROTECTION = "the collection's docs/adopt.md#protect-local-images-and-vms"
-# The number of images or VMs that a message names.
+# The number of objects that a message names.
 LISTED = 8
 
 
@@ -219,17 +219,18 @@ def warn_about_local_data(zones: Mapping[str, ZoneSurvey], frontends: Sequence[s
         if set(frontends) - set(names):
             images.setdefault(" and ".join(names), []).append(image)
     warnings = [
-        f"These images are stored only on {place}: {_shorten(own)}. No VM can start from them while another front-end "
+        f"These images are stored only on {place}: {shorten(own)}. No VM can start from them while another front-end "
         f"is the leader, and they are lost with that disk. To protect them, follow {PROTECTION}."
         for place, own in images.items()
     ]
     if vms := list(dict.fromkeys(vm for zone in zones.values() for vm in zone.local_vms)):
         warnings.append(
-            f"These VMs are stored on their node's own disk: {_shorten(vms)}. They cannot restart on another node, "
+            f"These VMs are stored on their node's own disk: {shorten(vms)}. They cannot restart on another node, "
             f"and are lost with that disk. To protect them, follow {PROTECTION}."
         )
     return warnings
 
 
-def _shorten(names: Sequence[str]) -> str:
+def shorten(names: Sequence[str]) -> str:
+    """List the first names, and count the others."""
     return ", ".join(names[:LISTED]) + (f" and {len(names) - LISTED} more" if len(names) > LISTED else "")

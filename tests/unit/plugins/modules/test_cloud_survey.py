@@ -41,7 +41,8 @@ class Cloud(ApiDispatcher):
 
     def _vnpool_info(self, *_arguments: object) -> str:
         ranges = "<AR><IP>192.0.2.100</IP><SIZE>9</SIZE></AR><AR><MAC>02:00:00:00:00:01</MAC><SIZE>5</SIZE></AR>"
-        return build_pool("VNET", f"<NAME>lan</NAME><AR_POOL>{ranges}</AR_POOL>")
+        new = "<NAME>new</NAME><TEMPLATE><AR><IP>192.0.2.6</IP><SIZE>5</SIZE></AR></TEMPLATE><AR_POOL/>"
+        return build_pool("VNET", f"<NAME>lan</NAME><AR_POOL>{ranges}</AR_POOL>", new)
 
     def _imagepool_info(self, *_arguments: object) -> str:
         image = (
@@ -74,7 +75,8 @@ def test_survey_lists_the_zones_members_and_local_data(run: Run, root: Path) -> 
     zone = ZoneSurvey.load(read_survey(run, root)["zone"])
     assert (zone.name, zone.federated, zone.servers[0].addresses) == ("Vienna", False, ["192.0.2.11"])
     assert [peer.name for peer in (*zone.nodes, *zone.other_hosts)] == ["192.0.2.21", "192.0.2.22"]
-    assert (zone.unmonitored, zone.networks, zone.ranges) == ([0], ["lan"], [["192.0.2.100", 9]])
+    assert (zone.unmonitored, zone.networks) == ([0], ["lan", "new"])
+    assert zone.ranges == [["192.0.2.100", 9], ["192.0.2.6", 5]]
     assert (zone.local_images, zone.local_vms) == (["here (0)"], ["web (3)"])
 
 
