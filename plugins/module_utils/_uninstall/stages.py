@@ -14,6 +14,8 @@ from .refusals import BACKUPS, CEPH, DATABASE, IMAGES
 
 # The units that fence hosts, send alerts, or start other units.
 SUPERVISORS = ("vm-failover.", "alertmanager.", "backup.", "leader-services.", "fence.", "outlived-leader.")
+# Transient units, which have no file and would go on writing images.
+JOBS = ("nebula-import-*.service", "nebula-restore-*.service")
 AGENT = "nebula-vm-agent.service"
 # The units that the shared storage and Ceph need, and the firewall, which protects the other services until they stop.
 LATE = ("nebula-cephfs.service", "nebula-firewall.service")
@@ -39,7 +41,7 @@ class Request:
 def stop_supervisors(host: Host, _request: Request) -> None:
     """Stop whatever would react to the next stages."""
     prefixes = tuple(f"nebula-{name}" for name in SUPERVISORS)
-    services.stop(host, [unit for unit in services.list_own_units(host) if unit.startswith(prefixes)])
+    services.stop(host, [unit for unit in services.list_own_units(host) if unit.startswith(prefixes)] + list(JOBS))
 
 
 def stop_services(host: Host, _request: Request) -> None:

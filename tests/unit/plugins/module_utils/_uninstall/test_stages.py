@@ -170,6 +170,15 @@ def test_watchdog_is_stopped_after_the_manager_and_the_agent_and_before_the_stor
     assert (host.root / "dev/watchdog0").read_bytes() == b"V"
 
 
+def test_running_import_and_unfinished_adoption_do_not_outlast_the_cloud(host):
+    host.module.active.add("nebula-import-1.service")
+    (host.root / "var/lib/nebula-ha-adoption").symlink_to(host.root / "var/backups/nebula-ha")
+    uninstall(host)
+    assert "nebula-import-1.service" not in host.module.active
+    assert not (host.root / "var/lib/nebula-ha-adoption").is_symlink()
+    assert (host.root / "var/backups/nebula-ha/one1.sql.gz").exists()
+
+
 def test_mariadb_with_another_database_keeps_running(host):
     write(host.root, {"var/lib/mysql/wiki/db.opt": ""})
     uninstall(host, *KINDS)
