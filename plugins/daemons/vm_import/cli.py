@@ -22,7 +22,7 @@ from ...module_utils._punctuation import end_sentence
 from ..backup.config import Config
 from ..backup.restore.disks import LOCKS
 from ..backup.system import SERVICE_USER, BackupError
-from .model import FORMATS, IDE, SATA, SCSI, VIRTIO, InputError, Request, parse_networks
+from .model import FORMATS, IDE, SATA, SCSI, VIRTIO, CancelledError, InputError, Request, parse_networks
 from .run import VmImport
 from .source import open_source
 
@@ -64,7 +64,7 @@ def _become_service_user() -> None:
 
 def _cancel(_signal: int, _frame: object) -> None:
     signal.signal(signal.SIGTERM, signal.SIG_IGN)
-    raise InputError("The import was cancelled")
+    raise CancelledError("The import was cancelled")
 
 
 @contextlib.contextmanager
@@ -101,7 +101,7 @@ def main(arguments: list[str]) -> int:
     try:
         for line in _execute(options):
             _show(line, sys.stdout)
-    except (BackupError, CallError, CredentialsError, OSError) as error:
+    except (BackupError, CallError, CancelledError, CredentialsError, OSError) as error:
         _show(end_sentence(str(error)), sys.stderr)
         return 1
     return 0

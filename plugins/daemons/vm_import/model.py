@@ -22,6 +22,10 @@ class InputError(BackupError):
     """The source or the request cannot be imported, and another attempt would not change that."""
 
 
+class CancelledError(Exception):
+    """The unit is being stopped. This is no BackupError, which a step might handle."""
+
+
 @dataclass(frozen=True)
 class Disk:
     """A disk. `files` has the relative paths at which it may be, best first, and is empty for a blank disk."""

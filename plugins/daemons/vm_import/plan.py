@@ -17,6 +17,8 @@ from .model import IDE, MARK, SATA, SCSI, VIRTIO, Guest, InputError, Nic, Reques
 
 PREFIXES = {VIRTIO: "vd", SCSI: "sd", SATA: "sd", IDE: "hd"}
 NO_NETWORK = "none"
+# A network's STATE: ready, or ready except for some of its VMs.
+NETWORK_READY = (1, 6)
 IDE_SLOTS = 4
 DEFAULT_QUOTA = -1
 
@@ -194,6 +196,8 @@ def _link_all(nics: Sequence[Nic], request: Request, cloud: Cloud) -> Iterator[L
 def _link(nic: Nic, network: Element, cloud: Cloud) -> Link:
     """oned leases a MAC address only from a range of the network, and does not compare it with other networks."""
     name, ranges = network.findtext("NAME"), network.findall("AR_POOL/AR")
+    if number(network, "STATE", 1) not in NETWORK_READY:
+        raise InputError(f"The network {name} is not ready. See: onevnet show {network.findtext('ID')}")
     if not nic.mac:
         if not any(number(one, "USED_LEASES", 0) < int(one.findtext("SIZE") or 0) for one in ranges):
             raise InputError(f"The network {name} has no free address. Add an address range, or choose another")

@@ -24,7 +24,7 @@ from ..backup.transfer import Progress, format_size
 from ..backup.zone import Zone, wait_for
 from . import disks, plan
 from .disks import Batch, DiskCopy, TakenOverError
-from .model import MARK, InputError, Request
+from .model import MARK, CancelledError, InputError, Request
 from .source import Source
 
 # The stages of the VM. From STARTING on, the guest may have written to its disks, so nothing is removed any more.
@@ -82,7 +82,7 @@ class VmImport:
             record = self._retry(self._create)
         except TakenOverError:
             raise
-        except (BackupError, CallError, OSError) as error:
+        except (BackupError, CallError, CancelledError, OSError) as error:
             raise BackupError(self._roll_back(str(error))) from None
         self._retry(partial(self._start, number(record, "ID")))
         yield f"VM {Vm.parse(record)} was imported."
@@ -246,6 +246,8 @@ class VmImport:
         """Remove what this import has created, and return the message for its failure."""
         try:
             self._retry(lambda: self._remove(lambda key: key == self._key), REMOVAL_ATTEMPTS)
+            if self._find_vm() is not None:
+                return f"The VM exists, and the next run completes its import. {cause}"
         except (BackupError, CallError) as error:
             return f"The import failed, and the next run continues it, because it was not removed ({error}). {cause}"
         return f"Nothing was imported. {cause}"

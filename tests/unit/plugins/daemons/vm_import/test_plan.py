@@ -78,6 +78,7 @@ QUOTA = "<VM_QUOTA><VM><MEMORY>{}</MEMORY><MEMORY_USED>1</MEMORY_USED></VM></VM_
         ({"networks": network(RANGE.format(f"<LEASE><MAC>{MAC}</MAC></LEASE>"))}, "in use by a lease"),
         ({"networks": network("<TEMPLATE><FILTER_IP_SPOOFING>YES</FILTER_IP_SPOOFING></TEMPLATE>")}, "onevnet addar"),
         ({"networks": network("<PARENT_NETWORK_ID>0</PARENT_NETWORK_ID>")}, "reservation"),
+        ({"networks": network("<STATE>5</STATE>")}, "not ready"),
         ({"options": {"networks": {"vmbr0": "lan"}}}, r"maps vmbr0, but the source's networks are: vmbr0\.20, vmbr1"),
         ({"options": {"name": "a/b"}}, "such as a-b"),
         ({"vms": [fromstring("<VM><ID>3</ID><UID>5</UID><NAME>db1</NAME></VM>")]}, r"VM db1 \(3\) exists"),
