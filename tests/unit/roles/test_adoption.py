@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import json
+from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
 
@@ -13,9 +14,16 @@ from .simulated_hosts import ROOT, Call, run_play
 
 SITE = yaml.safe_load((ROOT / "playbooks/site.yml").read_text())
 HOSTS = {f"fe{number}": {"one_address": f"10.0.0.{number}"} for number in (1, 2)}
+ZONE_PLAN = {
+    "hosts": "frontends",
+    "gather_facts": False,
+    "tasks": [{"ansible.builtin.import_role": {"name": "nebula.ha.frontend", "tasks_from": "zone.yml"}}],
+}
 RESULTS: dict[str, Any] = {
     "adoption": [{"changed": True, "hands_over": True, "plan": ["The API pauses once."]}],
     "balancer_info": [{"current": True, "key_exposed": False, "exists": True, "interface": "eth0"}],
+    "machine_info": [{"looks": {}}],
+    "zone_health": [{"leader": {"name": "fe1"}}],
     "service": [{"changed": True, "missing": [], "restart": [], "reload": []}],
     "preflight_facts": [
         {
@@ -26,7 +34,7 @@ RESULTS: dict[str, Any] = {
 }
 
 
-def run_site(directory: Path, *options: str, status: int = 0) -> list[Call]:
+def run_site(directory: Path, *options: str, status: int = 0, last: Sequence[Any] = ()) -> list[Call]:
     """Run the plays that an adoption adds or changes. fe1 is a load balancer, and fe2 is not."""
     preflight = yaml.safe_load((ROOT / "roles/preflight/tasks/hosts.yml").read_text())
     tasks = [
@@ -38,7 +46,7 @@ def run_site(directory: Path, *options: str, status: int = 0) -> list[Call]:
     (directory / "balancers.ini").write_text("[balancers]\nfe1\n")
     return run_play(
         directory,
-        json.dumps(plays),
+        json.dumps([*plays, *last]),
         HOSTS,
         {"all": RESULTS},
         f"--inventory={directory / 'balancers.ini'}",
@@ -65,10 +73,12 @@ def test_virtual_ip_is_released_before_keepalived_starts_and_the_firewall_comes_
     assert next(given["ports"] for _host, module, given in calls if module == "adoption") == [2633, 2474, 5030]
 
 
-def test_check_mode_only_shows_the_plan(tmp_path: Path) -> None:
-    assert {module for _host, module, _given in run_site(tmp_path, "--check")} == {"preflight_facts", "adoption"}
+def test_check_mode_shows_the_plan_and_passes_without_pymysql_and_health_agents(tmp_path: Path) -> None:
+    calls = run_site(tmp_path, "--check", last=[ZONE_PLAN, SITE[-1]])
+    assert {module for _host, module, _given in calls} == {"preflight_facts", "adoption", "machine_info", "zone_health"}
     output = (tmp_path / "output").read_text()
     assert output.count("The API pauses once.") == 1 and "oneadmin's password is replaced" in output
+    assert "The cloud is not adopted yet" in output
 
 
 def test_partial_run_is_refused_before_any_change(tmp_path: Path) -> None:
