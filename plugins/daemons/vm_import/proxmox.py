@@ -20,7 +20,7 @@ TRUE = ("1", "on", "yes", "true")
 def read_settings(text: str) -> dict[str, str]:
     """Return the current settings. Snapshots and pending changes follow them, in sections."""
     settings = {}
-    for position, line in enumerate(map(str.strip, text.split("\n")), 1):
+    for position, line in enumerate(map(str.strip, re.split("\r\n?|\n", text)), 1):
         if line.startswith("["):
             break
         if found := re.fullmatch(r"([a-z][a-z0-9_-]{0,40})\s*:\s*(.*)", line):
@@ -97,6 +97,8 @@ def parse(text: str, default_name: str) -> Guest:
         raise InputError("The source is a container. Only VMs can be imported")
     if settings.get("arch", "x86_64") != "x86_64":
         raise InputError(f"The guest's architecture is {settings['arch']}. Only x86_64 can be imported")
+    if settings.get("bios", "seabios") not in ("seabios", "ovmf"):
+        raise InputError(f"bios is {settings['bios']!r}, but must be seabios or ovmf. Correct the source")
     if "vmstate" in settings:
         raise InputError("The guest is hibernated. Resume it, shut it down, and copy it again")
     windows = settings.get("ostype", "").startswith("w")

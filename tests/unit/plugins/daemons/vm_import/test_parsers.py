@@ -39,6 +39,7 @@ def test_descriptions_saved_on_windows_give_the_same_guest(encoding):
     [
         ("rootfs: local:subvol", "container"),
         ("vmstate: local:state", "hibernated"),
+        ("bios: efi\n[end]", "must be seabios or ovmf"),
         ("vcpus: many", "vcpus is not a positive number"),
         ("net5: virtio=01:00:5E:00:00:01", "invalid MAC"),
         ("root@pve:~# qm config 100", "Line 1"),
