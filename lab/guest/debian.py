@@ -42,7 +42,15 @@ def build(scratch: Path, directory: Path) -> None:
         f"--setup-hook=printf '%s\\n' {MODULES} > {settings}/../modules",
         f"--include={PACKAGES}",
     ]
-    command = ["mmdebstrap", "--mode=root", "--variant=essential", *options, SUITE, root, scratch / "sources.list"]
+    command = [
+        "mmdebstrap",
+        "--mode=root",
+        "--variant=essential",
+        *options,
+        SUITE,
+        str(root),
+        f"{scratch}/sources.list",
+    ]
     run(command, env={**os.environ, "DEBIAN_FRONTEND": "noninteractive", "LC_ALL": "C"})
     for name, text in FILES.items():
         (root / name).parent.mkdir(exist_ok=True)
@@ -53,22 +61,8 @@ def build(scratch: Path, directory: Path) -> None:
     image = ("grub-mkimage", "--format=i386-pc", "--prefix=(,msdos1)/boot/grub", "--output=/boot/grub/core.img")
     run(["chroot", root, *image, *modules])
     disk.write_bytes(render_boot_sectors(root))
-    run(
-        [
-            "mke2fs",
-            "-qF",
-            "-t",
-            "ext4",
-            "-E",
-            f"offset={MIB},nodiscard",
-            "-L",
-            "system",
-            "-d",
-            root,
-            disk,
-            f"{SYSTEM_MIB}M",
-        ]
-    )
+    layout = ("-t", "ext4", "-E", f"offset={MIB},nodiscard", "-L", "system")
+    run(["mke2fs", "-qF", *layout, "-d", root, disk, f"{SYSTEM_MIB}M"])
     for name in ("system.vmdk", "system.qcow2"):
         convert(disk, directory / name)
 
@@ -94,7 +88,7 @@ def make_data_disk(disk: Path, mac: str, interface: str, payload: str) -> None:
     scripts = {name: (HERE / name).read_text().replace("/dev/vda", "/srv/records") for name in ("record", "records")}
     scripts["payload"] = "#!/bin/sh\nprintf 'Content-Type: text/plain\\r\\n\\r\\n'\ncat /srv/payload\n"
     for name, text in scripts.items():
-        (content / "cgi-bin" / name).write_text(text)
+        (content / "cgi-bin" / name).write_text(text.replace("usleep", "busybox usleep"))
         (content / "cgi-bin" / name).chmod(0o755)
     (content / "payload").write_text(payload)
     (content / "records").touch()
