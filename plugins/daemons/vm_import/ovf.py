@@ -157,9 +157,9 @@ def parse(data: bytes, default_name: str) -> Guest:
     (system,), notes = systems, list[str]()
     if (hardware := system.find("VirtualHardwareSection")) is None:
         raise InputError("The OVF descriptor has no VirtualHardwareSection. Import the disk file instead")
+    if (count := sum(one.tag.endswith("Item") for one in hardware)) > 1000:
+        raise InputError(f"The OVF descriptor has {count} devices, which is more than a VM can have")
     items = _read_items(envelope, hardware)
-    if len(items) > 1000:
-        raise InputError(f"The OVF descriptor has {len(items)} devices, which is more than a VM can have")
     cpu, memory = (next(iter(_select(items, kind)), {}) for kind in (CPU, MEMORY))
     memory_unit = _parse_unit(memory.get("AllocationUnits") or "MB")
     section = next(system.iter("OperatingSystemSection"), Element(""))

@@ -21,6 +21,10 @@ NO_NETWORK = "none"
 NETWORK_READY = (1, 6)
 IDE_SLOTS = 4
 DEFAULT_QUOTA = -1
+# oned's XML-RPC server also refuses characters beyond U+FFFD.
+REFUSED_IN_NAMES = re.compile(r"""[&|:\\";/'#{}$<>\x00-\x1f\x7f-\x9f\ud800-\udfff\ufffe-\U0010ffff]""")
+# oned allows 128 bytes, and the names of the images are longer than the VM's.
+NAME_BYTES = 100
 
 
 @dataclass(frozen=True)
@@ -82,8 +86,7 @@ def find_named(items: Sequence[Element], wanted: str, variable: str) -> Element:
 
 def adapt(guest: Guest, request: Request, has_variables: bool) -> Guest:
     """Apply the request to a guest, and fit its hardware to what OpenNebula can emulate."""
-    # oned refuses these characters.
-    name = re.sub(r"""[&|:\\";/'#{}$<>\x00-\x1f\x7f-\x9f\ud800-\udfff]""", "-", request.name or guest.name)[:100]
+    name = REFUSED_IN_NAMES.sub("-", request.name or guest.name).encode()[:NAME_BYTES].decode(errors="ignore")
     if request.name and name != request.name:
         raise InputError(f"import_vm_name is {request.name!r}, which OpenNebula refuses. Use a name such as {name}")
     uefi, notes = request.firmware == "uefi" if request.firmware else guest.uefi, list(guest.notes)

@@ -14,6 +14,7 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 from pathlib import Path, PurePosixPath
 
+from ..backup.config import DATASTORES
 from ..backup.restore import diff_stream
 from . import ovf, proxmox
 from .files import Archive, Directory, File
@@ -83,6 +84,13 @@ def _open_disks(directory: Directory, description: File, guest: Guest) -> Source
     volumes = tuple(open_volume(directory, disk) for disk in guest.disks)
     store = open_volume(directory, guest.variables) if guest.variables else Volume(0)
     files = [file for volume in (*volumes, store) for file in volume.files]
+    # A description could name oneadmin's keys or another user's disk, which the guest would then read.
+    named = [file for file in files if file.path != description.path]
+    if named and any(path.is_relative_to(directory.path) for path in (Path(DATASTORES), Path(DATASTORES).resolve())):
+        raise InputError(
+            f"{description.name} names {named[0].name}, but {directory.path} also holds the cloud's own files. "
+            "Move the source into a directory of its own"
+        )
     places = [(file.path, file.offset) for file in files]
     if shared := [file for file, place in zip(files, places) if places.count(place) > 1]:
         raise InputError(

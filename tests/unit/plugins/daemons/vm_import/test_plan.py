@@ -57,6 +57,11 @@ def test_disconnected_nic_is_attached_only_if_its_network_is_mapped_by_name():
     assert [link.nic.label for link in make(options={"networks": {"vmbr1": "lan", "": "none"}}).links] == ["net1"]
 
 
+@pytest.mark.parametrize(("name", "expected"), [("a/b \U0001f680", "a-b -"), ("\u6f22" * 50, "\u6f22" * 33)])
+def test_name_from_the_source_is_fitted_to_what_oned_accepts(name, expected):
+    assert make(f"name: {name}\nscsi0: local:a\n", options={"networks": {}}).guest.name == expected
+
+
 def test_sata_and_scsi_disks_get_the_bus_of_the_boot_disk():
     assert {disk.bus for disk in make(f"sata0: local:a\n{CONF}").guest.disks} == {"scsi"}
 

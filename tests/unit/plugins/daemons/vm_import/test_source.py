@@ -119,6 +119,16 @@ def test_extent_outside_the_directory_is_refused(tmp_path, extent):
         load(directory / "a.vmdk")
 
 
+def test_source_in_oneadmins_home_cannot_name_other_files(tmp_path, monkeypatch):
+    monkeypatch.setattr(f"{open_source.__module__}.DATASTORES", str(tmp_path / "datastores"))
+    (tmp_path / ".ssh").mkdir()
+    (tmp_path / ".ssh/id_rsa").write_bytes(DATA)
+    (tmp_path / "a.vmdk").write_text('createType="vmfs"\nRW 1 VMFS ".ssh/id_rsa"\n')
+    with pytest.raises(InputError, match="directory of its own"):
+        load(tmp_path / "a.vmdk")
+    assert load(pack(tmp_path)).volumes and load(convert(tmp_path, "a.qcow2", "qcow2")).volumes
+
+
 @pytest.mark.parametrize("make", [pack, lambda directory: convert(directory, "a.qcow2", "qcow2")], ids=["ova", "qcow2"])
 def test_truncated_source_is_refused(tmp_path, make):
     path = make(tmp_path)
