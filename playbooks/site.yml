@@ -11,8 +11,9 @@
   import_playbook: nebula.ha.preflight
 
 # Preflight puts front-ends with a foreign zone into this group. Without an adoption, its plays have no hosts.
+# Ansible warns about a pattern that matches no group, so these patterns also name `ungrouped`, which always exists.
 - name: Begin the adoption
-  hosts: ~^nebula_adopting$
+  hosts: ~^(nebula_adopting|ungrouped)$,!ungrouped
   become: true
   gather_facts: false
   any_errors_fatal: true
@@ -44,7 +45,7 @@
       ansible.builtin.import_role: {name: nebula.ha.host_network, rolespec_validate: false}
 
 - name: Configure the firewalls
-  hosts: ~^(frontends|one_web_hosts|sunstones|balancers|caches|nodes|ceph_hosts)$,!~^nebula_adopting$
+  hosts: ~^(frontends|one_web_hosts|sunstones|balancers|caches|nodes|ceph_hosts)$,!~^(nebula_adopting|ungrouped)$
   become: true
   gather_facts: false
   tasks:
@@ -111,7 +112,7 @@
       ansible.builtin.import_role: {name: nebula.ha.logs, rolespec_validate: false}
 
 - name: Prepare the adopted front-ends
-  hosts: ~^nebula_adopting$
+  hosts: ~^(nebula_adopting|ungrouped)$,!ungrouped
   become: true
   gather_facts: false
   any_errors_fatal: true
@@ -169,7 +170,7 @@
 
 # As early as possible, because the old address no longer leads to OneGate and OneFlow.
 - name: Take over the virtual IP
-  hosts: ~^nebula_handover$
+  hosts: ~^(nebula_handover|ungrouped)$,!ungrouped
   become: true
   gather_facts: false
   any_errors_fatal: true
@@ -296,7 +297,7 @@
       ansible.builtin.import_role: {name: nebula.ha.balancer, rolespec_validate: false}
 
 - name: Finish the adoption
-  hosts: ~^nebula_adopting$
+  hosts: ~^(nebula_adopting|ungrouped)$,!ungrouped
   become: true
   gather_facts: false
   any_errors_fatal: true
