@@ -27,7 +27,8 @@
       - path: /etc/one/oned.conf
         settings: "{{ __frontend_settings | combine(__frontend_grpc_settings, __frontend_console_settings) }}"
         sections: >-
-          {{ (__frontend_restricted if frontend_restrict_vlan_trunks else []) + __frontend_backup_attributes + [__frontend_qemu_driver] }}
+          {{ (__frontend_restricted if frontend_restrict_vlan_trunks | bool else [])
+          + __frontend_backup_attributes + [__frontend_qemu_driver] }}
         rebalancing: "{{ __frontend_rebalances }}"
       - path: /etc/one/monitord.conf
         settings: "{{ __frontend_monitor_settings }}"

@@ -40,7 +40,7 @@
   ansible.builtin.set_fact:
     __preflight_queries: >-
       {{ __preflight_all | nebula.ha.asked_folders('one_version' | nebula.ha.setting, groups, __preflight_releases)
-      if preflight_query_repository else {} }}
+      if preflight_query_repository | bool else {} }}
   run_once: true
 
 - name: Run the inspections that apply to the host
@@ -85,5 +85,5 @@
   delegate_to: "{{ item }}"
   delegate_facts: true
   # recover and restore may skip this role, and Ansible evaluates loop and delegate_to before the condition.
-  loop: "{{ __preflight_machines.outdated | default({}) | select('in', ansible_play_hosts) if preflight_query_repository else [] }}"
+  loop: "{{ __preflight_machines.outdated | default({}) | select('in', ansible_play_hosts) if preflight_query_repository | bool else [] }}"
   run_once: true
