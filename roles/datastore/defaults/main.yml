@@ -24,7 +24,7 @@ datastore_cloud: "{{ ['one_zone_name' | nebula.ha.setting, 'one_subnet' | nebula
 # Timeout in seconds for storage operations.
 datastore_timeout_s: 60
 
-# Transfer driver of the zone's default datastores on shared storage, shared or qcow2.
+# Transfer driver of the default datastores on shared storage, shared or qcow2. One that is in use keeps its own.
 datastore_tm_mad: shared
 
 # IDs of the datastores that get the driver.

@@ -43,7 +43,7 @@ argument_specs:
         type: int
         default: 60
       datastore_tm_mad:
-        description: Transfer driver of the zone's default datastores on shared storage, C(shared) or C(qcow2).
+        description: Transfer driver of the default datastores on shared storage, C(shared) or C(qcow2). One that is in use keeps its own.
         type: str
         default: shared
       datastore_ids:
