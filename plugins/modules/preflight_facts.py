@@ -200,7 +200,7 @@ facts:
         match (oneadmin_password_fits and db_password_fits, null if there is nothing to compare), whether those in
         use are weak (oneadmin_password_weak and db_password_weak), whether an adoption is unfinished (adopting),
         the virtual IP of oned's Raft hook (hook_address),
-        whether the datastore directory has local files (local_files), the DB section of oned.conf without the password
+        whether shared storage would hide local files (local_files), the DB section of oned.conf without the password
         (database), whether the database that it names contains a zone (populated), and the zone's servers in the
         local database (servers).
       type: dict
@@ -492,6 +492,10 @@ def main() -> None:
     ours = os.path.exists(os.path.join(root, NEBULA_MARK))
     sqlite = os.path.exists(os.path.join(root, "var/lib/one/one.db"))
     adopting = os.path.lexists(os.path.join(root, ADOPTION_MARKER))
+    # Beside a configured MariaDB, one.db is a leftover.
+    has_zone = database["populated"] or (sqlite and block.get("BACKEND", "").lower() != "mysql")
+    # In a deployed cloud without shared storage, the directory may contain the operator's own mounts, which can hang.
+    awaits_mount = bool(params["share"] or not ours) and not is_mounted(DATASTORES, read("/proc/self/mountinfo"))
     found = links(module)
     interface = next((link["ifname"] for link in found or [] if params["address"] in addresses(link)), "")
     virtual_ip = params["floating_address"]
@@ -525,7 +529,7 @@ def main() -> None:
             "populated": "DB_NAME" in block and database_facts(root, block["DB_NAME"])["populated"],
             "adopting": adopting,
             "hook_address": find_hook_address(conf),
-            "local_files": not is_mounted(DATASTORES, read("/proc/self/mountinfo")) and has_datastore_files(root),
+            "local_files": awaits_mount and has_datastore_files(root),
             "database": {key: value for key, value in block.items() if key != "PASSWD"},
             "servers": zone_servers(module) if database["populated"] else None,
         },
@@ -545,7 +549,7 @@ def main() -> None:
             "packages_outdated": [] if wanted is None or wanted.is_series else outdated(own, wanted),
             "packages_half_installed": half_installed(rows, root),
             "onecfg_due": os.path.exists(os.path.join(root, ONECFG_MARKER)),
-            "adopting": adopting or (bool(block) and not ours and (database["populated"] or sqlite)),
+            "adopting": adopting or (bool(block) and not ours and has_zone),
             "own_units": own_units(root),
             "own_name": own_name(root),
             "own_timezone": own_timezone(root),

@@ -103,6 +103,22 @@ def test_raft_hooks_address_and_local_datastore_files_are_detected(run: Run, roo
     write_file(root, "etc/one/oned.conf", 'RAFT_LEADER_HOOK = [ COMMAND = "x", ARGUMENTS = "leader 0 192.0.2.9/24" ]')
     nebula = run_module(run, root)["opennebula"]
     assert (nebula["hook_address"], nebula["local_files"]) == ("192.0.2.9", True)
+    write_file(root, preflight_facts.NEBULA_MARK)
+    assert run_module(run, root)["opennebula"]["local_files"] is False
+    assert run_module(run, root, share=preflight_facts.DATASTORES)["opennebula"]["local_files"] is True
+
+
+@pytest.mark.parametrize(
+    ("backend", "ours", "expected"), [("sqlite", False, True), ("sqlite", True, False), ("mysql", False, False)]
+)
+def test_sqlite_file_starts_an_adoption_only_if_a_foreign_oned_uses_it(
+    run: Run, root: Path, backend: str, ours: bool, expected: bool
+) -> None:
+    write_file(root, "var/lib/one/one.db", "x")
+    write_file(root, "etc/one/oned.conf", f'DB = [ BACKEND = "{backend}" ]')
+    if ours:
+        write_file(root, preflight_facts.NEBULA_MARK)
+    assert run("preflight_facts", root=str(root))["ansible_facts"]["adopting"] is expected
 
 
 def test_sqlite_zone_is_detected(run: Run, root: Path) -> None:
