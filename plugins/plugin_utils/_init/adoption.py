@@ -15,7 +15,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._opennebula.releases imp
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.series import NEWEST
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.survey import ZoneSurvey
 
-from .._preflight.adoption import check_federation, has_zone, load_zones, warn_about_local_data
+from .._preflight.adoption import check_federation, has_zone, load_zones, uses_sqlite, warn_about_local_data
 from .._preflight.inventory import validate_host_name
 from .._preflight.releases import check_running_series
 from .adopted_settings import add_settings
@@ -74,6 +74,12 @@ def _read_zones(hosts: Sequence[Host], existing: Sequence[Host]) -> dict[str, Zo
         raise ProposalError(
             f"{installed} has OpenNebula's packages, but no listed host has its database: add the front-ends' "
             "addresses to -i, or purge the packages to deploy a new cloud."
+        )
+    if len(existing) > 1 and (on_sqlite := [host.target for host in existing if uses_sqlite(host.facts)]):
+        raise ProposalError(
+            f"The zones on {', '.join(host.target for host in existing)} cannot be merged: list the hosts of one "
+            f"cloud. To give up a zone in SQLite ({', '.join(on_sqlite)}), stop its oned and move /var/lib/one/one.db "
+            "away."
         )
     for host in existing:
         release = packaged(host.facts["opennebula"]["version"] or "")

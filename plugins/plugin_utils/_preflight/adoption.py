@@ -98,6 +98,11 @@ def _check_foreign_zone(
             "another host, or back up and then delete that database"
         )
         yield Finding("OpenNebula", value, name, "this collection did not create it", fix)
+    elif uses_sqlite(facts) and (others := [one for one in frontends if one != name and has_zone(frontends[one])]):
+        # An adoption sets the new password in one zone, and writes it to one_auth on every front-end that has a zone.
+        problem = f"there is also a zone on {', '.join(others)}, and separate zones cannot be merged"
+        fix = "keep one zone in the group frontends. To give up this one, stop oned and move /var/lib/one/one.db away"
+        yield Finding("OpenNebula", "a zone on SQLite", name, problem, fix)
     elif server := find_remote_database(facts):
         problem = "this collection requires a local MariaDB on each front-end"
         fix = "copy the database to this host first, and set the DB server in its oned.conf to localhost"

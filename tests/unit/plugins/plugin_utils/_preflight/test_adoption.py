@@ -74,6 +74,12 @@ def test_sqlite_front_end_with_local_disks_and_blank_hosts_passes(changes: dict[
     assert list_messages({**SQLITE, **changes}, {}) == []
 
 
+def test_sqlite_zone_beside_another_zone_is_refused_although_the_passwords_match() -> None:
+    (error,) = list_messages(SQLITE, ONE_DEPLOY)
+    assert "also a zone on fe2, fe3" in error and "move /var/lib/one/one.db away" in error
+    assert len(list_messages(SQLITE, SQLITE)) == 3
+
+
 @pytest.mark.parametrize(
     ("changes", "settings", "phrase"),
     [
