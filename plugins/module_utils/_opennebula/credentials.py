@@ -19,6 +19,7 @@ def list_shared_files(home: str) -> List[str]:
     for directory in DIRECTORIES:
         path = os.path.join(home, directory)
         for name in sorted(os.listdir(path)) if os.path.isdir(path) else []:
-            if stat.S_ISREG(os.lstat(os.path.join(path, name)).st_mode):
+            # Editors and one-deploy leave backup copies, which differ between the hosts.
+            if not name.endswith("~") and stat.S_ISREG(os.lstat(os.path.join(path, name)).st_mode):
                 found.append(f"{directory}/{name}")
     return found

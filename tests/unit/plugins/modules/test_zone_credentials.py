@@ -41,6 +41,7 @@ def write(run: Run, home: Path, files: dict[str, Any], **more: Any) -> dict[str,
 
 def test_only_credential_files_are_copied_with_their_modes(run: Run, homes: tuple[Path, Path]) -> None:
     source, target = homes
+    (source / ".one/one_auth.4711.2026-01-02@03:04:05~").write_text("a former password\n")
     result = write(run, target, read(run, source))
     assert (result["failed"], result["changed"]) == (False, True), result
     assert result["written"] == [".one/one_auth", ".one/one_key", ".one/sunstone_auth"]
