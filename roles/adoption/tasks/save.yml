@@ -9,6 +9,23 @@
     or ansible_skip_tags | intersect(['install', 'configure', 'service']) | length > 0
   run_once: true
 
+- name: List the listeners on the load balancer's web ports
+  ansible.builtin.command:
+    argv: [ss, --no-header, --listening, --tcp, --numeric, --processes, "{{ __adoption_web_sockets }}"]
+  register: __adoption_listeners
+  changed_when: false
+  check_mode: false
+  when: inventory_hostname in __adoption_balancers
+
+# one-deploy's option ssl installs one. HAProxy would fail to start in the middle of the adoption.
+- name: Refuse a web server on the load balancer's ports
+  ansible.builtin.fail:
+    msg: >-
+      {{ __adoption_web_servers | first }} on {{ inventory_hostname }} listens on a port that the load balancer needs. Run
+      'systemctl disable --now {{ __adoption_web_servers | first }}' there, then run nebula.ha.site again. To keep its certificate, set
+      one_certificate and one_certificate_key.
+  when: __adoption_web_servers | length > 0
+
 - name: Save the database and the configuration
   nebula.ha.adoption:
     state: saved

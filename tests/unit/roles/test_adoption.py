@@ -34,8 +34,9 @@ RESULTS: dict[str, Any] = {
 }
 
 
-def run_site(directory: Path, *options: str, status: int = 0, last: Sequence[Any] = ()) -> list[Call]:
-    """Run the plays that an adoption adds or changes. fe1 is a load balancer, and fe2 is not."""
+def run_site(directory: Path, *options: str, status: int = 0, last: Sequence[Any] = (), web: str = "") -> list[Call]:
+    """Run the plays that an adoption adds or changes. fe1 is a load balancer, on whose port 443 `web` listens."""
+    listeners = f'LISTEN 0 511 0.0.0.0:443 0.0.0.0:* users:(("{web}",pid=7,fd=6))' if web else ""
     preflight = yaml.safe_load((ROOT / "roles/preflight/tasks/hosts.yml").read_text())
     tasks = [
         {"nebula.ha.preflight_facts": {}, "register": "__preflight_facts"},
@@ -48,7 +49,7 @@ def run_site(directory: Path, *options: str, status: int = 0, last: Sequence[Any
         directory,
         json.dumps([*plays, *last]),
         HOSTS,
-        {"all": RESULTS},
+        {"all": {**RESULTS, "command": [{"rc": 0, "stdout": listeners}]}},
         f"--inventory={directory / 'balancers.ini'}",
         *options,
         status=status,
@@ -60,7 +61,7 @@ def run_site(directory: Path, *options: str, status: int = 0, last: Sequence[Any
 
 
 def test_virtual_ip_is_released_before_keepalived_starts_and_the_firewall_comes_last(tmp_path: Path) -> None:
-    calls = run_site(tmp_path)
+    calls = run_site(tmp_path, web="haproxy")
     watched = ("adoption", "zone_password", "unit_started", "nft_table")
     steps = [given.get("state", module) if module != "nft_table" else module for _host, module, given in calls]
     order = [step for step, (_host, module, _given) in zip(steps, calls, strict=True) if module in watched]
@@ -75,7 +76,8 @@ def test_virtual_ip_is_released_before_keepalived_starts_and_the_firewall_comes_
 
 def test_check_mode_shows_the_plan_and_passes_without_pymysql_and_health_agents(tmp_path: Path) -> None:
     calls = run_site(tmp_path, "--check", last=[ZONE_PLAN, SITE[-1]])
-    assert {module for _host, module, _given in calls} == {"preflight_facts", "adoption", "machine_info", "zone_health"}
+    modules = {module for _host, module, _given in calls}
+    assert modules == {"preflight_facts", "command", "adoption", "machine_info", "zone_health"}
     output = (tmp_path / "output").read_text()
     assert output.count("The API pauses once.") == 1 and "oneadmin's password is replaced" in output
     assert "The cloud is not adopted yet" in output
@@ -84,3 +86,9 @@ def test_check_mode_shows_the_plan_and_passes_without_pymysql_and_health_agents(
 def test_partial_run_is_refused_before_any_change(tmp_path: Path) -> None:
     assert {module for _host, module, _given in run_site(tmp_path, "--tags=configure", status=2)} == {"preflight_facts"}
     assert "without --limit, --tags and --skip-tags" in (tmp_path / "output").read_text()
+
+
+def test_web_server_on_a_load_balancer_is_refused_before_any_change(tmp_path: Path) -> None:
+    calls = run_site(tmp_path, status=2, web="nginx")
+    assert {module for _host, module, _given in calls} == {"preflight_facts", "command"}
+    assert "systemctl disable --now nginx" in (tmp_path / "output").read_text()
