@@ -37,8 +37,12 @@ WITH_BLOCKS = (
 # These files show which data is the cloud's, so they stay as long as it does.
 CEPH_CONF = "etc/ceph/ceph.conf"
 MARIADB_CONF = "etc/mysql/mariadb.conf.d/90-opennebula.cnf"
+ONED_DROP_IN = "etc/systemd/system/opennebula.service.d/nebula-ha.conf"
 # The host needs its network configuration to stay reachable.
-_KEPT = (CEPH_CONF, MARIADB_CONF, "etc/systemd/system/systemd-networkd-wait-online.service.d/20-nebula-ha.conf")
+_BOOT_WAIT = "etc/systemd/system/systemd-networkd-wait-online.service.d/20-nebula-ha.conf"
+_KEPT = (CEPH_CONF, MARIADB_CONF, ONED_DROP_IN, _BOOT_WAIT)
+# The roles' programs and units all have the header, so one that has only the collection's name is the operator's.
+_HEADER_ONLY = ("etc/systemd/system", "usr/local/bin", "usr/local/sbin")
 HEADER_LINES = 4
 # Names alone would not do: the overlay network Nebula has programs such as nebula-cert.
 _NAME = re.compile(r"(\w+-)?nebula-ha([-.].*)?")
@@ -58,7 +62,12 @@ def find_own(root: Path) -> list[Path]:
     """Return the files that have the collection's header or name, except those that must stay."""
     found = (path for top in SEARCHED for path in (root / top, *sorted((root / top).rglob("*"))))
     files = (path for path in found if not path.is_dir() and str(path.relative_to(root)) not in _KEPT)
-    return [path for path in files if _NAME.fullmatch(path.name) or has_header(path)]
+    return [path for path in files if has_header(path) or _has_name(path, root)]
+
+
+def _has_name(path: Path, root: Path) -> bool:
+    eligible = not path.is_symlink() and str(path.parent.relative_to(root)) not in _HEADER_ONLY
+    return eligible and bool(_NAME.fullmatch(path.name))
 
 
 def list_unit_directories(unit: str) -> Iterator[str]:

@@ -36,8 +36,13 @@ def erase_shared(host: Host, cloud: str) -> None:
         owner = read_sentinel(top / SENTINEL)
         if owner and owner != cloud:
             raise OSError(f'The shared storage belongs to the cloud "{owner}", and this one is "{cloud}"')
+        if not owner:
+            return
+        # The export may also have other users' directories with a number as their name, such as a year.
+        user = (top / SENTINEL).stat().st_uid
+        own = [path for path in _list_datastores(top) if path.lstat().st_uid == user]
         # The sentinel goes last, so that the next run finishes an interrupted one.
-        for path in [*_list_datastores(top), top / SENTINEL] if owner else []:
+        for path in [*own, top / SENTINEL]:
             if host.act(f"Delete {path} from the shared storage"):
                 files.delete(path, mounts, check_mode=False)
 

@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import os
 import random
 import re
 from contextlib import nullcontext
@@ -37,6 +38,7 @@ SOFTWARE = {
 DATA = {
     files.CEPH_CONF: f"{HEADER}fsid = ours\n",
     files.MARIADB_CONF: HEADER,
+    files.ONED_DROP_IN: HEADER,
     "etc/one/oned.conf": "DB",
     "var/backups/nebula-ha/one1.sql.gz": "dump",
     "var/lib/ceph/mon/ceph-one1/store.db": "monitor",
@@ -48,7 +50,9 @@ FOREIGN = {
     "etc/keepalived/keepalived.conf": "the site's",
     "etc/systemd/network/00-nebula-ha-br0.network": HEADER,
     "etc/systemd/system/nebula-vpn.service": "[Unit]",
+    "etc/systemd/system/nebula-ha-site.timer": "[Timer]",
     "usr/local/bin/nebula-cert": "program",
+    "usr/local/bin/nebula-ha": "the operator's wrapper",
     "var/lib/mysql/opennebula/vm_pool.ibd": "dropped by MariaDB",
     "var/lib/one/debian.iso": "the operator's",
     "sys/class/watchdog/watchdog0/state": "active\n",
@@ -215,6 +219,16 @@ def test_shared_storage_is_erased_only_for_its_own_cloud_and_leaves_fstab(host):
     assert [path.name for path in top.iterdir()] == [".snapshot"]
     assert host.read("etc/fstab") == "/dev/sda1 / ext4 defaults\n"
     assert f"umount --lazy --no-canonicalize {top}" in host.module.log
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="only root can change owners")
+def test_numbered_directory_of_another_user_stays_on_the_shared_storage(host):
+    host.shared, top = True, host.root / "var/lib/one/datastores"
+    mount(host, "var/lib/one/datastores")
+    write(top, {".nebula-share": "lab\n", "2024/photo": ""})
+    os.chown(top / "2024", 1000, 1000)
+    uninstall(host, "images")
+    assert list(read_tree(top)) == ["2024/photo"]
 
 
 def test_only_the_disks_of_the_own_cluster_become_blank(host, tmp_path, monkeypatch):
