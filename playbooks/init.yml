@@ -4,6 +4,7 @@
 - name: Check the command line
   hosts: localhost
   connection: local
+  become: false
   gather_facts: false
   tasks:
     - name: Check the hosts and the directory
@@ -20,6 +21,7 @@
 - name: Propose an inventory
   hosts: localhost
   connection: local
+  become: false
   gather_facts: false
   tasks:
     - name: Choose a layout and addresses
@@ -28,6 +30,7 @@
 - name: Write the inventory
   hosts: localhost
   connection: local
+  become: false
   gather_facts: false
   tasks:
     - name: Write the confirmed inventory and its vault

@@ -28,6 +28,7 @@ KEPT_OPTIONS = {
     "become_method": "ansible_become_method",
 }
 PROMPTS = {"ask_pass": "-k", "become_ask_pass": "-K"}
+RESULTS = ("__init_system", "__init_hardware", "__init_survey", "__init_bridge", "__init_scan")
 DEFAULT_KEYS = ("~/.ssh/id_ed25519", "~/.ssh/id_ecdsa", "~/.ssh/id_rsa")
 
 
@@ -58,8 +59,7 @@ class ActionModule(ActionBase):
             return {**result, "failed": True, "msg": render.format_problems(error.problems)}
 
     def _run(self, args: Mapping[str, Any], hostvars: Mapping[str, Mapping[str, Any]]) -> dict[str, Any]:
-        if unread := [name for name, own in hostvars.items() if "facts" not in own.get("__init_hardware", {})]:
-            raise ProposalError(f"{', '.join(unread)} could not be read: run without --limit, and with all hosts up.")
+        require_results(hostvars)
         values = self._read_extra_variables()
         hosts = subnet.locate({name: read_host(name, own) for name, own in hostvars.items()}, values)
         vm_range = addresses.parse_range(args["vm_range"], hosts[0].address.network)
@@ -95,6 +95,17 @@ class ActionModule(ActionBase):
                 # Ansible's error may quote a secret.
                 raise ProposalError(f"{name} cannot be rendered: define the variables that it uses.") from error
         return given.normalize(rendered)
+
+
+def require_results(hostvars: Mapping[str, Mapping[str, Any]]) -> None:
+    """Raise ProposalError unless all hosts were read. An unreachable host ends their play, but not the playbook."""
+    if lost := [name for name, own in hostvars.items() if any(own.get(key, {}).get("unreachable") for key in RESULTS)]:
+        raise ProposalError(
+            f"SSH to {', '.join(lost)} failed, as shown above. Check the address, -u and --private-key, and log in "
+            "once to accept the host key."
+        )
+    if unread := [name for name, own in hostvars.items() if "facts" not in own.get("__init_hardware", {})]:
+        raise ProposalError(f"{', '.join(unread)} could not be read: run without --limit.")
 
 
 def read_host(name: str, own: Mapping[str, Any]) -> dict[str, Any]:

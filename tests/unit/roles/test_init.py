@@ -43,3 +43,11 @@ def test_options_are_written_after_an_interrupted_run_and_never_overwritten(tmp_
     before = (variables / "vault.yml").read_bytes()
     assert "exists and is not empty" in init(tmp_path, *options, status=2)
     assert (variables / "vault.yml").read_bytes() == before and not (tmp_path / ".mine.partial").exists()
+
+
+def test_host_lost_during_the_scan_is_named_and_nothing_is_written(tmp_path: Path) -> None:
+    results = simulate()
+    results["192.0.2.12"]["address_scan"] = [{"unreachable": True, "msg": "timed out"}]
+    run_play(tmp_path, PLAY, HOSTS, results, f"-einit_inventory={tmp_path / 'mine'}", "-einit_confirm=yes", status=4)
+    assert "SSH to 192.0.2.12 failed" in (tmp_path / "output").read_text()
+    assert not (tmp_path / "mine").exists()
