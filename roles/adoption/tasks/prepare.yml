@@ -35,7 +35,7 @@
         port: "{{ __adoption_port }}"
         password: "{{ one_oneadmin_password }}"
         state: known
-      run_once: true
+      throttle: 1 # not run_once: a front-end with a separate zone must not be locked out of it
 
     # Written before any oned stops. The file tells the next run that the servers accept the password.
     - name: Write oneadmin's new password

@@ -66,7 +66,7 @@ def test_virtual_ip_is_released_before_keepalived_starts_and_the_firewall_comes_
     steps = [given.get("state", module) if module != "nft_table" else module for _host, module, given in calls]
     order = [step for step, (_host, module, _given) in zip(steps, calls, strict=True) if module in watched]
     assert order == [
-        *("saved", "saved", "prepared", "prepared", "known", "released", "released", "unit_started"),
+        *("saved", "saved", "prepared", "prepared", "known", "known", "released", "released", "unit_started"),
         *("nft_table", "nft_table", "only", "finished", "finished"),
     ]
     units = [given["units"] for _host, module, given in calls if module == "service" and "units" in given]
