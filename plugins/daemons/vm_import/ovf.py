@@ -141,7 +141,8 @@ def _read_nics(system: Element, items: Sequence[Item], windows: bool) -> Iterato
     adapters = system.findall("Machine/Hardware/Network/Adapter[@enabled='true']")
     for index, item in enumerate(_select(items, ETHERNET)):
         name, kind = item.get("ElementName") or f"NIC {index}", item.get("ResourceSubType", "").lower()
-        address = item.get("Address") or (adapters[index].get("MACAddress", "") if index < len(adapters) else "")
+        virtualbox_mac = adapters[index].get("MACAddress", "") if index < len(adapters) else ""
+        address = item.get("Address", "") or virtualbox_mac
         model = kind if kind in ("e1000", "e1000e") else "e1000e" if windows else VIRTIO
         connected = item.get("AutomaticAllocation") not in ("false", "0")
         yield Nic(f"NIC {index}", item.get("Connection") or name, parse_mac(address, name), model, connected=connected)

@@ -146,5 +146,5 @@ def _review_services(proposal: Proposal) -> None:
             proposal.questions.append(f"{name}: {', '.join(packages)} will not be managed or made highly available.")
         if services := host.survey.get("services"):
             proposal.questions.append(
-                f"{name}: nebula.ha.site may replace the configuration of {', '.join(services)}. Save what you need."
+                f"{name}: the adoption may replace the configuration of {', '.join(services)}. Save what you need."
             )

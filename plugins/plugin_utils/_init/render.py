@@ -71,7 +71,7 @@ def render_hosts(proposal: Proposal) -> str:
         lines += [f"      {line}" for line in _dump_settings(member.variables)]
     lines.append("")
     for group, names in proposal.groups.items():
-        hosts = {"hosts": {name: {} for name in names}}
+        hosts: dict[str, dict[str, object]] = {"hosts": {name: {} for name in names}}
         flow = yaml.dump(hosts, Dumper=_Dumper, default_flow_style=True, sort_keys=False, width=10**6)
         lines.append(f"{group}: {flow.strip()}")
     return "\n".join([*lines, ""])
