@@ -42,7 +42,6 @@ def test_node_is_found_under_any_of_its_names(record: Record) -> None:
         (Record(5, "n1.elsewhere.example.org", "n1", ("203.0.113.1",)), {"n1"}),
         (Record(5, "round-robin", "", ("192.0.2.1", "192.0.2.2")), {"n1", "n2"}),
     ],
-    ids=str,
 )
 def test_node_with_a_doubtful_host_is_neither_renamed_nor_registered(record: Record, refused: set[str]) -> None:
     plan = plan_names([record], NODES, NAMES)
