@@ -51,6 +51,8 @@ RANGES: Mapping[str, Range] = {
     "health_wait": NON_NEGATIVE,
     "host_network_rollback_s": Range(10),
     "host_network_wait_s": NON_NEGATIVE,
+    "import_vm_cpus": NON_NEGATIVE,
+    "import_vm_memory_mb": NON_NEGATIVE,
     "kvm_node_reserved_memory_mb": NON_NEGATIVE,
     "kvm_node_wait_s": NON_NEGATIVE,
     "logs_rotate_count": NON_NEGATIVE,

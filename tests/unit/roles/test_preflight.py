@@ -20,7 +20,7 @@ def facts(version):
         "system": "debian",
         "release": "13",
         "init": "systemd",
-        "opennebula": {"packages": {"opennebula": version}},
+        "opennebula": {"version": version, "ours": True, "packages": {"opennebula": version}},
     }
     shared = {"distribution": "Debian", "distribution_major_version": "13", "packages_outdated": []}
     return {"preflight_facts": [{"facts": found, "ansible_facts": shared}]}

@@ -9,6 +9,7 @@ from typing import Any
 
 import jinja2
 import pytest
+from ansible.module_utils.parsing.convert_bool import boolean
 from ansible_collections.nebula.ha.plugins.filter.release_source import release_source
 from ansible_collections.nebula.ha.plugins.modules import repository_source
 
@@ -32,6 +33,7 @@ def render_files(base: str, version: str, chosen: str, **variables: Any) -> dict
         **variables,
     }
     loader = jinja2.Environment(loader=jinja2.FileSystemLoader(TEMPLATES), trim_blocks=True, autoescape=False)  # noqa: S701
+    loader.filters["bool"] = boolean
     names = {"source": "opennebula.sources.j2", "preferences": "opennebula.pref.j2"}
     return {option: loader.get_template(name).render(values) for option, name in names.items()}
 
