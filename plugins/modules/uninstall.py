@@ -28,7 +28,7 @@ options:
     description: The kinds of data to erase.
     type: list
     elements: str
-    choices: [database, images, ceph, backups]
+    choices: [database, images, ceph, backups, adoption, other_pools]
     default: []
   databases:
     description: The cloud's databases in MariaDB, beginning with the zone's.
@@ -53,6 +53,10 @@ options:
     type: list
     elements: str
     default: []
+  ceph_pool:
+    description: The value of C(one_ceph_pool).
+    type: str
+    default: one
 """
 
 EXAMPLES = r"""
@@ -91,7 +95,7 @@ from typing import Any
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.nebula.ha.plugins.module_utils._uninstall.host import DATASTORES, Host
 from ansible_collections.nebula.ha.plugins.module_utils._uninstall.inspection import inspect
-from ansible_collections.nebula.ha.plugins.module_utils._uninstall.refusals import KINDS
+from ansible_collections.nebula.ha.plugins.module_utils._uninstall.refusals import CEPH, CONSENTS, KINDS
 from ansible_collections.nebula.ha.plugins.module_utils._uninstall.stages import STAGES, Request, select_packages
 
 
@@ -99,7 +103,7 @@ def run_stage(host: Host, stage: str, request: Request) -> dict[str, Any]:
     """Run a stage, and return its own results."""
     if stage == "inspection":
         return {
-            "state": asdict(inspect(host, request.databases[0])),
+            "state": asdict(inspect(host, request.databases[0], request.ceph_pool if CEPH in request.erase else "")),
             "mounted": host.locate(DATASTORES) in host.read_mounts(),
             "pending": host.deployed or host.begun,
         }
@@ -113,12 +117,13 @@ def main() -> None:
     module = AnsibleModule(
         argument_spec={
             "stage": {"type": "str", "choices": ["inspection", *STAGES], "required": True},
-            "erase": {**names, "choices": list(KINDS)},
+            "erase": {**names, "choices": [*KINDS, *CONSENTS]},
             "databases": {**names, "default": ["opennebula"]},
             "database_users": names,
             "shared": {"type": "bool", "default": False},
             "cloud": {"type": "str", "default": ""},
             "ceph_disks": names,
+            "ceph_pool": {"type": "str", "default": "one"},
         },
         supports_check_mode=True,
     )

@@ -79,9 +79,9 @@ class Host:
         """Return the paths that match the patterns."""
         return [path for pattern in patterns for path in sorted(self.root.glob(pattern))]
 
-    def delete(self, paths: Iterable[Path]) -> None:
-        """Delete files and trees, in this order."""
-        mounts = self.read_mounts()
+    def delete(self, paths: Iterable[Path], keep: Iterable[Path] = ()) -> None:
+        """Delete files and trees, in this order. The paths in `keep` are spared, as mounts are."""
+        mounts = {*self.read_mounts(), *(str(path.parent.resolve() / path.name) for path in keep)}
         self.actions += [f"Delete {path}" for path in paths if files.delete(path, mounts, self.module.check_mode)]
 
     def edit(self, name: str, change: Callable[[str], str]) -> None:

@@ -9,7 +9,7 @@ import re
 from dataclasses import replace
 
 from .._system.facts import can_write, read
-from . import database, watchdog
+from . import database, pools, watchdog
 from .host import DATASTORES, HOME, ONEADMIN, Host, is_opennebula
 from .refusals import HostState
 
@@ -23,8 +23,8 @@ def list_running_domains(host: Host) -> list[str]:
     return sorted({match[1] for match in matches if match})
 
 
-def inspect(host: Host, zone_database: str) -> HostState:
-    """Inspect a host without changing it."""
+def inspect(host: Host, zone_database: str, ceph_pool: str = "") -> HostState:
+    """Inspect a host without changing it. Ceph's pools are listed if `ceph_pool` names the cloud's own."""
     running, mounts, storage = list_running_domains(host), host.read_mounts(), host.locate(DATASTORES)
     installed = any(is_opennebula(name) and state[1] != "c" for name, state in host.list_packages().items())
     in_home = [point for point in mounts if point.startswith(f"{(host.root / HOME).resolve()}/")]
@@ -39,6 +39,8 @@ def inspect(host: Host, zone_database: str) -> HostState:
         and can_write(storage, ONEADMIN, STORAGE_TIMEOUT_S) is None,
         network_unconfirmed=bool(host.glob("var/lib/nebula-ha-network/pending", "var/lib/nebula-ha-network/reverting")),
     )
+    if ceph_pool and pools.has_monitor(host):
+        state = replace(state, ceph_monitor=True, other_pools=pools.list_others(host, ceph_pool))
     if not database.is_own(host):
         return state
     try:

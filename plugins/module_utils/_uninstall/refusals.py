@@ -11,6 +11,9 @@ from dataclasses import dataclass
 from typing import Any
 
 DATABASE, IMAGES, CEPH, BACKUPS = KINDS = ("database", "images", "ceph", "backups")
+# Data that the collection has not created, with the kind that holds it. `all` leaves these out.
+ADOPTION, OTHER_POOLS = "adoption", "other_pools"
+CONSENTS = {ADOPTION: BACKUPS, OTHER_POOLS: CEPH}
 OPTION = "uninstall_erase"
 LISTED_VMS = 10
 
@@ -32,18 +35,24 @@ class HostState:
     other_mounts: Sequence[str] = ()
     watchdog_at_risk: bool = False
     network_unconfirmed: bool = False
+    # Whether the host has a monitor of the cloud's Ceph, and the pools that the collection has not created, if known.
+    ceph_monitor: bool = False
+    other_pools: Sequence[str] | None = None
 
 
 def parse_erase(value: Any) -> tuple[list[str], list[str]]:
     """Return the kinds of data that uninstall_erase selects, and its errors."""
     items = value if isinstance(value, (list, tuple)) else [value]
     words = re.findall(r"[^\s,\[\]'\"]+", " ".join(str(item) for item in items if item is not None).lower())
-    if unknown := [word for word in words if word not in (*KINDS, "all")]:
-        return [], [f"{OPTION} has '{unknown[0]}': write all, or any of {', '.join(KINDS)}."]
+    if unknown := [word for word in words if word not in (*KINDS, *CONSENTS, "all")]:
+        return [], [f"{OPTION} has '{unknown[0]}': write all, or any of {', '.join((*KINDS, *CONSENTS))}."]
     kinds = [kind for kind in KINDS if kind in words or "all" in words]
     if DATABASE in kinds and IMAGES not in kinds:
         return [], [f"{OPTION} has database without images, which cannot be used without it: add images."]
-    return kinds, []
+    consents = [word for word in CONSENTS if word in words]
+    if alone := [word for word in consents if CONSENTS[word] not in kinds]:
+        return [], [f"{OPTION} has {alone[0]}, which is erased only with {CONSENTS[alone[0]]}: add that."]
+    return kinds + consents, []
 
 
 def _list(names: Sequence[str]) -> str:
@@ -54,6 +63,8 @@ def _list(names: Sequence[str]) -> str:
 def find_refusals(hosts: Mapping[str, HostState], erase: Sequence[str], discard_vms: bool) -> list[str]:
     """Return one message for each reason why the cloud must stay."""
     found = [message for name, host in hosts.items() for message in _check_host(name, host, erase)]
+    if CEPH in erase and OTHER_POOLS not in erase:
+        found += _check_pools([host for host in hosts.values() if host.ceph_monitor])
     return found if discard_vms else found + list(_check_stopped_vms(hosts))
 
 
@@ -74,6 +85,14 @@ def _check_host(name: str, host: HostState, erase: Sequence[str]) -> Iterator[st
             f"{name} has a mount of your own at {_list(host.other_mounts)}, where purging OpenNebula's packages could "
             "delete files: unmount it."
         )
+
+
+def _check_pools(monitors: Sequence[HostState]) -> Iterator[str]:
+    consent = f"To erase all pools, add {OTHER_POOLS} to {OPTION}."
+    if pools := sorted({pool for host in monitors for pool in host.other_pools or ()}):
+        yield f"Ceph has pools that this collection has not created ({_list(pools)}): move or delete them. {consent}"
+    elif monitors and all(host.other_pools is None for host in monitors):
+        yield f"Cannot list Ceph's pools, which may include your own: start its monitors. {consent}"
 
 
 def _check_stopped_vms(hosts: Mapping[str, HostState]) -> Iterator[str]:

@@ -8,9 +8,9 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
-from . import database, files, services, storage, watchdog
+from . import database, files, pools, services, storage, watchdog
 from .host import BEGUN, DEPLOYED, HOME, Host, is_opennebula
-from .refusals import BACKUPS, CEPH, DATABASE, IMAGES
+from .refusals import ADOPTION, BACKUPS, CEPH, DATABASE, IMAGES
 
 # The units that fence hosts, send alerts, or start other units.
 SUPERVISORS = ("vm-failover.", "alertmanager.", "backup.", "leader-services.", "fence.", "outlived-leader.")
@@ -25,6 +25,8 @@ WITH_DATABASE = (
     *("etc/one", "var/log/one", files.ONED_DROP_IN),
 )
 DUMPS = ("var/backups/nebula-ha", "var/lib/nebula-backup")
+# What an adoption has saved of the former cloud. adoption_directory may be a subdirectory.
+ORIGINALS = tuple(f"{top}/**/adoption-*" for top in DUMPS)
 
 
 @dataclass(frozen=True)
@@ -36,6 +38,7 @@ class Request:
     database_users: Sequence[str] = ()
     cloud: str = ""
     ceph_disks: Sequence[str] = ()
+    ceph_pool: str = ""
 
 
 def stop_supervisors(host: Host, _request: Request) -> None:
@@ -65,6 +68,7 @@ def unmount(host: Host, _request: Request) -> None:
     """Unmount while Ceph still runs on all hosts."""
     if host.deployed and not host.begun and host.act(f"Create /{BEGUN}"):
         (host.root / BEGUN).write_text("nebula.ha.uninstall has kept the data of a cloud here.\n", encoding="utf-8")
+    pools.record(host)
     services.stop(host, [unit for unit in services.list_own_units(host) if unit == LATE[0]])
     if host.deployed or host.begun:
         storage.unmount(host)
@@ -76,6 +80,7 @@ def release_data(host: Host, request: Request) -> None:
         services.stop(host, services.CEPH_UNITS)
     if CEPH in request.erase:
         storage.erase_ceph(host, list(request.ceph_disks))
+        host.delete(host.glob(pools.RECORD))
     if database.is_own(host):
         if DATABASE in request.erase:
             database.erase(host, request.databases, request.database_users)
@@ -86,7 +91,7 @@ def release_data(host: Host, request: Request) -> None:
     if IMAGES in request.erase and (host.deployed or host.begun):
         storage.erase_local(host)
     if BACKUPS in request.erase:
-        host.delete(host.glob(*DUMPS))
+        host.delete(host.glob(*DUMPS), keep=[] if ADOPTION in request.erase else host.glob(*ORIGINALS))
 
 
 def select_packages(host: Host, request: Request) -> dict[str, list[str]]:

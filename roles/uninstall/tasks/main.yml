@@ -8,6 +8,7 @@
       shared: "{{ __uninstall_shared }}"
       cloud: "{{ datastore_cloud | default(__uninstall_cloud) }}"
       ceph_disks: "{{ 'one_ceph_disks' | nebula.ha.setting }}"
+      ceph_pool: "{{ 'one_ceph_pool' | nebula.ha.setting }}"
   block:
     - name: Validate and confirm the uninstallation
       ansible.builtin.import_tasks: confirm.yml

@@ -81,6 +81,8 @@ class Module:
             raise KilledError
         if command[0] == "dpkg-query":
             return 0, "".join(f"{name} {state} \n" for name, state in self.packages.items()), ""
+        if command[0] == "ceph":
+            return 0, ".mgr\none\none-fs-data\none-fs-metadata\none-photos\n", ""
         if command[1] == "list-units":
             return 0, "\n".join(unit for unit in self.active if any(fnmatch(unit, p) for p in command[5:])), ""
         if command[1] == "show":
@@ -181,6 +183,31 @@ def test_running_import_and_unfinished_adoption_do_not_outlast_the_cloud(host):
     assert "nebula-import-1.service" not in host.module.active
     assert not (host.root / "var/lib/nebula-ha-adoption").is_symlink()
     assert (host.root / "var/backups/nebula-ha/one1.sql.gz").exists()
+
+
+def test_saved_state_of_an_adoption_is_erased_only_with_its_own_consent(host):
+    top = host.root / "var/backups/nebula-ha"
+    saved = {"adoption-20260101T000000Z/one.db": "zone", "old/adoption-20250101T000000Z/one.db": "zone"}
+    write(top, saved)
+    uninstall(host, *KINDS)
+    assert set(read_tree(top)) == set(saved)
+    assert uninstall(host, *KINDS) == []
+    uninstall(host, "backups", "adoption")
+    assert not top.exists()
+
+
+def test_other_pools_are_still_known_after_an_uninstallation_has_stopped_ceph(host):
+    assert inspect(host, "opennebula", "one").other_pools is None
+    host.module.active.add("ceph-mon@one1.service")
+    assert inspect(host, "opennebula", "one").other_pools == ["one-photos"]
+    uninstall(host)
+    assert "ceph-mon@one1.service" not in host.module.active
+    assert inspect(host, "opennebula", "one").other_pools == ["one-photos"]
+    enabled = "etc/systemd/system/ceph-mon.target.wants/ceph-mon@one1.service"
+    write(host.root, {enabled: ""})
+    assert inspect(host, "opennebula", "one").other_pools is None
+    uninstall(host, *KINDS, "other_pools")
+    assert set(read_tree(host.root)) == {*FOREIGN, "dev/watchdog0", enabled}
 
 
 def test_mariadb_with_another_database_keeps_running(host):
