@@ -1,7 +1,7 @@
 ---
 # Before the zone grows, because a host named localhost would become another host as soon as a new front-end leads.
 - name: Give the nodes of an adopted cloud their inventory names
-  when: "'one_adopt' | nebula.ha.setting"
+  when: __kvm_node_names_first
   tags: [service]
   block:
     - name: Collect the node's names and addresses

@@ -36,4 +36,9 @@ __kvm_node_identity:
     {{ [inventory_hostname | nebula.ha.host_address(hostvars)] + __preflight_facts.facts.addresses | default([], true) }}
   hostnames: "{{ [inventory_hostname, ansible_facts['own_name'] | default('')] | select }}"
 __kvm_node_reserved_names: "{{ groups['nodes'] | default([]) | difference(ansible_play_batch) }}"
+# Whether this run adopts a front-end, or adds one to an adopted zone. Otherwise the registration renames the hosts.
+__kvm_node_names_first: >-
+  {{ 'one_adopt' | nebula.ha.setting and ('nebula_adopting' in groups
+  or groups['frontends'] | map('extract', hostvars) | selectattr('__preflight_facts.facts.opennebula.ours', 'defined')
+  | rejectattr('__preflight_facts.facts.opennebula.ours') | list | length > 0) }}
 __kvm_node_entries: "{{ ansible_play_batch | map('extract', hostvars, '__kvm_node_entry') | select('defined') | list }}"

@@ -153,7 +153,7 @@ def test_node_with_a_doubtful_host_is_not_registered_and_a_renamed_one_stops_its
 
 
 def test_adoption_renames_through_every_front_end_and_stops_at_an_error(tmp_path):
-    facts = {"__preflight_facts": {"facts": {"addresses": ["198.51.100.1"]}}}
+    facts = {"__preflight_facts": {"facts": {"addresses": ["198.51.100.1"], "opennebula": {"ours": False}}}}
     hosts = {"fe1": {}, "node1": {"one_address": "192.0.2.1", **facts}, "node2": {"one_address": "192.0.2.2"}}
     results = {"all": {"host_names": [{"errors": {}}]}, "fe1": {"host_names": [{"errors": {"node2": "In doubt."}}]}}
     calls = run_play(tmp_path, REGISTER.replace("zone", "names"), hosts, results, status=2, one_adopt=True)
@@ -161,6 +161,12 @@ def test_adoption_renames_through_every_front_end_and_stops_at_an_error(tmp_path
     node = {"name": "node1", "addresses": ["192.0.2.1", "198.51.100.1"], "hostnames": ["node1"]}
     assert (calls[0][2]["nodes"][0], len(calls[0][2]["nodes"]), calls[0][2]["optional"]) == (node, 2, True)
     assert "In doubt." in (tmp_path / "output").read_text()
+
+
+def test_finished_adoption_contacts_no_front_end_for_the_names(tmp_path):
+    hosts = {"fe1": {}, "node1": {"__preflight_facts": {"facts": {"opennebula": {"ours": True}}}}}
+    play = REGISTER.replace("zone", "names")
+    assert run_play(tmp_path, play, hosts, {"all": {}}, "--limit=node1", one_adopt=True) == []
 
 
 def test_only_monitoring_clients_with_a_former_name_are_stopped(tmp_path):
