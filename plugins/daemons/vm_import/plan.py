@@ -10,7 +10,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from xml.etree.ElementTree import Element
 
-from ...module_utils._api.model import serialize_template
+from ...module_utils._api.model import HostState, serialize_template
 from ..backup.model import number
 from ..backup.restore import target
 from .model import IDE, MARK, SATA, SCSI, VIRTIO, Guest, InputError, Nic, Request
@@ -20,6 +20,7 @@ NO_NETWORK = "none"
 # A network's STATE: ready, or ready except for some of its VMs.
 NETWORK_READY = (1, 6)
 IDE_SLOTS = 4
+KVM_DRIVERS = ("kvm", "qemu")
 DEFAULT_QUOTA = -1
 # oned's XML-RPC server also refuses characters beyond U+FFFD.
 REFUSED_IN_NAMES = re.compile(r"""[&|:\\";/'#{}$<>\x00-\x1f\x7f-\x9f\ud800-\udfff\ufffe-\U0010ffff]""")
@@ -56,6 +57,8 @@ class Plan:
     guest: Guest
     datastore: Element
     links: tuple[Link, ...]
+    # The IDs of the clusters that have the datastore and all networks.
+    clusters: frozenset[str]
 
     def describe(self) -> Iterator[str]:
         """List the hardware apart from the disks."""
@@ -127,7 +130,8 @@ def make_plan(guest: Guest, request: Request, cloud: Cloud, size_mb: int) -> Pla
     unplugged = [nic for nic in guest.nics if not nic.connected and nic.network not in request.networks]
     links = tuple(_link_all([nic for nic in guest.nics if nic not in unplugged], request, cloud))
     places = [datastore, *(link.network for link in links)]
-    if not set.intersection(*({one.text for one in place.findall("CLUSTERS/ID")} for place in places)):
+    clusters = set.intersection(*({one.text or "" for one in place.findall("CLUSTERS/ID")} for place in places))
+    if not clusters:
         names = ", ".join(place.findtext("NAME", "") for place in places)
         raise InputError(f"No cluster has all of {names}. Change import_vm_datastore or import_vm_networks")
     _require_quota(guest, cloud, datastore, size_mb)
@@ -144,7 +148,31 @@ def make_plan(guest: Guest, request: Request, cloud: Cloud, size_mb: int) -> Pla
         notes.append(f"The datastore {datastore.findtext('NAME')} is not shared, so the VM cannot fail over.")
     # libvirt refuses a second domain with the same UUID.
     uuid = "" if any(vm.findtext("TEMPLATE/OS/UUID") == guest.uuid for vm in cloud.vms) else guest.uuid
-    return Plan(replace(guest, uuid=uuid, notes=(*guest.notes, *notes)), datastore, links)
+    return Plan(replace(guest, uuid=uuid, notes=(*guest.notes, *notes)), datastore, links, frozenset(clusters))
+
+
+def check_capacity(plan: Plan, hosts: Sequence[Element], start: bool) -> str:
+    """Refuse a VM that no node can hold, or that cannot start now. Return a note if only its later start has to wait."""
+    # oned counts memory in KiB and CPUs in hundredths. MAX_* is what remains after reservations and overcommitment.
+    needs = {"MEM": plan.guest.memory_mb * 1024, "CPU": plan.guest.cpus * 100}
+    size = f"{plan.guest.cpus} CPUs and {plan.guest.memory_mb} MiB of memory"
+
+    def fits(host: Element, beside_others: bool) -> bool:
+        used = {key: number(host, f"HOST_SHARE/{key}_USAGE", 0) if beside_others else 0 for key in needs}
+        return all(used[key] + need <= number(host, f"HOST_SHARE/MAX_{key}", 0) for key, need in needs.items())
+
+    nodes = [one for one in hosts if one.findtext("CLUSTER_ID") in plan.clusters and one.findtext("VM_MAD") in KVM_DRIVERS]
+    if not any(fits(one, beside_others=False) for one in nodes):
+        raise InputError(
+            f"The VM needs {size}, but no node with its datastore and networks is that large (see: onehost list). "
+            "Add one, or set import_vm_cpus or import_vm_memory_mb"
+        )
+    if any(HostState(number(one, "STATE")).monitored and fits(one, beside_others=True) for one in nodes):
+        return ""
+    lack = f"No enabled node has {size} free"
+    if start:
+        raise InputError(f"{lack} (see: onehost list). Free capacity, or import the VM on hold with -e import_vm_start=false")
+    return f"{lack}, so the VM cannot start yet."
 
 
 def _require_free_names(guest: Guest, cloud: Cloud) -> None:

@@ -62,7 +62,7 @@ class VmImport:
             done = _read_stage(vm) == COMPLETE
             yield self._describe_done(vm) if done else f"The import of VM {Vm.parse(vm)} would be completed."
             return
-        planned = self._plan()
+        planned = self._check_nodes(self._plan())
         disks.require_space(lambda: planned.datastore, self._count_remaining(self._find_images()))
         yield f"VM {self.guest.name} would be imported."
         yield from self._describe(planned)
@@ -76,7 +76,7 @@ class VmImport:
         try:
             if vm is None:
                 self._remove(lambda key: key.startswith(self._family) and key != self._key)
-                planned = self._plan()
+                planned = self._check_nodes(self._plan())
                 self._verify()
                 lines += self._describe(planned)
             record = self._retry(self._create)
@@ -165,6 +165,13 @@ class VmImport:
         )
         size_mb = sum(-(-volume.size // MIB) for volume in self._source.volumes)
         return plan.make_plan(self.guest, self._request, cloud, size_mb)
+
+    def _check_nodes(self, planned: plan.Plan) -> plan.Plan:
+        """Check the nodes' capacity only before the copy begins. A later refusal would discard the copied data."""
+        if self._find_images():
+            return planned
+        note = plan.check_capacity(planned, self._zone.read("one.hostpool.info").findall("HOST"), self._request.start)
+        return replace(planned, guest=replace(planned.guest, notes=(*planned.guest.notes, note))) if note else planned
 
     def _list_missing(self, index: int, image: Image | None) -> list[Batch]:
         return [batch for batch in self._batches[index] if batch[2] > (disks.find_position(image) or 0)]

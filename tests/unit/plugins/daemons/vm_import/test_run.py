@@ -38,6 +38,8 @@ class Cloud(Oned):
         self.network = element("VNET", ID=7, UID=0, NAME="vmbr0", AR_POOL="")
         self.vm_pool[0] = element("VM", ID=0, STATE=DONE)
         self.faults = {}
+        self.node = element("HOST", CLUSTER_ID=0, STATE=2, VM_MAD="kvm")
+        self.node.append(element("HOST_SHARE", MAX_MEM=2**20, MAX_CPU=100, MEM_USAGE=0, CPU_USAGE=0))
         self.network.append(CLUSTERS)
         self.stores[1].append(CLUSTERS)
 
@@ -52,6 +54,9 @@ class Cloud(Oned):
 
     def userpool_info(self):
         return f"<USER_POOL>{USER}</USER_POOL>"
+
+    def hostpool_info(self):
+        return f"<HOST_POOL>{ET.tostring(self.node, encoding='unicode')}</HOST_POOL>"
 
     def user_info(self, _oid):
         return USER
@@ -91,8 +96,8 @@ class Cloud(Oned):
         for image in self.image_pool.values() if action != "release" else ():
             set_text(image, "STATE", READY)
 
-    def run(self, dry=False):
-        request = Request(str(self.directory / "100.conf"), owner="alice")
+    def run(self, dry=False, start=True):
+        request = Request(str(self.directory / "100.conf"), owner="alice", start=start)
         job = run.VmImport(CONFIG, request, open_source(request), lambda _line: None)
         return list(job.preview() if dry else job.execute())
 
@@ -169,3 +174,35 @@ def test_data_that_does_not_fit_is_refused_before_an_image_is_created(cloud):
     with pytest.raises(BackupError, match="does not fit"):
         cloud.run()
     assert cloud.last_image == 49
+
+
+@pytest.mark.parametrize("dry", [False, True])
+@pytest.mark.parametrize(
+    ("path", "value", "message"),
+    [
+        ("HOST_SHARE/MAX_MEM", "1024", "is that large"),
+        ("HOST_SHARE/MAX_CPU", "99", "is that large"),
+        ("CLUSTER_ID", "100", "is that large"),
+        ("HOST_SHARE/MEM_USAGE", str(2**20), "import_vm_start=false"),
+        ("STATE", "4", "import_vm_start=false"),
+    ],
+)
+def test_vm_that_no_node_can_run_is_refused_before_an_image_is_created(cloud, path, value, message, dry):
+    cloud.node.find(path).text = value
+    with pytest.raises(BackupError, match=message):
+        cloud.run(dry)
+    assert cloud.last_image == 49
+
+
+def test_full_node_gives_only_a_note_for_a_vm_on_hold(cloud):
+    cloud.node.find("HOST_SHARE/CPU_USAGE").text = "1"
+    assert "cannot start yet" in " ".join(cloud.run(start=False))
+
+
+def test_copied_data_is_kept_although_the_node_has_become_full(cloud):
+    cloud.faults["copied"] = SystemExit()
+    with pytest.raises(SystemExit):
+        cloud.run()
+    cloud.node.find("HOST_SHARE/CPU_USAGE").text = "1"
+    cloud.run()
+    cloud.assert_imported()
