@@ -30,6 +30,8 @@ _SEGMENT = ("VLAN_ID", "OUTER_VLAN_ID", "BRIDGE")
 _IMMUTABLE = (*_STARTS, "TYPE", "SHARED", "IPAM_MAD")
 # Maintained by oned, like all keys that end in _END. They appear in ranges copied from onevnet show.
 _COMPUTED = ("AR_ID", "ALLOCATED", "LEASES", "USED_LEASES", "NEXT_INDEX", "IP6_ULA", "IP6_GLOBAL")
+# Marks the range that import_vm has added for a guest's MAC address.
+_IMPORTED = "NEBULA_HA_IMPORT"
 
 
 @dataclass
@@ -75,10 +77,12 @@ def plan_ranges(network_id: int, network: Attributes, stored: Sequence[Vector]) 
         target = {**_settable(found or {}), **changes}
         clash = next((other for other in stored if other is not found and _overlap(target, other)), None)
         if clash and (found is None or "SIZE" in changes):
+            fix = f"correct the declaration, or remove that range: onevnet rmar {network_id} {clash['AR_ID']}"
+            if _IMPORTED in clash:
+                fix = "it holds the MAC address of an imported VM, so correct the declaration"
             plan.warnings.append(
                 f"the range that starts at {next(target[key] for key in _STARTS if key in target)} was not applied, "
-                f"because it overlaps address range {clash['AR_ID']}; correct the declaration, or remove that range: "
-                f"onevnet rmar {network_id} {clash['AR_ID']}"
+                f"because it overlaps address range {clash['AR_ID']}; {fix}"
             )
         elif found is None:
             plan.add.append(wanted)
@@ -125,7 +129,8 @@ def _pair(network: Attributes, stored: Sequence[Vector]) -> List[Tuple[Vector, O
     most_specific_first = sorted(range(len(ranges)), key=lambda index: -len(ranges[index]))
     pairs: Dict[int, Vector] = {}
     rules = (same_place, same_start, same_content, same_type)
-    for matches, index, item in itertools.product(rules, most_specific_first, stored):
+    candidates = [item for item in stored if _IMPORTED not in item]
+    for matches, index, item in itertools.product(rules, most_specific_first, candidates):
         if index not in pairs and item not in pairs.values() and matches(ranges[index], item):
             pairs[index] = item
     return [(item, pairs.get(index)) for index, item in enumerate(ranges)]
