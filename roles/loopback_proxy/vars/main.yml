@@ -13,3 +13,4 @@ __loopback_proxy_files:
   /etc/systemd/system/nebula-loopback.service: "{{ lookup('nebula.ha.template', 'nebula-loopback.service.j2') }}"
 __loopback_proxy_oned_files:
   /etc/systemd/system/opennebula.service.d/nebula-loopback.conf: "{{ lookup('nebula.ha.template', 'opennebula.service.conf.j2') }}"
+  /etc/systemd/system/nebula-loopback.service.d/nebula-ha-adoption.conf: "{{ lookup('nebula.ha.template', 'adoption.conf.j2') }}"

@@ -3,6 +3,8 @@
 
 from __future__ import annotations
 
+import shlex
+import subprocess
 from pathlib import Path
 
 from tests.unit.roles.simulated_hosts import role_play, run_play
@@ -27,6 +29,24 @@ def test_role_does_not_wait_for_the_loopback_proxy_where_oned_may_still_hold_its
         "\nExecStartPre=-+/usr/bin/systemctl --no-block try-reload-or-restart nebula-loopback\n"
         in (found["balancer"]["files"][drop_in])
     )
+
+
+def test_proxy_leaves_the_port_to_an_adopted_oned_until_that_has_its_own_address(tmp_path: Path) -> None:
+    hosts = {"fe1": {"one_address": "10.0.0.1"}}
+    calls = run_play(tmp_path, PLAY, hosts, {"all": SERVICE_RESULT}, loopback_proxy_balancers=["fe1"])
+    text = calls[0][2]["files"]["/etc/systemd/system/nebula-loopback.service.d/nebula-ha-adoption.conf"]
+    command = text.partition("ExecStartPre=+")[2].replace("\\\n", " ")
+    command = command.replace("/var/lib", str(tmp_path)).replace("/etc/one", str(tmp_path))
+
+    def may_start(conf: str) -> bool:
+        (tmp_path / "oned.conf").write_text(conf)
+        return subprocess.run(shlex.split(command), check=False).returncode == 0
+
+    original = '# LISTEN_ADDRESS = "10.0.0.1"\nLISTEN_ADDRESS = "0.0.0.0" # or 10.0.0.1\n'
+    assert may_start(original)
+    (tmp_path / "nebula-ha-adoption").symlink_to("saved")
+    assert not may_start(original) and not may_start("")
+    assert may_start('LISTEN_ADDRESS = "10.0.0.1"\n')
 
 
 def test_former_balancer_stops_the_services_that_hold_oneds_port(tmp_path: Path) -> None:
