@@ -199,7 +199,7 @@ facts:
         collection installed OpenNebula (ours), whether there is an SQLite zone (sqlite), whether the given passwords
         match (oneadmin_password_fits and db_password_fits, null if there is nothing to compare), whether those in
         use are weak (oneadmin_password_weak and db_password_weak), whether an adoption is unfinished (adopting),
-        the virtual IP of oned's Raft hook (hook_address),
+        whether one_auth is not oneadmin's (other_login), the virtual IP of oned's Raft hook (hook_address),
         whether shared storage would hide local files (local_files), the DB section of oned.conf without the password
         (database), whether the database that it names contains a zone (populated), and the zone's servers in the
         local database (servers).
@@ -231,6 +231,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._opennebula.installation
     find_hook_address,
     get_section,
     has_datastore_files,
+    has_other_login,
     read_oneadmin_password,
     read_oned_conf,
 )
@@ -525,6 +526,7 @@ def main() -> None:
             "oneadmin_password_fits": compare_passwords(params["oneadmin_password"], oneadmin),
             "db_password_fits": compare_passwords(params["db_password"], block.get("PASSWD")),
             "oneadmin_password_weak": is_weak(oneadmin),
+            "other_login": has_other_login(root),
             "db_password_weak": is_weak(block.get("PASSWD")),
             "populated": "DB_NAME" in block and database_facts(root, block["DB_NAME"])["populated"],
             "adopting": adopting,

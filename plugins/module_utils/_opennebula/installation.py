@@ -36,6 +36,12 @@ def read_oneadmin_password(root: str) -> str | None:
     return password if colon else None
 
 
+def has_other_login(root: str) -> bool:
+    """Return whether one_auth has anything but oneadmin's credentials. The roles would overwrite that."""
+    text = read(os.path.join(root, ONE_AUTH[1:])).strip()
+    return bool(text) and not text.startswith("oneadmin:")
+
+
 def find_hook_address(conf: dict[str, Entry]) -> str:
     """Return the virtual IP that a Raft hook gives to the leader, as in `leader eth0 192.0.2.10/24`. Empty if none."""
     for word in get_section(conf, "RAFT_LEADER_HOOK").get("ARGUMENTS", "").split():

@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any
 from ansible_collections.nebula.ha.plugins.module_utils._api.model import endpoint_key
 from ansible_collections.nebula.ha.plugins.module_utils._ceph.layout import CEPHFS_SOURCE
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.installation import DATASTORES
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula.paths import ONE_AUTH
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.survey import ZoneSurvey
 
 from .findings import Finding, format_value
@@ -107,6 +108,10 @@ def _check_foreign_zone(
         problem = "this collection requires a local MariaDB on each front-end"
         fix = "copy the database to this host first, and set the DB server in its oned.conf to localhost"
         yield Finding("MariaDB", server, name, problem, fix)
+    elif facts.get("opennebula", {}).get("other_login"):
+        problem = "it does not begin with oneadmin:, and this collection logs in only as oneadmin"
+        fix = "write oneadmin:PASSWORD there. A cloud whose user 0 has another name cannot be adopted"
+        yield Finding("OpenNebula", ONE_AUTH, name, problem, fix)
     else:
         yield from _check_passwords(name, facts, settings, known)
         yield from _check_database_names(name, facts, settings)

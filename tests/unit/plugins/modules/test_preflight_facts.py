@@ -95,6 +95,12 @@ def test_weak_password_in_use_is_detected(run: Run, root: Path) -> None:
     assert (nebula["oneadmin_password_weak"], nebula["db_password_weak"]) == (False, True)
 
 
+@pytest.mark.parametrize(("text", "other"), [("oneadmin:a:b\n", False), ("admin:kNo8zq\n", True), ("kNo8zq", True)])
+def test_one_auth_of_another_user_is_detected(run: Run, root: Path, text: str, other: bool) -> None:
+    write_file(root, "var/lib/one/.one/one_auth", text)
+    assert run_module(run, root)["opennebula"]["other_login"] is other
+
+
 def test_raft_hooks_address_and_local_datastore_files_are_detected(run: Run, root: Path) -> None:
     write_file(root, "var/lib/one/datastores/0/.monitor")
     nebula = run_module(run, root)["opennebula"]

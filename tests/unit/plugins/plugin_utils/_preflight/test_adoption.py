@@ -85,6 +85,7 @@ def test_sqlite_zone_beside_another_zone_is_refused_although_the_passwords_match
     [
         ({}, {"adopt": False}, "set one_adopt: true"),
         ({"opennebula__oneadmin_password_fits": False}, {}, "store that password in the vault"),
+        ({"opennebula__other_login": True}, {}, "write oneadmin:PASSWORD there"),
         (
             {"opennebula__database": {"BACKEND": "mysql", "DB_NAME": "opennebula"}},
             {"images_without_share": True},
