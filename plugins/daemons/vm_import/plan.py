@@ -152,7 +152,7 @@ def make_plan(guest: Guest, request: Request, cloud: Cloud, size_mb: int) -> Pla
 
 
 def check_capacity(plan: Plan, hosts: Sequence[Element], start: bool) -> str:
-    """Refuse a VM that no node can hold, or that cannot start now. Return a note if only its later start has to wait."""
+    """Refuse a VM that no node can hold, or that cannot start now. Return a note if a VM on hold has to wait."""
     # oned counts memory in KiB and CPUs in hundredths. MAX_* is what remains after reservations and overcommitment.
     needs = {"MEM": plan.guest.memory_mb * 1024, "CPU": plan.guest.cpus * 100}
     size = f"{plan.guest.cpus} CPUs and {plan.guest.memory_mb} MiB of memory"
@@ -161,7 +161,9 @@ def check_capacity(plan: Plan, hosts: Sequence[Element], start: bool) -> str:
         used = {key: number(host, f"HOST_SHARE/{key}_USAGE", 0) if beside_others else 0 for key in needs}
         return all(used[key] + need <= number(host, f"HOST_SHARE/MAX_{key}", 0) for key, need in needs.items())
 
-    nodes = [one for one in hosts if one.findtext("CLUSTER_ID") in plan.clusters and one.findtext("VM_MAD") in KVM_DRIVERS]
+    nodes = [
+        one for one in hosts if one.findtext("CLUSTER_ID") in plan.clusters and one.findtext("VM_MAD") in KVM_DRIVERS
+    ]
     if not any(fits(one, beside_others=False) for one in nodes):
         raise InputError(
             f"The VM needs {size}, but no node with its datastore and networks is that large (see: onehost list). "
@@ -171,7 +173,9 @@ def check_capacity(plan: Plan, hosts: Sequence[Element], start: bool) -> str:
         return ""
     lack = f"No enabled node has {size} free"
     if start:
-        raise InputError(f"{lack} (see: onehost list). Free capacity, or import the VM on hold with -e import_vm_start=false")
+        raise InputError(
+            f"{lack} (see: onehost list). Free capacity, or import the VM on hold with -e import_vm_start=false"
+        )
     return f"{lack}, so the VM cannot start yet."
 
 

@@ -22,7 +22,10 @@ def test_erase_option_is_read_as_people_type_it(value, kinds):
     assert parse_erase(value) == (kinds, [])
 
 
-@pytest.mark.parametrize(("value", "fix"), [(True, "write all"), ("ceph,disks", "'disks'"), ("database", "add images"), ("adoption", "only with backups")])
+@pytest.mark.parametrize(
+    ("value", "fix"),
+    [(True, "write all"), ("ceph,disks", "'disks'"), ("database", "add images"), ("adoption", "only with backups")],
+)
 def test_invalid_erase_option_erases_nothing(value, fix):
     kinds, (error,) = parse_erase(value)
     assert not kinds
