@@ -111,7 +111,7 @@ class ActionModule(ActionBase):
         ceph_faults, ceph_advice = self._check_ceph(args["ceph"], found, settings, variables)
         findings += ceph_faults
         zones = adoption.load_zones({name: one.get("survey", {}) for name, one in args["surveys"].items()})
-        findings += adoption.check_federation(zones)
+        findings += adoption.check_federation(zones) + adoption.check_login_tokens(zones)
         local_data = adoption.warn_about_local_data(zones, list(frontends))
         own = variables["inventory_hostname"]
         typed = TypedNames(variables["groups"], {own: variables["hostvars"][own]})

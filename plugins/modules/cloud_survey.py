@@ -83,6 +83,7 @@ from dataclasses import asdict
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
+from ansible_collections.nebula.ha.plugins.module_utils._adoption.original import MARKER
 from ansible_collections.nebula.ha.plugins.module_utils._api.client import (
     ALL_OWNERS,
     CallError,
@@ -177,9 +178,12 @@ def read_zone(root: str, conf: dict[str, Entry], mounts: dict[str, Mount], timeo
     }
     hosts = client.hosts()
     networks, ranges = client.pool(survey.parse_networks, "one.vnpool.info")
+    # An unfinished adoption has itself made the new password a token.
+    tokens = [] if os.path.lexists(os.path.join(root, MARKER)) else client.info(survey.parse_tokens, "one.user.info", 0)
     return survey.ZoneSurvey(
         name=zone.name,
         federated=federation.get("MODE", "STANDALONE").upper() != "STANDALONE",
+        uses_token=read_oneadmin_password(root) in tokens,
         servers=[survey.Peer(server.name, resolve(endpoint_key(server.endpoint)[1])) for server in zone.servers],
         nodes=resolve_records(client.pool(parse_records, "one.hostpool.info", owned=False), ()),
         unmonitored=[host.id for host in hosts if host.state.failed or host.state is HostState.OFFLINE],

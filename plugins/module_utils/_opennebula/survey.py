@@ -45,6 +45,8 @@ class ZoneSurvey:
 
     name: str
     federated: bool = False
+    # Whether one_auth has one of oneadmin's login tokens instead of the password.
+    uses_token: bool = False
     servers: list[Peer] = field(default_factory=list)
     nodes: list[Record] = field(default_factory=list)
     # The IDs of the hosts that are in error or offline.
@@ -63,6 +65,11 @@ class ZoneSurvey:
         """Rebuild a survey from a module result."""
         kinds: dict[str, Any] = {"servers": Peer, "nodes": Record, "other_hosts": Peer, "datastores": Store}
         return cls(**{**data, **{key: [kind(**item) for item in data[key]] for key, kind in kinds.items()}})
+
+
+def parse_tokens(text: str) -> list[str]:
+    """Return the login tokens in the document of one.user.info."""
+    return [item.text or "" for item in root_of(text, "USER").findall("LOGIN_TOKEN/TOKEN")]
 
 
 def parse_networks(text: str) -> tuple[list[str], list[tuple[str, int]]]:

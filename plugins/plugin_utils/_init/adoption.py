@@ -15,7 +15,14 @@ from ansible_collections.nebula.ha.plugins.module_utils._opennebula.releases imp
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.series import NEWEST
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.survey import ZoneSurvey
 
-from .._preflight.adoption import check_federation, has_zone, load_zones, uses_sqlite, warn_about_local_data
+from .._preflight.adoption import (
+    check_federation,
+    check_login_tokens,
+    has_zone,
+    load_zones,
+    uses_sqlite,
+    warn_about_local_data,
+)
 from .._preflight.inventory import validate_host_name
 from .._preflight.releases import check_running_series
 from .adopted_settings import add_settings
@@ -99,7 +106,7 @@ def _read_zones(hosts: Sequence[Host], existing: Sequence[Host]) -> dict[str, Zo
         if str(host.address.ip) == host.facts["opennebula"]["hook_address"]
     ]
     zones = load_zones({host.target: host.survey for host in existing})
-    if problems := problems or [finding.sentence for finding in check_federation(zones)]:
+    if problems := problems or [finding.sentence for finding in check_federation(zones) + check_login_tokens(zones)]:
         raise ProposalError(*problems)
     return zones
 

@@ -218,6 +218,13 @@ def check_federation(zones: Mapping[str, ZoneSurvey]) -> list[Finding]:
     return [Finding("OpenNebula", "part of a federation", names, problem, fix)] if names else []
 
 
+def check_login_tokens(zones: Mapping[str, ZoneSurvey]) -> list[Finding]:
+    """Refuse a login token in one_auth, which an adoption would make oneadmin's password."""
+    names = ", ".join(name for name, zone in zones.items() if zone.uses_token)
+    problem, fix = "it has a login token instead of oneadmin's password", "write oneadmin:PASSWORD there"
+    return [Finding("OpenNebula", ONE_AUTH, names, problem, fix)] if names else []
+
+
 def warn_about_local_data(zones: Mapping[str, ZoneSurvey], frontends: Sequence[str]) -> list[str]:
     """Name the images that some front-ends lack, and the VMs whose disks are on their node."""
     holders: dict[str, list[str]] = {}

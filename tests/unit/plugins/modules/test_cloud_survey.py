@@ -9,6 +9,7 @@ from typing import Any
 
 import pytest
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.survey import ZoneSurvey
+from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.adoption import check_login_tokens, load_zones
 
 from tests.support.doubles.oned import SESSION, ApiDispatcher
 from tests.support.pace import TIMEOUT_S
@@ -27,9 +28,14 @@ def build_pool(kind: str, *items: str) -> str:
 class Cloud(ApiDispatcher):
     """A solo oned with local datastores, a shared system datastore and one VM in each."""
 
+    token = "another"
+
     def _zone_info(self, *_arguments: object) -> str:
         server = "<SERVER><ID>0</ID><NAME>fe1</NAME><ENDPOINT>http://192.0.2.11:2633/RPC2</ENDPOINT></SERVER>"
         return f"<ZONE><ID>0</ID><NAME>Vienna</NAME><STATE>0</STATE><SERVER_POOL>{server}</SERVER_POOL></ZONE>"
+
+    def _user_info(self, *_arguments: object) -> str:
+        return f"<USER><LOGIN_TOKEN><TOKEN>{self.token}</TOKEN></LOGIN_TOKEN></USER>"
 
     def _datastorepool_info(self) -> str:
         store = "<ID>{}</ID><NAME>ds</NAME><TEMPLATE><DS_MAD>{}</DS_MAD><TM_MAD>{}</TM_MAD></TEMPLATE>".format
@@ -78,6 +84,19 @@ def test_survey_lists_the_zones_members_and_local_data(run: Run, root: Path) -> 
     assert (zone.unmonitored, zone.networks) == ([0], ["lan", "new"])
     assert zone.ranges == [["192.0.2.100", 9], ["192.0.2.6", 5]]
     assert (zone.local_images, zone.local_vms) == (["here (0)"], ["web (3)"])
+
+
+def test_login_token_in_one_auth_is_refused_unless_the_adoption_has_begun(
+    run: Run, root: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def list_problems() -> list[str]:
+        return [finding.problem for finding in check_login_tokens(load_zones({"fe1": read_survey(run, root)}))]
+
+    assert list_problems() == []
+    monkeypatch.setattr(Cloud, "token", SESSION.partition(":")[2])
+    assert list_problems() == ["it has a login token instead of oneadmin's password"]
+    (root / "var/lib/nebula-ha-adoption").symlink_to("saved")
+    assert list_problems() == []
 
 
 def test_only_strong_passwords_are_returned_and_only_on_request(run: Run, root: Path) -> None:
