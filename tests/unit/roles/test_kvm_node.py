@@ -166,7 +166,8 @@ def test_adoption_renames_through_every_front_end_and_stops_at_an_error(tmp_path
 def test_finished_adoption_contacts_no_front_end_for_the_names(tmp_path):
     hosts = {"fe1": {}, "node1": {"__preflight_facts": {"facts": {"opennebula": {"ours": True}}}}}
     play = REGISTER.replace("zone", "names")
-    assert run_play(tmp_path, play, hosts, {"all": {}}, "--limit=node1", one_adopt=True) == []
+    calls = run_play(tmp_path, play, hosts, {"all": {}}, "--limit=node1", one_adopt=True)
+    assert calls == [("node1", "ping", {})]
 
 
 def test_only_monitoring_clients_with_a_former_name_are_stopped(tmp_path):
