@@ -41,7 +41,7 @@
   block:
     - name: Read the files that differ from OpenNebula's packages
       nebula.ha.frontend_files:
-      delegate_to: "{{ __frontend_origin.source }}"
+      delegate_to: "{{ __frontend_origin.source or inventory_hostname }}" # evaluated even if the task is skipped
       throttle: 4
       register: __frontend_files
       no_log: true
