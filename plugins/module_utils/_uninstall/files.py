@@ -27,7 +27,7 @@ UNMARKED = (
         "var/lib/nebula-ha-updating",
         "var/lib/nebula-ha-adoption",
     ),
-    "var/lib/nebula-ha-conversion",
+    *("var/lib/nebula-ha-conversion", "var/lib/one/.nebula-logs.status"),
 )
 # Files of others that get marked blocks. The block in /etc/hosts stays, because sudo resolves the host name.
 WITH_BLOCKS = (
