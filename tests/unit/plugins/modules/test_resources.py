@@ -215,7 +215,7 @@ def test_resource_of_another_user_is_left_alone(run: Run, auth: str) -> None:
 
 
 def test_image_is_awaited_until_ready(run: Run, auth: str, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("ansible_collections.nebula.ha.plugins.modules.resources.PAUSE", 0.01)
+    monkeypatch.setattr("ansible_collections.nebula.ha.plugins.module_utils._resources.reconciler.PAUSE", 0.01)
     with Zone(states=(LOCKED, LOCKED, LOCKED, READY)) as zone:
         assert not run_module(run, zone, auth, images={"debian": {"PATH": "/d"}})["failed"]
         assert zone.resources["image"][0].states == [READY]
