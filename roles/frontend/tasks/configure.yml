@@ -23,17 +23,5 @@
 # SERVER_ID is not set here. The zone assigns it, and it is written when the server joins.
 - name: Write oned.conf, monitord.conf and defaultrc
   nebula.ha.oned_conf:
-    files:
-      - path: /etc/one/oned.conf
-        settings: "{{ __frontend_settings | combine(__frontend_grpc_settings, __frontend_console_settings) }}"
-        sections: >-
-          {{ (__frontend_restricted if frontend_restrict_vlan_trunks | bool else [])
-          + __frontend_backup_attributes + [__frontend_qemu_driver] }}
-        rebalancing: "{{ __frontend_rebalances }}"
-      - path: /etc/one/monitord.conf
-        settings: "{{ __frontend_monitor_settings }}"
-      # At the packaged 19, a busy host starves the drivers: logins time out, and oned exits if a driver needs 10 s to start.
-      - path: /etc/one/defaultrc
-        variables:
-          PRIORITY: "{{ frontend_driver_nice | int }}"
+    files: "{{ __frontend_conf_files }}"
   register: __frontend_conf

@@ -1,4 +1,19 @@
 ---
+# Everything that the role writes to OpenNebula's configuration files.
+__frontend_conf_files:
+  - path: /etc/one/oned.conf
+    settings: "{{ __frontend_settings | combine(__frontend_grpc_settings, __frontend_console_settings) }}"
+    sections: >-
+      {{ (__frontend_restricted if frontend_restrict_vlan_trunks | bool else [])
+      + __frontend_backup_attributes + [__frontend_qemu_driver] }}
+    rebalancing: "{{ __frontend_rebalances }}"
+  - path: /etc/one/monitord.conf
+    settings: "{{ __frontend_monitor_settings }}"
+  # At the packaged 19, a busy host starves the drivers: logins time out, and oned exits if a driver needs 10 s to start.
+  - path: /etc/one/defaultrc
+    variables:
+      PRIORITY: "{{ frontend_driver_nice | int }}"
+
 __frontend_settings:
   # Otherwise oned resolves its own host name, and does not start if that fails.
   HOSTNAME: "{{ inventory_hostname }}"
