@@ -259,7 +259,7 @@ looks:
     - The result of each probe, by name. C(failure) is set if the probe failed.
     - The probes are addresses (always), names (if any are given), haproxy, certificate and units (load balancer), cache
       (session cache), web_interface, web, consoles, web_cache and web_zone (web host), package, hosts, services,
-      login, failover, bmcs, ha_manager, protection and mail (front-end), libvirt (node), monitoring, backup,
+      login, ldap, failover, bmcs, ha_manager, protection and mail (front-end), libvirt (node), monitoring, backup,
       and share, cephfs, ceph, blocklist and ceph_cluster (storage).
   returned: always
   type: dict

@@ -63,7 +63,9 @@ options:
         description: Keys and values to merge into the selected vector. V(null) removes a key.
         type: dict
       only_if:
-        description: Edit the selected vector only if it exists and has these values, such as OpenNebula's defaults.
+        description:
+          - Edit the selected vector only if it exists and has these values, such as OpenNebula's defaults.
+          - With this option, a vector that occurs once needs no key.
         type: dict
       value:
         description: >-

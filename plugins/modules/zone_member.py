@@ -202,6 +202,7 @@ BLOCKING_UNIT = "nebula-lost-servers.service"
 PACKAGE = "/var/lib/dpkg/info/opennebula.list"
 OTHER_CONFIGS = ("monitord.conf", "defaultrc")
 DATASTORE_GUARD = "/usr/local/lib/nebula-ha/datastore-guard/datastore_guard"
+LOGIN_GUARD = "/usr/local/lib/nebula-ha/login-guard/login_guard"
 
 
 def read_server_id(module: AnsibleModule, path: str) -> Optional[int]:
@@ -366,6 +367,7 @@ def main() -> None:
                 for path in (
                     PACKAGE,
                     DATASTORE_GUARD,
+                    LOGIN_GUARD,
                     module.params["config"],
                     *(os.path.join(os.path.dirname(module.params["config"]), name) for name in OTHER_CONFIGS),
                     os.path.join(home, ".one/one_auth"),

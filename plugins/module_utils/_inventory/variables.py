@@ -447,6 +447,7 @@ BY_NAME: Mapping[str, Reader] = {
     "one_virtual_ip": address,
     "one_bridge": interface_name,
     "one_interfaces": nested,
+    "one_ldap": nested,
     "one_service_name": host_name,
     "one_timezone": time_zone,
     "one_ntp_servers": servers,

@@ -487,7 +487,7 @@ def section_from(given: Mapping[str, Any]) -> Section:
         _check_name(str(item))
         values[str(item)] = _plain_or_none(f"{name}/{item}", value)
     single = given.get("value")
-    if (single is None) == (not key):
+    if (single is None) == (not key and not given.get("only_if")):
         raise ConfError(f"the section {name} needs either 'key' (a vector) or 'value' (a repeated value)")
     if single is not None and values:
         raise ConfError(f"the section {name} is selected by 'value', so it cannot have 'values'")

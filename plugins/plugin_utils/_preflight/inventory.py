@@ -28,6 +28,7 @@ from .dedicated_networks import check_dedicated_networks
 from .findings import OLD_PASSWORDS, PASSWORDS, Finding, InvalidSetting, Unrenderable, format_value
 from .host_network import VARIABLES as NETWORK_VARIABLES
 from .host_network import check_declarations
+from .ldap import check_ldap
 from .monitoring import check_monitoring
 from .rebalancing import check_rebalancing_series, check_rebalancing_storage
 from .releases import check_release_settings, warn_about_source
@@ -95,6 +96,7 @@ def check_inventory(
     findings += check_vm_groups(cloud)
     findings += check_monitoring(cloud)
     findings += check_backup(cloud)
+    findings += check_ldap(cloud)
     findings += check_rebalancing_series(cloud.text("one_rebalance"), cloud.text("one_version"))
     if "one_datastore_source" not in cloud.unresolved:
         findings += check_rebalancing_storage(cloud.text("one_rebalance"), cloud.has_shared_storage)

@@ -20,8 +20,28 @@
       tags: [configure]
   when: __frontend_rebalances
 
+- name: Check whether directory logins are configured
+  ansible.builtin.stat:
+    path: "{{ __frontend_ldap_directory }}"
+  register: __frontend_ldap_state
+
+# Before oned.conf names the login guard.
+- name: Configure directory logins
+  ansible.builtin.include_tasks:
+    file: ldap.yml
+    apply:
+      tags: [configure]
+  when: __frontend_has_ldap
+
 # SERVER_ID is not set here. The zone assigns it, and it is written when the server joins.
 - name: Write oned.conf, monitord.conf and defaultrc
   nebula.ha.oned_conf:
     files: "{{ __frontend_conf_files }}"
   register: __frontend_conf
+
+- name: Remove directory logins
+  ansible.builtin.include_tasks:
+    file: ldap_remove.yml
+    apply:
+      tags: [configure]
+  when: __frontend_had_ldap and not __frontend_has_ldap

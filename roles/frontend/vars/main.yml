@@ -2,10 +2,10 @@
 # Everything that the role writes to OpenNebula's configuration files.
 __frontend_conf_files:
   - path: /etc/one/oned.conf
-    settings: "{{ __frontend_settings | combine(__frontend_grpc_settings, __frontend_console_settings) }}"
+    settings: "{{ __frontend_settings | combine(__frontend_grpc_settings, __frontend_console_settings, __frontend_ldap_settings) }}"
     sections: >-
       {{ (__frontend_restricted if frontend_restrict_vlan_trunks | bool else [])
-      + __frontend_backup_attributes + [__frontend_qemu_driver] }}
+      + __frontend_backup_attributes + [__frontend_qemu_driver] + ([] if __frontend_has_ldap else [__frontend_unguarded_logins]) }}
     rebalancing: "{{ __frontend_rebalances }}"
   - path: /etc/one/monitord.conf
     settings: "{{ __frontend_monitor_settings }}"
@@ -52,6 +52,22 @@ __frontend_guard: /usr/local/lib/nebula-ha/datastore-guard/datastore_guard
 __frontend_guard_files: >-
   {{ lookup('nebula.ha.program', 'datastore_guard', directory=__frontend_guard | dirname, launchers={__frontend_guard: 'relay'},
   executable=true) }}
+
+__frontend_has_ldap: "{{ 'one_ldap' | nebula.ha.setting | length > 0 }}"
+__frontend_had_ldap: "{{ __frontend_ldap_state.stat.exists | default(false) }}"
+__frontend_ldap_directory: /etc/nebula-ha/ldap
+__frontend_ldap_conf: /etc/one/auth/ldap_auth.conf
+__frontend_ldap_saved: /etc/one/auth/ldap_auth.conf.before-nebula-ha
+# The module zone_member also knows this path.
+__frontend_login_guard: /usr/local/lib/nebula-ha/login-guard/login_guard
+__frontend_ldap_settings: "{{ {'AUTH_MAD': {'EXECUTABLE': __frontend_login_guard}} if __frontend_has_ldap else {} }}"
+# Without one_ldap, only the guard is undone, so an adopted cloud keeps its own authentication.
+__frontend_unguarded_logins:
+  name: AUTH_MAD
+  only_if:
+    EXECUTABLE: "{{ __frontend_login_guard }}"
+  values:
+    EXECUTABLE: one_auth_mad
 
 # gRPC listens where XML-RPC does. oned appends ":PORT" to the address, so IPv6 needs brackets.
 # A run without preflight does not know the series, and leaves the setting as it is.

@@ -227,6 +227,9 @@ one_monitoring: false
 # Addresses or networks of the site's own Prometheus servers, which may scrape the cloud's exporters.
 one_prometheus_servers: []
 
+# The LDAP or Active Directory service whose users can log in, or a list of them (docs/tenants.md). Empty for none.
+one_ldap: []
+
 # Where restic stores backups, outside the cloud, as sftp:USER@HOST:/PATH or s3:https://HOST/BUCKET. Empty for none.
 one_backup_repository: ""
 

@@ -337,6 +337,12 @@ argument_specs:
         type: list
         elements: str
         default: []
+      one_ldap:
+        description: >-
+          The LDAP or Active Directory service whose users can log in, or a list of them (docs/tenants.md). Empty for none.
+        type: raw
+        default: []
+        no_log: true
       one_backup_repository:
         description: Where restic stores backups, outside the cloud, as sftp:USER@HOST:/PATH or s3:https://HOST/BUCKET. Empty for none.
         type: str

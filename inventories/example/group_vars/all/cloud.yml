@@ -139,6 +139,16 @@ one_timezone: Etc/UTC
 # Exporters for the site's own Prometheus:
 # one_prometheus_servers: [192.0.2.200]
 
+# --- Directory logins (docs/tenants.md) ---
+# one_ldap:
+#   schema: ad
+#   servers: [ldaps://dc1.example.org, ldaps://dc2.example.org]
+#   base: dc=example,dc=org
+#   bind_dn: cloud@example.org
+#   bind_password: "{{ vault_ldap_password }}"
+#   groups:
+#     research: cn=research,ou=groups,dc=example,dc=org
+
 # --- Backups (docs/backup.md) ---
 # A restic repository outside the cloud. The playbook secrets adds one_backup_password to the vault.
 # one_backup_repository: sftp:backup@nas.example.org:/srv/cloud
