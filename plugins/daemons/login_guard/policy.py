@@ -62,7 +62,11 @@ def find_base(escaped_dn: str, bases: Sequence[str]) -> str | None:
 def resolve(login: Login, result: str, bases: Sequence[str], group_ids: Mapping[str, str]) -> str:
     """Replace the grants in the driver's result "ldap USER DN TOKEN..." with group IDs, the primary group's first."""
     driver, user, name, *tokens = result.split()
-    if find_base(login.stored_dn, bases) not in (None, find_base(name, bases)):
+    base = find_base(name, bases)
+    if base is None:
+        # The driver also accepts any DN as a user name.
+        raise RefusedError(f"{name} is outside the base")
+    if find_base(login.stored_dn, bases) not in (None, base):
         raise RefusedError(f"the user {user} belongs to another directory")
     grants = sorted(map(Grant.from_token, tokens), key=lambda grant: grant.rank)
     groups = [f"{'*' if grant.admin else ''}{group_ids[grant.group]}" for grant in grants if grant.group in group_ids]

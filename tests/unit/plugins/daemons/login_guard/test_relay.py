@@ -18,7 +18,7 @@ from ansible_collections.nebula.ha.plugins.daemons.login_guard.policy import res
 from ansible_collections.nebula.ha.plugins.daemons.login_guard.relay import Relay
 
 BASES = ["dc=example,dc=org", "dc=ad,dc=example,dc=org"]
-GROUPS = {"users": "1", "research": "100", "sales team": "101"}
+GROUPS = {"users": "1", "research": "100", "r+d": "101"}
 ALICE = "uid=alice,dc=example,dc=org"
 TIMED_OUT = "Trying LDAP server aCommunication timed out with LDAP aCould not authenticate user alice"
 BAD_PASSWORD = "Trying LDAP server aBad user/passwordCould not authenticate user alice"
@@ -44,7 +44,7 @@ def test_unknown_user_goes_to_the_ldap_driver_and_gets_group_ids_in_the_inventor
     guard = Guard()
     guard.relay.handle_request(request(7, "default", -1, "-"))
     assert guard.driver.get_nowait() == request(7, "ldap", -1, "-")
-    response = guard.respond(7, f"SUCCESS ldap alice {ALICE} 2/member/research 0/member/gone 1/admin/sales%20team")
+    response = guard.respond(7, f"SUCCESS ldap alice {ALICE} 2/member/research 0/member/gone 1/admin/r%2Bd")
     assert response == f"AUTHENTICATE SUCCESS 7 ldap alice {ALICE} *101 100"
 
 
@@ -52,6 +52,7 @@ def test_unknown_user_goes_to_the_ldap_driver_and_gets_group_ids_in_the_inventor
     ("result", "cause"),
     [
         (f"{ALICE} 0/member/gone", "none of the groups"),
+        ("cn=admin,cn=config 0/member/users", "outside the base"),
         ("CN=alice,DC=ad,DC=example,DC=org 0/member/research", "another directory"),
     ],
 )

@@ -18,7 +18,7 @@ GIVEN = {
     "base": "dc=example, dc=org",
     "bind_dn": "cloud@example.org",
     "bind_password": f"{PASSWORD}\n",
-    "groups": {"sales team": "CN=Sales\\, EU , DC=example,DC=org"},
+    "groups": {"r+d": "CN=Sales\\, EU , DC=example,DC=org"},
     "group_admins": {"research": ["cn=sales\\, eu,dc=example,dc=org"]},
 }
 
@@ -38,7 +38,7 @@ def test_driver_verifies_tls_on_each_replica_and_refuses_unmapped_users():
         assert (server[":password"], server[":user_field"]) == (PASSWORD, "sAMAccountName")
         assert (server[":mapping_default"], server[":mapping_generate"]) == (None, False)
     assert yaml.safe_load(rendered["files"][f"{DIRECTORY}/groups-1.yaml"]) == {
-        "cn=sales\\, eu,dc=example,dc=org": "0/member/sales%20team 1/admin/research"
+        "cn=sales\\, eu,dc=example,dc=org": "0/member/r%2Bd 1/admin/research"
     }
 
 
