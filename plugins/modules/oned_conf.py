@@ -103,6 +103,13 @@ options:
           - V(true) selects live migration and the guarded optimizer, and saves the earlier values in the file.
           - V(false) restores the saved values, if there are any.
         type: bool
+      overrides:
+        description:
+          - The operator's settings, as P(nebula.ha.setting#filter) returns C(one_oned_settings). They are only staged,
+            in a comment, and take effect in the front-end's next restart by the role P(nebula.ha.frontend#role).
+          - Settings that the entry's other edits write are rejected. An unconfirmed earlier change is rolled back.
+        type: dict
+        version_added: 0.7.0
       variables:
         description:
           - Shell variables to set in a file such as C(defaultrc). Values are plain words or numbers, and are not
@@ -165,9 +172,15 @@ import os
 from typing import Any, Dict, Iterator, List, Mapping, Tuple
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils._opennebula import oned_conf, rebalancing
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula import oned_conf, overrides, rebalancing, staging
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.oned_conf import ConfError
-from ansible_collections.nebula.ha.plugins.module_utils._system.text_file import make_diff, read_text, replace_text
+from ansible_collections.nebula.ha.plugins.module_utils._system.text_file import (
+    make_diff,
+    read_or_empty,
+    read_text,
+    replace_text,
+    rewrite_text,
+)
 
 
 def secret_values(params: Mapping[str, Any]) -> Iterator[str]:
@@ -181,6 +194,10 @@ def file_secrets(options: Mapping[str, Any]) -> Iterator[str]:
     """Yield the secret values in the settings and sections of one file."""
     settings: List[Mapping[str, Any]] = [options.get("settings") or {}]
     settings += [section.get("values") or {} for section in options.get("sections") or [] if isinstance(section, dict)]
+    if isinstance(options.get("overrides"), dict):
+        # Ansible masks a value wherever it occurs, so RANDOM_PASSWD and MAX_TOKEN_TIME would garble the diff.
+        given = options["overrides"].items()
+        settings += [{path: value} for path, value in given if value not in ("YES", "NO") and path[-5:] != "_TIME"]
     for values in settings:
         yield from (str(value) for value in oned_conf.secret_values(values) if value not in (None, ""))
 
@@ -203,18 +220,30 @@ def apply_edits(params: Mapping[str, Any], before: str) -> Tuple[str, List[str]]
     except ConfError as error:
         raise ConfError(f"{params['path']}, {error}; fix the file or restore it from the package") from None
     sections = [oned_conf.section_from(section) for section in params["sections"]]
-    after = oned_conf.edit(before, params["settings"], sections)
+    staged = params.get("overrides") is not None
+    after = oned_conf.edit(staging.roll_back(before) if staged else before, params["settings"], sections)
     if params.get("rebalancing") is not None:
         after = rebalancing.edit_conf(after, params["rebalancing"])
     findings = oned_conf.find_errors(after) if after != before else []
     if findings:
         raise ConfError("; ".join(findings))
-    return after, oned_conf.changes(before, after)
+    if not staged:
+        return after, oned_conf.changes(before, after)
+    if refused := overrides.find_refused(params):
+        raise ConfError(" ".join(refused).rstrip("."))
+    try:
+        after = staging.stage(after, params["overrides"], overrides.list_managed(params))
+        return after, oned_conf.changes(before, staging.apply(after)) if after != before else []
+    except ConfError as error:
+        raise ConfError(f"{params['path']}: {error}") from None
 
 
 def prepare_file(module: AnsibleModule, options: Mapping[str, Any]) -> Dict[str, Any]:
     """Compute one file's new contents and module result without writing it."""
     path = os.path.realpath(options["path"])
+    edited = any(options.get(name) for name in ("settings", "sections", "rebalancing", "variables", "overrides"))
+    if options.get("overrides") == {} and not edited and not oned_conf.RECORD.search(read_or_empty(path)):
+        return {"result": {"changed": False, "path": path, "changes": []}}
     before = read_text(module, path)
     try:
         after, changes = apply_edits(options, before)
@@ -224,9 +253,10 @@ def prepare_file(module: AnsibleModule, options: Mapping[str, Any]) -> Dict[str,
     if after != before and options.get("variables"):
         result["diff"] = make_diff(path, before, after)
     elif after != before:
-        secrets_changed = oned_conf.secrets(before) != oned_conf.secrets(after)
-        result["diff"] = make_diff(path, oned_conf.masked(before, False), oned_conf.masked(after, secrets_changed))
-    return {"text": after, "result": result}
+        shown = after if options.get("overrides") is None else staging.apply(after)
+        secrets_changed = oned_conf.secrets(before) != oned_conf.secrets(shown)
+        result["diff"] = make_diff(path, oned_conf.masked(before, False), oned_conf.masked(shown, secrets_changed))
+    return {"text": after, "result": result, "affects_oned": staging.affects_oned(before, after)}
 
 
 def main() -> None:
@@ -259,6 +289,7 @@ def main() -> None:
                     "settings": settings,
                     "sections": sections,
                     "rebalancing": {"type": "bool"},
+                    "overrides": {"type": "dict"},
                     "variables": {"type": "dict"},
                 },
             },
@@ -272,7 +303,10 @@ def main() -> None:
         if result["changed"] and not module.check_mode:
             if module.params["backup"]:
                 result["backup_file"] = module.backup_local(result["path"])
-            replace_text(module, result["path"], file["text"])
+            if file["affects_oned"]:
+                replace_text(module, result["path"], file["text"])
+            else:
+                rewrite_text(result["path"], file["text"], keep_time=True)
     results = [file["result"] for file in files]
     if module.params["files"]:
         module.exit_json(

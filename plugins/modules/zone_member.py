@@ -97,6 +97,10 @@ member:
         Whether oned needs a restart, because its configuration changed after it started or O(stale) or O(outdated) is
         set.
       type: bool
+    staged:
+      description: Whether settings of the operator await a restart or its confirmation.
+      type: bool
+      version_added: 0.7.0
     outdated:
       description: The value of O(outdated).
       type: bool
@@ -185,8 +189,11 @@ from ansible_collections.nebula.ha.plugins.module_utils._database.log_table impo
 from ansible_collections.nebula.ha.plugins.module_utils._database.mariadb import OPTIONS, text, validate_name
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.credentials import list_shared_files
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.oned_conf import ConfError, parse
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula.overrides import FILES
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula.staging import list_pending
 from ansible_collections.nebula.ha.plugins.module_utils._raft.member import SOLO
 from ansible_collections.nebula.ha.plugins.module_utils._system.systemd import STARTED, older_than, unit_state
+from ansible_collections.nebula.ha.plugins.module_utils._system.text_file import read_or_empty
 
 try:
     import pymysql
@@ -200,7 +207,7 @@ UNIT = "opennebula.service"
 BLOCKING_UNIT = "nebula-lost-servers.service"
 # dpkg rewrites this file whenever it unpacks the package.
 PACKAGE = "/var/lib/dpkg/info/opennebula.list"
-OTHER_CONFIGS = ("monitord.conf", "defaultrc")
+OTHER_CONFIGS = ("monitord.conf", "defaultrc", "vmm_exec/vmm_exec_kvm.conf")
 DATASTORE_GUARD = "/usr/local/lib/nebula-ha/datastore-guard/datastore_guard"
 LOGIN_GUARD = "/usr/local/lib/nebula-ha/login-guard/login_guard"
 
@@ -225,6 +232,16 @@ def read_server_id(module: AnsibleModule, path: str) -> Optional[int]:
                         msg=f"SERVER_ID in {path} is '{value}': set it to the server's ID in the zone, or to -1."
                     )
     return int(SOLO)
+
+
+def has_staged_settings(module: AnsibleModule) -> bool:
+    """Return whether one of the configuration files has settings that await their trial."""
+    directory = os.path.dirname(module.params["config"])
+    try:
+        return any(list_pending(read_or_empty(os.path.join(directory, file.name))) for file in FILES)
+    except ConfError as error:
+        module.fail_json(msg=f"A file in {directory} cannot be read: {error}.")
+    return False
 
 
 def read_database(module: AnsibleModule) -> Dict[str, Any]:
@@ -374,6 +391,7 @@ def main() -> None:
                     os.path.join(home, ".one/one_key"),
                 )
             ),
+            "staged": has_staged_settings(module),
             "running": running,
             "silence": failure,
             "database": read_database(module),

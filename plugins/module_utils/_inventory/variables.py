@@ -23,6 +23,7 @@ from .._backup.location import parse_location
 from .._backup.schedule import parse_time, parse_times, parse_window
 from .._monitoring.config import IMPLICIT_TLS_PORT
 from .._network.proxy import parse_network
+from .._opennebula.overrides import FILES, read_settings
 from .._opennebula.rebalancing import OFF
 from .._opennebula.workarounds import NAMES
 from .._resources.comparison import declared
@@ -464,6 +465,7 @@ BY_NAME: Mapping[str, Reader] = {
     "one_templates": declared,
     "one_migration_bandwidth_mb": limit,
     "one_rebalance": rebalancing_policy,
+    **{file.variable: read_settings for file in FILES},
     "one_alert_email": mail_addresses,
     "one_smtp_server": smtp_server,
     "one_smtp_from": mail_address,

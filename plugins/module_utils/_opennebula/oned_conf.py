@@ -15,6 +15,8 @@ from dataclasses import dataclass, field
 from functools import lru_cache
 from typing import Any, Callable
 
+from .._inventory.redaction import redact
+
 _NAME = re.compile(r"[A-Za-z_][A-Za-z0-9_\-./]*")
 _BARE = re.compile(r"-?[0-9]+")
 _ASSIGNMENT = re.compile(r"[A-Za-z_]\w*=-?\w*", re.ASCII)
@@ -30,6 +32,9 @@ RAFT_KEYS = (
 )
 MYSQL_KEYS = ("SERVER", "USER", "PASSWD", "DB_NAME")
 MASK = "********"
+# The comments in which staging.py keeps its state. They can hold secrets.
+RECORD_PREFIX = "# nebula.ha "
+RECORD = re.compile(f"^{re.escape(RECORD_PREFIX)}(original|staged|unconfirmed): (.*)\n", re.MULTILINE)
 
 
 class ConfError(ValueError):
@@ -526,7 +531,7 @@ def changes(before: str, after: str) -> list[str]:
         if old.get(path) == new.get(path):
             continue
         hidden = bool(_SECRET.search(path))
-        show: Callable[[str], str] = (lambda _value: MASK) if hidden else (lambda value: value)
+        show: Callable[[str], str] = (lambda _value: MASK) if hidden else redact
         if path not in old:
             lines.append(f"{path}: added {show(new[path])}")
         elif path not in new:
@@ -553,8 +558,14 @@ def _flatten(text: str) -> dict[str, str]:
     return flat
 
 
+def _has_credentials(value: Any) -> bool:
+    """Return whether a value has a secret inside, such as the password in a proxy's URL."""
+    return isinstance(value, str) and redact(value) != value
+
+
 def masked(text: str, changed: bool = False) -> str:
     """Return the text with its secrets masked. `changed` marks them as changed, for use in a diff."""
+    text = RECORD.sub("", text)
     out = []
     position = 0
     for entry in parse(text):
@@ -562,7 +573,7 @@ def masked(text: str, changed: bool = False) -> str:
         if not entry.is_vector:
             spans = [(entry.name, entry.value_start, entry.end)]
         for key, start, end in spans:
-            if _SECRET.search(key):
+            if _SECRET.search(key) or _has_credentials(text[start:end]):
                 out += [text[position:start], f'"{MASK}{" (changed)" if changed else ""}"']
                 position = end
     return "".join([*out, text[position:]])
@@ -573,10 +584,10 @@ def secrets(text: str) -> list[str]:
     found = []
     for entry in parse(text):
         if not entry.is_vector:
-            if _SECRET.search(entry.name):
+            if _SECRET.search(entry.name) or _has_credentials(entry.value):
                 found.append(entry.value or "")
             continue
-        found += [item.value for item in entry.items if _SECRET.search(item.key)]
+        found += [item.value for item in entry.items if _SECRET.search(item.key) or _has_credentials(item.value)]
     return found
 
 
@@ -586,6 +597,6 @@ def secret_values(settings: Mapping[str, Any]) -> list[Any]:
     for name, value in settings.items():
         if isinstance(value, Mapping):
             found += [item for key, item in value.items() if _SECRET.search(str(key))]
-        elif _SECRET.search(str(name)):
+        elif _SECRET.search(str(name)) or _has_credentials(value):
             found.append(value)
     return found

@@ -19,6 +19,8 @@ MANAGED = "NEBULA_HA_MANAGED"
 GUARD = "nebula_drs"
 # A vector in oned.conf with the values to restore. oned ignores it.
 SAVED = "NEBULA_HA_BEFORE_REBALANCE"
+# What edit_conf sets while rebalancing is on.
+SETTINGS = ("SCHED_MAD/ARGUMENTS", "LIVE_RESCHEDS")
 _OPTIMIZER = re.compile(r"(?<!\S)(?:-o\s*|--optimizer[=\s]+)(\S+)")
 _DEFAULT_OPTIMIZER = "one_drs"
 

@@ -64,6 +64,7 @@ class Member:
     enabled: bool  # oned starts at boot
     closed: bool  # it blocks the servers that recover.yml declared lost
     credentials: Mapping[str, str]  # digest by file name
+    staged: bool = False  # settings of the operator await their trial
 
     @property
     def alive(self) -> bool:
@@ -109,6 +110,7 @@ def member_from(found: Mapping[str, Any]) -> Member:
         apart=bool(found.get("apart")),
         acted=bool(found.get("acted")),
         stale=bool(found.get("stale")),
+        staged=bool(found.get("staged")),
         database_stale=bool(found.get("database_stale")),
         outdated=bool(found.get("outdated")),
         enabled=bool(found.get("enabled", True)),

@@ -68,6 +68,13 @@ def replace_text(module: Any, path: str, text: str) -> None:
     module.atomic_move(temporary, path)
 
 
+def rewrite_text(path: str, text: str, keep_time: bool) -> None:
+    """Replace an existing file atomically. With `keep_time`, no service looks outdated because of it."""
+    status = os.stat(path)
+    data = text.encode("utf-8", "surrogateescape")
+    replace_file(path, data, Access.from_status(status), status.st_mtime_ns if keep_time else None)
+
+
 def printable(text: str) -> str:
     """Replace undecodable bytes, so that the text can be serialized as JSON in a diff."""
     return text.encode("utf-8", "surrogateescape").decode("utf-8", "replace")

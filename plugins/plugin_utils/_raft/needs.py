@@ -297,7 +297,7 @@ class _ZonePlanner:
                     f"{member.name} runs as server {entry.id}, but its oned.conf has SERVER_ID {member.server_id}: "
                     "the file will be corrected."
                 )
-            elif member.stale or member.database_stale:
+            elif member.stale or member.staged or member.database_stale:
                 self.plan.restart.append(member.name)
 
     def _find_copy_reason(self, member: Member, entry: Optional[ZoneServer]) -> str:

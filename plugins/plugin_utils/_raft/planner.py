@@ -62,7 +62,9 @@ def plan_zone(
     if not check_mode:
         # Later stages are planned once the result of the earlier ones can be observed.
         stages = stages[: 1 if plan.move else 2 if plan.again and not only else 3]
-    plan.again = len(stages) < 3
+    # Staged settings are only tried in a restart, so a server that starts or joins now gets them in the next plan.
+    waiting = any(member.staged and member.name not in (*plan.restart, *forget) for member in found)
+    plan.again = len(stages) < 3 or (waiting and not only and not check_mode)
     steps = [step for stage in stages for step in stage if not only or type(step).__name__.lower() in only]
     if check_mode:
         steps = in_check_mode(steps)
@@ -134,6 +136,7 @@ class _StepPlanner:
                 **self._common_fields(*plan.restart),
                 outdated=self._outdated(plan.restart),
                 databases=[name for name in plan.restart if self.found[name].database_stale],
+                staged={name: self._other_endpoints(name) for name in plan.restart if self.found[name].staged},
             )
             for _name in plan.restart
         ]
@@ -150,6 +153,9 @@ class _StepPlanner:
 
     def _outdated(self, names: Sequence[str]) -> list[str]:
         return [name for name in names if self.found[name].outdated]
+
+    def _other_endpoints(self, name: str) -> list[str]:
+        return [member.endpoint for member in self.found.values() if member.name != name]
 
     def _bootstrap(self) -> Bootstrap:
         plan = self.plan

@@ -169,6 +169,7 @@ class Restart(Step):
 
     outdated: list[str]
     databases: list[str]  # front-ends whose MariaDB is also restarted
+    staged: dict[str, list[str]]  # front-ends that try settings of the operator, each with the others' endpoints
 
     def describe(self) -> dict[str, str]:
         return {name: f"{name}: oned would restart with its new settings." for name in self.hosts}

@@ -34,6 +34,7 @@
   when: __frontend_has_ldap
 
 # SERVER_ID is not set here. The zone assigns it, and it is written when the server joins.
+# The operator's settings are only staged. Each front-end applies them in its own restart.
 - name: Write oned.conf, monitord.conf and defaultrc
   nebula.ha.oned_conf:
     files: "{{ __frontend_conf_files }}"

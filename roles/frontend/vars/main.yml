@@ -7,8 +7,12 @@ __frontend_conf_files:
       {{ (__frontend_restricted if frontend_restrict_vlan_trunks | bool else [])
       + __frontend_backup_attributes + [__frontend_qemu_driver] + ([] if __frontend_has_ldap else [__frontend_unguarded_logins]) }}
     rebalancing: "{{ __frontend_rebalances }}"
+    overrides: "{{ 'one_oned_settings' | nebula.ha.setting }}"
   - path: /etc/one/monitord.conf
     settings: "{{ __frontend_monitor_settings }}"
+    overrides: "{{ 'one_monitord_settings' | nebula.ha.setting }}"
+  - path: /etc/one/vmm_exec/vmm_exec_kvm.conf
+    overrides: "{{ 'one_kvm_settings' | nebula.ha.setting }}"
   # At the packaged 19, a busy host starves the drivers: logins time out, and oned exits if a driver needs 10 s to start.
   - path: /etc/one/defaultrc
     variables:

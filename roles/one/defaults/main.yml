@@ -310,6 +310,15 @@ one_ceph_repository: ""
 # URL of the ASCII-armored signing key of one_ceph_repository.
 one_ceph_repository_key: https://download.ceph.com/keys/release.asc
 
+# Further settings for oned.conf, as in docs/settings.md.
+one_oned_settings: {}
+
+# Further settings for monitord.conf.
+one_monitord_settings: {}
+
+# The KVM driver's defaults for VMs, in vmm_exec_kvm.conf.
+one_kvm_settings: {}
+
 # Workarounds for OpenNebula defects to disable, by their names in docs/upstream.md.
 one_workarounds_off: []
 

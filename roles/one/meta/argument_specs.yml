@@ -458,6 +458,18 @@ argument_specs:
         description: URL of the ASCII-armored signing key of one_ceph_repository.
         type: str
         default: https://download.ceph.com/keys/release.asc
+      one_oned_settings:
+        description: Further settings for C(oned.conf), as in C(docs/settings.md).
+        type: dict
+        default: {}
+      one_monitord_settings:
+        description: Further settings for C(monitord.conf).
+        type: dict
+        default: {}
+      one_kvm_settings:
+        description: The KVM driver's defaults for VMs, in C(vmm_exec_kvm.conf).
+        type: dict
+        default: {}
       one_workarounds_off:
         description: Workarounds for OpenNebula defects to disable, by their names in C(docs/upstream.md).
         type: list

@@ -64,6 +64,18 @@
   register: __preflight_machines # host_address reads its addresses
   run_once: true
 
+# After the release is known, on which the managed settings depend.
+- name: Check the further settings of OpenNebula
+  ansible.builtin.include_role:
+    name: nebula.ha.frontend
+    tasks_from: check_settings.yml
+    rolespec_validate: false
+    apply:
+      tags: [always]
+  when:
+    - inventory_hostname == groups['frontends'] | select('in', ansible_play_hosts) | first | default('')
+    - ('one_oned_settings' | nebula.ha.setting or 'one_monitord_settings' | nebula.ha.setting) | length > 0
+
 - name: Show advice on the hosts
   ansible.builtin.debug:
     msg: "{{ __preflight_machines.advice | join('\n') }}"

@@ -183,6 +183,11 @@ one_timezone: Etc/UTC
 # Workarounds to disable, by their names in docs/upstream.md (example).
 # one_workarounds_off: [parting]
 
+# --- Further settings of OpenNebula (docs/settings.md; examples) ---
+# one_oned_settings: {SESSION_EXPIRATION_TIME: 600}
+# one_monitord_settings: {PROBES_PERIOD: {MONITOR_VM: 60}}
+# one_kvm_settings: {DISK: {IO: native}}
+
 # --- Raft (docs/timing.md) ---
 # Timer profile: default, fast or upstream.
 # one_timing: default

@@ -20,3 +20,8 @@
 - name: Start oned with its new settings
   nebula.ha.unit_started:
     name: opennebula
+  when: inventory_hostname not in step.staged
+
+- name: Try the operator's staged settings
+  ansible.builtin.include_tasks: trial.yml
+  when: inventory_hostname in step.staged

@@ -1,0 +1,64 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The operator's settings are tried on one front-end at a time, and managed ones are refused."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import Any
+
+from tests.unit.plugins.plugin_utils._raft.test_planner import endpoint, healthy, plan, stopped
+from tests.unit.roles.simulated_hosts import role_play, run_play
+
+HOSTS = {f"fe{number}": {"one_address": f"10.0.0.{number}"} for number in (1, 2, 3)}
+CHECK = """
+- name: Check the settings as preflight does
+  hosts: fe1
+  gather_facts: false
+  tasks:
+    - name: Check the settings
+      ansible.builtin.include_role: {name: nebula.ha.frontend, tasks_from: check_settings.yml, rolespec_validate: false}
+"""
+
+
+def test_rollback_on_a_follower_ends_the_run_before_the_leader_restarts(tmp_path: Path) -> None:
+    results: dict[str, Any] = {
+        name: {"zone_member": [{"member": {**healthy(rank, 3), "staged": True}}]} for rank, name in enumerate(HOSTS)
+    }
+    results["all"] = {"zone_health": [{"leader": {"name": "fe1"}}]}
+    results["fe3"]["zone_health"] = [{"failed": True, "msg": "fe3 lags."}]
+    results["fe3"]["oned_trial"] = [{"changed": True}, {"failed": True, "msg": "It was rolled back."}]
+    variables: dict[str, Any] = {
+        "frontend_zone_name": "",
+        "frontend_packages": [],
+        "one_kvm_settings": {"disk": {"io": 1}},
+    }
+    calls = run_play(tmp_path, role_play("frontend"), HOSTS, results, status=2, **variables)
+    files = next(given["files"] for _, module, given in calls if module == "oned_conf")
+    assert {"path": "/etc/one/vmm_exec/vmm_exec_kvm.conf", "overrides": {"DISK/IO": "1"}} in files
+    assert [(host, given) for host, module, given in calls if module in ("oned_trial", "unit_started")] == [
+        ("fe2", {"state": "started"}),
+        ("fe2", {"state": "finished", "problem": ""}),
+        ("fe3", {"state": "started"}),
+        ("fe3", {"state": "finished", "problem": "fe3 lags."}),
+    ]
+    gates = [given["missing"] for host, module, given in calls if (host, module) == ("fe3", "zone_health")]
+    assert gates == [[endpoint(0), endpoint(1)]]
+    assert "It was rolled back. The rolling restart was stopped." in (tmp_path / "output").read_text()
+
+
+def test_stopped_front_end_is_started_without_its_staged_settings_and_planned_again() -> None:
+    first = plan([healthy(0, 3), healthy(1, 3), {**stopped(2), "staged": True}])
+    assert ([step["do"] for step in first.steps], first.again) == (["start"], True)
+    second = plan([healthy(0, 3), healthy(1, 3), {**healthy(2, 3), "staged": True}])
+    assert ([list(step["staged"]) for step in second.steps], second.again) == ([["fe3"]], False)
+
+
+def test_keys_that_the_role_writes_are_refused(tmp_path: Path) -> None:
+    oned = {"raft": {"log_retention": 5}, "DB": {"PASSWD": "hidden"}, "TIMEOUT": 30}
+    run_play(
+        tmp_path, CHECK, HOSTS, {"all": {}}, status=2, one_oned_settings=oned, one_monitord_settings={"NETWORK": None}
+    )
+    output = (tmp_path / "output").read_text()
+    for refused in ("oned_settings sets RAFT/LOG_RETENTION", "sets DB/PASSWD", "monitord_settings sets NETWORK"):
+        assert refused in output
+    assert "TIMEOUT" not in output and "hidden" not in output
