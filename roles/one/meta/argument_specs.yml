@@ -462,14 +462,17 @@ argument_specs:
         description: Further settings for C(oned.conf), as in C(docs/settings.md).
         type: dict
         default: {}
+        no_log: true
       one_monitord_settings:
         description: Further settings for C(monitord.conf).
         type: dict
         default: {}
+        no_log: true
       one_kvm_settings:
         description: The KVM driver's defaults for VMs, in C(vmm_exec_kvm.conf).
         type: dict
         default: {}
+        no_log: true
       one_workarounds_off:
         description: Workarounds for OpenNebula defects to disable, by their names in C(docs/upstream.md).
         type: list
