@@ -180,7 +180,7 @@ def find_refused(edits: Mapping[str, Any]) -> list[str]:
     added = {(one["name"], one.get("value")) for one in sections if one.get("state", "present") == "present"}
     # A conditional edit leaves every value alone except the one that it replaces.
     replaced = {
-        (Address(one["name"], one["key"].get("NAME", ""), key), value)
+        (Address(one["name"], (one.get("key") or {}).get("NAME", ""), key), value)
         for one in sections
         for key, value in (one.get("only_if") or {}).items()
     }

@@ -15,6 +15,7 @@ EDITS = {
     "sections": [
         {"name": "VM_RESTRICTED_ATTR", "value": "NIC/MAC"},
         {"name": "VM_MAD", "key": {"NAME": "qemu"}, "only_if": {"ARGUMENTS": "old"}, "values": {"ARGUMENTS": "new"}},
+        {"name": "AUTH_MAD", "key": None, "only_if": {"EXECUTABLE": "old"}, "values": {"EXECUTABLE": "new"}},
     ],
     "rebalancing": True,
 }
