@@ -133,7 +133,8 @@ class ActionModule(ActionBase):
 
     def _files(self, hosts: dict[str, dict[str, Any]]) -> dict[str, bytes | str]:
         """Read the certificate and key files. Return each one's contents, or an error message, by path."""
-        given = (values.get(name) for values in hosts.values() for name in ("one_certificate", "one_certificate_key"))
+        variables = ("one_certificate", "one_certificate_key", "one_acme_ca")
+        given = (values.get(name) for values in hosts.values() for name in variables)
         return {path: self._content(path) for path in given if isinstance(path, str) and path}
 
     def _content(self, path: str) -> bytes | str:

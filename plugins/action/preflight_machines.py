@@ -16,7 +16,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._ceph.layout import CEPH
 from ansible_collections.nebula.ha.plugins.module_utils._inventory.former_names import CurrentNames
 from ansible_collections.nebula.ha.plugins.module_utils._inventory.redaction import redact
 from ansible_collections.nebula.ha.plugins.module_utils._monitoring.settings import EXPORTER_SWITCHES
-from ansible_collections.nebula.ha.plugins.module_utils._network.ports import CEPH_HOSTS, map_host_groups
+from ansible_collections.nebula.ha.plugins.module_utils._network.ports import ACME_SWITCHES, CEPH_HOSTS, map_host_groups
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.series import of_every
 from ansible_collections.nebula.ha.plugins.plugin_utils._network.dedicated import NETWORKS, STORAGE, address_on
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight import adoption, host_network
@@ -225,6 +225,6 @@ class ActionModule(ActionBase):
             },
             ports={
                 **{port.variable: value(port.variable, port.number) for port in of_every("ports") if port.variable},
-                **{name: value(name, None) for name in EXPORTER_SWITCHES},
+                **{name: value(name, None) for name in (*EXPORTER_SWITCHES, *ACME_SWITCHES)},
             },
         )

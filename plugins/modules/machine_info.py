@@ -54,6 +54,11 @@ options:
         description: PEM file of the certificate presented to users. Only the certificate is read from it.
         type: path
         required: true
+      acme_status:
+        description: Status file of the ACME certificate's renewal. If empty, the renewal is not probed.
+        type: str
+        default: ""
+        version_added: 0.7.0
       units:
         description: The systemd units whose state to report.
         type: list

@@ -29,7 +29,12 @@ def spec() -> dict[str, Any]:
         "timeout": {"type": "float", "default": 5},
         "names": {"type": "list", "elements": "str", "default": []},
         "settings": {"type": "dict", "default": {}},
-        "balancer": part(socket=path, certificate=path, units={"type": "list", "elements": "str", "default": []}),
+        "balancer": part(
+            socket=path,
+            certificate=path,
+            acme_status={"type": "str", "default": ""},
+            units={"type": "list", "elements": "str", "default": []},
+        ),
         "cache": part(address=text, port=port(11211)),
         "sunstone": part(address=text, port=port(9869), console_port=port(0), cache_port=port(0), oned_port=port(0)),
         "frontend": part(

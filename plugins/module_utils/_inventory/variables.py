@@ -431,6 +431,16 @@ def nested(value: Any) -> Any:
     return [nested(item) for item in value] if isinstance(value, (list, tuple)) else value
 
 
+def environment(value: Any) -> dict[str, str]:
+    """Read environment variables. The errors quote nothing, because any part may be a secret."""
+    if not isinstance(value, Mapping) or not all(re.fullmatch(r"[A-Za-z_]\w*", str(name), re.ASCII) for name in value):
+        raise InvalidValueError("it is not a mapping of variable names to values", "write it as {NAME: value}")
+    for name, item in value.items():
+        if not isinstance(item, (str, int)) or "\0" in str(item):
+            raise InvalidValueError(f"{name} is not a string", "write a single value in quotes")
+    return {str(name).upper(): str(item).strip() for name, item in value.items()}
+
+
 def keep_unchanged(value: Any) -> Any:
     """Return the value unchanged. Secrets must not be trimmed."""
     return value
@@ -450,6 +460,10 @@ BY_NAME: Mapping[str, Reader] = {
     "one_interfaces": nested,
     "one_ldap": nested,
     "one_service_name": host_name,
+    "one_acme_directory": http_url,
+    "one_acme_email": mail_address,
+    "one_acme_dns_provider": word,
+    "one_acme_dns_credentials": environment,
     "one_timezone": time_zone,
     "one_ntp_servers": servers,
     "one_ceph_monitors": monitors,

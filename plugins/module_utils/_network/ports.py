@@ -40,6 +40,7 @@ CEPH_USERS = (CEPH_HOSTS, "frontends", "nodes")
 PACKAGED = ("frontends", "one_web_hosts", "nodes")
 # System services, whose port several roles may share.
 SYSTEM = ("sshd",)
+ACME_SWITCHES = ("one_acme_directory",)
 
 
 def map_host_groups(groups: Mapping[str, Iterable[str]], ours: Iterable[str] = GROUPS) -> Dict[str, List[str]]:
@@ -196,6 +197,13 @@ PORTS: Tuple[Port, ...] = (
     Port("balancer", "HAProxy", 2474, _TCP, VIRTUAL_IP, (USERS,), "OneFlow, TLS", ("balancers",), "one_flow_port"),
     Port("balancer", "HAProxy", 5030, _TCP, VIRTUAL_IP, (USERS,), "OneGate for VMs", ("balancers",), "one_gate_port"),
     Port("balancer", "HAProxy", 8404, _TCP, LOOPBACK, (ITSELF,), "statistics, through an SSH tunnel", ("balancers",)),
+    *(
+        Port("balancer", service, number, _TCP, listens, (source,), purpose, ("balancers",), switches=ACME_SWITCHES)
+        for service, number, listens, source, purpose in (
+            ("nebula-acme", 2648, OWN, "balancers", "copy of the ACME certificate"),
+            ("lego", 2649, LOOPBACK, ITSELF, "ACME's HTTP-01 challenge"),
+        )
+    ),
     Port("balancer", "keepalived", None, ("vrrp",), OWN, ("balancers",), "virtual IP failover", ("balancers",)),
     Port(
         "oneadmin_ssh",

@@ -19,6 +19,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._opennebula.passwords im
     validate_secret,
 )
 
+from .acme import check_acme
 from .addresses import check_addresses
 from .backup import check_backup
 from .ceph import check_ceph_inventory
@@ -100,6 +101,7 @@ def check_inventory(
     findings += check_rebalancing_series(cloud.text("one_rebalance"), cloud.text("one_version"))
     if "one_datastore_source" not in cloud.unresolved:
         findings += check_rebalancing_storage(cloud.text("one_rebalance"), cloud.has_shared_storage)
+    findings += check_acme(cloud, files or {})
     findings += check_certificate(cloud, files or {}, now)
     return findings
 

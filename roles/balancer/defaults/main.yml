@@ -108,7 +108,13 @@ balancer_certificate_key: "{{ 'one_certificate_key' | nebula.ha.setting }}"
 # Additional DNS names or IP addresses for a generated certificate.
 balancer_certificate_names: []
 
-# Validity of a generated certificate in days.
+# Additional DNS names for the ACME certificate.
+balancer_acme_names: []
+
+# Additional global options for lego, such as --dns.resolvers=192.0.2.53:53. All local users can see them.
+balancer_acme_options: []
+
+# Validity of a generated certificate in days. With ACME, it is at least ten years.
 balancer_certificate_days: 365
 
 # A run renews a generated certificate that expires within this many days.

@@ -139,8 +139,18 @@ argument_specs:
         type: list
         elements: str
         default: []
+      balancer_acme_names:
+        description: Additional DNS names for the ACME certificate.
+        type: list
+        elements: str
+        default: []
+      balancer_acme_options:
+        description: Additional global options for lego, such as C(--dns.resolvers=192.0.2.53:53). All local users can see them.
+        type: list
+        elements: str
+        default: []
       balancer_certificate_days:
-        description: Validity of a generated certificate in days.
+        description: Validity of a generated certificate in days. With ACME, it is at least ten years.
         type: int
         default: 365
       balancer_certificate_renew_days:

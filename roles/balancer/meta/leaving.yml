@@ -1,3 +1,4 @@
 ---
 - keepalived
+- nebula-acme.service
 - haproxy

@@ -12,7 +12,7 @@
     certificate: "{{ __balancer_certificate }}"
     ca: "{{ '' if balancer_certificate else one_ca_certificate | default('') }}"
     names: "{{ __balancer_san }}"
-    renew_days: "{{ balancer_certificate_renew_days }}"
+    renew_days: "{{ [balancer_certificate_renew_days | int, __balancer_acme_own_days // 2 if __balancer_acme else 0] | max }}"
     address: "{{ balancer_address if balancer_virtual_ip else '' }}"
   register: __balancer_state
   tags: "{{ 'configure service' | nebula.ha.step_tags }}"
@@ -32,7 +32,12 @@
   nebula.ha.service:
     packages: "{{ __balancer_packages }}"
     users: "{{ ['keepalived_script'] if balancer_virtual_ip else [] }}"
-    files: "{{ __balancer_haproxy_files | combine(__balancer_keepalived_files if balancer_virtual_ip else {}) }}"
+    directories: "{{ __balancer_acme_directories if __balancer_acme else {} }}"
+    files: >-
+      {{ __balancer_haproxy_files | combine(__balancer_keepalived_files if balancer_virtual_ip else {},
+      __balancer_acme_haproxy_files if __balancer_acme else {}) }}
+    obsolete: "{{ [] if __balancer_acme else [__balancer_acme_settings, __balancer_acme_state] }}"
+    stopped: "{{ [] if __balancer_acme else ['nebula-acme.service'] }}"
     validate:
       /etc/haproxy/haproxy.cfg: /usr/sbin/haproxy -c -q -f %s
       # With a check script configured, keepalived's config test signals its own process group, which must not include Ansible.
@@ -62,3 +67,18 @@
       tags: [configure, service]
   when: __balancer_is_new and not __balancer_defers_start
   tags: [configure, service]
+
+- name: Install and start the certificate renewal
+  nebula.ha.service:
+    packages: [lego, openssl, ca-certificates]
+    directories: "{{ {__balancer_acme_settings: {'mode': '0700'}} }}"
+    files: "{{ __balancer_acme_files }}"
+    secret_files: "{{ {__balancer_acme_settings ~ '/config.json': lookup('nebula.ha.template', 'acme.json.j2')} }}"
+    obsolete:
+      - "{{ __balancer_acme_program }}/lib-*"
+    units:
+      nebula-acme.service:
+        at_once: true
+        restart: "{{ __balancer_acme_files.keys() | list + [__balancer_acme_settings ~ '/config.json'] }}"
+  when: __balancer_acme | length > 0
+  tags: "{{ 'install configure service' | nebula.ha.step_tags }}"

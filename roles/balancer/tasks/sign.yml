@@ -28,7 +28,7 @@
     ownca_privatekey_content: "{{ one_ca_key }}"
     # The controller's clock may be ahead of the hosts', which would reject the certificate as not yet valid.
     ownca_not_before: -1d
-    ownca_not_after: "+{{ balancer_certificate_days }}d"
+    ownca_not_after: "+{{ [balancer_certificate_days | int, __balancer_acme_own_days if __balancer_acme else 0] | max }}d"
   delegate_to: localhost
   become: false
   no_log: true

@@ -55,3 +55,20 @@ __balancer_backends:
 # Name prefix of the sockets through which HAProxy forwards to itself.
 __balancer_socket_prefix: nebula-ha
 __balancer_lua: /etc/haproxy/wait_for_leader.lua
+
+# The ACME directory. Empty if the cloud has none.
+__balancer_acme: "{{ 'one_acme_directory' | nebula.ha.setting }}"
+__balancer_acme_program: /usr/local/lib/nebula-ha/acme
+__balancer_acme_settings: /etc/nebula-ha/acme
+__balancer_acme_state: /var/lib/nebula-acme
+__balancer_acme_peer_port: 2648
+__balancer_acme_challenge_port: 2649
+# Clients that connect to the address still get the certificate from the cloud's CA, which must last without runs of site.
+__balancer_acme_own_days: 3650
+__balancer_acme_list: /etc/haproxy/default-certificate.list
+__balancer_acme_directories: "{{ {__balancer_acme_state: {'mode': '0700'}, __balancer_acme_state ~ '/haproxy': {'mode': '0700'}} }}"
+__balancer_acme_haproxy_files: "{{ {__balancer_acme_list: lookup('nebula.ha.template', 'default-certificate.list.j2')} }}"
+__balancer_acme_files: >-
+  {{ lookup('nebula.ha.program', 'acme', directory=__balancer_acme_program, launchers={__balancer_acme_program ~ '/service': 'service'})
+  | combine({'/etc/systemd/system/nebula-acme.service': lookup('nebula.ha.template', 'nebula-acme.service.j2')},
+  {__balancer_acme_settings ~ '/ca.pem': lookup('nebula.ha.template', 'acme-ca.pem.j2')} if 'one_acme_ca' | nebula.ha.setting else {}) }}

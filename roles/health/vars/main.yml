@@ -21,6 +21,7 @@ __health_probes:
 __health_balancer:
   socket: "{{ health_balancer_socket }}"
   certificate: "{{ health_balancer_certificate }}"
+  acme_status: "{{ '/run/nebula-acme/status.json' if 'one_acme_directory' | nebula.ha.setting else '' }}"
   units: "{{ ['keepalived'] if health_cloud.floating_address else [] }}"
 
 __health_cache:
@@ -40,13 +41,14 @@ __health_frontend:
   services: "{{ 'leader_services' | nebula.ha.of_series(every=true) | map('combine', {'address': health_address}) }}"
   login: "{{ __health_login if __health_balancers and __one_web_hosts else none }}"
 
-# The login check connects to the load balancers' address with the name on the certificate, as users do.
+# The login check connects to the load balancers' address with the name on the certificate, as users do. With ACME, only the
+# address gets the certificate of the cloud's CA; the ACME issuer's root may be unknown here.
 __health_balancers: "{{ groups['balancers'] | default([]) | reject('in', health_leaving) | list }}"
 __health_login_address: "{{ health_cloud.floating_address or __health_balancers | first | nebula.ha.host_address(hostvars) }}"
 __health_login:
   address: "{{ __health_login_address }}"
   port: "{{ health_cloud.web_port }}"
-  name: "{{ health_cloud.service_name or __health_login_address }}"
+  name: "{{ ('' if 'one_acme_directory' | nebula.ha.setting else health_cloud.service_name) or __health_login_address }}"
   ca: "{{ health_ca_certificate }}"
 
 __health_ceph_cluster:

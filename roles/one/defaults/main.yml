@@ -141,6 +141,21 @@ one_certificate: ""
 # PEM file on the controller with the key of one_certificate.
 one_certificate_key: ""
 
+# URL of the ACME directory from which the load balancers get a certificate for one_service_name. Empty for none.
+one_acme_directory: ""
+
+# Mail address of the ACME account.
+one_acme_email: ""
+
+# PEM file on the controller with the CA that verifies the ACME directory. If empty, the system's trust store does.
+one_acme_ca: ""
+
+# lego's name of the DNS provider for DNS-01. If empty, HTTP-01 is used on port 80.
+one_acme_dns_provider: ""
+
+# The DNS provider's settings and credentials, by the names of lego's environment variables.
+one_acme_dns_credentials: {}
+
 # Certificate of the cloud's own CA, from the vault. Without a default.
 # one_ca_certificate:
 

@@ -205,6 +205,27 @@ argument_specs:
         description: PEM file on the controller with the key of one_certificate.
         type: str
         default: ""
+      one_acme_directory:
+        description: URL of the ACME directory from which the load balancers get a certificate for one_service_name. Empty for none.
+        type: str
+        default: ""
+      one_acme_email:
+        description: Mail address of the ACME account.
+        type: str
+        default: ""
+      one_acme_ca:
+        description: PEM file on the controller with the CA that verifies the ACME directory. If empty, the system's trust store does.
+        type: str
+        default: ""
+      one_acme_dns_provider:
+        description: lego's name of the DNS provider for DNS-01. If empty, HTTP-01 is used on port 80.
+        type: str
+        default: ""
+      one_acme_dns_credentials:
+        description: The DNS provider's settings and credentials, by the names of lego's environment variables.
+        type: dict
+        default: {}
+        no_log: true
       one_ca_certificate:
         description: Certificate of the cloud's own CA, from the vault. Without a default.
         type: str

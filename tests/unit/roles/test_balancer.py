@@ -3,9 +3,11 @@
 
 from __future__ import annotations
 
+import json
 from pathlib import Path
 
 import pytest
+from ansible_collections.nebula.ha.plugins.daemons.acme.system import Config
 
 from tests.unit.roles.simulated_hosts import run_play
 
@@ -74,3 +76,34 @@ def test_tag_configure_renews_the_certificate(tmp_path: Path) -> None:
     calls = run_play(tmp_path, PLAY, hosts, results, "--tags=configure", "--check", one_version="7.4")
     keys = [given["path"] for _, module, given in calls if module == "openssl_privatekey"]
     assert keys == ["/etc/haproxy/one.pem.key.new"]
+
+
+def test_acme_service_gets_its_peers_and_keeps_secrets_in_a_private_file(tmp_path: Path) -> None:
+    hosts = {f"lb{number}": {"one_address": f"10.0.0.{number}", "installed": ["haproxy"]} for number in (1, 2)}
+    authority = "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----"
+    (tmp_path / "ca.pem").write_text(f"\ufeff{authority}\nprivate", encoding="utf-8")
+    cloud = {
+        "one_version": "7.4",
+        "one_ca_key": "key of the CA",
+        "one_virtual_ip": "10.0.0.9",
+        "one_service_name": "Cloud.example.org",
+        "one_acme_directory": "https://ca.example.org/dir",
+        "one_acme_email": "ops@example.org",
+        "one_acme_ca": str(tmp_path / "ca.pem"),
+        "one_acme_dns_provider": "hetzner",
+        "one_acme_dns_credentials": {"HETZNER_API_KEY": "dns-token", "HETZNER_TTL": 60},
+        "balancer_hosts": list(hosts),
+    }
+    calls = run_play(tmp_path, PLAY, hosts, {"all": {"balancer_info": [CURRENT]}}, "--check", **cloud)
+    services = [given for _, module, given in calls if module == "service"]
+    renewals = [given for given in services if "nebula-acme.service" in given["units"]]
+    configs = [Config(**json.loads(given["secret_files"]["/etc/nebula-ha/acme/config.json"])) for given in renewals]
+    assert {config.address: config.peers for config in configs} == {"10.0.0.1": ["10.0.0.2"], "10.0.0.2": ["10.0.0.1"]}
+    config = configs[0]
+    assert (config.names, config.options) == (["cloud.example.org"], ["--dns=hetzner"])
+    assert config.environment == {"HETZNER_API_KEY": "dns-token", "HETZNER_TTL": "60"}
+    assert config.secret == configs[1].secret
+    assert renewals[0]["files"][config.ca_file].strip() == authority
+    public = json.dumps([given["files"] for given in services])
+    assert "dns-token" not in public and config.secret not in public
+    assert not any(given.get("stopped") for given in services)

@@ -35,6 +35,15 @@ one_virtual_ip: 192.0.2.10
 # one_certificate: "{{ inventory_dir }}/tls/cloud.pem"
 # one_certificate_key: "{{ inventory_dir }}/tls/cloud.key"
 
+# Or a certificate for one_service_name that renews itself (example, see docs/certificates.md). Without a DNS provider, the CA must
+# reach port 80 of the virtual IP.
+# one_acme_directory: https://acme-v02.api.letsencrypt.org/directory
+# one_acme_email: ops@example.org
+# one_acme_dns_provider: hetzner
+# one_acme_dns_credentials: {HETZNER_API_KEY: "{{ vault_dns_key }}"}
+# The CA that verifies an internal ACME directory (example).
+# one_acme_ca: "{{ inventory_dir }}/tls/acme-ca.pem"
+
 # Internal ports. one_rpc_port must stay 2633, where OpenNebula's tools expect oned.
 # one_sunstone_port: 9869
 # one_memcached_port: 11211

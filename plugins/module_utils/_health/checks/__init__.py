@@ -15,6 +15,7 @@ from typing import Any
 
 from ..probes import Probes, confirm_timeout
 from . import (
+    acme,
     backup,
     balancer,
     bmc_access,
@@ -40,6 +41,7 @@ CHECKS = (
     host.CHECKS,
     balancer.CHECKS,
     certificate.CHECKS,
+    acme.CHECKS,
     cache.CHECKS,
     web.CHECKS,
     ceph_cluster.CHECKS,

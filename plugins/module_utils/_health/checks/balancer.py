@@ -68,7 +68,7 @@ BACKENDS = {
 LEADER_BACKENDS = ("api", "flow", "gate")
 # Backends through which HAProxy forwards to itself: calls that can wait for a leader, and web requests that may write.
 # Also the status page, whose servers have their own check.
-INTERNAL_BACKENDS = (*(f"{backend}_users" for backend in LEADER_BACKENDS), "changes", "status")
+INTERNAL_BACKENDS = (*(f"{backend}_users" for backend in LEADER_BACKENDS), "changes", "status", "acme")
 # Simplified HAProxy server states. A server without a health check counts as up.
 STATES = {"up": "up", "no": "up", "down": "down", "maint": "maint", "drain": "drain", "nolb": "drain"}
 
