@@ -26,6 +26,11 @@ options:
     description: The inventory directory, whose C(group_vars/all) contains C(vault.yml) and C(ca.crt).
     type: str
     required: true
+  acme:
+    description: URL of the ACME directory that issues the certificate. Empty for none.
+    type: str
+    default: ""
+    version_added: 0.7.0
   certificate:
     description: Path of the user-supplied certificate. Empty if the cloud's CA issued the certificate.
     type: str
@@ -58,7 +63,11 @@ from ansible_collections.nebula.ha.plugins.plugin_utils._health.next_steps impor
 
 
 def next_steps(
-    verdict: Mapping[str, Any], inventory_dir: str | None, certificate: str = "", templates: Iterable[str] = ()
+    verdict: Mapping[str, Any],
+    inventory_dir: str | None,
+    certificate: str = "",
+    templates: Iterable[str] = (),
+    acme: str = "",
 ) -> list[str]:
     """Return login instructions and commands that work in the shell from which this run was started."""
     arguments = context.CLIARGS
@@ -77,7 +86,10 @@ def next_steps(
         verdict,
         start,
         Secrets(
-            _find_inventory_file(inventory_dir, "vault.yml"), certificate, _find_inventory_file(inventory_dir, "ca.crt")
+            _find_inventory_file(inventory_dir, "vault.yml"),
+            certificate,
+            _find_inventory_file(inventory_dir, "ca.crt"),
+            acme,
         ),
         templates,
     )

@@ -37,6 +37,7 @@ UNANSWERED = ("machine_unreachable", "machine_unknown")
 WORSE = {
     "certificate_aging": ("certificate_ending", "certificate_expired"),
     "certificate_ending": ("certificate_expired",),
+    "acme_failing": ("acme_expired",),
     "ceph_nearly_full": ("ceph_osd_full",),
 }
 

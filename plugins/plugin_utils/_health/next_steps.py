@@ -80,6 +80,7 @@ class Secrets:
     vault: str = ""  # the encrypted file that holds oneadmin's password
     certificate: str = ""  # the user-supplied certificate; empty if the cloud's CA issued one
     authority: str = ""  # the certificate of that CA
+    acme: str = ""  # the ACME directory, if the certificate comes from there
 
 
 def next_lines(
@@ -107,6 +108,8 @@ def _facts(health: Mapping[str, Any], start: Start, secrets: Secrets) -> list[st
     lines = [f"OpenNebula   {package}{double}"]
     if health["host"] and secrets.certificate:
         lines.append(f"Certificate  user-supplied, {start.path_here(secrets.certificate)}")
+    elif health["host"] and secrets.acme:
+        lines.append(f"Certificate  renewed automatically from {secrets.acme}")
     elif health["host"] and secrets.authority:
         authority = start.path_here(secrets.authority)
         lines.append(f"Certificate  signed by the cloud's CA: import {authority} into browsers")

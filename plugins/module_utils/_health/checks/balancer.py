@@ -67,7 +67,7 @@ BACKENDS = {
 # Leader-only backends. Exactly one server should be up, and the others are expected to be down.
 LEADER_BACKENDS = ("api", "flow", "gate")
 # Backends through which HAProxy forwards to itself: calls that can wait for a leader, and web requests that may write.
-# Also the status page, whose servers have their own check.
+# Also the status page and ACME's challenge, which have their own checks.
 INTERNAL_BACKENDS = (*(f"{backend}_users" for backend in LEADER_BACKENDS), "changes", "status", "acme")
 # Simplified HAProxy server states. A server without a health check counts as up.
 STATES = {"up": "up", "no": "up", "down": "down", "maint": "maint", "drain": "drain", "nolb": "drain"}
