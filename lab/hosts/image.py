@@ -40,6 +40,7 @@ RECIPE = 6  # increment when the output of build() changes
 # Extra packages for the storage servers, and the units to enable.
 STORAGE_PACKAGES = {SHARE: ("glusterfs-server",), CEPH: ("ceph-mgr", "ceph-mon", "ceph-osd")}
 STORAGE_UNITS = {SHARE: ("glusterd.service",), CEPH: ()}
+SERVICE_PACKAGES = ("ldap-utils", "openssl", "pebble", "samba-ad-dc", "samba-ad-provision", "slapd")
 # nspawn mounts cgroup v1 read-only, but a hypervisor needs to create CPU cgroups for its VMs.
 CPU_GROUPS = """\
 [Unit]

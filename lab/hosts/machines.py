@@ -11,7 +11,7 @@ from pathlib import Path
 
 from lab.hosts import access, disks, image, installer, kernel, layers, network, preinstalled, qemu, state
 from lab.hosts.cgroups import Groups, groups, nspawn
-from lab.hosts.plan import BRIDGE, NFS, NODE, STATE, STORAGE, SUITES, Host, Lab, LabError
+from lab.hosts.plan import BRIDGE, NFS, NODE, SERVICES, STATE, STORAGE, SUITES, Host, Lab, LabError
 from lab.hosts.run import locked, run
 
 
@@ -131,6 +131,8 @@ def build_hosts(lab: Lab, missing: list[Host]) -> None:
         stack = installer.stack(host.groups, apt, mirrors) if host.own_kernel else (image.base(apt),)
         if preinstalled.GROUP in host.groups:
             stack = preinstalled.stack(apt, mirrors, lab.source)
+        if SERVICES in host.groups:
+            stack = image.extend(stack, f"services-{apt.suite}", mirrors, image.SERVICE_PACKAGES)
         for group in host.groups & STORAGE:
             stack = image.storage(apt, mirrors, group)
             host.disk.mkdir(exist_ok=True)

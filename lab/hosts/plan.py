@@ -19,6 +19,7 @@ USER = "operator"
 SHARE, CEPH = "share_servers", "ceph_servers"  # lab-only groups that provide a site's existing storage
 STORAGE = {SHARE, CEPH}
 NFS = "nfs_servers"  # a NAS; the kernel's NFS server needs a host with its own kernel
+SERVICES = "lab_services"  # a site's directory servers and ACME server
 SHARED_KERNEL, OWN_KERNEL = "shared", "own"  # the values of lab_kernel
 NODE, BRIDGE = "nodes", "br0"  # the group that runs VMs, and the bridge that they join
 BRIDGED, PLAIN = "bridged", "plain"  # the values of lab_network

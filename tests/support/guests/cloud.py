@@ -6,6 +6,7 @@ import dataclasses
 import subprocess
 import xml.etree.ElementTree as ET
 from collections.abc import Mapping
+from pathlib import Path
 from typing import Any
 
 from testinfra.host import Host as Machine
@@ -32,9 +33,9 @@ CALL_S = 20.0
 WAITS = "/run/nebula-vm-failover/waits"
 
 
-def provide(lab: Lab) -> None:
-    """Copy the guest's files to the paths that the templates use."""
-    built = image.built()
+def provide(lab: Lab, variant: Path | None = None) -> None:
+    """Copy the files of the guest, or of a variant, to the paths that the templates use."""
+    built = variant or image.built()
     for host in lab.of(NODE):
         for name in ("kernel", "initrd"):
             access.put(lab, host, f"{KERNEL}/{name}", (built / name).read_bytes())

@@ -1,0 +1,15 @@
+"""Build a variant of the guest that runs shell scripts, for tests of what a VM can send."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from lab.guest import image
+
+
+def built() -> Path:
+    """Return the cached directory with the files kernel, initrd and disk, building it if necessary."""
+    files = {"www/cgi-bin/shell": (image.HERE / "shell").read_bytes()}
+    return image.cached(
+        "shell", ("shell", "shell.py"), lambda scratch, target: image.build(scratch, target, image.MODULES, files)
+    )
