@@ -225,6 +225,15 @@
       vars:
         kvm_node_stage: drivers
 
+# Before the nodes are registered, which copies the drivers' hooks to them.
+- name: Isolate the VMs
+  hosts: frontends:nodes
+  become: true
+  gather_facts: false
+  tasks:
+    - name: Bind the VMs to their addresses
+      ansible.builtin.import_role: {name: nebula.ha.vm_filter, rolespec_validate: false}
+
 - name: Set the zone's datastore drivers
   hosts: frontends
   become: true

@@ -27,6 +27,7 @@ from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.inventory imp
     check_inventory,
     collect_inventory_warnings,
 )
+from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.isolation import warn_about_isolation
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.limit import check_limit
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.spelling import (
     warn_about_groups,
@@ -93,6 +94,7 @@ class ActionModule(ActionBase):
         if unknown_names:
             result["warnings"] = unknown_names
         advice = [] if findings else [*collect_inventory_warnings(groups, hosts), *watchdog.warn(watchdogs)]
+        advice += [] if findings else warn_about_isolation(build_cloud(groups, hosts)[0])
         result.update(
             changed=False,
             faults=[finding.as_dict() for finding in findings],

@@ -459,6 +459,7 @@ BY_NAME: Mapping[str, Reader] = {
     "one_bridge": interface_name,
     "one_interfaces": nested,
     "one_ldap": nested,
+    "one_vm_isolation": boolean,
     "one_service_name": host_name,
     "one_acme_directory": http_url,
     "one_acme_email": mail_address,

@@ -28,6 +28,7 @@ UNMARKED = (
         "var/lib/nebula-ha-adoption",
     ),
     *("var/lib/nebula-ha-conversion", "var/lib/one/.nebula-logs.status"),
+    *("run/nebula-vm-filter", "etc/sudoers.d/nebula-ha-vm-filter"),
 )
 # Files of others that get marked blocks. The block in /etc/hosts stays, because sudo resolves the host name.
 WITH_BLOCKS = (

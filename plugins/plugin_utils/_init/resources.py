@@ -18,6 +18,7 @@ IMAGE = "https://cloud.debian.org/images/cloud/bookworm/latest/debian-12-generic
 def add_resources(proposal: Proposal, hosts: Sequence[Host], request: Request, used: Collection[str]) -> None:
     """Add what the user has not given. `used` has the addresses that VMs must not get."""
     given = request.given
+    proposal.settings["one_vm_isolation"] = Setting(True, "A VM can send only with the addresses that it has leased.")
     bridge = _add_bridge(proposal, name_bridge(hosts, given), given)
     if bridge and "one_networks" not in given:
         _add_network(proposal, hosts, request, used, bridge)

@@ -175,6 +175,10 @@ one_health_port: 2640
 # API need not be listed.
 one_trusted_sources: []
 
+# true lets each VM send only with its leased addresses, from its next start or migration. false removes the filter. If empty, the nodes
+# stay as they are, and preflight advises a choice.
+one_vm_isolation: ""
+
 # Mount source of the shared storage for /var/lib/one/datastores. If empty, nothing is mounted and images are copied over SSH.
 one_datastore_source: ""
 

@@ -252,6 +252,12 @@ argument_specs:
         type: list
         elements: str
         default: []
+      one_vm_isolation:
+        description: >-
+          C(true) lets each VM send only with its leased addresses, from its next start or migration. C(false) removes the filter. If
+          empty, the nodes stay as they are, and preflight advises a choice.
+        type: str
+        default: ""
       one_datastore_source:
         description: >-
           Mount source of the shared storage for C(/var/lib/one/datastores). If empty, nothing is mounted and images are copied over SSH.

@@ -14,3 +14,6 @@ one_timezone: Etc/UTC
 
 # Restart VMs after a crash or a power loss, and those of a failed node once it is fenced (docs/vm-ha.md).
 vm_failover_mode: act
+
+# A VM can send only with the addresses that it has leased (docs/isolation.md).
+one_vm_isolation: true

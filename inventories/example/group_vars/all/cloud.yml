@@ -103,6 +103,10 @@ vm_failover_mode: act
 # Live-migrate VMs to spread them evenly (balance) or to use few nodes (pack).
 # one_rebalance: 'off'
 
+# --- Isolation ---
+# A VM can send only with the addresses that it has leased (docs/isolation.md).
+one_vm_isolation: true
+
 # --- Networks, images, VM groups and templates (examples) ---
 # Attributes have OpenNebula's names. Resources are created and updated, never deleted.
 # one_networks:

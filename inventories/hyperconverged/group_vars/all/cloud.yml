@@ -5,6 +5,7 @@ one_subnet: 192.0.2.0/24
 one_virtual_ip: 192.0.2.10
 one_bridge: br0
 vm_failover_mode: act
+one_vm_isolation: true
 one_networks:
   lan: {VN_MAD: bridge, BRIDGE: br0, AR: {TYPE: IP4, IP: 192.0.2.100, SIZE: 50}, NETWORK_MASK: 255.255.255.0, GATEWAY: 192.0.2.1}
 one_images:

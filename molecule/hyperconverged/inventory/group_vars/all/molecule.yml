@@ -14,6 +14,8 @@ one_virtual_ip: "{{ lab_subnet | ansible.utils.nthhost(10) }}"
 one_trusted_sources: ["{{ lab_subnet | ansible.utils.nthhost(1) }}"]
 
 # The tests declare a network and an image that the lab can serve.
+# The test double runs no network drivers, and so none of their hooks.
+one_vm_isolation: false
 one_networks: {}
 one_images: {}
 one_templates: {}

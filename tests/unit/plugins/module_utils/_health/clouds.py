@@ -126,7 +126,11 @@ class Scenario:
         }
 
     def _nodes(self, name: str) -> dict[str, Any]:
-        return {"libvirt": {**success(), "running": 0}, "share": self.storage()}
+        return {
+            "libvirt": {**success(), "running": 0},
+            "vm_filter": {**success(), "unfiltered": []},
+            "share": self.storage(),
+        }
 
     @staticmethod
     def storage() -> dict[str, Any]:

@@ -1,0 +1,130 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Write the nftables rules for a node's VMs. No I/O.
+
+The rules keep no connection state, so they hold from the first frame after a live migration.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass, field
+from ipaddress import IPv4Network, IPv6Address, ip_network
+
+from ...module_utils._network.vm_filter import TABLE
+from .nics import Nic
+
+FAMILIES = ("bridge", "inet")
+# Linux's default, which OpenNebula's driver keeps.
+VXLAN_PORT = 8472
+# rpcbind, NFS, Ceph and GlusterFS.
+_STORAGE_PORTS = "111, 2049, 3300, 6789, 6800-7568, 24007-24008, 49152-60999"
+# QEMU announces a migrated VM with RARP.
+_RARP = "0x8035"
+
+
+@dataclass(frozen=True)
+class Config:
+    """The cloud's addresses and the exemptions, from the inventory."""
+
+    # The hosts and the virtual IP.
+    cloud: list[str]
+    trusted: list[str] = field(default_factory=list)
+    storage: list[str] = field(default_factory=list)
+    exempt_networks: list[str] = field(default_factory=list)
+    exempt_vms: list[str] = field(default_factory=list)
+
+    def exempts(self, tap: str, nic: Nic) -> bool:
+        """Return whether a NIC may send anything."""
+        return tap.split("-")[1] in self.exempt_vms or any(name in self.exempt_networks for name in nic.network)
+
+
+def find_nfs_servers(mounts: str) -> list[str]:
+    """Return the IPv4 addresses behind the datastores' NFS mounts, which the inventory may name by DNS."""
+    return re.findall(r"(?m)^\S+ /var/lib/one\S* nfs4? \S*\baddr=([0-9.]+)(?=[, ])", mounts)
+
+
+def render_deletion() -> str:
+    """Return a script that deletes the tables, whether or not they exist."""
+    return "".join(f"table {family} {TABLE}\ndelete table {family} {TABLE}\n" for family in FAMILIES)
+
+
+def render(config: Config, nics: Mapping[str, Nic]) -> str:
+    """Return a script that replaces the tables in one transaction."""
+    filtered = {tap: nic for tap, nic in sorted(nics.items()) if not config.exempts(tap, nic)}
+    cloud, trusted = _define_set("cloud", config.cloud), _define_set("trusted", config.trusted)
+    jumps = ", ".join(f'"{tap}" : jump {tap}' for tap in filtered)
+    bridge = [
+        *(cloud, trusted, _define_set("storage", config.storage)),
+        _define_chain("any_nic", _ANY_NIC),
+        *(_define_chain(tap, _list_rules(nic)) for tap, nic in filtered.items()),
+        # Before br_netfilter, which hands the frames to the security groups.
+        _define_chain("from_vms", [f"iifname vmap {{ {jumps} }}"] if jumps else [], "prerouting"),
+        _define_chain("to_vms", _TO_VMS, "postrouting"),
+    ]
+    inet = [cloud, trusted, _define_chain("routed", _ROUTED, "prerouting"), _define_chain("tunnels", _TUNNELS, "input")]
+    tables = (f"table {family} {TABLE} {{\n{''.join(parts)}}}\n" for family, parts in zip(FAMILIES, (bridge, inet)))
+    return render_deletion() + "".join(tables)
+
+
+_ANY_NIC = (
+    # A VLAN tag would lead into the other networks of the bridge's uplink.
+    f"ether type != {{ ip, ip6, arp, {_RARP} }} counter drop",
+    "arp hlen != 6 counter drop",
+    "arp plen != 4 counter drop",
+    "arp saddr ip @cloud counter drop",
+    "ip saddr @cloud counter drop",
+    # A DHCP server or an IPv6 router could redirect its neighbors' traffic.
+    "udp sport 67 udp dport 68 counter drop",
+    "udp sport 547 udp dport 546 counter drop",
+    "icmpv6 type { nd-router-advert, nd-redirect } counter drop",
+    # Shared storage admits clients by address, often a whole subnet.
+    f"ip daddr @storage ip saddr != @trusted tcp dport {{ {_STORAGE_PORTS} }} tcp flags syn / syn,ack counter drop",
+    "ip daddr @storage ip saddr != @trusted udp dport { 111, 2049 } counter drop",
+)
+# A bridge floods the tunnels' multicast, and unicast to a node that it has not learned yet.
+_TO_VMS = (
+    'oifname "one-*" ip saddr @cloud ip daddr 239.0.0.0/8 counter drop',
+    f'oifname "one-*" ip saddr @cloud ip daddr @cloud udp dport {VXLAN_PORT} counter drop',
+)
+# A NIC without a bridge, which any user can ask for, is an interface of the node itself.
+_ROUTED = ('iifname "one-*" counter drop', 'iifname "vnet*" meta iifkind "tun" counter drop')
+# VXLAN has no authentication: whoever reaches the port can send into every private network.
+_TUNNELS = (
+    f"udp dport {VXLAN_PORT} ip saddr @cloud accept",
+    f"udp dport {VXLAN_PORT} ip saddr @trusted accept",
+    f"udp dport {VXLAN_PORT} ip daddr @cloud counter drop",
+    f'udp dport {VXLAN_PORT} meta iifkind "bridge" counter drop',
+)
+
+
+def _list_rules(nic: Nic) -> list[str]:
+    rules = [f"ether saddr != {nic.mac} counter drop", f"arp saddr ether != {nic.mac} counter drop", "jump any_nic"]
+    if not nic.leased:
+        return [*rules, "arp saddr ip @trusted counter drop", "ip saddr @trusted counter drop"]
+    # The unspecified addresses serve DHCP and the detection of duplicate addresses.
+    ipv4, ipv6 = ", ".join(["0.0.0.0", *nic.ipv4]), ", ".join(["::", *nic.ipv6])  # noqa: S104
+    # nftables 1.0.6 has no name for the target address of a neighbor advertisement.
+    foreign_target = "".join(f"@th,64,128 != {int(IPv6Address(address)):#x} " for address in nic.ipv6)
+    return [
+        *rules,
+        f"arp saddr ip != {{ {ipv4} }} counter drop",
+        "ip saddr 0.0.0.0 udp sport 68 udp dport 67 accept",
+        f"ip saddr != {{ {', '.join(nic.ipv4)} }} counter drop" if nic.ipv4 else "ether type ip counter drop",
+        f"ip6 saddr != {{ {ipv6} }} counter drop",
+        f"icmpv6 type nd-neighbor-advert {foreign_target}counter drop",
+    ]
+
+
+def _define_set(name: str, sources: Iterable[str]) -> str:
+    parsed = {ip_network(source, strict=False) for source in sources}
+    elements = ", ".join(map(str, sorted(one for one in parsed if isinstance(one, IPv4Network))))
+    content = f"elements = {{ {elements} }}; " if elements else ""
+    return f"  set {name} {{ type ipv4_addr; flags interval; auto-merge; {content}}}\n"
+
+
+def _define_chain(name: str, rules: Iterable[str], hook: str = "") -> str:
+    lines = [*([f"type filter hook {hook} priority -300; policy accept;"] if hook else []), *rules]
+    return "".join([f"  chain {name} {{\n", *(f"    {line}\n" for line in lines), "  }\n"])

@@ -1,0 +1,2 @@
+---
+- nebula-vm-filter.service

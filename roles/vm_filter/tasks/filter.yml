@@ -1,0 +1,29 @@
+---
+# Exit status 1 means that a directory does not exist.
+- name: Find the network drivers
+  ansible.builtin.command:
+    argv: "{{ ['find'] + __vm_filter_drivers + ['-maxdepth', '0', '-type', 'd'] }}"
+  register: __vm_filter_found
+  changed_when: false
+  check_mode: false
+  failed_when: __vm_filter_found.rc not in [0, 1]
+  tags: "{{ 'install configure service' | nebula.ha.step_tags }}"
+
+- name: Install the VM filter and the network drivers' hooks
+  nebula.ha.service:
+    packages: "{{ ['nftables', 'sudo'] if __vm_filter_is_node else [] }}"
+    directories: "{{ dict(__vm_filter_hook_directories | product([{'owner': 'oneadmin', 'group': 'oneadmin', 'mode': '0750'}])) }}"
+    files: >-
+      {{ (__vm_filter_node_files if __vm_filter_is_node else {})
+      | combine(dict(__vm_filter_hook_directories | map('regex_replace', '$', '/nebula-ha') | product([__vm_filter_hook]))) }}
+    obsolete: "{{ [__vm_filter_directory ~ '/lib-*'] if __vm_filter_is_node else [] }}"
+    units: "{{ {'nebula-vm-filter.service': {}} if __vm_filter_is_node else {} }}"
+  tags: "{{ 'install configure service' | nebula.ha.step_tags }}"
+
+# This applies new settings, and repairs rules that were flushed or edited.
+- name: Load the VMs' rules
+  ansible.builtin.command: "{{ __vm_filter_program }} load"
+  register: __vm_filter_loaded
+  changed_when: __vm_filter_loaded.stdout == 'loaded'
+  when: __vm_filter_is_node and not ansible_check_mode and 'configure' not in ansible_skip_tags
+  tags: [service]

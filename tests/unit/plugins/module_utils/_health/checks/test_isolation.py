@@ -1,0 +1,35 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Health checks of the nodes' VM filter. The tests of its program run the probe."""
+
+from __future__ import annotations
+
+import pytest
+from ansible_collections.nebula.ha.plugins.module_utils._health.checks import isolation
+
+from ..clouds import Case, assert_catalog_is_covered, assert_reported, probe_fails, probe_returns
+
+CASES = {
+    "the rules are missing": Case(
+        probe_fails("node1", "vm_filter", "its rules were flushed"),
+        {"vm_filter_down": ["node1"]},
+        "degraded",
+        ("node1", "degraded", "VMs can spoof addresses"),
+        ["were flushed", "nebula-vm-filter load"],
+    ),
+    "VMs started before the filter": Case(
+        probe_returns("node1", "vm_filter", unfiltered=[3, 8]),
+        {"vm_unfiltered": ["node1"]},
+        "healthy",
+        ("node1", "healthy", "MONITORED"),
+        ["3 and 8", "Migrate each VM"],
+    ),
+}
+
+
+@pytest.mark.parametrize("case", CASES)
+def test_filter_state_gives_the_expected_health_and_problems(case: str) -> None:
+    assert_reported(CASES[case])
+
+
+def test_cases_cover_every_health_problem_code_and_its_suggested_fixes() -> None:
+    assert_catalog_is_covered(CASES, isolation.KINDS)

@@ -1,0 +1,17 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Preflight's advice on the isolation of VMs."""
+
+import pytest
+from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.inventory import build_cloud
+from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.isolation import warn_about_isolation
+from ansible_collections.nebula.ha.plugins.plugin_utils._settings.cloud_variables import read
+
+
+def list_warnings(**typed):
+    values = {name: read(name, value) for name, value in typed.items()}
+    return warn_about_isolation(build_cloud({"frontends": ["one1"], "nodes": ["one1"]}, {"one1": values})[0])
+
+
+@pytest.mark.parametrize(("typed", "count"), [("", 1), (None, 1), ("yes", 0), (True, 0), (False, 0)])
+def test_cloud_is_advised_until_it_chooses_for_or_against_isolation(typed, count):
+    assert len(list_warnings(one_vm_isolation=typed)) == count
