@@ -14,7 +14,8 @@ from urllib.parse import unquote
 
 from ...module_utils._ldap.settings import Grant
 
-# The driver's messages for a login on which a server has decided.
+# The driver's messages for an unusable server, and for a login on which a server has decided.
+_UNUSABLE = re.compile("(timed out|Exception raised) with LDAP")
 _DECIDED = re.compile("not found|differes|Bad user/password|does not belong to a mapped group")
 
 
@@ -50,7 +51,7 @@ def parse_login(line: bytes) -> Login | None:
 
 def is_outage(failure: str) -> bool:
     """Return whether the driver's failure message shows that no server was usable."""
-    return _DECIDED.search(failure) is None
+    return _UNUSABLE.search(failure) is not None and _DECIDED.search(failure) is None
 
 
 def find_base(escaped_dn: str, bases: Sequence[str]) -> str | None:

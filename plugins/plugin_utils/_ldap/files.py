@@ -63,7 +63,7 @@ def _render_server(directory: Directory, server: str, ca_file: str, mapping_file
         "rfc2307bis": directory.schema == "ipa",
         "group_field": _MEMBERSHIP[directory.schema][0],
         "user_group_field": _MEMBERSHIP[directory.schema][1],
-        # A generated mapping comes from GROUP_DN, which a group's administrator can set to another group's.
+        # Each front-end would cache a generated mapping for five minutes, and rewrite it while other logins read it.
         "mapping_generate": False,
         # The driver appends this to /var/lib/one/.
         "mapping_filename": f"../../..{mapping_file}",

@@ -14,7 +14,7 @@ from ansible_collections.nebula.ha.plugins.daemons.login_guard.admission import 
     MAX_WAITING,
     Admission,
 )
-from ansible_collections.nebula.ha.plugins.daemons.login_guard.policy import resolve
+from ansible_collections.nebula.ha.plugins.daemons.login_guard.policy import is_outage, resolve
 from ansible_collections.nebula.ha.plugins.daemons.login_guard.relay import Relay
 
 BASES = ["dc=example,dc=org", "dc=ad,dc=example,dc=org"]
@@ -96,6 +96,11 @@ def test_outage_refuses_waiting_logins_until_a_server_responds():
     guard.respond(1, f"FAILURE {BAD_PASSWORD}")
     guard.relay.handle_request(request(50))
     assert [guard.driver.get(timeout=60) for _ in range(MAX_RUNNING + 1)][-1] == request(50)
+
+
+def test_invalid_user_name_or_one_failed_replica_is_no_outage():
+    assert not is_outage("Internal error invalid byte sequence in UTF-8")
+    assert not is_outage(f"Communication timed out with LDAP b{BAD_PASSWORD}")
 
 
 def test_one_login_at_a_time_tests_a_directory_that_is_down_and_an_unanswered_one_expires():
