@@ -2,19 +2,20 @@
 # Copyright: Nebula HA contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Manage the declared datastores, virtual networks, images, VM groups and templates of a zone."""
+"""Manage the declared accounts, datastores, virtual networks, images, VM groups and templates of a zone."""
 
 from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: resources
-short_description: Manage the datastores, virtual networks, images, VM groups and templates of a zone
+short_description: Manage the accounts, datastores, virtual networks, images, VM groups and templates of a zone
 version_added: 0.5.0
 author:
   - Nebula HA contributors (@nebula-ha)
 description:
   - Creates missing resources and updates attributes that differ. Undeclared resources and attributes are kept.
-  - The resources belong to oneadmin. Other users' resources of the same name are ignored.
+  - A resource belongs to oneadmin, or to the user in C(UNAME) and the group in C(GNAME). Other users' resources of the
+    same name are ignored.
   - Attributes are named as in OpenNebula's documentation. A repeatable attribute, such as C(NIC), takes a list.
   - C(PERMISSIONS) are the three digits of C(onevnet chmod). An image also takes the name of a C(DATASTORE).
   - Address ranges are added, enlarged and updated, but never shrunk or removed.
@@ -35,6 +36,21 @@ attributes:
   idempotent:
     support: full
 options:
+  groups:
+    description:
+      - Groups by name, each with C(ADMINS), C(QUOTA), C(DATASTORE_QUOTA), C(NETWORK_QUOTA), lists of what it may use,
+        such as C(NETWORKS), and attributes for its template.
+      - A group without members leaves the default VDC, unless it sets C(DEFAULT_VDC). So does the group C(users).
+    type: dict
+    default: {}
+    version_added: 0.7.0
+  users:
+    description:
+      - Users by name, each with C(GROUPS), C(PASSWORD), C(ENABLED), quotas, and attributes for its template.
+      - A password that its user has changed is kept.
+    type: dict
+    default: {}
+    version_added: 0.7.0
   datastores:
     description: Datastores by name, each with its attributes.
     type: dict
@@ -117,6 +133,12 @@ from ansible_collections.nebula.ha.plugins.module_utils._api.connection import c
 from ansible_collections.nebula.ha.plugins.module_utils._api.writer import retry_read
 from ansible_collections.nebula.ha.plugins.module_utils._inventory.errors import InvalidValueError
 from ansible_collections.nebula.ha.plugins.module_utils._punctuation import end_sentence
+from ansible_collections.nebula.ha.plugins.module_utils._resources.account_reader import (
+    declared_user_groups,
+    declared_users,
+)
+from ansible_collections.nebula.ha.plugins.module_utils._resources.account_reconciler import AccountReconciler
+from ansible_collections.nebula.ha.plugins.module_utils._resources.attributes import GNAME, UNAME
 from ansible_collections.nebula.ha.plugins.module_utils._resources.comparison import (
     KINDS,
     Attributes,
@@ -124,7 +146,8 @@ from ansible_collections.nebula.ha.plugins.module_utils._resources.comparison im
     declared,
     template,
 )
-from ansible_collections.nebula.ha.plugins.module_utils._resources.reconciler import ONEADMIN, Reconciler, Report
+from ansible_collections.nebula.ha.plugins.module_utils._resources.ownership import ONEADMIN, qualify_references
+from ansible_collections.nebula.ha.plugins.module_utils._resources.reconciler import Reconciler, Report
 from ansible_collections.nebula.ha.plugins.module_utils._resources.secret_attributes import redact_message
 from ansible_collections.nebula.ha.plugins.module_utils._resources.vm_group_plan import (
     RoleChange,
@@ -136,6 +159,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._resources.vm_group_plan
 from ansible_collections.nebula.ha.plugins.module_utils._resources.vm_group_reader import ROLE, declared_groups
 
 DEFAULT_DATASTORE = "default"
+DECLARATIONS = ("groups", "users", *KINDS)
 
 
 class UnloggedModule(AnsibleModule):
@@ -189,19 +213,29 @@ class GroupReconciler(Reconciler):
 
 
 # The kinds that need more than `declared` and `Reconciler`.
-READERS: Dict[str, Callable[[Any], Dict[str, Attributes]]] = {"vm_groups": declared_groups}
+READERS: Dict[str, Callable[[Any], Dict[str, Attributes]]] = {
+    "groups": declared_user_groups,
+    "users": declared_users,
+    "vm_groups": declared_groups,
+}
 RECONCILERS: Dict[str, Type[Reconciler]] = {"vm_groups": GroupReconciler}
 
 
 def reconcile(module: AnsibleModule, client: Client, wanted: Dict[str, Dict[str, Attributes]]) -> None:
     """Reconcile all kinds in dependency order, and exit."""
     report = Report()
-    templates = {
-        name: add_group_owner(item, wanted["vm_groups"], ONEADMIN) for name, item in wanted["templates"].items()
-    }
-    for kind, resources in {**wanted, "templates": templates}.items():
-        if resources:
-            RECONCILERS.get(kind, Reconciler)(module, client, KINDS[kind], report).run(resources)
+    accounts = AccountReconciler(module, client, report)
+    templates = wanted["templates"]
+    has_owners = any(key in item for kind in KINDS for item in wanted[kind].values() for key in (UNAME, GNAME))
+    if wanted["groups"] or wanted["users"] or has_owners:
+        accounts.create(wanted["groups"], wanted["users"])
+        templates = {name: qualify_references(item, wanted, accounts.zone.users) for name, item in templates.items()}
+    templates = {name: add_group_owner(item, wanted["vm_groups"], ONEADMIN) for name, item in templates.items()}
+    for name, kind in KINDS.items():
+        if resources := templates if name == "templates" else wanted[name]:
+            RECONCILERS.get(name, Reconciler)(module, client, kind, report).run(resources)
+    if wanted["groups"] or wanted["users"]:
+        accounts.grant(wanted)
     everything = [item for resources in wanted.values() for item in resources.values()]
     failures = [redact_message(message, everything) for message in report.failures.values()]
     result = {"changed": bool(report.diff), "made": report.made, "updated": report.updated, "diff": report.diff}
@@ -215,7 +249,7 @@ def main() -> None:
     module = UnloggedModule(
         argument_spec={
             **connection_spec(),
-            **{name: {"type": "dict", "default": {}} for name in KINDS},
+            **{name: {"type": "dict", "default": {}} for name in DECLARATIONS},
             "wait": {"type": "float", "default": 30},
             "default_datastore": {"type": "str", "default": DEFAULT_DATASTORE},
             "image_wait": {"type": "float", "default": 3600},
@@ -223,7 +257,7 @@ def main() -> None:
         supports_check_mode=True,
     )
     errors, wanted = [], {}
-    for name in KINDS:
+    for name in DECLARATIONS:
         read = READERS.get(name, declared)
         try:
             # Removed from the parameters, which Ansible returns with the result and prints with -vvv.

@@ -26,6 +26,7 @@ from .._network.proxy import parse_network
 from .._opennebula.overrides import FILES, read_settings
 from .._opennebula.rebalancing import OFF
 from .._opennebula.workarounds import NAMES
+from .._resources.account_reader import declared_user_groups, declared_users
 from .._resources.comparison import declared
 from .._resources.vm_group_reader import declared_groups
 from .errors import InvalidValueError
@@ -478,6 +479,8 @@ BY_NAME: Mapping[str, Reader] = {
     "one_images": declared,
     "one_vm_groups": declared_groups,
     "one_templates": declared,
+    "one_groups": declared_user_groups,
+    "one_users": declared_users,
     "one_migration_bandwidth_mb": limit,
     "one_rebalance": rebalancing_policy,
     **{file.variable: read_settings for file in FILES},

@@ -15,6 +15,7 @@ Attributes = Dict[str, List[Value]]
 
 # Declared like attributes, but passed to oned as arguments of a call.
 PERMISSIONS, DATASTORE = "PERMISSIONS", "DATASTORE"
+UNAME, GNAME = "UNAME", "GNAME"
 # oned 7.4 trims these characters from both ends of every value; 6.10 keeps them.
 WHITESPACE = " \t\n\r\v\f"
 
@@ -22,6 +23,11 @@ WHITESPACE = " \t\n\r\v\f"
 def get_string(attributes: Attributes, name: str) -> str:
     """Return the first string of an attribute, which is the one that oned reads, or an empty string."""
     return next((value.strip(WHITESPACE) for value in attributes.get(name, ()) if isinstance(value, str)), "")
+
+
+def get_strings(attributes: Attributes, name: str) -> List[str]:
+    """Return all strings of an attribute."""
+    return [value for value in attributes.get(name, ()) if isinstance(value, str)]
 
 
 def get_vectors(attributes: Attributes, name: str) -> List[Vector]:

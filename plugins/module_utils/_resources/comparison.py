@@ -11,12 +11,13 @@ from typing import List, Mapping, Tuple
 from xml.etree import ElementTree
 
 from .._api.model import root_of, serialize_template, template_value
-from .attributes import DATASTORE, PERMISSIONS, Attributes, Value, Vector, get_string, satisfies
+from .attributes import DATASTORE, GNAME, PERMISSIONS, UNAME, Attributes, Value, Vector, get_string, satisfies
 from .networks import VLAN_IDS
 from .reader import NAME, declared
 from .secret_attributes import MASK, redact
 
 __all__ = [
+    "ACCESS",
     "DATASTORE",
     "ERROR",
     "KINDS",
@@ -31,14 +32,18 @@ __all__ = [
     "display",
     "find_image_drift",
     "is_failed_creation",
+    "leaves",
     "list_dependencies",
     "parse",
     "parse_one",
+    "read_template",
     "select_updates",
     "template",
 ]
 
 NO_CLUSTER = -1
+# Declared like attributes, but set with chown and chmod.
+ACCESS = (UNAME, GNAME, PERMISSIONS)
 # The state of an image or a network whose driver failed.
 ERROR = 5
 BITS = tuple(f"{who}_{what}" for who in ("OWNER", "GROUP", "OTHER") for what in "UMA")
@@ -130,7 +135,7 @@ def select_updates(kind: Kind, wanted: Attributes, found: Attributes) -> Attribu
     return {
         name: values
         for name, values in wanted.items()
-        if name not in (*kind.once, PERMISSIONS) and not _matches(name, found.get(name, []), values)
+        if name not in (*kind.once, *ACCESS) and not _matches(name, found.get(name, []), values)
     }
 
 
@@ -185,15 +190,21 @@ def parse_one(kind: Kind, text: str) -> Resource:
     return _resource(root_of(text, kind.tag))
 
 
-def _leaves(element: ElementTree.Element) -> Vector:
+def leaves(element: ElementTree.Element) -> Vector:
+    """Return the text of each child that has no children."""
     return {child.tag: child.text or "" for child in element if len(child) == 0}
 
 
-def _resource(item: ElementTree.Element) -> Resource:
+def read_template(item: ElementTree.Element) -> Attributes:
+    """Return the attributes in an object's template."""
     attributes: Attributes = {}
     for child in item.findall("TEMPLATE/*"):
-        attributes.setdefault(child.tag, []).append(_leaves(child) if len(child) else child.text or "")
-    properties = _leaves(item)
+        attributes.setdefault(child.tag, []).append(leaves(child) if len(child) else child.text or "")
+    return attributes
+
+
+def _resource(item: ElementTree.Element) -> Resource:
+    attributes, properties = read_template(item), leaves(item)
     # An automatically assigned ID is not in the template.
     attributes.update({name: [properties[name]] for name in VLAN_IDS if properties.get(name)})
     mode = "".join(item.findtext(f"PERMISSIONS/{bit}", "0") for bit in BITS)
@@ -205,8 +216,8 @@ def _resource(item: ElementTree.Element) -> Resource:
         permissions=f"{int(mode, 2):03o}",
         attributes=attributes,
         properties=properties,
-        ranges=tuple(map(_leaves, item.findall("AR_POOL/AR"))),
-        roles=tuple(map(_leaves, item.findall("ROLES/ROLE"))),
+        ranges=tuple(map(leaves, item.findall("AR_POOL/AR"))),
+        roles=tuple(map(leaves, item.findall("ROLES/ROLE"))),
     )
 
 

@@ -7,14 +7,15 @@ from __future__ import annotations
 
 import time
 from contextlib import contextmanager
-from typing import Any, Callable, Dict, Iterator, List, Optional, Tuple
+from typing import Any, Callable, Dict, Iterator, List, Optional, Sequence, Tuple
 from xml.etree import ElementTree
 
 from .._api.client import MERGE, Client
 from .._api.writer import ChangeError, Module, change, retry_read
 from .address_ranges import plan_ranges
-from .attributes import get_string
+from .attributes import GNAME, UNAME, get_string
 from .comparison import (
+    ACCESS,
     DATASTORE,
     ERROR,
     KINDS,
@@ -33,9 +34,9 @@ from .comparison import (
     template,
 )
 from .networks import find_vlan_conflict
+from .ownership import find_owner, read_accounts, select_declared
 from .secret_attributes import MASK
 
-ONEADMIN = 0
 # Longest polling interval, in seconds.
 PAUSE = 2.0
 
@@ -56,6 +57,34 @@ class Report:
         self.diff.append({"before_header": title, "after_header": title, **texts})
 
 
+def apply_change(
+    module: Module, client: Client, method: str, title: str, arguments: Sequence[Any], verify: Callable[[], str]
+) -> None:
+    """Make one call, except in check mode, and wait until `verify` no longer describes a mismatch."""
+    if module.check_mode:
+        return
+    request = f"{method} for the {title}"
+    accepted, mismatch, timeout = False, "", module.params["wait"]
+
+    def call() -> None:
+        nonlocal accepted
+        client.call(method, *arguments)
+        accepted = True
+
+    def poll() -> Optional[bool]:
+        nonlocal mismatch
+        mismatch = ""  # Stays empty if oned stops responding.
+        mismatch = verify()
+        return None if mismatch else True
+
+    try:
+        change(request, call, poll, f"The result of {request} is unknown", timeout)
+    except ChangeError:
+        if not (accepted and mismatch):
+            raise
+        raise ChangeError(f"oned accepted {request}, but after {timeout:g} s it {mismatch}.") from None
+
+
 class Reconciler:
     """Bring the resources of one kind to their declared state."""
 
@@ -65,9 +94,11 @@ class Reconciler:
         self.kind = kind
         self.report = report
         self.timeout: float = module.params["wait"]
+        self.declared: Dict[str, Attributes] = {}
 
     def run(self, resources: Dict[str, Attributes]) -> None:
         """Create what is missing, then update everything, because oned alters some attributes at creation."""
+        self.declared = resources
         pool = retry_read(self.module, self.read_pool, self.timeout) or {}
         for name, wanted in resources.items():
             with self.isolate(name):
@@ -102,6 +133,7 @@ class Reconciler:
     def require_dependencies(self, name: str, wanted: Attributes) -> None:
         """Skip a resource that refers to a failed one. An existing template thus keeps its working image."""
         needed = list_dependencies(self.kind, wanted, self.module.params["default_datastore"])
+        needed += [f"user {get_string(wanted, UNAME)}", f"group {get_string(wanted, GNAME)}"]
         if failed := [title for title in needed if title in self.report.failures]:
             raise ChangeError(f"The {self.kind.word} {name} was skipped: it needs the {' and the '.join(failed)}.")
 
@@ -113,10 +145,10 @@ class Reconciler:
         return True
 
     def read_pool(self) -> Dict[str, Resource]:
-        """Fetch oneadmin's resources by name."""
+        """Fetch the resources of oneadmin and of the declared owners by name."""
         kind = self.kind
         found = self.client.pool(lambda text: parse(kind, text), f"one.{kind.calls}pool.info", kind.owned)
-        return {resource.name: resource for resource in found if resource.owner == ONEADMIN}
+        return select_declared(found, self.declared)
 
     def read(self, resource_id: int) -> Resource:
         """Fetch one resource with its secrets decrypted."""
@@ -135,7 +167,7 @@ class Reconciler:
 
     def allocate(self, name: str, wanted: Attributes) -> None:
         """Send a new resource to oned."""
-        apart = (PERMISSIONS, DATASTORE) if self.kind.copied else (PERMISSIONS,)
+        apart = (*ACCESS, DATASTORE) if self.kind.copied else ACCESS
         text = template({"NAME": [name], **{key: wanted[key] for key in wanted if key not in apart}})
         place = self.find_datastore(name, wanted) if self.kind.copied else self.kind.place
         self.write(name, "allocate", [text, *place], lambda: "" if name in self.read_pool() else "does not list it")
@@ -185,7 +217,29 @@ class Reconciler:
         self.update_attributes(found, wanted)
         if is_network and found.state not in self.kind.pending:
             self.update_ranges(found, wanted)
-        self.update_permissions(found, get_string(wanted, PERMISSIONS) or found.permissions)
+        self.update_owner(found, wanted)
+        group_may_use = 0o040 if GNAME in wanted else 0
+        mode = get_string(wanted, PERMISSIONS) or f"{int(found.permissions, 8) | group_may_use:03o}"
+        self.update_permissions(found, mode)
+
+    def update_owner(self, found: Resource, wanted: Attributes) -> None:
+        """Change the user and the group if they differ."""
+        owner = {key: get_string(wanted, key) for key in (UNAME, GNAME) if key in wanted}
+
+        def verify() -> str:
+            return "" if owner.items() <= self.read(found.id).properties.items() else "stores another owner"
+
+        if owner.items() <= found.properties.items():
+            return
+        ids: Tuple[int, ...] = ()
+        if not self.module.check_mode:
+            try:
+                ids = find_owner(wanted, read_accounts(self.client, "user"), read_accounts(self.client, "group"))
+            except ChangeError as error:
+                raise ChangeError(f"Cannot set the owner of the {self.kind.word} {found.name}: {error}") from None
+        before: Attributes = {key: [found.properties.get(key, "")] for key in owner}
+        self.record(found, "owner of the ", before, {key: wanted[key] for key in owner})
+        self.write(found.name, "chown", [found.id, *ids], verify)
 
     def update_attributes(self, found: Resource, wanted: Attributes) -> None:
         """Merge the attributes that differ into the template."""
@@ -241,30 +295,9 @@ class Reconciler:
                 self.report.updated.append(part + title)
 
     def write(self, name: str, verb: str, arguments: List[Any], verify: Callable[[], str]) -> None:
-        """Make one call, except in check mode, and wait until `verify` no longer describes a mismatch."""
-        if self.module.check_mode:
-            return
-        method = f"one.{self.kind.calls}.{verb}"
-        request = f"{method} for the {self.kind.word} {name}"
-        accepted, mismatch = False, ""
-
-        def call() -> None:
-            nonlocal accepted
-            self.client.call(method, *arguments)
-            accepted = True
-
-        def poll() -> Optional[bool]:
-            nonlocal mismatch
-            mismatch = ""  # Stays empty if oned stops responding.
-            mismatch = verify()
-            return None if mismatch else True
-
-        try:
-            change(request, call, poll, f"The result of {request} is unknown", self.timeout)
-        except ChangeError:
-            if not (accepted and mismatch):
-                raise
-            raise ChangeError(f"oned accepted {request}, but after {self.timeout:g} s it {mismatch}.") from None
+        """Make one call for a resource, and wait for its effect."""
+        method, title = f"one.{self.kind.calls}.{verb}", f"{self.kind.word} {name}"
+        apply_change(self.module, self.client, method, title, arguments, verify)
 
     def wait_until_ready(self, names: List[str]) -> Dict[str, Resource]:
         """Return the pool once the drivers have finished. A network has no address ranges until then."""

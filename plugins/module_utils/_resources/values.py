@@ -51,7 +51,7 @@ def read_value(path: str, value: Any) -> str:
 
 def takes_one_value(name: str) -> bool:
     """Return whether oned would ignore a second occurrence of an attribute."""
-    return name in _CONVERTERS or name in ("BRIDGE", "PHYDEV", "GATEWAY6", "PATH", "DATASTORE")
+    return name in _CONVERTERS or name in ("BRIDGE", "PHYDEV", "GATEWAY6", "PATH", "DATASTORE", "UNAME", "GNAME")
 
 
 def _to_string(value: Any) -> str:

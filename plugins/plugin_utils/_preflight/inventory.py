@@ -19,6 +19,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._opennebula.passwords im
     validate_secret,
 )
 
+from .accounts import check_accounts, warn_about_accounts
 from .acme import check_acme
 from .addresses import check_addresses
 from .backup import check_backup
@@ -95,6 +96,7 @@ def check_inventory(
     findings += check_topology(cloud)
     findings += check_ceph_inventory(cloud)
     findings += check_vm_groups(cloud)
+    findings += check_accounts(cloud)
     findings += check_monitoring(cloud)
     findings += check_backup(cloud)
     findings += check_ldap(cloud)
@@ -116,6 +118,7 @@ def collect_inventory_warnings(
         *warn_about_timers(cloud),
         *warn_about_source(cloud.values),
         *warn_about_vm_groups(cloud),
+        *warn_about_accounts(cloud),
     ]
 
 

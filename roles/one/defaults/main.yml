@@ -194,6 +194,12 @@ one_vm_groups: {}
 # VM templates by name, with their attributes.
 one_templates: {}
 
+# Groups of users by name, with their administrators, quotas and what they may use.
+one_groups: {}
+
+# Users by name, with their groups, passwords and quotas.
+one_users: {}
+
 # Whether QEMU slows a guest that changes its memory faster than a live migration copies it, so that the migration ends.
 one_migration_auto_converge: true
 

@@ -282,6 +282,15 @@ argument_specs:
         type: dict
         no_log: true
         default: {}
+      one_groups:
+        description: Groups of users by name, with their administrators, quotas and what they may use.
+        type: dict
+        default: {}
+      one_users:
+        description: Users by name, with their groups, passwords and quotas.
+        type: dict
+        no_log: true
+        default: {}
       one_migration_auto_converge:
         description: Whether QEMU slows a guest that changes its memory faster than a live migration copies it, so that the migration ends.
         type: bool

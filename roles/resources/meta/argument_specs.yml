@@ -1,10 +1,17 @@
 ---
 argument_specs:
   main:
-    short_description: Create the virtual networks, images, VM groups and templates declared in the inventory
+    short_description: Create the accounts, virtual networks, images, VM groups and templates declared in the inventory
     description:
       - Creates missing resources and updates those that differ. Nothing is deleted.
     options:
+      resources_groups:
+        description: Groups by name, with their administrators, quotas and what they may use. Defaults to C(one_groups).
+        type: dict
+      resources_users:
+        description: Users by name, with their groups, passwords and quotas. Defaults to C(one_users).
+        type: dict
+        no_log: true
       resources_datastores:
         description: Datastores by name, with their attributes. Defaults to one Ceph datastore if Ceph is configured.
         type: dict

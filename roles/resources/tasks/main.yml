@@ -1,8 +1,10 @@
 ---
-- name: Create the declared networks, images and templates
+- name: Create the declared accounts, networks, images and templates
   nebula.ha.resources:
     host: "{{ resources_address }}"
     port: "{{ resources_port }}"
+    groups: "{{ resources_groups }}"
+    users: "{{ resources_users }}"
     datastores: "{{ resources_datastores }}"
     networks: "{{ resources_networks }}"
     images: "{{ resources_images }}"
@@ -13,7 +15,9 @@
   register: __resources_result
   failed_when: __resources_result is failed and not (resources_defer_failures | bool and 'failures' in __resources_result)
   run_once: true
-  when: (resources_datastores | combine(resources_networks, resources_images, resources_vm_groups, resources_templates)) | length > 0
+  when: >-
+    resources_datastores | combine(resources_groups, resources_users,
+    resources_networks, resources_images, resources_vm_groups, resources_templates) | length > 0
   tags: [service]
 
 - name: Set the rebalancing policy of the clusters

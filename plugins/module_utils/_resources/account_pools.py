@@ -1,0 +1,103 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Parse a zone's groups, users, VDCs and ACL rules."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+from typing import Dict, FrozenSet, Iterable, NamedTuple, Tuple
+from xml.etree import ElementTree
+
+from .._api.model import root_of
+from .attributes import Attributes, Vector
+from .comparison import leaves, read_template
+
+CORE_DRIVER = "core"
+
+
+class Rule(NamedTuple):
+    """An ACL rule, as the bit masks of one.acl.addrule."""
+
+    user: int
+    resource: int
+    rights: int
+    zone: int
+
+
+@dataclass(frozen=True)
+class Account:
+    """A group or a user as oned stores it."""
+
+    id: int
+    name: str
+    attributes: Attributes = field(default_factory=dict)
+    # Limits by the quota's type and the ID of its datastore or network. The VM quota has an empty ID.
+    quotas: Dict[Tuple[str, str], Vector] = field(default_factory=dict)
+    # Of a group: the IDs of its members and administrators.
+    members: FrozenSet[int] = frozenset()
+    admins: FrozenSet[int] = frozenset()
+    # Of a user: the IDs of its groups, with the primary group first.
+    groups: Tuple[int, ...] = ()
+    driver: str = CORE_DRIVER
+    password_hash: str = field(default="", repr=False)
+    enabled: bool = True
+
+
+@dataclass
+class Accounts:
+    """The accounts of a zone by name, and their rights."""
+
+    groups: Dict[str, Account]
+    users: Dict[str, Account]
+    # The groups of each VDC.
+    vdcs: Dict[int, FrozenSet[int]]
+    # The ID of each rule.
+    rules: Dict[Rule, int]
+
+
+def parse_accounts(tag: str, text: str) -> Dict[str, Account]:
+    """Parse the pool of a GROUP or USER, which lists the quotas beside the accounts."""
+    root = root_of(text, f"{tag}_POOL")
+    quotas = {item.findtext("ID"): item.findall("*/*") for item in root.findall("QUOTAS")}
+    accounts = (_read_account(item, quotas.get(item.findtext("ID"), [])) for item in root.findall(tag))
+    return {account.name: account for account in accounts}
+
+
+def parse_vdcs(text: str) -> Dict[int, FrozenSet[int]]:
+    """Return the groups of each VDC."""
+    vdcs = root_of(text, "VDC_POOL").findall("VDC")
+    return {int(vdc.findtext("ID", "-1")): frozenset(_read_ids(vdc, "GROUPS/ID")) for vdc in vdcs}
+
+
+def parse_rules(text: str) -> Dict[Rule, int]:
+    """Return the ID of each ACL rule."""
+    return {
+        Rule(*(int(item.findtext(name.upper(), "0"), 16) for name in Rule._fields)): int(item.findtext("ID", "-1"))
+        for item in root_of(text, "ACL_POOL").findall("ACL")
+    }
+
+
+def _read_ids(item: ElementTree.Element, path: str) -> Tuple[int, ...]:
+    return tuple(int(child.text or -1) for child in item.findall(path))
+
+
+def _read_account(item: ElementTree.Element, quotas: Iterable[ElementTree.Element]) -> Account:
+    return Account(
+        id=int(item.findtext("ID", "-1")),
+        name=item.findtext("NAME", ""),
+        attributes=read_template(item),
+        quotas={
+            (quota.tag, quota.findtext("ID", "")): {
+                name: limit for name, limit in leaves(quota).items() if quota.find(f"{name}_USED") is not None
+            }
+            for quota in quotas
+            if not quota.findtext("CLUSTER_IDS")
+        },
+        members=frozenset(_read_ids(item, "USERS/ID")),
+        admins=frozenset(_read_ids(item, "ADMINS/ID")),
+        groups=tuple(dict.fromkeys(_read_ids(item, "GID") + _read_ids(item, "GROUPS/ID"))),
+        driver=item.findtext("AUTH_DRIVER", CORE_DRIVER),
+        password_hash=item.findtext("PASSWORD", ""),
+        enabled=item.findtext("ENABLED") != "0",
+    )

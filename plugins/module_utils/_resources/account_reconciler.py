@@ -1,0 +1,172 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Bring the declared groups and users to their state."""
+
+from __future__ import annotations
+
+import itertools
+from dataclasses import replace
+from functools import partial
+from typing import Callable, Dict, Mapping, Set, Tuple
+
+from .._api.client import Client
+from .._api.writer import ChangeError, Module, retry_read
+from .access_plan import DEFAULT_VDC_ID, complete_groups, list_unconfined, plan_access, plan_group
+from .account_plan import Catalog, Plan, Problem, Step, hash_password, plan_admins, plan_quotas, plan_user
+from .account_pools import CORE_DRIVER, Account, Accounts, parse_rules, parse_vdcs
+from .account_reader import ADMIN_GROUP, GRANTS, GROUPS, PASSWORD, USERS_GROUP
+from .attributes import GNAME, UNAME, Attributes, get_string, get_strings
+from .comparison import KINDS, Resource, parse
+from .ownership import ONEADMIN, read_accounts, select_declared
+from .reconciler import Report, apply_change
+
+# In check mode, what has not been created gets an ID from here on.
+_FIRST_UNUSED_ID = 1 << 30
+
+
+class AccountReconciler:
+    """Create the accounts before the resources, which they may own, and set their limits and rights afterwards."""
+
+    def __init__(self, module: Module, client: Client, report: Report) -> None:
+        self.module = module
+        self.client = client
+        self.report = report
+        self.zone = Accounts({}, {}, {}, {})
+        self.groups: Dict[str, Attributes] = {}
+        self.users: Dict[str, Attributes] = {}
+        self._unused_ids = itertools.count(_FIRST_UNUSED_ID)
+        # Check mode plans some steps twice.
+        self._reported: Set[Tuple[str, Step]] = set()
+
+    def create(self, groups: Mapping[str, Attributes], users: Mapping[str, Attributes]) -> None:
+        """Create and update the groups, then the users."""
+        if retry_read(self.module, self._refresh, self.module.params["wait"]) is None:
+            # Check mode before the first deployment.
+            self.zone.groups = {
+                ADMIN_GROUP: Account(0, ADMIN_GROUP, members=frozenset([ONEADMIN])),
+                USERS_GROUP: Account(1, USERS_GROUP),
+            }
+        self.groups, self.users = complete_groups(groups, self.zone), dict(users)
+        for name in self.groups:
+            self._run(f"group {name}", partial(self._plan_new_group, name))
+            self._run(f"group {name}", partial(self._plan_group, name))
+        for name, user in users.items():
+            if name not in self.zone.users and PASSWORD not in user:
+                self.module.warn(
+                    f"The user {name} does not exist and has no {PASSWORD}. Set one, or for a user from a directory, "
+                    "run this again after the first login."
+                )
+                del self.users[name]
+                continue
+            self._run(f"user {name}", partial(self._plan_new_user, name))
+            self._run(f"user {name}", partial(self._plan_user, name))
+
+    def grant(self, resources: Mapping[str, Mapping[str, Attributes]]) -> None:
+        """Set quotas, then rights, so that a group gets a resource only together with its limit."""
+        catalog = {
+            kind: self._read_catalog(kind, resources.get(kind, {})) for kind in map(str.lower, GRANTS) if kind in KINDS
+        }
+        for name in self.users:
+            self._run(f"user {name}", partial(self._plan_user_quotas, name, catalog))
+        for name in self.groups:
+            self._run(f"group {name}", partial(self._plan_rights, name, catalog))
+        if names := list_unconfined(self.groups, self.zone):
+            self.module.warn(
+                f"These groups are in the default VDC, so their members can use every tenant's networks and all "
+                f"datastores: {', '.join(names)}. Declare each with its NETWORKS and DEFAULT_VDC: false, or accept "
+                "this with DEFAULT_VDC: true."
+            )
+
+    def _plan_new_group(self, name: str) -> Plan:
+        if name not in self.zone.groups:
+            yield Step("group.allocate", name, (name,), {}, {"NAME": [name]})
+            if self.module.check_mode:
+                group = self.zone.groups[name] = Account(next(self._unused_ids), name)
+                self.zone.vdcs[DEFAULT_VDC_ID] = self.zone.vdcs.get(DEFAULT_VDC_ID, frozenset()) | {group.id}
+
+    def _plan_new_user(self, name: str) -> Plan:
+        user = self.users[name]
+        groups = get_strings(user, GROUPS) or [USERS_GROUP]
+        for group in groups:
+            if f"group {group}" in self.report.failures:
+                yield Problem(f"it needs the group {group}", fatal=True)
+            elif group not in self.zone.groups and (GROUPS in user or name not in self.zone.users):
+                yield Problem(f"the group {group} does not exist. Declare it, or correct {GROUPS}", fatal=True)
+        if name not in self.zone.users and set(groups) <= set(self.zone.groups):
+            password, ids = get_string(user, PASSWORD), [self.zone.groups[group].id for group in groups]
+            after: Attributes = {"NAME": [name], GROUPS: list(groups), PASSWORD: [password]}
+            yield Step("user.allocate", name, (name, password, CORE_DRIVER, ids), {}, after)
+            if self.module.check_mode:
+                uid = next(self._unused_ids)
+                self.zone.users[name] = Account(uid, name, groups=tuple(ids), password_hash=hash_password(password))
+
+    def _plan_group(self, name: str) -> Plan:
+        return plan_group(self.zone.groups[name], self.groups[name], self.zone)
+
+    def _plan_user(self, name: str) -> Plan:
+        return plan_user(self.zone.users[name], self.users[name], self.zone)
+
+    def _plan_user_quotas(self, name: str, catalog: Catalog) -> Plan:
+        return plan_quotas("user", self.zone.users[name], self.users[name], catalog)
+
+    def _plan_rights(self, name: str, catalog: Catalog) -> Plan:
+        found, wanted = self.zone.groups[name], self.groups[name]
+        yield from plan_quotas("group", found, wanted, catalog)
+        yield from plan_access(found, wanted, self.zone, catalog)
+        yield from plan_admins(found, wanted, self.zone)
+
+    def _refresh(self) -> Accounts:
+        self.zone = Accounts(
+            read_accounts(self.client, "group"),
+            read_accounts(self.client, "user"),
+            self.client.info(parse_vdcs, "one.vdcpool.info"),
+            self.client.info(parse_rules, "one.acl.info"),
+        )
+        return self.zone
+
+    def _read_catalog(self, name: str, declared: Mapping[str, Attributes]) -> Dict[str, Resource]:
+        """Fetch the resources of one kind that a declaration can name. Check mode predicts the declared ones."""
+        kind = KINDS[name]
+        read = partial(self.client.pool, partial(parse, kind), f"one.{kind.calls}pool.info", kind.owned)
+        pool = retry_read(self.module, read, self.module.params["wait"]) or ()
+        found = select_declared(pool, declared) if kind.owned else {item.name: item for item in pool}
+        if self.module.check_mode:
+            for title, wanted in declared.items():
+                item = found.get(title) or Resource(next(self._unused_ids), title, ONEADMIN, 0, "600", wanted)
+                owner = get_string(wanted, GNAME) or get_string(wanted, UNAME)
+                found[title] = replace(item, properties={GNAME: owner or item.properties.get(GNAME, ADMIN_GROUP)})
+        return found
+
+    def _run(self, title: str, plan: Callable[[], Plan]) -> None:
+        """Carry out an account's plan, unless the account has failed before."""
+        if title in self.report.failures:
+            return
+        messages = []
+        try:
+            for item in list(plan()):
+                if isinstance(item, Step):
+                    self._apply(title, item, plan)
+                else:
+                    messages.append(f"Cannot apply the {title}: {item.message}.")
+                    if item.fatal:
+                        break
+        except ChangeError as error:
+            messages.append(str(error))
+        if messages:
+            self.report.failures[title] = "\n".join(messages)
+
+    def _apply(self, title: str, step: Step, plan: Callable[[], Plan]) -> None:
+        def verify() -> str:
+            self._refresh()
+            return f"does not store {step.subject} as declared" if step in plan() else ""
+
+        if (title, step) in self._reported and self.module.check_mode:
+            return
+        self._reported.add((title, step))
+        apply_change(self.module, self.client, f"one.{step.method}", title, step.arguments, verify)
+        self.report.add_diff(title, step.before, step.after)
+        if step.method.endswith(".allocate"):
+            self.report.made.append(title)
+        elif title not in self.report.made + self.report.updated:
+            self.report.updated.append(title)

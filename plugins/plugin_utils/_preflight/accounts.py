@@ -1,0 +1,77 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Check the declared groups and users against each other and against the declared resources."""
+
+from __future__ import annotations
+
+from typing import Iterator, List
+
+from ansible_collections.nebula.ha.plugins.module_utils._resources.account_reader import ADMINS, DEFAULT_VDC, GROUPS
+from ansible_collections.nebula.ha.plugins.module_utils._resources.attributes import (
+    GNAME,
+    PERMISSIONS,
+    Attributes,
+    get_string,
+    get_strings,
+    is_enabled,
+)
+from ansible_collections.nebula.ha.plugins.module_utils._resources.comparison import KINDS, list_dependencies
+
+from .cloud import Cloud
+from .findings import Finding
+
+VARIABLE = "one_groups"
+
+
+def check_accounts(cloud: Cloud) -> List[Finding]:
+    """Find administrators who are not members of their group, which oned refuses."""
+    users = cloud.values.get("one_users", {})
+    return [
+        Finding(
+            VARIABLE, "", None, f"{admin} is in {ADMINS} of {name}, but not a member", f"add {name} to its {GROUPS}"
+        )
+        for name, group in cloud.values.get(VARIABLE, {}).items()
+        for admin in get_strings(group, ADMINS)
+        if name not in users.get(admin, {}).get(GROUPS, [name])
+    ]
+
+
+def warn_about_accounts(cloud: Cloud) -> List[str]:
+    """Warn about declarations that work, but probably not as intended."""
+    return [*_warn_about_templates(cloud), *_warn_about_shared_users(cloud)]
+
+
+def _warn_about_shared_users(cloud: Cloud) -> Iterator[str]:
+    """Find users through whom a group's administrators can reach another group."""
+    for name, user in cloud.values.get("one_users", {}).items():
+        primary, *others = get_strings(user, GROUPS) or [""]
+        if others and set(get_strings(cloud.values.get(VARIABLE, {}).get(primary, {}), ADMINS)) - {name}:
+            yield (
+                f"The administrators of {primary} can set the password of {name}, and then act as a member of "
+                f"{', '.join(others)}: use a separate user for each group."
+            )
+
+
+def _warn_about_templates(cloud: Cloud) -> List[str]:
+    """Find templates that a group may use, but cannot instantiate."""
+    return [
+        f"The group {name} may use the template {template}, but not its {KINDS[kind].word} {missing}: "
+        f"add that to the group's {kind.upper()}."
+        for name, group in cloud.values.get(VARIABLE, {}).items()
+        for template in get_strings(group, "TEMPLATES")
+        for kind in KINDS
+        for missing in _list_unusable(cloud, name, group, template, kind)
+    ]
+
+
+def _list_unusable(cloud: Cloud, group_name: str, group: Attributes, template: str, kind: str) -> Iterator[str]:
+    """Name the declared resources of one kind that a template needs and a group may not use."""
+    if kind == "networks" and is_enabled(group, DEFAULT_VDC):
+        return
+    needed = list_dependencies(KINDS["templates"], cloud.values.get("one_templates", {}).get(template, {}), "")
+    for name, item in cloud.values.get(f"one_{kind}", {}).items():
+        is_public = int(get_string(item, PERMISSIONS) or "0", 8) & 0o004
+        is_granted = name in get_strings(group, kind.upper()) or get_string(item, GNAME) == group_name
+        if f"{KINDS[kind].word} {name}" in needed and not (is_public or is_granted):
+            yield name

@@ -1,0 +1,149 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Groups, users, quotas and owners, against an in-memory oned."""
+
+import copy
+import hashlib
+
+import pytest
+
+from tests.support.doubles.accounts import AccountZone, Record
+from tests.support.doubles.oned import SESSION
+
+USERS, RED = 1, 2
+NET, DATASTORE = 0x4000000000, 0x100000000000
+ALICE = {"alice": {"GROUPS": "red", "PASSWORD": "first-secret"}}
+TENANT = {"groups": {"red": {"ADMINS": "alice", "NETWORKS": "lan", "QUOTA": {"VMS": 1, "CPU": 2}}}, "users": ALICE}
+
+
+@pytest.fixture
+def zone():
+    with AccountZone() as oned:
+        yield oned
+
+
+@pytest.fixture
+def declare(run, zone, tmp_path):
+    (tmp_path / "auth").write_text(SESSION)
+    return lambda **options: run("resources", port=zone.port, auth_file=str(tmp_path / "auth"), **options)
+
+
+@pytest.fixture
+def converge(declare, zone):
+    def apply(**options):
+        """Check that check mode predicts the run without a change, and that the next run changes nothing."""
+        before = state(zone)
+        predicted = declare(check=True, **options)
+        assert state(zone) == before
+        result = declare(**options)
+        assert (result["failed"], result["changed"], result["diff"]) == (False, True, predicted["diff"]), result
+        assert "secret" not in str([predicted, result])
+        assert declare(**options)["changed"] is False
+        return result
+
+    return apply
+
+
+def state(zone):
+    return copy.deepcopy((zone.pools, zone.default_vdc, set(zone.rules.values())))
+
+
+def usable(zone, group, kind):
+    """Return the IDs of the resources of one kind that a group has a rule for."""
+    rules = [[int(mask, 16) for mask in rule] for rule in zone.rules.values()]
+    return {rule[1] & 0xFFFFFFFF for rule in rules if rule[0] == 0x200000000 + group and rule[1] & kind}
+
+
+def has_password(user, password):
+    return user.password == hashlib.sha256(password.encode()).hexdigest()
+
+
+def test_new_group_gets_only_its_networks_and_no_backup_datastore(converge, zone):
+    datastores = {"theirs": {"TYPE": "IMAGE_DS", "GNAME": "users"}}
+    assert converge(**TENANT, datastores=datastores)["warnings"] == []
+    assert zone.default_vdc == set()
+    assert (usable(zone, RED, NET), usable(zone, RED, DATASTORE), usable(zone, USERS, NET)) == ({0}, {0, 1}, set())
+    # The right to create, and the scheduler's right to hosts, as oned 7.4.0 lists them.
+    assert {("200000002", "121429400000000", "8", "400000000"), ("200000002", "2400000000", "2", "400000000")} <= set(
+        zone.rules.values()
+    )
+    assert zone.pools["group"][RED].admins == {1}
+
+
+def test_group_with_members_keeps_its_access_until_the_inventory_confines_it(converge, zone):
+    zone.pools["user"].append(Record("olga", gid=USERS, groups={USERS}))
+    (warning,) = converge(groups={"red": {}, "users": {"QUOTA": {"VMS": 5}}})["warnings"]
+    assert "datastores: users." in warning
+    assert (zone.default_vdc, usable(zone, USERS, DATASTORE)) == ({USERS}, set())
+    zone.calls.clear()
+    assert converge(groups={"red": {}, "users": {"DEFAULT_VDC": False, "NETWORKS": "lan"}})["warnings"] == []
+    assert (zone.default_vdc, usable(zone, USERS, NET)) == (set(), {0})
+    assert "acl.addrule" not in zone.calls[zone.calls.index("vdc.delgroup") :]
+
+
+def test_shorter_lists_revoke_only_what_the_inventory_granted(converge, declare, zone):
+    declare(**TENANT)
+    zone.rules[-1] = ("200000002", "4100000001", "1", "100000000")
+    zone.pools["user"].append(Record("dirk", gid=RED, groups={RED}, driver="ldap"))
+    red = zone.pools["group"][RED]
+    red.admins.add(2)
+    converge(groups={"red": {"ADMINS": [], "DATASTORES": [], "QUOTA": {"VMS": 3}}})
+    assert (usable(zone, RED, NET), usable(zone, RED, DATASTORE), red.admins) == ({1}, {0}, {2})
+    assert red.quotas["VM", ""] == {"VMS": "3", "CPU": "2"}
+
+
+@pytest.mark.parametrize("call", ["vdc.delgroup", "group.quota", "user.update", "group.addadmin"])
+def test_interrupted_run_is_completed_and_admits_no_user_to_the_default_vdc(declare, zone, call):
+    zone.trouble[call] = "Interrupted"
+    assert declare(**TENANT)["failed"]
+    assert not any(user.groups & zone.default_vdc for user in zone.pools["user"])
+    zone.trouble.clear()
+    assert not declare(**TENANT)["failed"]
+    red = zone.pools["group"][RED]
+    assert (zone.default_vdc, usable(zone, RED, NET), red.admins, len(red.quotas)) == (set(), {0}, {1}, 1)
+
+
+def test_new_password_applies_only_until_the_user_has_changed_it(converge, declare, zone):
+    declare(**TENANT)
+    alice = zone.pools["user"][1]
+    converge(users={"alice": {"PASSWORD": "second-secret"}})
+    assert has_password(alice, "second-secret")
+    alice.password = hashlib.sha256(b"mine").hexdigest()
+    for password in ("second-secret", "third-secret"):
+        assert declare(users={"alice": {"GROUPS": "red", "PASSWORD": password}})["changed"] is False
+    assert has_password(alice, "mine")
+
+
+def test_user_is_moved_and_disabled(converge, declare, zone):
+    declare(**TENANT)
+    converge(users={"alice": {"GROUPS": "users", "ENABLED": False, "NETWORK_QUOTA": {"private": {"LEASES": 1}}}})
+    alice = zone.pools["user"][1]
+    assert (alice.gid, alice.groups, alice.enabled) == (USERS, {USERS}, False)
+    assert alice.quotas == {("NETWORK", "1"): {"ID": "1", "LEASES": "1"}}
+
+
+@pytest.mark.parametrize(("driver", "phrase"), [("core", "somebody else's"), ("ldap", "driver ldap")])
+def test_foreign_user_with_a_declared_name_does_not_join_the_group(declare, zone, driver, phrase):
+    zone.pools["user"].append(Record("alice", gid=USERS, groups={USERS}, password="other", driver=driver))
+    result = declare(groups={"red": {}}, users=ALICE, templates={"hers": {"UNAME": "alice"}})
+    assert phrase in result["msg"]
+    assert (zone.pools["user"][1].groups, zone.pools["template"]) == ({USERS}, [])
+
+
+def test_unknown_name_fails_without_blocking_other_grants(declare, zone):
+    result = declare(groups={"red": {"NETWORKS": ["typo", "lan"]}}, users={"dirk": {"QUOTA": {"VMS": 1}}})
+    assert "NETWORKS names the virtual network typo" in result["msg"]
+    assert "dirk does not exist" in result["warnings"][0]
+    assert usable(zone, RED, NET) == {0}
+
+
+def test_resources_get_their_owners_and_templates_name_them(converge, zone):
+    zone.pools["image"].append(Record("data"))
+    references = {"DISK": {"IMAGE": "data"}, "NIC": {"NETWORK": "lan"}, "OS": {"KERNEL_DS": '$FILE[IMAGE="linux"]'}}
+    converge(**TENANT, images={"data": {"UNAME": "alice"}}, templates={"small": {**references, "GNAME": "red"}})
+    (image,), (template,) = zone.pools["image"], zone.pools["template"]
+    assert [(item.uid, item.gid, item.bits[3]) for item in (image, template)] == [(1, RED, 0), (0, RED, 1)]
+    assert template.template == {
+        "DISK": {"IMAGE": "data", "IMAGE_UNAME": "alice"},
+        "NIC": {"NETWORK": "lan", "NETWORK_UNAME": "oneadmin"},
+        "OS": {"KERNEL_DS": '$FILE[IMAGE="linux", IMAGE_UNAME="oneadmin"]'},
+    }
