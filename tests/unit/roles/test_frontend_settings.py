@@ -8,16 +8,9 @@ from typing import Any
 
 from tests.unit.plugins.plugin_utils._raft.test_planner import endpoint, healthy, plan, stopped
 from tests.unit.roles.simulated_hosts import role_play, run_play
+from tests.unit.roles.test_preflight import PLAY, facts
 
 HOSTS = {f"fe{number}": {"one_address": f"10.0.0.{number}"} for number in (1, 2, 3)}
-CHECK = """
-- name: Check the settings as preflight does
-  hosts: fe1
-  gather_facts: false
-  tasks:
-    - name: Check the settings
-      ansible.builtin.include_role: {name: nebula.ha.frontend, tasks_from: check_settings.yml, rolespec_validate: false}
-"""
 
 
 def test_rollback_on_a_follower_ends_the_run_before_the_leader_restarts(tmp_path: Path) -> None:
@@ -53,10 +46,14 @@ def test_stopped_front_end_is_started_without_its_staged_settings_and_planned_ag
     assert ([list(step["staged"]) for step in second.steps], second.again) == ([["fe3"]], False)
 
 
-def test_keys_that_the_role_writes_are_refused(tmp_path: Path) -> None:
-    oned = {"raft": {"log_retention": 5}, "DB": {"PASSWD": "hidden"}, "TIMEOUT": 30}
+def test_preflight_refuses_the_keys_that_the_role_writes(tmp_path: Path) -> None:
+    variables: dict[str, Any] = {
+        "one_version": "7.4.0",
+        "one_oned_settings": {"raft": {"log_retention": 5}, "DB": {"PASSWD": "hidden"}, "TIMEOUT": 30},
+        "one_monitord_settings": {"NETWORK": None},
+    }
     run_play(
-        tmp_path, CHECK, HOSTS, {"all": {}}, status=2, one_oned_settings=oned, one_monitord_settings={"NETWORK": None}
+        tmp_path, PLAY, {"fe1": HOSTS["fe1"]}, {"all": facts("7.4.0-1")}, "--tags=configure", status=2, **variables
     )
     output = (tmp_path / "output").read_text()
     for refused in ("oned_settings sets RAFT/LOG_RETENTION", "sets DB/PASSWD", "monitord_settings sets NETWORK"):
