@@ -14,16 +14,21 @@ author:
   - Nebula HA contributors (@nebula-ha)
 description:
   - Writes files into each copy of the drivers, then adds or removes the lines that load them. This module is
-    internal to the roles P(nebula.ha.backup#role) and P(nebula.ha.datastore#role).
+    internal to the roles P(nebula.ha.backup#role), P(nebula.ha.datastore#role) and P(nebula.ha.frontend#role).
   - An edited driver keeps its owner, group and mode. It may be a symbolic link only to a file in the same copy.
 extends_documentation_fragment:
   - nebula.ha.attributes.declared
   - nebula.ha.internal
 options:
   corrections:
-    description: Contents of the files for C(tm/lib), by name.
+    description: Contents of the files for O(directory), by name.
     type: dict
     required: true
+  directory:
+    description: The directory of the O(corrections), absolute or relative to each copy.
+    type: str
+    default: tm/lib
+    version_added: 0.7.0
   owner:
     description: Owner of the O(corrections).
     type: str
@@ -33,15 +38,20 @@ options:
     type: str
     default: oneadmin
   copies:
-    description: The copies of the drivers. A copy without C(tm/lib/backup_qcow2.rb) is skipped.
+    description: The copies of the drivers. A copy that lacks the file O(copies[].requires) is skipped.
     type: list
     elements: dict
     required: true
     suboptions:
       path:
-        description: The directory that contains C(tm).
+        description: The copy's directory.
         type: path
         required: true
+      requires:
+        description: A file of the copy, relative to O(copies[].path).
+        type: str
+        default: tm/lib/backup_qcow2.rb
+        version_added: 0.7.0
       lines:
         description: The edits, in order. A line that is already anywhere in its file is not moved.
         type: list
@@ -157,7 +167,7 @@ def correct_copy(module: Any, root: str, edits: Sequence[Mapping[str, Any]], cha
     if access is None:
         module.fail_json(msg=f"The user {params['owner']} or the group {params['group']} does not exist.")
     for name, content in params["corrections"].items():
-        path = os.path.join(root, "tm/lib", name)
+        path = os.path.join(root, params["directory"], name)
         with reporting_errors(module, path):
             update_file(module, path, TextFile(content, access), changes)
     by_file: Dict[str, List[Mapping[str, Any]]] = {}
@@ -179,10 +189,15 @@ def main() -> None:
         "before": {"type": "str"},
     }
     lines = {"type": "list", "elements": "dict", "required": True, "mutually_exclusive": [("after", "before")]}
-    copy_options = {"path": {"type": "path", "required": True}, "lines": {**lines, "options": line}}
+    copy_options = {
+        "path": {"type": "path", "required": True},
+        "requires": {"type": "str", "default": "tm/lib/backup_qcow2.rb"},
+        "lines": {**lines, "options": line},
+    }
     module = AnsibleModule(
         argument_spec={
             "corrections": {"type": "dict", "required": True},
+            "directory": {"type": "str", "default": "tm/lib"},
             "owner": {"type": "str", "default": "oneadmin"},
             "group": {"type": "str", "default": "oneadmin"},
             "copies": {"type": "list", "elements": "dict", "required": True, "options": copy_options},
@@ -191,7 +206,7 @@ def main() -> None:
     )
     changes = Changes([], [], [])
     for copy in module.params["copies"]:
-        if os.path.exists(os.path.join(copy["path"], "tm/lib/backup_qcow2.rb")):
+        if os.path.exists(os.path.join(copy["path"], copy["requires"])):
             correct_copy(module, copy["path"], copy["lines"], changes)
     module.exit_json(changed=bool(changes.written), written=changes.written, diff=changes.diff)
 

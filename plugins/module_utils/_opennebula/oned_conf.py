@@ -12,7 +12,8 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
-from functools import lru_cache
+from functools import lru_cache, reduce
+from itertools import groupby
 from typing import Any, Callable
 
 from .._inventory.redaction import redact
@@ -425,10 +426,16 @@ def edit_section(text: str, section: Section) -> str:
     return set_keys(text, section.name, section.values, section.key)
 
 
+def _add_repeated(text: str, name: str, values: Sequence[str]) -> str:
+    existing = [entry.value for entry in parse(text) if entry.name.upper() == name.upper()]
+    lines = "".join(f'{name} = "{value}"\n' for value in dict.fromkeys(values) if value not in existing)
+    return _append(text, lines, name) if lines else text
+
+
 def _edit_repeated(text: str, name: str, value: str, present: bool) -> str:
-    found = [entry for entry in parse(text) if entry.name.upper() == name.upper() and entry.value == value]
     if present:
-        return text if found else _append(text, f'{name} = "{value}"\n', name)
+        return _add_repeated(text, name, [value])
+    found = [entry for entry in parse(text) if entry.name.upper() == name.upper() and entry.value == value]
     for entry in reversed(found):
         text = _remove_entry(text, entry)
     return text
@@ -447,8 +454,12 @@ def edit(text: str, settings: Mapping[str, Any], sections: Sequence[Section] = (
             new = set_keys(new, name, values)
         else:
             new = set_value(new, name, _plain_or_none(name, wanted))
-    for section in sections:
-        new = edit_section(new, section)
+    # Each change parses the text again, so consecutive values of a repeated attribute are added together.
+    for name, group in groupby(sections, lambda one: one.name if one.value is not None and one.present else ""):
+        if name:
+            new = _add_repeated(new, name, [str(section.value) for section in group])
+        else:
+            new = reduce(edit_section, group, new)
     parse(new)
     return new
 

@@ -139,5 +139,12 @@ TABLE = (
     Workaround(
         36, "a long upload shows no progress, and fills the node's memory", "7.4.0", ("backup",), "restic_upload"
     ),
+    Workaround(
+        37, "users can rewire their NICs, and read a node's files", "all", ("frontend",), "restricted_attributes"
+    ),
+    Workaround(38, "any user can use any image, and run commands as oneadmin", "all", ("frontend",), "disk_guard"),
+    Workaround(
+        39, "users cannot save or restore a VM with restricted attributes", "all", ("frontend",), "saved_templates"
+    ),
 )
 NAMES = tuple(sorted(workaround.name for workaround in TABLE if workaround.name))

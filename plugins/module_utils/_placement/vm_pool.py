@@ -197,7 +197,8 @@ def _stream_vms(text: str) -> Iterator[ElementTree.Element]:
 def _parse_guest(item: ElementTree.Element, history: list[ElementTree.Element]) -> Guest:
     template = _child(item, "TEMPLATE")
     topology = _child(template, "TOPOLOGY")
-    user_template = {child.tag: (child.text or "").strip() for child in _child(item, "USER_TEMPLATE")}
+    # The first of repeated attributes counts, because oned checks only that one for restrictions.
+    user_template = {child.tag: (child.text or "").strip() for child in reversed(_child(item, "USER_TEMPLATE"))}
     records = tuple(_parse_record(record) for record in history[-HISTORY_LENGTH:])
     images, has_other_disks = _parse_disks(item)
     return Guest(

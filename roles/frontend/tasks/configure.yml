@@ -33,6 +33,10 @@
       tags: [configure]
   when: __frontend_has_ldap
 
+# Before oned.conf changes, because the drivers load their patches when oned restarts.
+- name: Protect the drivers from users' attributes
+  ansible.builtin.import_tasks: patches.yml
+
 # SERVER_ID is not set here. The zone assigns it, and it is written when the server joins.
 # The operator's settings are only staged. Each front-end applies them in its own restart.
 - name: Write oned.conf, monitord.conf and defaultrc

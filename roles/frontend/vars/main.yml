@@ -5,6 +5,7 @@ __frontend_conf_files:
     settings: "{{ __frontend_settings | combine(__frontend_grpc_settings, __frontend_console_settings, __frontend_ldap_settings) }}"
     sections: >-
       {{ (__frontend_restricted if frontend_restrict_vlan_trunks | bool else [])
+      + __frontend_restricted_sections
       + __frontend_backup_attributes + [__frontend_qemu_driver] + ([] if __frontend_has_ldap else [__frontend_unguarded_logins]) }}
     rebalancing: "{{ __frontend_rebalances }}"
     overrides: "{{ 'one_oned_settings' | nebula.ha.setting }}"
@@ -90,9 +91,31 @@ __frontend_restricted:
   - name: VM_RESTRICTED_ATTR
     value: NIC/VLAN_TAGGED_ID
 
-# A restore trusts the first attribute. All users can read the backup datastore's attributes, and oned encrypts only restic's password.
+# What only administrators may set in a VM or template (docs/upstream.md, defect 37): our marks, a node's files, and a NIC's wiring.
+# NIC/VROUTER_* is left out, because oned removes restricted attributes from a virtual router's floating NIC.
+__frontend_restricted_attributes: >-
+  {{ ['NEBULA_HA_PRIORITY', 'NEBULA_HA_DESIRED', 'NEBULA_HA_IMPORT', 'NEBULA_HA_DRILL', 'OS/KERNEL', 'OS/INITRD']
+  + ['DISK'] | product(['SOURCE', 'DISK_TYPE', 'TM_MAD', 'CLONE_TARGET', 'LN_TARGET']) | map('join', '/') | list
+  + ['NIC', 'NIC_DEFAULT', 'NIC_ALIAS', 'PCI'] | product(__frontend_wiring) | map('join', '/')
+  | reject('in', __frontend_packaged_restrictions) | list }}
+__frontend_wiring: [
+  MAC, BRIDGE, BRIDGE_TYPE, VN_MAD, PHYDEV, TARGET, SCRIPT, MTU, VLAN_ID, OUTER_VLAN_ID, VLAN_TAGGED_ID, VLAN_DEV, CVLANS, QINQ_TYPE,
+  VXLAN_MODE, VXLAN_TEP, VXLAN_MC, CONF, BRIDGE_CONF, OVS_BRIDGE_CONF, IP_LINK_CONF, FILTER, FILTER_IP_SPOOFING, FILTER_MAC_SPOOFING,
+  TRUST, SPOOFCHK,
+]
+# These stay restricted without the workaround.
+__frontend_packaged_restrictions: >-
+  {{ ['NIC', 'NIC_DEFAULT', 'NIC_ALIAS'] | product(['MAC', 'BRIDGE', 'VLAN_ID']) | map('join', '/') | list
+  + ['NIC/FILTER', 'NIC/FILTER_IP_SPOOFING', 'NIC/FILTER_MAC_SPOOFING', 'NIC/VLAN_TAGGED_ID', 'NIC_DEFAULT/FILTER'] }}
+__frontend_restricted_sections: >-
+  {{ __frontend_restricted_attributes | map('regex_replace', '.+', '{"name": "VM_RESTRICTED_ATTR", "value": "\g<0>"}') | map('from_json')
+  | map('combine', {} if 'restricted_attributes' | nebula.ha.works_around else {'state': 'absent'}) | list }}
+__frontend_saves_templates: "{{ 'saved_templates' | nebula.ha.works_around }}"
+
+# A restore and the disk guard trust the first attribute.
+# All users can read the backup datastore's attributes, and oned encrypts only restic's password.
 __frontend_backup_attributes: >-
-  {{ ([{'name': 'VM_RESTRICTED_ATTR', 'value': 'NEBULA_HA_RESTORED_FROM'}] if __one_backups else [])
+  {{ [{'name': 'VM_RESTRICTED_ATTR', 'value': 'NEBULA_HA_RESTORED_FROM'}]
   + ([{'name': 'DATASTORE_ENCRYPTED_ATTR', 'value': 'RESTIC_S3_SECRET_ACCESS_KEY'}]
   if 'one_backup_repository' | nebula.ha.setting is match('s3:') else []) }}
 

@@ -5,3 +5,14 @@
     name: "nebula.ha.{{ 'web' | nebula.ha.of_series }}"
     rolespec_validate: false
   tags: "{{ 'install configure service' | nebula.ha.step_tags }}"
+
+# The web interface runs `onevm save` on its own host.
+- name: Patch the CLI of a dedicated web host
+  ansible.builtin.include_role:
+    name: nebula.ha.frontend
+    tasks_from: patches.yml
+    rolespec_validate: false
+    apply:
+      tags: [configure]
+  when: inventory_hostname not in groups['frontends'] | default([])
+  tags: [configure]

@@ -32,6 +32,7 @@ OFF: dict[str, Any] = {
     "fe2": "reset-guard, fence, parting, lost_uploads, fireedge_sessions, vm-logs",
     "fe3": ["return_guard", "oned_stop", "sunstone_routes", "logs", "qemu_parallel", "datastore_guard"],
 }
+OFF["fe3"] += ["restricted_attributes", "disk_guard", "saved_templates"]
 
 # The role backup is left out, because its workarounds edit files of the real OpenNebula. daemons/backup/test_drivers.py
 # tests them.
@@ -59,6 +60,20 @@ class HostConfig:
             for module, given in calls
             if module == "oned_conf"
         )
+        self.restricted = {
+            section["value"]
+            for module, given in calls
+            if module == "oned_conf"
+            for section in given.get("files", [{}])[0].get("sections", [])
+            if section["name"] == "VM_RESTRICTED_ATTR" and section.get("state") != "absent"
+        }
+        self.patches = {
+            line["files"][0]: line["present"]
+            for module, given in calls
+            if module == "backup_drivers"
+            for copy in given["copies"]
+            for line in copy["lines"]
+        }
         for _module, given in calls:
             found = given.get("files")
             self.files |= found if isinstance(found, dict) else {}
@@ -90,6 +105,12 @@ class HostConfig:
             ),
             "qemu_parallel": (self.drivers == ["-t 15 -r 0 kvm -p"],),
             "datastore_guard": (self.datastore_driver != "one_datastore", self.datastore_driver in self.files),
+            "restricted_attributes": ("NEBULA_HA_PRIORITY" in self.restricted, "NIC/PHYDEV" in self.restricted),
+            "disk_guard": (self.patches["mads/one_tm.rb"],),
+            "saved_templates": (
+                self.patches["ruby/opennebula/virtual_machine_ext.rb"],
+                self.patches["datastore/restic/restore"],
+            ),
             "logs": ("nebula-logs.timer" in self.running, "nebula-logs.timer" not in self.stopped),
         }
         assert set(found) == IN_PLAY

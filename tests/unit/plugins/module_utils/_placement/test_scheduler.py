@@ -186,6 +186,12 @@ def test_vm_priority_accepts_common_number_formats(fixtures: Path, text: str, pr
     assert parse_guests(pool)[0].priority == priority
 
 
+def test_repeated_vm_priority_counts_only_where_oned_checks_it(fixtures: Path) -> None:
+    attributes = "<USER_TEMPLATE><NEBULA_HA_PRIORITY/><NEBULA_HA_PRIORITY>9</NEBULA_HA_PRIORITY>"
+    pool = (fixtures / "zone/placement/vmpool.xml").read_text().replace("<USER_TEMPLATE>", attributes)
+    assert parse_guests(pool)[0].priority == 0
+
+
 def test_parse_large_pool_of_stopped_vms(fixtures: Path) -> None:
     one = (fixtures / "zone/placement/vmpool.xml").read_text().strip()[len("<VM_POOL>") : -len("</VM_POOL>")]
     one = one.replace("<STATE>3<", "<STATE>8<").replace("</OS>", "<FIRMWARE>UEFI</FIRMWARE></OS>")

@@ -1,0 +1,12 @@
+---
+security_fixes:
+  - >-
+    frontend - OpenNebula lets any user start a VM from any image, and passes a disk's attributes to a shell. The transfer driver now checks
+    each new disk (workaround ``disk_guard``).
+  - >-
+    frontend - only administrators can set ``NEBULA_HA_PRIORITY``, ``OS/KERNEL``, ``OS/INITRD``, a disk's ``SOURCE``, and how a NIC is wired
+    (workaround ``restricted_attributes``). Existing VMs and templates keep their values. ``site`` restarts oned, one front-end at a time.
+bugfixes:
+  - >-
+    frontend - ordinary users can run ``onevm save`` and ``oneimage restore`` for a VM whose network has spoofing filters (workaround
+    ``saved_templates``).

@@ -1,0 +1,185 @@
+# frozen_string_literal: true
+
+# Written by nebula.ha.frontend (docs/upstream.md, defect 38).
+# Checks a VM's new disks before the transfer driver creates them. oned does not always authorize a disk's image, and
+# the drivers pass the owner's attributes to a shell.
+require 'rexml/document'
+
+module NebulaDiskGuard
+
+    CREATES = /\A(clone|ln|mkimage|mkswap)\b/i.freeze
+    REMOVES = /\A(delete|mvds)\b/i.freeze
+
+    # The rights of a user, as OpenNebula derives them from an object's permissions and the ACLs.
+    class Account
+
+        ADMINISTRATORS = 0
+        RIGHTS = { 'U' => 1, 'M' => 2 }.freeze
+        # The flags of an ACL rule (AclRule.cc, PoolObjectSQL.h).
+        KINDS = { 'IMAGE' => 0x80 << 32, 'VMTEMPLATE' => 0x200 << 32 }.freeze
+        ONE, GROUP, ALL, CLUSTER = [1, 2, 4, 8].map {|flag| flag << 32 }
+        SELECTOR = (16 << 32) - 1
+
+        attr_reader :name
+
+        def initialize(cloud, id)
+            user = cloud.call('user.info', id, false)
+            @cloud = cloud
+            @id = id
+            @name = user.text('NAME')
+            @groups = user.get_elements('GROUPS/ID').map {|group| group.text.to_i }
+        end
+
+        def administrator?
+            @groups.include?(ADMINISTRATORS)
+        end
+
+        def may?(right, object, clusters = [])
+            classes = { 'OWNER' => object.text('UID').to_i == @id, 'GROUP' => @groups.include?(object.text('GID').to_i), 'OTHER' => true }
+            administrator? ||
+                classes.any? {|name, member| member && object.text("PERMISSIONS/#{name}_#{right}") == '1' } ||
+                granted?(right, object, clusters)
+        end
+
+        private
+
+        def granted?(right, object, clusters)
+            users = [ALL, ONE | @id, *@groups.map {|group| GROUP | group }]
+            objects = [ALL, ONE | object.text('ID').to_i, GROUP | object.text('GID').to_i, *clusters.map {|id| CLUSTER | id }]
+            @cloud.call('acl.info').get_elements('ACL').any? do |rule|
+                user, resource, rights = ['USER', 'RESOURCE', 'RIGHTS'].map {|name| rule.text(name).hex }
+                users.include?(user) && rights.anybits?(RIGHTS[right]) &&
+                    resource.anybits?(KINDS[object.name]) && objects.include?(resource & SELECTOR)
+            end
+        end
+
+    end
+
+    # The checks of one VM. `cloud` takes an API method and its arguments, and returns the document, or nil if the
+    # object does not exist.
+    class Check
+
+        # The attributes that drivers pass to a shell, or that oned writes into the list of transfer commands.
+        WORDS = /\A(SIZE|FORMAT|FS|DRIVER|TARGET|DEV_PREFIX|CACHE|IO|DISCARD|DISK_TYPE|TM_MAD_SYSTEM|POOL_NAME|RBD_FORMAT|(CEPH|ISCSI|GLUSTER)_\w+)\z/.freeze
+        WORD = %r{\A[\w./:@,+=-]*\z}.freeze
+        HOSTS = /\A[\w.:,\[\] -]*\z/.freeze
+        # These select files and credentials on a node.
+        FROM_DATASTORE = ['CEPH_CONF', 'CEPH_KEY', 'CEPH_USER'].freeze
+        # Only administrators can set these marks of restored and imported VMs.
+        MARKS = ['NEBULA_HA_RESTORED_FROM', 'NEBULA_HA_IMPORT'].freeze
+        DISK_ATTACH = '21'
+
+        def initialize(cloud, id)
+            @cloud = cloud
+            @vm = cloud.call('vm.info', id, false)
+            @history = @vm.get_elements('HISTORY_RECORDS/HISTORY')
+        end
+
+        def ran?
+            @history.any? {|record| record.text('RSTIME').to_i.positive? }
+        end
+
+        # Returns why a new disk must not be created, or nil.
+        def error
+            @vm.get_elements(ran? ? 'TEMPLATE/DISK[ATTACH]' : 'TEMPLATE/DISK').each do |disk|
+                cause = attribute_error(disk) || image_error(disk)
+                return "Disk #{disk.text('DISK_ID').to_i} was refused: #{cause}" if cause
+            end
+            nil
+        end
+
+        private
+
+        def attribute_error(disk)
+            # In this order, an invalid FORMAT is reported instead of the DRIVER that oned copies from it.
+            disk.elements.reverse_each do |item|
+                name = item.name
+                value = item.texts.map(&:value).join
+                if WORDS.match?(name) && !(name.end_with?('_HOST') ? HOSTS : WORD).match?(value)
+                    return "its #{name} must be a plain word or number."
+                end
+                next if !FROM_DATASTORE.include?(name) || value.empty?
+
+                known = @cloud.call('datastorepool.info').get_elements("DATASTORE/TEMPLATE/#{name}").map(&:text)
+                return "no datastore has its #{name}; remove it." unless known.include?(value)
+            end
+            nil
+        end
+
+        def image_error(disk)
+            # oned replaces the TYPE of a disk that has an image.
+            if ['FS', 'SWAP'].include?(disk.text('TYPE').to_s.upcase)
+                return disk.text('SOURCE').to_s.empty? ? nil : 'a volatile disk cannot have a SOURCE.'
+            end
+
+            account = Account.new(@cloud, requester)
+            id = disk.text('IMAGE_ID').to_i
+            image = @cloud.call('image.info', id, false)
+            return if image && account.may?('U', image, disk.text('CLUSTER_ID').to_s.split(',').map(&:to_i))
+            return if !ran? && provided?(account, id)
+
+            "#{account.name} may not use image #{id}."
+        end
+
+        # An administrator may attach any image to a user's VM.
+        def requester
+            attachment = @history.select {|record| record.text('ACTION') == DISK_ATTACH }.max_by {|record| record.text('SEQ').to_i }
+            (ran? && attachment ? attachment : @vm).text('UID').to_i
+        end
+
+        # Returns whether an administrator has chosen the image: in a restore, an import, or a template for this user.
+        def provided?(account, image)
+            source = @vm.text('TEMPLATE/TEMPLATE_ID')
+            return MARKS.any? {|mark| !@vm.text("USER_TEMPLATE/#{mark}").to_s.empty? } unless source
+
+            template = @cloud.call('template.info', source.to_i, false, false)
+            template && template.text('GID').to_i == Account::ADMINISTRATORS &&
+                account.may?('U', template) && !account.may?('M', template) &&
+                template.get_elements('TEMPLATE/DISK/IMAGE_ID').any? {|id| id.text.to_i == image }
+        end
+
+    end
+
+    # Returns a reader of oned's documents for one check.
+    def self.connect
+        require 'opennebula'
+        client = OpenNebula::Client.new
+        documents = {}
+        lambda do |method, *arguments|
+            documents[[method, *arguments]] ||= begin
+                response = client.call(method, *arguments)
+                if !OpenNebula.is_error?(response)
+                    REXML::Document.new(response).root
+                elsif response.errno != OpenNebula::Error::ENO_EXISTS
+                    raise response.message
+                end
+            end
+        end
+    end
+
+    # A refused VM has no files, and the commands that would remove them read the same attributes.
+    def action_transfer(id, script_file)
+        first = parse_script(script_file)&.dig(0, 0)
+        return super unless REMOVES.match?(first)
+
+        check = Check.new(NebulaDiskGuard.connect, id.to_i)
+        !check.ran? && check.error ? send_message('TRANSFER', 'SUCCESS', id) : super
+    rescue StandardError => e
+        send_message('TRANSFER', 'FAILURE', id, e.message)
+    end
+
+    # The VM driver also calls this, to attach a disk to a running VM.
+    def do_transfer_action(id, command, *)
+        error = CREATES.match?(command[0]) && NebulaDiskGuard.refusal(id)
+        error ? ['FAILURE', error] : super
+    end
+
+    def self.refusal(id)
+        Check.new(connect, id.to_i).error
+    rescue StandardError => e
+        "The VM's disks could not be checked: #{e.message}"
+    end
+
+end
+
+TransferManagerDriver.prepend(NebulaDiskGuard)

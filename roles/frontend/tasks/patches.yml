@@ -1,0 +1,30 @@
+---
+- name: Patch OpenNebula's transfer driver and the commands that save templates
+  nebula.ha.backup_drivers:
+    directory: /usr/lib/one/ruby
+    owner: root
+    group: root
+    corrections:
+      nebula_disk_guard.rb: "{{ lookup('ansible.builtin.file', 'nebula_disk_guard.rb', rstrip=false) }}"
+      nebula_saved_templates.rb: "{{ lookup('nebula.ha.template', 'nebula_saved_templates.rb.j2') }}"
+    copies:
+      - path: /usr/lib/one
+        requires: mads/one_tm.rb
+        lines:
+          - files: [mads/one_tm.rb]
+            line: require 'nebula_disk_guard'
+            before: ^if __FILE__ ==
+            present: "{{ 'disk_guard' | nebula.ha.works_around }}"
+      - path: /usr/lib/one
+        requires: ruby/opennebula/virtual_machine_ext.rb
+        lines:
+          - files: [ruby/opennebula/virtual_machine_ext.rb]
+            line: require_relative '../nebula_saved_templates'
+            present: "{{ __frontend_saves_templates }}"
+      - path: /var/lib/one/remotes
+        requires: datastore/restic/restore
+        lines:
+          - files: [datastore/restic/restore]
+            line: require 'nebula_saved_templates'
+            before: ^one_client =
+            present: "{{ __frontend_saves_templates }}"

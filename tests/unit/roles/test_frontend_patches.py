@@ -1,0 +1,141 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The disk guard and the patch for saved templates, loaded by minimal classes with OpenNebula's interface."""
+
+from __future__ import annotations
+
+import json
+import re
+import subprocess
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from tests.unit.roles.simulated_hosts import ROOT
+
+ROLE = ROOT / "roles/frontend"
+DRIVER = """
+require 'json'
+class TransferManagerDriver
+    def parse_script(command) = [[command]]
+    def send_message(_action, result, *) = "skipped: #{result}"
+    def do_transfer_action(*) = ['SUCCESS', 'ran']
+    def action_transfer(id, command) = do_transfer_action(id, [command]).last
+end
+require 'nebula_disk_guard'
+results = JSON.parse($stdin.read).transform_values do |command, documents|
+    NebulaDiskGuard.define_singleton_method(:connect) do
+        ->(method, id = nil, *) { REXML::Document.new(documents["#{method}#{id}"]).root }
+    end
+    TransferManagerDriver.new.action_transfer('7', command)
+end
+puts results.to_json
+"""
+ALICE, BOB = 2, 3
+OWN, SHARED, FOREIGN = ({"IMAGE_ID": image, "TYPE": "RBD"} for image in (1, 2, 3))
+VOLATILE = {"TYPE": "fs", "SIZE": 1024, "FORMAT": "qcow2", "FS": "ext4"}
+CEPH = {"CEPH_CONF": "/etc/ceph/one.conf", "CEPH_HOST": "192.0.2.1 [2001:db8::1]:3300"}
+RAN, FORBIDDEN = "ran", "Disk 0 was refused: alice may not use image 3."
+
+
+def xml(**children: Any) -> str:
+    return "".join(
+        f"<{tag}>{xml(**value) if isinstance(value, dict) else value}</{tag}>" for tag, value in children.items()
+    )
+
+
+def case(
+    disk: dict[str, Any],
+    command: str = "CLONE",
+    *,
+    attached_by: int | None = None,
+    acl: tuple[str, str] = ("0", "0"),
+    template: dict[str, Any] | None = None,
+    mark: str = "",
+) -> tuple[str, dict[str, str]]:
+    """Return a transfer command for alice's VM, and oned's documents."""
+    history = {"SEQ": 0, "RSTIME": 0} if attached_by is None else {"RSTIME": 9, "ACTION": 21, "UID": attached_by}
+    vm = {
+        "UID": ALICE,
+        "TEMPLATE": {"DISK": disk, **({"TEMPLATE_ID": 5} if template else {})},
+        "USER_TEMPLATE": {"NEBULA_HA_RESTORED_FROM": mark},
+        "HISTORY_RECORDS": {"HISTORY": history},
+    }
+    return command, {
+        "vm.info7": xml(VM=vm),
+        "user.info0": xml(USER={"NAME": "oneadmin", "GROUPS": {"ID": 0}}),
+        "user.info2": xml(USER={"NAME": "alice", "GROUPS": {"ID": 100}}),
+        "image.info1": xml(IMAGE={"ID": 1, "UID": ALICE, "GID": 100, "PERMISSIONS": {"OWNER_U": 1}}),
+        "image.info2": xml(IMAGE={"ID": 2, "UID": BOB, "GID": 100, "PERMISSIONS": {"GROUP_U": 1}}),
+        "image.info3": xml(IMAGE={"ID": 3, "UID": BOB, "GID": 101, "PERMISSIONS": {"OWNER_U": 1, "GROUP_U": 1}}),
+        "template.info5": xml(
+            VMTEMPLATE={"ID": 5, "UID": 0, "GID": 0, "TEMPLATE": {"DISK": FOREIGN}, **(template or {})}
+        ),
+        "acl.info": xml(ACL_POOL={"ACL": {"USER": acl[0], "RESOURCE": acl[1], "RIGHTS": 1}}),
+        "datastorepool.info": xml(DATASTORE_POOL={"DATASTORE": {"TEMPLATE": CEPH}}),
+    }
+
+
+PUBLIC = {"PERMISSIONS": {"OTHER_U": 1}}
+CASES = {
+    "own image with the datastore's attributes": (case({**OWN, **CEPH}), RAN),
+    "image of the group": (case(SHARED), RAN),
+    "foreign image": (case(FOREIGN, "LN.ssh"), FORBIDDEN),
+    "ACL for the image": (case(FOREIGN, acl=("200000064", "8100000003")), RAN),
+    "ACL for another group": (case(FOREIGN, acl=("200000065", "8100000003")), FORBIDDEN),
+    "ACL for networks": (case(FOREIGN, acl=("200000064", "4400000000")), FORBIDDEN),
+    "administrator's template": (case(FOREIGN, template=PUBLIC), RAN),
+    "template that is not shared": (case(FOREIGN, template={"PERMISSIONS": {}}), FORBIDDEN),
+    "template with another image": (case(FOREIGN, template={**PUBLIC, "TEMPLATE": {"DISK": OWN}}), FORBIDDEN),
+    "user's template": (case(FOREIGN, template={**PUBLIC, "GID": 100}), FORBIDDEN),
+    "restored VM": (case(FOREIGN, mark="4 1.0"), RAN),
+    "attached by an administrator": (case({**FOREIGN, "ATTACH": "YES"}, attached_by=0), RAN),
+    "attached to a restored VM": (case({**FOREIGN, "ATTACH": "YES"}, attached_by=ALICE, mark="4 1.0"), FORBIDDEN),
+    "existing disk": (case(FOREIGN, attached_by=ALICE), RAN),
+    "volatile disk": (case(VOLATILE, "MKIMAGE"), RAN),
+    "two lines": (case({**VOLATILE, "FORMAT": "raw\n"}, "MKIMAGE"), "its FORMAT must be a plain word or number."),
+    "size with a unit": (case({**OWN, "SIZE": "10 GB"}), "its SIZE must be a plain word or number."),
+    "volatile disk with a source": (case({**VOLATILE, "SOURCE": "one/x"}, "MKIMAGE"), "cannot have a SOURCE."),
+    "unknown configuration": (case({**OWN, "CEPH_CONF": "/x.conf"}), "no datastore has its CEPH_CONF; remove it."),
+    "removal of a refused VM": (case(FOREIGN, "MVDS"), "skipped: SUCCESS"),
+    "removal of an accepted VM": (case(OWN, "DELETE"), RAN),
+    "removal of a VM that ran": (case(FOREIGN, "DELETE", attached_by=ALICE), RAN),
+    "migration without oned": (("MV", {}), RAN),
+}
+
+
+def ruby(script: str, directory: Path, given: object) -> Any:
+    command = ["ruby", "-I", str(directory), "-e", script]
+    return json.loads(
+        subprocess.run(command, input=json.dumps(given), capture_output=True, text=True, check=True).stdout
+    )
+
+
+@pytest.fixture(scope="module")
+def outcomes() -> Any:
+    return ruby(DRIVER, ROLE / "files", {name: given for name, (given, _expected) in CASES.items()})
+
+
+@pytest.mark.parametrize("name", CASES)
+def test_disk_guard_refuses_only_new_disks_that_the_user_may_not_have(outcomes: dict[str, str], name: str) -> None:
+    assert outcomes[name].endswith(CASES[name][1])
+
+
+def test_refused_template_is_sent_again_without_restricted_attributes(tmp_path: Path) -> None:
+    source = (ROLE / "templates/nebula_saved_templates.rb.j2").read_text(encoding="utf-8")
+    (tmp_path / "patch.rb").write_text(re.sub(r"\{\{ .* \}\}", "NEBULA_HA_PRIORITY NIC/PHYDEV OS/KERNEL", source))
+    (tmp_path / "opennebula").mkdir()
+    (tmp_path / "opennebula.rb").write_text("module OpenNebula; def self.is_error?(one) = one.is_a?(Exception); end")
+    (tmp_path / "opennebula/template.rb").write_text("""
+        class OpenNebula::Template
+            def allocate(text) = text.include?('eth0') ? RuntimeError.new('a restricted attribute') : text
+        end
+    """)
+    script = """
+        require 'json'; require 'patch'
+        puts JSON.parse($stdin.read).map { OpenNebula::Template.new.allocate(_1) }.to_json
+    """
+    note = 'NOTE= "a \\" ]\nNEBULA_HA_PRIORITY=1"\n'
+    refused = f'{note}NEBULA_HA_PRIORITY= "5"\nOS=[KERNEL="/k"]\nNIC = [ NAME="a,b]",\nPHYDEV="eth0",\nNETWORK_ID = 3 ]'
+    accepted = 'NEBULA_HA_PRIORITY="5"'
+    assert ruby(script, tmp_path, [refused, accepted]) == [f'{note}\n\nNIC=[NAME="a,b]",NETWORK_ID=3]', accepted]
