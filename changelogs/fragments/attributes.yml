@@ -6,6 +6,7 @@ security_fixes:
   - >-
     frontend - only administrators can set ``NEBULA_HA_PRIORITY``, ``OS/KERNEL``, ``OS/INITRD``, a disk's ``SOURCE``, and how a NIC is wired
     (workaround ``restricted_attributes``). Existing VMs and templates keep their values. ``site`` restarts oned, one front-end at a time.
+  - fireedge - a VM's log is shown only to users who may see the VM (workaround ``log_access``).
 bugfixes:
   - >-
     frontend - ordinary users can run ``onevm save`` and ``oneimage restore`` for a VM whose network has spoofing filters (workaround

@@ -146,5 +146,6 @@ TABLE = (
     Workaround(
         39, "users cannot save or restore a VM with restricted attributes", "all", ("frontend",), "saved_templates"
     ),
+    Workaround(40, "any user can read any VM's log", "7.4.0", ("fireedge",), "log_access"),
 )
 NAMES = tuple(sorted(workaround.name for workaround in TABLE if workaround.name))

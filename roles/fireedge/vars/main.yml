@@ -9,6 +9,7 @@ __fireedge_startup_files:
   - /etc/systemd/system/opennebula-fireedge.service.d/nebula-ha.conf
   - "{{ __fireedge_local_oned }}"
   - "{{ __fireedge_listen_or_exit }}"
+  - "{{ __fireedge_log_access }}"
   - "{{ __fireedge_logins }}"
   - "{{ __fireedge_vm_logs }}"
   - /var/lib/dpkg/info/opennebula-fireedge.list
@@ -19,9 +20,11 @@ __fireedge_local_oned: /usr/local/lib/nebula-ha/local_oned.js
 __fireedge_listen_or_exit: /usr/local/lib/nebula-ha/listen_or_exit.js
 __fireedge_logins: /usr/local/lib/nebula-ha/shared_logins.js
 __fireedge_vm_logs: /usr/local/lib/nebula-ha/vm_logs.js
+__fireedge_log_access: /usr/local/lib/nebula-ha/log_access.js
 __fireedge_preloads: >-
   {{ [__fireedge_local_oned, __fireedge_listen_or_exit]
   + ([__fireedge_logins] if 'fireedge_sessions' | nebula.ha.works_around else [])
+  + ([__fireedge_log_access] if 'log_access' | nebula.ha.works_around else [])
   + ([__fireedge_vm_logs] if 'vm_logs' | nebula.ha.works_around else []) }}
 
 # Uploaded files stay here until OpenNebula has copied them. The uploads role mounts the directory on the front-ends under the same path. By
@@ -32,6 +35,7 @@ __fireedge_files:
   /usr/local/lib/nebula-ha/local_oned.js: "{{ lookup('ansible.builtin.file', 'local_oned.js') }}\n"
   /usr/local/lib/nebula-ha/listen_or_exit.js: "{{ lookup('ansible.builtin.file', 'listen_or_exit.js') }}\n"
   /usr/local/lib/nebula-ha/shared_logins.js: "{{ lookup('ansible.builtin.file', 'shared_logins.js') }}\n"
+  /usr/local/lib/nebula-ha/log_access.js: "{{ lookup('ansible.builtin.file', 'log_access.js') }}\n"
   /usr/local/lib/nebula-ha/vm_logs.js: "{{ lookup('ansible.builtin.file', 'vm_logs.js') }}\n"
   /etc/systemd/system/opennebula-fireedge.service.d/nebula-ha.conf: "{{ lookup('nebula.ha.template', 'unit.conf.j2') }}"
   /etc/tmpfiles.d/nebula-uploads.conf: "{{ lookup('nebula.ha.template', 'nebula-uploads.conf.j2') }}"
