@@ -36,6 +36,12 @@ def test_next_steps_begin_with_the_login_instructions() -> None:
     ]
 
 
+def test_acme_certificate_needs_no_import_into_browsers() -> None:
+    secrets = Secrets(authority=SECRETS.authority, acme="https://ca.example.org/dir")
+    lines = next_lines(Scenario().evaluate().as_dict(), START, secrets)
+    assert lines[1] == "Certificate  renewed automatically from https://ca.example.org/dir"
+
+
 def test_command_to_start_a_first_vm_is_shown() -> None:
     lines = next_lines(Scenario().evaluate().as_dict(), START, SECRETS, ["it's small", "large"])
     at = lines.index("Start a VM from the template it's small:")
