@@ -3,8 +3,10 @@
 
 from __future__ import annotations
 
+import re
 import shlex
 import subprocess
+import xmlrpc.client
 from pathlib import Path
 
 from tests.unit.roles.simulated_hosts import role_play, run_play
@@ -58,3 +60,15 @@ def test_former_balancer_stops_the_services_that_hold_oneds_port(tmp_path: Path)
     calls = run_play(tmp_path, PLAY, hosts, {"all": {"unit_info": [{"state": "absent"}], **SERVICE_RESULT}, **results})
     stopped = [(host, given["stopped"]) for host, module, given in calls if module == "service"]
     assert stopped == [("former", ["keepalived", "haproxy", "nebula-loopback"])]
+
+
+def test_with_one_ldap_the_proxy_sends_users_logins_to_the_leader(tmp_path: Path) -> None:
+    hosts = {"ldap": {"one_address": "127.0.0.2", "one_ldap": {"schema": "ad"}}, "plain": {"one_address": "127.0.0.3"}}
+    calls = run_play(tmp_path, PLAY, hosts, {"all": SERVICE_RESULT}, loopback_proxy_web_servers=list(hosts))
+    found = {host: given["files"]["/etc/haproxy/loopback.cfg"] for host, module, given in calls if module == "service"}
+    assert "logins" not in found["plain"]
+    assert "uri /leader" in found["ldap"].partition("\nbackend logins\n")[2].partition("\n\n")[0]
+    internal = found["ldap"].partition("acl internal req.body -m reg ")[2].split()[0]
+    sessions = ("serveradmin:alice:token", "oneadmin:secret", "alice:secret", "<![CDATA[alice:<>oneadmin:]]>")
+    bodies = (xmlrpc.client.dumps(("@",), "one.user.info").replace("@", session) for session in sessions)
+    assert [bool(re.search(internal, body)) for body in bodies] == [True, True, False, False]
