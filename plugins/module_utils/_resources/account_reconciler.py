@@ -35,13 +35,15 @@ class AccountReconciler:
         self.zone = Accounts({}, {}, {}, {})
         self.groups: Dict[str, Attributes] = {}
         self.users: Dict[str, Attributes] = {}
+        self._responds = False
         self._unused_ids = itertools.count(_FIRST_UNUSED_ID)
         # Check mode plans some steps twice.
         self._reported: Set[Tuple[str, Step]] = set()
 
     def create(self, groups: Mapping[str, Attributes], users: Mapping[str, Attributes]) -> None:
         """Create and update the groups, then the users."""
-        if retry_read(self.module, self._refresh, self.module.params["wait"]) is None:
+        self._responds = retry_read(self.module, self._refresh, self.module.params["wait"]) is not None
+        if not self._responds:
             # Check mode before the first deployment.
             self.zone.groups = {
                 ADMIN_GROUP: Account(0, ADMIN_GROUP, members=frozenset([ONEADMIN])),
@@ -64,6 +66,8 @@ class AccountReconciler:
 
     def grant(self, resources: Mapping[str, Mapping[str, Attributes]]) -> None:
         """Set quotas, then rights, so that a group gets a resource only together with its limit."""
+        if not self._responds:
+            return
         catalog = {
             kind: self._read_catalog(kind, resources.get(kind, {})) for kind in map(str.lower, GRANTS) if kind in KINDS
         }

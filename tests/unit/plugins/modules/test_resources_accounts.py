@@ -147,3 +147,9 @@ def test_resources_get_their_owners_and_templates_name_them(converge, zone):
         "NIC": {"NETWORK": "lan", "NETWORK_UNAME": "oneadmin"},
         "OS": {"KERNEL_DS": '$FILE[IMAGE="linux", IMAGE_UNAME="oneadmin"]'},
     }
+
+
+def test_check_mode_before_the_first_deployment_predicts_the_accounts(declare, zone):
+    zone.trouble.update(dict.fromkeys(("grouppool.info", "datastorepool.info"), "lose"))
+    result = declare(check=True, groups={"red": {"DATASTORE_QUOTA": {"default": {"SIZE": 1}}}}, users=ALICE)
+    assert (result["failed"], result["made"]) == (False, ["group red", "user alice"])
