@@ -44,3 +44,12 @@ def test_site_stops_at_once_if_the_resources_module_fails_as_a_whole(tmp_path, r
 def test_resources_role_outside_site_fails_at_once_on_a_failed_resource(tmp_path):
     calls = run_play(tmp_path, role_play("resources"), HOSTS, {"all": {"resources": [FAILED]}}, status=2, **VARIABLES)
     assert [module for _host, module, _arguments in calls] == ["resources"]
+
+
+def test_resources_role_passes_accounts_when_nothing_else_is_declared(tmp_path):
+    accounts = {"one_groups": {"red": {"ADMINS": []}}, "one_users": {"bob": {"PASSWORD": "007", "QUOTA": {"VMS": 1}}}}
+    results = {"all": {"resources": [{"failures": []}]}}
+    calls = run_play(tmp_path, role_play("resources"), HOSTS, results, ansible_become=False, **accounts)
+    arguments = calls[0][2]
+    assert arguments["groups"] == {"red": {"ADMINS": []}}
+    assert arguments["users"] == {"bob": {"PASSWORD": ["007"], "QUOTA": [{"VMS": "1"}]}}
