@@ -55,8 +55,13 @@ options:
     description: Datastores by name, each with its attributes.
     type: dict
     default: {}
+  security_groups:
+    description: Security groups by name, each with its C(RULE) list, which replaces the stored rules.
+    type: dict
+    default: {}
+    version_added: 0.7.0
   networks:
-    description: Virtual networks by name, each with its attributes.
+    description: Virtual networks by name, each with its attributes. C(SECURITY_GROUPS) takes names or IDs.
     type: dict
     default: {}
   images:
@@ -149,6 +154,10 @@ from ansible_collections.nebula.ha.plugins.module_utils._resources.comparison im
 from ansible_collections.nebula.ha.plugins.module_utils._resources.ownership import ONEADMIN, qualify_references
 from ansible_collections.nebula.ha.plugins.module_utils._resources.reconciler import Reconciler, Report
 from ansible_collections.nebula.ha.plugins.module_utils._resources.secret_attributes import redact_message
+from ansible_collections.nebula.ha.plugins.module_utils._resources.security_group_reconciler import (
+    SecurityGroupReconciler,
+)
+from ansible_collections.nebula.ha.plugins.module_utils._resources.security_groups import declared_security_groups
 from ansible_collections.nebula.ha.plugins.module_utils._resources.vm_group_plan import (
     RoleChange,
     add_group_owner,
@@ -216,6 +225,7 @@ class GroupReconciler(Reconciler):
 READERS: Dict[str, Callable[[Any], Dict[str, Attributes]]] = {
     "groups": declared_user_groups,
     "users": declared_users,
+    "security_groups": declared_security_groups,
     "vm_groups": declared_groups,
 }
 RECONCILERS: Dict[str, Type[Reconciler]] = {"vm_groups": GroupReconciler}
@@ -231,9 +241,11 @@ def reconcile(module: AnsibleModule, client: Client, wanted: Dict[str, Dict[str,
         accounts.create(wanted["groups"], wanted["users"])
         templates = {name: qualify_references(item, wanted, accounts.zone.users) for name, item in templates.items()}
     templates = {name: add_group_owner(item, wanted["vm_groups"], ONEADMIN) for name, item in templates.items()}
+    security = SecurityGroupReconciler(module, client, KINDS["security_groups"], report)
     for name, kind in KINDS.items():
         if resources := templates if name == "templates" else wanted[name]:
-            RECONCILERS.get(name, Reconciler)(module, client, kind, report).run(resources)
+            own = security if kind is security.kind else RECONCILERS.get(name, Reconciler)(module, client, kind, report)
+            own.run(security.resolve_names(own, resources))
     if wanted["groups"] or wanted["users"]:
         accounts.grant(wanted)
     everything = [item for resources in wanted.values() for item in resources.values()]

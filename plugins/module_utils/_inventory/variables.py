@@ -28,6 +28,7 @@ from .._opennebula.rebalancing import OFF
 from .._opennebula.workarounds import NAMES
 from .._resources.account_reader import declared_user_groups, declared_users
 from .._resources.comparison import declared
+from .._resources.security_groups import declared_security_groups
 from .._resources.vm_group_reader import declared_groups
 from .errors import InvalidValueError
 
@@ -475,6 +476,7 @@ BY_NAME: Mapping[str, Reader] = {
     "one_ceph_secret": keep_unchanged,
     "one_datastore_source": mount_source,
     "one_workarounds_off": workarounds,
+    "one_security_groups": declared_security_groups,
     "one_networks": declared,
     "one_images": declared,
     "one_vm_groups": declared_groups,

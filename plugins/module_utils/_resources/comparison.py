@@ -81,6 +81,7 @@ KINDS: Mapping[str, Kind] = {
     "datastores": Kind(
         "datastore", "datastore", "DATASTORE", once=("TYPE", "BASE_PATH"), place=(NO_CLUSTER,), owned=False
     ),
+    "security_groups": Kind("security group", "secgroup", "SECURITY_GROUP"),
     "networks": Kind(
         "virtual network",
         "vn",

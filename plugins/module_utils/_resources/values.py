@@ -19,7 +19,7 @@ SEPARATORS = {
     **dict.fromkeys(("DNS", "SEARCH_DOMAIN", "FILES", "FILES_DS", "INIT_SCRIPTS"), " "),
     **dict.fromkeys(("BRIDGE_LIST", "CEPH_HOST", "SAFE_DIRS", "RESTRICTED_DIRS"), " "),
     **dict.fromkeys(("SECURITY_GROUPS", "LABELS", "CVLANS", "VLAN_TAGGED_ID", "ROUTES", "BOOT"), ","),
-    **dict.fromkeys(("HOST_AFFINED", "HOST_ANTI_AFFINED"), ","),
+    **dict.fromkeys(("HOST_AFFINED", "HOST_ANTI_AFFINED", "RANGE"), ","),
     "SSH_PUBLIC_KEY": "\n",
 }
 # YAML 1.1 reads digits with colons as a number in base 60, and digits after a leading zero as octal.
@@ -40,7 +40,8 @@ def read_value(path: str, value: Any) -> str:
     if not isinstance(value, str):
         _check_unquoted(path, name, value)
     # Address ranges and NICs override attributes of their network. Other vectors, such as CONTEXT, are free-form.
-    convert = _CONVERTERS.get(path) or (_NETWORK_CONVERTERS.get(name) if vector in ("AR", "NIC", "NIC_ALIAS") else None)
+    overrides = vector in ("AR", "NIC", "NIC_ALIAS") or path == "NIC_DEFAULT/SECURITY_GROUPS"
+    convert = _CONVERTERS.get(path) or (_NETWORK_CONVERTERS.get(name) if overrides else None)
     if convert is None:
         return text
     try:
@@ -162,10 +163,11 @@ def _read_words(text: str) -> str:
 
 
 def _read_security_groups(text: str) -> str:
-    groups = _read_words(text).split()
-    if not all(re.fullmatch("[0-9]+", group) for group in groups):
-        raise InvalidValueError("not a list of IDs", "write the numbers that onesecgroup list shows")
-    return ",".join(str(int(group)) for group in groups)
+    """Read IDs and names. Only a name can contain spaces."""
+    groups = []
+    for item in filter(None, (item.strip() for item in re.split("[,;]", text))):
+        groups += [str(int(word)) for word in item.split()] if re.fullmatch(r"[0-9\s]+", item) else [item]
+    return ",".join(groups)
 
 
 def _read_driver(text: str) -> str:

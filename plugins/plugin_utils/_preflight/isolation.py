@@ -5,12 +5,46 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+
+from ansible_collections.nebula.ha.plugins.module_utils._resources.attributes import Attributes, get_string, get_vectors
+from ansible_collections.nebula.ha.plugins.module_utils._resources.security_groups import SECURITY_GROUPS
+
 from .cloud import Cloud
 
 SWITCH = "one_vm_isolation"
+_WITHOUT_GROUPS = ("bridge", "dummy", "ovswitch", "ovswitch_vxlan")
+# The group that every new network gets, and that admits everything.
+_DEFAULT_GROUP = {"0", "default"}
 
 
 def warn_about_isolation(cloud: Cloud) -> list[str]:
+    """Return the advice on the spoofing filter and on security groups."""
+    return [*_warn_about_filter(cloud), *_warn_about_groups(cloud)]
+
+
+def _warn_about_groups(cloud: Cloud) -> Iterator[str]:
+    """Find security groups that restrict nothing."""
+    for name, network in cloud.values.get("one_networks", {}).items():
+        listed = get_string(network, SECURITY_GROUPS) or "0"
+        others = [one.get(SECURITY_GROUPS, "0") for one in _list_ranges_and_nics(cloud, name, network)]
+        if set(",".join([listed, *others]).split(",")) <= _DEFAULT_GROUP:
+            continue
+        if (driver := get_string(network, "VN_MAD")) in _WITHOUT_GROUPS:
+            yield f"The network {name} has the driver {driver}, which ignores security groups: use fw, 802.1Q or vxlan."
+        elif driver and _DEFAULT_GROUP & set(listed.split(",")):
+            yield (
+                f"The network {name} has the security group default, which admits everything whatever its other "
+                f"groups say: set its {SECURITY_GROUPS} without that group."
+            )
+
+
+def _list_ranges_and_nics(cloud: Cloud, name: str, network: Attributes) -> list[dict[str, str]]:
+    nics = (nic for template in cloud.values.get("one_templates", {}).values() for nic in get_vectors(template, "NIC"))
+    return [*get_vectors(network, "AR"), *(nic for nic in nics if nic.get("NETWORK") == name)]
+
+
+def _warn_about_filter(cloud: Cloud) -> list[str]:
     """Advise a cloud that has not chosen, because the filter can cut off VMs that use other addresses."""
     if isinstance(cloud.values.get(SWITCH), bool) or not cloud.staying("nodes"):
         return []

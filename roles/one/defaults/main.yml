@@ -182,6 +182,9 @@ one_vm_isolation: ""
 # Mount source of the shared storage for /var/lib/one/datastores. If empty, nothing is mounted and images are copied over SSH.
 one_datastore_source: ""
 
+# Security groups by name, with their rules.
+one_security_groups: {}
+
 # Virtual networks by name, with attributes as in OpenNebula's documentation.
 one_networks: {}
 

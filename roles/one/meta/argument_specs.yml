@@ -263,6 +263,10 @@ argument_specs:
           Mount source of the shared storage for C(/var/lib/one/datastores). If empty, nothing is mounted and images are copied over SSH.
         type: str
         default: ""
+      one_security_groups:
+        description: Security groups by name, with their rules.
+        type: dict
+        default: {}
       one_networks:
         description: Virtual networks by name, with attributes as in OpenNebula's documentation.
         type: dict

@@ -15,6 +15,9 @@ argument_specs:
       resources_datastores:
         description: Datastores by name, with their attributes. Defaults to one Ceph datastore if Ceph is configured.
         type: dict
+      resources_security_groups:
+        description: Security groups by name, with their rules. Defaults to C(one_security_groups).
+        type: dict
       resources_networks:
         description: Virtual networks by name, with their attributes. Defaults to C(one_networks).
         type: dict

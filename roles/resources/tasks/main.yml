@@ -6,6 +6,7 @@
     groups: "{{ resources_groups }}"
     users: "{{ resources_users }}"
     datastores: "{{ resources_datastores }}"
+    security_groups: "{{ resources_security_groups }}"
     networks: "{{ resources_networks }}"
     images: "{{ resources_images }}"
     vm_groups: "{{ resources_vm_groups }}"
@@ -16,7 +17,7 @@
   failed_when: __resources_result is failed and not (resources_defer_failures | bool and 'failures' in __resources_result)
   run_once: true
   when: >-
-    resources_datastores | combine(resources_groups, resources_users,
+    resources_datastores | combine(resources_groups, resources_users, resources_security_groups,
     resources_networks, resources_images, resources_vm_groups, resources_templates) | length > 0
   tags: [service]
 

@@ -106,6 +106,9 @@ vm_failover_mode: act
 # --- Isolation ---
 # A VM can send only with the addresses that it has leased (docs/isolation.md).
 one_vm_isolation: true
+# Networks and NICs name these in SECURITY_GROUPS (example).
+# one_security_groups:
+#   web: {RULE: [{PROTOCOL: TCP, RULE_TYPE: inbound, RANGE: [22, 443]}, {PROTOCOL: ALL, RULE_TYPE: outbound}], PERMISSIONS: '644'}
 
 # --- Networks, images, VM groups and templates (examples) ---
 # Attributes have OpenNebula's names. Resources are created and updated, never deleted.

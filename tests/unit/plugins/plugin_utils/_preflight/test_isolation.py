@@ -15,3 +15,19 @@ def list_warnings(**typed):
 @pytest.mark.parametrize(("typed", "count"), [("", 1), (None, 1), ("yes", 0), (True, 0), (False, 0)])
 def test_cloud_is_advised_until_it_chooses_for_or_against_isolation(typed, count):
     assert len(list_warnings(one_vm_isolation=typed)) == count
+
+
+@pytest.mark.parametrize(
+    ("network", "nic", "phrases"),
+    [
+        ({"VN_MAD": "fw", "SECURITY_GROUPS": ["web"]}, {"SECURITY_GROUPS": "ssh"}, []),
+        ({"VN_MAD": "bridge"}, {}, []),
+        ({"VN_MAD": "bridge", "SECURITY_GROUPS": "web"}, {}, ["ignores security groups"]),
+        ({"VN_MAD": "fw", "SECURITY_GROUPS": [0, "web"]}, {}, ["admits everything"]),
+        ({"VN_MAD": "fw"}, {"SECURITY_GROUPS": "web"}, ["admits everything"]),
+    ],
+)
+def test_security_groups_that_restrict_nothing_are_reported(network, nic, phrases):
+    templates = {"small": {"NIC": {"NETWORK": "lan", **nic}}}
+    warnings = list_warnings(one_vm_isolation=True, one_networks={"lan": network}, one_templates=templates)
+    assert len(warnings) == len(phrases) and all(map(str.__contains__, warnings, phrases))

@@ -51,7 +51,6 @@ def test_network_declared_with_managed_false_is_skipped():
         ("MEMORY: '4.096'", "not a whole number of MiB"),
         ("CPU: '0,5'", "such as 2 or 0.5"),
         ("GATEWAY: [192.0.2.1, 192.0.2.2]", "oned reads only one"),
-        ("SECURITY_GROUPS: web", "onesecgroup list"),
         ("AR: {IP: 192.0.2.1, SIZE: 4}", "no valid TYPE"),
         ("AR: {TYPE: IP4, IP: 192.0.2.0/24, SIZE: 4}", "without a prefix length"),
         ("AR: {TYPE: IP4}", "set IP and SIZE"),
