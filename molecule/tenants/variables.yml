@@ -43,15 +43,18 @@ one_images:
   research: {TYPE: DATABLOCK, SIZE: 4, FORMAT: raw, UNAME: alice, GNAME: research}
   sales: {TYPE: DATABLOCK, SIZE: 4, FORMAT: raw, UNAME: bob, GNAME: sales}
 one_templates:
-  research: &template
+  research:
     CPU: 0.1
     MEMORY: 96
     DISK: {IMAGE: blank}
     NIC: [{NETWORK: lan, MODEL: virtio}, {NETWORK: research, MODEL: virtio}]
-    OS: {KERNEL: /srv/guest/kernel, INITRD: /srv/guest/initrd, KERNEL_CMD: quiet no_timer_check}
+    OS: &os {KERNEL: /srv/guest/kernel, INITRD: /srv/guest/initrd, KERNEL_CMD: quiet no_timer_check}
   sales:
-    <<: *template
+    CPU: 0.1
+    MEMORY: 96
+    DISK: {IMAGE: blank}
     NIC: [{NETWORK: lan, MODEL: virtio}, {NETWORK: sales, MODEL: virtio}]
+    OS: *os
 
 one_ldap:
   - servers: ["ldaps://{{ lab_services }}:1636"]
