@@ -65,8 +65,8 @@ def _render_server(directory: Directory, server: str, ca_file: str, mapping_file
         "user_group_field": _MEMBERSHIP[directory.schema][1],
         # Each front-end would cache a generated mapping for five minutes, and rewrite it while other logins read it.
         "mapping_generate": False,
-        # The driver appends this to /var/lib/one/.
-        "mapping_filename": f"../../..{mapping_file}",
+        # The driver appends this to /var/lib/one/, which may be a link to a deeper directory.
+        "mapping_filename": "../" * 12 + mapping_file.lstrip("/"),
         "mapping_default": Grant(0, default).token if default else None,
     }
     return "".join(f"  :{key}: {to_yaml(value)}\n" for key, value in settings.items())
