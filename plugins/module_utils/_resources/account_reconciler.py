@@ -68,9 +68,7 @@ class AccountReconciler:
         """Set quotas, then rights, so that a group gets a resource only together with its limit."""
         if not self._responds:
             return
-        catalog = {
-            kind: self._read_catalog(kind, resources.get(kind, {})) for kind in map(str.lower, GRANTS) if kind in KINDS
-        }
+        catalog = {kind: self._read_catalog(kind, resources.get(kind, {})) for kind in map(str.lower, GRANTS)}
         for name in self.users:
             self._run(f"user {name}", partial(self._plan_user_quotas, name, catalog))
         for name in self.groups:
