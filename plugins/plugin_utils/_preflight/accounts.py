@@ -17,6 +17,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._resources.attributes im
     is_enabled,
 )
 from ansible_collections.nebula.ha.plugins.module_utils._resources.comparison import KINDS, list_dependencies
+from ansible_collections.nebula.ha.plugins.module_utils._resources.security_groups import list_group_names
 
 from .cloud import Cloud
 from .findings import Finding
@@ -39,7 +40,7 @@ def check_accounts(cloud: Cloud) -> List[Finding]:
 
 def warn_about_accounts(cloud: Cloud) -> List[str]:
     """Warn about declarations that work, but probably not as intended."""
-    return [*_warn_about_templates(cloud), *_warn_about_shared_users(cloud)]
+    return [*_warn_about_dependencies(cloud), *_warn_about_shared_users(cloud)]
 
 
 def _warn_about_shared_users(cloud: Cloud) -> Iterator[str]:
@@ -53,23 +54,28 @@ def _warn_about_shared_users(cloud: Cloud) -> Iterator[str]:
             )
 
 
-def _warn_about_templates(cloud: Cloud) -> List[str]:
-    """Find templates that a group may use, but cannot instantiate."""
+def _warn_about_dependencies(cloud: Cloud) -> List[str]:
+    """Find templates and networks that a group lists without what they need."""
     return [
-        f"The group {name} may use the template {template}, but not its {KINDS[kind].word} {missing}: "
+        f"The group {name} may use the {KINDS[listed].word} {resource}, but not its {KINDS[kind].word} {missing}: "
         f"add that to the group's {kind.upper()}."
         for name, group in cloud.values.get(VARIABLE, {}).items()
-        for template in get_strings(group, "TEMPLATES")
+        for listed in ("templates", "networks")
+        for resource in get_strings(group, listed.upper())
         for kind in KINDS
-        for missing in _list_unusable(cloud, name, group, template, kind)
+        for missing in _list_unusable(cloud, name, group, listed, resource, kind)
     ]
 
 
-def _list_unusable(cloud: Cloud, group_name: str, group: Attributes, template: str, kind: str) -> Iterator[str]:
-    """Name the declared resources of one kind that a template needs and a group may not use."""
+def _list_unusable(
+    cloud: Cloud, group_name: str, group: Attributes, listed: str, resource: str, kind: str
+) -> Iterator[str]:
+    """Name the declared resources of one kind that a listed resource needs and a group may not use."""
     if kind == "networks" and is_enabled(group, DEFAULT_VDC):
         return
-    needed = list_dependencies(KINDS["templates"], cloud.values.get("one_templates", {}).get(template, {}), "")
+    declared = cloud.values.get(f"one_{listed}", {}).get(resource, {})
+    needed = list_dependencies(KINDS[listed], declared, "")
+    needed += [f"{KINDS['security_groups'].word} {name}" for name in list_group_names(declared)]
     for name, item in cloud.values.get(f"one_{kind}", {}).items():
         is_public = int(get_string(item, PERMISSIONS) or "0", 8) & 0o004
         is_granted = name in get_strings(group, kind.upper()) or get_string(item, GNAME) == group_name

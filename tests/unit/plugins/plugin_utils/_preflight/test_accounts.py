@@ -101,3 +101,13 @@ def test_template_whose_image_the_group_may_not_use_causes_a_warning(group, imag
 def test_user_whom_another_groups_administrator_controls_causes_a_warning(groups, warned):
     inventory = hosts(one_groups={"red": {"ADMINS": "alice"}}, one_users={"bob": {"GROUPS": groups}})
     assert ("can set the password of bob" in str(collect_inventory_warnings(GROUPS, inventory))) is warned
+
+
+@pytest.mark.parametrize("listed", [[], ["web"]])
+def test_network_whose_security_group_the_group_may_not_use_causes_a_warning(listed):
+    inventory = hosts(
+        one_groups={"red": {"NETWORKS": "lan", "SECURITY_GROUPS": listed}},
+        one_security_groups={"web": {"RULE": {"PROTOCOL": "ALL", "RULE_TYPE": "outbound"}}},
+        one_networks={"lan": {"VN_MAD": "fw", "BRIDGE": "br0", "SECURITY_GROUPS": ["web"]}},
+    )
+    assert ("but not its security group web" in str(collect_inventory_warnings(GROUPS, inventory))) is not bool(listed)
