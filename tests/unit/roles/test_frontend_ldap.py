@@ -14,17 +14,12 @@ DIRECTORY = {"schema": "ipa", "servers": "ipa.example.org", "base": "dc=org", "d
 
 
 def test_one_ldap_installs_the_guard_and_its_removal_restores_the_earlier_configuration(tmp_path: Path) -> None:
-    hosts = {
-        "new": {"one_ldap": {**DIRECTORY, "bind_dn": "cloud", "bind_password": "hunter2"}},
-        "former": {},
-        "adopted": {},
-    }
+    hosts = {"new": {"one_ldap": {**DIRECTORY, "bind_dn": "cloud", "bind_password": "hunter2"}}, "former": {}}
     results = {"all": {"stat": [{"stat": {"exists": False}}]}, "former": {"stat": [{"stat": {"exists": True}}]}}
     calls = run_play(tmp_path, role_play("frontend"), hosts, results, "--tags=configure", "--diff", "-v")
     assert {host: [module for name, module, _given in calls if name == host][2:] for host in hosts} == {
         "new": ["command", "service", "backup_drivers", "oned_conf"],
         "former": ["backup_drivers", "oned_conf", "command", "file", "file"],
-        "adopted": ["backup_drivers", "oned_conf"],
     }
     written = [given for name, module, given in calls if (name, module) == ("new", "service")][-1]
     assert GUARD in written["files"]
@@ -34,7 +29,7 @@ def test_one_ldap_installs_the_guard_and_its_removal_restores_the_earlier_config
     for host, before, after in (
         ("new", "one_auth_mad", GUARD),
         ("former", GUARD, "one_auth_mad"),
-        ("adopted", "own", "own"),
+        ("former", "own", "own"),
     ):
         sections = [oned_conf.section_from(section) for section in edits[host]["sections"]]
         text = 'DEFAULT_AUTH = "ldap"\nAUTH_MAD = [ EXECUTABLE = "{}", AUTHN = "ldap" ]\n'

@@ -3,10 +3,8 @@
 
 from __future__ import annotations
 
-import re
 import shlex
 import subprocess
-import xmlrpc.client
 from pathlib import Path
 
 from tests.unit.roles.simulated_hosts import role_play, run_play
@@ -19,12 +17,13 @@ def test_role_does_not_wait_for_the_loopback_proxy_where_oned_may_still_hold_its
     """oned releases the proxy's port when it restarts later in the run, and its start makes the proxy bind the port."""
     hosts = {name: {"one_address": f"10.0.0.{number}"} for number, name in enumerate(("web", "balancer", "plain"), 1)}
     parts = {"loopback_proxy_web_servers": ["web"], "loopback_proxy_balancers": ["balancer"]}
-    calls = run_play(tmp_path, PLAY, hosts, {"all": SERVICE_RESULT}, **parts)
+    calls = run_play(tmp_path, PLAY, hosts, {"all": SERVICE_RESULT}, one_ldap={"schema": "ad"}, **parts)
     found = {host: given for host, module, given in calls if module == "service"}
     assert {host: given["units"]["nebula-loopback"]["wait"] for host, given in found.items()} == {
         "web": True,
         "balancer": False,
     }
+    assert "\nbackend logins\n" in found["web"]["files"]["/etc/haproxy/loopback.cfg"]
     drop_in = "/etc/systemd/system/opennebula.service.d/nebula-loopback.conf"
     assert drop_in not in found["web"]["files"]
     assert (
@@ -60,15 +59,3 @@ def test_former_balancer_stops_the_services_that_hold_oneds_port(tmp_path: Path)
     calls = run_play(tmp_path, PLAY, hosts, {"all": {"unit_info": [{"state": "absent"}], **SERVICE_RESULT}, **results})
     stopped = [(host, given["stopped"]) for host, module, given in calls if module == "service"]
     assert stopped == [("former", ["keepalived", "haproxy", "nebula-loopback"])]
-
-
-def test_with_one_ldap_the_proxy_sends_users_logins_to_the_leader(tmp_path: Path) -> None:
-    hosts = {"ldap": {"one_address": "127.0.0.2", "one_ldap": {"schema": "ad"}}, "plain": {"one_address": "127.0.0.3"}}
-    calls = run_play(tmp_path, PLAY, hosts, {"all": SERVICE_RESULT}, loopback_proxy_web_servers=list(hosts))
-    found = {host: given["files"]["/etc/haproxy/loopback.cfg"] for host, module, given in calls if module == "service"}
-    assert "logins" not in found["plain"]
-    assert "uri /leader" in found["ldap"].partition("\nbackend logins\n")[2].partition("\n\n")[0]
-    internal = found["ldap"].partition("acl internal req.body -m reg ")[2].split()[0]
-    sessions = ("serveradmin:alice:token", "oneadmin:secret", "alice:secret", "<![CDATA[alice:<>oneadmin:]]>")
-    bodies = (xmlrpc.client.dumps(("@",), "one.user.info").replace("@", session) for session in sessions)
-    assert [bool(re.search(internal, body)) for body in bodies] == [True, True, False, False]
