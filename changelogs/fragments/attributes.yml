@@ -2,7 +2,7 @@
 security_fixes:
   - >-
     frontend - OpenNebula lets any user start a VM from any image, and passes a disk's attributes to a shell. The transfer driver now checks
-    each new disk (workaround ``disk_guard``).
+    each new disk (workaround ``disk_guard``). If you give a VM to a user before its first start, share its images first.
   - >-
     frontend - only administrators can set ``NEBULA_HA_PRIORITY``, ``OS/KERNEL``, ``OS/INITRD``, a disk's ``SOURCE``, and how a NIC is wired
     (workaround ``restricted_attributes``). Existing VMs and templates keep their values. ``site`` restarts oned, one front-end at a time.

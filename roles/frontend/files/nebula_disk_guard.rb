@@ -9,6 +9,8 @@ module NebulaDiskGuard
 
     CREATES = /\A(clone|ln|mkimage|mkswap)\b/i.freeze
     REMOVES = /\A(delete|mvds)\b/i.freeze
+    # Seconds between the attempts of an API call. A failed check leaves a healthy VM in a state of failure.
+    PAUSES = [1, 2, 4, 8].freeze
 
     # The rights of a user, as OpenNebula derives them from an object's permissions and the ACLs.
     class Account
@@ -75,8 +77,10 @@ module NebulaDiskGuard
             @history = @vm.get_elements('HISTORY_RECORDS/HISTORY')
         end
 
+        # `onedb purge-history` can leave only records in which the VM was powered off.
         def ran?
-            @history.any? {|record| record.text('RSTIME').to_i.positive? }
+            @history.any? {|record| record.text('RSTIME').to_i.positive? } ||
+                @history.map {|record| record.text('SEQ').to_i }.min.to_i.positive?
         end
 
         # Returns why a new disk must not be created, or nil.
@@ -143,18 +147,18 @@ module NebulaDiskGuard
     # Returns a reader of oned's documents for one check.
     def self.connect
         require 'opennebula'
-        client = OpenNebula::Client.new
         documents = {}
-        lambda do |method, *arguments|
-            documents[[method, *arguments]] ||= begin
-                response = client.call(method, *arguments)
-                if !OpenNebula.is_error?(response)
-                    REXML::Document.new(response).root
-                elsif response.errno != OpenNebula::Error::ENO_EXISTS
-                    raise response.message
-                end
-            end
-        end
+        ->(*call) { documents[call] ||= fetch(call) }
+    end
+
+    def self.fetch(call, pauses = PAUSES)
+        response = OpenNebula::Client.new.call(*call)
+        return REXML::Document.new(response).root unless OpenNebula.is_error?(response)
+        return if response.errno == OpenNebula::Error::ENO_EXISTS
+        raise response.message if pauses.empty?
+
+        sleep pauses.first
+        fetch(call, pauses.drop(1))
     end
 
     # A refused VM has no files, and the commands that would remove them read the same attributes.

@@ -28,3 +28,10 @@
             line: require 'nebula_saved_templates'
             before: ^one_client =
             present: "{{ __frontend_saves_templates }}"
+      - path: /var/lib/one/remotes
+        requires: datastore/rsync/restore
+        lines:
+          - files: [datastore/rsync/restore]
+            line: require 'nebula_saved_templates'
+            before: ^one_client =
+            present: "{{ __frontend_saves_templates }}"

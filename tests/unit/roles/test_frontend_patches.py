@@ -52,9 +52,10 @@ def case(
     acl: tuple[str, str] = ("0", "0"),
     template: dict[str, Any] | None = None,
     mark: str = "",
+    seq: int = 0,
 ) -> tuple[str, dict[str, str]]:
     """Return a transfer command for alice's VM, and oned's documents."""
-    history = {"SEQ": 0, "RSTIME": 0} if attached_by is None else {"RSTIME": 9, "ACTION": 21, "UID": attached_by}
+    history = {"SEQ": seq, "RSTIME": 0} if attached_by is None else {"RSTIME": 9, "ACTION": 21, "UID": attached_by}
     vm = {
         "UID": ALICE,
         "TEMPLATE": {"DISK": disk, **({"TEMPLATE_ID": 5} if template else {})},
@@ -100,6 +101,7 @@ CASES = {
     "removal of a refused VM": (case(FOREIGN, "MVDS"), "skipped: SUCCESS"),
     "removal of an accepted VM": (case(OWN, "DELETE"), RAN),
     "removal of a VM that ran": (case(FOREIGN, "DELETE", attached_by=ALICE), RAN),
+    "removal of a VM with purged history": (case(FOREIGN, "MVDS", seq=8), RAN),
     "migration without oned": (("MV", {}), RAN),
 }
 
@@ -119,6 +121,32 @@ def outcomes() -> Any:
 @pytest.mark.parametrize("name", CASES)
 def test_disk_guard_refuses_only_new_disks_that_the_user_may_not_have(outcomes: dict[str, str], name: str) -> None:
     assert outcomes[name].endswith(CASES[name][1])
+
+
+def test_disk_guard_repeats_a_failed_call_but_not_for_a_missing_object(tmp_path: Path) -> None:
+    (tmp_path / "opennebula.rb").write_text("""
+        module OpenNebula
+            Error = Struct.new(:errno, :message)
+            Error::ENO_EXISTS = 1024
+            def self.is_error?(one) = one.is_a?(Error)
+            class Client
+                def call(*) = (answer = $answers.shift).is_a?(Integer) ? Error.new(answer, 'down') : answer
+            end
+        end
+    """)
+    script = f"""
+        require 'json'; class TransferManagerDriver; end; require '{ROLE}/files/nebula_disk_guard'
+        def NebulaDiskGuard.sleep(_seconds) = nil
+        results = JSON.parse($stdin.read).map do |answers|
+            $answers = answers
+            NebulaDiskGuard.connect.call('vm.info', 7)&.name
+        rescue RuntimeError => e
+            e.message
+        end
+        puts results.to_json
+    """
+    answers = [[1, 1, "<VM/>"], [1024, "<VM/>"], [*[1] * 5, "<VM/>"]]
+    assert ruby(script, tmp_path, answers) == ["VM", None, "down"]
 
 
 def test_refused_template_is_sent_again_without_restricted_attributes(tmp_path: Path) -> None:

@@ -168,7 +168,9 @@ def test_pending_change_options_are_echoed_and_can_mark_the_server_for_a_restart
 
 
 @pytest.mark.parametrize("seconds", [-60, 60])
-@pytest.mark.parametrize("touched_file", ["oned.conf", "monitord.conf", "defaultrc", ".one/one_auth", ".one/one_key"])
+@pytest.mark.parametrize(
+    "touched_file", ["oned.conf", "monitord.conf", "defaultrc", ".one/one_auth", ".one/one_key", "one_tm.rb"]
+)
 def test_server_needs_a_restart_if_a_file_is_newer_than_the_oned_process(
     run: Run, frontend: Path, monkeypatch: pytest.MonkeyPatch, touched_file: str, seconds: int
 ) -> None:
@@ -184,7 +186,9 @@ def test_server_needs_a_restart_if_a_file_is_newer_than_the_oned_process(
     )
     (frontend / "monitord.conf").touch()
     (frontend / "defaultrc").touch()
-    for name in ("oned.conf", "monitord.conf", "defaultrc", ".one/one_auth", ".one/one_key"):
+    (frontend / "one_tm.rb").touch()
+    monkeypatch.setattr(zone_member, "DISK_GUARD", (str(frontend / "one_tm.rb"),))
+    for name in ("oned.conf", "monitord.conf", "defaultrc", ".one/one_auth", ".one/one_key", "one_tm.rb"):
         os.utime(frontend / name, (time.time() - 3600, time.time() - 3600))
     os.utime(frontend / touched_file, (time.time() + seconds, time.time() + seconds))
     with Oned() as oned:
