@@ -19,8 +19,8 @@ from .. import probes
 from ..cloud_view import Checks, Problem, View
 from ..problems import ADVICE, WARNING, YOU, listed, row
 
-# The part of the probe's timeout that the servers get, so that an unresponsive one delays the report little.
-TIMEOUT_SHARE = 0.3
+# A server gets as long as a login gives it, but at most this part of the probe's timeout.
+TIMEOUT_SHARE = 0.8
 _STEP = "Check the server and its entry in one_ldap. After changing the variable, run nebula.ha.site."
 
 KINDS = {
@@ -53,7 +53,8 @@ def probe_directories(options: probes.Options) -> probes.ProbeValues | None:
     """Probe all servers in parallel, and look up the mapped cloud groups."""
     if not os.path.exists(SETTINGS):
         return None
-    directories, timeout = load_directories(SETTINGS), options["timeout"] * TIMEOUT_SHARE
+    directories = load_directories(SETTINGS)
+    timeout = min(max(directory.timeout_s for directory in directories), options["timeout"] * TIMEOUT_SHARE)
     deadline = time.monotonic() + timeout
     results: list[dict[str, dict[str, Any]]] = []
     threads = []

@@ -10,6 +10,7 @@ import random
 import socket
 import ssl
 import threading
+import time
 from pathlib import Path
 
 import pytest
@@ -119,13 +120,20 @@ def test_probe_verifies_certificate_bind_base_and_groups(tmp_path, monkeypatch, 
     (tmp_path / "pem").write_text(pem)
     with socket.create_server(("127.0.0.1", 0)) as listener:
         threading.Thread(target=serve, args=(listener, tmp_path / "pem"), daemon=True).start()
-        result = probe(tmp_path, monkeypatch, listener, 200, **{"ca_certificate": pem, **given})
+        result = probe(tmp_path, monkeypatch, listener, 200, timeout_s=50, **{"ca_certificate": pem, **given})
     assert error in result["error"] if error else result == {"error": "", "missing": ["cn=gone,dc=org"]}
 
 
 def test_unresponsive_server_is_reported_as_timed_out(tmp_path, monkeypatch):
     with socket.create_server(("127.0.0.1", 0)) as listener:
         assert probe(tmp_path, monkeypatch, listener, 0.2) == DOWN
+
+
+def test_server_gets_no_longer_than_a_login_gives_it(tmp_path, monkeypatch):
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+        start = time.monotonic()
+        assert probe(tmp_path, monkeypatch, listener, 300, timeout_s=1) == DOWN
+    assert 1 <= time.monotonic() - start < 60
 
 
 def test_ber_elements_round_trip_and_truncated_ones_are_rejected():
