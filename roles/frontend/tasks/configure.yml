@@ -33,7 +33,7 @@
       tags: [configure]
   when: __frontend_has_ldap
 
-# Before oned.conf changes, because the drivers load their patches when oned restarts.
+# The drivers load their patches when oned restarts, so the module zone_member also knows the transfer driver's paths.
 - name: Protect the drivers from users' attributes
   ansible.builtin.import_tasks: patches.yml
 

@@ -103,6 +103,8 @@ def test_planned_front_end_steps_run_on_their_hosts_in_plan_order(tmp_path: Path
         # `onecfg upgrade` runs, and the marker file of the pending upgrade is removed.
         ("fe3", "command", ""),
         ("fe3", "file", "absent"),
+        # The new packages lack the drivers' patches.
+        ("fe3", "backup_drivers", ""),
         ("fe1", "zone_credentials", ""),
         ("fe3", "zone_credentials", ""),
         ("fe3", "database_clone", ""),

@@ -24,9 +24,7 @@
 
 # Upgrade before joining. In a zone of two, the quorum needs both servers, so no write could commit while apt runs.
 - name: Upgrade OpenNebula on the joining front-end
-  ansible.builtin.include_role:
-    name: nebula.ha.repository
-    tasks_from: upgrade.yml
+  ansible.builtin.include_tasks: upgrade.yml
   when: step.outdated
 
 - name: Restart MariaDB with its new settings

@@ -6,9 +6,7 @@
     state: stopped
 
 - name: Upgrade OpenNebula if outdated
-  ansible.builtin.include_role:
-    name: nebula.ha.repository
-    tasks_from: upgrade.yml
+  ansible.builtin.include_tasks: upgrade.yml
   when: inventory_hostname in step.outdated
 
 - name: Restart MariaDB with its new settings
