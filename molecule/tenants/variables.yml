@@ -81,7 +81,7 @@ one_acme_ca: "{{ lab_services_ca }}"
 
 one_oned_settings: {SHOWBACK_ONLY_RUNNING: "YES"}
 one_monitord_settings: {PROBES_PERIOD: {SYSTEM_HOST: 900}}
-one_kvm_settings: {DISK: {DISCARD: unmap}}
+one_kvm_settings: {DISK: {DISCARD: ignore}}
 
 # The tests run no mail server.
 one_alert_email: []

@@ -33,7 +33,7 @@ def test_further_settings_are_in_effect(site: Site) -> None:
         assert config.findtext("SHOWBACK_ONLY_RUNNING") == "YES"
         assert "900" in site.shell(name, r"grep -E '^\s*SYSTEM_HOST\s*=' /etc/one/monitord.conf")
     guest = site.running("sales-1")
-    assert "discard='unmap'" in site.shell(guest.node, f"virsh --connect qemu:///system dumpxml one-{guest.number}")
+    assert "discard='ignore'" in site.shell(guest.node, f"virsh --connect qemu:///system dumpxml one-{guest.number}")
 
 
 def test_second_run_changes_nothing_and_keeps_a_users_own_password(site: Site, inventory: Path) -> None:
@@ -77,4 +77,5 @@ def test_setting_that_stops_oned_is_rolled_back_on_the_first_frontend(site: Site
     restarted = [name for name, process in list_oned_processes(site).items() if process != before[name]]
     assert len(restarted) == 1
     assert leader.name not in restarted
-    assert {site.shell(name, "grep nonsense /etc/one/oned.conf | cat") for name in site.endpoints} == {""}
+    # The other front-ends still have the value in a comment, as a staged setting.
+    assert {site.shell(name, "grep '^[^#]*nonsense' /etc/one/oned.conf | cat") for name in site.endpoints} == {""}
