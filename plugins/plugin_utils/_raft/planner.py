@@ -58,13 +58,11 @@ def plan_zone(
     plan = find_needs(found, replace, forget, missing)
     planner = _StepPlanner(plan, found)
     plan.seed_address = planner.seed_address
-    stages = [planner.move(), planner.elect_leader(zone_name, zone_endpoint), planner.change_members()]
+    stages = [planner.move(), planner.elect_leader(zone_name, zone_endpoint), planner.change_members(forget)]
     if not check_mode:
         # Later stages are planned once the result of the earlier ones can be observed.
         stages = stages[: 1 if plan.move else 2 if plan.again and not only else 3]
-    # Staged settings are only tried in a restart, so a server that starts or joins now gets them in the next plan.
-    waiting = any(member.staged and member.name not in (*plan.restart, *forget) for member in found)
-    plan.again = len(stages) < 3 or (waiting and not only and not check_mode)
+    plan.again = len(stages) < 3
     steps = [step for stage in stages for step in stage if not only or type(step).__name__.lower() in only]
     if check_mode:
         steps = in_check_mode(steps)
@@ -118,7 +116,7 @@ class _StepPlanner:
         if zone_name and (zone_name != plan.zone_name or zone_endpoint not in ("", plan.zone_endpoint)):
             yield Name(**self._common_fields(plan.seed), name=zone_name, endpoint=zone_endpoint, enable=False)
 
-    def change_members(self) -> Iterator[Step]:
+    def change_members(self, leaving: Collection[str]) -> Iterator[Step]:
         """Stage 3: change one server at a time while the others keep serving."""
         plan = self.plan
         # An oned that the zone does not list would ask its servers for votes.
@@ -131,21 +129,24 @@ class _StepPlanner:
             yield Open(**self._common_fields(*closed))
         for entry in plan.forget:
             yield self._forget(entry)
-        restarts = [
-            Restart(
-                **self._common_fields(*plan.restart),
-                outdated=self._outdated(plan.restart),
-                databases=[name for name in plan.restart if self.found[name].database_stale],
-                staged={name: self._other_endpoints(name) for name in plan.restart if self.found[name].staged},
-            )
-            for _name in plan.restart
-        ]
         if plan.restart_first:
-            yield from restarts
+            yield from self._restart(plan.restart)
         for number, item in enumerate(plan.join):
             yield self._join(item, self.joining[number + 1 :])
-        if not plan.restart_first:
-            yield from restarts
+        # Staged settings are only tried in a restart, so a server that has just started or joined needs one too.
+        new = [name for name, member in self.found.items() if member.staged and name not in (*plan.restart, *leaving)]
+        yield from self._restart(new if plan.restart_first else [*new, *plan.restart])
+
+    def _restart(self, names: Sequence[str]) -> Iterator[Restart]:
+        # The others were upgraded before they started.
+        running = [name for name in names if name in self.plan.restart]
+        for _name in names:
+            yield Restart(
+                **self._common_fields(*names),
+                outdated=self._outdated(running),
+                databases=[name for name in running if self.found[name].database_stale],
+                staged={name: self._other_endpoints(name) for name in names if self.found[name].staged},
+            )
 
     def _common_fields(self, *hosts: str) -> dict[str, Any]:
         """Return the fields common to all steps."""

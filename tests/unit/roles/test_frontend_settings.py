@@ -39,11 +39,15 @@ def test_rollback_on_a_follower_ends_the_run_before_the_leader_restarts(tmp_path
     assert "It was rolled back. The rolling restart was stopped." in (tmp_path / "output").read_text()
 
 
-def test_stopped_front_end_is_started_without_its_staged_settings_and_planned_again() -> None:
-    first = plan([healthy(0, 3), healthy(1, 3), {**stopped(2), "staged": True}])
-    assert ([step["do"] for step in first.steps], first.again) == (["start"], True)
-    second = plan([healthy(0, 3), healthy(1, 3), {**healthy(2, 3), "staged": True}])
-    assert ([list(step["staged"]) for step in second.steps], second.again) == ([["fe3"]], False)
+def test_stopped_front_end_is_started_and_upgraded_before_it_tries_its_staged_settings() -> None:
+    found = plan([healthy(0, 3), healthy(1, 3), {**stopped(2), "staged": True, "outdated": True}])
+    assert [(step["do"], step["outdated"]) for step in found.steps] == [("start", ["fe3"]), ("restart", [])]
+    assert list(found.steps[-1]["staged"]) == ["fe3"]
+
+
+def test_database_of_a_front_end_with_staged_settings_is_replaced_once() -> None:
+    found = plan([healthy(0, 3), healthy(1, 3), {**healthy(2, 3), "staged": True}], replace=["fe3"])
+    assert ([step["do"] for step in found.steps], found.again) == (["refresh", "restart"], False)
 
 
 def test_preflight_refuses_the_keys_that_the_role_writes(tmp_path: Path) -> None:
