@@ -12,6 +12,7 @@ from tests.support.tenants.users import instantiate, list_ids, log_in
 
 ADMINS = {"research": "alice", "sales": "bob"}
 REFUSED, MERGE = "Not authorized", 1
+PROLOG_FAILURE = (3, 39)
 both_ways = pytest.mark.parametrize(("own", "other"), [("research", "sales"), ("sales", "research")])
 
 
@@ -42,12 +43,22 @@ def test_tenant_cannot_use_the_others_resources(site: Site, own: str, other: str
         ("one.image.clone", image, "attempt", -1),
         ("one.vn.reserve", network, "NAME=attempt SIZE=1"),
         ("one.template.instantiate", template, "attempt", True, "", False),
+        ("one.vm.allocate", f"NAME=attempt CPU=0.1 MEMORY=96 DISK=[IMAGE_ID={image}]", True),
     ):
         with pytest.raises(AssertionError, match=REFUSED):
             user.call(*call)
-    for attribute in (f"DISK=[IMAGE_ID={image}]", f"NIC=[NETWORK_ID={network}]"):
-        with pytest.raises(AssertionError, match=REFUSED):
-            instantiate(user, own, "attempt", attribute)
+    with pytest.raises(AssertionError, match=REFUSED):
+        instantiate(user, own, "attempt", f"NIC=[NETWORK_ID={network}]")
+
+
+def test_vm_from_a_template_gets_no_copy_of_the_others_image(site: Site) -> None:
+    """OpenNebula 7.4.0 accepts this VM, so the disk guard has to refuse its start."""
+    user, image = log_in(site, "bob"), list_ids(site, "image")["research"]
+    number = instantiate(user, "sales", "attempt", f"DISK=[IMAGE_ID={image}]")
+    user.call("one.vm.action", "release", number)
+    site.reaches(site.guests()["attempt"], PROLOG_FAILURE)
+    assert f"bob may not use image {image}" in site.call("one.vm.info", number)
+    assert f"one-{image}-{number}-0" not in site.shell("one1", "rbd ls one").split()
 
 
 @pytest.mark.parametrize(

@@ -17,6 +17,7 @@ from tests.support.client.fireedge import API
 from tests.support.guests.cloud import Site
 from tests.support.pace import TIMEOUT_S
 from tests.support.tenants import users
+from tests.support.zone.api import wait_for
 
 FETCH = """
 const [method, url, body, done] = arguments;
@@ -47,6 +48,8 @@ def assert_user_works_within_the_quota(site: Site, user: str, home: Path) -> Non
         visitor.driver.set_script_timeout(TIMEOUT_S)
         visitor.driver.get(f"https://{site.lab.floating}{API}version")
         fetch(visitor, "POST", "auth", user=user, token=PASSWORD)
+        # A follower learns of the new user with the leader's next heartbeat.
+        wait_for(lambda: send(visitor, "GET", "user/info")[0], (200).__eq__, 5)
         account = fetch(visitor, "GET", "user/info")["USER"]
         assert (account["NAME"], account["GNAME"], account["AUTH_DRIVER"]) == (user, "research", "ldap")
         try:
