@@ -3,7 +3,7 @@ __loopback_proxy_config: /etc/haproxy/loopback.cfg
 __loopback_proxy_web: "{{ inventory_hostname in loopback_proxy_web_servers }}"
 __loopback_proxy_local_oned: "{{ inventory_hostname in loopback_proxy_frontends and inventory_hostname in loopback_proxy_balancers }}"
 __loopback_proxy_wanted: "{{ __loopback_proxy_web or __loopback_proxy_local_oned }}"
-__loopback_proxy_directory_logins: "{{ 'one_ldap' | nebula.ha.setting | length > 0 }}"
+__loopback_proxy_users_to_leader: "{{ 'one_ldap' | nebula.ha.setting | length > 0 or 'one_groups' | nebula.ha.setting | length > 0 }}"
 # The front-ends, starting with this host if it is one.
 __loopback_proxy_nearest: >-
   {{ loopback_proxy_frontends | select('equalto', inventory_hostname) | list

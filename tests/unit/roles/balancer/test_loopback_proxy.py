@@ -21,7 +21,7 @@ NAMES = ["fe1", "fe2", "fe3"]
 class Web:
     """A web host and its loopback proxy."""
 
-    def __init__(self, directory: Path, name: str, zone: Zone, directory_logins: bool = False) -> None:
+    def __init__(self, directory: Path, name: str, zone: Zone, users_to_leader: bool = False) -> None:
         self.zone = zone
         self.ports = {"oned": free_port(), "flow": free_port(), "own": free_port()}
         self.admin = directory / "admin.sock"
@@ -41,7 +41,7 @@ class Web:
             "loopback_proxy_memcached_port": free_port(),
             "__loopback_proxy_web": True,
             "__loopback_proxy_local_oned": False,
-            "__loopback_proxy_directory_logins": directory_logins,
+            "__loopback_proxy_users_to_leader": users_to_leader,
             "__loopback_proxy_nearest": [other for other in NAMES if other == name]
             + [other for other in NAMES if other != name],
         }
@@ -63,11 +63,11 @@ class Web:
 
 
 @contextmanager
-def running_proxy(directory: Path, name: str, directory_logins: bool = False) -> Iterator[Web]:
+def running_proxy(directory: Path, name: str, users_to_leader: bool = False) -> Iterator[Web]:
     """Run the proxy of the named web host, which may or may not be a front-end."""
     zone = Zone({part: free_port("127.0.7.1") for part in ("agent", "oned", "flow", "gate")})
     try:
-        web = Web(directory, name, zone, directory_logins)
+        web = Web(directory, name, zone, users_to_leader)
         with web.proxy.running():
             wait_until("the leader is known", lambda: web.proxy.up("flow") == ["fe1"])
             yield web
@@ -103,20 +103,20 @@ def test_oneflow_requests_go_to_the_leader(tmp_path: Path) -> None:
         wait_until("no OneFlow responds", lambda: web.request("flow")[0] == 503)
 
 
-def test_with_one_ldap_users_log_in_at_the_leader_and_administrators_do_not_depend_on_it(tmp_path: Path) -> None:
+def test_with_tenants_users_reach_the_leader_and_oneadmin_does_not_depend_on_it(tmp_path: Path) -> None:
     body = xmlrpc.client.dumps(("@",), "one.user.info")
-    with running_proxy(tmp_path, "fe2", directory_logins=True) as web:
+    with running_proxy(tmp_path, "fe2", users_to_leader=True) as web:
 
         def reaches(session: str, server: str) -> bool:
             return web.request("oned", body.replace("@", session)) == (200, server)
 
-        wait_until("the leader is known", lambda: web.proxy.up("logins") == ["fe1"])
-        for session in ("alice:secret", "<![CDATA[alice:<>oneadmin:]]>"):
-            wait_until("the leader gets the login", partial(reaches, session, "fe1"))
-        for session in ("serveradmin:alice:token", "oneadmin:secret"):
+        wait_until("the leader is known", lambda: web.proxy.up("leader") == ["fe1"])
+        for session in ("alice:secret", "serveradmin:alice:token", "<![CDATA[alice:<>oneadmin:]]>"):
+            wait_until("the leader gets the user's call", partial(reaches, session, "fe1"))
+        for session in ("serveradmin:oneadmin:token", "oneadmin:secret"):
             wait_until("the local oned gets the call", partial(reaches, session, "fe2"))
         web.zone.set_leaders()
-        wait_until("the local oned gets the login", partial(reaches, "alice:secret", "fe2"))
+        wait_until("the local oned gets the user's call", partial(reaches, "alice:secret", "fe2"))
 
 
 @pytest.mark.parametrize("behavior", ["close", "reset"])
