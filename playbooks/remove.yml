@@ -178,6 +178,9 @@
     - name: Apply the declared resources
       ansible.builtin.import_role: {name: nebula.ha.resources, rolespec_validate: false}
       vars:
+        resources_groups: {}
+        resources_users: {}
+        resources_security_groups: {}
         resources_networks: {}
         resources_images: {}
         resources_vm_groups: {}

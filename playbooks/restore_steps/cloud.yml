@@ -10,10 +10,12 @@
         path: /etc/systemd/system/opennebula.service.d/nebula-restore.conf
       register: __restore_interrupted
 
-# Declared images would take the names of the restored ones. A cloud whose restore has begun is not healthy.
+# Declared images would take the names of the restored ones, and groups need the images. A cloud whose restore has begun is not healthy.
 - name: Deploy the new hosts
   import_playbook: nebula.ha.site
   vars:
+    resources_groups: {}
+    resources_users: {}
     resources_images: {}
     resources_templates: {}
     health_stage: report
