@@ -15,7 +15,7 @@ author:
 description:
   - Creates missing resources and updates attributes that differ. Undeclared resources and attributes are kept.
   - A resource belongs to oneadmin, or to the user in C(UNAME) and the group in C(GNAME). Other users' resources of the
-    same name are ignored.
+    same name are ignored. A resource whose C(UNAME) has changed fails until it is handed over with C(chown).
   - Attributes are named as in OpenNebula's documentation. A repeatable attribute, such as C(NIC), takes a list.
   - C(PERMISSIONS) are the three digits of C(onevnet chmod). An image also takes the name of a C(DATASTORE).
   - Address ranges are added, enlarged and updated, but never shrunk or removed.

@@ -106,12 +106,13 @@ def plan_access(found: Account, wanted: Attributes, zone: Accounts, catalog: Cat
 
 
 def _plan_use(group: Account, key: str, names: List[str], resources: Mapping[str, Resource], zone: Accounts) -> Plan:
-    """Revoke and grant the use of one kind of resource."""
+    """Revoke and grant the use of one kind of resource. A name that is not found may stand for any existing rule."""
+    is_complete = all(name in resources for name in names)
     wanted = {_use_rule(group, key, resources[name].id): name for name in names if name in resources}
     names_by_id = {item.id: name for name, item in resources.items()}
     for rule, rule_id in zone.rules.items():
         resource_id = rule.resource & _ID
-        if rule == _use_rule(group, key, resource_id) and rule not in wanted:
+        if is_complete and rule == _use_rule(group, key, resource_id) and rule not in wanted:
             name = names_by_id.get(resource_id, f"#{resource_id}")
             yield Step("acl.delrule", f"{key} {name}", (rule_id,), {key: [name]}, {})
     yield from (_add_rule(rule, key, name) for rule, name in wanted.items() if rule not in zone.rules)

@@ -161,6 +161,9 @@ class AccountReconciler:
     def _apply(self, title: str, step: Step, plan: Callable[[], Plan]) -> None:
         def verify() -> str:
             self._refresh()
+            # oned adds a new group to the default VDC in a later write, which a follower may not have applied yet.
+            if step.method == "group.allocate" and (group := self.zone.groups.get(step.subject)):
+                return "" if group.id in self.zone.vdcs[DEFAULT_VDC_ID] else "has not added it to the default VDC"
             return f"does not store {step.subject} as declared" if step in plan() else ""
 
         if (title, step) in self._reported and self.module.check_mode:

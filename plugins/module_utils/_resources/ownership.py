@@ -15,6 +15,8 @@ from .attributes import GNAME, UNAME, Attributes, Value, get_string
 from .comparison import Resource
 
 ONEADMIN = 0
+# The last declared UNAME. It tells a declared resource from one of the same name that a user has created or cloned.
+DECLARED_OWNER = "NEBULA_HA_OWNER"
 # A kernel or a context file without an owner.
 _FILE = re.compile(r'(\$FILE\[\s*IMAGE\s*=\s*"?([^",\]]+?)"?)\s*\]')
 
@@ -33,6 +35,16 @@ def select_declared(pool: Iterable[Resource], declared: Mapping[str, Attributes]
         elif item.owner == ONEADMIN:
             found.setdefault(item.name, item)
     return found
+
+
+def mark_owner(wanted: Attributes) -> Attributes:
+    """Add the attribute by which a later run recognizes the resource after a change of UNAME."""
+    return {**wanted, DECLARED_OWNER: wanted[UNAME]} if UNAME in wanted else wanted
+
+
+def has_declared_owner(found: Resource) -> bool:
+    """Return whether a resource belongs to the user that a run has given it to."""
+    return found.attributes.get(DECLARED_OWNER) == [found.properties.get(UNAME)]
 
 
 def find_owner(wanted: Attributes, users: Mapping[str, Account], groups: Mapping[str, Account]) -> Tuple[int, int]:

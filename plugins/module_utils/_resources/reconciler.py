@@ -34,7 +34,7 @@ from .comparison import (
     template,
 )
 from .networks import find_vlan_conflict
-from .ownership import find_owner, read_accounts, select_declared
+from .ownership import find_owner, has_declared_owner, mark_owner, read_accounts, select_declared
 from .secret_attributes import MASK
 
 # Longest polling interval, in seconds.
@@ -95,14 +95,18 @@ class Reconciler:
         self.report = report
         self.timeout: float = module.params["wait"]
         self.declared: Dict[str, Attributes] = {}
+        # The resources that a run has given to a user, by name.
+        self.given_away: Dict[str, Resource] = {}
 
     def run(self, resources: Dict[str, Attributes]) -> None:
         """Create what is missing, then update everything, because oned alters some attributes at creation."""
-        self.declared = resources
+        self.declared = resources = {name: mark_owner(wanted) for name, wanted in resources.items()}
         pool = retry_read(self.module, self.read_pool, self.timeout) or {}
         for name, wanted in resources.items():
             with self.isolate(name):
                 self.require_dependencies(name, wanted)
+                if name not in pool and name in self.given_away:
+                    self.refuse_new_owner(self.given_away[name], wanted)
                 if name in pool and self.delete_failed_creation(pool[name]):
                     del pool[name]
                 if name not in pool:
@@ -137,6 +141,15 @@ class Reconciler:
         if failed := [title for title in needed if title in self.report.failures]:
             raise ChangeError(f"The {self.kind.word} {name} was skipped: it needs the {' and the '.join(failed)}.")
 
+    def refuse_new_owner(self, found: Resource, wanted: Attributes) -> None:
+        """Neither create a second resource nor hand over a user's data, whose mark that user could have forged."""
+        owner = get_string(wanted, UNAME) or "oneadmin"
+        command = "onesecgroup" if self.kind.calls == "secgroup" else f"one{self.kind.calls.replace('vn', 'vnet')}"
+        raise ChangeError(
+            f"The {self.kind.word} {found.name} belongs to {found.properties[UNAME]}, but is now declared for {owner}. "
+            f"Restore {UNAME}, choose another name, or hand it over: {command} chown {found.id} {owner} GROUP"
+        )
+
     def delete_failed_creation(self, found: Resource) -> bool:
         """Delete what a failed creation has left, because OpenNebula cannot retry one. Return whether it did."""
         if found.state != ERROR or not is_failed_creation(self.kind, self.read(found.id)):
@@ -148,6 +161,7 @@ class Reconciler:
         """Fetch the resources of oneadmin and of the declared owners by name."""
         kind = self.kind
         found = self.client.pool(lambda text: parse(kind, text), f"one.{kind.calls}pool.info", kind.owned)
+        self.given_away = {item.name: item for item in found if has_declared_owner(item)}
         return select_declared(found, self.declared)
 
     def read(self, resource_id: int) -> Resource:

@@ -10,10 +10,12 @@ from ipaddress import ip_address, ip_network
 from typing import Any, Dict, Iterable, List, Mapping
 
 from .._inventory.errors import InvalidValueError
-from .attributes import Attributes, Value, Vector
+from .attributes import Attributes, Value, Vector, get_vectors
 from .reader import combine_errors, declared
 
 RULE, SECURITY_GROUPS = "RULE", "SECURITY_GROUPS"
+# Other vectors, such as CONTEXT, are free-form.
+_VECTORS = ("AR", "NIC", "NIC_ALIAS", "NIC_DEFAULT", "PCI")
 _CHOICES = {"PROTOCOL": ("TCP", "UDP", "ICMP", "ICMPV6", "IPSEC", "ALL"), "RULE_TYPE": ("INBOUND", "OUTBOUND")}
 # The keys that only some protocols take.
 _PROTOCOLS = {"RANGE": ("TCP", "UDP"), "ICMP_TYPE": ("ICMP",), "ICMPV6_TYPE": ("ICMPV6",)}
@@ -100,7 +102,7 @@ def has_rules(stored: Iterable[Value], wanted: Iterable[Value]) -> bool:
 def list_group_names(resource: Attributes) -> List[str]:
     """Return the security groups that a resource, its address ranges or its NICs name other than by ID."""
     texts = [text for text in resource.get(SECURITY_GROUPS, ()) if isinstance(text, str)]
-    texts += [one.get(SECURITY_GROUPS, "") for values in resource.values() for one in values if isinstance(one, dict)]
+    texts += [one.get(SECURITY_GROUPS, "") for name in _VECTORS for one in get_vectors(resource, name)]
     return list(dict.fromkeys(name for text in texts for name in text.split(",") if name and not name.isdecimal()))
 
 
@@ -115,5 +117,7 @@ def resolve_group_names(resource: Attributes, ids: Mapping[str, int]) -> Attribu
             resolve(name, one) if isinstance(one, str) else {key: resolve(key, text) for key, text in one.items()}
             for one in values
         ]
+        if name in (SECURITY_GROUPS, *_VECTORS)
+        else values
         for name, values in resource.items()
     }

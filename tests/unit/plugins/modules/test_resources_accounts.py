@@ -153,3 +153,28 @@ def test_check_mode_before_the_first_deployment_predicts_the_accounts(declare, z
     zone.trouble.update(dict.fromkeys(("grouppool.info", "datastorepool.info"), "lose"))
     result = declare(check=True, groups={"red": {"DATASTORE_QUOTA": {"default": {"SIZE": 1}}}}, users=ALICE)
     assert (result["failed"], result["made"]) == (False, ["group red", "user alice"])
+
+
+@pytest.mark.parametrize("owner", [{"UNAME": "bob"}, {}])
+def test_changed_owner_is_refused_and_revokes_nothing_until_the_resource_is_handed_over(declare, zone, owner):
+    accounts = {"groups": {"red": {"IMAGES": "data"}}, "users": {**ALICE, "bob": ALICE["alice"]}}
+    declare(**accounts, images={"data": {"UNAME": "alice"}})
+    before = state(zone)
+    assert f"oneimage chown 0 {owner.get('UNAME', 'oneadmin')}" in declare(**accounts, images={"data": owner})["msg"]
+    assert state(zone) == before
+    zone.pools["image"][0].uid = 2 if owner else 0
+    assert not declare(**accounts, images={"data": owner})["failed"]
+    assert len(zone.pools["image"]) == 1
+
+
+def test_users_clone_does_not_block_a_declared_resource_of_its_name(declare, zone):
+    declare(**TENANT)
+    zone.pools["template"].append(Record("small", {"NEBULA_HA_OWNER": "bob"}, uid=1))
+    assert declare(templates={"small": {"CPU": 1}})["made"] == ["template small"]
+
+
+def test_new_group_leaves_the_default_vdc_before_its_first_user_if_a_follower_lags(declare, zone):
+    current, late = zone._vdcpool_info, iter([zone._vdcpool_info()] * 2)
+    zone._vdcpool_info = lambda: next(late, None) or current()
+    assert not declare(**TENANT)["failed"]
+    assert "vdc.delgroup" not in zone.calls[zone.calls.index("user.allocate") :]
