@@ -60,8 +60,11 @@ def test_check_mode_shows_each_change_without_secrets(site: Site, inventory: Pat
         one_oned_settings={"SHOWBACK_ONLY_RUNNING": "YES", "MAX_BACKUPS_HOST": 4713},
     ).must_succeed()
     diffs = "\n".join(diff for change in done.changes for diff in change.diffs)
-    expected = ("4711", "4712", "carol", "ldap_auth.conf", "acme", "4713")
-    assert [text for text in expected if text not in diffs] == []
+    assert [text for text in ("4711", "4712", "carol", "4713") if text not in diffs] == []
+    # These settings are in secret files, which have no diff.
+    tasks = "\n".join(change.task for change in done.changes)
+    assert "the directories' settings" in tasks
+    assert "the certificate renewal" in tasks
     assert password not in repr(done)
     assert PASSWORD not in repr(done)
     assert "carol" not in users.list_ids(site, "user")
