@@ -37,6 +37,11 @@ options:
     description: For how many more days the certificate should be valid.
     type: int
     default: 0
+  outdated_by:
+    description: A path whose existence makes RV(current) false. Empty for none.
+    type: str
+    default: ""
+    version_added: 0.7.0
   address:
     description: The host's own IPv4 address. The module fails if no interface has it. Empty skips the search.
     type: str
@@ -184,6 +189,7 @@ def main() -> None:
             "ca": {"type": "str", "default": ""},
             "names": {"type": "list", "elements": "str", "default": []},
             "renew_days": {"type": "int", "default": 0},
+            "outdated_by": {"type": "str", "default": ""},
             "address": {"type": "str", "default": ""},
         },
         supports_check_mode=True,
@@ -196,7 +202,7 @@ def main() -> None:
             if CRYPTOGRAPHY_ERROR:
                 module.fail_json(msg=missing_required_lib("cryptography"), exception=CRYPTOGRAPHY_ERROR)
             key = load_key(key_path)
-        if key:
+        if key and not os.path.exists(params["outdated_by"]):
             ca = x509.load_pem_x509_certificate(params["ca"].encode())
             current = is_current(path, key, ca, normalize_names(params["names"]), params["renew_days"])
     except (OSError, ValueError) as error:

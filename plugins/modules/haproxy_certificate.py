@@ -44,6 +44,13 @@ options:
     description: Whether all users may read the certificate file. Leave it off if that file may contain a key.
     type: bool
     default: false
+  keep_as:
+    description:
+      - Where to save the replaced certificate and key in one file, for the ACME renewal to serve until it has its own.
+      - Nothing is saved if this is empty, if the file exists, or if HAProxy rejects the replaced pair.
+    type: str
+    default: ""
+    version_added: 0.7.0
 """
 
 EXAMPLES = r"""
@@ -63,6 +70,7 @@ written:
 """
 
 import os
+import re
 import stat
 from base64 import b64decode
 from pathlib import Path
@@ -95,20 +103,36 @@ def is_current(path: Path, content: bytes, mode: int) -> bool:
     return (path.read_bytes(), stat.S_IMODE(status.st_mode), status.st_uid) == (content, mode, os.geteuid())
 
 
-def validate(module: AnsibleModule, certificate: bytes, key: bytes) -> None:
-    """Fail unless this host's HAProxy loads the pair."""
+def find_rejection(module: AnsibleModule, certificate: bytes, key: bytes) -> str:
+    """Return why this host's HAProxy does not load the pair, or an empty string."""
     haproxy = module.get_bin_path("haproxy", required=not module.check_mode)
     if haproxy is None:
-        return
+        return ""
     files = {"candidate.pem": certificate, "candidate.pem.key": key, "test.cfg": CONFIGURATION.encode()}
     for name, content in files.items():
         write_file(Path(module.tmpdir, name), content)
     code, out, error = module.run_command([haproxy, "-c", "-f", "test.cfg"], cwd=module.tmpdir)
-    if code != 0:
-        module.fail_json(
-            msg=f"HAProxy rejects the new certificate, so {module.params['path']} and its key were not changed. "
-            f"Fix one_certificate or one_certificate_key. HAProxy reports: {(error or out).strip()}"
-        )
+    return str(error or out or f"exit status {code}").strip() if code else ""
+
+
+def extract_blocks(path: Path, kind: bytes) -> bytes:
+    """Return a file's PEM blocks of one kind, without the comments and line ends of the user's editor."""
+    blocks = re.findall(rb"-----BEGIN [A-Z ]*%b-----[^-]+-----END [A-Z ]+-----" % kind, path.read_bytes())
+    return b"".join(line.strip() + b"\n" for block in blocks for line in block.splitlines())
+
+
+def keep_pair(module: AnsibleModule, path: Path, key_path: Path, target: Path) -> None:
+    """Save the installed pair in the format of the service nebula-acme, whose first line names the order."""
+    if target.exists() or not (path.exists() and key_path.exists()):
+        return
+    key = extract_blocks(key_path, b"PRIVATE KEY")
+    content = b"# previous\n" + extract_blocks(path, b"CERTIFICATE") + key
+    if not find_rejection(module, content, key):
+        target.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
+        # HAProxy loads every file in the target's directory, so the draft lies beside it.
+        draft = target.parent.with_suffix(".tmp")
+        write_file(draft, content)
+        draft.replace(target)
 
 
 def main() -> None:
@@ -120,6 +144,7 @@ def main() -> None:
             "key": {"type": "str", "no_log": True},
             "key_file": {"type": "path", "no_log": False},
             "public": {"type": "bool", "default": False},
+            "keep_as": {"type": "str", "default": ""},
         },
         required_one_of=[("key", "key_file")],
         mutually_exclusive=[("key", "key_file")],
@@ -132,9 +157,14 @@ def main() -> None:
         key = Path(key_file).read_bytes() if key_file else b64decode(params["key"])
         wanted = {key_path: (key, 0o600), path: (certificate, 0o644 if params["public"] else 0o600)}
         outdated = [target for target in wanted if not is_current(target, *wanted[target])]
-        if outdated:
-            validate(module, certificate, key)
+        if outdated and (rejection := find_rejection(module, certificate, key)):
+            module.fail_json(
+                msg=f"HAProxy rejects the new certificate, so {path} and its key were not changed. "
+                f"Fix one_certificate or one_certificate_key. HAProxy reports: {rejection}"
+            )
         if not module.check_mode:
+            if outdated and params["keep_as"]:
+                keep_pair(module, path, key_path, Path(params["keep_as"]))
             # Both files are written before either is renamed, so that a full disk cannot leave a mismatched pair.
             for target in outdated:
                 write_file(Path(f"{target}.tmp"), *wanted[target])

@@ -13,6 +13,8 @@
     ca: "{{ '' if balancer_certificate else one_ca_certificate | default('') }}"
     names: "{{ __balancer_san }}"
     renew_days: "{{ [balancer_certificate_renew_days | int, __balancer_acme_own_days // 2 if __balancer_acme else 0] | max }}"
+    # When ACME is turned off, all users get this certificate, and Apple's systems reject one that lasts more than 825 days.
+    outdated_by: "{{ '' if __balancer_acme else __balancer_acme_state }}"
     address: "{{ balancer_address if balancer_virtual_ip else '' }}"
   register: __balancer_state
   tags: "{{ 'configure service' | nebula.ha.step_tags }}"

@@ -41,6 +41,8 @@
     certificate: "{{ __balancer_signed.certificate | b64encode }}"
     key_file: "{{ __balancer_signing_key }}"
     public: true
+    # Browsers that have seen the HSTS header accept no certificate from a CA that they do not trust.
+    keep_as: "{{ __balancer_acme_state ~ '/haproxy/acme.pem' if __balancer_acme else '' }}"
   when: not ansible_check_mode
 
 - name: Report that the certificate would be renewed

@@ -82,6 +82,11 @@ def test_certificate_is_not_reported_as_up_to_date_without_a_ca(inspect):
     assert inspect(sign(), encode(KEY), ca="")["current"] is False
 
 
+def test_certificate_needs_renewal_while_the_path_that_outdates_it_exists(inspect, tmp_path):
+    assert inspect(sign(), encode(KEY), outdated_by=str(tmp_path / "missing"))["current"]
+    assert not inspect(sign(), encode(KEY), outdated_by=str(tmp_path))["current"]
+
+
 def test_damaged_ca_is_reported(inspect):
     assert "one_ca_certificate" in inspect(sign(), encode(KEY), ca="damaged")["msg"]
 

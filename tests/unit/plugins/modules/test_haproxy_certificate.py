@@ -10,6 +10,7 @@ from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 import pytest
+from ansible_collections.nebula.ha.plugins.daemons.acme import pem
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.certificate import check_certificate
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.cloud import Cloud
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.pem import load_with_openssl
@@ -90,6 +91,22 @@ def test_certificate_and_key_are_installed_once_with_mode_0600(run, installed):
     assert [file.stat().st_mode & 0o777 for file in installed[0].parent.iterdir()] == [0o600, 0o600]
 
 
+@pytest.mark.parametrize("form", ["chain", "Windows", "comments", "with its key"])
+def test_replaced_certificate_is_kept_once_for_the_acme_renewal(run, installed, tmp_path, form):
+    kept = tmp_path / "state/haproxy/acme.pem"
+    install(run, installed, FILES[form][0])
+    for pair in ((OTHER, OTHER_KEY), (OWN, KEY)):
+        assert install(run, installed, *pair, keep_as=str(kept))["changed"]
+        assert pem.load(kept).pem.encode() == OWN + OTHER + KEY
+    assert kept.stat().st_mode & 0o777 == 0o600
+
+
+def test_damaged_certificate_is_replaced_and_not_kept(run, installed, tmp_path):
+    installed[1].write_bytes(KEY)
+    assert install(run, installed, OWN, keep_as=str(tmp_path / "haproxy/acme.pem"))["changed"]
+    assert not (tmp_path / "haproxy").exists()
+
+
 @settings(max_examples=40)
 @given(st.integers(28, len(OTHER) - 2))
 def test_truncated_certificate_chain_is_diagnosed(length):
@@ -104,6 +121,7 @@ def test_the_role_switches_from_a_given_certificate_to_the_clouds_ca(run, instal
         "__balancer_certificate": str(installed[0]),
         "__balancer_key": str(installed[1]),
         "__balancer_san": ["DNS:cloud.example.org"],
+        "__balancer_acme": "",
         "balancer_name": "cloud.example.org",
         "balancer_certificate": "",
         "balancer_certificate_days": 365,
