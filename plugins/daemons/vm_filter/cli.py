@@ -67,13 +67,26 @@ def load() -> None:
 def run_hook(action: str, enabled: bool) -> None:
     """Filter a VM's NICs. While isolation is off, only keep the records current, and refuse no VM."""
     vm = ElementTree.fromstring(base64.b64decode(sys.stdin.read()))
+    path = vm_filter.locate_record(int(vm.findtext("ID", "")))
+    before = read_state(path)
     try:
         record(vm, cleaning=action == "clean")
     except ValueError:
         if enabled:
             raise
+    # A load takes long on a full node, and a failure of `post` would destroy a VM that `pre` has already filtered.
+    if enabled and (action == "pre" or read_state(path) != before):
+        load()
+
+
+def converge(enabled: bool) -> bool:
+    """Load the tables, or delete them if isolation is off. Return whether that is a change."""
+    before = list_tables()
     if enabled:
         load()
+    elif any(before):
+        run_script(render_deletion())
+    return before != list_tables()
 
 
 def main(arguments: Sequence[str]) -> int:
@@ -90,10 +103,8 @@ def main(arguments: Sequence[str]) -> int:
                 run_script(render_deletion())
             elif action != "load":
                 run_hook(action, enabled)
-            elif enabled:
-                before = list_tables()
-                load()
-                sys.stdout.write("unchanged\n" if before == list_tables() else "loaded\n")
+            else:
+                sys.stdout.write("changed\n" if converge(enabled) else "unchanged\n")
     except (OSError, ValueError, ElementTree.ParseError) as error:
         sys.stderr.write(f"nebula-vm-filter: {error}\n")
         return 1

@@ -68,13 +68,18 @@ def _is_alias_of(alias: Element, nic: Element) -> bool:
     )
 
 
+def _is_floating_only(nic: Element) -> bool:
+    """Any user can ask for such a NIC in any network. oned leases it nothing, and keeps its IP6 unchecked."""
+    return all(_text(nic, name).upper() == "YES" for name in ("FLOATING_IP", "FLOATING_ONLY"))
+
+
 def _read_nic(nic: Element, aliases: list[Element]) -> Nic:
-    leases = [nic, *aliases]
+    leases = [one for one in (nic, *aliases) if not _is_floating_only(one)]
     mac = _read_mac(nic)
     return Nic(
         mac=mac,
         network=[_text(nic, "NETWORK_ID"), *_list_names(nic)],
-        leased=bool(_text(nic, "IP") or _list_ipv6(nic)),
+        leased=bool(_is_floating_only(nic) or _text(nic, "IP") or _list_ipv6(nic)),
         ipv4=[str(IPv4Address(_text(one, "IP"))) for one in leases if _text(one, "IP")],
         ipv6=[str(IPv6Address(one)) for one in (_LINK_LOCAL | _derive_interface_id(mac), *_list_ipv6(*leases))],
     )

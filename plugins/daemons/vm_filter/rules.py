@@ -90,7 +90,7 @@ _TO_VMS = (
     f'oifname "one-*" ip saddr @cloud ip daddr @cloud udp dport {VXLAN_PORT} counter drop',
 )
 # A NIC without a bridge, which any user can ask for, is an interface of the node itself.
-_ROUTED = ('iifname "one-*" counter drop', 'iifname "vnet*" meta iifkind "tun" counter drop')
+_ROUTED = tuple(f'iifname "{prefix}*" meta iifkind "tun" counter drop' for prefix in ("one-", "vnet"))
 # VXLAN has no authentication: whoever reaches the port can send into every private network.
 _TUNNELS = (
     f"udp dport {VXLAN_PORT} ip saddr @cloud accept",
@@ -106,15 +106,15 @@ def _list_rules(nic: Nic) -> list[str]:
         return [*rules, "arp saddr ip @trusted counter drop", "ip saddr @trusted counter drop"]
     # The unspecified addresses serve DHCP and the detection of duplicate addresses.
     ipv4, ipv6 = ", ".join(["0.0.0.0", *nic.ipv4]), ", ".join(["::", *nic.ipv6])  # noqa: S104
-    # nftables 1.0.6 has no name for the target address of a neighbor advertisement.
-    foreign_target = "".join(f"@th,64,128 != {int(IPv6Address(address)):#x} " for address in nic.ipv6)
     return [
         *rules,
         f"arp saddr ip != {{ {ipv4} }} counter drop",
         "ip saddr 0.0.0.0 udp sport 68 udp dport 67 accept",
         f"ip saddr != {{ {', '.join(nic.ipv4)} }} counter drop" if nic.ipv4 else "ether type ip counter drop",
         f"ip6 saddr != {{ {ipv6} }} counter drop",
-        f"icmpv6 type nd-neighbor-advert {foreign_target}counter drop",
+        # nftables 1.0.6 has no name for an advertisement's target, and a single rule holds only about 60 comparisons.
+        *(f"icmpv6 type nd-neighbor-advert @th,64,128 {int(IPv6Address(one)):#x} accept" for one in nic.ipv6),
+        "icmpv6 type nd-neighbor-advert counter drop",
     ]
 
 

@@ -19,11 +19,3 @@
     obsolete: "{{ [__vm_filter_directory ~ '/lib-*'] if __vm_filter_is_node else [] }}"
     units: "{{ {'nebula-vm-filter.service': {}} if __vm_filter_is_node else {} }}"
   tags: "{{ 'install configure service' | nebula.ha.step_tags }}"
-
-# This applies new settings, and repairs rules that were flushed or edited.
-- name: Load the VMs' rules
-  ansible.builtin.command: "{{ __vm_filter_program }} load"
-  register: __vm_filter_loaded
-  changed_when: __vm_filter_loaded.stdout == 'loaded'
-  when: __vm_filter_is_node and not ansible_check_mode and 'configure' not in ansible_skip_tags
-  tags: [service]

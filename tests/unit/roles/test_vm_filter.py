@@ -42,6 +42,7 @@ def test_nodes_are_filtered_released_or_left_alone_as_the_variable_says(tmp_path
     services = {host: given for host, module, given in calls if module == "service"}
     assert "unset" not in {host for host, _module, _given in calls}
     assert services["off"]["stopped"] == list(services["on"]["units"]) == ["nebula-vm-filter.service"]
+    assert {host for host, module, given in calls if module == "command" and "removes" in given} == {"on", "off"}
     hooks = [f"{DRIVER}/{action}.d/nebula-ha" for action in ("pre", "post", "clean")]
     assert list(services["fe"]["files"]) == list(services["on"]["files"])[-3:] == hooks
     assert json.loads(services["on"]["files"]["/etc/nebula-ha/vm-filter.json"]) == {

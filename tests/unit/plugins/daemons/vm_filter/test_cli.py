@@ -18,12 +18,15 @@ from pathlib import Path
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.vm_filter import cli
+from ansible_collections.nebula.ha.plugins.daemons.vm_filter.nics import Nic
+from ansible_collections.nebula.ha.plugins.daemons.vm_filter.rules import Config, render
 from ansible_collections.nebula.ha.plugins.module_utils._health import probes
 from ansible_collections.nebula.ha.plugins.module_utils._health.checks.isolation import probe_filter
 from ansible_collections.nebula.ha.plugins.module_utils._network import vm_filter
 
 pytestmark = pytest.mark.skipif(
-    os.geteuid() != 0 or not shutil.which("nft") or not Path("/dev/net/tun").exists(), reason="needs root and nftables"
+    os.geteuid() != 0 or not all(map(shutil.which, ("nft", "ip"))) or not Path("/dev/net/tun").exists(),
+    reason="needs root, nftables, iproute2 and tap devices",
 )
 CLONE_NEWNET, TUNSETIFF, TAP_WITHOUT_HEADER = 0x40000000, 0x400454CA, 0x1002
 NODE, PEER, NAS, TRUSTED = "192.0.2.11", "192.0.2.12", "192.0.2.60", "192.0.2.200"
@@ -115,8 +118,11 @@ def node(tmp_path, monkeypatch):
     monkeypatch.setattr(vm_filter, "ENABLED", tmp_path / "enabled")
     libc = ctypes.CDLL(None)
     with Path("/proc/thread-self/ns/net").open("rb") as original:
-        assert libc.unshare(CLONE_NEWNET) == 0
+        if libc.unshare(CLONE_NEWNET):
+            pytest.skip("needs the privilege to create a network namespace")
         try:
+            if subprocess.run(["nft", "add", "table", "bridge", "probe"], check=False).returncode:
+                pytest.skip("needs a kernel with nftables' bridge family")
             monkeypatch.setattr(vm_filter, "DEVICES", Path("/proc/thread-self/net/dev"))
             created = Node(monkeypatch)
             yield created
@@ -186,6 +192,38 @@ def test_attributes_that_a_user_adds_to_a_nic_lift_nothing(node):
         assert list_passing(node) == set(ALLOWED)
 
 
+def test_floating_only_nic_gets_no_address(node):
+    node.hook("pre", {**NIC, "FLOATING_IP": "yes", "FLOATING_ONLY": "YES"})
+    assert not list_passing(node) & set(NOT_LEASED)
+    node.hook("pre", alias={**ALIAS, "FLOATING_IP": "YES", "FLOATING_ONLY": "yes", "IP6": "2001:db8::1"})
+    assert list_passing(node) == set(ALLOWED)
+
+
+def test_nic_with_a_hundred_ipv6_aliases_is_filtered(node):
+    addresses = [f"2001:db8:1::{number}" for number in range(1, 101)]
+    cli.run_script(render(Config([NODE]), {TAP: Nic(MAC, ipv6=[LINK_LOCAL, *addresses])}))
+    assert node.passes(icmpv6(LINK_LOCAL, 136, addresses[-1]))
+    assert not node.passes(icmpv6(LINK_LOCAL, 136, IP6))
+
+
+def test_post_hook_without_news_does_not_fail_a_started_vm(node):
+    node.hook("pre")
+    cli.CONFIG.unlink()
+    assert (node.hook("post"), node.hook("pre")) == (0, 1)
+    assert list_passing(node) == set(ALLOWED)
+
+
+def test_bridge_named_like_a_tap_device_still_reaches_its_node(node):
+    node.hook("pre")
+    commands = "link set br0 down\nlink set br0 name one-lan\nlink set one-lan up"
+    subprocess.run(["ip", "-batch", "-"], input=commands, text=True, check=True)
+    with socket.socket(type=socket.SOCK_DGRAM) as service:
+        service.bind(("", 4124))
+        service.settimeout(30)
+        os.write(node.taps["uplink"], ipv4(PEER, NODE, 4124, mac=OTHER_MAC, to=BRIDGE_MAC))
+        assert service.recvfrom(100)[1][0] == PEER
+
+
 def test_nic_with_another_device_name_is_refused(node, capsys):
     assert node.hook("pre", {**LEASED, "TARGET": "uplink"}) == 1
     assert "attach it without TARGET" in capsys.readouterr().err
@@ -231,14 +269,14 @@ def test_flushed_rules_are_reported_and_loaded_again(node, capsys):
     subprocess.run(["nft", "flush", "table", "bridge", vm_filter.TABLE], check=True)
     with pytest.raises(probes.ProbeError):
         probe_filter({})
-    assert (cli.main(["load"]), cli.main(["load"]), capsys.readouterr().out) == (0, 0, "loaded\nunchanged\n")
+    assert (cli.main(["load"]), cli.main(["load"]), capsys.readouterr().out) == (0, 0, "changed\nunchanged\n")
     assert list_passing(node) == set(ALLOWED)
 
 
 def test_disabled_filter_drops_nothing_and_refuses_no_vm(node):
     node.hook("pre")
     vm_filter.ENABLED.unlink()
-    assert (cli.main(["unload"]), node.hook("pre"), node.hook("pre", {**LEASED, "TARGET": "tap0"})) == (0, 0, 0)
+    assert (cli.main(["load"]), node.hook("pre"), node.hook("pre", {**LEASED, "TARGET": "tap0"})) == (0, 0, 0)
     assert (list_passing(node), probe_filter({})) == (set(FRAMES), None)
 
 
