@@ -51,7 +51,9 @@ def test_summary_of_legos_log_has_the_error_without_credentials() -> None:
 
 
 @settings(max_examples=10, derandomize=True, deadline=None)
-@given(st.lists(st.sampled_from(["\n", "\r\n", "-----", "-----BEGIN CERTIFICATE-----\n", "show info", "ä"])).map("".join))
+@given(
+    st.lists(st.sampled_from(["\n", "\r\n", "-----", "-----BEGIN CERTIFICATE-----\n", "show info", "ä"])).map("".join)
+)
 def test_parser_keeps_only_pem_blocks(noise: str) -> None:
     certificate = pem.parse(f"# order\n{noise}\n{CERTIFICATE.decode()}\n{noise}\n{KEY.decode()}")
     assert (certificate.order, certificate.pem) == ("order", PAIR)
