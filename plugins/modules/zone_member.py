@@ -210,8 +210,9 @@ PACKAGE = "/var/lib/dpkg/info/opennebula.list"
 OTHER_CONFIGS = ("monitord.conf", "defaultrc", "vmm_exec/vmm_exec_kvm.conf")
 DATASTORE_GUARD = "/usr/local/lib/nebula-ha/datastore-guard/datastore_guard"
 LOGIN_GUARD = "/usr/local/lib/nebula-ha/login-guard/login_guard"
-# The disk guard, and the driver that loads it when oned starts.
+# Each guard, and the driver that loads it when oned starts.
 DISK_GUARD = ("/usr/lib/one/ruby/nebula_disk_guard.rb", "/usr/lib/one/mads/one_tm.rb")
+SHELL_GUARD = ("/usr/lib/one/ruby/nebula_shell_guard.rb", "/usr/lib/one/mads/one_vmm_exec.rb")
 
 
 def read_server_id(module: AnsibleModule, path: str) -> Optional[int]:
@@ -388,6 +389,7 @@ def main() -> None:
                     DATASTORE_GUARD,
                     LOGIN_GUARD,
                     *DISK_GUARD,
+                    *SHELL_GUARD,
                     module.params["config"],
                     *(os.path.join(os.path.dirname(module.params["config"]), name) for name in OTHER_CONFIGS),
                     os.path.join(home, ".one/one_auth"),

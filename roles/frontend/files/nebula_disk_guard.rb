@@ -120,7 +120,7 @@ module NebulaDiskGuard
             id = disk.text('IMAGE_ID').to_i
             image = @cloud.call('image.info', id, false)
             return if image && account.may?('U', image, disk.text('CLUSTER_ID').to_s.split(',').map(&:to_i))
-            return if !ran? && provided?(account, id)
+            return if !ran? && !disk.elements['ATTACH'] && provided?(account, image)
 
             "#{account.name} may not use image #{id}."
         end
@@ -131,15 +131,31 @@ module NebulaDiskGuard
             (ran? && attachment ? attachment : @vm).text('UID').to_i
         end
 
-        # Returns whether an administrator has chosen the image: in a restore, an import, or a template for this user.
+        # Returns whether an administrator has chosen the image. oned does not record who created a VM, but users can
+        # neither move a VM to the group oneadmin, nor set the marks or TEMPLATE_ID.
         def provided?(account, image)
+            return true if @vm.text('GID').to_i == Account::ADMINISTRATORS
+
             source = @vm.text('TEMPLATE/TEMPLATE_ID')
             return MARKS.any? {|mark| !@vm.text("USER_TEMPLATE/#{mark}").to_s.empty? } unless source
 
             template = @cloud.call('template.info', source.to_i, false, false)
-            template && template.text('GID').to_i == Account::ADMINISTRATORS &&
-                account.may?('U', template) && !account.may?('M', template) &&
-                template.get_elements('TEMPLATE/DISK/IMAGE_ID').any? {|id| id.text.to_i == image }
+            image && template && template.text('GID').to_i == Account::ADMINISTRATORS &&
+                owned_by_administrator?(template) && !account.may?('M', template) &&
+                template.get_elements('TEMPLATE/DISK').any? {|disk| names?(disk, image) }
+        end
+
+        # Without an owner, oned looks a name up among the images of whoever instantiates the template.
+        def names?(disk, image)
+            return disk.text('IMAGE_ID').to_i == image.text('ID').to_i if disk.text('IMAGE_ID')
+            return false unless disk.text('IMAGE') == image.text('NAME')
+
+            owner = ['UID', 'UNAME'].find {|key| disk.text("IMAGE_#{key}") }
+            owner ? disk.text("IMAGE_#{owner}") == image.text(owner) : owned_by_administrator?(image)
+        end
+
+        def owned_by_administrator?(object)
+            Account.new(@cloud, object.text('UID').to_i).administrator?
         end
 
     end

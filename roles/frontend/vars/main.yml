@@ -5,7 +5,7 @@ __frontend_conf_files:
     settings: "{{ __frontend_settings | combine(__frontend_grpc_settings, __frontend_console_settings, __frontend_ldap_settings) }}"
     sections: >-
       {{ (__frontend_restricted if frontend_restrict_vlan_trunks | bool else [])
-      + __frontend_restricted_sections
+      + __frontend_restricted_sections + [__frontend_restricted_origin]
       + __frontend_backup_attributes + [__frontend_qemu_driver] + ([] if __frontend_has_ldap else [__frontend_unguarded_logins]) }}
     rebalancing: "{{ __frontend_rebalances }}"
     overrides: "{{ 'one_oned_settings' | nebula.ha.setting }}"
@@ -110,6 +110,10 @@ __frontend_packaged_restrictions: >-
 __frontend_restricted_sections: >-
   {{ __frontend_restricted_attributes | map('regex_replace', '.+', '{"name": "VM_RESTRICTED_ATTR", "value": "\g<0>"}') | map('from_json')
   | map('combine', {} if 'restricted_attributes' | nebula.ha.works_around else {'state': 'absent'}) | list }}
+# The disk guard trusts a VM's TEMPLATE_ID, which a user could otherwise set in `onevm create`.
+__frontend_restricted_origin: >-
+  {{ {'name': 'VM_RESTRICTED_ATTR', 'value': 'TEMPLATE_ID'}
+  | combine({} if 'disk_guard' | nebula.ha.works_around else {'state': 'absent'}) }}
 __frontend_saves_templates: "{{ 'saved_templates' | nebula.ha.works_around }}"
 
 # A restore and the disk guard trust the first attribute.

@@ -53,11 +53,13 @@ def case(
     template: dict[str, Any] | None = None,
     mark: str = "",
     seq: int = 0,
+    group: int = 100,
 ) -> tuple[str, dict[str, str]]:
     """Return a transfer command for alice's VM, and oned's documents."""
     history = {"SEQ": seq, "RSTIME": 0} if attached_by is None else {"RSTIME": 9, "ACTION": 21, "UID": attached_by}
     vm = {
         "UID": ALICE,
+        "GID": group,
         "TEMPLATE": {"DISK": disk, **({"TEMPLATE_ID": 5} if template else {})},
         "USER_TEMPLATE": {"NEBULA_HA_RESTORED_FROM": mark},
         "HISTORY_RECORDS": {"HISTORY": history},
@@ -66,15 +68,24 @@ def case(
         "vm.info7": xml(VM=vm),
         "user.info0": xml(USER={"NAME": "oneadmin", "GROUPS": {"ID": 0}}),
         "user.info2": xml(USER={"NAME": "alice", "GROUPS": {"ID": 100}}),
+        "user.info3": xml(USER={"NAME": "bob", "GROUPS": {"ID": 101}}),
         "image.info1": xml(IMAGE={"ID": 1, "UID": ALICE, "GID": 100, "PERMISSIONS": {"OWNER_U": 1}}),
         "image.info2": xml(IMAGE={"ID": 2, "UID": BOB, "GID": 100, "PERMISSIONS": {"GROUP_U": 1}}),
-        "image.info3": xml(IMAGE={"ID": 3, "UID": BOB, "GID": 101, "PERMISSIONS": {"OWNER_U": 1, "GROUP_U": 1}}),
+        "image.info3": xml(
+            IMAGE={"ID": 3, "NAME": "os", "UID": BOB, "UNAME": "bob", "GID": 101, "PERMISSIONS": {"GROUP_U": 1}}
+        ),
+        "image.info4": xml(IMAGE={"ID": 4, "NAME": "os", "UID": 0, "GID": 0}),
         "template.info5": xml(
             VMTEMPLATE={"ID": 5, "UID": 0, "GID": 0, "TEMPLATE": {"DISK": FOREIGN}, **(template or {})}
         ),
         "acl.info": xml(ACL_POOL={"ACL": {"USER": acl[0], "RESOURCE": acl[1], "RIGHTS": 1}}),
         "datastorepool.info": xml(DATASTORE_POOL={"DATASTORE": {"TEMPLATE": CEPH}}),
     }
+
+
+def naming(**disk: object) -> dict[str, Any]:
+    """Return an administrator's private template that refers to the image "os" by name."""
+    return {"TEMPLATE": {"DISK": {"IMAGE": "os", **disk}}}
 
 
 PUBLIC = {"PERMISSIONS": {"OTHER_U": 1}}
@@ -86,7 +97,16 @@ CASES = {
     "ACL for another group": (case(FOREIGN, acl=("200000065", "8100000003")), FORBIDDEN),
     "ACL for networks": (case(FOREIGN, acl=("200000064", "4400000000")), FORBIDDEN),
     "administrator's template": (case(FOREIGN, template=PUBLIC), RAN),
-    "template that is not shared": (case(FOREIGN, template={"PERMISSIONS": {}}), FORBIDDEN),
+    "handed over from a private template": (case(FOREIGN, template={"PERMISSIONS": {}}), RAN),
+    "handed over, image by name": (case({"IMAGE_ID": 4}, template=naming()), RAN),
+    "handed over, image by name and owner": (case(FOREIGN, template=naming(IMAGE_UNAME="bob")), RAN),
+    "handed over within the group oneadmin": (case(FOREIGN, group=0), RAN),
+    "attached within the group oneadmin": (case({**FOREIGN, "ATTACH": "YES"}, group=0), FORBIDDEN),
+    "another user's image of the same name": (case(FOREIGN, template=naming()), FORBIDDEN),
+    "image of the same name but another owner": (case(FOREIGN, template=naming(IMAGE_UID=0)), FORBIDDEN),
+    "own template without permissions": (case(FOREIGN, template={"UID": ALICE}), FORBIDDEN),
+    "template that the user can edit": (case(FOREIGN, template={"PERMISSIONS": {"OTHER_M": 1}}), FORBIDDEN),
+    "another user's template": (case(FOREIGN, template={**PUBLIC, "UID": BOB}), FORBIDDEN),
     "template with another image": (case(FOREIGN, template={**PUBLIC, "TEMPLATE": {"DISK": OWN}}), FORBIDDEN),
     "user's template": (case(FOREIGN, template={**PUBLIC, "GID": 100}), FORBIDDEN),
     "restored VM": (case(FOREIGN, mark="4 1.0"), RAN),

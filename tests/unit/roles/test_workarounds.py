@@ -32,7 +32,7 @@ OFF: dict[str, Any] = {
     "fe2": "reset-guard, fence, parting, lost_uploads, fireedge_sessions, vm-logs",
     "fe3": ["return_guard", "oned_stop", "sunstone_routes", "logs", "qemu_parallel", "datastore_guard"],
 }
-OFF["fe3"] += ["restricted_attributes", "disk_guard", "saved_templates", "log_access"]
+OFF["fe3"] += ["restricted_attributes", "disk_guard", "saved_templates", "log_access", "shell_guard"]
 
 # The role backup is left out, because its workarounds edit files of the real OpenNebula. daemons/backup/test_drivers.py
 # tests them.
@@ -107,7 +107,8 @@ class HostConfig:
             "datastore_guard": (self.datastore_driver != "one_datastore", self.datastore_driver in self.files),
             "restricted_attributes": ("NEBULA_HA_PRIORITY" in self.restricted, "NIC/PHYDEV" in self.restricted),
             "log_access": ("/log_access.js" in self.text("fireedge.service.d/nebula-ha.conf"),),
-            "disk_guard": (self.patches["mads/one_tm.rb"],),
+            "disk_guard": (self.patches["mads/one_tm.rb"], "TEMPLATE_ID" in self.restricted),
+            "shell_guard": (self.patches["mads/one_vmm_exec.rb"],),
             "saved_templates": (
                 self.patches["ruby/opennebula/virtual_machine_ext.rb"],
                 self.patches["datastore/restic/restore"],
