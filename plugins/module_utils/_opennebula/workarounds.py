@@ -147,6 +147,7 @@ TABLE = (
         39, "users cannot save or restore a VM with restricted attributes", "all", ("frontend",), "saved_templates"
     ),
     Workaround(40, "any user can read any VM's log", "7.4.0", ("fireedge",), "log_access"),
+    Workaround(41, "a follower applies outdated rights", "7.4.0", ("fireedge",)),
     Workaround(42, "a VM's attributes can run commands as oneadmin", "all", ("frontend",), "shell_guard"),
 )
 NAMES = tuple(sorted(workaround.name for workaround in TABLE if workaround.name))
