@@ -122,6 +122,12 @@ one_vm_isolation: true
 # one_templates:
 #   small: {CPU: 1, MEMORY: 1024, DISK: {IMAGE: debian}, NIC: {NETWORK: lan}, GRAPHICS: {TYPE: VNC, LISTEN: 0.0.0.0}}
 
+# --- Groups and users (docs/tenants.md; examples) ---
+# one_groups:
+#   research: {ADMINS: [alice], QUOTA: {VMS: 10, MEMORY: 64G}, NETWORKS: [lan], IMAGES: [debian], TEMPLATES: [small]}
+# one_users:
+#   alice: {GROUPS: [research], PASSWORD: "{{ vault_alice_password }}"}
+
 # --- Time ---
 one_timezone: Etc/UTC
 # NTP servers to use instead of the distribution's (example).
