@@ -64,7 +64,7 @@ def rules(lab: Lab) -> str:
         f"table ip {lab.table} {{\n"
         "  chain postrouting {\n"
         "    type nat hook postrouting priority srcnat; policy accept;\n"
-        f"    ip saddr {lab.subnet} ip daddr != {lab.subnet} masquerade\n"
+        f"    ip saddr {lab.subnet} ip daddr != {{ {lab.subnet}, 224.0.0.0/4 }} masquerade\n"
         "  }\n"
         "}\n"
     )

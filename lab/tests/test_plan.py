@@ -235,7 +235,7 @@ def test_subnet_overlapping_another_lab_is_refused(lab: Lab) -> None:
 
 
 def test_only_traffic_leaving_the_lab_is_masqueraded(lab: Lab) -> None:
-    assert "ip saddr 10.213.92.0/24 ip daddr != 10.213.92.0/24 masquerade" in network.rules(lab)
+    assert "ip saddr 10.213.92.0/24 ip daddr != { 10.213.92.0/24, 224.0.0.0/4 } masquerade" in network.rules(lab)
     assert "table ip nebula_lab_labdev" in network.rules(lab)
 
 
