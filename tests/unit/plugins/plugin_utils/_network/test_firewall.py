@@ -122,7 +122,7 @@ def test_internal_ports_are_closed_to_outside_hosts() -> None:
         if port.listens in {ports.LOOPBACK, ports.OUTSIDE} or port.service == "sshd" or ports.USERS in port.sources:
             continue
         for protocol in port.protocols:
-            ruleset = rules(PORTS, "one1", everything, addresses, {"one_monitoring": True}, VIP)
+            ruleset = rules(PORTS, "one1", everything, addresses, dict.fromkeys(port.switches, True), VIP)
             assert not accepts(ruleset, OUTSIDER, port.number, protocol), port
             assert accepts(ruleset, "192.0.2.12", port.number, protocol), port
             closed += 1
