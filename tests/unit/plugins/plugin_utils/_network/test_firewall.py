@@ -117,12 +117,13 @@ def test_loopback_ports_have_no_rule() -> None:
 def test_internal_ports_are_closed_to_outside_hosts() -> None:
     everything = {group: ["one1", "one2"] for group in ports.GROUPS}
     addresses = {"one1": "192.0.2.11", "one2": "192.0.2.12"}
+    switches = {"one_monitoring": True, "one_acme_directory": "https://acme.example.org/directory"}
     closed = 0
     for port in PORTS:
         if port.listens in {ports.LOOPBACK, ports.OUTSIDE} or port.service == "sshd" or ports.USERS in port.sources:
             continue
         for protocol in port.protocols:
-            ruleset = rules(PORTS, "one1", everything, addresses, dict.fromkeys(port.switches, True), VIP)
+            ruleset = rules(PORTS, "one1", everything, addresses, switches, VIP)
             assert not accepts(ruleset, OUTSIDER, port.number, protocol), port
             assert accepts(ruleset, "192.0.2.12", port.number, protocol), port
             closed += 1
