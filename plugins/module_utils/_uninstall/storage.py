@@ -20,6 +20,7 @@ LABEL_COPIES = (GIB, 10 * GIB, 100 * GIB, 1000 * GIB)
 _CEPH_FILES = (
     *(f"var/lib/ceph/{daemon}/ceph-*" for daemon in ("mon", "mgr", "mds", "osd")),
     *("var/lib/ceph/bootstrap-osd/ceph.keyring", "etc/ceph/ceph.client.admin.keyring"),
+    "var/lib/ceph/crash/*Z_*",  # a new cluster would report these crashes as its own
 )
 
 

@@ -41,6 +41,7 @@ DATA = {
     files.ONED_DROP_IN: HEADER,
     "etc/one/oned.conf": "DB",
     "var/backups/nebula-ha/one1.sql.gz": "dump",
+    "var/lib/ceph/crash/2026-01-01T00:00:00.000000Z_0/meta": "{}",
     "var/lib/ceph/mon/ceph-one1/store.db": "monitor",
     "var/lib/one/.one/one_key": "key",
     "var/lib/one/datastores/1/image": "image",
