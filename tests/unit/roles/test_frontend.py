@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+import yaml
 from ansible_collections.nebula.ha.plugins.plugin_utils._raft import steps
 
 from tests.unit.plugins.plugin_utils._raft.test_planner import endpoint, fresh, healthy, moved, servers, stopped
@@ -18,6 +19,7 @@ from tests.unit.roles.simulated_hosts import Call, role_play, run_play
 ROLE = Path(__file__).resolve().parents[3] / "roles" / "frontend"
 FILES = {path.stem: path for path in (ROLE / "tasks" / "steps").glob("*.yml")}
 KINDS = {kind.__name__.lower(): kind for kind in vars(steps).values() if isinstance(kind, type) and kind.__mro__[1:-1]}
+VARIABLES = yaml.safe_load((ROLE / "vars/main.yml").read_text(encoding="utf-8"))
 # The fields that every step of the front-end planner has, including its name in the log.
 COMMON = {"do", "hosts", "name", "seed", "seed_address"}
 
@@ -29,6 +31,14 @@ def read_with_includes(path: Path) -> str:
     templates = re.findall(r"lookup\('[\w.]+.template', '([\w.-]+)'\)", text)
     others = [path.parent / name for name in tasks] + [ROLE / "templates" / name for name in templates]
     return "\n".join([text, *map(read_with_includes, others)])
+
+
+def list_host_state(text: str) -> set[str]:
+    """Return the private variables in a text. Those of vars/main.yml are replaced with the ones that they use."""
+    names = set(re.findall(r"\b__frontend_\w+", text))
+    return names.difference(VARIABLES).union(
+        *(list_host_state(str(VARIABLES[name])) for name in names & set(VARIABLES))
+    )
 
 
 def test_every_step_of_the_front_end_planner_has_a_task_file() -> None:
@@ -47,7 +57,7 @@ def test_task_file_of_a_planner_step_uses_exactly_that_steps_fields(name: str) -
 def test_task_file_of_a_planner_step_uses_no_private_variable_of_another_file(name: str) -> None:
     """A step's tasks may use only role variables and their own results, as any step may run on any host."""
     text = read_with_includes(FILES[name])
-    found = set(re.findall(r"\b__frontend_\w+", text))
+    found = list_host_state(text)
     own = set(re.findall(r"register: (\w+)", text)) | set(re.findall(r"^ *(__frontend_\w+):", text, re.MULTILINE))
     assert found - own == set()
 

@@ -1,7 +1,7 @@
 ---
 # Starts all stopped zone members in parallel.
 - name: Upgrade OpenNebula on stopped front-ends
-  ansible.builtin.include_tasks: upgrade.yml
+  ansible.builtin.include_tasks: parts/upgrade.yml
   when: inventory_hostname in step.outdated
 
 - name: Restart MariaDB with its new settings
