@@ -1,4 +1,4 @@
-"""The hyperconverged cloud with the tenants of variables.yml, and their VMs."""
+"""The hyperconverged cloud with the tenants of vars/main.yml, and their VMs."""
 
 from __future__ import annotations
 

@@ -18,7 +18,7 @@ ansible:
     args:
       ansible_playbook:
         - --inventory=${MOLECULE_PROJECT_DIRECTORY}/molecule/hyperconverged/inventory
-        - --extra-vars=@${MOLECULE_SCENARIO_DIRECTORY}/variables.yml
+        - --extra-vars=@${MOLECULE_SCENARIO_DIRECTORY}/vars/main.yml
 verifier:
   options:
     ansible-inventory: ${MOLECULE_PROJECT_DIRECTORY}/molecule/hyperconverged/inventory

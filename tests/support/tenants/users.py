@@ -1,4 +1,4 @@
-"""The users of molecule/tenants/variables.yml and of lab/services, at the API."""
+"""The users of molecule/tenants/vars/main.yml and of lab/services, at the API."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ import xml.etree.ElementTree as ET
 from lab.services import PASSWORD
 from tests.support.guests.cloud import ALL, ALL_OWNERS, Site
 
-VARIABLES = "--extra-vars=@molecule/tenants/variables.yml"
+VARIABLES = "--extra-vars=@molecule/tenants/vars/main.yml"
 # Each permanent VM's owner and template. research has a quota of one more VM.
 VMS = {"research-1": ("alice", "research"), "research-2": ("alice", "research"), "sales-1": ("bob", "sales")}
 POOL_ARGUMENTS = {"user": (), "group": (), "datastore": (), "vm": (ALL_OWNERS, ALL, ALL, ALL)}
