@@ -23,7 +23,7 @@ def test_role_does_not_wait_for_the_loopback_proxy_where_oned_may_still_hold_its
         "web": True,
         "balancer": False,
     }
-    assert "\nbackend logins\n" in found["web"]["files"]["/etc/haproxy/loopback.cfg"]
+    assert "\nbackend leader\n" in found["web"]["files"]["/etc/haproxy/loopback.cfg"]
     drop_in = "/etc/systemd/system/opennebula.service.d/nebula-loopback.conf"
     assert drop_in not in found["web"]["files"]
     assert (
