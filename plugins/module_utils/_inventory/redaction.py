@@ -19,7 +19,8 @@ _SENSITIVE = re.compile(
 # Secrets inside otherwise harmless values. The first group of each pattern is kept.
 _EMBEDDED = (
     re.compile(r"(-----BEGIN [A-Z ]*PRIVATE KEY-----).*", re.DOTALL),
-    re.compile(r"(://)(?:[^\s/:]*:\S*|[^\s/]+)(?=@)"),
+    # A login in a URL, other than the placeholders of the collection's own examples
+    re.compile(r"(://)(?!USER(?::PASSWORD)?@[^\s@]*(?:\s|$))(?:[^\s/:]*:\S*|[^\s/]+)(?=@)"),
     re.compile(
         r"""((?:pass(?:word|wd)?|secret|token|signature)\s*=\s*)(?:"[^"]*"|'[^']+'|[^\s,]*[^\s,'])""", re.IGNORECASE
     ),

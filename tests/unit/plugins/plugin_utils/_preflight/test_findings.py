@@ -49,3 +49,20 @@ def test_a_template_error_does_not_quote_a_sensitive_variable():
 
 def test_a_secret_in_the_wrong_variable_is_masked():
     assert single_error(hosts(one_db_user=SECRET)).redacted([None, SECRET]).value == "'********'"
+
+
+@pytest.mark.parametrize(
+    ("name", "value", "example"),
+    [
+        ("one_backup_repository", "sftp:backup@nas:2222/srv", "sftp://USER@HOST:PORT//PATH"),
+        ("one_backup_repository", "rest:nas", "sftp:USER@HOST:/PATH or s3:https://HOST/BUCKET"),
+        ("one_http_proxy", "not a proxy", "http://USER:PASSWORD@proxy.example.org:3128"),
+    ],
+)
+def test_examples_in_advice_are_not_masked(name, value, example):
+    assert example in single_error(hosts(**{name: value})).redacted([]).sentence
+
+
+@pytest.mark.parametrize("login", [f"USER:{SECRET}", f"USER:PASSWORD@{SECRET}", f"USER@corp:{SECRET}"])
+def test_login_that_begins_like_an_example_is_masked(login):
+    assert format_value("", f"https://{login}@example.org") == "'https://********@example.org'"
