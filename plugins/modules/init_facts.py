@@ -42,7 +42,7 @@ facts:
       type: list
       elements: str
     links:
-      description: The interfaces by name, with their C(kind), static C(addresses) and C(leased) addresses.
+      description: The interfaces by name, with their C(kind), C(mtu), static C(addresses) and C(leased) addresses.
       type: dict
     gateways:
       description: The gateways of the default routes.
@@ -89,7 +89,7 @@ def query_ip(module: AnsibleModule, *arguments: str) -> Any:
 
 
 def list_dns_servers(text: str) -> list[str]:
-    """Return the servers of a resolv.conf that VMs could use, too."""
+    """Return the servers of a resolv.conf, without local stubs and IPv6 addresses."""
     rows = (line.split() for line in text.splitlines())
     servers = (row[1] for row in rows if len(row) > 1 and row[0] == "nameserver")
     return [server for server in dict.fromkeys(servers) if not server.startswith("127.") and ":" not in server]
@@ -110,7 +110,7 @@ def main() -> None:
         "timezone": os.readlink("/etc/localtime").partition("zoneinfo/")[2] if os.path.islink("/etc/localtime") else "",
         "cpu_flags": sorted(CPU_FLAGS.intersection(read("/proc/cpuinfo").split())),
         "links": {
-            name: {"kind": link.kind, "addresses": link.addresses, "leased": link.leased}
+            name: {"kind": link.kind, "mtu": link.mtu, "addresses": link.addresses, "leased": link.leased}
             for name, link in links.items()
         },
         "gateways": list_gateways(query_ip(module, "-4", "route", "show")),

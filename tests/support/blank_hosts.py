@@ -17,9 +17,9 @@ def disk(name: str, size_gib: float = 960, contents: str = "", busy: bool = Fals
     return {"name": stable, "aliases": [stable, f"/dev/{name}"], "device": device, **defaults, **other}
 
 
-def link(*addresses: str, kind: str = "", leased: Sequence[str] = ()) -> dict[str, Any]:
+def link(*addresses: str, kind: str = "", leased: Sequence[str] = (), mtu: int = 1500) -> dict[str, Any]:
     """Return an interface of init_facts."""
-    return {"kind": kind, "addresses": list(addresses), "leased": list(leased)}
+    return {"kind": kind, "mtu": mtu, "addresses": list(addresses), "leased": list(leased)}
 
 
 def hardware(number: int, **changes: Any) -> dict[str, Any]:

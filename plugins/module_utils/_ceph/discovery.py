@@ -28,8 +28,10 @@ class Disk:
     # The worldwide identifier, if the disk has one.
     wwid: str = ""
     rotational: bool = False
-    # Attached by USB, an SD card, or removable or read-only media.
+    # Attached by USB, an SD card, or removable media.
     removable: bool = False
+    # Why Ceph could not write to the disk.
+    unwritable: str = ""
 
 
 def list_disks(root: Path = Path("/")) -> Iterator[Disk]:
@@ -58,7 +60,8 @@ def list_disks(root: Path = Path("/")) -> Iterator[Disk]:
             aliases,
             wwid if wwid.startswith(_WORLDWIDE_IDS) else "",
             _read(entry / "queue/rotational") == "1",
-            _is_removable(entry),
+            _is_removable(entry, by_id),
+            _explain_unwritable(entry),
         )
 
 
@@ -73,9 +76,17 @@ def _is_whole_disk(entry: Path, has_id: bool) -> bool:
     return (entry / "device").exists() or (entry.name.startswith("loop") and has_id)
 
 
-def _is_removable(entry: Path) -> bool:
+def _is_removable(entry: Path, by_id: Sequence[str]) -> bool:
     usb = any(part.startswith("usb") for part in entry.resolve().parts)
-    return usb or entry.name.startswith("mmcblk") or "1" in (_read(entry / "removable"), _read(entry / "ro"))
+    # The kernel marks every disk on a hot-plug SATA port as removable.
+    sata = any("/ata-" in link for link in by_id)
+    return usb or entry.name.startswith("mmcblk") or (_read(entry / "removable") == "1" and not sata)
+
+
+def _explain_unwritable(entry: Path) -> str:
+    if _read(entry / "queue/zoned") == "host-managed":
+        return "it is a zoned disk, which takes only sequential writes"
+    return "it is read-only" if _read(entry / "ro") == "1" else ""
 
 
 def _map_links(root: Path, directory: str) -> Mapping[Path, list[str]]:

@@ -15,7 +15,7 @@ from .disks import Disks, select_disks
 from .layout import FRONTENDS, OSD_MEMORY_MB, Layout, has_kvm, plan_with_ceph, plan_without_ceph
 from .model import Host, Member, Proposal, ProposalError, Setting
 from .names import name_hosts
-from .subnet import list_shared
+from .subnet import is_on_vpn, list_shared
 
 _OTHER_STORAGE = ("one_datastore_source", "one_ceph_monitors", "one_allow_local_images")
 
@@ -86,6 +86,11 @@ def _review_hosts(hosts: Mapping[str, Host], layout: Layout) -> list[str]:
         questions.append(f"Host names must be valid and unique, so nebula.ha.site will rename {', '.join(renamed)}.")
     if emulated := [name for name in layout.groups["nodes"] if not has_kvm(hosts[name])]:
         questions.append(f"{', '.join(emulated)}: VMs will be emulated and very slow. Enable VT-x or AMD-V.")
+    if tunneled := [name for name, host in hosts.items() if is_on_vpn(host.address.ip, host.hardware)]:
+        questions.append(
+            f"{', '.join(tunneled)}: one_subnet is on a VPN. The virtual IP and VMs need one that carries Ethernet, "
+            "which WireGuard does not. Otherwise, connect the hosts to a private VLAN."
+        )
     own = {host.address.network for host in hosts.values()}
     if others := [str(one) for one in list_shared([host.hardware for host in hosts.values()]) if one not in own]:
         questions.append(

@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from collections import Counter
+import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
@@ -15,6 +15,14 @@ from ansible_collections.nebula.ha.plugins.module_utils._ceph.layout import REPL
 
 from .model import Host
 
+# udev builds these links from a disk's model and serial number.
+_SERIAL_LINK = re.compile(r"/dev/disk/by-id/(ata-|nvme-(?!eui\.|uuid\.|nvme\.))")
+_EMPTY_WWN_LINK = re.compile(r"/dev/disk/by-id/(wwn-0x5?|nvme-eui\.)0+$")
+_SHARED = "it is visible on several hosts, or on several paths without multipathd"
+
+# An item of `disks` in the result of init_facts.
+Disk = Mapping[str, Any]
+
 
 @dataclass
 class Disks:
@@ -23,40 +31,73 @@ class Disks:
     usable: dict[str, Device] = field(default_factory=dict)
     unusable: dict[str, str] = field(default_factory=dict)
     rotational: bool = False
+    # The unusable disks that the user can safely choose by naming them.
+    on_request: list[str] = field(default_factory=list)
 
 
 def select_disks(hosts: Mapping[str, Host], named: Sequence[str] = ()) -> dict[str, Disks]:
     """Return each host's blank local disks, or those that the user has named, which may hold data."""
-    wwids = Counter(disk["wwid"] for host in hosts.values() for disk in host.hardware["disks"] if disk["wwid"])
-    found = {name: _select(name, host, named, wwids, True) for name, host in hosts.items()}
+    everywhere = [disk for host in hosts.values() for disk in host.hardware["disks"]]
+    found = {name: _select(name, host, named, everywhere, True) for name, host in hosts.items()}
     # A pool is as slow as its slowest disks.
-    fast = {name: _select(name, host, named, wwids, False) for name, host in hosts.items()}
+    fast = {name: _select(name, host, named, everywhere, False) for name, host in hosts.items()}
     return fast if not named and sum(bool(disks.usable) for disks in fast.values()) >= REPLICAS else found
 
 
-def _select(name: str, host: Host, named: Sequence[str], wwids: Mapping[str, int], allow_rotational: bool) -> Disks:
+def _select(name: str, host: Host, named: Sequence[str], everywhere: Sequence[Disk], allow_rotational: bool) -> Disks:
     disks = Disks()
     present = sorted(host.hardware["disks"], key=lambda disk: -disk["device"]["size"])
     for path in named:
-        if not any(path in disk["aliases"] for disk in present):
+        # An ID belongs to one host, and any other path applies to all.
+        if not any(path in disk["aliases"] for disk in (everywhere if "/by-id/" in path else present)):
             disks.unusable[path] = "it is not a whole disk of this host"
     for disk in present:
         device = Device.load(disk["device"])
         if named and not set(named) & set(disk["aliases"]):
             continue
-        reason = _find_obstacle(device) or ("" if named else _find_doubt(disk, device, wwids))
+        path = _choose_path(disk, present, everywhere)
+        reason = disk.get("unwritable") or _find_obstacle(device)
+        if not reason and not named:
+            reason = _SHARED if _count_paths(disk, everywhere) > 1 else _find_doubt(disk, device)
+            if reason not in ("", _SHARED):
+                disks.on_request.append(path)
         if not reason and disk["rotational"] and not allow_rotational:
             reason = "it is a hard disk, which would slow down the SSDs"
         if reason:
-            disks.unusable[disk["name"]] = reason
+            disks.unusable[path] = reason
         else:
-            disks.usable[disk["name"]] = device
+            disks.usable[path] = device
             disks.rotational |= disk["rotational"]
     labelled = [Device.load(device) for device in host.hardware["labelled"]]
     for refusal in plan_disks(name, disks.usable, labelled, Cluster("new", ()), list(disks.usable)).refusals:
         del disks.usable[refusal.name]
         disks.unusable[refusal.name] = refusal.problem
     return disks
+
+
+def _list_serial_links(disk: Disk) -> list[str]:
+    return list(filter(_SERIAL_LINK.match, disk["aliases"]))
+
+
+def _list_same_wwid(disk: Disk, among: Sequence[Disk]) -> list[Disk]:
+    return [other for other in among if disk["wwid"] and other["wwid"] == disk["wwid"]]
+
+
+def _count_paths(disk: Disk, among: Sequence[Disk]) -> int:
+    """Count the devices that may be this disk. Some SSDs have one WWID per model, and differ only in serial number."""
+    own = set(_list_serial_links(disk))
+    others = map(_list_serial_links, _list_same_wwid(disk, among))
+    return sum(not (own and links and own.isdisjoint(links)) for links in others)
+
+
+def _choose_path(disk: Disk, present: Sequence[Disk], everywhere: Sequence[Disk]) -> str:
+    """Return the best path that no other device claims. udev may move a contested link at any boot."""
+    paths: list[str] = [path for path in (disk["name"], *disk["aliases"]) if not _EMPTY_WWN_LINK.match(path)]
+    if _count_paths(disk, present) > 1:
+        return next(path for path in paths if "/by-id/" not in path)
+    if _count_paths(disk, everywhere) < len(_list_same_wwid(disk, everywhere)):
+        return _list_serial_links(disk)[0]
+    return paths[0]
 
 
 def _find_obstacle(device: Device) -> str:
@@ -67,10 +108,8 @@ def _find_obstacle(device: Device) -> str:
     return f"it is smaller than {MIN_SIZE // GIB} GiB" if device.size < MIN_SIZE else ""
 
 
-def _find_doubt(disk: Mapping[str, Any], device: Device, wwids: Mapping[str, int]) -> str:
+def _find_doubt(disk: Disk, device: Device) -> str:
     """Return why a disk is used only if the user names it."""
     if disk["removable"]:
-        return "it is a USB, removable or read-only device"
-    if wwids.get(disk["wwid"], 0) > 1:
-        return "it is visible on several hosts, or on several paths without multipathd"
+        return "it is a USB or removable device"
     return f"it holds {device.contents}" if device.contents else ""

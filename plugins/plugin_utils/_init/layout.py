@@ -78,8 +78,11 @@ def plan_with_ceph(hosts: Mapping[str, Host], disks: Mapping[str, Disks], given:
         for lack in _list_lacks(host, disks[name], parts.get(name, ()), True, targets[-1])
     ]
     advice = f"Ceph needs {REPLICAS} hosts with a blank disk and enough memory."
-    if any(not one.usable and any("holds" in reason for reason in one.unusable.values()) for one in disks.values()):
-        advice += " To use disks that hold obsolete data, name them with `-e one_ceph_disks=/dev/sdb`."
+    if any(one.on_request and not one.usable for one in disks.values()):
+        paths = ",".join(dict.fromkeys(path for one in disks.values() for path in one.usable or one.on_request[:1]))
+        advice += (
+            f" To use disks that are removable or hold obsolete data, name all disks: `-e one_ceph_disks={paths}`."
+        )
     raise ProposalError(*lacking, f"{advice} {_OTHER_STORAGE}")
 
 

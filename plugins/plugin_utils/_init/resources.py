@@ -8,9 +8,11 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping, Sequence
 from typing import Any
 
+from ansible_collections.nebula.ha.plugins.module_utils._host_network.links import DEFAULT_MTU
+
 from .addresses import choose_range
 from .model import Host, Proposal, Request, Setting
-from .subnet import find_bridge, name_bridge
+from .subnet import find_bridge, list_guest_resolvers, name_bridge
 
 IMAGE = "https://cloud.debian.org/images/cloud/bookworm/latest/debian-12-generic-amd64.qcow2"
 
@@ -72,15 +74,19 @@ def _add_network(
     if not addresses:
         proposal.questions.append("No address is free for VMs, so declare their network in one_networks.")
         return
-    network = {
+    network: dict[str, Any] = {
         "VN_MAD": "bridge",
         "BRIDGE": bridge,
         "AR": {"TYPE": "IP4", "IP": str(addresses[0]), "SIZE": len(addresses)},
         "NETWORK_MASK": str(first.address.netmask),
     }
+    # Jumbo frames are not passed on, because the gateway may not take them.
+    mtu = min(host.hardware["links"][host.interface].get("mtu", DEFAULT_MTU) for host in hosts)
+    if mtu < DEFAULT_MTU:
+        network["GUEST_MTU"] = mtu
     for key, value, what in (
         ("GATEWAY", first.gateway, "gateway"),
-        ("DNS", " ".join(first.hardware["dns"]), "DNS server"),
+        ("DNS", " ".join(next(filter(None, map(list_guest_resolvers, hosts)), [])), "DNS server"),
     ):
         if value:
             network[key] = value

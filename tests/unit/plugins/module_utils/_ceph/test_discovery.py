@@ -56,3 +56,18 @@ def test_container_lists_only_its_own_loop_devices_with_an_id(tmp_path):
     add(tmp_path, "loop1", {})
     add(tmp_path, "vda", PHYSICAL, node=False)
     assert [disk.name for disk in list_disks(tmp_path)] == ["/dev/disk/by-id/virtio-spare1"]
+
+
+def test_sata_disk_in_a_hot_swap_bay_is_not_removable_media(tmp_path):
+    flagged = {**PHYSICAL, "removable": 1}
+    add(tmp_path, "sda", flagged, "by-id/ata-SSD_1")
+    add(tmp_path, "sdb", flagged, "by-id/ata-SSD_2", bus="pci0000:00/usb2/2-1")
+    add(tmp_path, "sdc", flagged, "by-id/scsi-CARTRIDGE", bus="pci0000:00/host0")
+    assert [disk.removable for disk in list_disks(tmp_path)] == [False, True, True]
+
+
+def test_read_only_and_host_managed_disks_are_unwritable(tmp_path):
+    add(tmp_path, "sda", {**PHYSICAL, "ro": 1})
+    add(tmp_path, "sdb", {**PHYSICAL, "queue/zoned": "host-managed"})
+    add(tmp_path, "sdc", {**PHYSICAL, "queue/zoned": "host-aware"})
+    assert [bool(disk.unwritable) for disk in list_disks(tmp_path)] == [True, True, False]

@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import re
 from ipaddress import IPv4Network
 from pathlib import Path
 
@@ -235,3 +236,103 @@ def test_ansible_reads_every_string_as_it_was_given(text):
     value = {"plain": text, "nested": [{"key": text}]}
     written = render.render_cloud(Proposal(settings={"a": Setting(text, text), "b": Setting(value)}, questions=[text]))
     assert Templar().template(DataLoader().load(trust_as_template(written))) == {"a": text, "b": value}
+
+
+def linked_disk(name, wwid, *links):
+    aliases = [*(f"/dev/disk/by-id/{one}" for one in links), f"/dev/disk/by-path/pci-{name}", f"/dev/{name}"]
+    return {**disk(name, wwid=wwid), "name": aliases[0], "aliases": aliases}
+
+
+def first_disks(found, **options):
+    return [Path(path).name for path in members(plan(found, **options))["one1"]["one_ceph_disks"]]
+
+
+@pytest.mark.parametrize(
+    ("wwid", "contested", "bus"),
+    [
+        ("naa.0000000000000000", "wwn-0x0000000000000000", "ata"),
+        ("naa.5000000000000001", "wwn-0x5000000000000001", "ata"),
+        ("eui.0100000000000000", "nvme-eui.0100000000000000", "nvme"),
+        ("", "wwn-0x0000000000000000", "ata"),
+    ],
+)
+def test_ssds_with_one_wwid_are_named_by_serial_number(wwid, contested, bus):
+    found = [
+        host(n, disks=[linked_disk("sdb", wwid, f"{bus}-{n}A"), linked_disk("sdc", wwid, contested, f"{bus}-{n}B")])
+        for n in (11, 12, 13)
+    ]
+    assert first_disks(found) == [f"{bus}-11A", f"{bus}-11B"]
+    assert first_disks(found, one_ceph_disks="/dev/sdc") == [f"{bus}-11B"]
+
+
+def test_unique_wwid_remains_the_name():
+    found = [host(n, disks=[linked_disk("sdb", f"naa.5{n}", f"wwn-0x5{n}", f"ata-{n}")]) for n in (11, 12, 13)]
+    assert first_disks(found) == ["wwn-0x511"]
+
+
+def test_devices_that_may_be_one_disk_are_not_proposed_and_get_no_id():
+    found = [
+        host(n, disks=[linked_disk("sdb", f"naa.5{n}", f"wwn-0x5{n}", f"ata-{n}"), linked_disk("sdc", f"naa.5{n}")])
+        for n in (11, 12, 13)
+    ]
+    assert "several paths" in refusal(found) and "one_ceph_disks" not in refusal(found)
+    assert first_disks(found, one_ceph_disks="/dev/sdb") == ["pci-sdb"]
+
+
+@pytest.mark.parametrize("doubt", [{"removable": True}, {"contents": "ext4 data"}])
+def test_advised_disk_option_works(doubt):
+    locked = disk("sdd", 4000, unwritable="it is read-only", **doubt)
+    found = [host(11, disks=[locked, disk("nvme1n1", **doubt)]), host(12), host(13, disks=[disk("sdc")])]
+    proposal = plan(found, one_ceph_disks=re.search("one_ceph_disks=(.*?)`", refusal(found))[1])
+    chosen = [Path(path).name for member in members(proposal).values() for path in member["one_ceph_disks"]]
+    assert chosen == ["ata-nvme1n1", "ata-sdb", "ata-sdc"]
+    assert not any("does not get" in text for text in proposal.questions)
+
+
+def rented(vlan_mtu=0):
+    found = []
+    for n in (11, 12, 13):
+        links = {"enp8s0": link(f"203.0.113.{n}/32"), "docker0": link("172.17.0.1/16", kind="bridge")}
+        if vlan_mtu:
+            links["enp8s0.4000"] = link(f"192.0.2.{n}/24", kind="vlan", mtu=vlan_mtu)
+        found.append(host(n, target=f"203.0.113.{n}", links=links, gateways=["203.0.113.1"]))
+    return found
+
+
+@pytest.mark.parametrize("options", [{}, {"one_subnet": "203.0.113.0/24"}])
+def test_hosts_with_only_routed_addresses_are_advised_a_vlan(options):
+    message = " ".join(refusal(rented(), **options).split())
+    assert "/32 address cannot carry a virtual IP or VMs" in message and "private VLAN" in message
+    assert "one_subnet=" not in message
+    assert cloud(plan(rented(1500)))["one_subnet"] == str(SUBNET)
+
+
+@pytest.mark.parametrize(("mtu", "expected"), [(1400, 1400), (1500, None), (9000, None)])
+def test_guests_get_a_reduced_mtu(mtu, expected):
+    assert cloud(plan(rented(mtu)))["one_networks"]["lan"].get("GUEST_MTU") == expected
+
+
+def meshed(**changes):
+    return [
+        host(
+            n,
+            target=f"100.70.0.{n}",
+            links={"wt0": link(f"100.70.0.{n}/16", kind="wireguard"), "eno1": link(f"192.0.2.{n}/24")},
+            **changes,
+        )
+        for n in (11, 12, 13)
+    ]
+
+
+@pytest.mark.parametrize("server", ["100.100.100.100", "100.70.255.254", "169.254.20.10", "dns.example.org"])
+def test_guests_get_no_resolver_that_only_the_host_reaches(server):
+    proposal = plan(meshed(dns=[server]))
+    assert "DNS" not in cloud(proposal)["one_networks"]["lan"] and "one_images" in cloud(proposal)
+    assert any("add DNS to the network" in text for text in proposal.questions)
+    found = meshed(dns=[server, "192.0.2.11", "100.64.0.1"])
+    assert cloud(plan(found))["one_networks"]["lan"]["DNS"] == "192.0.2.11 100.64.0.1"
+
+
+def test_hosts_that_are_reached_by_vpn_get_the_cloud_on_their_lan():
+    assert cloud(plan(meshed()))["one_subnet"] == str(SUBNET)
+    assert any("is on a VPN" in text for text in plan(meshed(), one_subnet="100.70.0.0/16").questions)
