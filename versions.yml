@@ -37,3 +37,4 @@ formats:
   1: 7bb42d9666ad
   2: ff3f832475c8
   3: 9fb59bd33123
+  4: f25e8039adb2

@@ -32,6 +32,7 @@ from tests.support.guests.cloud import Site
 from tests.support.members.by_hand import Frontend
 from tests.support.members.steps import Zone
 from tests.support.zone import api as ask
+from tools import build
 
 INVENTORY = ROOT / "molecule" / "inventory"
 FIGURES: list[str] = []
@@ -203,6 +204,13 @@ def visit(tmp_path_factory: pytest.TempPathFactory, cloud: Any) -> Iterator[Call
 def visitor(visit: Callable[[str | None], Visitor], cloud: Any) -> Visitor:
     """A browser that trusts the cloud's CA."""
     return visit(cloud.ca)
+
+
+@pytest.fixture(scope="session")
+def from_tarball(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    """A collections path with nebula.ha from its tarball."""
+    scratch = tmp_path_factory.mktemp("tarball")
+    return build.install(str(build.build(scratch)), scratch / "collections")
 
 
 @pytest.fixture(scope="session")

@@ -127,6 +127,7 @@ TEST_ALL = [
         for step in (scenario(install), *(scenario(name, needs=install) for name in names))
     ),
     scenario("interrupted-deploy"),
+    scenario("install-from-tarball"),
     scenario("first-install"),
     scenario("adopt-one-deploy"),
     scenario("adopt-sqlite"),

@@ -55,8 +55,13 @@ def checkout(number: int | None = None) -> Path:
     return part.rename(folder)
 
 
+def run(name: str, inventory: Path, *options: str) -> None:
+    """Run a playbook of the selected release."""
+    playbook(inventory, name, HEALTH_ATTEMPTS, *options, quiet=False, checkout=checkout())
+
+
 if __name__ == "__main__":
     try:
-        playbook(Path(sys.argv[2]), sys.argv[1], HEALTH_ATTEMPTS, quiet=False, checkout=checkout())
+        run(sys.argv[1], Path(sys.argv[2]))
     except LabError as wrong:
         sys.exit(str(wrong))

@@ -1,38 +1,72 @@
-"""Fixtures of the scenario `takeover`, which has its own inventories."""
+"""The cloud of the scenario `takeover`, as the earlier release deploys it."""
 
 from __future__ import annotations
 
 import json
+import shutil
+from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 
+from lab.hosts.inventory import read_lab
 from lab.hosts.plan import Lab
 from lab.molecule import earlier
-from tests.support.drift.play import run
 from tests.support.guests.cloud import Site, hyperconverged_resources, provide, resources
+from tests.support.new_inventory import Operator, get_source
+from tests.support.takeover import FIRST_FORMAT, FROM_INIT, once
+
+FORMAT = Path(__file__).resolve().parent / f"format{earlier.selected_format()}"
 
 
 @pytest.fixture(scope="session")
-def inventory() -> Path:
-    """The inventory with which the earlier release was deployed."""
-    return Path(__file__).resolve().parent / f"format{earlier.selected_format()}" / "inventory"
+def lab() -> Lab:
+    return read_lab(FORMAT / "inventory")
+
+
+@pytest.fixture(scope="session")
+def standin(lab: Lab) -> bool:
+    """Whether the hosts run the test double."""
+    return get_source(lab).kind == "standin"
+
+
+@pytest.fixture(scope="session")
+def inventory(lab, machines, standin) -> Iterator[Path]:
+    """The inventory with which the earlier release is deployed."""
+    path = FORMAT / "inventory"
+    if FROM_INIT:
+        operator = Operator(lab, machines, earlier.checkout())
+        once(lab, "init", lambda: operator.init_with_guest(one_virtual_ip=str(lab.floating)))
+        path = operator.inventory
+        for name in ("operator.yml", "standin.yml" if standin else "tenant.yml"):
+            shutil.copy(FORMAT / "vars" / name, path / "group_vars/all")
+        once(lab, "backup-password", lambda: operator.run("secrets").must_succeed())
+    with pytest.MonkeyPatch.context() as environment:
+        environment.setenv("ANSIBLE_VAULT_PASSWORD_FILE", str(path / ".vault-password"))
+        environment.setenv("ANSIBLE_TIMEOUT", "60")
+        yield path
 
 
 @pytest.fixture(scope="session")
 def declared(lab: Lab) -> tuple[str, ...]:
-    """Playbook options that declare the VM's network, image and template. Format 1 cannot declare them."""
-    if earlier.selected_format() == 1:
+    """Playbook options that declare the VM's network, image and template, unless the inventory does."""
+    if FIRST_FORMAT or FROM_INIT:
         return ()
     variables = hyperconverged_resources(lab) if lab.of("ceph_hosts") else resources(lab)
     return "--extra-vars", json.dumps(variables)
 
 
+@pytest.fixture(scope="session", autouse=True)
+def deployed(lab: Lab, inventory: Path, declared: tuple[str, ...]) -> None:
+    """Run the earlier release's site.yml before any other fixture reads a host."""
+
+    def deploy() -> None:
+        provide(lab)
+        earlier.run("site", inventory, *declared)
+
+    once(lab, "deployed", deploy)
+
+
 @pytest.fixture(scope="session")
-def site(lab, inventory, cloud, session, endpoints, machines, declared) -> Site:
-    """The cloud, in which the earlier release has created the declared resources."""
-    provide(lab)
-    checkout = earlier.checkout()
-    environment = {"ANSIBLE_CONFIG": str(checkout / "ansible.cfg")}
-    run("molecule/default/resources.yml", inventory, *declared, cwd=checkout, env=environment).must_succeed()
-    return Site(lab, cloud.api, cloud.ca, session, endpoints, machines)
+def site(lab, cloud, session, endpoints, machines) -> Site:
+    return Site(lab, cloud.api, cloud.ca, session, endpoints, machines, timeout=300)

@@ -18,11 +18,13 @@ from lab import source
 from lab.hosts import access
 from lab.hosts.plan import USER, Lab
 from tests.support.drift.play import ROOT, Run, run
-from tests.support.guests.cloud import Site
+from tests.support.guests.cloud import TEMPLATE, Site, hyperconverged_resources
 from tests.support.zone.api import wait_for
 
 # Containers give VMs only the CPU cgroup controller and cannot use a security driver.
 QEMU_CONF = {"cgroup_controllers": '[ "cpu" ]', "security_driver": '"none"'}
+# The hosts share the lab server's disk, which may have less free space than Ceph's monitors require by default.
+CEPH_OPTIONS = {"mon_data_avail_warn": 2, "mon_data_avail_crit": 1}
 
 
 def read_session(lab: Lab) -> str:
@@ -40,6 +42,7 @@ def get_source(lab: Lab) -> source.Choice:
 class Operator:
     lab: Lab
     machines: Mapping[str, Machine]
+    checkout: Path = ROOT
 
     @property
     def inventory(self) -> Path:
@@ -68,6 +71,13 @@ class Operator:
         options = (f"--user={USER}", f"--private-key={self.lab.key}", f"--extra-vars={json.dumps(given)}")
         return self._run("init", addresses, *options).must_succeed()
 
+    def init_with_guest(self, **variables: object) -> Run:
+        """Accept the proposal, with the lab's guest for Debian's cloud image, which the lab cannot download."""
+        declared = hyperconverged_resources(self.lab)
+        del declared["one_networks"]
+        declared["one_templates"][TEMPLATE]["NIC"]["NETWORK"] = "lan"
+        return self.init(**declared, ceph_cluster_options=CEPH_OPTIONS, **variables)
+
     def run(self, playbook: str, *options: str) -> Run:
         return self._run(playbook, self.inventory, f"--vault-password-file={self.inventory}/.vault-password", *options)
 
@@ -76,7 +86,8 @@ class Operator:
         access.close_masters(self.lab.masters)  # a shared connection to a host that has lost power would hang
         with pytest.MonkeyPatch.context() as environment:
             environment.delenv("ANSIBLE_VAULT_PASSWORD_FILE", raising=False)  # belongs to the lab's own inventory
-            done = run(f"nebula.ha.{playbook}", inventory, *options, env={"ANSIBLE_TIMEOUT": "60"})
+            environment.setenv("ANSIBLE_CONFIG", str(self.checkout / "ansible.cfg"))
+            done = run(f"nebula.ha.{playbook}", inventory, *options, env={"ANSIBLE_TIMEOUT": "60"}, cwd=self.checkout)
         changes = (f"changed: {change.host}: {change.task}" for change in done.changes)
         lines = [f"== {playbook}: exit status {done.returncode}", *changes, *done.debug_lines, *done.failures]
         (ROOT / "tests/output").mkdir(exist_ok=True)

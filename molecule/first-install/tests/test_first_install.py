@@ -13,12 +13,7 @@ UNINSTALL = ("uninstall", "--extra-vars=uninstall_confirm=yes uninstall_erase=al
 
 
 def init(operator: Operator) -> None:
-    """Accept the proposal, except for Debian's cloud image, which the lab cannot download."""
-    declared = cloud.hyperconverged_resources(operator.lab)
-    del declared["one_networks"]
-    declared["one_templates"][cloud.TEMPLATE]["NIC"]["NETWORK"] = "lan"
-    # The hosts share the lab server's disk, which may have less free space than Ceph's monitors require by default.
-    operator.init(**declared, ceph_cluster_options={"mon_data_avail_warn": 2, "mon_data_avail_crit": 1})
+    operator.init_with_guest()
     assert operator.read_settings()["one_subnet"] == str(operator.lab.subnet)
 
 

@@ -5,17 +5,20 @@ This file runs before test_2_git_url.py, which changes the cloud. tools/build.py
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Mapping
 from pathlib import Path
 
-from tests.support.drift.play import Run
+import pytest
+
+from tests.support.installed import run_site
 from tests.support.pace import TIMEOUT_S
 from tests.support.zone import api
 
 
 def test_site_from_the_tarball_deploys_a_healthy_zone(
-    site: Callable[..., Run], from_tarball: Path, endpoints: Mapping[str, str], session: str
+    request: pytest.FixtureRequest, inventory: Path, from_tarball: Path, endpoints: Mapping[str, str]
 ) -> None:
-    deployed = site(from_tarball).must_succeed()
+    deployed = run_site(from_tarball, inventory).must_succeed()
     assert all(deployed.changed[name] for name in endpoints)
+    session = request.getfixturevalue("session")  # reads a file that the deployment creates
     assert api.wait_until_healthy(list(endpoints.values()), session, TIMEOUT_S) == []

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Callable, Mapping
+import re
+from collections.abc import Mapping
 from pathlib import Path
 
 import pytest
@@ -11,6 +12,7 @@ from testinfra.host import Host
 
 from tests.support.drift.fingerprints import started_after_write
 from tests.support.drift.play import Run, only
+from tests.support.installed import run_site
 from tests.support.zone import api
 
 CONF = "/etc/one/oned.conf"
@@ -23,9 +25,9 @@ def before(frontends: Mapping[str, Host]) -> dict[str, str]:
 
 
 @pytest.fixture(scope="module")
-def changed(before: object, site: Callable[..., Run], from_git: Path) -> Run:
+def changed(before: object, inventory: Path, from_git: Path) -> Run:
     """A run with a different log retention."""
-    return site(from_git, "--diff", "--extra-vars", json.dumps({"one_log_retention": 123456}))
+    return run_site(from_git, inventory, "--diff", "--extra-vars", json.dumps({"one_log_retention": 123456}))
 
 
 def test_only_the_changed_value_differs_in_oned_conf(
@@ -33,8 +35,9 @@ def test_only_the_changed_value_differs_in_oned_conf(
 ) -> None:
     changed.must_succeed()
     for name, host in frontends.items():
-        assert before[name].count("250000") == 1
-        assert host.file(CONF).content_string == before[name].replace("250000", "123456")
+        expected, count = re.subn(r"(?m)^(RAFT *=[^]]*LOG_RETENTION *= *)\d+", r"\g<1>123456", before[name])
+        assert count == 1
+        assert host.file(CONF).content_string == expected
 
 
 def test_only_oned_conf_changes_and_oned_restarts(changed: Run, frontends: Mapping[str, Host]) -> None:

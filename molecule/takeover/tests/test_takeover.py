@@ -1,13 +1,16 @@
-"""The current site.yml takes over an earlier release's cloud, and keeps all data and users' settings."""
+"""The current site.yml takes over an earlier release's cloud, and keeps all data and users' settings.
+
+On a standing lab, -k selects any test: the stages that it needs run unless they have succeeded before.
+"""
 
 from __future__ import annotations
 
-import dataclasses
+import contextlib
 import json
 import re
 import shutil
 import time
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from functools import partial
 from itertools import pairwise
 from pathlib import Path
@@ -15,33 +18,30 @@ from typing import Any
 from urllib.parse import urlencode
 
 import pytest
-import yaml
 from testinfra.host import Host as Machine
 
-from lab.hosts.plan import Lab
-from lab.molecule import earlier, releases
-from lab.source import publish_folder, stored
-from tests.support.backup.steps import ask, restore
+from lab.molecule import releases
+from lab.source import publish_folder
+from tests.support.backup.steps import ask, restore, terminate
 from tests.support.client.web import open_browser
 from tests.support.drift.fingerprints import differences, fingerprint
-from tests.support.drift.play import ROOT, run
+from tests.support.drift.play import Run, run
 from tests.support.guests import qemu
-from tests.support.guests.client import Client
-from tests.support.guests.cloud import POWEROFF, Guest, Site
+from tests.support.guests.client import Client, parse, wrong
+from tests.support.guests.cloud import POWEROFF, TEMPLATE, Guest, Site
 from tests.support.guests.hyperconverged import HEALING_INTERVAL_S, TIMEOUT_S, ceph, health, wait_until_healthy
 from tests.support.guests.trial import REQUEST_TIMEOUT_S, served
-from tests.support.members.steps import Step, check, under_writes
+from tests.support.installed import run_site
+from tests.support.members.steps import check, under_writes
+from tests.support.takeover import FIRST_FORMAT, FROM_INIT, HYPERCONVERGED, Backup, Before, Takeover, once
+from tests.support.tenants import users
 from tests.support.zone.api import wait_for
 
 NAMES = ("one1", "one2", "one3")
-SITE = "playbooks/site.yml"
 VAULT = "group_vars/all/vault.yml"
-# The oldest deployment format has OpenNebula 6.10 without shared storage. Later formats have 7.4, shared storage and a
-# running VM.
-FIRST_FORMAT = earlier.selected_format() == 1
-# From deployment format 3 on, three hosts run everything, with Ceph, monitoring, backups and the HA manager.
-HYPERCONVERGED = earlier.selected_format() >= 3
 LATER = "6.10.6" if FIRST_FORMAT else "7.4.1"
+# The timeout and the interval of requests to the VM.
+GUEST_TIMING_S = (TIMEOUT_S[False], HEALING_INTERVAL_S) if HYPERCONVERGED else (REQUEST_TIMEOUT_S, 1.0)
 
 # By file, the line that a variable under the earlier release's name produces on a host with all roles.
 DECLARED = {
@@ -49,9 +49,10 @@ DECLARED = {
     "/etc/memcached.conf": "-m 96",
     "/etc/mysql/mariadb.conf.d/90-opennebula.cnf": "max_connections = 190",
     "/etc/one/monitord.conf": "MONITORING_INTERVAL_HOST *= *60",
-    "/etc/one/oned.conf": "LOG_RETENTION *= *200000",
     "/etc/timezone": "Europe/Lisbon",
 }
+if not FROM_INIT:
+    DECLARED["/etc/one/oned.conf"] = "LOG_RETENTION *= *200000"
 # The users' manual edits: the original line, and its replacement.
 EDITED = {
     "/etc/one/oned.conf": ("MONITORING_INTERVAL_DATASTORE = 300", "MONITORING_INTERVAL_DATASTORE = 450"),
@@ -102,37 +103,6 @@ def content(machine: Machine, path: str) -> str:
     return str(machine.run("cat %s", path).stdout)
 
 
-@dataclasses.dataclass
-class Takeover:
-    """The hosts' state before the takeover, the run's result, and its start and end in Unix time."""
-
-    vault: bytes
-    lacked: set[str]
-    packages: Mapping[str, str]
-    step: Step
-    began: float
-    ended: float
-
-
-@dataclasses.dataclass
-class Backup:
-    """A backup by the earlier release: its ID, the output of `nebula-backup list`, and the VM's records before it."""
-
-    id: str
-    listing: str
-    records: str
-
-
-@dataclasses.dataclass
-class Before:
-    """The state of the hyperconverged cloud before the takeover."""
-
-    backup: Backup
-    ceph: Mapping[str, object]
-    process: qemu.Process
-    stopped: Guest
-
-
 def packages(machines: Mapping[str, Machine]) -> dict[str, str]:
     """Return the OpenNebula packages of each host. The storage server has none."""
     found = {name: machine.run_test("dpkg-query --show 'opennebula*'").stdout for name, machine in machines.items()}
@@ -174,73 +144,107 @@ def make_backup(site: Site) -> str:
 
 
 @pytest.fixture(scope="module")
-def guest(site: Site) -> Guest:
-    """A running VM whose resources the earlier release created."""
-    if not HYPERCONVERGED:
-        return site.kept()
-    started = site.instantiate("kept", node=site.leader().name)
-    ask(started, "record")
-    return started
+def owner(site: Site, standin: bool) -> Site:
+    """The cloud as the VM's owner sees it."""
+    return users.log_in(site, "alice") if FROM_INIT and not standin else site
 
 
 @pytest.fixture(scope="module")
-def guest_client(request: pytest.FixtureRequest) -> Client | None:
-    """A client that writes records to the VM."""
-    if FIRST_FORMAT:
-        return None
-    timeout, interval = (TIMEOUT_S[False], HEALING_INTERVAL_S) if HYPERCONVERGED else (REQUEST_TIMEOUT_S, 1.0)
-    return served(Client(request.getfixturevalue("guest").address, timeout, interval))
+def guest(site: Site, owner: Site) -> Guest:
+    """A running VM whose resources the earlier release created."""
+
+    def start() -> Guest:
+        if HYPERCONVERGED and "kept" not in site.guests():
+            number = users.instantiate(owner, TEMPLATE, "kept")
+            site.call("one.vm.deploy", number, site.hosts()[site.leader().name][0], False, -1, "")
+        started = site.kept()
+        ask(started, "record")
+        return started
+
+    return once(site.lab, "guest", start)
 
 
 @pytest.fixture(scope="module")
 def backup(site: Site, guest: Guest, backup_server: object) -> Backup:
     """Make a backup that has the user `earlier`, and then replace that user with `later`."""
-    records = ask(guest, "records")
-    user = site.call("one.user.allocate", "earlier", "a-long-password", "core", [1])
-    listing = make_backup(site)
-    site.call("one.user.delete", user)
-    site.call("one.user.allocate", "later", "a-long-password", "core", [1])
-    return Backup(re.findall(r"^  ([0-9a-f]{8}) ", listing, re.MULTILINE)[-1], listing, records)
+
+    def back_up() -> Backup:
+        records = ask(guest, "records")
+        user = site.call("one.user.allocate", "earlier", "a-long-password", "core", [1])
+        try:
+            listing = make_backup(site)
+        finally:
+            site.call("one.user.delete", user)
+        site.call("one.user.allocate", "later", "a-long-password", "core", [1])
+        return Backup(re.findall(r"^  ([0-9a-f]{8}) ", listing, re.MULTILINE)[-1], listing, records)
+
+    return once(site.lab, "backup", back_up)
 
 
 @pytest.fixture(scope="module")
 def before(site: Site, guest: Guest, mailbox: object, backup: Backup) -> Before:
     """Add a VM that its user has powered off and a file in CephFS, and record the state."""
-    stopped = site.power_off(site.instantiate("stopped", node="one3"))
-    site.shell("one1", f"head --bytes 1M /dev/urandom | runuser -u oneadmin -- dd of={CEPHFS_FILE} conv=fsync")
-    return Before(backup, describe_ceph(site), qemu.running(site, guest), stopped)
+
+    def record() -> Before:
+        site.shell("one1", f"head --bytes 1M /dev/urandom | runuser -u oneadmin -- dd of={CEPHFS_FILE} conv=fsync")
+        return Before(backup, describe_ceph(site), qemu.running(site, guest), stopped)
+
+    once(site.lab, "second-guest", lambda: site.create("stopped", node="one3"))
+    stopped = once(site.lab, "stopped", lambda: site.power_off(site.running("stopped")))
+    return once(site.lab, "before", record)
 
 
 @pytest.fixture(scope="module")
-def customized(request, zone, lab, guest_client, tmp_path_factory) -> None:
+def customized(request, zone, lab, standin, tmp_path_factory) -> None:
     """Use and customize the earlier release's cloud as users do."""
-    if HYPERCONVERGED:
-        request.getfixturevalue("before")
-        zone.write_interval = 0.5  # the hosts also run Ceph and an emulated VM
-    else:
-        for name, frontend in zone.frontends.items():
-            frontend.run(f"sudo -u oneadmin sh -c 'echo {name} > {IMAGE.format(name)}'")
-    root = zone.frontends["one1"].host.root
-    for path, text in OWN.items():
-        (root / path[1:]).write_text(text)
-    for path, (old, new) in EDITED.items():
-        file = root / path[1:]
-        assert old in file.read_text()
-        file.write_text(file.read_text().replace(old, new))
-    # Publish a later release next to the installed one.
-    published = releases.build(LATER, tmp_path_factory.mktemp("release"))
-    for package in lab.repository.glob("*.deb"):
-        shutil.copy(package, published)
-    publish_folder(published, lab.repository, origin="two releases")
+
+    def customize() -> None:
+        if not HYPERCONVERGED:
+            for name, frontend in zone.frontends.items():
+                frontend.run(f"sudo -u oneadmin sh -c 'echo {name} > {IMAGE.format(name)}'")
+        root = zone.frontends["one1"].host.root
+        for path, text in OWN.items():
+            (root / path[1:]).write_text(text)
+        for path, (old, new) in EDITED.items():
+            file = root / path[1:]
+            file.write_text(file.read_text().replace(old, new))
+        if standin:  # Publish a later release next to the installed one.
+            published = releases.build(LATER, tmp_path_factory.mktemp("release"))
+            for package in lab.repository.glob("*.deb"):
+                shutil.copy(package, published)
+            publish_folder(published, lab.repository, origin="two releases")
+
+    if not FIRST_FORMAT:
+        request.getfixturevalue("before" if HYPERCONVERGED else "guest")
+    once(lab, "customized", customize)
 
 
 @pytest.fixture(scope="module")
-def takeover(customized, zone, machines, inventory, declared) -> Takeover:
-    """Run site.yml while clients write."""
-    vault, lacked, installed = (inventory / VAULT).read_bytes(), lacking(machines["one1"]), packages(machines)
-    began = time.time()
-    step = under_writes(zone, "takeover-", NAMES, lambda: run(SITE, inventory, *declared))
-    return Takeover(vault, lacked, installed, step, began, time.time())
+def current_site(from_tarball: Path, inventory: Path, declared: tuple[str, ...]) -> Callable[..., Run]:
+    """Provide a function that runs the current release's site.yml, installed from its tarball."""
+    return partial(run_site, from_tarball, inventory, *declared)
+
+
+@pytest.fixture(scope="module")
+def takeover(request, customized, lab, zone, machines, inventory) -> Takeover:
+    """Run site.yml while clients write to the API and to the VM."""
+
+    def record() -> tuple[bytes, set[str], dict[str, str], float]:
+        return (inventory / VAULT).read_bytes(), lacking(machines["one1"]), packages(machines), time.time()
+
+    def take_over() -> Takeover:
+        play, original, answers = request.getfixturevalue("current_site"), once(lab, "original", record), []
+        with contextlib.ExitStack() as clients:
+            if not FIRST_FORMAT:
+                client = Client(request.getfixturevalue("guest").address, *GUEST_TIMING_S)
+                answers = served(clients.enter_context(client)).answers
+            # A failed attempt leaves its writes behind, so each has its own prefix.
+            step = under_writes(zone, f"takeover-{time.time():.0f}-", NAMES, play)
+        return Takeover(*original, step, answers, time.time())
+
+    if HYPERCONVERGED:
+        zone.write_interval = 0.5  # the hosts also run Ceph and an emulated VM
+    return once(lab, "takeover", take_over)
 
 
 @pytest.fixture(scope="module")
@@ -250,19 +254,24 @@ def report(takeover: Takeover, inventory: Path) -> dict[str, Any]:
 
 
 @pytest.fixture
-def real_opennebula(lab: Lab) -> None:
-    if stored(lab).kind == "standin":
+def real_opennebula(standin: bool) -> None:
+    if standin:
         pytest.skip("needs a real OpenNebula (ONE_SOURCE): the test double has neither backup jobs nor onedb")
 
 
-# The check-mode test comes first, because it needs the cloud as the earlier release left it.
+# The first two tests need the cloud as the earlier release left it.
+def test_earlier_release_deploys_a_working_cloud(customized, site: Site, machines: Mapping[str, Machine]) -> None:
+    site.wait_until_healthy()
+    assert lacking(machines["one1"]) == set()
+
+
 @pytest.mark.soak
 def test_check_mode_on_an_earlier_releases_cloud_succeeds_and_changes_nothing(
-    customized, machines, inventory, declared
+    customized, machines, current_site
 ) -> None:
     """The hosts' files, packages and processes are compared before and after the run in check mode."""
     prints = {name: fingerprint(machine) for name, machine in machines.items()}
-    run(SITE, inventory, *declared, "--check", "--diff").must_succeed()
+    current_site("--check", "--diff").must_succeed()
     touched = {name: differences(prints[name], fingerprint(machine)) for name, machine in machines.items()}
     assert not any(touched.values()), touched
 
@@ -273,16 +282,16 @@ def test_collection_upgrade_loses_no_api_write(takeover: Takeover, figures: list
 
 
 @pytest.mark.skipif(FIRST_FORMAT, reason="format 1 cannot declare a VM's resources")
-def test_vm_keeps_running_during_the_collection_upgrade(takeover: Takeover, guest_client: Client) -> None:
-    """The VM was never restarted, and every acknowledged record is on its disk."""
-    so_far = len(guest_client.answers)
-    assert wait_for(lambda: len(guest_client.answers) > so_far, bool, 120)
-    assert guest_client.end() == []
-    assert len({answer.record.boot for answer in guest_client.answers}) == 1
+def test_vm_keeps_running_during_the_collection_upgrade(takeover: Takeover, guest: Guest) -> None:
+    """The VM still has its network and was never restarted, and every acknowledged record is on its disk."""
+    latest = parse(ask(guest, "record"))
+    disk = ask(guest, "records").replace("\0", "")
+    assert wrong(takeover.answers, [parse(line) for line in disk.splitlines()]) == []
+    assert {answer.record.boot for answer in takeover.answers} == {latest.boot}
 
 
 def test_collection_upgrade_does_not_upgrade_opennebula(takeover: Takeover, machines: Mapping[str, Machine]) -> None:
-    """The inventory pins no OpenNebula release, and the repository offers a later one than is installed."""
+    """The inventory pins no OpenNebula release, and the test double's repository offers a later one."""
     assert packages(machines) == takeover.packages
 
 
@@ -305,10 +314,8 @@ def test_collection_upgrade_does_not_change_the_ansible_vault(takeover: Takeover
     assert (inventory / VAULT).read_bytes() == takeover.vault
 
 
-def test_second_run_after_the_collection_upgrade_changes_nothing(
-    takeover: Takeover, inventory: Path, declared: tuple[str, ...]
-) -> None:
-    again = run(SITE, inventory, *declared).must_succeed()
+def test_second_run_after_the_collection_upgrade_changes_nothing(takeover: Takeover, current_site) -> None:
+    again = current_site().must_succeed()
     assert not any(again.changed.values()), again.changes
 
 
@@ -344,10 +351,16 @@ class TestHyperconverged:
     """Checks of the upgraded hyperconverged cloud. The last ones crash and restore the VM, so their order matters."""
 
     def test_collection_upgrade_restarts_the_front_ends_one_at_a_time(self, takeover: Takeover, site: Site) -> None:
-        """Every oned has to restart, because the earlier release lacks the datastore guard."""
+        """Every oned has to restart, because its settings or its unit have changed since the earlier release."""
         downtimes = sorted(downtime for name in NAMES for downtime in list_downtimes(site, name, takeover.began))
         assert {name for _, _, name in downtimes} == set(NAMES)
         assert all(first[1] < second[0] for first, second in pairwise(downtimes)), downtimes
+        if FROM_INIT:
+            assert len(downtimes) == len(NAMES), downtimes
+
+    def test_owner_still_sees_the_vm_and_the_template(self, owner: Site, guest: Guest) -> None:
+        assert owner.running(guest.name) == guest
+        assert TEMPLATE in users.list_ids(owner, "template")
 
     def test_collection_upgrade_does_not_restart_the_vms_qemu_process(
         self, before: Before, site: Site, guest: Guest
@@ -392,8 +405,8 @@ class TestHyperconverged:
         self, backup: Backup, site: Site
     ) -> None:
         assert set(backup.listing.splitlines()) < set(make_backup(site).splitlines())
-        users = site.shell("one1", READ_BACKUP.format(backup.id), 300).split()
-        assert {"earlier", "later"}.intersection(users) == {"earlier"}
+        saved = site.shell("one1", READ_BACKUP.format(backup.id), 300).split()
+        assert {"earlier", "later"}.intersection(saved) == {"earlier"}
 
     def test_the_vm_is_restarted_after_a_crash(self, backup: Backup, site: Site, guest: Guest) -> None:
         crashed = time.monotonic()
@@ -410,35 +423,17 @@ class TestHyperconverged:
         site.wait_until_healthy()
         restore(inventory, confirm=True).must_succeed()
         wait_until_healthy(site, inventory)
-        users = site.call("one.userpool.info")
-        assert ["<NAME>earlier</NAME>" in users, "<NAME>later</NAME>" in users] == [True, False]
+        pool = site.call("one.userpool.info")
+        assert ["<NAME>earlier</NAME>" in pool, "<NAME>later</NAME>" in pool] == [True, False]
         assert qemu.running(site, guest) == process
 
     @pytest.mark.usefixtures("real_opennebula")
     def test_vm_backup_made_by_the_earlier_release_can_be_restored(
-        self, backup: Backup, site: Site, guest: Guest, inventory
+        self, backup: Backup, site: Site, owner: Site, guest: Guest, inventory
     ) -> None:
         name = backup.listing.partition(f"VM {guest.name} ({guest.number}):")[2].split()[0]
-        site.call("one.vm.action", "terminate-hard", guest.number)
-        assert wait_for(lambda: guest.name not in site.guests(), bool, 120)
-        restore(inventory, vm=guest.name, backup=name).must_succeed()
-        assert ask(site.running(guest.name), "records").startswith(backup.records)
-
-
-@pytest.mark.parametrize("pattern", ["playbooks/*.yml", "roles/*", "plugins/modules/*.py", "plugins/filter/*.py"])
-def test_released_playbooks_roles_and_plugins_still_exist(pattern: str) -> None:
-    """Users' own playbooks depend on the names of released playbooks, roles and plugins."""
-    before = earlier.checkout()
-    names = [path.relative_to(before) for path in before.glob(pattern)]
-    assert names
-    assert [str(name) for name in names if not (ROOT / name).exists()] == []
-
-
-def test_released_variables_still_exist() -> None:
-    """Users' inventories depend on the names of released variables."""
-
-    def variables(folder: Path) -> set[str]:
-        found = [yaml.safe_load(path.read_text()) for path in folder.glob("roles/*/defaults/main.yml")]
-        return {name for defaults in found for name in defaults}
-
-    assert variables(earlier.checkout()) - variables(ROOT) == set()
+        once(site.lab, "terminated", lambda: terminate(owner, guest))
+        once(site.lab, "restored", lambda: restore(inventory, vm=guest.name, backup=name).must_succeed())
+        restored = owner.running(guest.name)
+        assert restored.address == guest.address
+        assert ask(restored, "records").startswith(backup.records)

@@ -17,7 +17,7 @@ from tests.support.client.web import open_browser
 
 DOCUMENT_TYPE = 4200
 REPLICATES_WITHIN = 1.0
-LONGEST_S = 1800  # covers a takeover on a busy host
+LONGEST_S = 3600  # covers a takeover on a busy host
 MIN_CONCURRENCY = 10  # minimum concurrency per kind of call, so that a hung call does not delay the next
 
 

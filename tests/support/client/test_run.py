@@ -190,7 +190,7 @@ def test_reads_use_their_own_endpoint_and_interval(run: Run) -> None:
 
 
 @pytest.mark.parametrize(
-    "broken", [{"seconds": 0}, {"seconds": 1801}, {"interval": 0.0}, {"read_interval": 0.01}, {"server": ""}]
+    "broken", [{"seconds": 0}, {"seconds": 3601}, {"interval": 0.0}, {"read_interval": 0.01}, {"server": ""}]
 )
 def test_load_client_settings_without_a_server_or_outside_the_limits_are_rejected(broken: dict[str, object]) -> None:
     """Load on a zone is bounded in count and time."""
