@@ -362,6 +362,7 @@
   vars:
     health_attempts: "{{ health_looks }}"  # so that -e works with either name
     health_looks: 3
+    health_settle_s: 180
     health_failures: >-
       {{ groups['frontends'] | map('extract', hostvars) | selectattr('__resources_result.failures', 'defined')
       | map(attribute='__resources_result.failures') | first | default([]) }}

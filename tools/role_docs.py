@@ -47,6 +47,14 @@ LAYOUTS = {
     ROOT / "inventories" / name: ROOT / "docs" / f"layout-{name}.svg"
     for name in ("compact", "example", "hyperconverged", "study")
 }
+# For the problems whose whole next step is written at run time.
+COMPUTED_STEPS = {
+    "node_duplicate": "Move the VMs of the extra entry to another node, never between the entries. Then delete it "
+    "(onehost delete ID) and run nebula.ha.site.",
+    "vm_down": "Follow the step that the report gives for the VM. For details, run on the leader: "
+    "journalctl -u nebula-vm-failover",
+    "vm_unprotected": "Remove the [cause](#vm-protection). The report gives the step for each VM.",
+}
 LISTENS = {
     ports.ALL: "all addresses",
     ports.OWN: "`one_address`",
@@ -142,6 +150,7 @@ def code_table(codes: Iterable[str], meaning: str) -> str:
     for code in codes:
         kind = checks.KINDS[code]
         steps = " Or: ".join(re.sub(r"\{(\w+)\}", lambda match: match.group(1).upper(), step) for step in kind.steps)
+        steps = COMPUTED_STEPS[code] if kind.steps == ("{remedy}",) else steps
         said = problems.KINDS.get(code, kind).meaning
         rows.append(f"| `{code}` | {kind.severity.value} | {said} | {kind.repair.value} | {steps} |")
     return "\n".join([f"| Code | Severity | {meaning} | Repaired by | Next step |", "|---|---|---|---|---|", *rows])

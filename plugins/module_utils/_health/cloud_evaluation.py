@@ -16,12 +16,22 @@ from dataclasses import dataclass
 from typing import Any
 
 from .checks import CHECKS, KINDS, backup
+from .checks.host import separate_timeouts
 from .checks.vms import protection
 from .cloud_view import Problem, View, url
 from .model import Cloud, Host
-from .problems import ADVICE, Health, Severity, counted, summarize
+from .problems import ADVICE, RUN, Health, Severity, counted, summarize
 
 STATE_SUMMARIES = {group: does for checks in CHECKS for group, does in checks.does.items()}
+# Problems that no playbook repairs, but that a busy cloud can show for a while after its services have started.
+TRANSIENT = frozenset(
+    ("probe_timeout", "web_timeout", "machine_unknown", "ha_status_unknown", "candidate", "lagging", "held_back")
+) | {"share_silent", "ceph_silent", "ceph_no_quorum", "ceph_unavailable", "ceph_degraded"}
+# What the report says if the cloud's setting `has_NAME` is false. That is the operator's choice, and so no problem.
+NOT_SET_UP = {
+    "backups": "Backups are not set up: set one_backup_repository (docs/backup.md).",
+    "alerts": "Alerts are not set up: set one_alert_email or one_alert_webhook (docs/monitoring.md).",
+}
 
 
 @dataclass(frozen=True)
@@ -87,6 +97,14 @@ class CloudHealth:
     problems: tuple[Problem, ...]
     protection: Mapping[str, Any] | None = None
     backups: Mapping[str, Any] | None = None
+    not_set_up: tuple[str, ...] = ()
+
+    @property
+    def may_settle(self) -> bool:
+        """Whether waiting after a deployment can help: all hosts respond, and a problem may end without an operator."""
+        serious = (problem for problem in self.problems if problem.kind.severity is not ADVICE)
+        complete = self.answered == len(self.machines)
+        return complete and any(problem.kind.repair is RUN or problem.code in TRANSIENT for problem in serious)
 
     def codes(self) -> tuple[str, ...]:
         """Return the distinct problem codes in report order."""
@@ -121,6 +139,8 @@ class CloudHealth:
             "backups": self.backups,
             "problems": [problem.as_dict() for problem in self.problems],
             "codes": list(self.codes()),
+            "not_set_up": {name: NOT_SET_UP[name] for name in self.not_set_up},
+            "may_settle": self.may_settle,
         }
 
 
@@ -137,6 +157,7 @@ def evaluate_cloud(
 
     `zone` is the zone's health result. If there is none, `zone_failure` gives the reason. `now` is a Unix time.
     """
+    machines = [separate_timeouts(host) for host in machines]
     view = View(cloud, machines, zone, now, zone_failure, KINDS)
     found = [problem for checks in CHECKS for check in checks.problems for problem in check(view)]
     problems = _in_order(_drop_secondary(found))
@@ -169,6 +190,7 @@ def evaluate_cloud(
         problems=problems,
         protection=protection(view),
         backups=backup.summary(view),
+        not_set_up=tuple(name for name in NOT_SET_UP if not cloud.settings.get(f"has_{name}", True)),
     )
 
 

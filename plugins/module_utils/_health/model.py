@@ -42,6 +42,8 @@ class Host:
     looks: Mapping[str, ProbeResult] = field(default_factory=dict)
     # How the results were requested.
     via: str = "SSH"
+    # The failures of the probes that timed out without a finding, by name. `looks` omits these probes.
+    timeouts: Mapping[str, str] = field(default_factory=dict)
 
     @property
     def answered(self) -> bool:

@@ -33,6 +33,7 @@ Probes = dict[str, tuple[Callable[[], Optional[ProbeValues]], float]]
 # Seconds to wait for the next chunk of a partly received result.
 CHUNK_TIMEOUT = 0.5
 TIMED_OUT = "timed out"
+NO_RESPONSE = "no response within"
 
 
 @dataclass(frozen=True)
@@ -99,7 +100,12 @@ def run_probes(probes: Probes, abandoned: dict[str, int] | None = None) -> dict[
 
 
 def _describe_timeout(seconds: float) -> ProbeValues:
-    return {"failure": f"no response within {seconds:.3g} s"}
+    return {"failure": f"{NO_RESPONSE} {seconds:.3g} s"}
+
+
+def is_timeout(failure: str | None) -> bool:
+    """Return whether a probe failed because a request timed out, or because it exceeded its own time limit."""
+    return failure is not None and (failure.endswith(TIMED_OUT) or NO_RESPONSE in failure)
 
 
 def _has_exited(pid: int) -> bool:

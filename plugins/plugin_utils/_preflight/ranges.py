@@ -48,6 +48,7 @@ RANGES: Mapping[str, Range] = {
     "health_agent_port": OPTIONAL_PORT,
     "health_agent_services_grace_s": NON_NEGATIVE,
     "health_console_port": OPTIONAL_PORT,
+    "health_settle_s": NON_NEGATIVE,
     "health_wait": NON_NEGATIVE,
     "host_network_rollback_s": Range(10),
     "host_network_wait_s": NON_NEGATIVE,

@@ -28,10 +28,14 @@ health_database: "{{ 'one_db_name' | nebula.ha.setting }}"
 # Seconds to wait for the zone to become healthy. 0 checks once.
 health_wait: 0
 
-# Number of attempts before the cloud is reported as unhealthy. A busy host may be slow to settle after changes.
+# Number of attempts before the cloud is reported as unhealthy.
 health_attempts: "{{ health_looks }}"
 # Its former name
 health_looks: 1
+
+# Seconds for which the checks are repeated after the last attempt, while all hosts respond and a problem may end by itself. nebula.ha.site
+# uses 180.
+health_settle_s: 0
 
 # Timeout in seconds for each probe. The login gets three times as long.
 health_timeout_s: 10
@@ -57,6 +61,8 @@ health_cloud:
   memcached_port: "{{ 'one_memcached_port' | nebula.ha.setting }}"
   share: "{{ 'one_datastore_source' | nebula.ha.setting }}"
   vm_failover_mode: "{{ vm_failover_mode | default('report') }}"
+  has_backups: "{{ __one_backups }}"
+  has_alerts: "{{ __health_has_alerts }}"
 
 # Hosts that are being removed and are not evaluated.
 health_leaving: "{{ 'one_leaving' | nebula.ha.setting }}"

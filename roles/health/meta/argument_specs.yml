@@ -45,12 +45,18 @@ argument_specs:
         type: int
         default: 0
       health_attempts:
-        description: Number of attempts before the cloud is reported as unhealthy. A busy host may be slow to settle after changes.
+        description: Number of attempts before the cloud is reported as unhealthy.
         type: int
         default: 1
       health_looks:
         description: Former name of O(health_attempts).
         type: raw
+      health_settle_s:
+        description: >-
+          Seconds for which the checks are repeated after the last attempt, while all hosts respond and a problem may end by itself.
+          nebula.ha.site uses 180.
+        type: int
+        default: 0
       health_timeout_s:
         description: Timeout in seconds for each probe. The login gets three times as long.
         type: int

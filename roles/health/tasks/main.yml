@@ -15,6 +15,17 @@
     loop_var: __health_attempt
   tags: [health, always]
 
+- name: Wait for the cloud to settle
+  ansible.builtin.include_tasks:
+    file: settle.yml
+    apply:
+      tags: [health, always]
+  when:
+    - health_settle_s | int > 0
+    - health_stage == 'check' and not ansible_check_mode
+    - __health_result.may_settle
+  tags: [health, always]
+
 - name: Write the health report to a file
   ansible.builtin.import_tasks: report.yml
   when: health_report | length > 0

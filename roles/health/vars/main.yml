@@ -63,3 +63,8 @@ __health_shared_storage:
 # In check mode before the first deployment or an adoption, the cloud's services are missing, which is not an error.
 __health_undeployed: "{{ ansible_check_mode and (__health_result.bare or 'nebula_adopting' in groups) }}"
 __health_retry: "{{ not __health_result.healthy and not __health_undeployed }}"
+
+# The site's own Prometheus has its own receivers.
+__health_has_alerts: >-
+  {{ true if 'one_prometheus_servers' | nebula.ha.setting or ('one_monitoring' | nebula.ha.setting
+  and ('one_alert_email' | nebula.ha.setting or 'one_alert_webhook' | nebula.ha.setting)) else false }}

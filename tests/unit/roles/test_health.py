@@ -10,6 +10,7 @@ import pytest
 import yaml
 from ansible.plugins.filter.core import FilterModule
 
+from ..plugins.module_utils._health.clouds import Scenario
 from .simulated_hosts import run_play
 
 REPORT = Path(__file__).resolve().parents[3] / "roles/health/tasks/report.yml"
@@ -44,3 +45,18 @@ def test_tilde_in_the_health_report_path_is_expanded(monkeypatch: pytest.MonkeyP
     (task,) = yaml.safe_load(REPORT.read_text())
     destination = environment.from_string(task["ansible.builtin.copy"]["dest"])
     assert destination.render(health_report=path) == expanded
+
+
+SLOW_LOGIN = {"looks": {"login": {"failure": "timed out", "step": "page"}}}
+
+
+@pytest.mark.parametrize(
+    ("seconds", "probed", "state"),
+    [(39, [SLOW_LOGIN, SLOW_LOGIN, {"looks": {}}], "healthy"), (1, [SLOW_LOGIN, SLOW_LOGIN], "no_service")],
+)
+def test_checks_are_repeated_until_the_cloud_settles_or_the_deadline_passes(tmp_path, seconds, probed, state):
+    results = {"all": {"machine_info": probed, "zone_health": [Scenario().zone()]}}
+    check = f"__health_result.state == '{state}' and __health_result.not_set_up | list == ['backups', 'alerts']"
+    play = f'{PLAY}    - ansible.builtin.assert: {{that: "{check}"}}\n'
+    calls = run_play(tmp_path, play, {"fe1": {"one_address": "10.0.0.1"}}, results, health_settle_s=seconds)
+    assert [module for _, module, _ in calls].count("machine_info") == len(probed)

@@ -59,7 +59,8 @@ def caches(view: View) -> Iterator[Problem]:
     for host in view.of("caches"):
         why = host.failed("cache")
         if why is not None:
-            message = f"memcached on {host.name} does not respond: {why}; its sessions are lost."
+            effect = "" if probes.is_timeout(why) else "; its sessions are lost"
+            message = f"memcached on {host.name} does not respond: {why}{effect}."
             yield view.problem("cache_dead", host, "caches", message)
         if why is not None or (host.asked and not host.reached and not found):
             dead.append(host.name)

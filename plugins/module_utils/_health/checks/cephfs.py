@@ -37,7 +37,8 @@ KINDS = {
         "VM depends on CephFS",
         "Attach a disk in Ceph (onevm disk-attach): an image of the Ceph datastore or, on 7.4, a new volatile disk. "
         "Copy the data inside the guest, then detach the old disk.",
-        "Power the VM off, and set FIRMWARE to UEFI (onevm updateconf). This resets its UEFI variables.",
+        "Power the VM off, and run `onevm updateconf {vm} --append <<< 'OS=[FIRMWARE=UEFI]'`. This resets its UEFI "
+        "variables.",
     ),
     "volatile_driver_missing": row(WARNING, RUN, "volatile disks cannot be created", "Run nebula.ha.site."),
 }
@@ -89,7 +90,7 @@ def guests(view: View) -> Iterator[Problem]:
             is_nvram = file["kind"] == NVRAM
             what = "its UEFI variables" if is_nvram else f"its disk {file['target']}"
             message = f"VM {file['vm']} has {what} in CephFS, and loses access if ceph-fuse on {host.name} crashes."
-            yield view.problem("vm_needs_cephfs", None, "nodes", message, int(is_nvram))
+            yield view.problem("vm_needs_cephfs", None, "nodes", message, int(is_nvram), vm=file["vm"])
 
 
 def drivers(view: View) -> Iterator[Problem]:

@@ -7,9 +7,11 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterator
+from dataclasses import replace
 
 from .. import probes
 from ..cloud_view import Checks, Problem, View
+from ..model import Host
 from ..problems import WARNING, YOU, row
 
 KINDS = {
@@ -22,6 +24,13 @@ KINDS = {
     "machine_unknown": row(
         WARNING, YOU, "probe failed", "Fix the error and check again: nebula.ha.health --limit {name}"
     ),
+    "probe_timeout": row(
+        WARNING,
+        YOU,
+        "check timed out",
+        "Check the load and the disks of {name} (vmstat 1). On a slow host, raise health_timeout_s.",
+        "If /etc/hosts on {name} lacks a node, run nebula.ha.site. Otherwise check the host's load (vmstat 1).",
+    ),
 }
 
 # Probes whose failure the other checks ignore, so it is reported here.
@@ -29,6 +38,16 @@ UNREPORTED = {
     "addresses": "the IP addresses",
     "units": "the state of the systemd units",
     "services": "the state of the leader services",
+}
+# Probes whose timeout says nothing about their subject. The others ask one service, and report it as unresponsive.
+INCONCLUSIVE = {
+    "acme": "the certificate's renewal",
+    "backup": "the backup service",
+    "certificate": "the certificate",
+    "ldap": "the directories",
+    "monitoring": "the monitoring services",
+    "names": "the nodes' names",
+    "vm_filter": "the VM filter",
 }
 
 
@@ -59,4 +78,18 @@ def reach(view: View) -> Iterator[Problem]:
             yield view.problem("machine_unreachable", host, None, message)
 
 
-CHECKS = Checks(KINDS, problems=(reach,), probes=(probes.Probe("addresses", probe_addresses),))
+def separate_timeouts(host: Host) -> Host:
+    """Move the inconclusive timeouts out of a host's results, so that no check takes one for a finding."""
+    found = {probe: str(host.failed(probe)) for probe in INCONCLUSIVE if probes.is_timeout(host.failed(probe))}
+    return replace(host, looks={name: one for name, one in host.looks.items() if name not in found}, timeouts=found)
+
+
+def timeouts(view: View) -> Iterator[Problem]:
+    """Report the checks that did not finish."""
+    for host in view.machines:
+        for probe, why in host.timeouts.items():
+            message = f"The check of {INCONCLUSIVE[probe]} on {host.name} did not finish: {why}."
+            yield view.problem("probe_timeout", host, None, message, int(probe == "names"))
+
+
+CHECKS = Checks(KINDS, problems=(reach, timeouts), probes=(probes.Probe("addresses", probe_addresses),))

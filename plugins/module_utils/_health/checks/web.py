@@ -23,6 +23,7 @@ from ..._api.client import CredentialsError, read_session
 from ..._opennebula.series import series_of
 from .. import probes
 from ..cloud_view import Checks, Problem, View
+from ..model import ProbeResult
 from ..problems import ADVICE, FATAL, RUN, WARNING, YOU, row
 from .cache import verify_memcached
 
@@ -66,6 +67,7 @@ STEPS = {
     ),
     "page": ("Sessions are being lost. Check the session caches and the web hosts' connections to them.",),
     "logout": ("Read /var/log/one/sunstone.error on the web hosts.",),
+    "timeout": ("Check the load of the web hosts and the leader (vmstat 1). On slow hosts, raise health_timeout_s.",),
 }
 CODES = {
     "connect": "web_unreachable",
@@ -73,6 +75,7 @@ CODES = {
     "login": "web_login_refused",
     "page": "web_session_lost",
     "logout": "web_logout_failed",
+    "timeout": "web_timeout",
 }
 
 KINDS = {
@@ -80,6 +83,7 @@ KINDS = {
     "web_unreachable": row(FATAL, RUN, "web interface unreachable", *STEPS["connect"]),
     "web_login_refused": row(FATAL, RUN, "login fails", *STEPS["login"]),
     "web_session_lost": row(FATAL, RUN, "session lost after login", *STEPS["page"]),
+    "web_timeout": row(FATAL, YOU, "login times out", *STEPS["timeout"]),
     "web_down": row(
         WARNING,
         RUN,
@@ -200,6 +204,7 @@ def log_in(address: str, port: int, name: str, ca: str, auth_file: str, timeout:
         step: str, method: str, path: str, headers: Mapping[str, str] | None = None, body: str | None = None
     ) -> tuple[int, http.client.HTTPMessage, str]:
         connection = http.client.HTTPConnection(name, port, timeout=timeout)
+        plain = None
         try:
             plain = socket.create_connection((address, port), timeout)
             connection.sock = context.wrap_socket(plain, server_hostname=name)
@@ -209,7 +214,9 @@ def log_in(address: str, port: int, name: str, ca: str, auth_file: str, timeout:
         except ssl.SSLCertVerificationError as error:
             raise probes.ProbeError(f"the certificate is not trusted: {error.verify_message}", step="trust") from None
         except OSError as error:
-            raise probes.ProbeError(probes.reason(error), step=step) from None
+            # A load balancer that has accepted the connection is reachable, however slow the response is.
+            slow = step == "connect" and plain is not None and isinstance(error, socket.timeout)
+            raise probes.ProbeError(probes.reason(error), step="login" if slow else step) from None
 
     status, headers, _body = request("connect", "GET", "/")
     # FireEdge redirects from /, while Sunstone serves its page directly.
@@ -260,6 +267,8 @@ def _visit_fireedge(request: Requester, session: str) -> None:
 
 
 def _accept(step: str, what: str, status: int) -> None:
+    if status == http.HTTPStatus.GATEWAY_TIMEOUT:
+        raise probes.ProbeError(probes.TIMED_OUT, step=step)
     if status not in (http.HTTPStatus.OK, http.HTTPStatus.NO_CONTENT):
         raise probes.ProbeError(f"{what} returned HTTP status {status}", step=step)
 
@@ -297,7 +306,7 @@ def logins(view: View) -> Iterator[Problem]:
     tried = [(host, result) for host in view.of("frontends") if (result := host.get_result("login")) is not None]
     failed = [(host, result) for host, result in tried if result.failure is not None]
     for number, (host, result) in enumerate(failed):
-        step = str(result.values.get("step", "connect"))
+        step = _classify_failure(result)
         advice = STEPS[step][_advice(CODES[step], str(result.values.get("interface", SUNSTONE)))]
         if len(failed) == len(tried) and number == 0:
             message = f"Login at {view.web} fails (tested from {host.name}): {result.failure}."
@@ -306,6 +315,12 @@ def logins(view: View) -> Iterator[Problem]:
             others = ", ".join(other.name for other, found in tried if found.failure is None)
             message = f"Login at {view.web} fails from {host.name} but works from {others}: {result.failure}."
             yield view.problem("web_unsteady", host, "frontends", message, KINDS["web_unsteady"].steps.index(advice))
+
+
+def _classify_failure(result: ProbeResult) -> str:
+    """Return the key in STEPS for a failed login. A probe that exceeded its time limit reports no stage."""
+    step = result.values.get("step")
+    return "timeout" if probes.is_timeout(result.failure) and step in (None, "login", "page") else step or "connect"
 
 
 def _advice(code: str, interface: str) -> int:

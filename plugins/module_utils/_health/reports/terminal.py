@@ -39,11 +39,10 @@ def cloud_lines(verdict: Mapping[str, Any]) -> list[str]:
 
 
 def protection_lines(verdict: Mapping[str, Any]) -> list[str]:
-    """Return the lines on VM protection, unless that is unknown or no VMs run, and on backups, if there are any."""
+    """Return the lines on VM protection, unless that is unknown or no VMs run, on backups, and on what is off."""
     protection, backups = verdict.get("protection"), verdict.get("backups")
-    return [
-        str(part["sentence"]) for part in (protection if protection and protection["total"] else None, backups) if part
-    ]
+    parts = (protection if protection and protection["total"] else None, backups)
+    return [*(str(part["sentence"]) for part in parts if part), *verdict.get("not_set_up", {}).values()]
 
 
 def _host_row(host: Mapping[str, Any]) -> dict[str, str]:

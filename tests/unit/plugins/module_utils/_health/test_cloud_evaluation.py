@@ -9,6 +9,7 @@ from dataclasses import replace
 from ansible_collections.nebula.ha.plugins.module_utils._api.model import FailureKind, ServerState
 from ansible_collections.nebula.ha.plugins.module_utils._health import cloud_evaluation
 from ansible_collections.nebula.ha.plugins.module_utils._health.checks import CHECKS, KINDS
+from ansible_collections.nebula.ha.plugins.module_utils._health.reports.terminal import cloud_lines
 
 from .._api.zones import down, up, zone
 from .clouds import Scenario, haproxy_servers, host, host_pool, server
@@ -187,3 +188,22 @@ def test_cloud_json_marks_the_leader_and_the_vip_holder_and_counts_responses() -
     assert marked == [("fe1", "frontends"), ("lb1", "balancers")]
     assert (health["address"], health["host"]) == ("10.0.0.100", "10.0.0.100")
     assert (health["asked"], health["answered"]) == (9, 8)
+
+
+def test_report_of_a_healthy_cloud_names_what_is_not_set_up():
+    scenario = Scenario()
+    scenario.cloud = replace(scenario.cloud, settings={"has_backups": False, "has_alerts": True})
+    health = scenario.evaluate().as_dict()
+    assert (health["healthy"], health["codes"], list(health["not_set_up"])) == (True, [], ["backups"])
+    assert cloud_lines(health)[1].startswith("Backups are not set up: set one_backup_repository")
+
+
+def test_cloud_may_settle_after_a_timeout_but_not_with_a_full_disk_or_a_dead_host():
+    assert set(KINDS) >= cloud_evaluation.TRANSIENT
+    scenario = Scenario()
+    scenario.probes("node1")["share"]["free"] = 0
+    assert (scenario.evaluate().codes(), scenario.evaluate().may_settle) == (("share_full",), False)
+    scenario.fail("node1", "vm_filter", "timed out")
+    assert scenario.evaluate().may_settle
+    scenario.unreachable("node2")
+    assert not scenario.evaluate().may_settle

@@ -105,3 +105,8 @@ def test_truncated_status_file_hides_no_other_vm(host: Path) -> None:
     for length in random.Random(1).sample(range(len(text)), 50):
         (host / "one-6.xml").write_text(text[:length])
         assert [file.vm for file in domain_files.list_files(SHARE)] == [7]
+
+
+def test_remedy_for_uefi_variables_keeps_the_other_settings_of_the_vm():
+    (step,) = (one.next_step for one in CASES["open files"].evaluate().problems if "updateconf" in one.next_step)
+    assert "--append" in step

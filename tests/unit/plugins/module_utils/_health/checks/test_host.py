@@ -44,6 +44,21 @@ CASES |= {
     )
     for name, probe in {"node1": "addresses", "lb1": "units", "fe1": "services"}.items()
 }
+CASES |= {
+    f"the probe {probe} times out": Case(
+        probe_fails(name, probe, "no response within 10.5 s"),
+        {"probe_timeout": [name]},
+        "degraded",
+        (name, "degraded", "check timed out"),
+        ["did not finish: no response within 10.5 s"],
+    )
+    for name, probes in {
+        "lb1": ("acme", "certificate"),
+        "fe1": ("backup", "ldap", "monitoring"),
+        "node1": ("names", "vm_filter"),
+    }.items()
+    for probe in probes
+}
 
 
 @pytest.mark.parametrize("case", CASES)

@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import json
+import socket
 import ssl
 import subprocess
 import threading
@@ -138,6 +139,23 @@ CASES |= {
         "login": "sunstone.error on the web hosts, and",
         "logout": "sunstone.error on the web hosts.",
     }.items()
+}
+CASES["the login exceeds the probe's time limit on one front-end"] = Case(
+    probe_fails("fe3", "login", "no response within 60.5 s"),
+    {"web_unsteady": ["fe3"]},
+    "degraded",
+    ("fe3", "degraded", "login fails from this host"),
+    ["Check the load"],
+)
+CASES |= {
+    f"the step {step} times out": Case(
+        all_of(*(probe_returns(name, "login", failure="timed out", step=step) for name in ("fe1", "fe2", "fe3"))),
+        {code: [None]},
+        "no_service",
+        ("fe1", "healthy", ""),
+        ["timed out"],
+    )
+    for step, code in {"connect": "web_unreachable", "login": "web_timeout", "page": "web_timeout"}.items()
 }
 
 
@@ -321,6 +339,17 @@ def test_start_page_failure_after_a_login_is_reported_as_a_lost_session(sunstone
     monkeypatch.setattr(web.probes, "package", {"opennebula": "6.10.5-1"}.get)
     port = sunstone(do_GET=lambda handler: handler.respond(500, "Internal Server Error"))
     assert log_in(port, certificate.read_text(), auth)["step"] == "page"
+
+
+def test_slow_response_is_not_a_connection_failure(auth):
+    with socket.create_server((LOOPBACK, 0)) as silent, pytest.raises(probes.ProbeError, match="timed out") as caught:
+        web.log_in(LOOPBACK, silent.getsockname()[1], LOOPBACK, "", auth, 0.2)
+    assert caught.value.values == {"step": "login"}
+
+
+def test_gateway_timeout_at_login_is_a_timeout(sunstone, certificate, auth):
+    port = sunstone(do_POST=lambda handler: handler.respond(504, ""))
+    assert log_in(port, certificate.read_text(), auth)["failure"] == "timed out"
 
 
 def test_truncated_response_is_not_a_connection_failure(
