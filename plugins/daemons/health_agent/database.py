@@ -3,8 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Probe the local MariaDB: test that it accepts writes, and inspect the Raft log.
 
-The test write goes to the agent's own schema. The Raft log is only read, and only two columns are selected. It has no
-index on `applied`, so it is scanned in chunks, each under a server-side time limit.
+The test write goes to the agent's own schema. The Raft log is only read, without the records' contents. It is scanned
+in chunks, each under a server-side time limit.
 """
 
 from __future__ import annotations
@@ -199,11 +199,14 @@ class LogScanner:
     def _read_oldest(self) -> None:
         """Read the log's first index, which changes only when the log is purged."""
         oldest = self._end("ASC")
+        # oned recreates a purged record 0 at each start.
+        if oldest is not None and oldest[0] == 0 and (second := self._end("ASC", 1)) and second[0] > 1:
+            oldest = second
         self.oldest = None if oldest is None else oldest[0]
 
-    def _end(self, order: str) -> tuple[int, int] | None:
+    def _end(self, order: str, first: int = 0) -> tuple[int, int] | None:
         rows = self._query(
-            f"SELECT log_index, term FROM {{log}} WHERE log_index >= 0 AND log_index < {INDEX_LIMIT} "
+            f"SELECT log_index, term FROM {{log}} WHERE log_index >= {first} AND log_index < {INDEX_LIMIT} "
             f"ORDER BY log_index {order} LIMIT 1"
         )
         return (int(rows[0][0]), int(rows[0][1])) if rows else None

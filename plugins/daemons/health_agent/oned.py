@@ -21,6 +21,8 @@ from .vote import Vote, VoteReader
 ROUNDS = 100_000
 # Seconds for which oned's version is cached, unless oned is seen to stop.
 VERSION_AGE = 60.0
+# Seconds for which the stored vote may stand in for a Raft status that oned is too busy to report.
+BUSY_SECONDS = 20.0
 
 
 def digest(session: str, zone: str) -> str:
@@ -39,7 +41,8 @@ class OnedProbe:
         timeouts = config.timeouts
         self._client = Client(config.endpoint, session, timeouts.oned, timeouts.connect)
         self._fast_client = Client(config.endpoint, session, timeouts.first, timeouts.connect)
-        self._zone_due = self._version_due = self._state_due = 0.0
+        self._refresh_client = Client(config.endpoint, session, timeouts.first / 4, timeouts.connect)
+        self._zone_due = self._version_due = self._state_due = self._busy_until = 0.0
         self._votes = VoteReader(agent)
         # The vote stored in MariaDB and oned's start ID when oned last reported its Raft state.
         self._last_reported: tuple[Vote | None, str] = None, ""
@@ -87,19 +90,46 @@ class OnedProbe:
         # Read the vote before calling oned, so that a vote cast in between is detected by the next poll.
         vote, start = self._votes.read(), agent.start
         agent.requests += 1
-        if own.failure is None and own.raft is not None and vote is not None and polled < self._state_due:
-            last_vote, last_start = self._last_reported
-            settled = own.raft.state in (ServerState.LEADER, ServerState.FOLLOWER) and not catching_up(own, polled)
-            if settled and last_vote is not None and (last_vote.body, last_start) == (vote.body, start):
-                self._fast_client.knock()
-                if vote.log_index <= own.raft.log_index:
-                    return own.raft
-                return replace(own.raft, log_index=vote.log_index, log_term=vote.log_term)
-        # Use the full timeout after a failure, or a slow oned would never be seen to respond.
-        raft = (self._fast_client if own.failure is None else self._client).raft_status()
+        known = self._find_unchanged(vote, start, polled)
+        if known is None:
+            # Use the full timeout after a failure, or a slow oned would never be seen to respond.
+            raft = (self._fast_client if own.failure is None else self._client).raft_status()
+        elif refreshed := self._refresh(polled):
+            raft = refreshed
+        else:
+            self._fast_client.knock()
+            return known
         self._last_reported = vote, start
         self._state_due = polled + agent.config.intervals.state
+        self._busy_until = self._state_due + BUSY_SECONDS
         return raft
+
+    def _find_unchanged(self, vote: Vote | None, start: str, polled: float) -> RaftStatus | None:
+        """Return the previous Raft status with the log's new end, unless the role or term may have changed."""
+        own, (last_vote, last_start) = self._agent.own, self._last_reported
+        if own.failure is not None or own.raft is None or vote is None or last_vote is None:
+            return None
+        settled = own.raft.state in (ServerState.LEADER, ServerState.FOLLOWER) and not catching_up(own, polled)
+        if not settled or (last_vote.body, last_start) != (vote.body, start) or polled >= self._busy_until:
+            return None
+        if vote.log_index <= own.raft.log_index:
+            return own.raft
+        return replace(own.raft, log_index=vote.log_index, log_term=vote.log_term)
+
+    def _refresh(self, polled: float) -> RaftStatus | None:
+        """Request the Raft status if that is due. Return None if it is not, or if oned is busy with its log.
+
+        The call waits for the log's mutex, which a purge or a slow commit holds. Heartbeats count meanwhile.
+        """
+        if polled < self._state_due:
+            return None
+        try:
+            return self._refresh_client.raft_status()
+        except CallError as error:
+            if error.failure.kind is not FailureKind.TIMEOUT:
+                raise
+            self._state_due = polled + self._agent.config.intervals.state
+            return None
 
     def _read(self, polled: float) -> None:
         agent = self._agent

@@ -18,7 +18,7 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import Callable
 
 from ...module_utils._api.client import CallError, Client
-from ...module_utils._api.model import ServerState, endpoint_key
+from ...module_utils._api.model import FailureKind, ServerState, endpoint_key
 from ...module_utils._raft.leadership import leadership
 from ...module_utils._raft.log_tail import outlived
 from . import files
@@ -60,7 +60,11 @@ class QuorumProbe:
         self._request_stop(outlived(own, log, self._last_confirmed, time.monotonic(), limit))
 
     def _quorum_follows(self, term: int, timeout: float) -> bool:
-        """Query the peers' oned directly and return whether a quorum follows in `term`."""
+        """Query the peers' oned directly and return whether a quorum follows in `term`.
+
+        A peer that serves a document but not its Raft status is waiting for its log's mutex. It counts as following: it
+        resets its election timer before it takes that mutex, and cannot vote without it (ZoneAPI.cc in 7.4.0).
+        """
         agent = self._agent
         zone, own = agent.reads.zone, endpoint_key(agent.own.endpoint)
         listed = [server.endpoint for server in zone.servers] if zone is not None else []
@@ -68,10 +72,13 @@ class QuorumProbe:
         others.pop(own, None)
 
         def follows(endpoint: str) -> bool:
-            try:
-                raft = Client(endpoint, self._session, timeout).raft_status()
-            except CallError:
-                return False
+            client = Client(endpoint, self._session, timeout)
+            with ThreadPoolExecutor(1) as pool:
+                reading = pool.submit(client.zone, agent.config.zone_id)
+                try:
+                    raft = client.raft_status()
+                except CallError as error:
+                    return error.failure.kind is FailureKind.TIMEOUT and reading.exception() is None
             return (raft.state, raft.term) == (ServerState.FOLLOWER, term)
 
         with ThreadPoolExecutor(max(len(others), 1)) as pool:

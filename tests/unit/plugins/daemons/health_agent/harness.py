@@ -50,6 +50,8 @@ class FakeOned:
         self.uncommitted = 0
         self.zone: list[FakeOned] = []
         self.hung = threading.Event()
+        # Whether a purge or a slow commit holds the log's mutex, for which only the Raft status waits.
+        self.log_busy = False
         self.password = SESSION
         self.calls: list[tuple[float, str]] = []
         # Connections whose caller is still waiting for a response.
@@ -89,10 +91,14 @@ class FakeOned:
             # one.
             self.waiting = [one for one in [*self.waiting, request.connection] if not _closed(one)]
             self.max_in_flight = max(self.max_in_flight, len(self.waiting))
+
+        def is_blocked() -> bool:
+            return self.hung.is_set() or (self.log_busy and method == "one.zone.raftstatus")
+
         try:
-            while self.hung.is_set() and not _closed(request.connection):
+            while is_blocked() and not _closed(request.connection):
                 time.sleep(0.01)
-            if self.hung.is_set():
+            if is_blocked():
                 return
         finally:
             with self._lock:

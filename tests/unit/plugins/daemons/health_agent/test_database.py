@@ -38,6 +38,12 @@ def test_raft_log_scanner_handles_an_empty_log_and_its_first_record(log: Log) ->
     assert scan(scanner) == LogFacts(0, 0, 0, terms=((0, 0),))
 
 
+def test_recreated_record_zero_is_not_the_beginning_of_a_purged_log(log: Log) -> None:
+    log.sql("INSERT INTO logdb VALUES (0, 0, 'first', 0, 0, 1)")
+    log.records(4_000_000, 4_000_060)
+    assert scan(LogScanner(log.query)) == LogFacts(4_000_000, 4_000_060, 4_000_060, terms=((4_000_000, 5),))
+
+
 def test_unapplied_records_at_the_end_of_the_raft_log_do_not_count_as_skipped(log: Log) -> None:
     log.records(0, 60, "30, 58, 59, 60")
     assert scan(LogScanner(log.query)) == LogFacts(0, 60, 57, (30,), 1, ((0, 5),))

@@ -80,3 +80,27 @@ def test_raft_status_is_requested_only_when_it_may_have_changed(
     probe()
     assert oned.calls[-1][1] == "one.zone.raftstatus", "the vote cannot be read from MariaDB"
     oned.stop()
+
+
+@pytest.mark.parametrize(
+    ("vote", "busy_seconds", "keeps_state"), [("5", 1000, True), ("6", 1000, False), ("5", 0, False)]
+)
+def test_oned_that_is_busy_with_its_log_keeps_its_state_for_a_while_unless_it_has_voted(
+    databases, log, monkeypatch, vote, busy_seconds, keeps_state
+):
+    monkeypatch.setattr(f"{DAEMONS}.health_agent.oned.BUSY_SECONDS", busy_seconds)
+    log.sql("CREATE TABLE system_attributes SELECT 'RAFT_STATE' AS name, '5' AS body")
+    oned = FakeOned("one1", 0, free_port())
+    database = {"socket": str(databases[0].socket), "user": "root", "schema": log.name, "zone_schema": log.name}
+    text = settings(
+        endpoint=oned.endpoint, database=database, intervals={"state": 0}, timeouts={"vote": 30, "first": 2}
+    )
+    agent = AgentState(parse(text, ""), 0.0)
+    agent.database = DatabaseStatus(DatabaseState.OK)
+    probe = OnedProbe(agent, SESSION, lambda: None)
+    probe()
+    seen, oned.log_busy = agent.own.seen, True
+    log.sql(f"UPDATE system_attributes SET body = '{vote}'")
+    probe()
+    oned.stop()
+    assert (agent.own.failure is None, agent.own.seen > seen) == (keeps_state, keeps_state)

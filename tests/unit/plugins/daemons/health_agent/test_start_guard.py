@@ -274,6 +274,17 @@ def test_leader_without_quorum_is_marked_for_systemd_to_stop(directory: Path, da
         wait_for("the stop marker's removal", lambda: not one.outlived.exists())
 
 
+def test_leader_is_not_stopped_while_its_followers_are_busy_with_their_logs(
+    directory: Path, databases: list[Database]
+) -> None:
+    with zone(directory, databases, limits={"outlived": NO_QUORUM_S}) as agents:
+        one, two, three = agents
+        write_log(one, [4, 5, 5, 5], applied=3)
+        isolate(agents, one)
+        two.oned.log_busy = three.oned.log_busy = True
+        assert_holds(lambda: not one.outlived.exists(), 2.5 * NO_QUORUM_S)
+
+
 @pytest.mark.parametrize("why", ["no unapplied records", "the follower state"])
 def test_quorum_loss_does_not_stop_a_follower_or_a_leader_without_unapplied_records(
     directory: Path, databases: list[Database], why: str
