@@ -13,7 +13,15 @@ from typing import Any, Callable
 from ...module_utils._api.model import AgentStatus, ExpectedServer, HostFacts, ServerResponse, ServerState, status_dict
 from ...module_utils._health.problems import CODES
 from ...module_utils._health.zone_evaluation import ZoneHealth, evaluate_zone
-from ...module_utils._raft.leadership import NEVER, Leadership, catching_up, leadership, read_refusal, write_refusal
+from ...module_utils._raft.leadership import (
+    NEVER,
+    Leadership,
+    Role,
+    catching_up,
+    leadership,
+    read_refusal,
+    write_refusal,
+)
 from .state import AgentState
 
 JSON = "application/json"
@@ -97,6 +105,8 @@ class Endpoints:
     def _server(self, now: float) -> Response:
         agent = self._agent
         refusal = read_refusal(agent.own, agent.reads.seen, agent.views, agent.members(), now, agent.limits)
+        if not refusal and agent.stall and self.leading(now).role is Role.FOLLOWS:
+            refusal = f"the data on {agent.own.name} is outdated: {agent.stall}"
         return self._check_response(refusal, now)
 
     def own_response(self) -> ServerResponse:
@@ -120,6 +130,7 @@ class Endpoints:
             agent.held,
             agent.start,
             agent.overtaken,
+            stall=agent.stall,
         )
 
     def sample(self, now: float) -> None:

@@ -17,6 +17,7 @@ from ...module_utils._api.model import endpoint_key
 from ..journal import log
 from ..systemd import Systemd
 from . import draining
+from .commits import CommitProbe
 from .config import Config, ConfigError, parse
 from .database import DatabaseProbe
 from .disk import DiskProbe
@@ -76,6 +77,7 @@ class HealthAgent:
             *self._peer_loops,
             database,
             Loop("disk", DiskProbe(agent), lambda _now: every.disk),
+            Loop("commits", CommitProbe(agent, session), lambda _now: every.database),
             Loop("quorum", QuorumProbe(agent, session, database.trigger), lambda _now: every.peers),
         ]
         self._fence = FenceProbe(agent)

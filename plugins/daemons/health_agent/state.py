@@ -86,6 +86,8 @@ class AgentState:
         # The time at which the bounds of the Raft log were last read.
         self.log_read = NEVER
         self.swept: int | None = None
+        # The symptom of stalled commits, or an empty string.
+        self.stall = ""
         self.disk = DiskStatus()
         self.held: StartDelay | None = None
         # Whether oned, and whether this agent, is shutting down gracefully.

@@ -215,6 +215,7 @@ class HostFacts:
     held: StartDelay | None = None
     start: str = ""  # start ID, which changes whenever oned restarts
     overtaken: tuple[str, ...] = ()  # start IDs of deposed leaders whose oned must stop
+    stall: str = ""  # the symptom, if the server has stopped applying new records
 
     @property
     def writable(self) -> bool:
@@ -517,7 +518,7 @@ def parse_host_facts(value: Any) -> HostFacts:
     """Parse host facts from decoded JSON."""
     fields = _Fields(value, "machine")
     log = fields.part("log")
-    # Older agents do not report `held`, the log's terms or start IDs.
+    # Older agents do not report `held`, `stall`, the log's terms or start IDs.
     held = fields.part("held") if fields.has("held") else None
     return HostFacts(
         database=fields.one_of("database", DatabaseState),
@@ -538,6 +539,7 @@ def parse_host_facts(value: Any) -> HostFacts:
         held=None if held is None else StartDelay(held.one_of("awaited", Awaited), held.text("sentence")),
         start=fields.text("start") if fields.has("start") else "",
         overtaken=fields.texts("overtaken") if fields.has("overtaken") else (),
+        stall=fields.text("stall") if fields.has("stall") else "",
     )
 
 
@@ -565,6 +567,7 @@ def host_facts_dict(machine: HostFacts) -> dict[str, Any]:
         else {"awaited": machine.held.awaited.value, "sentence": machine.held.sentence},
         "start": machine.start,
         "overtaken": list(machine.overtaken),
+        "stall": machine.stall,
     }
 
 

@@ -55,7 +55,7 @@ class Difference:
     apart: bool
     """The database applied records that are not in the zone's log."""
     acted: bool
-    """At least one of those records is more than an automatic host or datastore update."""
+    """At least one of those records is more than an automatic update."""
 
 
 def pools(tables: Iterable[str]) -> list[str]:
@@ -106,7 +106,7 @@ def find_difference(local: Iterable[Row], remote: Iterable[Row], log: Iterable[t
             break
         if index in unread:
             unread.discard(index)
-            acted = acted or find_changed_table(command) not in BY_NAME
+            acted = acted or not _is_automatic(command)
         if first_diverged is None or index < first_diverged:
             wanted.difference_update(
                 hashlib.md5(text, usedforsecurity=False).hexdigest() for text in extract_literals(command)
@@ -122,6 +122,12 @@ def find_difference(local: Iterable[Row], remote: Iterable[Row], log: Iterable[t
         bool(diverged),
         acted,
     )
+
+
+def _is_automatic(command: bytes) -> bool:
+    """Return whether a record comes from monitoring or from the health agent's test write."""
+    table = find_changed_table(command)
+    return table in BY_NAME or (table == "user_pool" and next(extract_literals(command), b"") == b"serveradmin")
 
 
 ESCAPES = {b"0": b"\0", b"n": b"\n", b"r": b"\r", b"t": b"\t", b"Z": b"\x1a"}

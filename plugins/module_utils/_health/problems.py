@@ -122,6 +122,12 @@ KINDS: dict[str, Kind] = {
         "Every server's database rejects one log record, and OpenNebula before 6.10.4 applies no later record.",
         "Run nebula.ha.recover, which skips that record so that all later ones are applied.",
     ),
+    "commits_stalled": row(
+        FATAL,
+        RUN,
+        "The zone has a leader and a quorum, but commits no writes.",
+        "Run nebula.ha.recover, which repairs unreadable log records, and replaces the leader if that is not enough.",
+    ),
     "two_leaders": row(
         WARNING,
         YOU,
@@ -233,6 +239,13 @@ KINDS: dict[str, Kind] = {
         RUN,
         "A server cannot catch up: the leader has purged the records that it needs, or its log has stalled.",
         "Rebuild {name} from a fresh dump of the leader. Waiting does not help.",
+    ),
+    "replication_stalled": row(
+        WARNING,
+        RUN,
+        "A follower no longer applies the writes that the leader commits.",
+        "Run nebula.ha.recover. If the problem remains, list {name} in frontend_replace_databases for one run of "
+        "nebula.ha.site.",
     ),
     "lagging": row(
         WARNING,

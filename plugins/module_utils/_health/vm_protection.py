@@ -32,6 +32,7 @@ REMEDIES = {
     "no_agent": "On the node: systemctl status nebula-vm-agent",
     "no_witness": "Add two more front-ends, and run nebula.ha.site.",
     "quorum": "Repair the front-ends that are down.",
+    "zone": "Restore the zone's service: see the report of nebula.ha.health.",
     "no_fencing": "Give the node a working BMC (vm_failover_bmc) or watchdog (vm_failover_watchdog).",
     "group": "Add a node, or remove NEBULA_HA_STRICT from the VM group.",
     "capacity": "Add a node or stop other VMs. NEBULA_HA_PRIORITY decides which VMs run.",
@@ -88,6 +89,12 @@ def discount_bmcs(vms: Sequence[VmStatus], nodes: Collection[str]) -> list[VmSta
         else:
             found.append(vm.unprotected("no_fencing", f"runs on {vm.node}, whose BMC failed its check"))
     return found
+
+
+def discount_zone(vms: Sequence[VmStatus]) -> list[VmStatus]:
+    """Return the VMs as they are while the zone commits no writes."""
+    reason = "cannot be restarted while the zone commits no writes"
+    return [vm.unprotected("zone", reason) if vm.state == PROTECTED else vm for vm in vms]
 
 
 def find_critical_nodes(vms: Sequence[VmStatus]) -> list[str]:

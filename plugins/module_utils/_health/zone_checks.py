@@ -9,7 +9,7 @@ conclusion from it.
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 
 from .._api.model import (
     Awaited,
@@ -24,11 +24,13 @@ from .._api.model import (
     ZoneServer,
     endpoint_key,
 )
-from .problems import Problem, counted, listed, plural, problem
+from .problems import Problem, Severity, counted, listed, plural, problem
 from .zone_view import Key, Member, View
 
 # Maximum number of skipped record indexes listed in a message.
 MAX_LISTED_RECORDS = 5
+# Problems of a follower that keep it from applying records, and have a remedy of their own.
+STALL_CAUSES = ("database_dead", "out_of_window", "record_skipped", "server_unreachable")
 
 
 # Leadership checks
@@ -152,6 +154,20 @@ def applying(view: View) -> Iterator[Problem]:
         None,
         f"The database on {names} rejects log record {index}{change}, which blocks all later writes.",
     )
+
+
+def find_stalls(view: View, known: Sequence[Problem]) -> Iterator[Problem]:
+    """Report the servers that have stopped applying records, unless a known problem explains that."""
+    if view.leader is None or any(item.severity is Severity.FATAL for item in known):
+        return
+    stalls = {member.name: member.machine.stall for member in view.distinct if member.machine and member.machine.stall}
+    if symptom := stalls.get(view.leader.name):
+        yield view.problem("commits_stalled", None, f"The leader {view.leader.name} commits no writes: {symptom}.")
+        return
+    explained = {item.server for item in known if item.code in STALL_CAUSES}
+    for name, symptom in stalls.items():
+        if name not in explained:
+            yield view.problem("replication_stalled", name, f"{name} applies no new writes: {symptom}.")
 
 
 # Membership checks

@@ -15,7 +15,7 @@ from typing import Any
 from .._api.model import ExpectedServer, FailureKind, HostFacts, ServerResponse, ServerState, endpoint_key
 from .._raft.rejected_records import Record
 from .problems import CODES, Health, Problem, Severity, problem, sort_problems, summarize
-from .zone_checks import CHECKS, describe_start_delay, find_host_problems
+from .zone_checks import CHECKS, describe_start_delay, find_host_problems, find_stalls
 from .zone_view import Key, View
 
 __all__ = (
@@ -196,7 +196,8 @@ def evaluate_zone(
 
 
 def _evaluate(view: View) -> ZoneHealth:
-    problems = sort_problems([problem for check in CHECKS for problem in check(view)])
+    found = [problem for check in CHECKS for problem in check(view)]
+    problems = sort_problems([*found, *find_stalls(view, found)])
     # A problem is fatal if and only if it prevents the zone from serving writes.
     state = Health.of(item.severity for item in problems)
     leader, solo = view.leader, view.solo

@@ -30,6 +30,8 @@ NEVER = float("-inf")
 LEAP = 1_000_000
 # Seconds that a new leader may spend replicating its predecessor's records.
 CATCH_UP_SECONDS = 10.0
+# Number of records that a server may lack and still serve reads. A burst of writes causes less lag.
+MAX_READ_LAG = 1000
 
 # Cached, because the same few endpoints are normalized many times a second.
 _key = functools.lru_cache(maxsize=256)(endpoint_key)
@@ -317,8 +319,12 @@ def read_refusal(
         return _solo_conflict(own, members)
     for peer in peers:
         seen = peer.raft if peer.within(now, limits.services) else None
-        if seen is not None and seen.state is ServerState.LEADER and _recovered_since(seen, raft):
+        if seen is None or seen.state is not ServerState.LEADER:
+            continue
+        if _recovered_since(seen, raft):
             return f"the zone was recovered from {peer.name}, and the data on {own.name} predates that recovery"
+        if members.has(peer) and seen.term >= raft.term and seen.commit - raft.log_index > MAX_READ_LAG:
+            return f"{own.name} is {seen.commit - raft.log_index} records behind the leader {peer.name}"
     if now - readable > limits.readable:
         return f"last successful read from oned on {own.name}: {_ago(now, readable)}"
     others = {_key(peer.endpoint) for peer in peers if members.has(peer) and peer.within(now, limits.majority)} - {

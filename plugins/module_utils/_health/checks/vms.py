@@ -24,6 +24,7 @@ from ..vm_protection import (
     REMEDIES,
     VmStatus,
     discount_bmcs,
+    discount_zone,
     find_critical_nodes,
     summarize_protection,
 )
@@ -184,6 +185,8 @@ def protection(view: View) -> dict[str, Any] | None:
     if status is None:
         return None
     vms = _list_vms(view, status)
+    if view.zone is not None and not view.zone["serving"]:
+        vms = discount_zone(vms)
     return {
         "sentence": summarize_protection(vms),
         "mode": status["mode"],

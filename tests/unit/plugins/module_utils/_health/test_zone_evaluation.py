@@ -561,6 +561,34 @@ SITUATIONS: dict[str, tuple[list[ServerResponse], list[ExpectedServer], Health, 
         "fe1",
         {"record_skipped": ["fe3"]},
     ),
+    "the leader commits nothing": (
+        [up(0, LEADER, Z3, index=106), up(1, FOLLOWER, Z3), up(2, FOLLOWER, Z3)],
+        [],
+        Health.NO_SERVICE,
+        "fe1",
+        {"commits_stalled": [None]},
+    ),
+    "a follower applies nothing": (
+        [up(0, LEADER, Z3, index=106), up(1, FOLLOWER, Z3), up(2, FOLLOWER, Z3)],
+        [],
+        Health.DEGRADED,
+        "fe1",
+        {"replication_stalled": ["fe3"]},
+    ),
+    "a dead database explains a follower's stall": (
+        [up(0, LEADER, Z3, index=106), up(1, FOLLOWER, Z3), up(2, FOLLOWER, Z3)],
+        [],
+        Health.DEGRADED,
+        "fe1",
+        {"database_dead": ["fe3"]},
+    ),
+    "a dead database explains the leader's stall": (
+        [up(0, LEADER, Z3, index=106), up(1, FOLLOWER, Z3), up(2, FOLLOWER, Z3)],
+        [],
+        Health.NO_SERVICE,
+        "fe1",
+        {"leader_unable": ["fe1"], "database_dead": ["fe1"]},
+    ),
     "other credentials on one server": (
         [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), up(2, FOLLOWER, Z3)],
         [],
@@ -754,6 +782,7 @@ DEAD_DATABASE = replace(HEALTHY_HOST, database=DatabaseState.DEAD, database_deta
 READ_ONLY_DATABASE = replace(HEALTHY_HOST, database=DatabaseState.REFUSES_WRITES)
 FULL_DISK = replace(HEALTHY_HOST, disk_free=3 * 2**20)
 OTHER_CREDENTIALS = replace(HEALTHY_HOST, credentials="b")
+STALLED, STALLED_DATABASE = (replace(host, stall="record 101 is overdue") for host in (HEALTHY_HOST, DEAD_DATABASE))
 ONE_SKIPPED = replace(HEALTHY_HOST, log=LogFacts(1, 100, 100, (54,), 1))
 AWAITS_LEADER = StartDelay(Awaited.LEADER, "Waiting to verify unapplied record 101: fe1 and fe2 are electing a leader.")
 AWAITS_QUORUM = StartDelay(
@@ -833,6 +862,14 @@ EXTRA_INPUTS: dict[str, dict[str, Any]] = {
     "other credentials on one server": {"machines": host_facts(OTHER_CREDENTIALS, OTHER_CREDENTIALS, HEALTHY_HOST)},
     "other credentials on the leader": {"machines": host_facts(OTHER_CREDENTIALS, HEALTHY_HOST, HEALTHY_HOST)},
     "other credentials on the only running follower": {"machines": host_facts(HEALTHY_HOST, OTHER_CREDENTIALS)},
+    "the leader commits nothing": {"machines": host_facts(STALLED, HEALTHY_HOST, STALLED)},
+    "a follower applies nothing": {"machines": host_facts(HEALTHY_HOST, HEALTHY_HOST, STALLED)},
+    "a dead database explains a follower's stall": {
+        "machines": host_facts(HEALTHY_HOST, HEALTHY_HOST, STALLED_DATABASE)
+    },
+    "a dead database explains the leader's stall": {
+        "machines": host_facts(STALLED_DATABASE, HEALTHY_HOST, HEALTHY_HOST)
+    },
     "an agent does not respond": {"machines": host_facts(HEALTHY_HOST)},
     "the start guard waits for a leader": {
         "machines": host_facts(HEALTHY_HOST, HEALTHY_HOST, replace(HEALTHY_HOST, held=AWAITS_LEADER))

@@ -419,6 +419,16 @@ def test_reads_require_contact_with_a_quorum(state: ServerState) -> None:
     assert "only 1 of 3" in refuse_reads(observe(0, state), observe(1, FOLLOWER, failure=REFUSED), observe(2, None))
 
 
+def test_returning_server_serves_no_reads_until_it_has_caught_up() -> None:
+    own, leader = observe(0, FOLLOWER), observe(1, LEADER)
+
+    def ahead(records):
+        return replace(leader, raft=replace(leader.raft, commit=own.raft.log_index + records))
+
+    assert refuse_reads(own, ahead(30_000)) == "one1 is 30000 records behind the leader one2"
+    assert refuse_reads(own, ahead(200)) == ""
+
+
 def test_reads_require_a_working_local_oned() -> None:
     own, peer = observe(0, FOLLOWER), observe(1, LEADER)
     assert "is not running" in refuse_reads(replace(own, failure=REFUSED), peer)

@@ -128,3 +128,11 @@ def test_vm_protection_probe_queries_the_ha_manager_only_on_the_leader_and_if_th
         assert vms.probe_protection({"vm_failover_mode": mode}) is vms.probe_manager({"vm_failover_mode": mode}) is None
     assert not calls
     assert vms.probe_protection({}) == {"status": {"vms": [{"name": "{ { 1 }}{ % x %}?"}]}}
+
+
+def test_no_vm_is_protected_while_the_zone_commits_no_writes():
+    scenario = Scenario()
+    assert report(status(WEB), scenario)["protection"]["protected"] == 1
+    scenario.responses = [replace(one, zone=replace(one.zone, enabled=False)) for one in scenario.responses]
+    protection = report(status(WEB), scenario)["protection"]
+    assert (protection["protected"], protection["vms"][0]["cause"]) == (0, "zone")
