@@ -212,11 +212,11 @@ problems:
   contains:
     code:
       description: >-
-        One of no_zone, zone_disabled, no_quorum, no_leader, leader_unable, record_refused, two_leaders, diverged,
-        unfinished_bootstrap, solo_with_others, record_skipped, duplicate_server_id, wrong_server_id, duplicate_entry,
-        database_dead, disk_full, server_unreachable, held_back, credentials_refused, credentials_differ, candidate,
-        out_of_window, lagging, no_document, version_differs, server_missing, endpoint_unknown, agent_silent, single,
-        even_servers.
+        One of no_zone, zone_disabled, no_quorum, no_leader, leader_unable, record_refused, commits_stalled,
+        two_leaders, diverged, unfinished_bootstrap, solo_with_others, record_skipped, duplicate_server_id,
+        wrong_server_id, duplicate_entry, database_dead, disk_full, server_unreachable, held_back, credentials_refused,
+        credentials_differ, candidate, out_of_window, replication_stalled, lagging, no_document, version_differs,
+        server_missing, endpoint_unknown, agent_silent, single, even_servers.
       type: str
     severity:
       description: fatal (no service), warning (degraded) or advice.

@@ -81,7 +81,8 @@ class Database:
     def dump(self) -> Command:
         """Return the command that prints a consistent dump without locking a table."""
         ignored = (f"--ignore-table-data={self.name}.{table}" for table in MONITORING)
-        return self._client("mariadb-dump", "--single-transaction", "--quick", *ignored)
+        # A trigger fails if the restored cloud lacks its database user. `site` creates the collection's own again.
+        return self._client("mariadb-dump", "--single-transaction", "--quick", "--skip-triggers", *ignored)
 
     def _client(self, program: str, *options: str) -> Command:
         return Command([program, f"--socket={self.socket}", *NO_TLS, *options, self.name])

@@ -1,7 +1,7 @@
 # Copyright: Nebula HA contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Find the Raft log records that the local MariaDB rejects, and replace them with no-ops."""
+"""Find and replace the Raft log records that the local MariaDB rejects, or that oned cannot read."""
 
 from __future__ import annotations
 
@@ -9,9 +9,12 @@ import contextlib
 from typing import Any, Iterator, List, Optional, Sequence, Type
 
 from .._raft.rejected_records import DUPLICATE, NOTHING, OWN_ERRORS, TRIABLE, Record, described, packed, unpacked
+from .._raft.unreadable_records import Unreadable, is_readable
 
 # Maximum number of records tried in one transaction. All stay in memory until the rollback.
 TRIED = 5000
+# Number of records that a scan of the whole log holds in memory.
+CHUNK = 1000
 # Upper bound of real log indexes. It excludes the marker -1, which reads as 2^64 - 1 in an unsigned column.
 ABOVE = 2**63 - 1
 
@@ -73,6 +76,24 @@ class LogTable:
                 f"UPDATE logdb SET sqlcmd = %s WHERE applied = 0 AND log_index IN ({indexes})", (packed(NOTHING),)
             )
         self._connection.commit()
+
+    def find_unreadable(self) -> Iterator[Unreadable]:
+        """Yield the records that do not decode, newest first."""
+        below = ABOVE
+        while rows := self._rows(
+            f"SELECT log_index, term, applied, sqlcmd FROM logdb WHERE log_index > 0 AND log_index < {below} "
+            f"ORDER BY log_index DESC LIMIT {CHUNK}"
+        ):
+            yield from (Unreadable(row[0], row[1], bool(row[2])) for row in rows if not is_readable(row[3]))
+            below = rows[-1][0]
+
+    def rewrite(self, record: Unreadable, stored: str) -> None:
+        """Replace a record's statement, unless a new leader has replaced the record."""
+        with self._connection.cursor() as cursor:
+            cursor.execute(
+                "UPDATE logdb SET sqlcmd = %s WHERE log_index = %s AND term = %s",
+                (stored, record.log_index, record.term),
+            )
 
     def _waiting(self, last: int, count: int) -> Sequence[Sequence[Any]]:
         return self._rows(

@@ -149,5 +149,14 @@ TABLE = (
     Workaround(40, "any user can read any VM's log", "7.4.0", ("fireedge",), "log_access"),
     Workaround(41, "a follower applies outdated rights", "7.4.0", ("fireedge",)),
     Workaround(42, "a VM's attributes can run commands as oneadmin", "all", ("frontend",), "shell_guard"),
+    Workaround(43, "purging a full Raft log stalls the zone every minute", "all", ("frontend",), "purge_index"),
+    Workaround(44, "a follower appears to have skipped a record after a stall", "all", ("frontend",), "keep_applied"),
+    Workaround(
+        45,
+        "one unreadable log record stops replication",
+        "all",
+        ("frontend",),
+        switch="applies only when you run `recover`",
+    ),
 )
 NAMES = tuple(sorted(workaround.name for workaround in TABLE if workaround.name))

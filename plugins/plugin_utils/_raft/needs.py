@@ -323,7 +323,7 @@ class _ZonePlanner:
             return f"skipped {member.skipped} records of the Raft log"
         if member.name in self.replace:
             return f"{listed}, and is listed in frontend_replace_databases"
-        # Record 0 is never purged from a log.
+        # oned recreates record 0 at each start.
         if max(member.index, 1) < self.oldest:
             return f"has a log that ends at record {member.index}, while the leader's begins at {self.oldest}"
         return ""

@@ -31,6 +31,12 @@
   when: ansible_check_mode and __frontend_origin.on_sqlite | default(false)
   tags: [service]
 
+# Before the zone's restarts, because a zone that stalls on a full log would not pass their health checks.
+- name: Prepare the Raft log of a running zone
+  ansible.builtin.import_tasks: log_table.yml
+  when: __database_available | default(true)
+  tags: [configure]
+
 - name: Join all front-ends into one zone
   ansible.builtin.import_tasks: zone.yml
   tags: [service]

@@ -31,6 +31,10 @@
         # A reinstalled host has no zone database. It would fail here and drop out before site.yml could add it.
         - __frontend_discovered.member.database.populated
 
+    - name: Resume stalled commits
+      ansible.builtin.import_tasks: resume_commits.yml
+      when: not __frontend_plan.lost and __frontend_plan.move | length == 0
+
     - name: Find log records that the database rejects
       nebula.ha.zone_log:
         database: "{{ frontend_db_name }}"

@@ -146,13 +146,15 @@ argument_specs:
         type: str
         default: ""
       one_log_retention:
-        description: Number of records to keep in the Raft log. A server can fall this far behind and still catch up.
+        description: >-
+          Number of records to keep in the Raft log; an idle cloud writes about 5000 a day. A server that falls further behind is rebuilt by
+          the next run of site.
         type: int
-        default: 250000
+        default: 50000
       one_limit_purge:
-        description: Maximum number of records deleted by one log purge.
+        description: Maximum number of records deleted by one log purge, during which writes wait.
         type: int
-        default: 100000
+        default: 1000
       one_log_purge_timeout:
         description: Seconds between two purges of the log.
         type: int

@@ -220,8 +220,8 @@ one_timezone: Etc/UTC
 # one_xmlrpc_timeout_ms: 500
 
 # Log records to keep, records per purge, and seconds between purges. A server that falls behind the log must be rebuilt.
-# one_log_retention: 250000
-# one_limit_purge: 100000
+# one_log_retention: 50000
+# one_limit_purge: 1000
 # one_log_purge_timeout: 60
 
 # --- Do not set here ---

@@ -1,0 +1,149 @@
+#!/usr/bin/python
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Manage the collection's index and trigger on the Raft log table."""
+
+from __future__ import annotations
+
+DOCUMENTATION = r"""
+module: zone_log_schema
+short_description: Manage the collection's index and trigger on the Raft log table
+version_added: 0.7.0
+author:
+  - Nebula HA contributors (@nebula-ha)
+description:
+  - Changes the local table while oned runs, and holds up its writes for at most a second at a time. Does nothing until
+    oned has created the table.
+extends_documentation_fragment:
+  - nebula.ha.database
+  - nebula.ha.attributes.declared
+  - nebula.ha.internal
+options:
+  purge_index:
+    description: Whether an index saves oned's purge from reading every record.
+    type: bool
+    default: true
+  keep_applied:
+    description: Whether a trigger keeps a record marked as applied when the leader sends it again.
+    type: bool
+    default: true
+  user:
+    description: Database user of oned. It owns the trigger, so that C(onedb) can restore its own dumps.
+    type: str
+    default: oneadmin
+  wait:
+    description: Seconds to wait for a dump or another long transaction to release the table.
+    type: float
+    default: 600
+"""
+
+EXAMPLES = r"""
+- name: Add the index and the trigger
+  nebula.ha.zone_log_schema:
+"""
+
+RETURN = r"""
+statements:
+  description: The SQL statements that changed the table.
+  returned: success
+  type: list
+  elements: str
+"""
+
+import time
+import traceback
+from collections.abc import Iterator, Mapping
+from typing import Any
+
+from ansible.module_utils.basic import AnsibleModule, missing_required_lib
+from ansible_collections.nebula.ha.plugins.module_utils._database.mariadb import OPTIONS
+
+try:
+    import pymysql
+
+    PYMYSQL_ERROR: str | None = None
+except ImportError:
+    PYMYSQL_ERROR = traceback.format_exc()
+
+INDEX, TRIGGER = "nebula_purge_idx", "nebula_keep_applied"
+# In Raft, records with the same index and term are the same record.
+APPLIED_COPY = "SELECT timestamp FROM logdb WHERE log_index = NEW.log_index AND term = NEW.term AND applied = 1"
+KEEP_APPLIED = (
+    f"SET NEW.applied = NEW.applied OR EXISTS ({APPLIED_COPY}), NEW.timestamp = IFNULL(({APPLIED_COPY}), NEW.timestamp)"
+)
+UNKNOWN_DATABASE, LOCK_WAIT_TIMEOUT, NO_SERVER = 1049, 1205, 2003
+# Seconds between attempts, in which oned has the table to itself.
+PAUSE_S = 5.0
+
+
+def list_changes(cursor: Any, params: Mapping[str, Any]) -> Iterator[str]:
+    """Yield the statements that the table needs."""
+    if not cursor.execute("SHOW TABLES LIKE 'logdb'"):
+        return
+    if bool(cursor.execute("SHOW INDEX FROM logdb WHERE Key_name = %s", (INDEX,))) != params["purge_index"]:
+        change = f"ADD INDEX {INDEX} (fed_index, applied)" if params["purge_index"] else f"DROP INDEX {INDEX}"
+        yield f"ALTER TABLE logdb {change}, LOCK = NONE"
+    cursor.execute(
+        "SELECT definer, action_statement FROM information_schema.triggers "
+        "WHERE trigger_schema = DATABASE() AND trigger_name = %s",
+        (TRIGGER,),
+    )
+    trigger = cursor.fetchone()
+    if not params["keep_applied"]:
+        yield from [f"DROP TRIGGER {TRIGGER}"] if trigger else []
+    elif trigger is None or (trigger[0], trigger[1].strip()) != (f"{params['user']}@localhost", KEEP_APPLIED):
+        definer = cursor.mogrify("DEFINER = %s@localhost", (params["user"],))
+        yield f"CREATE OR REPLACE {definer} TRIGGER {TRIGGER} BEFORE INSERT ON logdb FOR EACH ROW {KEEP_APPLIED}"
+
+
+def execute(cursor: Any, statement: str, deadline: float) -> None:
+    """Run a statement in short attempts, because oned's writes queue behind one that waits for the table."""
+    cursor.execute("SET lock_wait_timeout = 1")
+    while True:
+        try:
+            cursor.execute(statement)
+            return
+        except pymysql.MySQLError as error:
+            if error.args[0] != LOCK_WAIT_TIMEOUT or time.monotonic() >= deadline:
+                raise
+        time.sleep(PAUSE_S)
+
+
+def main() -> None:
+    """Run the zone_log_schema module."""
+    module = AnsibleModule(
+        argument_spec={
+            **OPTIONS,
+            "purge_index": {"type": "bool", "default": True},
+            "keep_applied": {"type": "bool", "default": True},
+            "user": {"type": "str", "default": "oneadmin"},
+            "wait": {"type": "float", "default": 600},
+        },
+        supports_check_mode=True,
+    )
+    params = module.params
+    # In check mode, a new front-end has neither the driver nor MariaDB.
+    if PYMYSQL_ERROR and module.check_mode:
+        module.exit_json(changed=False, statements=[])
+    if PYMYSQL_ERROR:
+        module.fail_json(msg=missing_required_lib("PyMySQL"), exception=PYMYSQL_ERROR)
+    statements: list[str] = []
+    deadline = time.monotonic() + params["wait"]
+    try:
+        connection = pymysql.connect(unix_socket=params["socket"], user="root", database=params["database"])
+        with connection, connection.cursor() as cursor:
+            statements = list(list_changes(cursor, params))
+            for statement in () if module.check_mode else statements:
+                execute(cursor, statement, deadline)
+    except pymysql.MySQLError as error:
+        if error.args[0] != UNKNOWN_DATABASE and not (module.check_mode and error.args[0] == NO_SERVER):
+            module.fail_json(
+                msg=f"Cannot change the Raft log table: {error.args[-1]}. To see what uses it, run "
+                "'mariadb-admin processlist'; then run the playbook again."
+            )
+    module.exit_json(changed=bool(statements), statements=statements, diff={"prepared": "\n".join(statements)})
+
+
+if __name__ == "__main__":
+    main()
