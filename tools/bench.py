@@ -8,6 +8,7 @@
     python tools/bench.py hyperconverged  each of three hosts that run everything loses power, then its link
     python tools/bench.py watchdog        a node without a BMC is partitioned, and its watchdog fences it
     python tools/bench.py backup          VM backups beside plain rbd export and restic; needs ONE_SOURCE
+    python tools/bench.py aged            the slowest write in a new cloud and after three years; needs ONE_SOURCE
     python tools/bench.py scale           the HA manager with 50 nodes and 2,000 VMs; needs no lab
     python tools/bench.py failover        a simulated node with 30 VMs and a dead BMC fails and returns; needs no lab
     python tools/bench.py suite           make test, compared with the commit LONG_SUITE
@@ -49,6 +50,7 @@ STEPS = {
     "kernel": "own-kernel-soak",
     "hyperconverged": "hyperconverged-checks-soak",
     "backup": "large-backups",
+    "aged": "aged",
 }
 # The timing profile that molecule deploys comes first, because each further profile costs a run of site.yml.
 PROFILES = "default:10,fast:10,upstream:3"
@@ -60,6 +62,8 @@ CEPH_FAILOVER_S = 15.0
 # The targets for a backup: its time against plain restic's, its upload against the changed data, and its memory on a
 # huge disk against that for the same data on a small one.
 BACKUP_TIME_RATIO, BACKUP_EXTRA_S, BACKUP_UPLOAD_RATIO, BACKUP_MEMORY_RATIO = 1.5, 20.0, 3.0, 1.25
+# The target for the seconds that three years of data add to the slowest write.
+AGED_EXTRA_S = 1.0
 MIB = 2**20
 
 
@@ -251,6 +255,23 @@ def backup() -> bool:
     return report_backups(records) and passed
 
 
+def report_aging(records: Sequence[Mapping[str, Any]]) -> bool:
+    """Print the writes of a new and of an aged cloud. Return whether the target was met."""
+    rows = [["CLOUD", "WRITES", "FAILED", "ELECTIONS", "SLOWEST S"]]
+    for one in records:
+        counts = one["total"], len(one["failures"]), one["elections"]
+        rows.append([one["cloud"], *map(str, counts), f"{one['slowest']:.2f}"])
+    extra = records[-1]["slowest"] - records[0]["slowest"]
+    print("\nOne write a second", *aligned(rows), f"Difference: {extra:.2f} s (target: {AGED_EXTRA_S:g} s)", sep="\n")
+    return bool(extra <= AGED_EXTRA_S)
+
+
+def aged() -> bool:
+    """Measure writes before and after aging. Return whether all tests passed and the target was met."""
+    passed, records = trials("aged", {"PYTEST_ADDOPTS": "-k 'test_1_install or test_2_writes'"})
+    return report_aging(records) and passed
+
+
 def simulate(module: str) -> int:
     """Measure the HA manager in a network namespace, where it may ping and can reach nothing but its mocks."""
     script = 'ip link set lo up && echo 0 0 >/proc/sys/net/ipv4/ping_group_range && exec "$0" -m "$1"'
@@ -310,18 +331,13 @@ def suite() -> bool:
 
 def main(arguments: Sequence[str]) -> int:
     """Run the selected benchmark."""
-    if list(arguments) == ["suite"]:
-        return 0 if suite() else 1
+    for benchmark in (suite, planned, hyperconverged, backup, aged):
+        if list(arguments) == [benchmark.__name__]:
+            return 0 if benchmark() else 1
     if list(arguments) in (["scale"], ["failover"]):
         return simulate(arguments[0])
-    if list(arguments) == ["planned"]:
-        return 0 if planned() else 1
     if list(arguments) in (["guests"], ["ceph"]):
         return 0 if guests(arguments[0]) else 1
-    if list(arguments) == ["hyperconverged"]:
-        return 0 if hyperconverged() else 1
-    if list(arguments) == ["backup"]:
-        return 0 if backup() else 1
     if list(arguments) == ["watchdog"]:
         return 0 if guests("kernel") else 1
     if list(arguments[:1]) == ["site"]:

@@ -1,0 +1,1 @@
+"""The scenario `aged`: three years of data, and a steady writer."""
