@@ -35,6 +35,8 @@ REMEDIES = {
     "zone": "Restore the zone's service: see the report of nebula.ha.health.",
     "no_fencing": "Give the node a working BMC (vm_failover_bmc) or watchdog (vm_failover_watchdog).",
     "group": "Add a node, or remove NEBULA_HA_STRICT from the VM group.",
+    "cpu_model": "Add a node with such a CPU. Or choose an older model, in kvm_node_cpu_model (then run "
+    "nebula.ha.site) or where the VM or a host sets its own CPU_MODEL, and power-cycle the VM.",
     "capacity": "Add a node or stop other VMs. NEBULA_HA_PRIORITY decides which VMs run.",
     STORAGE: "Restore the other nodes' access to the storage.",
     "at_once": "Repair the failed node, or fence it (nebula-vm-failover is-off).",

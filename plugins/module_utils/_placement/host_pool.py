@@ -13,6 +13,7 @@ from functools import lru_cache
 from xml.etree import ElementTree
 
 from .._api.model import HostState
+from .processors import Processor, parse_processor
 from .requirements import HostAttributes
 from .vm_pool import Guest
 
@@ -61,6 +62,7 @@ class Node:
     # no cluster lists is not among them, because it may be newer than the document of the clusters.
     foreign: frozenset[str] = field(default=frozenset(), compare=False)
     cores: tuple[Core, ...] = field(default=(), compare=False)
+    processor: Processor = field(default_factory=Processor, compare=False, repr=False)
 
     def satisfies(self, expression: str, vms: frozenset[int] | set[int] | None = None) -> bool:
         """Evaluate placement requirements, optionally with other VMs on the host. Raise ExpressionError if invalid."""
@@ -102,6 +104,7 @@ def parse_nodes(text: str, clusters: str = "", monitoring: str = "") -> list[Nod
                 driver=item.findtext("VM_MAD", ""),
                 huge_pages=_parse_huge_pages(item),
                 cores=_parse_cores(item),
+                processor=parse_processor(item),
                 attributes=HostAttributes(item),
                 foreign=foreign.get(item.findtext("CLUSTER_ID"), frozenset()),
             )

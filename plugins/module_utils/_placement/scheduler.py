@@ -1,7 +1,7 @@
 # Copyright: Nebula HA contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Choose hosts for the VMs of another host, by capacity, requirements, VM groups and priority. No I/O."""
+"""Choose hosts for the VMs of another host, by capacity, requirements, CPU model, VM groups and priority. No I/O."""
 
 from __future__ import annotations
 
@@ -14,6 +14,7 @@ from types import MappingProxyType
 
 from .affinity import Conflict, Locations, Role, VmGroup, find_conflicts, parse_groups, select_running
 from .host_pool import HugePages, Node, needs_monitoring, parse_nodes, take_cores, take_pages
+from .processors import PASSTHROUGH, find_missing_model
 from .requirements import CURRENT_VMS, ExpressionError, parse_expression
 from .vm_pool import (
     ACTIVE,
@@ -38,6 +39,7 @@ __all__ = [
     "BOUND",
     "CAPACITY",
     "CLUSTER",
+    "CPU_MODEL",
     "DEFAULT_POOL",
     "GROUP",
     "MOVES",
@@ -74,6 +76,7 @@ __all__ = [
 BOUND = "bound"
 CLUSTER = "cluster"
 REQUIREMENTS = "requirements"
+CPU_MODEL = "cpu_model"
 CAPACITY = "capacity"
 GROUP = "group"
 # These drivers boot each other's VMs, but cannot exchange running VMs.
@@ -144,6 +147,7 @@ class _Planner:
         self._others = [_Target(one) for _number, one in sorted(others.items())]
         self._targets = [one for one in self._others if _runs_vms_of(one.node, source, live)]
         self._matches: dict[tuple[str, str], list[_Target]] = {}
+        self._missing: dict[tuple[str | None, bool], dict[int, str]] = {}
 
     def run(self, units: Iterable[Sequence[Guest]], pack: bool) -> Plan:
         """Place each unit of VMs on one host. With `pack`, fit as many as possible instead of spreading the load."""
@@ -209,8 +213,19 @@ class _Planner:
         """Return the hosts that a VM may use, regardless of capacity and VM groups."""
         if _find_binding(guest, self._live) or guest.resources & self._source.foreign:
             return []
-        avoided = self._avoid.get(guest.id)
+        avoided = {*self._avoid.get(guest.id, ()), *self._find_missing_models(guest)}
         return [one for one in self._match(guest) if one.id not in avoided] if avoided else self._match(guest)
+
+    def _find_missing_models(self, guest: Guest) -> dict[int, str]:
+        """Return the IDs of the hosts whose CPU cannot run a VM, each with the model that it lacks."""
+        own, keeps_state = key = guest.cpu_model, self._live or guest.vm_state == SUSPENDED
+        if key not in self._missing:
+            self._missing[key] = {
+                one.id: model
+                for one in self._targets
+                if (model := find_missing_model(own, self._source.processor, one.node.processor, keeps_state))
+            }
+        return self._missing[key]
 
     def _match(self, guest: Guest) -> list[_Target]:
         """Return the hosts that meet a VM's requirements."""
@@ -234,6 +249,11 @@ class _Planner:
         unmet = "" if self._match(guest) else self._explain_requirements(guest)
         if unmet:
             return REQUIREMENTS, unmet
+        missing = [self._find_missing_models(guest).get(one.id, "") for one in self._match(guest)]
+        if missing and all(missing):
+            if missing[0] == PASSTHROUGH:
+                return CPU_MODEL, f"uses {PASSTHROUGH}, and the other nodes' CPUs lack some of its features"
+            return CPU_MODEL, f"needs the CPU model {missing[0]}, which no other node that it may use supports"
         if self._match(guest) and not self._find_allowed(guest):
             return CAPACITY, "has no suitable node left to try"
         if self.find_hosts([guest]):
