@@ -266,6 +266,7 @@ looks:
       cache (session cache), web_interface, web, consoles, web_cache and web_zone (web host), package, hosts, services,
       login, ldap, failover, bmcs, ha_manager, protection and mail (front-end), libvirt and vm_filter (node),
       monitoring, backup, and share, cephfs, ceph, blocklist and ceph_cluster (storage).
+    - Where they apply, there are also raid, bonds, smart, clock and ceph_crashes.
   returned: always
   type: dict
   sample:

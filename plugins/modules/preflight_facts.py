@@ -92,6 +92,9 @@ ansible_facts:
     ssh_port:
       description: The server port of this run's SSH connection, or V(0) if there is none.
       type: int
+    bare_metal:
+      description: Whether the host is neither a VM nor a container.
+      type: bool
     virtualization_role:
       description: V(guest) in a container, else empty.
       type: str

@@ -38,6 +38,8 @@ WORSE = {
     "certificate_aging": ("certificate_ending", "certificate_expired"),
     "certificate_ending": ("certificate_expired",),
     "acme_failing": ("acme_expired",),
+    "raid_rebuilding": ("raid_degraded",),
+    "disk_worn": ("disk_failing",),
     "ceph_nearly_full": ("ceph_osd_full",),
 }
 

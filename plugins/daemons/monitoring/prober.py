@@ -36,7 +36,10 @@ INTERVAL_S = 20.0
 SLOW_S = {
     **dict.fromkeys(("blocklist", "capacity", "ceph", "cephfs", "share"), 60.0),
     **dict.fromkeys(("certificate", "login", "names", "package", "web_interface"), 120.0),
+    **dict.fromkeys(("bonds", "raid"), 60.0),
+    **dict.fromkeys(("ceph_crashes", "clock"), 300.0),
     "mail": 600.0,
+    "smart": 900.0,
     # A BMC locks its account after repeated logins with a wrong password. Such errors are values, not failures.
     "bmcs": 900.0,
 }
@@ -99,7 +102,8 @@ def is_due(name: str, age: float, result: Mapping[str, Any] | None) -> bool:
         return age >= TEMPORARY_S
     if name == "mail" and result and is_login_rejected(result.get("error", "")):
         return age >= REJECTED_LOGIN_S
-    return failed or age >= SLOW_S.get(name, 0.0)
+    # A disk that is struggling must not get further commands in every round.
+    return (failed and name != "smart") or age >= SLOW_S.get(name, 0.0)
 
 
 class Prober:

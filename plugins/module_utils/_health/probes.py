@@ -34,6 +34,8 @@ Probes = dict[str, tuple[Callable[[], Optional[ProbeValues]], float]]
 CHUNK_TIMEOUT = 0.5
 TIMED_OUT = "timed out"
 NO_RESPONSE = "no response within"
+# Links and time sources get this long to come up after a boot.
+BOOT_GRACE_S = 180
 
 
 @dataclass(frozen=True)
@@ -193,6 +195,16 @@ def output(*command: str) -> str:
         message = done.stderr.strip().splitlines() or [f"exit status {done.returncode}"]
         raise ProbeError(f"{command[0]}: {message[-1]}")
     return done.stdout
+
+
+def is_container() -> bool:
+    """Return whether the host is a container, whose disks and clock are those of another host."""
+    return os.path.exists("/run/systemd/container")
+
+
+def has_just_booted() -> bool:
+    """Return whether the host is still within BOOT_GRACE_S of its boot."""
+    return time.clock_gettime(time.CLOCK_BOOTTIME) < BOOT_GRACE_S
 
 
 def units(names: Sequence[str]) -> dict[str, str]:

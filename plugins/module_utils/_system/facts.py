@@ -46,6 +46,14 @@ def virtualization(detect: str) -> Dict[str, str]:
     return {"virtualization_role": "guest", "virtualization_type": kind if kind in CONTAINERS else "container"}
 
 
+def is_bare_metal(detect: str) -> bool:
+    """Return whether the host is neither a VM nor a container. `detect` is the systemd-detect-virt command."""
+    try:
+        return subprocess.run([detect], stdout=subprocess.PIPE, text=True, check=False).stdout.strip() == "none"
+    except OSError:
+        return False
+
+
 def ssh_port(processes: str = "/proc") -> int:
     """Return the server port of this run's SSH connection, or 0 if there is none.
 
@@ -86,4 +94,9 @@ def can_write(path: str, uid: int, timeout: float) -> Optional[bool]:
 
 def collect_facts(root: str) -> Dict[str, Any]:
     """Return the host key, virtualization and SSH port facts."""
-    return {**host_keys(root), **virtualization("systemd-detect-virt"), "ssh_port": ssh_port()}
+    return {
+        **host_keys(root),
+        **virtualization("systemd-detect-virt"),
+        "bare_metal": is_bare_metal("systemd-detect-virt"),
+        "ssh_port": ssh_port(),
+    }

@@ -24,7 +24,7 @@
     obsolete: ["{{ __ceph_cluster_program }}/lib-*"]
     # The monitors start in parallel, because none has a quorum alone.
     units: "{{ {'ceph-mon@' ~ inventory_hostname ~ '.service': {}} if __ceph_cluster_info.monitor | default('') else {} }}"
-    # ceph-crash has no key, and would retry every report each ten minutes. Ceph 18's manager writes 23 false ones whenever it starts.
+    # Health reads the crash reports itself. ceph-crash would also post the 23 false ones that Ceph 18's manager writes at each start.
     stopped: "{{ ['ceph-crash.service'] if inventory_hostname in ceph_cluster_hosts else [] }}"
   register: __ceph_cluster_installed
   tags: "{{ 'install configure service' | nebula.ha.step_tags }}"

@@ -1,5 +1,8 @@
 ---
-__common_packages: "{{ common_packages + (['chrony'] if common_time_sync | bool else []) }}"
+# Health reads the SMART data of physical disks.
+__common_packages: >-
+  {{ common_packages + (['chrony'] if common_time_sync | bool else [])
+  + (['smartmontools'] if ansible_facts['bare_metal'] | default(false) else []) }}
 
 __common_ca: "{{ common_ca_certificate | trim }}\n"
 __common_ca_files: "{{ {'/usr/local/share/ca-certificates/nebula-ha.crt': __common_ca} if common_ca_certificate else {} }}"

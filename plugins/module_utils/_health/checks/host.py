@@ -38,6 +38,7 @@ UNREPORTED = {
     "addresses": "the IP addresses",
     "units": "the state of the systemd units",
     "services": "the state of the leader services",
+    "ceph_crashes": "Ceph's crash reports",
 }
 # Probes whose timeout says nothing about their subject. The others ask one service, and report it as unresponsive.
 INCONCLUSIVE = {

@@ -16,10 +16,13 @@ from tests.support.ports import free_port
 
 from .conftest import Run
 
+# These probes depend on the machine that runs the tests.
+LOCAL = {"raid", "bonds", "smart", "clock"}
+
 
 def test_host_without_roles_probes_only_its_addresses(run: Run) -> None:
     result = run("machine_info", timeout=TIMEOUT_S)
-    assert (result["changed"], list(result["looks"])) == (False, ["addresses"])
+    assert (result["changed"], set(result["looks"]) - LOCAL) == (False, {"addresses"})
 
 
 @pytest.mark.parametrize("check", [False, True])
@@ -59,7 +62,7 @@ def test_each_host_role_adds_its_probes(run: Run, monkeypatch: pytest.MonkeyPatc
 
 def test_web_host_skips_the_probes_whose_port_is_not_given(run: Run) -> None:
     result = run("machine_info", timeout=TIMEOUT_S, sunstone={"address": "127.0.0.1", "port": 1})
-    assert set(result["looks"]) == {"addresses", "web_interface", "web"}
+    assert set(result["looks"]) - LOCAL == {"addresses", "web_interface", "web"}
 
 
 def test_probe_receives_global_settings_and_the_options_of_its_role(run: Run, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -189,3 +189,7 @@ def test_status_page_never_wraps_a_url_inside_its_port_number(config, server, cl
         for width in (700, 1200):
             clean_browser.driver.set_window_size(width, 900)
             assert clean_browser.driver.execute_script(SPLIT_PORTS) == [], (length, width)
+
+
+def test_disks_are_queried_rarely_even_after_a_failure():
+    assert [prober.is_due("smart", age, {"failure": "no response"}) for age in (20, 900)] == [False, True]

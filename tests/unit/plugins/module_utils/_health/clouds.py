@@ -274,3 +274,13 @@ def assert_catalog_is_covered(cases: Mapping[str, Case], catalog: Mapping[str, K
     """Assert that the cases produce every problem code of a catalog, with each of its next steps."""
     problems = [problem for case in cases.values() for problem in case.evaluate().as_dict()["problems"]]
     assert list_unused_steps(catalog, problems) == []
+
+
+def list_problems(probe: str, values: Mapping[str, Any] | None, group: str = "nodes") -> list[dict[str, Any]]:
+    """Return the problems that one probe result of node1 causes, and assert that they are well-formed."""
+    scenario = Scenario()
+    scenario.groups["node1"] += (group,)
+    probe_returns("node1", probe, **(values or {}))(scenario)
+    health = scenario.evaluate().as_dict()
+    assert_well_formed(health, cloud_lines(health), "machine")
+    return list(health["problems"])

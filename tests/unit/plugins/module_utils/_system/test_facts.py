@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from plugins.module_utils._system.facts import host_keys, ssh_port, virtualization
+from plugins.module_utils._system.facts import host_keys, is_bare_metal, ssh_port, virtualization
 
 
 def test_ssh_host_keys_use_ansible_fact_names(tmp_path: Path) -> None:
@@ -50,3 +50,11 @@ def test_ssh_port_is_read_from_an_ancestor_process(tmp_path: Path) -> None:
     assert ssh_port(str(tmp_path)) == 2222
     (tmp_path / "7/environ").write_text("")
     assert ssh_port(str(tmp_path)) == 0
+
+
+@pytest.mark.parametrize(("script", "expected"), [("echo none; exit 1", True), ("echo kvm", False), ("exit 1", False)])
+def test_host_is_bare_metal_only_without_any_virtualization(tmp_path, script, expected):
+    program = tmp_path / "detect"
+    program.write_text(f"#!/bin/sh\n{script}\n")
+    program.chmod(0o755)
+    assert is_bare_metal(str(program)) == expected

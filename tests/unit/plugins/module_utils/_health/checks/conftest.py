@@ -1,12 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
 from __future__ import annotations
 
+import os
 import socket
 import threading
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import pytest
+from ansible_collections.nebula.ha.plugins.module_utils._health import probes
 
 from ..probing import LOOPBACK
 
@@ -44,3 +46,22 @@ def auth(tmp_path: Path) -> str:
     path = tmp_path / "one_auth"
     path.write_text("oneadmin:secret\n")
     return str(path)
+
+
+@pytest.fixture
+def physical_host(monkeypatch):
+    """Simulate a server that has been up for a while."""
+    monkeypatch.setattr(probes, "is_container", lambda: False)
+    monkeypatch.setattr(probes, "BOOT_GRACE_S", 0)
+
+
+@pytest.fixture
+def install(tmp_path, monkeypatch):
+    """Provide install(name, script), which puts a shell script first on the PATH."""
+    monkeypatch.setenv("PATH", str(tmp_path), prepend=os.pathsep)
+
+    def write(name, script):
+        (tmp_path / name).write_text(f"#!/bin/sh\n{script}\n")
+        (tmp_path / name).chmod(0o755)
+
+    return write
