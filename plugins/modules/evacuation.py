@@ -128,6 +128,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._api.client import DISAB
 from ansible_collections.nebula.ha.plugins.module_utils._api.connection import connection_spec, run_task
 from ansible_collections.nebula.ha.plugins.module_utils._api.long_wait import Reporter, long_wait_spec
 from ansible_collections.nebula.ha.plugins.module_utils._api.model import Host
+from ansible_collections.nebula.ha.plugins.module_utils._api.vm_document import read_vm
 from ansible_collections.nebula.ha.plugins.module_utils._api.writer import PAUSE, ChangeError, change, retry_read
 from ansible_collections.nebula.ha.plugins.module_utils._migration.progress import Job, Limits, Progress
 from ansible_collections.nebula.ha.plugins.module_utils._migration.source_host import (
@@ -364,7 +365,7 @@ class EvacuationTask:
 
     def find(self, vm: int) -> Optional[Guest]:
         """Return a VM's current state, or None if it is no longer active."""
-        found = retry_read(self.module, lambda: parse_guests(self.client.call("one.vm.info", vm, False)), READ_S)
+        found = retry_read(self.module, lambda: parse_guests(read_vm(self.client.call, vm)), READ_S)
         return found[0] if found else None
 
     def move(self, guest: Guest, target: Node) -> None:

@@ -46,8 +46,10 @@ def vm_info(request: Request) -> Scalar:
 
 def vmpool_info(request: Request) -> Scalar:
     """Handle one.vmpool.info. As in the real oned, it returns only the last history record of each VM."""
-    state = request.number(3)
+    first, last, state = (request.number(position) for position in (1, 2, 3))
     found = [guest for guest in guests(request.store) if state < 0 or guest.state[0] == state]
+    if last >= 0:
+        found = [guest for guest in found if first <= guest.oid <= last]
     return f"<VM_POOL>{''.join(replace(guest, history=guest.history[-1:]).render() for guest in found)}</VM_POOL>"
 
 

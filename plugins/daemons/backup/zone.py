@@ -14,6 +14,7 @@ from xml.etree.ElementTree import Element
 
 from ...module_utils._api.client import ALL_OWNERS, MERGE, CallError, Client, Errno, read_session
 from ...module_utils._api.model import ServerState, template_text
+from ...module_utils._api.vm_document import read_vm
 from ...module_utils._opennebula.paths import LEADER_MARKER, ONE_AUTH
 from ..vm_failover.pause import ZONE
 from .config import Config
@@ -103,7 +104,7 @@ class Zone:
     def record(self, vm: int) -> Element:
         """Return a VM's document, or that of a terminated VM if it has been purged from the database."""
         try:
-            return self.read("one.vm.info", vm)
+            return ElementTree.fromstring(read_vm(self.call, vm))
         except CallError as error:
             if error.failure.errno != Errno.NO_EXISTS:
                 raise

@@ -13,6 +13,7 @@ from pathlib import Path
 from xml.etree import ElementTree
 
 from ...module_utils._api.client import CallError, Client, Errno
+from ...module_utils._api.vm_document import read_vm
 from ...module_utils._placement.scheduler import Guest
 from ...module_utils._placement.vm_pool import parse_network_drivers
 from . import ssh, vms
@@ -32,7 +33,7 @@ QUOTED = 300
 def run_job(oned: Client, job: NetworkJob) -> dict[str, str]:
     """Carry out a job, and return each node's error, or "" for success. Return nothing if the job is outdated."""
     try:
-        item = ElementTree.fromstring(oned.call("one.vm.info", job.vm, False))
+        item = ElementTree.fromstring(read_vm(oned.call, job.vm))
     except CallError as error:
         if error.failure.errno != Errno.NO_EXISTS:
             raise

@@ -10,6 +10,7 @@ from collections.abc import Collection, Iterable
 from dataclasses import dataclass, replace
 
 from ...module_utils._api.client import CallError, Client, Errno
+from ...module_utils._api.vm_document import read_vm
 from ...module_utils._placement.scheduler import Guest, parse_guests
 
 ALL_OWNERS, ALL = -2, -1
@@ -20,7 +21,7 @@ MANY = 100
 def read(oned: Client, number: int) -> Guest | None:
     """Read a VM with its history. Return None if it no longer occupies a node."""
     try:
-        return next(iter(parse_guests(oned.call("one.vm.info", number, False), stopped=True)), None)
+        return next(iter(parse_guests(read_vm(oned.call, number), stopped=True)), None)
     except CallError as error:
         if error.failure.errno != Errno.NO_EXISTS:
             raise

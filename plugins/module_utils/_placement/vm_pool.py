@@ -214,7 +214,7 @@ def _parse_guest(item: ElementTree.Element, history: list[ElementTree.Element]) 
         pinning=_parse_pinning(template, topology),
         datastore=int(history[-1].findtext("DS_ID") or 0),
         user_template=user_template,
-        arriving=any(not int(one.findtext("ETIME") or 0) for one in history[:-1]),
+        arriving=any(not int(one.findtext("ETIME") or 0) for one in history[-2:-1]),
         before=records[-2].node if len(records) > 1 else -1,
         since=records[-1].began,
         images=images,

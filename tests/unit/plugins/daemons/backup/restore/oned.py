@@ -108,7 +108,12 @@ class Oned(Zone):
         record[-1].tag = "USER_TEMPLATE"
         return oid
 
-    def vm_info(self, oid):
+    def vmpool_infoextended(self, _owner, first, last, _state):
+        pool = ET.Element("VM_POOL")
+        pool.extend(vm for oid, vm in self.vm_pool.items() if first <= oid <= last)
+        return pool
+
+    def vm_info(self, oid, _decrypt=False):
         return self.vm_pool[oid]
 
     def vm_update(self, oid, text, _replace):

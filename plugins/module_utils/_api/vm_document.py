@@ -1,0 +1,51 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Read one VM at a cost that does not grow with its age.
+
+Every backup adds a history record, and each record contains a copy of the VM. For one.vm.info, oned 7.4.0 loads and
+parses them all (VirtualMachine::to_xml_extended): megabytes for a VM of three years.
+"""
+
+from __future__ import annotations
+
+import base64
+from collections.abc import Callable
+from typing import Any
+from xml.etree import ElementTree
+
+from .client import ALL_OWNERS, CallError
+
+# The state filter of one.vmpool.infoextended that includes terminated VMs.
+ANY_STATE = -2
+# The number of records from which a history is cut to that length.
+LONG_HISTORY = 50
+# The copy of the VM is the last element of a record.
+_QUERY = "SELECT SUBSTRING_INDEX(body, '<VM>', 1) AS body FROM history WHERE vid = {:d} AND seq > {:d} ORDER BY seq"
+_END = b"</HISTORY>"
+
+
+def read_vm(call: Callable[..., Any], vm: int) -> str:
+    """Return a VM's document with its latest history records. A missing VM is the same error as for one.vm.info."""
+    pool = ElementTree.fromstring(call("one.vmpool.infoextended", ALL_OWNERS, vm, vm, ANY_STATE))
+    for item in pool.findall(f"VM[ID='{vm}']"):
+        for history in item.findall("HISTORY_RECORDS"):
+            last = int(history.findtext("HISTORY/SEQ") or 0)
+            if last >= LONG_HISTORY and (records := _read_records(call, vm, last - LONG_HISTORY)):
+                history[:] = records
+                return ElementTree.tostring(item, encoding="unicode")
+    document: str = call("one.vm.info", vm, False)
+    return document
+
+
+def _read_records(call: Callable[..., Any], vm: int, after: int) -> list[ElementTree.Element]:
+    """Return a VM's history records after a sequence number, or none if oned refuses the query."""
+    try:
+        result = ElementTree.fromstring(call("one.system.sqlquery", _QUERY.format(vm, after)))
+    except CallError as error:
+        if not error.refused:
+            raise
+        return []
+    # oned encodes a column that holds XML, and appends 64 to its name.
+    bodies = (base64.b64decode(column.text or "") for column in result.findall("RESULT/ROW/body64"))
+    return [ElementTree.fromstring(body.partition(_END)[0] + _END) for body in bodies]
