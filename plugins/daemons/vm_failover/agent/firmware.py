@@ -17,7 +17,7 @@ import time
 from pathlib import Path
 
 from ...journal import WARNING, log
-from .domains import STATUS_DIRECTORY
+from .domains import STATUS_DIRECTORY, list_vms
 from .files import write_durably
 
 SWTPM_DIRECTORY = Path("/var/lib/libvirt/swtpm")
@@ -38,7 +38,7 @@ class FirmwareCopier:
         """Copy the files that have changed."""
         errors = set()
         copied = {}
-        for source in (*SWTPM_DIRECTORY.glob(f"*/tpm2/{TPM_FILE}"), *NVRAM_DIRECTORY.glob("one-*_VARS.*")):
+        for source in (*SWTPM_DIRECTORY.glob(f"*/tpm2/{TPM_FILE}"), *_list_stores()):
             modified = self._copied.get(source)
             try:
                 modified = _copy(source, modified)
@@ -51,10 +51,15 @@ class FirmwareCopier:
         self._copied, self._errors = copied, errors
 
 
+def _list_stores() -> list[Path]:
+    """Return the variable stores of the running VMs. libvirt leaves those of all earlier VMs behind."""
+    paths = (NVRAM_DIRECTORY / f"one-{vm}_VARS.{kind}" for vm in list_vms(STATUS_DIRECTORY) for kind in ("fd", "qcow2"))
+    return [path for path in paths if path.exists()]
+
+
 def _find_target(source: Path) -> Path | None:
     """Return the path of a file's copy, or None if its VM does not run here."""
     is_tpm = source.name == TPM_FILE
-    # libvirt leaves the variable stores of stopped domains behind, so these are looked up by name.
     domain = "one-*" if is_tpm else source.name.partition("_")[0]
     for status in STATUS_DIRECTORY.glob(f"{domain}.xml"):
         text = status.read_text(encoding="utf-8", errors="replace")

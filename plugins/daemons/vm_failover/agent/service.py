@@ -26,7 +26,7 @@ from ...systemd import Systemd
 from ..config import Config
 from ..faults import STORAGE_NAMES
 from ..guard import HELD
-from . import checks, disks, protocol
+from . import checks, disks, leftovers, protocol
 from .domains import Domains, system_is_stopping
 from .files import write_durably
 from .firmware import FirmwareCopier
@@ -153,6 +153,7 @@ class Agent:
         repeat(self._watchdog.renew, 1.0)
         repeat(self._watchdog.store, TICK_S)
         repeat(FirmwareCopier().update, 1.0, opens_shared_files=True)
+        repeat(leftovers.delete_old, leftovers.INTERVAL_S)
         repeat(self._accept, 0.0)
         # At boot, libvirt starts only after this, so no VM runs under a recorded lease without the watchdog.
         self._tick()

@@ -180,3 +180,12 @@ def test_failed_tpm_copy_is_retried_after_the_clock_was_set_back(vm, monkeypatch
         copier.update()
     copier.update()
     assert vm.copy.read_text() == "after"
+
+
+def test_variable_stores_of_earlier_vms_cost_no_work(vm, monkeypatch):
+    monkeypatch.setattr(firmware, "_copy", copy := Mock())
+    firmware.NVRAM_DIRECTORY.mkdir()
+    for number in range(10):
+        (firmware.NVRAM_DIRECTORY / f"one-{number}_VARS.fd").touch()
+    firmware.FirmwareCopier().update()
+    assert [call.args[0].name for call in copy.call_args_list] == [f"{vm.status.stem}_VARS.fd"]
