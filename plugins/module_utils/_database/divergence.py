@@ -151,7 +151,7 @@ def find_changed_table(command: bytes) -> str:
 
 def extract_literals(command: bytes) -> Iterator[bytes]:
     """Yield the string literals in a log record's SQL statement."""
-    for found in re.finditer(rb"'((?:[^'\\]|\\.|'')*)'", decode_statement(command), re.DOTALL):
+    for found in re.finditer(rb"'([^'\\]*(?:(?:\\.|'')[^'\\]*)*)'", decode_statement(command), re.DOTALL):
         yield unescape(found.group(1).replace(b"''", b"'"))
 
 
