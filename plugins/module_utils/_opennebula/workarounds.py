@@ -158,5 +158,6 @@ TABLE = (
         ("frontend",),
         switch="applies only when you run `recover`",
     ),
+    Workaround(46, "showback recalculates all years every night", "7.4.0", ("leader_services",), "showback"),
 )
 NAMES = tuple(sorted(workaround.name for workaround in TABLE if workaround.name))

@@ -26,9 +26,15 @@ __leader_services_own_units:
   - nebula-leader-services.path
   - nebula-leader-services.timer
 
+__leader_services_showback:
+  /etc/systemd/system/opennebula-showback.service.d/nebula-showback.conf: >-
+    {{ lookup('nebula.ha.template', 'showback.conf.j2', template_vars={'kind': 'service'}) }}
+  /etc/systemd/system/opennebula-showback.timer.d/nebula-showback.conf: >-
+    {{ lookup('nebula.ha.template', 'showback.conf.j2', template_vars={'kind': 'timer'}) }}
+
 # The contents of all programs and systemd files that the role writes, by path.
 __leader_services_files: >-
-  {{ __leader_services_code
+  {{ __leader_services_code | combine(__leader_services_showback)
   | combine(dict(__leader_services_own_units | map('regex_replace', '^', '/etc/systemd/system/')
   | zip(query('nebula.ha.template', *(__leader_services_own_units | map('regex_replace', '$', '.j2'))))),
   dict(__leader_services_guarded | select('search', 'service$')

@@ -32,7 +32,7 @@ OFF: dict[str, Any] = {
     "fe2": "reset-guard, fence, parting, lost_uploads, fireedge_sessions, vm-logs",
     "fe3": ["return_guard", "oned_stop", "sunstone_routes", "logs", "qemu_parallel", "datastore_guard"],
 }
-OFF["fe3"] += ["restricted_attributes", "disk_guard", "saved_templates", "log_access", "shell_guard"]
+OFF["fe3"] += ["restricted_attributes", "disk_guard", "saved_templates", "log_access", "shell_guard", "showback"]
 OFF["fe3"] += ["purge_index", "keep_applied"]
 
 # The role backup is left out, because its workarounds edit files of the real OpenNebula. daemons/backup/test_drivers.py
@@ -116,6 +116,10 @@ class HostConfig:
             "saved_templates": (
                 self.patches["ruby/opennebula/virtual_machine_ext.rb"],
                 self.patches["datastore/restic/restore"],
+            ),
+            "showback": (
+                "calculate --start" in self.text("service.d/nebula-showback.conf"),
+                "Persistent=false" in self.text("timer.d/nebula-showback.conf"),
             ),
             "logs": ("nebula-logs.timer" in self.running, "nebula-logs.timer" not in self.stopped),
         }
