@@ -264,7 +264,7 @@ looks:
     - The result of each probe, by name. C(failure) is set if the probe failed.
     - The probes are addresses (always), names (if any are given), haproxy, certificate, acme and units (load balancer),
       cache (session cache), web_interface, web, consoles, web_cache and web_zone (web host), package, hosts, services,
-      login, ldap, failover, bmcs, ha_manager, protection and mail (front-end), libvirt and vm_filter (node),
+      login, issuers, ldap, failover, bmcs, ha_manager, protection and mail (front-end), libvirt and vm_filter (node),
       monitoring, backup, and share, cephfs, ceph, blocklist and ceph_cluster (storage).
     - Where they apply, there are also raid, bonds, smart, clock and ceph_crashes.
   returned: always

@@ -1,13 +1,14 @@
 # Copyright: Nebula HA contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Checks of the TLS certificate on each load balancer."""
+"""Checks of the TLS certificate on each load balancer, and of its issuers."""
 
 from __future__ import annotations
 
 import ipaddress
 import re
 import ssl
+import time
 from collections.abc import Iterator, Sequence
 
 from .. import probes
@@ -17,6 +18,8 @@ from ..problems import ADVICE, FATAL, RUN, WARNING, YOU, counted, row
 DAY = 86400
 SOON = 7 * DAY
 AGING = 30 * DAY
+# All users must install a new CA, so the last 5 % of its validity are reported: six months of ten years.
+CA_NOTICE = 0.05
 
 RENEW = "Run nebula.ha.site to renew the certificate. If you supply your own, replace one_certificate first."
 
@@ -34,6 +37,13 @@ KINDS = {
     ),
     "certificate_ending": row(WARNING, RUN, "certificate expires within a week", RENEW),
     "certificate_aging": row(ADVICE, YOU, "certificate expires within a month", RENEW),
+    "ca_ending": row(
+        ADVICE,
+        YOU,
+        "CA certificate expires",
+        "Replace the cloud's CA (SECURITY.md, Certificates). If you supply your own certificate, renew the chain in "
+        "one_certificate and run nebula.ha.site.",
+    ),
 }
 
 
@@ -81,6 +91,26 @@ def certificates(view: View) -> Iterator[Problem]:
             )
 
 
+def probe_issuers(options: probes.Options) -> probes.ProbeValues | None:
+    """Read the validity of the cloud's CA, or of the CAs in the operator's chain."""
+    if not (chain := (options["login"] or {}).get("ca")):
+        return None
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    # A certificate file may contain non-ASCII comments.
+    context.load_verify_locations(cadata=chain.encode("ascii", "ignore").decode())
+    keys = ("notBefore", "notAfter")
+    return {"periods": [[ssl.cert_time_to_seconds(str(ca[key])) for key in keys] for ca in context.get_ca_certs()]}
+
+
+def issuers(view: View) -> Iterator[Problem]:
+    """Report a CA that is about to expire, and with it every certificate that it has signed."""
+    results = filter(None, (host.get_result("issuers") for host in view.of("frontends")))
+    periods = (period for result in results for period in result.values.get("periods", ()))
+    if ends := [end for start, end in periods if end - view.now <= CA_NOTICE * (end - start)]:
+        date = time.strftime("%Y-%m-%d", time.gmtime(min(ends)))
+        yield view.problem("ca_ending", None, "balancers", f"A CA of the cloud's certificate is valid until {date}.")
+
+
 def names_host(names: Sequence[str], wanted: str) -> bool:
     """Return whether a certificate's names match a host name, exactly or by wildcard."""
     wanted = wanted.lower()
@@ -89,6 +119,9 @@ def names_host(names: Sequence[str], wanted: str) -> bool:
 
 CHECKS = Checks(
     KINDS,
-    problems=(certificates,),
-    probes=(probes.Probe("certificate", probe_certificate, of="balancer"),),
+    problems=(certificates, issuers),
+    probes=(
+        probes.Probe("certificate", probe_certificate, of="balancer"),
+        probes.Probe("issuers", probe_issuers, of="frontend"),
+    ),
 )

@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import subprocess
 from dataclasses import replace
 from pathlib import Path
 
@@ -36,6 +37,16 @@ CASES = {
     ),
     "more than a month left": Case(
         certificate_has(not_after=NOW + 31 * DAY), {}, "healthy", ("lb1", "healthy", "active")
+    ),
+    "a CA with five months left": Case(
+        probe_returns("fe1", "issuers", periods=[[NOW - 3500 * DAY, NOW + 150 * DAY]]),
+        {"ca_ending": [None]},
+        "healthy",
+        ("lb1", "healthy", "active"),
+        ["is valid until"],
+    ),
+    "a new CA that lasts a month": Case(
+        probe_returns("fe1", "issuers", periods=[[NOW, NOW + 30 * DAY]]), {}, "healthy", ("lb1", "healthy", "active")
     ),
     "a week left": Case(
         certificate_has(not_after=NOW + 7 * DAY),
@@ -109,3 +120,13 @@ def test_openssl_output_is_parsed(fixtures: Path) -> None:
     }
     with pytest.raises(ValueError, match="no expiry date"):
         certificate.read_certificate("unable to load certificate")
+
+
+@pytest.mark.parametrize(("is_ca", "days"), [("TRUE", [3650]), ("FALSE", [])])
+def test_validity_is_read_of_ca_certificates_only(tmp_path: Path, is_ca: str, days: list[int]) -> None:
+    command = "openssl req -x509 -config /dev/null -newkey ed25519 -noenc -keyout key -subj /CN=a -days 3650 -addext"
+    pem = subprocess.check_output([*command.split(), f"basicConstraints=CA:{is_ca}"], cwd=tmp_path, text=True)
+    found = certificate.probe_issuers({"login": {"ca": pem}})
+    assert found is not None
+    assert [round((end - start) / DAY) for start, end in found["periods"]] == days
+    assert certificate.probe_issuers({"login": None}) is None
