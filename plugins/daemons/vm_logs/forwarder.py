@@ -120,7 +120,9 @@ def receive(directory: Path, sender: str, lines: Iterable[str]) -> None:
             fcntl.flock(lock, fcntl.LOCK_EX)
             write(directory / name, merge(read(directory / name), text))
         marks[name] = mark
-    write(directory / f".{sender}.json", json.dumps(marks) + "\n")
+    # The role logs deletes old logs.
+    kept = {name: marks[name] for name in os.listdir(directory) if name in marks}
+    write(directory / f".{sender}.json", json.dumps(kept) + "\n")
 
 
 class WebHost:
@@ -148,7 +150,7 @@ class WebHost:
                 logs = {name: "".join(newest(entries(read(directory / name)))) for name in changed}
                 lines = (json.dumps([name, marks[name], text]) for name, text in logs.items())
                 self._call("receive", "\n".join(lines))
-                self._known.update(marks)
+                self._known = marks
         except subprocess.CalledProcessError as error:
             self._known = None
             output: list[str] = error.stderr.strip().splitlines()

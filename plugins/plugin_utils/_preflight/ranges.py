@@ -57,6 +57,7 @@ RANGES: Mapping[str, Range] = {
     "kvm_node_reserved_memory_mb": NON_NEGATIVE,
     "kvm_node_wait_s": NON_NEGATIVE,
     "logs_rotate_count": NON_NEGATIVE,
+    "logs_vm_keep_days": NON_NEGATIVE,
     "maintain_migration_timeout_s": NON_NEGATIVE,
     "maintain_operation_wait_s": NON_NEGATIVE,
     "maintain_wait_s": NON_NEGATIVE,

@@ -32,3 +32,9 @@
     configure: "{{ 'configure' not in ansible_skip_tags }}"
     manage_units: "{{ 'service' not in ansible_skip_tags }}"
   tags: "{{ 'configure service' | nebula.ha.step_tags }}"
+
+- name: Exclude the monitoring client's files from the cleanup of temporary files
+  nebula.ha.text_files:
+    files:
+      /etc/tmpfiles.d/nebula-node.conf: "{{ lookup('ansible.builtin.file', 'tmpfiles.conf', rstrip=false) }}"
+  tags: [configure]

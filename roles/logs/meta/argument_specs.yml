@@ -5,7 +5,7 @@ argument_specs:
     description:
       - Runs logrotate on /var/log/one every ten minutes. The packages' weekly rules are left in place, and the files that they rotate are
         also compressed and counted.
-      - VM logs are never deleted. A VM log that grows too large is truncated, and one old copy is kept.
+      - A VM log that grows too large is truncated, and one old copy is kept.
     options:
       logs_packages:
         description: Packages to install.
@@ -21,6 +21,10 @@ argument_specs:
         description: Number of compressed old logs to keep for each service.
         type: int
         default: 30
+      logs_vm_keep_days:
+        description: Days after their last change at which a VM's log and its files in /var/lib/one/vms are deleted. 0 keeps them.
+        type: int
+        default: 365
       logs_kept:
         description: Former name of O(logs_rotate_count).
         type: raw

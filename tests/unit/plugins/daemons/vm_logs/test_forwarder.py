@@ -100,3 +100,10 @@ def test_forwarder_keeps_running_and_sends_new_logs(directories: tuple[Path, Pat
             assert sender.poll() is None
         finally:
             sender.kill()
+
+
+def test_web_host_forgets_deleted_logs(tmp_path: Path) -> None:
+    forwarder.receive(tmp_path, "fe1", [json.dumps([name, [1, 1], line(1)]) for name in ("7.log", "8.log")])
+    (tmp_path / "7.log").unlink()
+    forwarder.receive(tmp_path, "fe1", [])
+    assert list(forwarder.known(tmp_path, "fe1")) == ["8.log"]
