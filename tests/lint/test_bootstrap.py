@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The choice of ansible-core in tools/bootstrap, with an interpreter that only logs pip's arguments."""
+"""tools/bootstrap, with an interpreter that only logs pip's arguments."""
 
 import os
 import shutil
@@ -30,10 +30,10 @@ def bootstrap(tmp_path):
         (programs / name).write_text(PYTHON)
         (programs / name).chmod(0o755)
 
-    def run(version=""):
+    def run(version="", path=os.defpath):
         log = tmp_path / "pip.log"
         log.write_text("")
-        environment = {"PATH": f"{programs}:{os.defpath}", "PYTHON": "python", "ANSIBLE_CORE": version}
+        environment = {"PATH": f"{programs}:{path}", "PYTHON": "python", "ANSIBLE_CORE": version}
         done = subprocess.run([tmp_path / "tools/bootstrap", "run"], env=environment, check=False)
         return done.returncode, log.read_text().splitlines()
 
@@ -46,6 +46,15 @@ def test_requested_ansible_core_is_installed_once_and_the_next_plain_run_restore
     assert bootstrap("2.22.*") == (0, [])
     assert bootstrap() == (0, [LOCKED])
     assert bootstrap() == (0, [])
+
+
+def test_tools_for_playbooks_are_installed_and_updated_with_posix_commands_only(bootstrap, tmp_path):
+    for name in ("cat", "cksum", "dirname", "mkdir", "rm"):
+        (tmp_path / name).symlink_to(shutil.which(name))
+    assert bootstrap(path=tmp_path) == (0, [LOCKED])
+    assert bootstrap(path=tmp_path) == (0, [])
+    (tmp_path / "requirements.txt").write_text("changed")
+    assert bootstrap(path=tmp_path) == (0, [LOCKED])
 
 
 def test_failed_installation_is_not_recorded_as_done(bootstrap):
