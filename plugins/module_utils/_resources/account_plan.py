@@ -8,7 +8,7 @@ from __future__ import annotations
 import hashlib
 import math
 from dataclasses import dataclass, field
-from typing import Any, Collection, Iterator, Mapping, Tuple, Union
+from typing import Any, Collection, Iterator, Mapping, Sequence, Tuple, Union
 
 from .._api.client import MERGE
 from .account_pools import CORE_DRIVER, Account, Accounts
@@ -138,12 +138,12 @@ def _has_inventory_password(user: Account, password: str) -> bool:
     return user.password_hash == hash_password(password) or last == _fingerprint(user.name, user.password_hash)
 
 
-def _plan_membership(found: Account, ids: Collection[int], names: Mapping[int, str]) -> Plan:
+def _plan_membership(found: Account, ids: Sequence[int], names: Mapping[int, str]) -> Plan:
     """Join, switch the primary group, then leave, because a user cannot leave the primary group."""
     for group in ids:
         if group not in found.groups:
             yield Step("user.addgroup", names[group], (found.id, group), {}, {GROUPS: [names[group]]})
-    old, new = found.groups[0], next(iter(ids))
+    old, new = found.groups[0], ids[0]
     if old != new:
         key = "PRIMARY_GROUP"
         yield Step("user.chgrp", names[new], (found.id, new), {key: [names[old]]}, {key: [names[new]]})

@@ -143,7 +143,7 @@ def _serve(*arguments: str) -> Iterator[tuple[subprocess.Popen[bytes], Callable[
             _read_exactly(replies, 10)
             yield server, request
             request(NBD_DISCONNECT)
-        except OSError:
+        except Exception:
             server.terminate()
             raise
 
