@@ -6,8 +6,11 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
+import yaml
+from ansible_collections.nebula.ha.plugins.plugin_utils._settings.role_specs import load_options
 
-PLUGINS = Path(__file__).resolve().parents[2] / "plugins"
+ROOT = Path(__file__).resolve().parents[2]
+PLUGINS = ROOT / "plugins"
 PUBLIC = {
     "modules": {
         *("alert_silence", "alert_test", "datastore", "evacuation", "host", "machine_info", "oned_conf", "rebalancing"),
@@ -35,3 +38,17 @@ def test_shared_python_packages_are_marked_private_by_a_leading_underscore(direc
 def test_no_current_code_imports_the_compatibility_package():
     files = [path for path in PLUGINS.rglob("*.py") if "_compat" not in path.parts]
     assert [path.name for path in files if "_compat" in path.read_text(encoding="utf-8")] == []
+
+
+def read_released(kind):
+    """Return a recorded list, because a shallow clone lacks the released commits."""
+    return (ROOT / f"tests/unit/fixtures/released_{kind}.txt").read_text(encoding="utf-8").splitlines()[1:]
+
+
+def test_released_playbooks_roles_and_plugins_still_exist():
+    assert [name for name in read_released("files") if not (ROOT / name).exists()] == []
+
+
+def test_released_variables_still_have_a_default_or_are_declared_without_one():
+    defaults = [yaml.safe_load(path.read_bytes()) or {} for path in ROOT.glob("roles/*/defaults/main.yml")]
+    assert set(read_released("variables")).difference(*defaults, *map(load_options, ROOT.glob("roles/*/"))) == set()

@@ -12,6 +12,7 @@ from types import ModuleType
 from typing import Any
 
 from .names import ALIASES, METHODS, MODULES, RENAMED
+from .signatures import adapt
 
 COMPAT = __name__.rpartition(".")[0]
 MODULE_UTILS = COMPAT.rpartition(".")[0]
@@ -40,7 +41,7 @@ def _resolve(former: str, name: str) -> Any:
     if name == "__all__":
         return [known for known in (*vars(module), *renamed) if not known.startswith("_")]
     elsewhere, _dot, current = renamed.get(name, name).rpartition(".")
-    return getattr(load(elsewhere) if elsewhere else module, current)
+    return adapt(getattr(load(elsewhere) if elsewhere else module, current))
 
 
 def _register(path: str, module: ModuleType) -> ModuleType:

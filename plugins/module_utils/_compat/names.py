@@ -300,7 +300,7 @@ RENAMED = {
     },
     "preflight.timers": {"timer_advice": "warn_about_timers", "timer_faults": "check_timers"},
     "raft.endpoints": {"away": "find_moved_servers"},
-    "raft.survivor": {"Founding": "RecoveryChanges", "found": "reduce_zone", "packed": "_raft.rejected_records.packed"},
+    "raft.survivor": {"Founding": "RecoveryChanges", "found": "reduce_zone", "packed": "_compat.removed.packed"},
     "raft.timing": {"given": "is_set", "whole": "parse_integer"},
     "system.apt_errors": {"lists_old": "needs_cache_update", "lock_held": "find_lock_message", "on_hold": "is_on_hold"},
     "system.apt_query": {

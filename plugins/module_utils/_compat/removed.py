@@ -12,6 +12,7 @@ from typing import Any
 from .._inventory.former_names import GROUPS
 from .._network import ports
 from .._opennebula.series import SERIES
+from .._raft.rejected_records import packed  # noqa: F401  # pylint: disable=unused-import
 from .forwarding import load
 
 NEW, ANEW, AGAIN = "new", "anew", "again"

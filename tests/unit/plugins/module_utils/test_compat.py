@@ -60,13 +60,47 @@ def run_plugin(kind, tmp_path):
     return run
 
 
-def test_every_released_name_can_be_imported(kind, run_plugin):
-    lines = ["FOUND = []"]
-    for path, names in RELEASED.items():
+def test_every_released_name_can_be_imported_and_accepts_its_released_arguments(kind, run_plugin):
+    lines = [Path(__file__).with_name("released_calls.py").read_text(encoding="utf-8"), "FOUND = []"]
+    for path, entries in RELEASED.items():
         if kind == "action" or path.startswith("module_utils."):
-            lines += [f"import {PLUGINS}.{path} as module"]
-            lines += [f"FOUND += [{path!r} + '.' + name for name in {names} if not hasattr(module, name)]"]
+            lines += [f"import {PLUGINS}.{path} as module", f"FOUND += list_breaks(module, {entries})"]
     assert run_plugin("\n".join(lines)) == []
+
+
+def test_released_and_current_calls_give_equal_results(run_plugin):
+    source = """
+from dataclasses import replace
+from MODULE_UTILS import bootstrap, series, survivor
+from MODULE_UTILS.cloud import judge, view
+from MODULE_UTILS.frontends import needs, steps
+from MODULE_UTILS.preflight.machines import Settings
+from MODULE_UTILS.system.distributions import System
+from MODULE_UTILS.zone.fence import Look, Sight
+from MODULE_UTILS.zone.leadership import Leadership
+from MODULE_UTILS.zone.problems import FATAL, KINDS, YOU, Kind
+PAIRS = [
+    (survivor.packed(sql="SELECT 1"), survivor.packed("SELECT 1")),
+    (Leadership(standing="a", reason="b"), Leadership("a", "b")),
+    (replace(Leadership("a", "b"), standing="c").standing, "c"),
+    (Sight("a", None, "start", 2, 1, True), Sight("a", None, 2, "start", 2, 1, True)),
+    (Sight("a", None, 3, "start", 2, 1).asked, 3),
+    (Look(None, [], 2, 9, 1), Look(None, 9, [], 2, 9, 1)),
+    (Kind(FATAL, "down", ()), Kind(FATAL, YOU, "down", ())),
+    (judge.Problem("no_zone", None, None, "a", "b").kind.severity, KINDS["no_zone"].severity),
+    (bootstrap.Plan("zone", "fe1", "fe2"), needs.Plan([], "zone", seed="fe1", credentials_from="fe2")),
+    (needs.Plan([], *[""] * 10, ["fe1"]).stop, ["fe1"]),
+    (bootstrap.Member(*[""] * 16, (), *[False] * 5, {"key": "1"}).credentials, {"key": "1"}),
+    (series.Series("7.0", {}, {}, *[()] * 6, "bind", "fireedge", ()).web, "fireedge"),
+    (Settings(*[""] * 8, {"fe1": "a"}), Settings(*[""] * 9, False, {"fe1": "a"})),
+    (System("a", "b", {}, (), False), System("a", "b", {}, (), ceph_volume_packaged=False)),
+    (steps.Restart([], "a", "b", [], []).staged, {}),
+    (steps.Bootstrap([], "a", "b", True, [], [], [], []).in_use, False),
+    (view.Checks({}, (), questions=(1,)).probes, (1,)),
+]
+FOUND = [repr(pair) for pair in PAIRS if pair[0] != pair[1]]
+"""
+    assert run_plugin(source) == []
 
 
 @pytest.mark.parametrize(
