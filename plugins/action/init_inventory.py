@@ -18,6 +18,7 @@ from ansible.plugins.action import ActionBase
 from ansible_collections.nebula.ha.plugins.plugin_utils._init import addresses, given, render, subnet
 from ansible_collections.nebula.ha.plugins.plugin_utils._init.model import Proposal, ProposalError, Request
 from ansible_collections.nebula.ha.plugins.plugin_utils._init.proposal import list_passwords, propose
+from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.typed_text import TypedText
 
 # The options of ansible-playbook that the inventory keeps, and those that prompt and must be repeated.
 KEPT_OPTIONS = {
@@ -94,6 +95,11 @@ class ActionModule(ActionBase):
             except AnsibleError as error:
                 # Ansible's error may quote a secret.
                 raise ProposalError(f"{name} cannot be rendered: define the variables that it uses.") from error
+        # The inventory is written from the values, so preflight could not find these later.
+        text = TypedText(self._loader.get_text_file_contents)
+        text.check(rendered)
+        if changed := [*text.errors, *text.warnings]:
+            raise ProposalError(*(finding.sentence for finding in changed))
         return given.normalize(rendered)
 
 

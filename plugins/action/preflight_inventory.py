@@ -34,6 +34,7 @@ from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.spelling impo
     warn_about_variables,
 )
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.timers import check_host_timers
+from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.typed_text import TypedText
 from ansible_collections.nebula.ha.plugins.plugin_utils._settings.cloud_variables import SETTINGS, read
 from ansible_collections.nebula.ha.plugins.plugin_utils._settings.role_options import (
     check_role_variables,
@@ -61,12 +62,15 @@ class ActionModule(ActionBase):
         variables = {**variables, "hostvars": {name: CurrentNames(own) for name, own in typed.hosts.items()}}
         hosts = {name: self._values(name, variables) for name in typed.hosts}
         findings = check_inventory(groups, hosts, self._files(hosts))
+        text = TypedText(self._loader.get_text_file_contents)
         for name in hosts:
+            text.check(variables["hostvars"][name])
             findings += [
                 one
                 for one in check_role_variables(name, variables["hostvars"][name])
                 if one.variable != bmc_settings.VARIABLE
             ]
+        findings += text.errors
         numbers = {name: role_numbers(name, variables["hostvars"][name]) for name in groups.get("frontends", ())}
         findings += check_host_timers(build_cloud(groups, hosts)[0], numbers)
         nodes = [name for name in groups.get("nodes", ()) if name in hosts]
@@ -95,6 +99,7 @@ class ActionModule(ActionBase):
             result["warnings"] = unknown_names
         advice = [] if findings else [*collect_inventory_warnings(groups, hosts), *watchdog.warn(watchdogs)]
         advice += [] if findings else warn_about_isolation(build_cloud(groups, hosts)[0])
+        advice += [warning.sentence for warning in text.warnings]
         result.update(
             changed=False,
             faults=[finding.as_dict() for finding in findings],

@@ -16,6 +16,7 @@ from collections.abc import Iterator, Mapping
 from typing import Any, Dict, NamedTuple, Optional
 
 from .._inventory.errors import InvalidValueError
+from .._resources.values import WORD_FIXES
 from . import rebalancing
 from .oned_conf import RECORD_PREFIX
 
@@ -23,7 +24,8 @@ from .oned_conf import RECORD_PREFIX
 Values = Dict[str, Optional[str]]
 
 _PATH = re.compile(r"(\w+)(?:\[([^\]\n]+)\])?(?:/(\w+))?", re.ASCII)
-_REPEATED_VALUE = re.compile(r"\w+_ATTR")
+QUOTA_ATTRIBUTE = "QUOTA_VM_ATTRIBUTE"
+_REPEATED_VALUE = re.compile(rf"\w+_ATTR|{QUOTA_ATTRIBUTE}")
 _REPEATED_VECTOR = re.compile(r"VM_MAD|IM_MAD|\w+_MAD_CONF")
 # YAML reads 077 as 63 and 52:54 as 3174.
 _QUOTED = {"DEFAULT_UMASK": "177", "MAC_PREFIX": "02:00"}
@@ -102,7 +104,9 @@ def read_settings(given: Any) -> Values:
 
 def _expand(address: Address, value: Any) -> Iterator[tuple[Address, Optional[str]]]:
     name = address.name
-    if _REPEATED_VALUE.fullmatch(name):
+    if address.path == QUOTA_ATTRIBUTE and value is None:
+        yield address, None
+    elif _REPEATED_VALUE.fullmatch(name):
         yield from _expand_repeated(address, value)
     elif address.selector and not _REPEATED_VECTOR.fullmatch(name):
         raise InvalidValueError(f"{name} occurs only once", "remove the brackets after it")
@@ -132,7 +136,9 @@ def _expand_repeated(address: Address, value: Any) -> Iterator[tuple[Address, Op
         yield address, value and _read_value(address, value)
         return
     for item in value if isinstance(value, (list, tuple)) else [value]:
-        for attribute in re.findall(r"[^\s,]+", _read_value(address, item)):
+        text = _read_value(address, item)
+        # oned looks for a quota's attribute as it is spelled here, among names in upper case.
+        for attribute in re.findall(r"[^\s,]+", text.upper() if address.name == QUOTA_ATTRIBUTE else text):
             yield Address.parse(f"{address.name}[{attribute}]"), attribute
 
 
@@ -143,6 +149,8 @@ def _read_value(address: Address, value: Any) -> str:
     if path in _QUOTED and not isinstance(value, str):
         raise InvalidValueError(f"YAML may have misread {path} as a number", f'write it in quotes: "{_QUOTED[path]}"')
     if isinstance(value, bool):
+        if path in WORD_FIXES:
+            raise InvalidValueError(f"{path} was read by YAML as a boolean", WORD_FIXES[path])
         return "YES" if value else "NO"
     text = str(value).replace("\r\n", "\n").rstrip("\n")
     for forbidden, word in (("\\", "a backslash"), ("]]>", "]]>"), (RECORD_PREFIX, RECORD_PREFIX)):

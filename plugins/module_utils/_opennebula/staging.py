@@ -20,7 +20,7 @@ from typing import Any, Optional
 
 from . import oned_conf
 from .oned_conf import RECORD, RECORD_PREFIX, ConfError, Entry
-from .overrides import Address, Values
+from .overrides import QUOTA_ATTRIBUTE, Address, Values
 
 ORIGINAL = "original"
 STAGED = "staged"
@@ -116,6 +116,11 @@ def stage(text: str, wanted: Values, managed: Sequence[Address] = ()) -> str:
         for path, source in records.get(ORIGINAL, {}).items()
         if not any(Address.parse(path).overlaps(other) for other in managed)
     }
+    # Earlier releases recorded this setting as a single value. Restoring that would remove a wanted line.
+    if QUOTA_ATTRIBUTE in recorded.keys() - wanted.keys() and _decode(written := _read_source(body, QUOTA_ATTRIBUTE)):
+        recorded[f"{QUOTA_ATTRIBUTE}[{_decode(written)}]"] = None
+        if replaced := recorded.pop(QUOTA_ATTRIBUTE):
+            recorded[f"{QUOTA_ATTRIBUTE}[{_decode(replaced)}]"] = replaced
     values = {path: old for path, old in recorded.items() if path not in wanted and old != _read_source(body, path)}
     original = {path: source for path, source in recorded.items() if path in wanted}
     for path, value in wanted.items():

@@ -67,12 +67,19 @@ def plan_quotas(word: str, found: Account, wanted: Attributes, catalog: Catalog)
                     continue
                 target = {"ID": str(catalog[kind][quota["NAME"]].id)}
             stored = found.quotas.get((tag, target.get("ID", "")), {})
+            # Without a limit's own counter, oned 7.4 compares the limit with the counter of another one.
+            for name in [name for name in limits if stored and name not in (*stored, *QUOTAS[key])]:
+                del limits[name]
+                yield Problem(
+                    f"oned does not count its {name} yet, so that limit is not set. "
+                    'See "Limit another attribute" in docs/tenants.md'
+                )
             old = {name: stored.get(name, DEFAULT_LIMIT) for name in limits}
             # oned stores a limit with single precision.
             if not all(math.isclose(float(old[name]), float(limits[name]), rel_tol=1e-7) for name in limits):
                 arguments = (found.id, template({tag: [{**target, **stored, **limits}]}))
                 subject = " ".join([key, *label.values()])
-                yield Step(f"{word}.quota", subject, arguments, {key: [{**label, **old}]}, {key: [quota]})
+                yield Step(f"{word}.quota", subject, arguments, {key: [{**label, **old}]}, {key: [{**label, **limits}]})
 
 
 def describe_missing(key: str, kind: str, name: str) -> str:

@@ -10,6 +10,7 @@ from typing import Dict, FrozenSet, Iterable, NamedTuple, Tuple
 from xml.etree import ElementTree
 
 from .._api.model import root_of
+from .account_reader import DEFAULT_LIMIT
 from .attributes import Attributes, Vector
 from .comparison import leaves, read_template
 
@@ -89,7 +90,8 @@ def _read_account(item: ElementTree.Element, quotas: Iterable[ElementTree.Elemen
         attributes=read_template(item),
         quotas={
             (quota.tag, quota.findtext("ID", "")): {
-                name: limit for name, limit in leaves(quota).items() if quota.find(f"{name}_USED") is not None
+                name: quota.findtext(name, DEFAULT_LIMIT)
+                for name in (key.removesuffix("_USED") for key in leaves(quota) if key.endswith("_USED"))
             }
             for quota in quotas
             if not quota.findtext("CLUSTER_IDS")

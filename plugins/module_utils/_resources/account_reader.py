@@ -33,6 +33,8 @@ USER_KEYS = (GROUPS, PASSWORD, ENABLED, *QUOTAS)
 
 _SERVICE_USERS = ("oneadmin", "serveradmin", "nebula-ha-manager")
 _MAX_PASSWORD_BYTES = 256
+# The quotas' names in OpenNebula's XML and in `onegroup quota`.
+_QUOTA_SYNONYMS = {"VM_QUOTA": VM_QUOTA, "VM": VM_QUOTA, "DATASTORE": "DATASTORE_QUOTA", "NETWORK": "NETWORK_QUOTA"}
 _NAMED_LIMITS = {"default": DEFAULT_LIMIT, "-1": DEFAULT_LIMIT, "unlimited": "-2", "-2": "-2"}
 # Keys that oned would store in the template without any effect, with the fix.
 _MISPLACED = {
@@ -41,6 +43,8 @@ _MISPLACED = {
     **dict.fromkeys(("ADMIN", ADMINS), f"list the user in {ADMINS} of the group"),
     **dict.fromkeys(("SSH_PRIVATE_KEY", "SSH_PASSPHRASE"), "remove it, and let the user set it"),
     **dict.fromkeys((PASSWORD, "AUTH_DRIVER", "UNAME", "GNAME", "PERMISSIONS"), "remove it"),
+    "VM_QUOTA": f"write {VM_QUOTA}: {{VMS: 10}}",
+    "IMAGE_QUOTA": "remove it, and set it with onegroup quota or oneuser quota",
     **dict.fromkeys(GRANTS, "list the resources in a group"),
 }
 
@@ -96,9 +100,11 @@ def _read_account(name: str, given: Any, own_keys: Collection[str], errors: List
     rest = {}
     for typed, item in given.items():
         key = str(typed).strip().upper()
+        if any(isinstance(one, Mapping) for one in (item if isinstance(item, (list, tuple)) else [item])):
+            key = _QUOTA_SYNONYMS.get(key, key)
         try:
             if key in own:
-                raise InvalidValueError("occurs twice", "remove one, because names are case-insensitive")
+                raise InvalidValueError("occurs twice", "merge both spellings into one key")
             if key not in own_keys:
                 _check_template_key(key, own_keys)
                 rest[typed] = item
@@ -161,7 +167,9 @@ def _read_quota(key: str, given: Any) -> List[Vector]:
 def _read_limit(quota: str, name: str, given: Any) -> str:
     if name == "NAME" and quota != VM_QUOTA:
         return read_value(name, given).strip()
-    if name not in QUOTAS[quota]:
+    # oned.conf can add limits to the VM quota, so preflight checks their names.
+    generic = quota == VM_QUOTA and NAME.fullmatch(name) and not re.fullmatch(r"VM|ID|NAME|CLUSTER_IDS|\w+_USED", name)
+    if name not in QUOTAS[quota] and not generic:
         raise InvalidValueError(f"has the unknown limit {name}", f"choose from {', '.join(QUOTAS[quota])}")
     text = str(given).strip().lower()
     if text in _NAMED_LIMITS:

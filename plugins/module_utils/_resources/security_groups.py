@@ -24,6 +24,7 @@ _KEYS = (*_CHOICES, "RANGE", "IP", *_NUMBERS)
 # The limit of iptables' multiport match, in which a range counts twice.
 _MAX_PORTS = 15
 _LAST_PORT = 65535
+_LAST_ICMP_TYPE = 255
 _MAX_SIZE = 2**32 - 1
 
 
@@ -38,7 +39,7 @@ def declared_security_groups(value: Any) -> Dict[str, Attributes]:
         rules: List[Value] = []
         for number, rule in enumerate(group.get(RULE, ()), 1):
             try:
-                rules.append(_read_rule(rule))
+                rules += _read_rule(rule)
             except InvalidValueError as error:
                 errors.append(InvalidValueError(f"rule {number} of {name} {error.problem}", error.fix))
         if rules:
@@ -49,7 +50,7 @@ def declared_security_groups(value: Any) -> Dict[str, Attributes]:
     return groups
 
 
-def _read_rule(given: Value) -> Vector:
+def _read_rule(given: Value) -> List[Vector]:
     if isinstance(given, str):
         raise InvalidValueError("is not a mapping", "write {PROTOCOL: TCP, RULE_TYPE: inbound, RANGE: 22}")
     # oned ignores an unknown key, which would leave the rule wider than intended.
@@ -61,13 +62,19 @@ def _read_rule(given: Value) -> Vector:
             raise InvalidValueError(f"has no valid {key}", f"choose one of {', '.join(choices)}")
     for key, protocols in _PROTOCOLS.items():
         if key in rule and rule["PROTOCOL"] not in protocols:
-            raise InvalidValueError(f"has {key}, which needs {' or '.join(protocols)}", "correct PROTOCOL")
+            raise InvalidValueError(
+                f"has {key}, which needs {' or '.join(protocols)}", f"remove {key}, or correct PROTOCOL"
+            )
+    for key in ("ICMP_TYPE", "ICMPV6_TYPE"):
+        if key in rule and not (rule[key].isdecimal() and int(rule[key]) <= _LAST_ICMP_TYPE):
+            fix = f"write a number from 0 to {_LAST_ICMP_TYPE}, or remove {key} to admit all types"
+            raise InvalidValueError(f"has the {key} {rule[key]!r}", fix)
     for key in _NUMBERS:
         if not re.fullmatch("[0-9]+", rule.get(key, "0")):
             raise InvalidValueError(f"has the {key} {rule[key]!r}", "write a number")
     if "RANGE" in rule:
         rule["RANGE"] = _read_ports(rule["RANGE"])
-    return {**rule, **_read_addresses(rule)} if "IP" in rule or "SIZE" in rule else rule
+    return [{**rule, **block} for block in _read_addresses(rule)] if "IP" in rule or "SIZE" in rule else [rule]
 
 
 def _read_ports(text: str) -> str:
@@ -80,7 +87,7 @@ def _read_ports(text: str) -> str:
     return ",".join(":".join(str(int(port)) for port in item) for item in items)
 
 
-def _read_addresses(rule: Vector) -> Vector:
+def _read_addresses(rule: Vector) -> List[Vector]:
     text, fix = rule.get("IP", ""), "write a network such as 192.0.2.0/24, or its first address and a SIZE"
     try:
         network = ip_network(text)
@@ -88,9 +95,16 @@ def _read_addresses(rule: Vector) -> Vector:
     except ValueError:
         raise InvalidValueError(f"has the IP {text!r}", fix) from None
     size = int(rule.get("SIZE", network.num_addresses))
+    if first.is_unspecified and (size == 0 or ("SIZE" not in rule and "/" not in text)):
+        fix = "write IP: 0.0.0.0/0 without SIZE for all IPv4 addresses, or remove both to include IPv6"
+        raise InvalidValueError(f"has the IP {text}, which matches no client", fix)
+    if str(network) == "0.0.0.0/0":
+        # Neither SIZE nor an ipset holds all IPv4 addresses, and a rule without IP would admit IPv6 too.
+        return [{"IP": str(half.network_address), "SIZE": str(half.num_addresses)} for half in network.subnets()]
     if not 0 < size <= _MAX_SIZE:
-        raise InvalidValueError(f"covers {size} addresses, but oned takes 1 to {_MAX_SIZE}", "narrow or remove IP")
-    return {"IP": str(first), "SIZE": str(size)}
+        fix = "write a SIZE in that range or an IPv6 prefix of /97 or longer, or remove IP and SIZE to admit everyone"
+        raise InvalidValueError(f"covers {size} addresses, but oned takes 1 to {_MAX_SIZE}", fix)
+    return [{"IP": str(first), "SIZE": str(size)}]
 
 
 def has_rules(stored: Iterable[Value], wanted: Iterable[Value]) -> bool:

@@ -25,6 +25,14 @@ SEPARATORS = {
 # YAML 1.1 reads digits with colons as a number in base 60, and digits after a leading zero as octal.
 _WITH_COLONS = ("MAC", "IP6", "GATEWAY6", "SHORT_ADDRESS")
 _PCI_IDS = ("PCI/VENDOR", "PCI/DEVICE", "PCI/CLASS")
+# YAML 1.1 reads no, on and off as booleans. These attributes take a word, for which YES or NO would be wrong.
+WORD_FIXES = {
+    **dict.fromkeys(("GRAPHICS/KEYMAP", "GRAPHICS/PASSWD", "CONTEXT/PASSWORD"), "put the value in quotes"),
+    **dict.fromkeys(("CONTEXT/USERNAME", "DISK/IMAGE", "NIC/NETWORK", "UNAME", "GNAME"), "put the value in quotes"),
+    "CONTEXT/SET_HOSTNAME": "write a host name in quotes, or $NAME",
+    "DISK/DISCARD": "write unmap or ignore",
+    "DISK/CACHE": "write a mode such as none or writeback",
+}
 # Common modes that could also be octal 0620, 0670 and 0674. Read as decimal, they never grant more than those.
 _USE_ONLY_MODES = (400, 440, 444)
 _NOT_XML = re.compile("[\x00-\x08\x0b\x0c\x0e-\x1f\ud800-\udfff\ufffe\uffff]")
@@ -74,6 +82,8 @@ def _to_string(value: Any) -> str:
 
 
 def _check_unquoted(path: str, name: str, value: float) -> None:
+    if isinstance(value, bool) and path in WORD_FIXES:
+        raise InvalidValueError("was read by YAML as a boolean", WORD_FIXES[path])
     if name in _WITH_COLONS or (path in _PCI_IDS and len(str(value)) != len("8086")):
         raise InvalidValueError(f"was read by YAML as the number {value}", "put the value in quotes")
     if isinstance(value, float) and is_secret(name, str(value)):

@@ -7,13 +7,21 @@ from __future__ import annotations
 
 from typing import Iterator, List
 
-from ansible_collections.nebula.ha.plugins.module_utils._resources.account_reader import ADMINS, DEFAULT_VDC, GROUPS
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula.overrides import QUOTA_ATTRIBUTE
+from ansible_collections.nebula.ha.plugins.module_utils._resources.account_reader import (
+    ADMINS,
+    DEFAULT_VDC,
+    GROUPS,
+    QUOTAS,
+    VM_QUOTA,
+)
 from ansible_collections.nebula.ha.plugins.module_utils._resources.attributes import (
     GNAME,
     PERMISSIONS,
     Attributes,
     get_string,
     get_strings,
+    get_vectors,
     is_enabled,
 )
 from ansible_collections.nebula.ha.plugins.module_utils._resources.comparison import KINDS, list_dependencies
@@ -26,6 +34,26 @@ VARIABLE = "one_groups"
 
 
 def check_accounts(cloud: Cloud) -> List[Finding]:
+    """Return the errors that involve more than one variable."""
+    return [*_check_admins(cloud), *([] if "one_oned_settings" in cloud.unresolved else _check_limits(cloud))]
+
+
+def _check_limits(cloud: Cloud) -> Iterator[Finding]:
+    """Find limits that are neither built in nor added to oned.conf, which oned would ignore."""
+    settings = cloud.values.get("one_oned_settings", {})
+    added = [name for path, name in settings.items() if name and path.startswith(f"{QUOTA_ATTRIBUTE}[")]
+    known = [*QUOTAS[VM_QUOTA], *added, *(f"RUNNING_{name}" for name in added)]
+    for variable in (VARIABLE, "one_users"):
+        for name, account in cloud.values.get(variable, {}).items():
+            for limit in (limit for quota in get_vectors(account, VM_QUOTA) for limit in quota if limit not in known):
+                fix = (
+                    f"choose from {', '.join(known)}, or if it is a numeric attribute of VMs, set in one_oned_settings "
+                    f"{QUOTA_ATTRIBUTE}: [{', '.join([*added, limit.removeprefix('RUNNING_')])}]"
+                )
+                yield Finding(variable, "", None, f"{VM_QUOTA} of {name} has the unknown limit {limit}", fix)
+
+
+def _check_admins(cloud: Cloud) -> List[Finding]:
     """Find administrators who are not members of their group, which oned refuses."""
     users = cloud.values.get("one_users", {})
     return [

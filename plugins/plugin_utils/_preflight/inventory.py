@@ -22,6 +22,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._opennebula.passwords im
 from .accounts import check_accounts, warn_about_accounts
 from .acme import check_acme
 from .addresses import check_addresses
+from .attributes import check_settings, warn_about_attributes, warn_about_port_ranges
 from .backup import check_backup
 from .ceph import check_ceph_inventory
 from .certificate import Files, check_certificate
@@ -97,6 +98,7 @@ def check_inventory(
     findings += check_ceph_inventory(cloud)
     findings += check_vm_groups(cloud)
     findings += check_accounts(cloud)
+    findings += check_settings(cloud)
     findings += check_monitoring(cloud)
     findings += check_backup(cloud)
     findings += check_ldap(cloud)
@@ -119,6 +121,8 @@ def collect_inventory_warnings(
         *warn_about_source(cloud.values),
         *warn_about_vm_groups(cloud),
         *warn_about_accounts(cloud),
+        *warn_about_attributes(cloud),
+        *warn_about_port_ranges(cloud),
     ]
 
 

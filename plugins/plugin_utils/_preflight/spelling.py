@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import difflib
 import re
-from typing import Iterable, List, Mapping, Sequence
+from typing import Collection, Iterable, List, Mapping, Sequence
 
 from ansible_collections.nebula.ha.plugins.module_utils._inventory.former_names import VARIABLES as RENAMED
 from ansible_collections.nebula.ha.plugins.module_utils._inventory.former_names import list_members
@@ -33,6 +33,16 @@ WORD_SYNONYMS = {
     "ssl": "tls",
     "vip": "virtual_ip",
 }
+
+
+def find_similar_key(key: str, known: Collection[str]) -> str:
+    """Return the known key that an unknown one is probably a misspelling of, or an empty string."""
+    if key in known:
+        return ""
+    # Swapped letters or words, and missing underscores
+    letters = sorted(key.replace("_", ""))
+    shuffled = sorted(one for one in known if sorted(one.replace("_", "")) == letters)
+    return next(iter(shuffled or difflib.get_close_matches(key, known, n=1, cutoff=0.83)), "")
 
 
 def warn_about_variables(names: Iterable[str], known: Iterable[str]) -> List[str]:

@@ -342,3 +342,17 @@ def test_host_addresses_are_cached_until_the_next_preflight(play):
     show = {"ansible.builtin.debug": {"msg": "at {{ 'fe1' | nebula.ha.host_address(hostvars) }}"}}
     _code, text, _found = play.run("fe1", check, renumber, show, check, show)
     assert re.findall(r"at (192[\d.]+)", text) == ["192.0.2.11", "192.0.2.12"]
+
+
+def test_values_that_yaml_has_changed_are_traced_to_their_lines(play: Play) -> None:
+    play.inventory(three_frontends(), one_subnet="192.0.2.0/24", **SECRETS)
+    (play.directory / "group_vars").mkdir()
+    (play.directory / "group_vars/all.yml").write_text(
+        "ftp: 20:21\n"
+        "one_security_groups:\n"
+        "  ftp:\n"
+        "    RULE: {PROTOCOL: TCP, RULE_TYPE: inbound, RANGE: ['{{ ftp }}', '{{ 440 + 3 }}', 22:23]}\n"
+        "one_networks: {lan: {SECURITY_GROUPS: ftp,web}}\n"
+    )
+    _code, text, found = play.run("localhost", INVENTORY)
+    assert re.findall(r"all\.yml, line (\d)", found["localhost"]["msg"]) == ["1", "4", "5"], text

@@ -87,3 +87,12 @@ def test_setting_that_has_become_managed_is_not_restored() -> None:
 def test_setting_of_the_wrong_form_is_rejected_when_staged(given: dict[str, Any], message: str) -> None:
     with pytest.raises(oned_conf.ConfError, match=message):
         staging.stage(TEXT, read_settings(given))
+
+
+@pytest.mark.parametrize("earlier", [{}, {"QUOTA_VM_ATTRIBUTE": "VCPU"}, {"QUOTA_VM_ATTRIBUTE": "GPU"}])
+def test_each_quota_attribute_gets_a_line_also_after_an_earlier_release(earlier: dict[str, str]) -> None:
+    given = {"QUOTA_VM_ATTRIBUTE": ["VCPU", "license"]}
+    after = deploy(staging.confirm(staging.apply(staging.stage(TEXT, earlier))), given)
+    assert sorted(entry.value for entry in oned_conf.parse(after) if entry.name in given) == ["LICENSE", "VCPU"]
+    assert deploy(after, given) == after
+    assert oned_conf.changes(TEXT, deploy(after, {})) == []

@@ -42,7 +42,7 @@ def test_rule_is_converted_to_the_form_that_oned_takes(typed, stored):
         (f"RANGE: {list(range(1, 17))}", "split the rule"),
         ("IP: 192.0.2.7/24", "write a network"),
         ("SIZE: 5", "write a network"),
-        ("IP: 0.0.0.0/0", "remove IP"),
+        ("IP: '::/0'", "remove IP"),
         ("NETWORK_ID: lan", "write a number"),
     ],
 )
@@ -61,3 +61,14 @@ def test_any_port_list_is_refused_or_reads_the_same_twice():
         accepted += 1
         assert declared_security_groups(groups) == groups
     assert accepted > 50
+
+
+def test_rule_from_anywhere_admits_all_of_ipv4_and_nothing_of_ipv6():
+    groups = read("IP: 0.0.0.0/0")
+    assert groups["web"]["RULE"] == [{**TCP, "IP": f"{first}.0.0.0", "SIZE": str(2**31)} for first in (0, 128)]
+    assert declared_security_groups(groups) == groups
+
+
+def test_source_of_dhcp_requests_can_be_named():
+    groups = read("IP: 0.0.0.0/32")
+    assert groups["web"]["RULE"][0]["SIZE"] == "1" and declared_security_groups(groups) == groups
