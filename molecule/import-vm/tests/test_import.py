@@ -1,4 +1,4 @@
-"""The stages of two imports, in order. Each can be repeated with -k on the existing lab."""
+"""The stages of the imports, in order. Each can be repeated with -k on the existing lab."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ import pytest
 from lab.hosts.plan import Lab
 from tests.support.backup.steps import ask, real, terminate
 from tests.support.drift.play import Run, run
-from tests.support.guests import qemu, trial
+from tests.support.guests import hardware, qemu, trial
 from tests.support.guests.client import Client
 from tests.support.guests.cloud import ALL, ALL_OWNERS, NETWORK, Site
 from tests.support.guests.exports import MEMORY_MB, PAYLOAD, Export
@@ -106,6 +106,9 @@ def test_2_guest_boots_with_its_data_and_mac_address(
     assert template.findtext("NIC/MAC", "").lower() == export.mac
     assert (template.findtext("MEMORY"), template.findtext("VCPU", "1")) == (str(MEMORY_MB), "1")
     assert [disk.findtext("PERSISTENT") for disk in template.iterfind("DISK")] == ["YES", "YES"]
+    domain = ET.fromstring(site.shell(guest.node, f"virsh dumpxml one-{guest.number}"))
+    serial = " DATA01" if kind == "proxmox" else ""
+    assert hardware.summarize(domain) == ["i440fx", f"disk scsi{serial}", "disk scsi boot", "nic virtio"]
     assert ask(dataclasses.replace(guest, address=export.address), "payload") == PAYLOAD
 
 
@@ -134,3 +137,20 @@ def test_4_imported_vms_survive_their_node(site: Site, figures: list[str]) -> No
     for guest, export in zip(guests, exports, strict=True):
         assert qemu.running(site, guest).node != node
         assert ask(dataclasses.replace(guest, address=export.address), "payload") == PAYLOAD
+
+
+@pytest.mark.parametrize("name", hardware.CASES)
+def test_5_libvirt_runs_the_hardware_of_the_source(site: Site, inventory: Path, name: str) -> None:
+    source = hardware.write_source(name, site.lab.host("one1").root / "srv/import" / name)
+    variables = {"import_vm_source": f"/srv/import/{name}/{source}", "import_vm_networks": NETWORK}
+    run("nebula.ha.import_vm", inventory, "-e", json.dumps(variables), env={"ANSIBLE_TIMEOUT": "60"}).must_succeed()
+    guest = site.running(name)
+    images = [
+        int(one.text or "")
+        for one in ET.fromstring(site.call("one.vm.info", guest.number)).findall("TEMPLATE/DISK/IMAGE_ID")
+    ]
+    domain = ET.fromstring(site.shell(guest.node, f"virsh dumpxml one-{guest.number}"))
+    terminate(site, guest)
+    for image in images:
+        site.call("one.image.delete", image)
+    assert hardware.summarize(domain) == hardware.CASES[name][1]

@@ -22,7 +22,7 @@ from ...module_utils._punctuation import end_sentence
 from ..backup.config import Config
 from ..backup.restore.disks import LOCKS
 from ..backup.system import SERVICE_USER, BackupError
-from .model import FORMATS, IDE, SATA, SCSI, VIRTIO, CancelledError, InputError, Request, parse_networks
+from .model import FORMATS, IDE, SATA, SCRATCH_DIR, SCSI, VIRTIO, CancelledError, InputError, Request, parse_networks
 from .run import VmImport
 from .source import open_source
 
@@ -45,6 +45,7 @@ def read_request(options: Mapping[str, Any]) -> Request:
             raise InputError(f"import_vm_{key} is {text}, but must be true or false")
         values[key] = text in ("true", "yes", "on", "1")
     values["networks"] = parse_networks(options.get("networks"))
+    values["scratch_dir"] = values.get("scratch_dir") or SCRATCH_DIR
     return Request(**values)
 
 

@@ -27,6 +27,7 @@ class File:
     path: str
     offset: int
     size: int
+    temporary: bool = False
 
     def read(self, length: int, start: int = 0) -> bytes:
         """Return a part of the file."""
@@ -84,7 +85,8 @@ class Archive(Directory):
                     self._add(member, file)
         except (tarfile.TarError, ValueError) as error:
             raise InputError(
-                f"{file.name} is not a complete, uncompressed tar archive ({error}). Copy it again, or decompress it"
+                f"{file.name} is not a complete tar archive ({error}). Copy it again, or unpack it and import "
+                "the .ovf file"
             ) from None
 
     def _add(self, member: tarfile.TarInfo, archive: File) -> None:

@@ -5,25 +5,39 @@
 
 from __future__ import annotations
 
+import enum
 import re
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 
 from ..backup.system import BackupError
 
 VIRTIO, SCSI, SATA, IDE = "virtio", "scsi", "sata", "ide"
-# qemu-img's formats by file extension.
-FORMATS = {".qcow2": "qcow2", ".vmdk": "vmdk", ".vhdx": "vhdx", ".raw": "raw"}
+# The formats of disks by file extension.
+FORMATS = {".qcow2": "qcow2", ".vmdk": "vmdk", ".vhdx": "vhdx", ".vhd": "vhd", ".vdi": "vdi", ".raw": "raw"}
 # The attribute of everything that an import creates: the import's key, and on the VM its stage.
 MARK = "NEBULA_HA_IMPORT"
+SCRATCH_DIR = "/var/tmp"  # noqa: S108 - the files have random names
 
 
 class InputError(BackupError):
     """The source or the request cannot be imported, and another attempt would not change that."""
 
 
+class DescriptionError(InputError):
+    """The operator has to edit the source's description of the VM."""
+
+
 class CancelledError(Exception):
     """The unit is being stopped. This is no BackupError, which a step might handle."""
+
+
+class Windows(enum.Enum):
+    """The generations of Windows, which ship different drivers."""
+
+    XP = "up to XP and Server 2003"
+    VISTA = "up to 7 and Server 2008 R2"
+    CURRENT = "from 8 and Server 2012"
 
 
 @dataclass(frozen=True)
@@ -37,6 +51,14 @@ class Disk:
     format: str = ""
     # The bytes that the disk must at least have.
     size: int = 0
+    serial: str = ""
+    # The controller in the source, if OpenNebula lacks it.
+    original: str = ""
+    # The size that an OVF descriptor declares. It binds only a raw file, because exporters round it.
+    capacity: int = 0
+    gzipped: bool = False
+    # The least number of files into which the disk is split, or 0 if it is not.
+    chunks: int = 0
 
 
 @dataclass(frozen=True)
@@ -49,6 +71,8 @@ class Nic:
     model: str = VIRTIO
     vlan: str = ""
     connected: bool = True
+    # The model in the source, if it is another.
+    original: str = ""
 
 
 @dataclass(frozen=True)
@@ -65,12 +89,17 @@ class Guest:
     secure_boot: bool = False
     variables: Disk | None = None
     q35: bool = False
-    windows: bool = False
+    windows: Windows | None = None
     local_time: bool = False
     tpm: bool = False
     uuid: str = ""
     boot: tuple[str, ...] = ()
     notes: tuple[str, ...] = ()
+
+    @property
+    def machine(self) -> str:
+        """The name of the chipset."""
+        return "q35" if self.q35 else "i440fx"
 
 
 @dataclass(frozen=True)
@@ -91,6 +120,8 @@ class Request:
     format: str = ""
     keep_mac: bool = True
     start: bool = True
+    select: str = ""
+    scratch_dir: str = SCRATCH_DIR
 
 
 def parse_networks(value: object) -> dict[str, str]:
@@ -109,7 +140,7 @@ def parse_networks(value: object) -> dict[str, str]:
 def parse_count(text: str, what: str) -> int:
     """Read a positive integer from a source."""
     if not re.fullmatch(r"[0-9]{1,19}", text.strip()) or not int(text):
-        raise InputError(f"{what} is not a positive number: {text[:40]!r}. Correct the source")
+        raise DescriptionError(f"{what} is not a positive number: {text[:40]!r}. Correct the source")
     return int(text)
 
 
@@ -119,8 +150,20 @@ def parse_mac(text: str, what: str) -> str:
     if not digits.strip("0"):
         return ""
     if not re.fullmatch(r"[0-9a-f][02468ace][0-9a-f]{10}", digits):
-        raise InputError(f"{what} has the invalid MAC address {text[:40]!r}. Correct or remove it in the source")
+        raise DescriptionError(f"{what} has the invalid MAC address {text[:40]!r}. Correct or remove it in the source")
     return ":".join(re.findall("..", digits))
+
+
+def parse_uuid(text: str) -> str:
+    """Return a UUID as libvirt writes it, or an empty string if the text is none."""
+    uuid = text.strip("{} ").lower()
+    return uuid if re.fullmatch(r"[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}", uuid) and uuid.strip("0-") else ""
+
+
+def note_left_out(groups: Mapping[str, Iterable[str]]) -> list[str]:
+    """Return a note for each group that has names."""
+    lists = {title: ", ".join(dict.fromkeys(names)) for title, names in groups.items()}
+    return [f"{title} are left out: {names}." for title, names in lists.items() if names]
 
 
 def decode_text(data: bytes) -> str:

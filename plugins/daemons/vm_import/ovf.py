@@ -1,24 +1,54 @@
 # Copyright: Nebula HA contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Parse an OVF descriptor (DMTF DSP0243, with the extensions of VMware and VirtualBox) and its manifest. No I/O."""
+"""Parse an OVF descriptor (DMTF DSP0243, or the draft 0.9 before it) and its manifest. No I/O."""
 
 from __future__ import annotations
 
+import math
 import re
+from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
 from urllib.parse import unquote
 from xml.etree.ElementTree import Element, TreeBuilder
 from xml.parsers import expat
 
 from ..backup.system import MIB
-from .model import IDE, SATA, SCSI, VIRTIO, Disk, Guest, InputError, Nic, parse_count, parse_mac
+from . import ovf_vendors
+from .hardware import substitute_bus, substitute_nic
+from .model import (
+    IDE,
+    SATA,
+    SCSI,
+    VIRTIO,
+    DescriptionError,
+    Disk,
+    Guest,
+    InputError,
+    Nic,
+    Windows,
+    note_left_out,
+    parse_count,
+    parse_mac,
+    parse_uuid,
+)
 
 # The values of an item's ResourceType.
 CPU, MEMORY, IDE_CONTROLLER, SCSI_CONTROLLER, ETHERNET = "3", "4", "5", "6", "10"
-REMOVABLE, DISKS = ("14", "15", "16"), ("17", "31")
-# qemu-img's formats by a part of the URI that names a disk's format.
-FORMAT_URIS = {"vmdk": "vmdk", "qcow": "qcow2", "vhdx": "vhdx"}
+DISKS = ("17", "19", "31")
+# The formats by a pattern in the URI that names a disk's format. bb676673 is Microsoft's page on VHD.
+FORMAT_URIS = {"vmdk": "vmdk", "qcow": "qcow2", "vhdx": "vhdx", "vhd|bb676673": "vhd", "vdi": "vdi"}
+# The buses that OpenNebula has, by a pattern in the name of a controller.
+BUSES = {"^ide$": IDE, "ahci|sata": SATA, "virtio.?scsi": SCSI, "^virtio$": VIRTIO}
+# The models of NICs that carry over. oVirt numbers them, and VirtualBox names the chip.
+NIC_MODELS = {"virtio|^[03]$": VIRTIO, "e1000e|^6$": "e1000e", "e1000|^2$|^8254": "e1000", "rtl8139|^1$": "rtl8139"}
+# The fields of a device that are read here, or that describe nothing that a guest could notice.
+UNLISTED_FIELDS = re.compile(
+    r"(MAC)?Address(OnParent)?|Automatic\w+|BootOrder|Connection|CoresPerSocket|\w+_(per|of)_\w+|HostResource|Parent"
+    r"|IsPlugged|Linked|VirtualQuantity|\w*(Units|Type|Name|I[dD]|[dD]ate)|Alias|ApplicationList|Caption"
+    r"|ConsumerVisibility|Description|Device|LastModified|Template|Weight|connectable\..*"
+)
 
 Item = Mapping[str, str]
 
@@ -27,21 +57,33 @@ def read_xml(data: bytes) -> Element:
     """Parse XML without namespace prefixes. A document type is refused, because only it can declare entities."""
 
     def refuse(*_arguments: object) -> None:
-        raise InputError("The OVF descriptor has a DOCTYPE, which could refer to other files. Remove it")
+        raise DescriptionError("The OVF descriptor has a DOCTYPE, which could refer to other files. Remove it")
 
     def strip(name: str) -> str:
         return name.rpartition(":")[2]
 
-    builder, parser = TreeBuilder(), expat.ParserCreate()
+    def start(tag: str, given: dict[str, str]) -> None:
+        # oVirt follows ovf:id with an ovirt:id, so the first of two attributes with one name counts.
+        builder.start(strip(tag), {strip(key): given[key] for key in reversed(given)})
+
+    # XenCenter declares UTF-16 in files that are UTF-8, and an editor may change the encoding but not the declaration.
+    mislabeled = re.match(rb"[^>]{0,80}utf-16", data, re.IGNORECASE)
+    encoding = "utf-16" if data[:2] in (b"\xff\xfe", b"\xfe\xff") else "utf-8" if mislabeled else None
+    builder, parser = TreeBuilder(), expat.ParserCreate(encoding)
     parser.StartDoctypeDeclHandler = refuse
-    parser.StartElementHandler = lambda tag, given: builder.start(strip(tag), {strip(key): given[key] for key in given})
+    parser.StartElementHandler = start
     parser.EndElementHandler = lambda tag: builder.end(strip(tag))
     parser.CharacterDataHandler = builder.data
     try:
         parser.Parse(data.lstrip(b" \t\r\n"), True)
     except (expat.ExpatError, LookupError, ValueError) as error:
-        raise InputError(f"The OVF descriptor is not valid XML: {error}") from None
-    return builder.close()
+        raise DescriptionError(f"The OVF descriptor is not valid XML: {error}. Copy it again, or correct it") from None
+    envelope = builder.close()
+    # OVF 0.9 has generic elements with a type, where later versions have an element for each type.
+    for element in envelope.iter():
+        if element.tag in ("Content", "Section"):
+            element.tag = strip(element.get("type", element.tag)).removesuffix("_Type")
+    return envelope
 
 
 def parse_manifest(text: str) -> dict[str, tuple[str, str]]:
@@ -58,11 +100,12 @@ def parse_manifest(text: str) -> dict[str, tuple[str, str]]:
 def _parse_unit(text: str) -> int:
     """Return the bytes of a unit such as `byte * 2^20` or `MegaBytes`."""
     unit = text.lower().replace(" ", "")
-    if found := re.fullmatch(r"bytes?(?:\*(2|10)\^([0-9]{1,2})|\*([0-9]{1,13}))?", unit):
-        return int(int(found[1]) ** int(found[2])) if found[1] else int(found[3] or 1)
+    if re.fullmatch(r"bytes?(\*([1-9][0-9]{0,12}|(2|10)\^[0-9]{1,2})){0,4}", unit):
+        factors = (factor.partition("^") for factor in unit.split("*")[1:])
+        return math.prod(int(int(base) ** int(power or 1)) for base, _sign, power in factors)
     if found := re.fullmatch(r"([kmgt])(?:i?b|(?:ilo|ega|iga|era)bytes?)", unit):
         return int(1024 ** " kmgt".index(found[1]))
-    raise InputError(f"The OVF descriptor has the unknown unit {text[:40]!r}. Write it as byte * 2^20")
+    raise DescriptionError(f"The OVF descriptor has the unknown unit {text[:40]!r}. Write it as byte * 2^20")
 
 
 def _read_items(envelope: Element, hardware: Element) -> list[Item]:
@@ -76,7 +119,12 @@ def _read_items(envelope: Element, hardware: Element) -> list[Item]:
         configurations = item.get("configuration", "").split()
         applies = not (configurations and chosen) or chosen[0] in configurations
         if item.tag.endswith("Item") and applies and item.get("bound", "normal") == "normal":
-            values = {child.tag.replace("InstanceId", "InstanceID"): (child.text or "").strip() for child in item}
+            values = {
+                child.get("key", child.tag.replace("InstanceId", "InstanceID")): child.get(
+                    "value", child.text or ""
+                ).strip()
+                for child in item
+            }
             key = (values.get("InstanceID"), values.get("ResourceType")) if configurations else position
             same = (old for old, one in items.items() if (one.get("InstanceID"), one.get("ResourceType")) == key)
             items.setdefault(next(same, position), {}).update(values)
@@ -87,107 +135,240 @@ def _select(items: Sequence[Item], *kinds: str) -> list[Item]:
     return [item for item in items if item.get("ResourceType") in kinds]
 
 
-def _read_disk(envelope: Element, item: Item, bus: str) -> Disk:
-    resource, label = item.get("HostResource", ""), f"disk {item.get('InstanceID', '')}"
+def _look_up(table: Mapping[str, str], text: str) -> str:
+    return next((value for pattern, value in table.items() if re.search(pattern, text.lower())), "")
+
+
+def _number(text: str | None) -> int:
+    return int(text) if text and re.fullmatch("[0-9]{1,19}", text) else 0
+
+
+def _find_disk(envelope: Element, item: Item) -> Element:
+    resource = item.get("HostResource") or item.get("InstanceID", "")
     reference = resource.rpartition("/")[2]
-    disk = next((one for one in envelope.iter("Disk") if one.get("diskId") == reference), None)
     if "/file/" in resource:
-        disk = Element("Disk", fileRef=reference)
+        return Element("Disk", fileRef=reference)
+    disk = next((one for one in envelope.iter("Disk") if one.get("diskId") == reference), None)
+    if (
+        disk is None
+        and not item.get("HostResource")
+        and item.get("VirtualQuantity")
+        and "byte" in item.get("AllocationUnits", "byte").lower()
+    ):
+        # A blank disk may have its size in the item.
+        return Element(
+            "Disk", capacity=item["VirtualQuantity"], capacityAllocationUnits=item.get("AllocationUnits", "")
+        )
     if disk is None:
-        raise InputError(f"The OVF descriptor does not define {label} ({resource}). Export the VM again")
+        raise InputError(f"The OVF descriptor does not define the disk {resource}. Export the VM again")
     if disk.get("parentRef"):
         raise InputError(f"The disk {reference} has only the changes to another disk. Export a full clone")
-    if not disk.get("fileRef"):
-        values = {f"${{{one.get('key')}}}": one.get("value", "") for one in envelope.iter("Property")}
-        capacity = parse_count(values.get(disk.get("capacity", ""), disk.get("capacity", "")), f"The size of {label}")
-        return Disk(label, bus, size=capacity * _parse_unit(disk.get("capacityAllocationUnits", "byte")))
-    file = next((one for one in envelope.findall("References/File") if one.get("id") == disk.get("fileRef")), None)
+    return disk
+
+
+def _is_referenced(file: Element, disks: Sequence[Element]) -> bool:
+    # oVirt's storage domains refer to a file by its path.
+    references = (disk.get("fileRef", "") for disk in disks)
+    return any(one == file.get("id") or ("/" in one and one == file.get("href")) for one in references)
+
+
+def _read_format(disk: Element) -> str:
+    # oVirt 4.5 gives a raw volume the URI of VMDK. It stays raw as DISK/VOLUME in a storage domain, but is
+    # converted for an OVA.
+    if "volume-format" in disk.attrib:
+        return "raw" if disk.get("volume-format") == "RAW" and "/" in disk.get("fileRef", "") else "qcow2"
+    return _look_up(FORMAT_URIS, disk.get("format", ""))
+
+
+def _read_contents(envelope: Element, element: Element, disk: Disk) -> Disk:
+    values = {f"${{{one.get('key')}}}": one.get("value", "") for one in envelope.iter("Property")}
+    capacity = values.get(element.get("capacity", ""), element.get("capacity", ""))
+    unit = _parse_unit(element.get("capacityAllocationUnits") or "byte")
+    if not element.get("fileRef"):
+        return replace(disk, size=parse_count(capacity, f"The size of {disk.label}") * unit)
+    file = next((one for one in envelope.findall("References/File") if _is_referenced(one, [element])), None)
     if file is None or not (name := file.get("href", "")):
-        raise InputError(f"The OVF descriptor names no file for the disk {reference}. Export the VM again")
-    if file.get("chunkSize") or file.get("compression", "identity") not in ("", "identity"):
-        raise InputError(
-            f"{name} is split or compressed, so it cannot be read in place. Unpack it with cat or gunzip, remove "
-            "chunkSize and compression from the OVF descriptor, delete the manifest, and import the descriptor"
-        )
-    image_format = next((value for part, value in FORMAT_URIS.items() if part in disk.get("format", "").lower()), "")
-    return Disk(label, bus, tuple(dict.fromkeys((name, unquote(name)))), image_format)
+        raise InputError(f"The OVF descriptor names no file for {disk.label}. Export the VM again")
+    # Nothing is downloaded, so a file with a URL is looked for beside the descriptor.
+    name = name.rpartition("/")[2] if "://" in name else name
+    chunk_size = _number(file.get("chunkSize"))
+    return replace(
+        disk,
+        files=tuple(dict.fromkeys((name, unquote(name)))),
+        format=_read_format(element),
+        capacity=_number(capacity) * unit,
+        gzipped=file.get("compression", "").lower() == "gzip",
+        chunks=max(-(-_number(file.get("size")) // chunk_size), 1) if chunk_size else 0,
+    )
 
 
-def _read_disks(envelope: Element, items: Sequence[Item], windows: bool) -> Iterator[Disk]:
+def _read_disks(envelope: Element, items: Sequence[Item], windows: Windows | None) -> Iterator[tuple[Item, Disk]]:
     """Yield the disks by controller and by their address on it."""
-    controllers = {item.get("InstanceID"): item for item in items}
+    controllers = {item.get("InstanceID"): item for item in items if item.get("ResourceType") not in DISKS}
+    # Kinds of controllers keep the order of their first disks.
+    kinds = [controllers.get(one.get("Parent", ""), {}).get("ResourceType") for one in _select(items, *DISKS)]
 
     def locate(item: Item) -> tuple[int, ...]:
         controller = controllers.get(item.get("Parent", ""), {})
-        # Kinds of controllers keep the order of their first disks.
-        kinds = [controllers.get(one.get("Parent", ""), {}).get("ResourceType") for one in _select(items, *DISKS)]
-        places = (controller.get("Address", ""), item.get("Parent", ""), item.get("AddressOnParent", ""))
-        numbers = (int(place) if re.fullmatch("[0-9]{1,9}", place) else 0 for place in places)
-        return kinds.index(controller.get("ResourceType")), *numbers
+        xen_device = re.search("device=([0-9]+)", item.get("Connection", ""))
+        unit = xen_device[1] if xen_device else item.get("AddressOnParent")
+        return kinds.index(controller.get("ResourceType")), *map(
+            _number, (controller.get("Address"), item.get("Parent"), unit)
+        )
 
     for item in sorted(_select(items, *DISKS), key=locate):
-        controller = controllers.get(item.get("Parent", ""), {})
-        if controller.get("ResourceType") == IDE_CONTROLLER:
-            bus = IDE
-        elif windows or re.search("ahci|sata", controller.get("ResourceSubType", ""), re.IGNORECASE):
-            # Windows has no VirtIO drivers of its own.
-            bus = SATA
-        else:
-            bus = SCSI if controller.get("ResourceType") == SCSI_CONTROLLER else VIRTIO
-        yield _read_disk(envelope, item, bus)
+        element, controller = _find_disk(envelope, item), controllers.get(item.get("Parent", ""), {})
+        kind, interface = controller.get("ResourceType"), element.get("disk-interface")
+        name = IDE if kind == IDE_CONTROLLER else interface or controller.get("ResourceSubType", "")
+        if kind == SCSI_CONTROLLER and VIRTIO in name.lower():
+            name = "virtio-scsi"
+        bus = _look_up(BUSES, name)
+        disk = Disk(
+            f"disk {item.get('InstanceID', '')}",
+            bus or substitute_bus(windows, SCSI if kind == SCSI_CONTROLLER or "sas" in name.lower() else VIRTIO),
+            # oVirt shows a guest the ID of a disk as its serial number. Only an OVA has that ID in diskId.
+            serial=parse_uuid(element.get("fileRef", "").rpartition("/")[0] or element.get("diskId", ""))
+            if interface
+            else "",
+            original="" if bus else name or "the old hypervisor's",
+        )
+        yield item, _read_contents(envelope, element, disk)
 
 
-def _read_nics(system: Element, items: Sequence[Item], windows: bool) -> Iterator[Nic]:
+def _read_nics(system: Element, items: Sequence[Item], windows: Windows | None) -> Iterator[tuple[Item, Nic]]:
     adapters = system.findall("Machine/Hardware/Network/Adapter[@enabled='true']")
     for index, item in enumerate(_select(items, ETHERNET)):
-        name, kind = item.get("ElementName") or f"NIC {index}", item.get("ResourceSubType", "").lower()
-        virtualbox_mac = adapters[index].get("MACAddress", "") if index < len(adapters) else ""
-        address = item.get("Address", "") or virtualbox_mac
-        model = kind if kind in ("e1000", "e1000e") else "e1000e" if windows else VIRTIO
-        connected = item.get("AutomaticAllocation") not in ("false", "0")
-        yield Nic(f"NIC {index}", item.get("Connection") or name, parse_mac(address, name), model, connected=connected)
+        adapter = adapters[index].attrib if index < len(adapters) else {}
+        name, network = item.get("ElementName") or f"NIC {index}", item.get("Connection", "")
+        # oVirt's Address is the position on the PCI bus.
+        address = "" if "=" in item.get("Address", "") else item.get("Address")
+        kind = adapter.get("type") or item.get("ResourceSubType", "")
+        model = _look_up(NIC_MODELS, kind)
+        links = (
+            adapter.get("cable", ""),
+            *(item.get(key, "") for key in ("AutomaticAllocation", "Linked", "IsPlugged")),
+        )
+        nic = Nic(
+            f"NIC {index}",
+            # XCP-ng connects a NIC to a UUID, and names it after the network.
+            name if not network or (parse_uuid(network) and _select(items, "19")) else network,
+            parse_mac(item.get("MACAddress") or address or adapter.get("MACAddress", ""), name),
+            model or substitute_nic(windows),
+            connected=not any(link.lower() in ("false", "0") for link in links),
+            original="" if model else kind or "the old hypervisor's model",
+        )
+        yield item, nic
 
 
-def parse(data: bytes, default_name: str) -> Guest:
-    """Parse a descriptor with one VM."""
+def _read_boot_order(envelope: Element, system: Element, devices: Sequence[tuple[Item, Disk | Nic]]) -> Iterator[str]:
+    for section in system.findall("BootOrderSection"):
+        yield from (device.label for item, device in devices if item.get("InstanceID", "") == section.get("instanceId"))
+    ranked = sorted((_number(item.get("BootOrder")), device.label) for item, device in devices)
+    yield from (label for rank, label in ranked if rank)
+    for item, device in devices:
+        if isinstance(device, Disk):
+            flags = (_find_disk(envelope, item).get(key, "").lower() for key in ("boot", "isBootable"))
+            if "true" in flags or "bootable=true" in item.get("Connection", "").lower():
+                yield device.label
+
+
+def _read_cpus(cpu: Item) -> tuple[int, int]:
+    """Return the number of CPUs in all and per socket. The fields in lower case are oVirt's."""
+    keys = ("num_of_sockets", "cpu_per_socket", "threads_per_cpu", "CoresPerSocket")
+    sockets, cores, threads, vmware_cores = (_number(cpu.get(key)) or 1 for key in keys)
+    count = parse_count(cpu.get("VirtualQuantity", str(sockets * cores * threads)), "The number of CPUs")
+    return count, max(cores * threads, vmware_cores)
+
+
+def _is_tpm(item: Item) -> bool:
+    return item.get("ResourceSubType") == "vmware.vtpm" or item.get("Type") == "tpm"
+
+
+def _list_other_devices(items: Sequence[Item]) -> Iterator[str]:
+    """Name each device that does not carry over. Controllers of disks are reported with the disks."""
+    parents = {item.get("Parent", "") for item in _select(items, *DISKS)}
+    for item in items:
+        kind, subtype = item.get("ResourceType"), item.get("ResourceSubType")
+        carried = kind in (CPU, MEMORY, ETHERNET, IDE_CONTROLLER, SCSI_CONTROLLER, *DISKS) or _is_tpm(item)
+        if not carried and item.get("InstanceID") not in parents:
+            name = item.get("ElementName") or item.get("Caption") or item.get("Device") or f"a device of type {kind}"
+            yield f"{name} ({subtype})" if subtype else name
+
+
+def _abbreviate(names: Sequence[str]) -> Iterator[str]:
+    """Write the many settings of one group of VMware, such as tools.afterResume, as tools.*."""
+    groups = Counter(name.partition(".")[0] for name in set(names))
+    return (f"{group}.*" if groups[group := name.partition(".")[0]] > 2 else name for name in names)
+
+
+def _name_system(system: Element) -> str:
+    return (system.findtext("Name") or "").strip() or system.get("id", "")
+
+
+def _select_system(systems: Sequence[Element], wanted: str) -> Element:
+    if not systems:
+        raise InputError("The OVF descriptor describes no VM. Give a disk file as import_vm_source instead")
+    matches = [one for place, one in enumerate(systems, 1) if wanted in ("", f"#{place}", _name_system(one))]
+    matches = matches or [one for one in systems if one.get("id") == wanted]
+    if len(matches) != 1:
+        cause = (
+            f"import_vm_select is {wanted}, which is unknown or ambiguous"
+            if wanted
+            else f"The OVF descriptor has {len(systems)} VMs"
+        )
+        choices = ", ".join(f"{_name_system(one)} (#{place})" for place, one in enumerate(systems, 1))
+        raise InputError(f"{cause}. Choose one by name or position, as in `-e import_vm_select=#1`: {choices}")
+    return matches[0]
+
+
+def _list_caveats(envelope: Element, hardware: Element, disks: Sequence[tuple[Item, Disk]]) -> Iterator[str]:
+    if envelope.find(".//ProductSection/Property") is not None:
+        yield "The appliance's OVF properties are not passed to the guest. Configure it on its console."
+    if len(envelope.findall("DeploymentOptionSection/Configuration")) > 1:
+        yield "The appliance has several configurations. The VM gets the default one."
+    if hardware.findtext("System/VirtualSystemType", "").startswith("xen-3.0-"):
+        yield "The guest was paravirtualized by Xen. It needs a kernel for KVM and a boot loader on its disk."
+    yield from (f"The inactive {disk.label} is attached." for item, disk in disks if item.get("IsPlugged") == "false")
+
+
+def parse(data: bytes, default_name: str, wanted: str = "") -> Guest:
+    """Parse a descriptor's only VM, or the one with the `wanted` name or position."""
     envelope = read_xml(data)
-    # oVirt gives the VM as a typed Content element.
     systems = [*envelope.iter("VirtualSystem")] or envelope.findall("Content[VirtualHardwareSection]")
-    if len(systems) != 1:
-        raise InputError(f"The OVF descriptor has {len(systems)} VMs. Export one VM at a time, as OVF 1.0 or later")
-    (system,), notes = systems, list[str]()
+    system = _select_system(systems, wanted)
     if (hardware := system.find("VirtualHardwareSection")) is None:
-        raise InputError("The OVF descriptor has no VirtualHardwareSection. Import the disk file instead")
+        raise InputError("The OVF descriptor describes no hardware. Give a disk file as import_vm_source instead")
     if (count := sum(one.tag.endswith("Item") for one in hardware)) > 1000:
         raise InputError(f"The OVF descriptor has {count} devices, which is more than a VM can have")
-    items = _read_items(envelope, hardware)
+    ovf_vendors.require_x86(system)
+    items, windows = _read_items(envelope, hardware), ovf_vendors.find_windows(system)
     cpu, memory = (next(iter(_select(items, kind)), {}) for kind in (CPU, MEMORY))
-    memory_unit = _parse_unit(memory.get("AllocationUnits") or "MB")
-    section = next(system.iter("OperatingSystemSection"), Element(""))
-    windows = bool(re.search(r"\bwin", " ".join([section.get("osType", ""), *section.itertext()]), re.IGNORECASE))
-    settings = {one.get("key"): one.get("value", "").lower() for one in hardware if one.tag.endswith("Config")}
-    firmwares = [settings.get("firmware", ""), *(one.get("type", "").lower() for one in system.iter("Firmware"))]
-    uefi = any(firmware.startswith("efi") for firmware in firmwares)
-    secure = "true" in (settings.get("bootOptions.efiSecureBootEnabled"), settings.get("uefi.secureBoot.enabled"))
-    disks = tuple(_read_disks(envelope, items, windows))
-    nics = tuple(_read_nics(system, items, windows))
-    if any(item.get("HostResource") for item in _select(items, *REMOVABLE)):
-        notes.append("CD-ROM and floppy images are left out.")
-    if system.find("ProductSection/Property") is not None:
-        notes.append("The appliance's OVF properties are not passed to the guest. Configure it on its console.")
-    return Guest(
-        name=(system.findtext("Name") or "").strip() or system.get("id") or default_name,
-        disks=disks,
-        nics=nics,
-        cpus=parse_count(cpu.get("VirtualQuantity", "1"), "The number of CPUs"),
-        cores_per_socket=parse_count(cpu.get("CoresPerSocket") or "1", "CoresPerSocket"),
+    (cpus, cores), memory_unit = _read_cpus(cpu), _parse_unit(memory.get("AllocationUnits") or "MB")
+    disks, nics = list(_read_disks(envelope, items, windows)), list(_read_nics(system, items, windows))
+    guest = Guest(
+        name=_name_system(system) or default_name,
+        disks=tuple(disk for _item, disk in disks),
+        nics=tuple(nic for _item, nic in nics),
+        cpus=cpus,
+        cores_per_socket=cores,
         memory_mb=-(-parse_count(memory.get("VirtualQuantity", "1024"), "The memory") * memory_unit // MIB),
-        uefi=uefi,
-        secure_boot=uefi and secure,
-        q35=uefi or any(nic.model == "e1000e" for nic in nics),
         windows=windows,
-        local_time=windows,
-        tpm=any(item.get("ResourceSubType") == "vmware.vtpm" for item in items),
-        boot=tuple(f"disk {one.get('instanceId')}" for one in system.findall("BootOrderSection[@type='disk']")),
-        notes=tuple(notes),
+        local_time=bool(windows),
+        tpm=any(map(_is_tpm, items)),
+        boot=tuple(dict.fromkeys(_read_boot_order(envelope, system, [*disks, *nics]))),
     )
+    fields = (field for item in _select(items, CPU, MEMORY, ETHERNET, *DISKS) for field in item.items())
+    settings = [
+        key for key, value in fields if value.lower() not in ovf_vendors.OFF and not UNLISTED_FIELDS.fullmatch(key)
+    ]
+    guest = ovf_vendors.apply(guest, system, hardware, settings)
+    used = [_find_disk(envelope, item) for item, _disk in disks]
+    left_out = {
+        "The other VMs": (_name_system(one) for one in systems if one is not system),
+        "These files": (
+            one.get("href", "") for one in envelope.findall("References/File") if not _is_referenced(one, used)
+        ),
+        "These devices": _list_other_devices(items),
+        "These settings": _abbreviate(settings),
+    }
+    return replace(guest, notes=(*_list_caveats(envelope, hardware, disks), *note_left_out(left_out)))

@@ -5,7 +5,9 @@
 
 from __future__ import annotations
 
+import json
 import re
+import shlex
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from xml.etree.ElementTree import Element
@@ -13,13 +15,12 @@ from xml.etree.ElementTree import Element
 from ...module_utils._api.model import HostState, serialize_template
 from ..backup.model import number
 from ..backup.restore import target
-from .model import IDE, MARK, SATA, SCSI, VIRTIO, Guest, InputError, Nic, Request
+from . import hardware
+from .model import MARK, SATA, SCSI, Guest, InputError, Nic, Request
 
-PREFIXES = {VIRTIO: "vd", SCSI: "sd", SATA: "sd", IDE: "hd"}
 NO_NETWORK = "none"
 # A network's STATE: ready, or ready except for some of its VMs.
 NETWORK_READY = (1, 6)
-IDE_SLOTS = 4
 KVM_DRIVERS = ("kvm", "qemu")
 DEFAULT_QUOTA = -1
 # oned's XML-RPC server also refuses characters beyond U+FFFD.
@@ -64,7 +65,7 @@ class Plan:
         """List the hardware apart from the disks."""
         guest = self.guest
         firmware = "UEFI with Secure Boot" if guest.secure_boot else "UEFI" if guest.uefi else "BIOS"
-        yield f"CPUs: {guest.cpus}, memory: {guest.memory_mb} MiB, firmware: {firmware}"
+        yield f"CPUs: {guest.cpus}, memory: {guest.memory_mb} MiB, firmware: {firmware}, machine: {guest.machine}"
         for link in self.links:
             address = link.nic.mac or "a new MAC address"
             yield f"{link.nic.label}: {link.nic.model} with {address} in the network {link.network.findtext('NAME')}"
@@ -92,28 +93,18 @@ def adapt(guest: Guest, request: Request, has_variables: bool) -> Guest:
     name = REFUSED_IN_NAMES.sub("-", request.name or guest.name).encode()[:NAME_BYTES].decode(errors="ignore")
     if request.name and name != request.name:
         raise InputError(f"import_vm_name is {request.name!r}, which OpenNebula refuses. Use a name such as {name}")
-    uefi, notes = request.firmware == "uefi" if request.firmware else guest.uefi, list(guest.notes)
-    disks = [replace(disk, bus=request.disk_bus or disk.bus) for disk in guest.disks]
-    ide = [disk for disk in disks if disk.bus == IDE]
-    disks = [replace(disk, bus=SATA) if disk in ide[IDE_SLOTS:] else disk for disk in disks]
-    # A VM's disks sdX are either all SCSI or all SATA. The one that boots keeps its bus.
-    booting = [disk for label in guest.boot for disk in disks if disk.label == label]
-    bus = next((disk.bus for disk in (*booting, *disks) if disk.bus in (SCSI, SATA)), SCSI)
-    disks = [replace(disk, bus=bus) if disk.bus in (SCSI, SATA) else disk for disk in disks]
-    if uefi and not has_variables:
+    guest = hardware.fit(guest, request)
+    notes = list(guest.notes)
+    if guest.uefi and not has_variables:
         notes.append("The UEFI variables do not carry over, so the guest must boot from EFI/BOOT/BOOTX64.EFI.")
     if guest.tpm:
-        notes.append("The TPM is new and empty. A disk that the old one unlocked needs its recovery key.")
+        notes.append(
+            "The TPM is new and empty. A disk that the old one unlocked, as with BitLocker, needs its recovery key."
+        )
     return replace(
         guest,
         name=name.strip() or "imported",
-        disks=tuple(disks),
         nics=tuple(nic if request.keep_mac else replace(nic, mac="") for nic in guest.nics),
-        cpus=request.cpus or guest.cpus,
-        memory_mb=request.memory_mb or guest.memory_mb,
-        uefi=uefi,
-        secure_boot=uefi and guest.secure_boot,
-        q35=guest.q35 or (uefi and (guest.secure_boot or not guest.uefi)),
         uuid=guest.uuid if request.keep_mac else "",
         notes=tuple(notes),
     )
@@ -128,6 +119,9 @@ def make_plan(guest: Guest, request: Request, cloud: Cloud, size_mb: int) -> Pla
         raise InputError(f"import_vm_networks maps {unknown[0]}, but the source's networks are: {known}")
     # OpenNebula cannot disconnect a NIC.
     unplugged = [nic for nic in guest.nics if not nic.connected and nic.network not in request.networks]
+    # Templates are often exported disconnected. The operator who names a network wants the VM to be in it.
+    if len(unplugged) == len(guest.nics) and "" in request.networks:
+        unplugged = unplugged[1:]
     links = tuple(_link_all([nic for nic in guest.nics if nic not in unplugged], request, cloud))
     places = [datastore, *(link.network for link in links)]
     clusters = set.intersection(*({one.text or "" for one in place.findall("CLUSTERS/ID")} for place in places))
@@ -141,13 +135,16 @@ def make_plan(guest: Guest, request: Request, cloud: Cloud, size_mb: int) -> Pla
         if link.nic.vlan and link.nic.vlan != link.network.findtext("VLAN_ID")
     ]
     notes += [
-        f"The disconnected {nic.label} is left out, because import_vm_networks has no entry for {nic.network}."
+        f"The disconnected {nic.label} is left out. To connect it, import with {_suggest_networks(request, [nic])}."
         for nic in unplugged
     ]
+    notes += [f"{link.nic.label} is connected, unlike in the source." for link in links if not link.nic.connected]
     if datastore.findtext("TM_MAD") in ("ssh", "local"):
         notes.append(f"The datastore {datastore.findtext('NAME')} is not shared, so the VM cannot fail over.")
     # libvirt refuses a second domain with the same UUID.
     uuid = "" if any(vm.findtext("TEMPLATE/OS/UUID") == guest.uuid for vm in cloud.vms) else guest.uuid
+    if uuid != guest.uuid:
+        notes.append(f"The VM gets a new UUID, because another VM has {guest.uuid}.")
     return Plan(replace(guest, uuid=uuid, notes=(*guest.notes, *notes)), datastore, links, frozenset(clusters))
 
 
@@ -201,10 +198,19 @@ def _select_datastore(wanted: str, datastores: Sequence[Element]) -> Element:
         if number(one, "TYPE") == target.IMAGE_DATASTORE and one.findtext("DS_MAD") in target.DRIVERS
     }
     if not usable:
-        raise InputError("There is no image datastore with files or Ceph")
+        raise InputError("No file-based or Ceph image datastore exists. Create one, and retry")
     if wanted:
         return find_named(list(usable.values()), wanted, "import_vm_datastore")
     return usable[target.select_datastore(-1, usable)]
+
+
+def _suggest_networks(request: Request, nics: Sequence[Nic]) -> str:
+    """Return the option that also maps the networks of these NICs. The source's names must stay text in it."""
+    networks = {**{nic.network: "NETWORK" for nic in nics}, **request.networks}
+    if all(re.fullmatch(r"[\w.-]*", key + name) for key, name in networks.items()):
+        pairs = (f"{key}:{name}" if key else name for key, name in networks.items())
+        return f"`-e import_vm_networks={','.join(pairs)}`"
+    return f"`-e {shlex.quote(json.dumps({'import_vm_networks': networks}, ensure_ascii=False))}`"
 
 
 def _link_all(nics: Sequence[Nic], request: Request, cloud: Cloud) -> Iterator[Link]:
@@ -220,11 +226,10 @@ def _link_all(nics: Sequence[Nic], request: Request, cloud: Cloud) -> Iterator[L
         elif not wanted and any(one.findtext("NAME") == nic.network for one in trusted):
             yield _link(nic, find_named(trusted, nic.network, "The source"), cloud)
         elif not wanted:
-            pairs = ",".join(f"{name}:NETWORK" for name in dict.fromkeys(one.network for one in nics))
             raise InputError(
                 f"The cloud has no network {nic.network}, but has: "
                 f"{', '.join(one.findtext('NAME', '') for one in trusted[:20]) or 'none'}. "
-                f"Map the source's networks with `-e \"import_vm_networks='{pairs}'\"`"
+                f"Map the source's networks with {_suggest_networks(request, nics)}"
             )
 
 
@@ -289,11 +294,13 @@ def build_template(plan: Plan, images: Sequence[int], mark: str) -> str:
     disks = list(devices.values())
     devices.update({link.nic.label: f"nic{index}" for index, link in enumerate(plan.links)})
     order = [devices[label] for label in guest.boot if label in devices]
+    buses = {disk.bus for disk in guest.disks}
     system = {
         "BOOT": ",".join(dict.fromkeys(order if set(order) & set(disks) else [*order, *disks])),
-        "SD_DISK_BUS": SATA if any(disk.bus == SATA for disk in guest.disks) else SCSI,
-        "MACHINE": "q35" if guest.q35 else "",
-        "FIRMWARE": "UEFI" if guest.uefi else "",
+        "SD_DISK_BUS": SATA if SATA in buses and SCSI not in buses else SCSI,
+        # The driver's defaults would fill in what is missing. Since OpenNebula 7.2, the default machine is q35.
+        "MACHINE": "q35" if guest.q35 else "pc",
+        "FIRMWARE": "UEFI" if guest.uefi else "BIOS",
         "FIRMWARE_SECURE": "YES" if guest.secure_boot else "",
         "UUID": guest.uuid,
     }
@@ -307,13 +314,13 @@ def build_template(plan: Plan, images: Sequence[int], mark: str) -> str:
         ("GRAPHICS", {"TYPE": "VNC", "LISTEN": "0.0.0.0"}),  # noqa: S104 - the web hosts connect to the console
     ]
     for disk, image in zip(guest.disks, images):
-        attributes.append(("DISK", {"IMAGE_ID": str(image), "DEV_PREFIX": PREFIXES[disk.bus]}))
+        drive = {"IMAGE_ID": str(image), "DEV_PREFIX": hardware.select_prefix(guest, disk), "SERIAL": disk.serial}
+        attributes.append(("DISK", {key: value for key, value in drive.items() if value}))
     for link in plan.links:
         nic = {"NETWORK_ID": link.network.findtext("ID", ""), "MODEL": link.nic.model, "MAC": link.nic.mac}
         attributes.append(("NIC", {key: value for key, value in nic.items() if value}))
-    # Each CPU is otherwise a socket, of which Windows uses only a few.
-    sockets, rest = divmod(guest.cpus, guest.cores_per_socket)
-    if guest.windows and guest.cores_per_socket > 1 and not rest:
+    if guest.cores_per_socket > 1:
+        sockets = guest.cpus // guest.cores_per_socket
         attributes.append(("TOPOLOGY", {"SOCKETS": str(sockets), "CORES": str(guest.cores_per_socket), "THREADS": "1"}))
     if guest.local_time:
         attributes.append(("FEATURES", {"LOCALTIME": "YES"}))

@@ -7,13 +7,46 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Mapping
+from dataclasses import replace
 from pathlib import PurePosixPath
+from urllib.parse import unquote
 
-from .model import FORMATS, IDE, SATA, SCSI, VIRTIO, Disk, Guest, InputError, Nic, parse_count, parse_mac
+from .hardware import substitute_bus
+from .model import (
+    FORMATS,
+    IDE,
+    SATA,
+    SCSI,
+    VIRTIO,
+    Disk,
+    Guest,
+    InputError,
+    Nic,
+    Windows,
+    note_left_out,
+    parse_count,
+    parse_mac,
+    parse_uuid,
+)
 
 BUSES = (IDE, SATA, SCSI, VIRTIO)
-NIC_MODELS = {"virtio": VIRTIO, "e1000e": "e1000e", "rtl8139": "rtl8139", "vmxnet3": "vmxnet3"}
-UNSUPPORTED = r"args|hookscript|hugepages|affinity|ivshmem|watchdog|(hostpci|usb|serial|parallel|audio|rng|virtiofs)\d+"
+NIC_MODELS = (VIRTIO, "e1000", "e1000e", "rtl8139", "vmxnet3", "pcnet", "ne2k_pci")
+ANY_NIC_MODEL = r"(virtio|e1000|i825|ne2k|pcnet|rtl8139|vmxnet3)[\w-]*"
+# The settings that are read here, with the properties that are. All others are reported as left out.
+READ = {
+    r"(ide|sata|scsi|virtio)\d+": "file|volume|format|size|media|serial",
+    r"net\d+": f"{ANY_NIC_MODEL}|model|macaddr|bridge|tag|link_down|firewall|trunks",
+    "machine": "type",
+    "memory": "current",
+    "smbios1": "uuid|base64",
+    r"arch|bios|boot|bootdisk|cores|efidisk0|localtime|name|ostype|scsihw|sockets|tpmstate0|unused\d+|vcpus": ".*",
+}
+# Proxmox VE's own records, which describe no hardware.
+RECORDS = ("description", "digest", "lock", "meta", "parent")
+WINDOWS = {
+    **dict.fromkeys(("wxp", "w2k", "w2k3"), Windows.XP),
+    **dict.fromkeys(("wvista", "w2k8", "win7"), Windows.VISTA),
+}
 TRUE = ("1", "on", "yes", "true")
 
 
@@ -24,7 +57,7 @@ def read_settings(text: str) -> dict[str, str]:
         if line.startswith("["):
             break
         if found := re.fullmatch(r"([a-z][a-z0-9_-]{0,40})\s*:\s*(.*)", line):
-            settings[found[1]] = found[2]
+            settings[found[1]] = re.split(r"\s#", found[2])[0].rstrip()
         elif line and not line.startswith("#"):
             raise InputError(f"Line {position} is no setting of a Proxmox VE guest. Copy the output of `qm config ID`")
     return settings
@@ -58,12 +91,12 @@ def _read_disk(label: str, bus: str, options: Mapping[str, str]) -> Disk:
         tuple(path + ending for path in paths for ending in endings),
         options.get("format", ""),
         int(size[1]) * 1024 ** " KMGT".index(size[2] or " ") if size else 0,
+        unquote(options.get("serial", "")),
     )
 
 
-def _read_disks(settings: Mapping[str, str], windows: bool, notes: list[str]) -> Iterator[Disk]:
-    # Windows has a driver for virtio-scsi only if it has used that controller.
-    lacks_driver = windows and not settings.get("scsihw", "").startswith(VIRTIO)
+def _read_disks(settings: Mapping[str, str], windows: Windows | None, notes: list[str]) -> Iterator[Disk]:
+    controller = settings.get("scsihw", "lsi")
     for bus in BUSES:
         for label in _select(settings, bus):
             options = _split(settings[label], "file")
@@ -71,15 +104,19 @@ def _read_disks(settings: Mapping[str, str], windows: bool, notes: list[str]) ->
             if re.search(r"[:/-]cloudinit(\.\w+)?$", volume):
                 notes.append(f"The cloud-init drive {label} is left out. The guest keeps the settings that it has.")
             elif options.get("media") != "cdrom" and volume not in ("none", "cdrom"):
-                yield _read_disk(label, SATA if bus == SCSI and lacks_driver else bus, options)
-            elif volume != "none":
-                notes.append(f"The CD-ROM {label} ({volume}) is left out.")
+                disk = _read_disk(label, bus, options)
+                if bus == SCSI and not controller.startswith(VIRTIO):
+                    disk = replace(disk, bus=substitute_bus(windows, SCSI), original=controller)
+                # On q35, QEMU attaches the disks ideN to the chipset's SATA controller.
+                yield replace(disk, bus=SATA) if bus == IDE and "q35" in settings.get("machine", "") else disk
+            else:
+                notes.append(f"The CD-ROM {label} ({'empty' if volume == 'none' else volume}) is left out.")
 
 
 def _read_nics(settings: Mapping[str, str], notes: list[str]) -> Iterator[Nic]:
     for label in _select(settings, "net"):
         options = _split(settings[label], "model")
-        models = (key for key in options if re.match(r"virtio|e1000|i825|ne2k|pcnet|rtl8139|vmxnet3", key))
+        models = (key for key in options if re.fullmatch(ANY_NIC_MODEL, key))
         model = options.get("model") or next(models, VIRTIO)
         mac, tag = parse_mac(options.get("macaddr") or options.get(model, ""), label), options.get("tag", "")
         if options.get("firewall") in TRUE:
@@ -87,7 +124,20 @@ def _read_nics(settings: Mapping[str, str], notes: list[str]) -> Iterator[Nic]:
         if "trunks" in options:
             notes.append(f"{label} is a VLAN trunk, which its new network must also be.")
         network = ".".join(filter(None, (options.get("bridge", label), tag)))
-        yield Nic(label, network, mac, NIC_MODELS.get(model, "e1000"), tag, options.get("link_down") not in TRUE)
+        nic = Nic(label, network, mac, model, tag, options.get("link_down") not in TRUE)
+        yield nic if model in NIC_MODELS else replace(nic, model="e1000", original=model)
+
+
+def _list_unread(settings: Mapping[str, str]) -> Iterator[str]:
+    """Name what does not carry over. The value of an unknown setting could be a secret, as that of cipassword is."""
+    for key, value in settings.items():
+        if read := next((properties for pattern, properties in READ.items() if re.fullmatch(pattern, key)), ""):
+            options = _split(value, "").items()
+            yield from (f"{name}={text} of {key}" for name, text in options if name and not re.fullmatch(read, name))
+        elif key not in RECORDS and (key, value) != ("numa", "0"):
+            yield key
+    if version := re.search(r"[0-9]{1,3}\.[0-9]+", settings.get("machine", "")):
+        yield f"the machine's version {version[0]}"
 
 
 def parse(text: str, default_name: str) -> Guest:
@@ -101,18 +151,18 @@ def parse(text: str, default_name: str) -> Guest:
         raise InputError(f"bios is {settings['bios']!r}, but must be seabios or ovmf. Correct the source")
     if "vmstate" in settings:
         raise InputError("The guest is hibernated. Resume it, shut it down, and copy it again")
-    windows = settings.get("ostype", "").startswith("w")
+    system = settings.get("ostype", "")
+    windows = WINDOWS.get(system, Windows.CURRENT) if system.startswith("w") else None
     disks, nics = tuple(_read_disks(settings, windows, notes)), tuple(_read_nics(settings, notes))
     left_out = {
         "Unused disks": _select(settings, "unused"),
-        "These devices and settings": [key for key in settings if re.fullmatch(UNSUPPORTED, key)],
+        "These devices and settings": list(_list_unread(settings)),
         "Snapshots and pending changes": re.findall(r"^[ \t]*\[([\w-]+)\]", text, re.MULTILINE),
     }
-    notes += [f"{title} are left out: {', '.join(names)}." for title, names in left_out.items() if names]
+    notes += note_left_out(left_out)
     cores, sockets = (parse_count(settings.get(key, "1"), key) for key in ("cores", "sockets"))
     uefi, store = settings.get("bios") == "ovmf", _split(settings.get("efidisk0", ""), "file")
     order = _split(settings.get("boot", ""), "legacy").get("order", settings.get("bootdisk", ""))
-    uuid = _split(settings.get("smbios1", ""), "").get("uuid", "").lower()
     return Guest(
         name=settings.get("name") or f"vm-{default_name}",
         disks=disks,
@@ -126,9 +176,9 @@ def parse(text: str, default_name: str) -> Guest:
         variables=_read_disk("efidisk0", "", {**store, "size": ""}) if uefi and store else None,
         q35="q35" in settings.get("machine", ""),
         windows=windows,
-        local_time=settings["localtime"] in TRUE if "localtime" in settings else windows,
+        local_time=settings["localtime"] in TRUE if "localtime" in settings else bool(windows),
         tpm="tpmstate0" in settings,
-        uuid=uuid if re.fullmatch(r"[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}", uuid) else "",
+        uuid=parse_uuid(_split(settings.get("smbios1", ""), "").get("uuid", "")),
         boot=tuple(order.split(";")),
         notes=tuple(notes),
     )

@@ -8,6 +8,7 @@ from __future__ import annotations
 import hashlib
 import time
 from collections.abc import Callable, Iterator
+from contextlib import ExitStack
 from dataclasses import replace
 from functools import cached_property, partial
 from typing import TypeVar
@@ -22,8 +23,9 @@ from ..backup.restore.disks import ATTEMPTS, PAUSE_S, set_stage
 from ..backup.system import MIB, QUICK_S, BackupError, UnresponsiveError, summarize
 from ..backup.transfer import Progress, format_size
 from ..backup.zone import Zone, wait_for
-from . import disks, plan
+from . import disks, hardware, plan, unpack
 from .disks import Batch, DiskCopy, TakenOverError
+from .files import File
 from .model import MARK, CancelledError, InputError, Request
 from .source import Source
 
@@ -50,6 +52,7 @@ class VmImport:
         self._key = self._family + self._fingerprint[:16]
         self._copy = DiskCopy(config, self._key, lambda progress: report(f"Copying the disks: {progress}"))
         self._zone = Zone.of_leader(config)
+        self._release = str(self._zone.call("one.system.version"))
         users = self._zone.read("one.userpool.info").findall("USER")
         user = plan.find_named(users, request.owner or "0", "import_vm_owner")
         groups = [one for one in self._zone.read("one.grouppool.info").findall("GROUP") if _is_member(user, one)]
@@ -64,22 +67,27 @@ class VmImport:
             return
         planned = self._check_nodes(self._plan())
         disks.require_space(lambda: planned.datastore, self._count_remaining(self._find_images()))
+        if packed := [file for volume in self._source.volumes if volume.packed for file in volume.files]:
+            unpack.require_space(self._request.scratch_dir, sum(file.size for file in packed))
         yield f"VM {self.guest.name} would be imported."
         yield from self._describe(planned)
 
     def execute(self) -> Iterator[str]:
         """Import the VM. If that fails before its start, remove what was created."""
+        unpack.remove_abandoned(self._request.scratch_dir)
         vm, lines = self._find_vm(), list[str]()
         if vm is not None and _read_stage(vm) == COMPLETE:
             yield self._describe_done(vm)
             return
         try:
-            if vm is None:
-                self._remove(lambda key: key.startswith(self._family) and key != self._key)
-                planned = self._check_nodes(self._plan())
-                self._verify()
-                lines += self._describe(planned)
-            record = self._retry(self._create)
+            with ExitStack() as cleanup:
+                if vm is None:
+                    self._remove(lambda key: key.startswith(self._family) and key != self._key)
+                    planned = self._check_nodes(self._plan())
+                    self._source.verify(self._track("Verifying"))
+                    self._source = self._source.unpack(self._request, cleanup, self._track("Unpacking"))
+                    lines += self._describe(planned)
+                record = self._retry(self._create)
         except TakenOverError:
             raise
         except (BackupError, CallError, CancelledError, OSError) as error:
@@ -105,15 +113,17 @@ class VmImport:
         for index, (disk, volume) in enumerate(zip(self.guest.disks, self._source.volumes)):
             data = format_size(disks.count_bytes(self._batches[index]))
             image = f"{plan.name_image(self.guest, index)} in the datastore {planned.datastore.findtext('NAME')}"
-            yield f"{disk.label}: {disk.bus}, {format_size(volume.size)} with {data} of data, as {image}"
+            size = f"{format_size(volume.size)} with {data} of data"
+            if volume.packed:
+                size = f"an amount of data that is known once it is unpacked in {self._request.scratch_dir}"
+            yield f"{disk.label}: {disk.bus}, {size}, as {image}"
         yield from planned.guest.notes
+        yield from hardware.list_unsupported(self.guest, self._release)
 
-    def _verify(self) -> None:
+    def _track(self, activity: str) -> Callable[[File, int], None]:
         began = time.monotonic()
-        self._source.verify(
-            lambda file, done: self._report(
-                f"Verifying {file.name}: {Progress(done, file.size, time.monotonic() - began)}"
-            )
+        return lambda file, done: self._report(
+            f"{activity} {file.name}: {Progress(done, file.size, time.monotonic() - began)}"
         )
 
     def _retry(self, step: Callable[[], Result], attempts: int = ATTEMPTS) -> Result:

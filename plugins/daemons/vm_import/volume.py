@@ -9,27 +9,31 @@ headers are checked first, and the extents of a VMDK descriptor are looked up he
 
 from __future__ import annotations
 
+import itertools
 import json
 import posixpath
 import re
-import struct
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
-from pathlib import PurePosixPath
 
 from ..backup.system import BackupError, Command, run
 from ..backup.transfer import transfer
+from . import formats, unpack
 from .files import Directory, File
-from .model import FORMATS, Disk, InputError, decode_text
+from .formats import FLATTEN, HEADER_SIZE, SECTOR
+from .model import FORMATS, DescriptionError, Disk, InputError, decode_text
 
-MAGIC = {"qcow2": b"QFI\xfb", "vmdk": b"KDMV", "vhdx": b"vhdxfile"}
-SECTOR, MAX_SIZE = 512, 64 * 2**40
+MAX_SIZE = 64 * 2**40
 # One call of `qemu-img map` covers this much of a disk, which limits its output.
 WINDOW = 64 * 2**30
-QCOW2_DATA_FILE = 4
 # The exit statuses of `qemu-img check` for no errors, leaked clusters, and a format without checks.
 USABLE = (0, 3, 63)
-FLATTEN = "Merge them where the disk comes from, with `qemu-img convert -O qcow2` or a full clone"
+DRIVER_OPTIONS: dict[str, dict[str, object]] = {
+    "qcow2": {"backing": None},
+    "vmdk": {"backing": None},
+    # For most creators of a VHD, QEMU 7.2 takes the size from the geometry, which cuts off the end of the disk.
+    "vhd": {"driver": "vpc", "force_size_calc": "current_size"},
+}
 
 
 @dataclass(frozen=True)
@@ -45,11 +49,14 @@ class Part:
     def address(self) -> str:
         """The image's name for QEMU's tools."""
         node: dict[str, object] = {"driver": "file", "filename": self.file.path}
+        if self.file.temporary:
+            # On NFS, QEMU would take the import's own lock on the file for that of a writer.
+            node["locking"] = "off"
         # QEMU takes only whole sectors. In an archive, zeroes pad a file's last one.
         size = -(-self.file.size // SECTOR) * SECTOR
         node = {"driver": "raw", "offset": self.file.offset, "size": size, "file": node}
         if self.format != "raw":
-            node = {"driver": self.format, "file": node, **({} if self.format == "vhdx" else {"backing": None})}
+            node = {"driver": self.format, "file": node, **DRIVER_OPTIONS.get(self.format, {})}
         return f"json:{json.dumps(node)}"
 
     def list_data(self) -> list[tuple[int, int]]:
@@ -78,53 +85,39 @@ class Volume:
     size: int
     parts: tuple[Part, ...] = ()
     files: tuple[File, ...] = ()
+    # Whether the files have yet to be unpacked. Until then there are no parts, and the size is an estimate.
+    packed: bool = False
 
 
 def _qemu_img(part: Part, action: str, *options: str) -> Command:
     return Command(["qemu-img", action, "--output=json", *options, part.address], title=f"Reading {part.file.name}")
 
 
-def check_header(name: str, image_format: str, header: bytes) -> None:
-    """Raise InputError unless an image has the format and is self-contained. QEMU refuses a differencing VHDX."""
-    if image_format == "raw":
-        return
-    if not header.startswith(MAGIC[image_format]) or len(header) < 80:
-        raise InputError(f"{name} is not a {image_format} image. Correct its extension, or set import_vm_format")
-    if image_format == "qcow2":
-        version, backing, encryption, features = struct.unpack_from(">4xIQ16xI36xQ", header)
-        if backing or (version > 2 and features & QCOW2_DATA_FILE):
-            raise InputError(f"{name} depends on a backing file or a data file. {FLATTEN}")
-        if encryption:
-            raise InputError(f"{name} is encrypted. Decrypt it with `qemu-img convert`")
-    # With a capacity of 0, QEMU opens the extents that the embedded descriptor names.
-    if image_format == "vmdk" and (header[12:20] == bytes(8) or _has_parent(header)):
-        raise InputError(f"{name} depends on a parent disk or on other files. {FLATTEN}")
-
-
-def _has_parent(descriptor: bytes) -> bool:
-    return bool(re.search(rb'parentFileNameHint\s*=\s*"[^"]|parentCID\s*=\s*(?![fF]{8})[0-9a-fA-F]', descriptor))
+def _read_ends(file: File) -> tuple[bytes, bytes]:
+    return file.read(HEADER_SIZE), file.read(SECTOR, max(file.size - 1, 0) // SECTOR * SECTOR)
 
 
 def _open_part(file: File, image_format: str) -> Part:
-    # The embedded descriptor of a VMDK takes the 20 sectors after the header.
-    check_header(file.name, image_format, file.read(21 * SECTOR))
-    if not file.size:
-        raise InputError(f"{file.name} is empty. Copy it again")
+    formats.check_header(file.name, image_format, *_read_ends(file), file.size)
     part = Part(file, image_format)
     try:
         return replace(part, size=int(json.loads(run(_qemu_img(part, "info")))["virtual-size"]))
     except BackupError as error:
-        raise InputError(f"{file.name} cannot be opened as {image_format}: {str(error).rpartition(': ')[2]}") from None
+        cause = str(error).rpartition(": ")[2].rstrip(".")
+        raise InputError(f"{file.name} cannot be opened as {image_format}: {cause}. Copy it again") from None
 
 
 def _open_extents(directory: Directory, descriptor: File) -> Iterator[Part]:
     text, start = descriptor.read_text(), 0
-    if _has_parent(text):
+    if formats.has_parent(text):
         raise InputError(f"{descriptor.name} is a snapshot, which depends on a parent disk. {FLATTEN}")
     for line in re.findall(r"^[ \t]*(?:RW|RDONLY|NOACCESS) .*", decode_text(text), re.MULTILINE):
         found = re.fullmatch(r'\w+ +([0-9]{1,15}) +(?:FLAT|VMFS) +"([^"]+)"(?: +([0-9]{1,15}))?', line.strip())
         if not found:
-            raise InputError(f"{descriptor.name} has extents that are not flat. {FLATTEN}")
+            raise InputError(
+                f"{descriptor.name} has extents that are not flat. Merge them with `qemu-img convert -O qcow2` "
+                "where the disk comes from, and import the result"
+            )
         size, offset = int(found[1]) * SECTOR, int(found[3] or 0) * SECTOR
         file = directory.find([posixpath.join(posixpath.dirname(descriptor.name), found[2])], "An extent")
         if file.size < offset + size:
@@ -133,25 +126,68 @@ def _open_extents(directory: Directory, descriptor: File) -> Iterator[Part]:
         start += size
 
 
-def open_volume(directory: Directory, disk: Disk) -> Volume:
-    """Find and check the files of a disk."""
-    volume = Volume(disk.size)
-    if disk.files:
-        file = directory.find(disk.files, f"The disk {disk.label}" if " " not in disk.label else "A disk")
-        image_format = FORMATS.get(PurePosixPath(file.name).suffix.lower(), "raw")
-        if (image_format := disk.format or image_format) not in FORMATS.values():
-            raise InputError(f"{file.name} has the format {image_format}. Convert it with `qemu-img convert -O qcow2`")
-        if image_format == "vmdk" and b"createType" in (head := file.read(4096)) and not head.startswith(b"KDMV"):
-            parts = tuple(_open_extents(directory, file))
-        else:
-            parts = (_open_part(file, image_format),)
-        files = tuple(dict.fromkeys([file, *(directory.find([part.file.name], "An extent") for part in parts)]))
-        volume = Volume(sum(part.size for part in parts), parts, files)
-        if volume.size < disk.size:
-            raise InputError(
-                f"{file.name} holds {volume.size} bytes, but {disk.label} has {disk.size}. Copy it again, give it the "
-                "extension of its format, or correct the size in the configuration"
-            )
+def _find_files(directory: Directory, disk: Disk) -> tuple[File, ...]:
+    """Return a disk's file, or its chunks. The operator may already have joined or decompressed them."""
+    what = f"The disk {disk.label}" if " " not in disk.label else "A disk"
+    for name in disk.files if disk.chunks else ():
+        count = next(index for index in itertools.count() if not directory.get(f"{name}.{index:09}"))
+        if count:
+            return tuple(directory.find([f"{name}.{index:09}"], "A chunk") for index in range(max(count, disk.chunks)))
+    stems = (found[1] for name in disk.files if (found := re.fullmatch(r"([^\0]+)\.(gz|bz2|xz|zst)", name)))
+    return (directory.find([*disk.files, *filter(directory.get, stems)], what),)
+
+
+def _declare_format(file: File, disk: Disk) -> str:
+    declared = disk.format or formats.from_name(disk.files[0] if disk.chunks else file.name) or "raw"
+    if declared not in FORMATS.values():
+        raise InputError(
+            f"{file.name} has the format {declared}. Convert it with `qemu-img convert -O qcow2`, and put the new "
+            "name and format=qcow2 into the configuration"
+        )
+    return declared
+
+
+def _select_format(file: File, disk: Disk, requested: str) -> str:
+    declared = _declare_format(file, disk)
+    # A file with exactly the disk's size has no room for a container's metadata, so any header is the guest's.
+    if not file.size or (declared == "raw" and file.size in (disk.size, disk.capacity)):
+        return declared
+    return formats.select(file.name, declared, requested, formats.recognize(*_read_ends(file)))
+
+
+def _check_size(volume: Volume, disk: Disk, least: int) -> Volume:
+    if volume.size < least:
+        raise DescriptionError(
+            f"{volume.files[0].name} holds {volume.size} bytes, but {disk.label} has {least}. Copy it again, or "
+            "correct the size in the source"
+        )
     if not 0 < volume.size <= MAX_SIZE:
         raise InputError(f"The size of {disk.label} is {volume.size} bytes, but must be from 1 byte to 64 TiB")
     return volume
+
+
+def open_image(file: File, disk: Disk, requested_format: str) -> Volume:
+    """Check a disk that is one uncompressed file."""
+    part = _open_part(file, _select_format(file, disk, requested_format))
+    least = max(disk.size, disk.capacity if part.format == "raw" else 0)
+    return _check_size(Volume(part.size, (part,), (file,)), disk, least)
+
+
+def open_volume(directory: Directory, disk: Disk, requested_format: str = "") -> Volume:
+    """Find and check the files of a disk."""
+    if not disk.files:
+        return _check_size(Volume(disk.size), disk, 0)
+    files = _find_files(directory, disk)
+    file, header, declared = files[0], files[0].read(HEADER_SIZE), _declare_format(files[0], disk)
+    # In a raw disk, the signature of gzip could be the guest's data.
+    may_be_gzipped = disk.gzipped or file.name.lower().endswith(".gz") or declared != "raw"
+    if len(files) > 1 or (may_be_gzipped and formats.recognize(header) == "gzip"):
+        # What begins like a raw disk can still end like a fixed VHD.
+        if (content := formats.recognize(next(unpack.read_blocks(files), b"")[:HEADER_SIZE])) != "raw":
+            formats.select(file.name, declared, requested_format, content)
+        return Volume(disk.capacity or disk.size or sum(one.size for one in files), files=files, packed=True)
+    if formats.is_vmdk_descriptor(header) and _select_format(file, disk, requested_format) == "vmdk":
+        parts = tuple(_open_extents(directory, file))
+        files = tuple(dict.fromkeys([file, *(directory.find([part.file.name], "An extent") for part in parts)]))
+        return _check_size(Volume(sum(part.size for part in parts), parts, files), disk, disk.size)
+    return open_image(file, disk, requested_format)

@@ -60,6 +60,8 @@ class Series:
     has_backups: bool = False
     # Whether a volatile disk is known to keep its DISK_TYPE when that of its datastore changes.
     keeps_disk_types: bool = False
+    # Whether the KVM driver knows TPM, a disk's SERIAL, and FIRMWARE = UEFI.
+    has_modern_devices: bool = False
 
     @property
     def ports(self) -> Tuple[Port, ...]:
@@ -157,6 +159,7 @@ _TABLE = (
         has_drs=True,
         has_backups=True,
         keeps_disk_types=True,
+        has_modern_devices=True,
         web="fireedge",
         own_ports=(
             Port(

@@ -32,11 +32,17 @@ import_vm_memory_mb: 0
 # bios or uefi, if not the source's. A disk file gets BIOS.
 import_vm_firmware: ""
 
-# virtio, scsi, sata or ide for all disks, if not the source's. A disk file gets VirtIO.
+# virtio, scsi, sata or ide for all disks, if not the source's. A disk file gets VirtIO. IDE selects the i440fx machine.
 import_vm_disk_bus: ""
 
-# qcow2, vmdk, vhdx or raw, for a disk file whose extension does not tell its format.
+# qcow2, vmdk, vhdx, vhd, vdi or raw, for a disk whose extension or descriptor does not tell its true format.
 import_vm_format: ""
 
 # Start the VM and wait until it runs. Otherwise it stays on hold.
 import_vm_start: true
+
+# The VM to import from an OVF descriptor that has several, by name or by position, as in #2.
+import_vm_select: ""
+
+# The directory on the front-end in which gzipped or split disks are unpacked. oneadmin must be able to write in it.
+import_vm_scratch_dir: /var/tmp

@@ -48,14 +48,22 @@ argument_specs:
         type: str
         default: ""
       import_vm_disk_bus:
-        description: V(virtio), V(scsi), V(sata) or V(ide) for all disks, if not the source's. A disk file gets VirtIO.
+        description: V(virtio), V(scsi), V(sata) or V(ide) for all disks, if not the source's. A disk file gets VirtIO. IDE selects the i440fx machine.
         type: str
         default: ""
       import_vm_format:
-        description: V(qcow2), V(vmdk), V(vhdx) or V(raw), for a disk file whose extension does not tell its format.
+        description: V(qcow2), V(vmdk), V(vhdx), V(vhd), V(vdi) or V(raw), for a disk whose extension or descriptor does not tell its true format.
         type: str
         default: ""
       import_vm_start:
         description: Start the VM and wait until it runs. Otherwise it stays on hold.
         type: bool
         default: true
+      import_vm_select:
+        description: The VM to import from an OVF descriptor that has several, by name or by position, as in V(#2).
+        type: str
+        default: ""
+      import_vm_scratch_dir:
+        description: The directory on the front-end in which gzipped or split disks are unpacked. oneadmin must be able to write in it.
+        type: str
+        default: /var/tmp

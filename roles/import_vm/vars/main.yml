@@ -25,6 +25,8 @@ __import_vm_request:
   disk_bus: "{{ import_vm_disk_bus }}"
   format: "{{ import_vm_format }}"
   start: "{{ import_vm_start }}"
+  select: "{{ import_vm_select }}"
+  scratch_dir: "{{ import_vm_scratch_dir }}"
 __import_vm_command:
   - /usr/bin/python3
   - -B

@@ -44,7 +44,7 @@ name: {name}
 net0: virtio={mac},bridge=vmbr0,firewall=1
 ostype: l26
 scsi0: local:100/vm-100-disk-1.qcow2,iothread=1,size={system}M
-scsi1: local-lvm:vm-100-disk-0,iothread=1,size={data}M
+scsi1: local-lvm:vm-100-disk-0,iothread=1,serial=DATA01,size={data}M
 scsihw: virtio-scsi-single
 sockets: 1
 """

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Descriptions of guests, as Proxmox VE and VMware write them."""
+"""Descriptions of guests, as Proxmox VE and the exporters of OVF write them."""
 
 CONF = """\
 #A database
@@ -61,3 +61,53 @@ OVF = f"""\
 <vmw:Config vmw:key="firmware" vmw:value="efi"/>
 </VirtualHardwareSection></VirtualSystem></Envelope>
 """
+
+
+def describe(items, disks=("",), system="", file='ovf:href="disk{}"'):
+    """Return a descriptor with the disks d0, d1 and so on, each with its attributes."""
+    files = "".join(f'<File ovf:id="f{n}" {file.format(n)}/>' for n in range(len(disks)))
+    section = "".join(f'<Disk ovf:diskId="d{n}" ovf:fileRef="f{n}" {more}/>' for n, more in enumerate(disks))
+    return (
+        f'<Envelope><References>{files}</References><DiskSection>{section}</DiskSection><VirtualSystem ovf:id="app">'
+        f"<VirtualHardwareSection>{''.join(items)}</VirtualHardwareSection>{system}</VirtualSystem></Envelope>"
+    )
+
+
+def drive(number, kind=17, **values):
+    return item(kind, InstanceID=f"i{number}", HostResource=f"ovf:/disk/d{number}", **values)
+
+
+UUID = "7c1e52aa-3b64-4f0e-9a55-c2b8e47f6a93"
+OVIRT = describe(
+    [
+        item(3, num_of_sockets=2, cpu_per_socket=2, threads_per_cpu=1),
+        drive(0, BootOrder=0),
+        drive(1, BootOrder=1),
+        item(10, ResourceSubType=3, Connection="mgmt", MACAddress="56:6f:00:00:00:07", Address="{type=pci, bus=0x01}"),
+    ],
+    ['ovf:disk-interface="VirtIO_SCSI" ovf:volume-format="RAW" ovf:format="urn:vmdk.html#sparse"'] * 2,
+    "<BiosType>2</BiosType>",
+).replace("d1", UUID)
+VIRTUALBOX = describe(
+    [
+        item(3, VirtualQuantity=6),
+        item(20, InstanceID=3, ResourceSubType="AHCI"),
+        drive(0, Parent=3),
+        item(10, ResourceSubType="E1000", Connection="NAT"),
+    ],
+    system="""<OperatingSystemSection ovf:id="102"><vbox:OSType>Windows11_64</vbox:OSType></OperatingSystemSection>
+<vbox:Machine><Hardware><CPU count="6"/><Firmware type="EFI"/><TrustedPlatformModule type="v2_0"/>
+<Network><Adapter enabled="true" MACAddress="080027000007" type="virtio"/></Network>
+<UART><Port enabled="true"/></UART><LPT><Port enabled="false" IRQ="7"/></LPT></Hardware></vbox:Machine>""",
+)
+XEN_SETTING = '<VirtualSystemOtherConfigurationData Name="{}"><Value>{}</Value></VirtualSystemOtherConfigurationData>'
+XCP_NG = '<?xml version="1.0" encoding="utf-16"?>' + describe(
+    [
+        drive(0, 19, Connection="d0,device=1"),
+        drive(1, 19, Connection="d1,device=0"),
+        item(10, Connection=UUID, ElementName="Pool network", Address="02:00:00:00:00:07"),
+        XEN_SETTING.format("HVM_boot_params", "firmware=uefi"),
+        XEN_SETTING.format("platform", "acpi=1;secureboot=true"),
+    ],
+    ['ovf:format="urn:vhdspec.mspx" xenovf:isBootable="true"', 'ovf:format="urn:bb676673.aspx"'],
+)

@@ -10,7 +10,7 @@ from ansible_collections.nebula.ha.plugins.daemons.vm_import import ovf, proxmox
 from ansible_collections.nebula.ha.plugins.daemons.vm_import.cli import read_request
 from ansible_collections.nebula.ha.plugins.daemons.vm_import.model import InputError, Nic, decode_text
 
-from .samples import CONF, OVF
+from .samples import CONF, OVF, OVIRT, VIRTUALBOX, XCP_NG
 
 
 def test_proxmox_guest_has_its_current_hardware_without_snapshots_and_pending_changes():
@@ -26,6 +26,10 @@ def test_proxmox_guest_has_its_current_hardware_without_snapshots_and_pending_ch
     )
     for word in ("cloud-init", "debian.iso", "unused0", "hostpci0", "PENDING", "before-upgrade"):
         assert word in " ".join(guest.notes)
+
+
+def test_comment_after_a_proxmox_setting_is_no_part_of_its_value():
+    assert proxmox.parse(CONF.replace("\n", "  # checked\n"), "") == proxmox.parse(CONF, "")
 
 
 @pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])
@@ -57,7 +61,7 @@ def test_ovf_guest_has_the_default_configuration_and_its_disks_in_controller_ord
         ("scsi", ("web 1.vmdk",), "vmdk", 0),
         ("scsi", (), "", 2**21),
     ]
-    assert guest.nics == (Nic("NIC 0", "VM Network", "00:50:56:aa:bb:cc"),)
+    assert guest.nics == (Nic("NIC 0", "VM Network", "00:50:56:aa:bb:cc", original="VmxNet3"),)
 
 
 def test_windows_from_vmware_gets_devices_whose_drivers_it_has():
@@ -71,7 +75,8 @@ def test_windows_from_vmware_gets_devices_whose_drivers_it_has():
     [
         ("<Envelope ", '<!DOCTYPE Envelope [<!ENTITY name "web1">]><Envelope ', "DOCTYPE"),
         ("</Envelope>", "<VirtualSystem/></Envelope>", "has 2 VMs"),
-        ("ovf:href", 'ovf:compression="gzip" ovf:href', "split or compressed"),
+        ("debian12_64Guest", "arm-debian-64", "architecture is arm"),
+        ("<Name>", '<Machine><Platform architecture="ARM"/></Machine><Name>', "architecture is arm"),
         ("ovf:fileRef", 'ovf:parentRef="blank" ovf:fileRef', "only the changes"),
     ],
 )
@@ -82,8 +87,11 @@ def test_unusable_ovf_descriptor_is_refused_with_the_cause(old, new, message, en
 
 @pytest.mark.parametrize(
     ("text", "parse"),
-    [(CONF, proxmox.parse), (OVF, lambda text, name: ovf.parse(text.encode(), name))],
-    ids=["pve", "ovf"],
+    [
+        (CONF, proxmox.parse),
+        *((one, lambda text, name: ovf.parse(text.encode(), name)) for one in (OVF, OVIRT, VIRTUALBOX, XCP_NG)),
+    ],
+    ids=["pve", "vmware", "ovirt", "virtualbox", "xcp-ng"],
 )
 def test_description_with_random_words_replaced_is_parsed_or_refused(text, parse):
     generator, words = random.Random(1), re.split(r"([\w.]+)", text)

@@ -1,14 +1,19 @@
 # SPDX-License-Identifier: Apache-2.0
 """The networks, the template, and what is refused before any data is copied."""
 
+import json
+import re
+import shlex
 from dataclasses import replace
 from xml.etree.ElementTree import fromstring
 
 import pytest
-from ansible_collections.nebula.ha.plugins.daemons.vm_import import plan, proxmox
+from ansible.parsing.splitter import parse_kv
+from ansible_collections.nebula.ha.plugins.daemons.vm_import import ovf, plan, proxmox
+from ansible_collections.nebula.ha.plugins.daemons.vm_import.cli import read_request
 from ansible_collections.nebula.ha.plugins.daemons.vm_import.model import InputError, Request
 
-from .samples import CONF
+from .samples import CONF, OVF, describe, drive, item
 
 MAC = "bc:24:11:00:00:01"
 CLUSTER = "<CLUSTERS><ID>0</ID></CLUSTERS>"
@@ -27,7 +32,8 @@ def make(text=CONF, options=None, **documents):
     store = fromstring(f"<DATASTORE><ID>1</ID><TYPE>0</TYPE><DS_MAD>fs</DS_MAD>{CLUSTER}</DATASTORE>")
     cloud = plan.Cloud([store], network(), [], [], user(), fromstring("<GROUP><ID>1</ID></GROUP>"))
     request = Request("/100.conf", **{"networks": {"": "lan"}, **(options or {})})
-    return plan.make_plan(plan.adapt(proxmox.parse(text, ""), request, True), request, replace(cloud, **documents), 3)
+    guest = ovf.parse(text.encode(), "", request.select) if text.startswith("<") else proxmox.parse(text, "")
+    return plan.make_plan(plan.adapt(guest, request, True), request, replace(cloud, **documents), 3)
 
 
 def test_template_keeps_firmware_boot_order_and_mac_address():
@@ -62,8 +68,46 @@ def test_name_from_the_source_is_fitted_to_what_oned_accepts(name, expected):
     assert make(f"name: {name}\nscsi0: local:a\n", options={"networks": {}}).guest.name == expected
 
 
-def test_sata_and_scsi_disks_get_the_bus_of_the_boot_disk():
-    assert {disk.bus for disk in make(f"sata0: local:a\n{CONF}").guest.disks} == {"scsi"}
+def follow(message):
+    """Return the options that the `-e` of a message sets, as a shell and Ansible read it."""
+    (text,) = shlex.split(re.search("`-e (.*?)`", str(message))[1].replace("NETWORK", "lan"))
+    variables = json.loads(text) if text.startswith("{") else parse_kv(text)
+    options = {name.removeprefix("import_vm_"): value for name, value in variables.items()}
+    request = read_request({"source": "/a", **options})
+    return {name: getattr(request, name) for name in options}
+
+
+def unplugged(name):
+    return item(10, Connection=name, AutomaticAllocation="false", Address=MAC)
+
+
+def test_only_nic_of_a_template_joins_the_operators_network():
+    planned = make(describe([drive(0), unplugged("none")]))
+    assert len(planned.links) == 1 and "NIC 0 is connected, unlike in the source." in planned.guest.notes
+
+
+@pytest.mark.parametrize("name", ["none", "VM Network", "Bob's $lan, 2:a"])
+def test_suggested_mapping_connects_the_nics(name):
+    connected = item(10, Connection=f"{name}2", Address="02:00:00:00:00:09")
+    text = describe([drive(0), connected, unplugged(name)])
+    with pytest.raises(InputError) as refusal:
+        make(text, {"networks": {}})
+    for planned in (make(text, follow(refusal.value)), make(text)):
+        assert len(planned.links) == 1
+        assert len(make(text, follow(planned.guest.notes[-1])).links) == 2
+
+
+def test_one_of_several_vms_is_chosen_by_name_or_as_advised():
+    system = re.search("<VirtualSystem .*</VirtualSystem>", OVF, re.DOTALL)[0]
+    text = OVF.replace(
+        system, f"<VirtualSystemCollection>{system}{system.replace('web1', 'db')}</VirtualSystemCollection>"
+    )
+    for select in ("", "mail"):
+        with pytest.raises(InputError, match=r"web1 \(#1\), db \(#2\)") as refusal:
+            make(text, {"select": select})
+        assert make(text, follow(refusal.value)).guest.name == "web1"
+    guest = make(text, {"select": "db"}).guest
+    assert guest.name == "db" and "The other VMs are left out: web1." in guest.notes
 
 
 def test_network_is_found_by_the_sources_name_unless_another_user_owns_it():

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """An import completes, continues after a kill, or leaves nothing behind. Images are real files."""
 
+import gzip
 import re
 import subprocess
 import xml.etree.ElementTree as ET
@@ -10,7 +11,7 @@ from ansible_collections.nebula.ha.plugins.daemons.backup.model import DONE, REA
 from ansible_collections.nebula.ha.plugins.daemons.backup.restore import disks as restore_disks
 from ansible_collections.nebula.ha.plugins.daemons.backup.restore.vm_template import set_text
 from ansible_collections.nebula.ha.plugins.daemons.backup.system import BackupError
-from ansible_collections.nebula.ha.plugins.daemons.vm_import import disks, run
+from ansible_collections.nebula.ha.plugins.daemons.vm_import import disks, run, unpack
 from ansible_collections.nebula.ha.plugins.daemons.vm_import.model import MARK, Request
 from ansible_collections.nebula.ha.plugins.daemons.vm_import.source import open_source
 from ansible_collections.nebula.ha.plugins.module_utils._api.client import CallError
@@ -51,6 +52,9 @@ class Cloud(Oned):
 
     def pool(self, kind):
         return [self.network] if kind == "vn" else super().pool(kind)
+
+    def system_version(self):
+        return "7.4.0"
 
     def userpool_info(self):
         return f"<USER_POOL>{USER}</USER_POOL>"
@@ -97,7 +101,7 @@ class Cloud(Oned):
             set_text(image, "STATE", READY)
 
     def run(self, dry=False, start=True):
-        request = Request(str(self.directory / "100.conf"), owner="alice", start=start)
+        request = Request(str(self.directory / "100.conf"), owner="alice", start=start, scratch_dir=str(self.directory))
         job = run.VmImport(CONFIG, request, open_source(request), lambda _line: None)
         return list(job.preview() if dry else job.execute())
 
@@ -126,6 +130,19 @@ def test_import_gives_the_owner_a_running_vm_and_repeating_it_changes_nothing(cl
     assert cloud.run()[0] == "VM db1 (1) was imported."
     assert cloud.run()[0].startswith("Nothing to do")
     cloud.assert_imported()
+
+
+def test_gzipped_disk_is_unpacked_only_while_it_is_imported(cloud, tmp_path, monkeypatch):
+    monkeypatch.setattr(unpack, "MAX_RESERVE", 0)
+    (tmp_path / "disk.gz").write_bytes(gzip.compress((tmp_path / "disk").read_bytes()))
+    (tmp_path / "100.conf").write_text((tmp_path / "100.conf").read_text().replace("local:disk", "local:disk.gz"))
+    (abandoned := tmp_path / f"{unpack.PREFIX}killed").write_text("data")
+    assert "known once it is unpacked" in " ".join(cloud.run(dry=True))
+    assert list(tmp_path.glob(f"{unpack.PREFIX}*")) == [abandoned]
+    cloud.run()
+    cloud.assert_imported()
+    assert not list(tmp_path.glob(f"{unpack.PREFIX}*"))
+    assert cloud.run()[0].startswith("Nothing to do")
 
 
 @pytest.mark.parametrize("point", ["image.allocate", "add_ar", "image.chown", "vm.update.*starting"])

@@ -55,7 +55,7 @@ def pack(directory, checksum=None):
 def test_stream_optimized_disk_is_read_inside_its_archive(tmp_path):
     source = load(pack(tmp_path))
     assert [read(volume) for volume in source.volumes] == [DATA, bytes(2**21)]
-    assert source.guest.notes == ("The manifest has no checksum for web.ovf.",)
+    assert source.guest.notes[-1] == "The manifest has no checksum for web.ovf."
 
 
 def test_disk_that_differs_from_the_manifest_is_refused(tmp_path):
