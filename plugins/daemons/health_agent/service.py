@@ -23,6 +23,7 @@ from .database import DatabaseProbe
 from .disk import DiskProbe
 from .endpoints import Endpoints
 from .fence import FenceProbe
+from .handover import Handover
 from .http_server import HttpServer
 from .leader_file import LeaderFile
 from .loops import Loop
@@ -78,6 +79,7 @@ class HealthAgent:
             database,
             Loop("disk", DiskProbe(agent), lambda _now: every.disk),
             Loop("commits", CommitProbe(agent, session), lambda _now: every.database),
+            Loop("handover", Handover(agent), lambda _now: every.disk),
             Loop("quorum", QuorumProbe(agent, session, database.trigger), lambda _now: every.peers),
         ]
         self._fence = FenceProbe(agent)
