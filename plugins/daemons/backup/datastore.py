@@ -20,7 +20,7 @@ from .zone import Zone, wait_for
 PROGRAMS = ("bash", "jq", "qemu-img", "rsync")
 MONITOR_TIMEOUT_S = 300
 # Where the drivers stage a restored disk on the leader.
-STAGING = "/var/tmp"  # noqa: S108 - OpenNebula's default
+STAGING = "/var/tmp/nebula-scratch"  # noqa: S108 - the datastore guard creates, limits and cleans it
 
 
 def name_of(repository_id: str) -> str:

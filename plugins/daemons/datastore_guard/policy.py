@@ -39,6 +39,8 @@ RESTORE_OPTIONS = re.compile(
 )
 # The driver reads the VM's record from the repository before it allocates the images.
 GRANT_LIFETIME_S = 3600
+# The path that a browser gets for a refused upload (upload_space.js in the role fireedge).
+REFUSED_UPLOAD = "/upload-refused/not-enough-free-space"
 
 
 class RefusedError(Exception):
@@ -112,6 +114,8 @@ def _check_words(root: Element, names: Iterable[str]) -> None:
 def _check_path(root: Element) -> re.Match[str] | None:
     """Check an image's path, and return its parts if it is the URL of a backup."""
     path = _read_attribute(root, "PATH")
+    if path == REFUSED_UPLOAD:
+        raise RefusedError("Not enough free space for this upload. Try again later, or ask your administrator.")
     # The drivers take a path for an HTTP URL if any of its lines is one.
     if CONTROL_CHARACTER.search(path):
         raise RefusedError("PATH must be a single line without control characters.")

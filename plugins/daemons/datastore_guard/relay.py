@@ -16,12 +16,22 @@ import sys
 import syslog
 import threading
 import time
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
+from concurrent.futures import Future
+from contextlib import suppress
+from pathlib import Path
 from typing import IO, cast
+from xml.etree.ElementTree import Element, ParseError, fromstring, tostring
 
-from .policy import Policy, RefusedError
+from . import staging, workspace
+from .policy import BACKUP_SCHEME, Policy, RefusedError
+from .scratch import Scratch
+from .staging import Result
 
 DRIVER = "/usr/lib/one/mads/one_datastore"
+DATASTORES = "/var/lib/one/datastores"
+# Each workspace is a process. By default, the driver runs 15 actions at a time.
+MAX_WORKSPACES = 32
 
 
 def refuse(policy: Policy, line: bytes) -> bytes:
@@ -38,29 +48,98 @@ def refuse(policy: Policy, line: bytes) -> bytes:
     return b""
 
 
-def main(arguments: Sequence[str], executable: str = DRIVER) -> int:
-    """Run the driver, and return its exit status."""
-    syslog.openlog("nebula-datastore-guard")
-    driver = subprocess.Popen([executable, *arguments], stdin=subprocess.PIPE, stdout=subprocess.PIPE)
-    output_lock = threading.Lock()
+def _spawn(function: Callable[..., None], *arguments: object) -> None:
+    threading.Thread(target=function, args=arguments, daemon=True).start()
 
-    def respond(line: bytes) -> None:
-        with output_lock:
+
+class Relay:
+    """The two directions between oned and the driver. Neither waits for storage or for another host."""
+
+    def __init__(self, requests: IO[bytes], scratch: Scratch) -> None:
+        self._requests, self._scratch = requests, scratch
+        self._request_lock, self._response_lock = threading.Lock(), threading.Lock()
+        self._workspaces = threading.Semaphore(MAX_WORKSPACES)
+        self._pending: dict[tuple[str, str], Future[Result]] = {}
+
+    def relay_requests(self) -> None:
+        policy = Policy()
+        # Not sys.stdin, whose lock this thread would hold while the interpreter shuts down.
+        with self._requests, os.fdopen(0, "rb", closefd=False) as lines:
+            for line in lines:
+                if response := refuse(policy, line):
+                    self._respond(response)
+                elif not self._intercept(line):
+                    self._forward(line)
+
+    def relay_responses(self, responses: IO[bytes]) -> None:
+        for line in responses:
+            action, status, image, text, *_rest = *line.decode("utf-8", "replace").split(None, 3), "", "", "", ""
+            if waiting := self._pending.pop((action, image), None):
+                waiting.set_result(Result(status == "SUCCESS", text.strip()))
+            else:
+                self._respond(line)
+
+    def _forward(self, line: bytes) -> None:
+        with self._request_lock:
+            self._requests.write(line)
+            self._requests.flush()
+
+    def _respond(self, line: bytes) -> None:
+        with self._response_lock:
             sys.stdout.buffer.write(line)
             sys.stdout.buffer.flush()
 
-    def relay_requests() -> None:
-        policy = Policy()
-        # Not sys.stdin, whose lock this thread would hold while the interpreter shuts down.
-        with cast(IO[bytes], driver.stdin) as requests, os.fdopen(0, "rb", closefd=False) as lines:
-            for line in lines:
-                if response := refuse(policy, line):
-                    respond(response)
-                else:
-                    requests.write(line)
-                    requests.flush()
+    def _intercept(self, line: bytes) -> bool:
+        """Take over a request if it needs a workspace."""
+        try:
+            action, image, payload = line.decode("ascii").split()
+            request = fromstring(base64.b64decode(payload).decode("utf-8", "replace"))
+        except (ValueError, ParseError):
+            return False
+        # Only the leader monitors datastores, so it cleans up after its predecessor.
+        if action == "MONITOR" and staging.is_local(request):
+            _spawn(workspace.sweep, Path(request.findtext("DATASTORE/BASE_PATH", "")))
+        if attribute := staging.select_attribute(action, request):
+            _spawn(self._stage, action, image, request, attribute)
+        return bool(attribute)
 
-    threading.Thread(target=relay_requests, daemon=True).start()
-    for line in cast(IO[bytes], driver.stdout):
-        respond(line)
+    def _stage(self, action: str, image: str, request: Element, attribute: str) -> None:
+        def submit(changed: Element) -> Future[Result]:
+            response = self._pending[action, image] = Future()
+            payload = base64.b64encode(tostring(changed, encoding="unicode").encode()).decode()
+            self._forward(f"{action} {image} {payload}\n".encode())
+            return response
+
+        began = time.monotonic()
+        try:
+            with self._workspaces:
+                result = staging.run(request, image, attribute, submit)
+            restores = BACKUP_SCHEME.match(request.findtext("IMAGE/PATH", ""))
+            if restores and not result.succeeded and self._scratch.last_eviction > began:
+                result = Result(False, workspace.describe_shortage(self._scratch.path))
+        except (RefusedError, OSError) as error:
+            syslog.syslog(syslog.LOG_WARNING, f"Refused {action} {image}: {error}")
+            result = Result(False, str(error))
+        self._respond(f"{action} {'SUCCESS' if result.succeeded else 'FAILURE'} {image} {result.text}\n".encode())
+        if action == "CP":
+            staging.delete_upload(request)
+
+
+def _sweep_local_datastores() -> None:
+    """Clean up after this host's last oned where no other leader can."""
+    with suppress(OSError):
+        for directory in filter(workspace.is_on_system_disk, Path(DATASTORES).iterdir()):
+            workspace.sweep(directory)
+
+
+def main(arguments: Sequence[str], executable: str = DRIVER) -> int:
+    """Run the driver, and return its exit status."""
+    syslog.openlog("nebula-datastore-guard")
+    scratch = Scratch(Path(staging.DEFAULT_DIRECTORY))
+    environment = {**os.environ, "TMPDIR": str(scratch.path)} if scratch.create() else None
+    driver = subprocess.Popen([executable, *arguments], stdin=subprocess.PIPE, stdout=subprocess.PIPE, env=environment)
+    relay = Relay(cast(IO[bytes], driver.stdin), scratch)
+    for task in (relay.relay_requests, scratch.run, _sweep_local_datastores):
+        _spawn(task)
+    relay.relay_responses(cast(IO[bytes], driver.stdout))
     return driver.wait()

@@ -2,7 +2,9 @@
 - name: Install the Ceph client and write its keyring
   nebula.ha.service:
     packages: "{{ ceph_packages + (ceph_node_packages if __ceph_is_node else []) }}"
-    files: "{{ {__one_ceph_conf: lookup('nebula.ha.template', 'nebula-ha.conf.j2')} }}"
+    files: >-
+      {{ {__one_ceph_conf: lookup('nebula.ha.template', 'nebula-ha.conf.j2'),
+      '/etc/tmpfiles.d/nebula-staging.conf': lookup('nebula.ha.template', 'nebula-staging.conf.j2')} }}
     secret_files: >-
       {{ {__ceph_keyring: {'content': lookup('nebula.ha.template', 'nebula-ha.keyring.j2'), 'group': 'oneadmin', 'mode': '0640'}} }}
   tags: "{{ 'install configure service' | nebula.ha.step_tags }}"

@@ -9,20 +9,22 @@ __fireedge_startup_files:
   - /etc/systemd/system/opennebula-fireedge.service.d/nebula-ha.conf
   - "{{ __fireedge_local_oned }}"
   - "{{ __fireedge_listen_or_exit }}"
+  - "{{ __fireedge_upload_space }}"
   - "{{ __fireedge_log_access }}"
   - "{{ __fireedge_logins }}"
   - "{{ __fireedge_vm_logs }}"
   - /var/lib/dpkg/info/opennebula-fireedge.list
   - /var/lib/one/.one/sunstone_auth
 
-# Node.js loads these before FireEdge. The first two are needed with or without workarounds.
+# Node.js loads these before FireEdge. The first three are needed with or without workarounds.
 __fireedge_local_oned: /usr/local/lib/nebula-ha/local_oned.js
 __fireedge_listen_or_exit: /usr/local/lib/nebula-ha/listen_or_exit.js
+__fireedge_upload_space: /usr/local/lib/nebula-ha/upload_space.js
 __fireedge_logins: /usr/local/lib/nebula-ha/shared_logins.js
 __fireedge_vm_logs: /usr/local/lib/nebula-ha/vm_logs.js
 __fireedge_log_access: /usr/local/lib/nebula-ha/log_access.js
 __fireedge_preloads: >-
-  {{ [__fireedge_local_oned, __fireedge_listen_or_exit]
+  {{ [__fireedge_local_oned, __fireedge_listen_or_exit, __fireedge_upload_space]
   + ([__fireedge_logins] if 'fireedge_sessions' | nebula.ha.works_around else [])
   + ([__fireedge_log_access] if 'log_access' | nebula.ha.works_around else [])
   + ([__fireedge_vm_logs] if 'vm_logs' | nebula.ha.works_around else []) }}
@@ -34,6 +36,7 @@ __fireedge_files:
   /etc/systemd/system/opennebula-guacd.service.d/nebula-ha.conf: "{{ lookup('nebula.ha.template', 'guacd.conf.j2') }}"
   /usr/local/lib/nebula-ha/local_oned.js: "{{ lookup('ansible.builtin.file', 'local_oned.js') }}\n"
   /usr/local/lib/nebula-ha/listen_or_exit.js: "{{ lookup('ansible.builtin.file', 'listen_or_exit.js') }}\n"
+  /usr/local/lib/nebula-ha/upload_space.js: "{{ lookup('ansible.builtin.file', 'upload_space.js') }}\n"
   /usr/local/lib/nebula-ha/shared_logins.js: "{{ lookup('ansible.builtin.file', 'shared_logins.js') }}\n"
   /usr/local/lib/nebula-ha/log_access.js: "{{ lookup('ansible.builtin.file', 'log_access.js') }}\n"
   /usr/local/lib/nebula-ha/vm_logs.js: "{{ lookup('ansible.builtin.file', 'vm_logs.js') }}\n"

@@ -13,8 +13,8 @@ require 'tmpdir'
 
 # A file uploaded in concurrent chunks. Each chunk is written at its offset, then recorded in an index file.
 class NebulaUpload
-  # Free space to preserve, because a front-end's database may be on the same disk.
-  RESERVED_BYTES = 2**30
+  # The limit of the reserve on a file system other than the system's, as in the datastore guard's workspace.py.
+  MAX_RESERVE = 10 * 2**30
   # After a power failure, the index may list chunks that were never flushed, so an upload is valid for one boot only.
   BOOT_ID = File.read('/proc/sys/kernel/random/boot_id')
 
@@ -27,7 +27,7 @@ class NebulaUpload
 
   def add(chunk, start, total)
     # Check for every chunk, because concurrent uploads use the same free space.
-    return discard unless (File.exist?(@data) ? chunk.size : total) + RESERVED_BYTES <= NebulaUpload.free_bytes
+    return discard unless (File.exist?(@data) ? chunk.size : total) <= NebulaUpload.spare_bytes
 
     File.open(@data, File::RDWR | File::CREAT | File::BINARY, 0o600) do |file|
       file.seek(start)
@@ -44,7 +44,8 @@ class NebulaUpload
     covered = entries.sort.reduce(0) { |sum, (start, size, _)| start > sum ? sum : [sum, start + size].max }
     return unless entries.any? && entries.all? { |entry| entry.last == covered } && File.size?(@data) == covered
 
-    File.join(Dir.tmpdir, SecureRandom.hex(16)).tap { |path| File.rename(@data, path) }
+    # Longer than FireEdge's names, whose files the datastore guard deletes after one copy.
+    File.join(Dir.tmpdir, SecureRandom.hex(20)).tap { |path| File.rename(@data, path) }
   ensure
     discard
   end
@@ -53,8 +54,17 @@ class NebulaUpload
     FileUtils.rm_f([@data, @index])
   end
 
-  def self.free_bytes
-    IO.popen(['df', '--output=avail', '--block-size=1', Dir.tmpdir], &:readlines).last.to_i
+  # Returns the used and the free bytes.
+  def self.usage
+    IO.popen(['df', '--output=used,avail', '--block-size=1', Dir.tmpdir], &:readlines).last.split.map(&:to_i)
+  end
+
+  # A tenth stays free, because a database or a Ceph monitor may be on the same disk.
+  def self.spare_bytes
+    used, free = usage
+    reserve = (used + free) / 10
+    reserve = [reserve, MAX_RESERVE].min unless File.stat(Dir.tmpdir).dev == File.stat('/var/lib').dev
+    [free - reserve, 0].max
   end
 end
 
@@ -113,7 +123,7 @@ helpers do
     path = NebulaUpload.new(session[:csrftoken], params[:tempfile]).assemble
     path || nebula_refuse(500, "No image was created, because the upload on #{Socket.gethostname} is incomplete. The web host restarted " \
       'or took over from another one during the upload, or the file is too large ' \
-      "(#{NebulaUpload.free_bytes >> 20} MiB free in #{Dir.tmpdir}, of which 1024 are reserved). Upload the file again.")
+      "(#{Dir.tmpdir} can spare #{NebulaUpload.spare_bytes >> 20} MiB). Upload the file again.")
   end
 end
 

@@ -29,12 +29,12 @@ NebulaUpload.attr_reader :data
 gib = 2**30
 piece = Struct.new(:size) { def readpartial(*) = raise(EOFError) }.new(gib)
 written = { 'one' => 0, 'two' => 0 }
-NebulaUpload.define_singleton_method(:free_bytes) { (12 - written.values.sum) * gib }
+NebulaUpload.define_singleton_method(:usage) { [written.values.sum * gib, (12 - written.values.sum) * gib] }
 free = (0...8).to_a.product(written.keys).map do |number, user|
   upload = NebulaUpload.new(user, 'disk')
   upload.add(piece, number * gib, 8 * gib)
   written[user] = File.exist?(upload.data) ? written[user] + 1 : 0
-  NebulaUpload.free_bytes / gib
+  NebulaUpload.usage.last / gib
 end
 puts free.min, written
 """
@@ -46,7 +46,7 @@ def test_concurrent_uploads_leave_space_for_the_database(tmp_path: Path) -> None
     done = subprocess.run(
         command, env={"PATH": "/usr/bin:/bin", "TMPDIR": str(tmp_path)}, capture_output=True, text=True, check=False
     )
-    assert (done.returncode, done.stdout) == (0, '1\n{"one"=>8, "two"=>0}\n'), done.stderr
+    assert (done.returncode, done.stdout) == (0, '2\n{"one"=>0, "two"=>8}\n'), done.stderr
 
 
 def test_health_checks_are_not_logged_but_user_requests_are() -> None:

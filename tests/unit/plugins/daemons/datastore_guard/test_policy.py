@@ -172,7 +172,9 @@ def test_datastore_guard_forwards_accepted_requests_and_exits_with_the_drivers_s
     """)
     driver.chmod(0o755)
     start = (
-        f"from plugins.daemons.datastore_guard.relay import main; raise SystemExit(main(['-t 15'], {str(driver)!r}))"
+        "from plugins.daemons.datastore_guard import relay, staging; "
+        f"staging.DEFAULT_DIRECTORY = relay.DATASTORES = {str(tmp_path)!r}; "
+        f"raise SystemExit(relay.main(['-t 15'], {str(driver)!r}))"
     )
     pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE}
     with subprocess.Popen([sys.executable, "-c", start], cwd=ROOT, text=True, bufsize=1, **pipes) as guard:

@@ -1,0 +1,168 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Give each request that writes an image a workspace, through the datastore attributes that the driver's scripts read.
+
+In 7.4.0 these scripts check no free space, and leave their files after a failure (src/datastore_mad/remotes).
+"""
+
+from __future__ import annotations
+
+import json
+import os
+import re
+import shlex
+import subprocess
+import sys
+import threading
+from collections.abc import Callable
+from concurrent.futures import Future, wait
+from contextlib import suppress
+from pathlib import Path
+from typing import IO, NamedTuple, cast
+from xml.etree.ElementTree import Element, SubElement
+
+from . import workspace
+from .policy import RefusedError
+
+DEFAULT_DIRECTORY = "/var/tmp"  # noqa: S108 - OpenNebula's default
+REMOTES = "/var/lib/one/remotes"
+UPLOADS = f"{DEFAULT_DIRECTORY}/sunstone"
+BASE_PATH, STAGING_DIR, BRIDGE_LIST = "BASE_PATH", "TEMPLATE/STAGING_DIR", "TEMPLATE/BRIDGE_LIST"
+CEPH_OPTIONS = {"CEPH_USER": "--id", "CEPH_CONF": "--conf", "CEPH_KEY": "--keyfile"}
+SSH = ("ssh", "-oBatchMode=yes", "-oConnectTimeout=60", "-oServerAliveInterval=30", "-oControlPath=none", "--")
+HEARTBEAT_S = 10.0
+COMMAND_NOT_FOUND = 127
+# Read at startup, because an update deletes this version's files before oned restarts.
+PROGRAM = Path(workspace.__file__).read_text(encoding="utf-8")
+# sshd drops connections while more than ten are logging in.
+_LOGINS = threading.Semaphore(4)
+
+
+class Result(NamedTuple):
+    """The driver's response: on success the image's source and format, otherwise the error."""
+
+    succeeded: bool
+    text: str
+
+
+def _read(request: Element, name: str) -> str:
+    return request.findtext(f"DATASTORE/{name}", "").strip()
+
+
+def _write(request: Element, name: str, value: str) -> None:
+    element = request
+    for tag in ("DATASTORE", *name.split("/")):
+        child = element.find(tag)
+        element = SubElement(element, tag) if child is None else child
+    element.text = value
+
+
+def is_local(request: Element) -> bool:
+    """Return whether the driver writes straight into the datastore's directory on this host."""
+    mounts_itself = _read(request, "TEMPLATE/NFS_AUTO_ENABLE").lower() == "yes"
+    return _read(request, "DS_MAD") == "fs" and not _read(request, BRIDGE_LIST) and not mounts_itself
+
+
+def select_attribute(action: str, request: Element) -> str:
+    """Return the attribute that names the directory in which an action writes; empty if it needs no workspace."""
+    driver = _read(request, "DS_MAD")
+    # For a saved disk, MKFS only chooses the name.
+    if action == "MKFS" and request.findtext("IMAGE/FORMAT") == "save_as":
+        return ""
+    if is_local(request):
+        return BASE_PATH if action in ("CP", "MKFS", "CLONE") else ""
+    formats = action == "MKFS" and driver == "ceph" and request.findtext("IMAGE/FS")
+    copies = action == "CP" and driver in ("ceph", "fs")
+    return STAGING_DIR if (formats or copies) and _read(request, BRIDGE_LIST) else ""
+
+
+def _ask_driver(file: str, script: str, *arguments: str) -> str:
+    """Return the output of a script that uses one of the driver's shell files."""
+    command = ["bash", "-c", f'. "$0"; {script}', f"{REMOTES}/{file}", *arguments]
+    return subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False).stdout.strip()
+
+
+def _read_setting(request: Element, name: str) -> str:
+    """Return a datastore's attribute, or the Ceph driver's default for it."""
+    if (value := _read(request, f"TEMPLATE/{name}")) or _read(request, "DS_MAD") != "ceph":
+        return value
+    return _ask_driver("etc/datastore/ceph/ceph.conf", f'echo "${name}"')
+
+
+def _pin_bridge(request: Element, image: str) -> str:
+    """Choose a host as the driver would, and leave it no other."""
+    host = _read(request, BRIDGE_LIST)
+    if len(host.split()) > 1:
+        host = _ask_driver("datastore/libfs.sh", 'BRIDGE_LIST=$1; get_destination_host "$2"', host, image)
+    if not host:
+        raise RefusedError("All hosts in the datastore's BRIDGE_LIST are offline, disabled or in error.")
+    _write(request, BRIDGE_LIST, host)
+    return host
+
+
+def _plan(request: Element, image: str, attribute: str) -> tuple[str, list[str]]:
+    """Return the workspace's parent directory, and the command that provides it."""
+    if attribute == BASE_PATH:
+        parent = _read(request, BASE_PATH)
+        return parent, [sys.executable, "-I", "-c", PROGRAM, json.dumps([parent, True, []])]
+    parent, rbd = _read_setting(request, "STAGING_DIR") or DEFAULT_DIRECTORY, []
+    if _read(request, "DS_MAD") == "ceph":
+        rbd = [
+            f"{flag}={value}" for name, flag in CEPH_OPTIONS.items() if (value := _read(request, f"TEMPLATE/{name}"))
+        ]
+        rbd.append(f"{_read_setting(request, 'POOL_NAME')}/one-{image}")
+    # Also for localhost, where the program then outlives a killed oned, as the driver's commands do.
+    command = shlex.join(["python3", "-I", "-c", PROGRAM, json.dumps([parent, False, rbd])])
+    return parent, [*SSH, _pin_bridge(request, image), command]
+
+
+def _receive(output: IO[bytes]) -> dict[str, str]:
+    """Return the workspace's next report, skipping what a login script prints."""
+    for line in output:
+        if line.startswith(b'{"'):
+            with suppress(ValueError):
+                return dict(json.loads(line))
+    return {}
+
+
+def run(request: Element, image: str, attribute: str, submit: Callable[[Element], Future[Result]]) -> Result:
+    """Have the driver carry out a request in a workspace, which is gone on return."""
+    parent, command = _plan(request, image, attribute)
+    lost = f"The connection to {_read(request, BRIDGE_LIST) or parent}, where the image is prepared, failed. Try again."
+    with _LOGINS:
+        process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0)
+        orders, output = cast(IO[bytes], process.stdin), cast(IO[bytes], process.stdout)
+        offer = _receive(output)
+    with process:
+        if "name" not in offer:
+            # An operator's own bridge host may lack Python.
+            if process.wait() == COMMAND_NOT_FOUND:
+                return submit(request).result()
+            raise RefusedError(offer.get("error", lost))
+        _write(request, attribute, f"{parent}/{offer['name']}")
+        response = submit(request)
+        with suppress(BrokenPipeError), orders:
+            while not wait([response], HEARTBEAT_S).done:
+                orders.write(b"\n")
+            if response.result().succeeded:
+                orders.write(workspace.KEEP.encode())
+        result, report = response.result(), _receive(output)
+    if "error" in report or (result.succeeded and report.get("outcome") != workspace.KEEP):
+        raise RefusedError(report.get("error", lost))
+    return Result(result.succeeded, result.text.replace(f"/{offer['name']}", ""))
+
+
+def delete_upload(request: Element) -> None:
+    """Delete the source of a finished copy if it is a browser's upload, which FireEdge would leave."""
+    path = request.findtext("IMAGE/PATH", "")
+    upload = re.fullmatch(rf"{re.escape(UPLOADS)}/(\w[\w.-]*)/[0-9a-f]{{32}}", path)
+    # Only root creates the hosts' directories, so a file that exists names a web host.
+    if upload and os.path.isfile(path):
+        try:
+            os.unlink(path)
+        except OSError:
+            # Another host's directory is mounted read-only.
+            subprocess.run(
+                [*SSH, upload[1], f"rm -f {path}"], stdin=subprocess.DEVNULL, capture_output=True, check=False
+            )
