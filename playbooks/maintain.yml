@@ -2,10 +2,11 @@
 # Puts hosts into maintenance and returns them to service: -e maintain_host=node2, or -e maintain_host=nodes for a whole group. Their VMs
 # are live-migrated, and --check shows the targets.
 #
-# The first play adds the hosts to the group `maintained`.
+# The first play adds the hosts to the group `maintained`. --limit excludes localhost, so that play may run for any host.
 - name: Select the hosts to maintain
-  hosts: localhost
+  hosts: localhost,all
   connection: local
+  run_once: true
   gather_facts: false
   roles:
     - nebula.ha.maintain

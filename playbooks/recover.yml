@@ -22,4 +22,4 @@
 
 - name: Apply the inventory to all hosts
   import_playbook: nebula.ha.site
-  when: not ansible_check_mode and 'recover_missing' not in groups
+  when: not ansible_check_mode and ('recover_missing' not in groups or 'recover_quorate' in groups)

@@ -29,6 +29,8 @@
       ansible.builtin.import_role: {name: nebula.ha.remove, rolespec_validate: false}
       vars:
         remove_stage: ceph_check
+    - name: Prepare for the return of the absent hosts
+      ansible.builtin.import_role: {name: nebula.ha.absence, rolespec_validate: false}
 
 # This is the first change, because it fails if a node still has VMs.
 - name: Delete leaving nodes from the zone

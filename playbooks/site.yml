@@ -2,13 +2,23 @@
 # Deploys a highly available OpenNebula cloud on fresh hosts, or updates a running one. Safe to run again at any time.
 #
 # A host that fails drops out of the run while the others continue. Plays that change the zone stop for all front-ends on any failure,
-# because a partial result would be harmful.
+# because a partial result would be harmful. A member that preflight finds to be down is left out of all plays by the role one.
 #
 # Preflight validates all variables once. `roles:` would validate them again for every role and host, so the plays import their roles.
 # Each play is one phase of the progress output.
 # A regular expression selects hosts without a warning if the inventory omits the group ceph_hosts.
 - name: Check the inventory and the hosts
   import_playbook: nebula.ha.preflight
+
+# Before any change, so that an interrupted run leaves the record too.
+- name: Record the absent hosts
+  hosts: ~^(frontends|one_web_hosts|sunstones|balancers|caches|nodes|ceph_hosts)$
+  become: true
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Prepare for the return of the absent hosts
+      ansible.builtin.import_role: {name: nebula.ha.absence, rolespec_validate: false}
 
 # Preflight puts front-ends with a foreign zone into this group. Without an adoption, its plays have no hosts.
 # Ansible warns about a pattern that matches no group, so these patterns also name `ungrouped`, which always exists.
@@ -35,6 +45,10 @@
       ansible.builtin.import_role: {name: nebula.ha.http_proxy, rolespec_validate: false}
     - name: Configure packages, host names and time
       ansible.builtin.import_role: {name: nebula.ha.common, rolespec_validate: false}
+    - name: Require synchronized clocks
+      ansible.builtin.import_role: {name: nebula.ha.preflight, rolespec_validate: false}
+      vars:
+        preflight_stage: clocks
 
 - name: Configure the hosts' networks
   hosts: ~^(frontends|one_web_hosts|sunstones|balancers|caches|nodes|ceph_hosts)$
@@ -356,6 +370,16 @@
       vars:
         maintain_stage: host
       when: maintain_update | default(false) | bool
+
+- name: List the postponed work
+  hosts: ~^(frontends|one_web_hosts|sunstones|balancers|caches|nodes|ceph_hosts)$
+  become: true
+  gather_facts: false
+  tasks:
+    - name: Update the record of absent hosts, and show what waits for them
+      ansible.builtin.import_role: {name: nebula.ha.absence, rolespec_validate: false}
+      vars:
+        absence_stage: finish
 
 - name: Report the cloud's health
   import_playbook: nebula.ha.health

@@ -129,6 +129,7 @@ TEST_ALL = [
     scenario("interrupted-deploy"),
     scenario("install-from-tarball"),
     scenario("first-install"),
+    scenario("server-down"),
     scenario("adopt-one-deploy"),
     scenario("adopt-sqlite"),
     OWN_KERNEL,

@@ -20,6 +20,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._network.ports import AC
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.series import of_every
 from ansible_collections.nebula.ha.plugins.plugin_utils._network.dedicated import NETWORKS, STORAGE, address_on
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight import adoption, host_network
+from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.absence import Absence, Run, evaluate_absence
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.ceph import CephSettings, check_ceph_hosts
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.findings import Finding, InvalidSetting, report
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.former_names import TypedNames
@@ -28,6 +29,7 @@ from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.hosts import 
     MEMORY_MB,
     Limits,
     Settings,
+    check_clocks,
     check_hosts,
     collect_host_warnings,
 )
@@ -37,6 +39,7 @@ from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.releases impo
     Choice,
     Offer,
     PackageSettings,
+    keep_release,
     select_package_hosts,
     select_release,
 )
@@ -61,6 +64,7 @@ class ActionModule(ActionBase):
             "memory_mb",
             "disk_mb",
             "clock_tolerance",
+            "responding",
         )
     )
 
@@ -79,6 +83,7 @@ class ActionModule(ActionBase):
                 "memory_mb": {"type": "dict", "default": MEMORY_MB},
                 "disk_mb": {"type": "dict", "default": DISK_MB},
                 "clock_tolerance": {"type": "float", "default": Limits.clock_tolerance},
+                "responding": {"type": "list", "elements": "str", "default": []},
             }
         )
         found = {name: self._facts(response) for name, response in args["found"].items()}
@@ -90,9 +95,11 @@ class ActionModule(ActionBase):
             )
         limits = Limits(args["memory_mb"], args["disk_mb"], args["clock_tolerance"])
         settings = self._settings(variables)
-        choice = self._choice(args, found, settings, variables)
+        absence = self._evaluate_absence(args, found, settings, variables)
+        found = {name: facts for name, facts in found.items() if name not in absence.explained}
+        choice = self._choice(args, found, settings, variables, absence.absent)
         settings = dataclasses.replace(settings, version=str(choice.release or settings.version))
-        findings = [*check_hosts(found, settings, limits), *choice.faults]
+        findings = [*absence.findings, *check_hosts(found, settings, limits), *choice.faults]
         future = host_network.foresee(found, args["plans"])
         findings += host_network.check_plans(args["plans"])
         findings += host_network.check_dedicated_addresses(future, settings.dedicated, settings.parts)
@@ -119,6 +126,13 @@ class ActionModule(ActionBase):
             [] if findings else [*collect_host_warnings(found, settings), *choice.advice, *ceph_advice, *local_data]
         )
         advice += [] if findings else host_network.warn_about_leases(found, settings.addresses)
+        skew = check_clocks(found, limits.clock_tolerance)
+        if findings:
+            # A wrong clock can cause other errors, such as a repository that is not valid yet.
+            findings += [finding for finding in skew if finding not in findings]
+        else:
+            advice += [f"{name} is down or excluded, so the run leaves it out." for name in absence.absent]
+            advice += [f"{one.host}: clock: {one.problem}; nebula.ha.site first synchronizes it." for one in skew]
         # Repository URLs and the errors of apt and Ansible can contain credentials.
         findings = [typed.restore_in(finding).redacted(()) for finding in findings]
         result.update(
@@ -127,6 +141,11 @@ class ActionModule(ActionBase):
             advice=[redact(typed.restore(text)) for text in advice],
             outdated=choice.outdated,
             addresses=settings.addresses,
+            absent=absence.absent,
+            held=absence.held,
+            returned=absence.returned,
+            postponed_release=str(choice.postponed or ""),
+            clocks_differ=bool(skew),
             ansible_facts={"one_release": str(choice.release or "")},
         )
         if findings:
@@ -143,6 +162,24 @@ class ActionModule(ActionBase):
                 return {what: words.partition("via ssh: ")[2] or words}
         facts = response.get("facts")
         return facts if isinstance(facts, Mapping) else None
+
+    def _evaluate_absence(
+        self,
+        args: dict[str, Any],
+        found: Mapping[str, Mapping[str, Any]],
+        settings: Settings,
+        variables: dict[str, Any],
+    ) -> Absence:
+        run = Run(
+            found,
+            settings,
+            responding=args["responding"],
+            ceph_hosts=list(variables["groups"].get(CEPH_HOSTS, ())),
+            monitors=[name for name, one in args["ceph"].items() if isinstance(one, Mapping) and one.get("monitor")],
+            leaving=variables["groups"].get("leaving", ()),
+            s3_backups=str(self._value(variables, "one_backup_repository", "")).startswith("s3:"),
+        )
+        return evaluate_absence(run)
 
     def _check_ceph(
         self,
@@ -170,6 +207,7 @@ class ActionModule(ActionBase):
         found: Mapping[str, Mapping[str, Any]],
         settings: Settings,
         variables: dict[str, Any],
+        absent: list[str],
     ) -> Choice:
         """Select the OpenNebula release for all hosts."""
         wanted = PackageSettings(
@@ -182,6 +220,8 @@ class ActionModule(ActionBase):
         package_hosts = select_package_hosts(found, settings.parts, args["elsewhere"])
         offers = {name: self._offer(response) for name, response in args["offers"].items() if name in package_hosts}
         known = {name: offer for name, offer in offers.items() if offer}
+        if frontends := [name for name in absent if settings.in_group(name, "frontends")]:
+            return keep_release(wanted, package_hosts, known, frontends)
         return select_release(wanted, package_hosts, known, args["silent"])
 
     def _offer(self, response: Any) -> Offer | None:
@@ -219,6 +259,7 @@ class ActionModule(ActionBase):
             parts=parts,
             subnet=value("one_subnet", ""),
             subnets=subnets,
+            ntp_servers=value("one_ntp_servers", ()),
             dedicated={
                 network: {name: address_on(network, name, variables["hostvars"][name]) for name in parts}
                 for network in subnets

@@ -238,7 +238,8 @@ class CallbackModule(CallbackBase):
         )
 
     def v2_runner_on_unreachable(self, result: Any) -> None:
-        self._failed.add(result.host.name)
+        if not result.task_fields.get("ignore_unreachable"):
+            self._failed.add(result.host.name)
         reason = " ".join(message_lines(result.result.get("msg") or "no reason was given"))
         self._print(["%s could not be reached: %s" % (result.host.name, reason)], color=C.COLOR_UNREACHABLE)
 

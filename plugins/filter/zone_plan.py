@@ -32,7 +32,7 @@ options:
     elements: str
     default: []
   missing:
-    description: Names of unreachable servers. They do not count toward the quorum.
+    description: Names of unreachable servers. They do not count toward the quorum, and no other server restarts.
     type: list
     elements: str
     default: []

@@ -26,8 +26,9 @@ options:
       - V(expendable) waits until the monitors keep their quorum and all data stays writable without the host.
       - V(entered) does the same, and then sets the flag.
       - V(left) waits for the host's daemons, clears the flag, and waits until all data has all replicas.
+      - V(held) sets the flag C(noup), with which the host's OSDs stay down when it boots. V(released) clears it.
     type: str
-    choices: [expendable, entered, left]
+    choices: [expendable, entered, left, held, released]
     required: true
   wait:
     description: Seconds to wait for each condition. The time starts again if a recovery that it needs has advanced.
@@ -77,19 +78,35 @@ def read_helpful_backlog(name: str) -> int:
     return 0 if state.describe_quorum_without([name]) or state.describe_other_outages(name) else state.backlog
 
 
+def hold(module: AnsibleModule, name: str, wanted: bool) -> None:
+    """Set or clear the flag noup, and exit."""
+    state = read_state()
+    before, after = name in state.noup, wanted and bool(state.osds_on(name))
+    if before != after and not module.check_mode:
+        ceph("osd", "set-group" if after else "unset-group", "noup", name)
+    diff = {"before": f"noup: {before}\n", "after": f"noup: {after}\n"}
+    module.exit_json(changed=before != after, noout=name in state.noout, diff=diff)
+
+
 def main() -> None:
     """Wait for the cluster, and set or clear the flag."""
     module = AnsibleModule(
         argument_spec={
             "name": {"type": "str", "required": True},
-            "state": {"type": "str", "choices": ["expendable", "entered", "left"], "required": True},
+            "state": {
+                "type": "str",
+                "choices": ["expendable", "entered", "left", "held", "released"],
+                "required": True,
+            },
             "wait": {"type": "float", "default": 300},
         },
         supports_check_mode=True,
     )
     name, wanted, timeout = (module.params[key] for key in ("name", "state", "wait"))
     try:
-        if wanted != "left":
+        if wanted in ("held", "released"):
+            hold(module, name, wanted == "held")
+        elif wanted != "left":
             wait_until(
                 f"Ceph can do without {name}", lambda: describe_need(name), timeout, lambda: read_helpful_backlog(name)
             )

@@ -267,6 +267,7 @@ looks:
       login, issuers, ldap, failover, bmcs, ha_manager, protection and mail (front-end), libvirt and vm_filter (node),
       monitoring, backup, and share, cephfs, ceph, blocklist and ceph_cluster (storage).
     - Where they apply, there are also raid, bonds, smart, clock and ceph_crashes.
+    - The probe missed lists the hosts that were absent in a run, if there are any.
   returned: always
   type: dict
   sample:

@@ -62,6 +62,12 @@ options:
       - Root directory of the file system to inspect.
     type: path
     default: /
+  clock_only:
+    description:
+      - Whether to read only the clock, which leaves the facts of an earlier call as they are.
+    type: bool
+    default: false
+    version_added: 0.7.0
 """
 
 EXAMPLES = r"""
@@ -204,8 +210,20 @@ facts:
         use are weak (oneadmin_password_weak and db_password_weak), whether an adoption is unfinished (adopting),
         whether one_auth is not oneadmin's (other_login), the virtual IP of oned's Raft hook (hook_address),
         whether shared storage would hide local files (local_files), the DB section of oned.conf without the password
-        (database), whether the database that it names contains a zone (populated), and the zone's servers in the
-        local database (servers).
+        (database), whether the database that it names contains a zone (populated), the zone's servers in the
+        local database (servers), and whether oned.conf encrypts the key of an S3 datastore (encrypts_s3).
+      type: dict
+    members:
+      description: The address of each host of the cloud, as the last run has written it to C(/etc/hosts).
+      type: dict
+    missed:
+      description: The hosts that were absent in a run, and have not been configured since.
+      type: list
+      elements: str
+    clock:
+      description: >-
+        Whether the host can set its clock (settable), and the NTP servers that this collection has given to chrony
+        (servers, null before the first run).
       type: dict
     deployed:
       description: Whether this collection has already been deployed on the host.
@@ -218,6 +236,7 @@ facts:
 import glob
 import json
 import os
+import re
 import select
 import socket
 import struct
@@ -244,6 +263,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._opennebula.releases imp
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.series import SERIES
 from ansible_collections.nebula.ha.plugins.module_utils._system.dpkg import installed, is_unfinished, was_interrupted
 from ansible_collections.nebula.ha.plugins.module_utils._system.facts import can_write, collect_facts, read
+from ansible_collections.nebula.ha.plugins.module_utils._system.membership import parse_members, read_missed
 from ansible_collections.nebula.ha.plugins.module_utils._system.proxy_files import has_proxy_settings
 
 # These files show that this collection set up the host. The roles write them before the data that they mark.
@@ -262,6 +282,7 @@ NEBULA_PACKAGES = tuple(
 ONECFG_MARKER = "var/lib/nebula-ha-onecfg"
 # The template that cloud-init uses on Debian and Ubuntu.
 HOSTS_TEMPLATE = "/etc/cloud/templates/hosts.debian.tmpl"
+CHRONY_SOURCES = "etc/chrony/sources.d/nebula-ha.sources"
 ONEADMIN = 9869
 STORAGE_TIMEOUT_S = 5
 ARP_SECONDS = 0.7
@@ -422,6 +443,12 @@ def loopback_names(root: str) -> List[str]:
     return [name for row in rows if row[:1] == ["127.0.1.1"] for name in row[1:]]
 
 
+def ntp_servers(root: str) -> Optional[List[str]]:
+    """Return the servers that the role common has given to chrony, or None if it has not configured chrony."""
+    text = read(os.path.join(root, CHRONY_SOURCES))
+    return re.findall(r"(?m)^server (\S+)", text) if text else None
+
+
 def database_facts(root: str, name: str) -> Dict[str, Any]:
     """Inspect MariaDB's data directory directly, because the server may not be running."""
     directory = os.path.join(root, "var/lib/mysql")
@@ -478,10 +505,13 @@ def main() -> None:
             "db_password": {"type": "str", "no_log": True},
             "release": {"type": "str", "default": ""},
             "root": {"type": "path", "default": "/"},
+            "clock_only": {"type": "bool", "default": False},
         },
         supports_check_mode=True,
     )
     params = module.params
+    if params["clock_only"]:
+        module.exit_json(changed=False, facts={"epoch": time.time()})
     root = params["root"]
     release = os_release(read(os.path.join(root, "etc/os-release")))
     free_space = {path: free_mb(path) for path in DISK_PATHS}
@@ -503,6 +533,7 @@ def main() -> None:
     found = links(module)
     interface = next((link["ifname"] for link in found or [] if params["address"] in addresses(link)), "")
     virtual_ip = params["floating_address"]
+    system = collect_facts(root)
     facts = {
         "system": release.get("ID", ""),
         "release": release.get("VERSION_ID", ""),
@@ -533,11 +564,15 @@ def main() -> None:
             "db_password_weak": is_weak(block.get("PASSWD")),
             "populated": "DB_NAME" in block and database_facts(root, block["DB_NAME"])["populated"],
             "adopting": adopting,
+            "encrypts_s3": "RESTIC_S3_SECRET_ACCESS_KEY" in read(os.path.join(root, "etc/one/oned.conf")),
             "hook_address": find_hook_address(conf),
             "local_files": awaits_mount and has_datastore_files(root),
             "database": {key: value for key, value in block.items() if key != "PASSWD"},
             "servers": zone_servers(module) if database["populated"] else None,
         },
+        "members": parse_members(read(os.path.join(root, "etc/hosts"))),
+        "missed": read_missed(root),
+        "clock": {"settable": not system["virtualization_type"], "servers": ntp_servers(root)},
         "deployed": os.path.isdir(os.path.join(root, CLOUD_MARK)),
         "source_is_standin": is_standin(params["source"]),
         "epoch": time.time(),
@@ -546,7 +581,7 @@ def main() -> None:
         changed=False,
         facts=facts,
         ansible_facts={
-            **collect_facts(root),
+            **system,
             "distribution": release.get("ID", "").capitalize(),
             "distribution_version": release.get("VERSION_ID", ""),
             "distribution_major_version": release.get("VERSION_ID", "").split(".")[0],

@@ -24,7 +24,8 @@ extends_documentation_fragment:
 options:
   found:
     description:
-      - The results of M(nebula.ha.preflight_facts), by host. An unreachable or failed host is an error.
+      - The results of M(nebula.ha.preflight_facts), by host. A failed host is an error, and so is an
+        unreachable one unless it is a member of the cloud that is down.
     type: dict
     required: true
   ceph:
@@ -75,6 +76,13 @@ options:
       - Maximum clock skew between two hosts, in seconds.
     type: float
     default: 2
+  responding:
+    description:
+      - Hosts without facts whose SSH port accepts the connections of other hosts.
+    type: list
+    elements: str
+    default: []
+    version_added: 0.7.0
 seealso:
   - module: nebula.ha.preflight_facts
   - module: nebula.ha.preflight_inventory
@@ -111,6 +119,29 @@ addresses:
   description: The address of each host of the cloud, by name.
   returned: always
   type: dict
+absent:
+  description: The members of the cloud that the run leaves out, because they are down or are excluded front-ends.
+  returned: always
+  type: list
+  elements: str
+held:
+  description: The absent hosts whose OSDs must not start before their firewall knows the new hosts.
+  returned: always
+  type: list
+  elements: str
+returned:
+  description: The hosts of this run that were absent in an earlier one.
+  returned: always
+  type: list
+  elements: str
+postponed_release:
+  description: The OpenNebula release whose installation waits for an absent front-end, if any.
+  returned: always
+  type: str
+clocks_differ:
+  description: Whether the clock skew exceeds the limit. That is no error while the hosts await their NTP servers.
+  returned: always
+  type: bool
 advice:
   description: Warnings about hosts that work but could be improved.
   returned: always

@@ -47,6 +47,8 @@ class ClusterState:
     noout: Collection[str] = ()
     # The replicas of objects that a running recovery still has to restore or move.
     backlog: int = 0
+    # The hosts whose OSDs are not marked up when they start.
+    noup: Collection[str] = ()
 
     @classmethod
     def parse(cls, status: Any, monitor_map: Any, osd_map: Any, usage: Any) -> ClusterState:
@@ -76,6 +78,7 @@ class ClusterState:
             {item["state_name"]: item["count"] for item in groups.get("pgs_by_state", ())},
             tuple(name for name, flags in osd_map.get("crush_node_flags", {}).items() if "noout" in flags),
             backlog if "recovering_objects_per_sec" in groups else 0,
+            tuple(name for name, flags in osd_map.get("crush_node_flags", {}).items() if "noup" in flags),
         )
 
     def osds_on(self, host: str) -> list[Osd]:

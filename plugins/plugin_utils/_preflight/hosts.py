@@ -85,6 +85,7 @@ class Settings:
     # The subnet of each dedicated network, and each host's address in it.
     subnets: Mapping[str, str] = field(default_factory=dict)
     dedicated: Mapping[str, Mapping[str, str]] = field(default_factory=dict)
+    ntp_servers: Sequence[str] = ()
 
     @property
     def series(self) -> Series:
@@ -134,7 +135,8 @@ def check_hosts(found: Mapping[str, Mapping[str, Any]], settings: Settings, limi
     findings += check_installations(found, settings, known)
     findings += _check_image_storage(found, settings)
     findings += _check_virtual_ip(found, settings)
-    findings += check_clocks(found, limits.clock_tolerance)
+    if not awaits_time_sync(found, settings):
+        findings += check_clocks(found, limits.clock_tolerance)
     return findings
 
 
@@ -142,7 +144,7 @@ def _check_reachable(name: str, facts: Mapping[str, Any], settings: Settings) ->
     """Report a host from which no facts could be gathered."""
     alternative = f"or exclude it from this run with --limit '!{name}'"
     if settings.in_group(name, "frontends"):
-        alternative = "because front-ends cannot be excluded from a run individually"
+        alternative = "because the zone needs this front-end"
     if "unreachable" in facts:
         problem = f"the host is unreachable ({facts['unreachable']})"
         return [Finding("ssh", "", name, problem, f"restore SSH access, {alternative}")]
@@ -448,6 +450,12 @@ def _check_virtual_ip(found: Mapping[str, Mapping[str, Any]], settings: Settings
     return findings
 
 
+def awaits_time_sync(found: Mapping[str, Mapping[str, Any]], settings: Settings) -> bool:
+    """Return whether site.yml is about to give a host chrony or other NTP servers, which may remove a clock skew."""
+    clocks = [facts["clock"] for facts in found.values() if "clock" in facts]
+    return any(clock["settable"] and clock["servers"] != list(settings.ntp_servers) for clock in clocks)
+
+
 def check_clocks(found: Mapping[str, Mapping[str, Any]], tolerance: float) -> List[Finding]:
     """Report hosts whose clock skew is certain to exceed the tolerance.
 
@@ -470,6 +478,9 @@ def check_clocks(found: Mapping[str, Mapping[str, Any]], tolerance: float) -> Li
         if gap > tolerance:
             way = "ahead of" if own_low > high else "behind"
             problem = f"it is {gap:.1f} s or more {way} {median}, and {tolerance:g} s is the limit"
-            fix = "synchronize both hosts with the same NTP servers (one_ntp_servers)"
+            fix = (
+                "set one_ntp_servers to servers that both hosts reach and run nebula.ha.site, or, if `chronyc sources` "
+                "shows a working server, run `chronyc makestep` on the host whose time is wrong"
+            )
             findings.append(Finding("clock", "", name, problem, fix))
     return findings

@@ -19,9 +19,11 @@ def check_limit(parts: Mapping[str, Sequence[str]], run: Collection[str]) -> Lis
     frontends = [name for name, groups in parts.items() if "frontends" in groups]
     nodes = [name for name, groups in parts.items() if "nodes" in groups and name in run]
     missing = [name for name in frontends if name not in run]
-    if missing and len(missing) < len(frontends):
-        problem = "changes to one front-end depend on the state of all front-ends"
-        fix = "run without --limit, or exclude all front-ends with --limit '!frontends'"
+    if 2 * len(missing) < len(frontends):
+        return []
+    if len(missing) < len(frontends):
+        problem = "changes to one front-end need a majority of the front-ends"
+        fix = "run without --limit, because hosts that are down are left out anyway"
         return [Finding("--limit", f"without {', '.join(missing)}", None, problem, fix)]
     if missing and nodes:
         problem = "the front-ends must register each node and its SSH host keys"

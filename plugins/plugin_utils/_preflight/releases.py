@@ -152,6 +152,8 @@ class Choice:
     advice: Sequence[str] = ()
     # The packages of a different release, by host.
     outdated: Mapping[str, List[str]] = field(default_factory=dict)
+    # The release whose installation waits for an absent front-end.
+    postponed: Optional[Release] = None
 
 
 def select_package_hosts(
@@ -236,6 +238,20 @@ def select_release(
     return Choice(
         chosen, _merge_hosts(findings), advice, {name: packages for name, packages in left.items() if packages}
     )
+
+
+def keep_release(
+    wanted: PackageSettings, machines: Mapping[str, PackageHost], offers: Mapping[str, Offer], absent: Sequence[str]
+) -> Choice:
+    """Select the release while front-ends are absent. Nothing is upgraded, because no oned may restart."""
+    choice, current = select_release(wanted, machines, offers), running(machines.values())
+    if not choice.outdated or current is None:
+        return choice
+    reason = f"OpenNebula is not updated to {choice.release} without {', '.join(absent)}"
+    if wanted.release is not None and not wanted.release.is_series and wanted.release != current:
+        return Choice(current, [Finding(VERSION, wanted.version_text, None, reason, f"set it to '{current}' for now")])
+    kept = select_release(replace(wanted, version=str(current)), machines, offers)
+    return Choice(current, kept.faults, postponed=choice.release)
 
 
 def check_running_series(current: Release) -> Optional[Finding]:

@@ -88,6 +88,8 @@ class Plan:
     """Whether quorum is lost: there is no leader, and too few servers can run to elect one."""
     refuse: list[str] = field(default_factory=list)
     why: list[str] = field(default_factory=list)
+    postponed: list[str] = field(default_factory=list)
+    """Front-ends whose restart waits until the unreachable servers are back."""
 
     def to_dict(self) -> dict[str, Any]:
         return asdict(self)
@@ -114,6 +116,8 @@ def find_needs(
     authority = _select_authority(members)
     if authority is None or not _is_formed(members, authority):
         plan = _bootstrap(members, authority, replace)
+        if missing:
+            plan.refuse.append(f"A new zone needs all front-ends: start {', '.join(missing)}, then run this again.")
     else:
         plan = _ZonePlanner(found, members, authority, replace, forget, missing).plan
     plan.move, plan.relist = moved, named

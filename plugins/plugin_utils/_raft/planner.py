@@ -56,6 +56,8 @@ def plan_zone(
     non-empty `only` restricts the plan to the named steps.
     """
     plan = find_needs(found, replace, forget, missing)
+    if missing:
+        plan.postponed = [member.name for member in found if member.name in plan.restart or member.staged]
     planner = _StepPlanner(plan, found)
     plan.seed_address = planner.seed_address
     stages = [planner.move(), planner.elect_leader(zone_name, zone_endpoint), planner.change_members(forget)]
@@ -138,6 +140,7 @@ class _StepPlanner:
         yield from self._restart(new if plan.restart_first else [*new, *plan.restart])
 
     def _restart(self, names: Sequence[str]) -> Iterator[Restart]:
+        names = [name for name in names if name not in self.plan.postponed]
         # The others were upgraded before they started.
         running = [name for name in names if name in self.plan.restart]
         for _name in names:

@@ -58,7 +58,7 @@ def plan_recovery(
             steps += [Skip([name], **zone) for name in [*followers, *leaders, *followers]]
     if not (plan["bootstrap"] or plan["refuse"] or plan["start"] or plan["move"]):
         steps.append(Name([plan["seed"]], **zone, name=plan["zone_name"], endpoint="", enable=True))
-    # site.yml normally starts stopped servers, but it does not run while hosts are unreachable.
+    # site.yml also starts stopped servers, but its preflight may refuse a run with unreachable hosts.
     starts = [step for step in plan["steps"] if step["do"] == "start"] if missing and plan["start"] else []
     recovery.steps = [*starts, *(step.to_dict() for step in steps)]
     return recovery

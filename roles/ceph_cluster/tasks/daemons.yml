@@ -38,6 +38,14 @@
     - __ceph_cluster_runs_monitor
     - not ansible_check_mode or __ceph_cluster_info.monitor | length > 0
 
+# The role absence has held them until their firewall knew the new hosts.
+- name: Let the OSDs of returned hosts start
+  nebula.ha.ceph_maintenance:
+    name: "{{ item }}"
+    state: released
+  loop: "{{ __preflight_machines.returned | default([]) | select('in', ansible_play_hosts) if 'leaving' not in groups else [] }}"
+  when: inventory_hostname == __ceph_cluster_admin
+
 - name: Create and start the OSDs
   nebula.ha.ceph_osds:
     name: "{{ inventory_hostname }}"
@@ -56,7 +64,8 @@
   nebula.ha.ceph_removal:
     osds: "{{ __ceph_cluster_osds.lost }}"
     state: retired
-    wait: "{{ ceph_cluster_wait_s }}"
+    # While a host is down, Ceph may have no place for the last replica.
+    wait: "{{ 0 if __one_absent_ceph_hosts else ceph_cluster_wait_s }}"
   when: __ceph_cluster_osds.lost | length > 0
 
 - name: Create the pools and the file system

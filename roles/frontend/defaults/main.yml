@@ -102,8 +102,8 @@ frontend_health_timeout_s: 120
 # Seconds that the dump, the load or the comparison of another front-end's database may take.
 frontend_db_copy_timeout_s: 3600
 
-# Unreachable front-ends that the run may proceed without. nebula.ha.site sets none.
-frontend_missing: []
+# Unreachable front-ends that the run may proceed without.
+frontend_missing: "{{ __one_absent_frontends }}"
 
 # The front-end from which to recover the zone after a permanent loss of quorum. Set by nebula.ha.recover.
 frontend_survivor: ""

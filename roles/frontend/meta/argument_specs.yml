@@ -124,10 +124,9 @@ argument_specs:
         type: int
         default: 3600
       frontend_missing:
-        description: Unreachable front-ends that the run may proceed without. nebula.ha.site sets none.
+        description: Unreachable front-ends that the run may proceed without. Defaults to those that preflight has found to be down.
         type: list
         elements: str
-        default: []
       frontend_survivor:
         description: The front-end from which to recover the zone after a permanent loss of quorum. Set by nebula.ha.recover.
         type: str

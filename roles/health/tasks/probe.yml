@@ -18,6 +18,7 @@
   register: __health_machine
   failed_when: false
   ignore_unreachable: true
+  any_errors_fatal: false
 
 # Every front-end polls all servers, because an isolated one sees only a few. The result with the most responses is used.
 - name: Query the zone's status on all front-ends
@@ -31,6 +32,7 @@
   register: __health_zone
   failed_when: false
   ignore_unreachable: true
+  any_errors_fatal: false
   when:
     - inventory_hostname in groups['frontends']
     - not __health_machine.unreachable | default(false)

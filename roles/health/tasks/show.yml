@@ -20,4 +20,5 @@
   when:
     - not __health_result.healthy
     - not __health_undeployed
+    - not __health_only_absence
   run_once: true

@@ -62,7 +62,9 @@ __health_shared_storage:
 
 # In check mode before the first deployment or an adoption, the cloud's services are missing, which is not an error.
 __health_undeployed: "{{ ansible_check_mode and (__health_result.bare or 'nebula_adopting' in groups) }}"
-__health_retry: "{{ not __health_result.healthy and not __health_undeployed }}"
+# A run that has left hosts out has succeeded if their absence explains all problems.
+__health_only_absence: "{{ __one_absent | length > 0 and __health_result | nebula.ha.explained_by_absence(__one_absent) }}"
+__health_retry: "{{ not __health_result.healthy and not __health_undeployed and not __health_only_absence }}"
 
 # The site's own Prometheus has its own receivers.
 __health_has_alerts: >-

@@ -12,7 +12,7 @@
   register: __health_agent_service
   tags: "{{ 'install configure service' | nebula.ha.step_tags }}"
 
-# The peers' agents confirm the leader, so agents restart one at a time, with the leader's last.
+# The peers' agents confirm the leader, so agents restart one at a time, with the leader's last, and only while all are present.
 - name: Restart the health agents one at a time
   ansible.builtin.include_role:
     name: nebula.ha.rolling_restart
@@ -23,5 +23,5 @@
     rolling_restart_last: [cat, "{{ __health_agent_leader_marker }}"]
     # The agent responds once it has polled oned and its peers.
     rolling_restart_url: "http://{{ health_agent_address }}:{{ health_agent_port }}/status"
-  when: __health_agent_turns | length > 0
+  when: __health_agent_turns | length > 0 and __one_absent_frontends | length == 0
   tags: [service]

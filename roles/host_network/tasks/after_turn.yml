@@ -5,5 +5,5 @@
     host: "{{ __host_network_peer.endpoint | ansible.builtin.urlsplit('hostname') }}"
     port: "{{ __host_network_peer.endpoint | ansible.builtin.urlsplit('port') }}"
     wait: "{{ host_network_wait_s }}"
-    missing: "{{ [] if __host_network_zone.healthy else [__host_network_endpoint] | select }}"
+    missing: "{{ [] if __host_network_zone.healthy else [__host_network_endpoint] | select | list + __host_network_absent }}"
   delegate_to: "{{ __host_network_peer.name }}"

@@ -7,7 +7,7 @@
     wait: "{{ host_network_wait_s }}"
     stopping: "{{ __host_network_endpoint | default(omit, true) }}"
     # A reinstalled front-end gets its network before it rejoins.
-    missing: "{{ [__host_network_endpoint] | select }}"
+    missing: "{{ [__host_network_endpoint] | select | list + __host_network_absent }}"
   delegate_to: "{{ __host_network_peer.name }}"
   register: __host_network_zone
 

@@ -11,7 +11,7 @@
   ansible.builtin.set_fact:
     __host_network_turns: >-
       {{ ansible_play_batch | map('extract', hostvars) | selectattr('__host_network_plan.changed', 'defined')
-      | selectattr('__host_network_plan.changed') | map(attribute='inventory_hostname') }}
+      | selectattr('__host_network_plan.changed') | map(attribute='inventory_hostname') | reject('in', __host_network_needed) }}
   run_once: true
 
 - name: Change the hosts' networks

@@ -2,7 +2,7 @@
 - name: Check whether oned runs on the other front-ends
   ansible.builtin.command: systemctl is-active opennebula.service  # noqa: command-instead-of-module - the module cannot only query
   delegate_to: "{{ item.name }}"
-  loop: "{{ __host_network_frontends | rejectattr('name', 'equalto', inventory_hostname) }}"
+  loop: "{{ __host_network_frontends | rejectattr('name', 'in', [inventory_hostname] + __one_absent) }}"
   loop_control:
     label: "{{ item.name }}"
   register: __host_network_oned

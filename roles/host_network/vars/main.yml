@@ -7,6 +7,13 @@ __host_network_applies:
   drivers: "{{ __host_network_nodes | map('nebula.ha.host_network', hostvars) | select | length > 0 }}"
 
 __host_network_frontends: "{{ 'frontends' | nebula.ha.staying | nebula.ha.zone_endpoints(hostvars, 'one_rpc_port' | nebula.ha.setting) }}"
+__host_network_absent: "{{ __host_network_frontends | selectattr('name', 'in', __one_absent) | map(attribute='endpoint') }}"
+# The deployed hosts whose change waits, because their quorum already lacks a member. One that has returned is repaired later in the run.
+__host_network_lacking: "{{ __one_absent + __preflight_machines.returned | default([]) }}"
+__host_network_needed: >-
+  {{ ['frontends', 'ceph_hosts'] | map('nebula.ha.staying') | reject('subset', groups['all'] | difference(__host_network_lacking))
+  | flatten | map('extract', hostvars) | selectattr('__preflight_facts.facts.deployed', 'defined')
+  | selectattr('__preflight_facts.facts.deployed') | map(attribute='inventory_hostname') }}
 # This host's endpoint if it is a front-end.
 __host_network_endpoint: >-
   {{ __host_network_frontends | selectattr('name', 'equalto', inventory_hostname) | map(attribute='endpoint') | join }}

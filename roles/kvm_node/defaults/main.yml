@@ -36,7 +36,9 @@ kvm_node_state: present
 kvm_node_wait_s: 120
 
 # The front-end whose oned is called.
-kvm_node_frontend: "{{ (groups['frontends'] | select('in', ansible_play_hosts) | list + 'frontends' | nebula.ha.staying) | first }}"
+kvm_node_frontend: >-
+  {{ (groups['frontends'] | select('in', ansible_play_hosts) | list + 'frontends' | nebula.ha.staying) | reject('in', __one_absent +
+  groups['leaving'] | default([])) | first }}
 
 # Port of oned on the front-end.
 kvm_node_port: "{{ 'one_rpc_port' | nebula.ha.setting }}"

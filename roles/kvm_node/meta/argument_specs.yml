@@ -58,7 +58,7 @@ argument_specs:
         type: int
         default: 120
       kvm_node_frontend:
-        description: The front-end whose oned is called. Defaults to the first in this play, or else the first in the inventory.
+        description: The front-end whose oned is called. Defaults to the first in this play, or else the first that is not down.
         type: str
       kvm_node_port:
         description: Port of oned on the front-end. Defaults to C(one_rpc_port).

@@ -18,7 +18,7 @@
         reserved: "{{ __kvm_node_reserved_names }}"
         optional: true
       delegate_to: "{{ item }}"
-      loop: "{{ 'frontends' | nebula.ha.staying }}"
+      loop: "{{ 'frontends' | nebula.ha.staying | reject('in', __one_absent) }}"
       run_once: true
       register: __kvm_node_adopted
 

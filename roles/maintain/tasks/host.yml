@@ -12,6 +12,23 @@
 - name: Maintain the host
   when: __maintain_needed
   block:
+    - name: Find the peers that are down
+      ansible.builtin.ping:
+      delegate_to: "{{ item }}"
+      loop: "{{ __maintain_peers | reject('in', __one_absent) }}"
+      register: __maintain_pings
+      changed_when: false
+      failed_when: false # only the connection counts
+      ignore_unreachable: true
+      any_errors_fatal: false
+
+    - name: Require enough running peers
+      ansible.builtin.fail:
+        msg: >-
+          Nothing was changed. {{ __maintain_down | join(', ') }} is down, so the cloud cannot do without {{ inventory_hostname }}. First
+          bring that host back, or reinstall it and run nebula.ha.site.
+      when: __maintain_down | length > 0 and not maintain_done | bool and __maintain_indispensable
+
     - name: Check that the cloud can do without the host
       ansible.builtin.include_tasks: check.yml
       when: not maintain_done | bool

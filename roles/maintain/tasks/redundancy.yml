@@ -5,6 +5,7 @@
     port: "{{ __maintain_port }}"
     wait: "{{ maintain_wait_s }}"
     stopping: "{{ __maintain_endpoint }}"
+    missing: "{{ __maintain_missing }}"
   delegate_to: "{{ __maintain_peer.name }}"
   when: __maintain_endpoint | length > 0
 

@@ -23,6 +23,7 @@
     host: "{{ __maintain_address }}"
     port: "{{ __maintain_port }}"
     wait: "{{ maintain_wait_s }}"
+    missing: "{{ __maintain_missing }}"
   delegate_to: "{{ __maintain_peer.name }}"
   when: __maintain_endpoint | length > 0
 

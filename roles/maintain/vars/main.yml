@@ -12,10 +12,23 @@ __maintain_needed: >-
   or __maintain_repair is changed or __maintain_reboot_required.results | map(attribute='stat.exists') is any
   or 'NEEDRESTART-SVC:' in __maintain_outdated.stdout }}
 
+# The other hosts of each group in which one must keep running.
+__maintain_substitutes: >-
+  {{ ['balancers', 'one_web_hosts', 'caches'] | map('nebula.ha.staying') | select('contains', inventory_hostname)
+  | map('difference', [inventory_hostname]) | select }}
+__maintain_peers: >-
+  {{ (maintain_frontends | map(attribute='name') | list + __maintain_substitutes | flatten) | unique | reject('eq', inventory_hostname) }}
+__maintain_down: "{{ __one_absent + __maintain_pings.results | default([]) | select('unreachable') | map(attribute='item') | list }}"
+__maintain_running: "{{ maintain_frontends | rejectattr('name', 'in', [inventory_hostname] + __maintain_down) }}"
+__maintain_missing: "{{ maintain_frontends | selectattr('name', 'in', __maintain_down) | map(attribute='endpoint') }}"
+__maintain_indispensable: >-
+  {{ 2 * __maintain_running | length <= maintain_frontends | length
+  or __maintain_substitutes | select('subset', __maintain_down) | list | length > 0 }}
+
 # This host's endpoint if it is a front-end, and another front-end to query about the zone.
 __maintain_endpoint: >-
   {{ maintain_frontends | selectattr('name', 'equalto', inventory_hostname) | map(attribute='endpoint') | first | default('') }}
-__maintain_peer: "{{ maintain_frontends | rejectattr('name', 'equalto', inventory_hostname) | first }}"
+__maintain_peer: "{{ (__maintain_running or maintain_frontends | rejectattr('name', 'equalto', inventory_hostname)) | first }}"
 __maintain_address: "{{ __maintain_peer.endpoint | ansible.builtin.urlsplit('hostname') }}"
 __maintain_alertmanagers: >-
   {{ maintain_frontends | rejectattr('name', 'equalto', inventory_hostname) | map(attribute='endpoint')

@@ -3,7 +3,7 @@ argument_specs:
   variables:
     short_description: Define the cloud-wide variables
     description:
-      - Has no tasks. Other roles depend on it for its defaults.
+      - Other roles depend on it for its defaults, and to leave out the hosts that preflight has found to be down.
     options:
       one_version:
         description: >-

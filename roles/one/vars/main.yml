@@ -31,3 +31,10 @@ __one_monitoring_switches:
 __one_backups: "{{ 'one_backup_repository' | nebula.ha.setting | length > 0 }}"
 
 __one_proxy: "{{ 'one_http_proxy' | nebula.ha.setting }}"
+
+# The members that preflight has left out of this run. Hosts that are being removed take no part in preflight.
+__one_absent: >-
+  {{ __preflight_machines.absent | default([]) if 'leaving' not in group_names
+  else groups['all'] | map('extract', hostvars) | map(attribute='__preflight_machines.absent', default=[]) | flatten | unique }}
+__one_absent_frontends: "{{ __one_absent | select('in', groups['frontends'] | default([])) }}"
+__one_absent_ceph_hosts: "{{ __one_absent | select('in', groups['ceph_hosts'] | default([])) }}"

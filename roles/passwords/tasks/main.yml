@@ -6,7 +6,18 @@
 
 - name: Check that the host is reachable
   ansible.builtin.ping:
+  register: __passwords_ping
+  ignore_unreachable: true
+  any_errors_fatal: false
   when: passwords_stage == 'health'
+
+- name: Require all front-ends and web hosts
+  ansible.builtin.fail:
+    msg: >-
+      No password was changed, because {{ __passwords_missing | join(', ') }} is down or excluded, and would return with revoked passwords.
+      Bring it back, or reinstall it and run nebula.ha.site. Then run this again without --limit.
+  when: passwords_stage == 'health' and __passwords_missing | length > 0
+  run_once: true
 
 # Every front-end has to apply the change: one that is down would keep the old password.
 - name: Wait until the zone is healthy

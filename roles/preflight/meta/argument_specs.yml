@@ -8,7 +8,8 @@ argument_specs:
       preflight_stage:
         description: >-
           The stage to run. C(inventory) validates the inventory on the controller, C(hosts) checks the hosts, C(storage) fails if a
-          CephFS that was unresponsive in that check still is, and C(release) only reads the installed OpenNebula release.
+          CephFS that was unresponsive in that check still is, C(clocks) fails if clocks that differed still do,
+          and C(release) only reads the installed OpenNebula release.
         type: str
         default: hosts
         choices:
@@ -16,6 +17,7 @@ argument_specs:
           - hosts
           - storage
           - release
+          - clocks
       preflight_of:
         description: Former name of O(preflight_stage).
         type: raw

@@ -36,11 +36,14 @@
     - groups['frontends'] | default([]) | intersect(ansible_play_hosts_all) | length == 0
     - (__one_web_hosts + groups['balancers'] | default([])) | intersect(ansible_play_hosts_all) | length > 0
 
-- name: Select the hosts that query the package repository
+- name: Select the hosts that query the package repository, and those to probe
   ansible.builtin.set_fact:
     __preflight_queries: >-
       {{ __preflight_all | nebula.ha.asked_folders('one_version' | nebula.ha.setting, groups, __preflight_releases)
       if preflight_query_repository | bool else {} }}
+    __preflight_silent: >-
+      {{ __preflight_all | dict2items | selectattr('value.unreachable', 'defined') | map(attribute='key') | list
+      + (__preflight_frontends | difference(ansible_play_hosts_all) if __preflight_frontends | intersect(ansible_play_hosts_all) else []) }}
   run_once: true
 
 - name: Run the inspections that apply to the host
@@ -61,8 +64,13 @@
     memory_mb: "{{ preflight_memory_mb }}"
     disk_mb: "{{ preflight_disk_mb }}"
     clock_tolerance: "{{ preflight_clock_tolerance }}"
-  register: __preflight_machines # host_address reads its addresses
+    responding: "{{ __preflight_responding if __preflight_silent else [] }}"
+  register: __preflight_machines # host_address reads its addresses, and the role one its absent hosts
   run_once: true
+
+- name: Leave out an absent host
+  ansible.builtin.meta: end_host
+  when: inventory_hostname in __one_absent
 
 # After the release is known, on which the managed settings depend.
 - name: Check the further settings of OpenNebula

@@ -5,6 +5,7 @@ __preflight_inspections:
   network: "{{ 'facts' in __preflight_facts and __preflight_declaration | length > 0 }}"
   repository: "{{ inventory_hostname in __preflight_queries }}"
   ceph: "{{ 'facts' in __preflight_facts and 'ceph_hosts' in group_names }}"
+  peers: "{{ 'facts' in __preflight_facts and __preflight_silent_members | length > 0 }}"
   adoption: >-
     {{ 'facts' in __preflight_facts and 'frontends' in group_names and __preflight_facts.facts.opennebula.version is not none
     and not __preflight_facts.facts.opennebula.ours }}
@@ -31,3 +32,10 @@ __preflight_unreachable: >-
 
 # Whether the shared storage was mounted and did not respond when the host was checked.
 __preflight_storage_hung: "{{ __preflight_facts.facts.share | default(none) == {'mounted': true, 'writable': none} }}"
+
+__preflight_frontends: "{{ groups['frontends'] | default([]) | difference(groups['leaving'] | default([])) }}"
+# The unreachable hosts and excluded front-ends that this host knows, and those of them that some host can reach.
+__preflight_silent_members: "{{ __preflight_silent | select('in', __preflight_facts.facts.members | default({})) }}"
+__preflight_responding: >-
+  {{ ansible_play_hosts | map('extract', hostvars) | map(attribute='__preflight_peers.results', default=[]) | flatten
+  | selectattr('state', 'defined') | map(attribute='item') | unique }}

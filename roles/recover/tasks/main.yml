@@ -21,3 +21,13 @@
   vars:
     frontend_survivor: "{{ recover_survivor }}"
     frontend_missing: "{{ groups['recover_missing'] | default([]) }}"
+
+# site.yml can leave out servers of a zone that has its quorum, but not those that a recovery has deleted from it.
+- name: Let site.yml run without the unreachable front-ends
+  ansible.builtin.group_by:
+    key: recover_quorate
+  changed_when: false # an in-memory group does not change the host
+  when:
+    - "'recover_missing' in groups"
+    - not __frontend_plan.lost
+    - groups['recover_missing'] is subset(__frontend_plan.gone | map(attribute='name'))

@@ -9,6 +9,7 @@
 - name: Stop Ceph on the leaving hosts
   when: inventory_hostname in __remove_ceph_hosts
   ignore_unreachable: true
+  any_errors_fatal: false
   block:
     - name: Stop and disable Ceph's daemons
       nebula.ha.service:

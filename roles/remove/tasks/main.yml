@@ -24,7 +24,7 @@
   loop: "{{ __remove_hosts }}"
   when:
     - remove_stage == 'ceph' and 'one_monitoring' | nebula.ha.setting
-    - inventory_hostname == remove_frontends | reject('in', __remove_hosts) | first
+    - inventory_hostname == remove_frontends | reject('in', __remove_hosts + __one_absent) | first
 
 - name: Remove leaving hosts from Ceph
   ansible.builtin.include_tasks: ceph.yml

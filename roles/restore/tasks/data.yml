@@ -6,6 +6,7 @@
   changed_when: false
   check_mode: false
   ignore_unreachable: true
+  any_errors_fatal: false
 
 - name: Require a front-end
   ansible.builtin.fail:

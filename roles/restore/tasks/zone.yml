@@ -6,12 +6,15 @@
     get_mime: false
   register: __restore_installed
   failed_when: false
+  ignore_unreachable: true
+  any_errors_fatal: false
 
 - name: Require every front-end
   ansible.builtin.fail:
     msg: >-
-      Nothing was restored, because {{ __restore_not_ready | join(', ') }} failed or never got the backup service. A front-end that is left
-      out would return with the old database. Repair it and run nebula.ha.site, or use `-e restore_cloud=true`, which deploys new hosts.
+      Nothing was restored, because {{ __restore_not_ready | join(', ') }} is down or never got the backup service. A front-end that is left
+      out would return with the old database. Repair or reinstall it and run nebula.ha.site, or use
+      `-e restore_cloud=true`, which deploys new hosts.
   when: __restore_not_ready | length > 0 and not (ansible_check_mode and restore_cloud | bool)
   run_once: true
 

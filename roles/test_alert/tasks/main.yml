@@ -11,3 +11,11 @@
     cloud: "{{ 'one_zone_name' | nebula.ha.setting }}"
     integrations: "{{ __test_alert_integrations }}"
     timeout: "{{ test_alert_timeout_s }}"
+  register: __test_alert_result
+  ignore_unreachable: true
+
+- name: Require a front-end
+  ansible.builtin.fail:
+    msg: No alert was sent, because no front-end is reachable.
+  when: ansible_play_hosts_all | map('extract', hostvars, '__test_alert_result') | reject('unreachable') | list | length == 0
+  run_once: true

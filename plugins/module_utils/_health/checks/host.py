@@ -9,10 +9,11 @@ import json
 from collections.abc import Iterator
 from dataclasses import replace
 
+from ..._system.membership import read_missed
 from .. import probes
 from ..cloud_view import Checks, Problem, View
 from ..model import Host
-from ..problems import WARNING, YOU, row
+from ..problems import RUN, WARNING, YOU, row
 
 KINDS = {
     "machine_unreachable": row(
@@ -31,6 +32,7 @@ KINDS = {
         "Check the load and the disks of {name} (vmstat 1). On a slow host, raise health_timeout_s.",
         "If /etc/hosts on {name} lacks a node, run nebula.ha.site. Otherwise check the host's load (vmstat 1).",
     ),
+    "settings_outdated": row(WARNING, RUN, "has missed a run", "Run nebula.ha.site on all hosts, without tags."),
 }
 
 # Probes whose failure the other checks ignore, so it is reported here.
@@ -93,4 +95,23 @@ def timeouts(view: View) -> Iterator[Problem]:
             yield view.problem("probe_timeout", host, None, message, int(probe == "names"))
 
 
-CHECKS = Checks(KINDS, problems=(reach, timeouts), probes=(probes.Probe("addresses", probe_addresses),))
+def probe_missed(_options: probes.Options) -> probes.ProbeValues | None:
+    """List the hosts that were absent when this one was configured."""
+    names = read_missed()
+    return {"hosts": names} if names else None
+
+
+def outdated(view: View) -> Iterator[Problem]:
+    """Report hosts that have returned after missing a run."""
+    missed = {name for host in view.machines for name in host.value("missed", "hosts", ())}
+    for host in view.machines:
+        if host.name in missed and host.answered:
+            message = f"{host.name} was absent when the other hosts were configured, so its settings may be outdated."
+            yield view.problem("settings_outdated", host, None, message)
+
+
+CHECKS = Checks(
+    KINDS,
+    problems=(reach, timeouts, outdated),
+    probes=(probes.Probe("addresses", probe_addresses), probes.Probe("missed", probe_missed)),
+)

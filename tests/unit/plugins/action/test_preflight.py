@@ -274,9 +274,9 @@ def test_certificate_files_are_read_on_the_controller(play: Play) -> None:
     assert finding["variable"] == "one_certificate_key" and "/nowhere/cloud.key" in finding["sentence"]
 
 
-def test_limit_without_a_front_end_is_reported_with_other_errors(play: Play) -> None:
+def test_limit_without_most_front_ends_is_reported_with_other_errors(play: Play) -> None:
     play.inventory(three_frontends(), one_subnet="none", **SECRETS)
-    _code, _text, found = play.run("frontends", {**INVENTORY, "run_once": True}, limit="!fe2")
+    _code, _text, found = play.run("frontends", {**INVENTORY, "run_once": True}, limit="fe1")
     assert [finding["variable"] for finding in found["fe1"]["faults"]] == ["one_subnet", "--limit"]
     assert "fe2" in found["fe1"]["msg"]
 

@@ -96,6 +96,18 @@ def test_maintenance_sets_noout(run: Run, ceph: FakeCeph, state: str, flags: lis
     assert ceph.changes == ([f"osd {command} noout one1"] if command and not check else [])
 
 
+@pytest.mark.parametrize("check", [False, True])
+@pytest.mark.parametrize(
+    ("state", "flags", "command"),
+    [("held", [], "set-group"), ("held", ["noup"], ""), ("released", ["noup"], "unset-group"), ("released", [], "")],
+)
+def test_held_host_has_noup(run: Run, ceph: FakeCeph, state: str, flags: list, command: str, check: bool) -> None:
+    ceph.responses["osd dump"]["crush_node_flags"] = {"one1": flags}
+    ceph.set_osd(1, up=0)
+    assert run("ceph_maintenance", check=check, name="one1", state=state)["changed"] is bool(command)
+    assert ceph.changes == ([f"osd {command} noup one1"] if command and not check else [])
+
+
 def test_maintenance_is_refused_while_ceph_needs_the_host(run: Run, ceph: FakeCeph) -> None:
     def enter() -> str:
         return run("ceph_maintenance", name="one1", state="entered", wait=0)["msg"]

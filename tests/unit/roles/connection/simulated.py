@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import Any
 
 from ansible import constants
+from ansible.errors import AnsibleConnectionFailure
 from ansible.plugins.connection import ConnectionBase
 
 DOCUMENTATION = """
@@ -19,6 +20,7 @@ short_description: Return prepared module results without a host
 description:
   - The file that the environment variable C(SIMULATED_RESULTS) names has a list of results per host and module. Each
     call gets the next result, and the last one repeats. Calls are logged to C(SIMULATED_LOG), one per line.
+  - A host whose results have the key C(down) is unreachable.
 """
 
 
@@ -43,6 +45,10 @@ class Connection(ConnectionBase):  # type: ignore[misc]
 
     def exec_command(self, cmd: str, in_data: bytes | None = None, sudoable: bool = True) -> tuple[int, bytes, bytes]:
         """Return a module's prepared result. Other commands succeed, with output only for a temporary directory."""
+        if "down" in json.loads(Path(os.environ["SIMULATED_RESULTS"]).read_text()).get(
+            self._play_context.remote_addr, ()
+        ):
+            raise AnsibleConnectionFailure("No route to host")
         text = (in_data or b"").decode()
         found = re.search(r"^module_fqn='[\w.]*\.(\w+)',\n.*?^params=(.*?),$", text, re.MULTILINE | re.DOTALL)
         if not found:

@@ -290,6 +290,16 @@ def test_host_with_the_skewed_clock_is_named() -> None:
     assert behind.host == "fe2" and "behind" in behind.problem
 
 
+@pytest.mark.parametrize(
+    ("settable", "servers", "errors"),
+    [(True, None, []), (True, ["old"], []), (True, ["ntp"], ["clock"]), (False, None, ["clock"])],
+)
+def test_clock_skew_passes_only_if_site_is_about_to_configure_chrony(settable, servers, errors) -> None:
+    found = {f"fe{n}": {**host_facts(n), "clock": {"settable": settable, "servers": servers}} for n in (1, 2, 3)}
+    found["fe1"]["epoch"] += 60
+    assert [one.variable for one in check_hosts(found, Settings("6.10.5", ntp_servers=["ntp"]))] == errors
+
+
 def test_slow_response_is_not_clock_skew() -> None:
     slow = host_facts(1)
     slow["controller"] = {"before": 900.0, "after": 1100.0}

@@ -33,13 +33,18 @@ def test_host_limit_with_all_or_no_front_ends_passes(run: list[str]) -> None:
     assert check_limit(CLOUD, run) == []
 
 
-@pytest.mark.parametrize("run", [["fe1"], ["fe1", "fe3", "n1"], [name for name in CLOUD if name != "fe2"]])
-def test_host_limit_must_include_all_front_ends_or_none(run: list[str]) -> None:
+@pytest.mark.parametrize("run", [["fe1", "fe3", "n1"], [name for name in CLOUD if name != "fe1"]])
+def test_host_limit_may_exclude_a_minority_of_the_front_ends(run: list[str]) -> None:
+    assert check_limit(CLOUD, run) == []
+
+
+@pytest.mark.parametrize("run", [["fe1"], ["fe3", "n1"]])
+def test_host_limit_must_include_most_front_ends_or_none(run: list[str]) -> None:
     (finding,) = check_limit(CLOUD, run)
     missing = ", ".join(name for name in FRONTENDS if name not in run)
     assert finding.sentence == (
-        f"--limit is without {missing}: changes to one front-end depend on the state of all front-ends; "
-        "run without --limit, or exclude all front-ends with --limit '!frontends'."
+        f"--limit is without {missing}: changes to one front-end need a majority of the front-ends; "
+        "run without --limit, because hosts that are down are left out anyway."
     )
 
 

@@ -9,6 +9,7 @@ from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.releases impo
     Offer,
     PackageSettings,
     check_release_settings,
+    keep_release,
     plan_queries,
     select_package_hosts,
     select_release,
@@ -191,3 +192,13 @@ def test_enterprise_token_is_rejected_over_http() -> None:
     values = {"one_enterprise_token": "user:kX3vR8mQ2pLw", "one_source": "http://repo.example.com/one"}
     (finding,) = check_release_settings(values)
     assert "the token would be sent unencrypted" in finding.sentence and "kX3vR8mQ2pLw" not in finding.sentence
+
+
+def test_release_is_kept_while_a_front_end_is_absent() -> None:
+    hosts = {"fe2": DEPLOYED, "node4": NEW_HOST}
+    offers = dict.fromkeys(hosts, Offer(UPSTREAM, ["6.10.0.1-1", "6.10.5-1"]))
+    kept = keep_release(PackageSettings("6.10"), hosts, offers, ["fe1"])
+    assert (kept.release, kept.faults, kept.outdated, str(kept.postponed)) == (DEPLOYED.release, [], {}, "6.10.5")
+    (refusal,) = keep_release(PackageSettings("6.10.5"), hosts, offers, ["fe1"]).faults
+    assert refusal.fix == "set it to '6.10.0.1' for now"
+    assert not keep_release(PackageSettings("6.10.0.1"), hosts, offers, ["fe1"]).faults

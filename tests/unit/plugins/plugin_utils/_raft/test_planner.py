@@ -702,3 +702,15 @@ def test_single_server_whose_ip_address_changed_rejoins_at_the_new_address() -> 
 def test_new_host_with_an_existing_servers_name_is_refused() -> None:
     result = plan([healthy(0), healthy(1), moved(fresh(2))])
     assert "the zone lists it at http://10.0.0.3:2633/RPC2" in " ".join(result.refuse)
+
+
+@pytest.mark.parametrize("reason", ["stale", "staged", "database_stale"])
+def test_restarts_are_postponed_while_a_server_is_missing(reason: str) -> None:
+    found = [member_from({**healthy(rank, leader=1), reason: True}) for rank in (1, 2)]
+    result = plan_zone(found, missing=["fe1"])
+    assert (result.steps, result.refuse, result.postponed) == ([], [], ["fe2", "fe3"])
+
+
+def test_no_zone_is_created_while_a_server_is_missing() -> None:
+    result = plan_zone([member_from(fresh(rank)) for rank in (1, 2)], missing=["fe1"])
+    assert result.refuse and not result.steps

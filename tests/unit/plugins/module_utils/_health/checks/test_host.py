@@ -16,7 +16,19 @@ def remove_python(scenario: Scenario) -> None:
     scenario.results["cache2"] = {"msg": "/usr/bin/python3: not found.\n", "failed": True}
 
 
+def miss_run(scenario: Scenario) -> None:
+    scenario.probes("fe1")["missed"] = {"failure": None, "hosts": ["node1", "node2", "removed"]}
+    scenario.unreachable("node2")
+
+
 CASES = {
+    "one of the hosts that missed a run has returned": Case(
+        miss_run,
+        {"machine_unreachable": ["node2"], "settings_outdated": ["node1"]},
+        "degraded",
+        ("node1", "degraded", "has missed a run"),
+        [],
+    ),
     "a host is unreachable": Case(
         lambda scenario: scenario.unreachable("node2"),
         {"machine_unreachable": ["node2"]},

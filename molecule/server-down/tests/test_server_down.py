@@ -1,0 +1,147 @@
+"""The stages of a week without the first host, in order. Each can be run with -k on the existing lab."""
+
+from __future__ import annotations
+
+import json
+import re
+import secrets
+import time
+import xml.etree.ElementTree as ET
+from pathlib import Path
+from typing import Any
+
+import pytest
+import yaml
+
+from lab.hosts import disks, machines
+from lab.hosts.inventory import read_lab
+from tests.support.backup.sftp_server import BackupServer
+from tests.support.backup.steps import ask, terminate
+from tests.support.guests import cloud, trial
+from tests.support.guests.hyperconverged import ceph
+from tests.support.new_inventory import Operator, get_source
+from tests.support.zone.api import wait_for
+
+DEAD, SURVIVORS, NEW = "one1", ("one2", "one3"), "one4"
+QUORUM_PROCESSES = "ps -o pid=,comm= -C mariadbd,ceph-mon,ceph-osd; systemctl show -p InvocationID opennebula"
+FILES = "/etc/hosts /etc/ssh/ssh_known_hosts /var/lib/one/.ssh/authorized_keys /etc/haproxy/haproxy.cfg"
+
+
+@pytest.fixture
+def site(operator: Operator) -> cloud.Site:
+    return operator.connect()
+
+
+def is_real(operator: Operator) -> bool:
+    """The test double has neither declared users nor backup jobs."""
+    return get_source(operator.lab).kind != "standin"
+
+
+def read_problems(operator: Operator) -> set[tuple[str, str | None]]:
+    report = json.loads(operator.run("health", "--extra-vars=health_format=json").debug_lines[-1])
+    return {(problem["code"], problem["machine"]) for problem in report["problems"]}
+
+
+def list_storing_hosts(site: cloud.Site) -> set[str]:
+    """Return the hosts with an OSD that is up."""
+    nodes = ceph(site, "osd tree", host=SURVIVORS[0])["nodes"]
+    up = {node["id"] for node in nodes if node.get("status") == "up"}
+    return {node["name"] for node in nodes if node["type"] == "host" and up & set(node["children"])}
+
+
+def add_fourth_host(operator: Operator, inventory: Path) -> None:
+    larger = read_lab(inventory, Path(__file__).parents[1] / "fourth.yml")
+    machines.create(larger, inventory, [larger.host(NEW)])
+    cloud.provide(larger)
+    path = operator.inventory / "hosts.yml"
+    groups = yaml.safe_load(path.read_text())
+    groups["all"]["hosts"][NEW] = {"ansible_host": str(larger.host(NEW).address), "one_ceph_disks": [disks.path_of(1)]}
+    for group in ("nodes", "ceph_hosts"):
+        groups[group]["hosts"][NEW] = {}
+    path.write_text(yaml.safe_dump(groups, sort_keys=False))
+
+
+def change_settings(operator: Operator) -> None:
+    """Declare a setting that oned reads at its start, a user and backups."""
+    settings: dict[str, Any] = {"frontend_db_connections": 23}
+    if is_real(operator):
+        settings["one_users"] = {"newcomer": {"PASSWORD": secrets.token_hex(16)}}
+        settings["one_backup_repository"] = f"sftp://backup@{operator.lab.gateway}:2222//srv/backups"
+        settings["one_backup_schedule"] = f"{(time.gmtime().tm_hour + 12) % 24}:00"
+    (operator.inventory / "group_vars/all/server_down.yml").write_text(yaml.safe_dump(settings))
+    operator.run("secrets").must_succeed()
+
+
+def test_1_site_deploys_the_proposed_cloud(operator: Operator) -> None:
+    operator.init_with_guest()
+    cloud.provide(operator.lab)
+    operator.run("site").must_succeed()
+
+
+def test_2_vm_of_the_first_host_restarts_after_its_death(site: cloud.Site) -> None:
+    guest = site.move(site.kept(), DEAD)
+    records = ask(guest, "records")
+    trial.off(site.lab.host(DEAD))
+    assert ask(guest, "records").startswith(records)
+    assert site.running(guest.name).node in SURVIVORS
+
+
+@pytest.mark.parametrize(
+    ("command", "message"),
+    [
+        (("passwords",), f"{DEAD} is down"),
+        (("maintain", "--extra-vars=maintain_host=one2"), "cannot do without one2"),
+        (("drill", "--check", "--extra-vars=health_attempts=1"), "is degraded"),
+    ],
+    ids=["passwords", "maintain", "drill"],
+)
+def test_3_unsafe_playbook_is_refused(operator: Operator, command: tuple[str, ...], message: str) -> None:
+    done = operator.run(*command)
+    assert message in " ".join(done.failures)
+    assert done.changes == ()
+
+
+def test_4_site_adds_a_user_and_a_host_without_a_restart(operator: Operator, site: cloud.Site, inventory: Path) -> None:
+    add_fourth_host(operator, inventory)
+    change_settings(operator)
+    script = f"{QUORUM_PROCESSES}; grep {DEAD} {FILES}"
+    before = [site.shell(name, script) for name in SURVIVORS]
+    done = operator.run("site").must_succeed()
+    assert [site.shell(name, script) for name in SURVIVORS] == before
+    assert "- one2: the restart that applies the new settings of oned or MariaDB" in done.debug_lines
+    assert list_storing_hosts(site) == {*SURVIVORS, NEW}
+    ask(site.move(site.kept(), NEW), "record")
+    if is_real(operator):
+        assert "newcomer" in [name.text for name in ET.fromstring(site.call("one.userpool.info")).iter("NAME")]
+
+
+def test_5_deleted_vm_is_restored(operator: Operator, site: cloud.Site) -> None:
+    if not is_real(operator):
+        pytest.skip("needs a real OpenNebula (ONE_SOURCE)")
+    with BackupServer(str(site.lab.gateway), 2222, site.lab.folder / "backup-server") as server:
+        refusal = site.shell(SURVIVORS[0], "nebula-backup check 2>&1 | cat", site.timeout)
+        if key := re.search(r"authorized_keys there: (ecdsa\S+ \S+)", refusal):
+            server.authorize(key[1])
+        guest = site.kept()
+        records = ask(guest, "records")
+        operator.run("backup").must_succeed()
+        terminate(site, guest)
+        operator.run("restore", f"--extra-vars=restore_vm={guest.number}").must_succeed()
+    assert ask(site.running(guest.name), "records") == records
+
+
+def test_6_returned_host_does_no_harm_and_is_reported(operator: Operator, site: cloud.Site) -> None:
+    guest = site.move(site.kept(), NEW)
+    machines.power_on(site.lab, site.lab.host(DEAD))
+    site.wait_until_healthy(600)
+    assert ("settings_outdated", DEAD) in read_problems(operator)
+    assert list_storing_hosts(site) == {*SURVIVORS, NEW}
+    ask(guest, "record")
+
+
+def test_7_site_ends_healthy(operator: Operator, site: cloud.Site) -> None:
+    done = operator.run("site").must_succeed()
+    assert {change.host for change in done.changes if "Stop oned for its restart" in change.task} >= set(SURVIVORS)
+    everyone = {DEAD, *SURVIVORS, NEW}
+    assert wait_for(lambda: list_storing_hosts(site), everyone.__eq__, 60) == everyone
+    ask(site.move(site.kept(), DEAD), "record")
