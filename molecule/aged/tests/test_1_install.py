@@ -26,6 +26,7 @@ def test_first_site_ends_in_a_healthy_cloud_that_runs_a_vm(operator: Operator) -
         "one_smtp_password": "{{ one_oneadmin_password | hash('sha256') }}",
     }
     (operator.inventory / "group_vars/all/services.yml").write_text(yaml.safe_dump(services))
+    operator.run("secrets").must_succeed()
     cloud.provide(operator.lab)
     operator.run("site").must_succeed()
     ask(operator.connect().kept(), "record")
