@@ -17,6 +17,8 @@ from ansible_collections.nebula.ha.plugins.daemons.backup.system import BackupEr
 from ansible_collections.nebula.ha.plugins.daemons.backup.upkeep import Check, Pruning
 from ansible_collections.nebula.ha.plugins.daemons.backup.zone import wait_for
 
+from tests.support import debian_13
+
 from . import empty_repository
 from .samples import DAY
 
@@ -190,13 +192,12 @@ def test_unreachable_repository_is_neither_damaged_nor_verified(site):
     assert (check.damaged, check.passed, check.count) == (0, 0, 0)
 
 
-@pytest.mark.skipif("ONE_RESTIC" not in os.environ, reason="needs the path of restic 0.18 in ONE_RESTIC")
 @pytest.mark.parametrize("still_exists", [True, False])
 @pytest.mark.parametrize("damage", [corrupt, os.unlink])
 def test_repair_completes_a_backup_whose_data_still_exists_and_deletes_the_others(
     site, monkeypatch, still_exists, damage
 ):
-    monkeypatch.setattr(repair, "RESTIC", os.environ["ONE_RESTIC"])
+    monkeypatch.setattr(repair, "RESTIC", str(debian_13.unpack("restic") / "usr/bin/restic"))  # 0.18, like OpenNebula's
     data = os.urandom(100_000)
     damage(site.back_up(2, data))
     site.make_prune_due()

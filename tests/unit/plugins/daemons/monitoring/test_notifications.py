@@ -27,6 +27,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._network.proxy import Pr
 from ansible_collections.nebula.ha.plugins.modules import alert_silence, alert_test
 from ansible_collections.nebula.ha.plugins.plugin_utils._settings.cloud_variables import read
 
+from tests.support import debian_13
 from tests.support.doubles.mailbox import Mailbox
 from tests.support.pace import TIMEOUT_S
 from tests.support.ports import free_port
@@ -41,7 +42,6 @@ UNPACKED = Path(os.environ.get("ALERTMANAGER_PACKAGE", ROOT / ".cache/prometheus
 LAUNCHER = (
     *("unshare", "--map-root-user", "--mount", "sh", "-c"),
     'mount --bind "$0/usr/share" /usr/share && exec "$0/usr/bin/prometheus-alertmanager" "$@"',
-    UNPACKED,
 )
 PASSWORD = "p\"a's\\s {{ wörd }} #"
 TELEGRAM_RESPONSE = b'{"ok": true, "result": {"message_id": 1, "chat": {"id": -100}}}'
@@ -104,8 +104,10 @@ def start(tmp_path, monkeypatch):
                 "web.listen-address": f"{LOOPBACK}:{port}",
                 "cluster.listen-address": "",
             }
+            too_old = more.get("one_alert_format") in chat.FIRST_RELEASE and "ALERTMANAGER_PACKAGE" not in os.environ
+            package = debian_13.unpack("prometheus-alertmanager") if too_old else UNPACKED
             process = subprocess.Popen(
-                [*LAUNCHER, *(f"--{k}={v}" for k, v in options.items())],
+                [*LAUNCHER, package, *(f"--{k}={v}" for k, v in options.items())],
                 env={"PATH": os.environ["PATH"], "SSL_CERT_FILE": mailbox.certificate},
                 stderr=stack.enter_context((tmp_path / "log").open("w")),
             )
@@ -310,15 +312,8 @@ CHATS = {
 }
 
 
-def require_release(integration):
-    version = subprocess.check_output([UNPACKED / "usr/bin/amtool", "--version"], stderr=subprocess.STDOUT, text=True)
-    if tuple(map(int, re.search(r"(\d+)\.(\d+)", version).groups())) < chat.FIRST_RELEASE.get(integration, (0, 0)):
-        pytest.skip("needs a newer Alertmanager in ALERTMANAGER_PACKAGE")
-
-
 @pytest.mark.parametrize("integration", CHATS)
 def test_chat_gets_firing_and_resolved_alerts_escaped_and_truncated(start, integration):
-    require_release(integration)
     parse, escaped = CHATS[integration]
     path = "/bot1:token/sendMessage?chat_id=-100" if integration == "telegram" else "/hook?sp=%2Ftriggers&sig=a_b"
     cloud = start(path=path, one_alert_format=integration)
@@ -341,7 +336,6 @@ def test_chat_gets_firing_and_resolved_alerts_escaped_and_truncated(start, integ
 
 @pytest.mark.parametrize("integration", ["webhook", *CHATS])
 def test_alerts_and_the_heartbeat_use_the_proxy_and_hide_its_password(start, integration):
-    require_release(integration)
     cloud = start(path="/bot1:token/sendMessage?chat_id=-100", proxied=True, one_alert_format=integration)
     cloud.api.send_alert({"alertname": "NebulaHeartbeat", "cloud": "One"}, {}, time.time() + 600)
     fire(cloud, "node1")
