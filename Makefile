@@ -39,7 +39,7 @@ select_all = --resume
 select_remaining = --remaining
 
 .PHONY: test
-test: test-tools ## run lint, unit tests, a hyperconverged 7.4 deployment on Debian 13, a leader failover, a VM failover and a host with its own kernel
+test: test-tools ## run lint, unit tests, a hyperconverged 7.4 deployment on Debian 13, a leader failover and a VM failover
 	@python tools/test.py test
 
 .PHONY: lint
@@ -47,11 +47,11 @@ lint: tools ## check style, types, documentation and structure
 	@python tools/test.py lint
 
 .PHONY: unit
-unit: test-tools ## run the unit tests, which need no lab hosts
-	@python tools/test.py unit
+unit: test-tools ## run the unit tests, which need no lab hosts; TESTS=path selects a directory or file
+	@$(if $(TESTS),python -m pytest -q --numprocesses=logical --maxprocesses=8 --dist=loadfile $(TESTS),python tools/test.py unit)
 
 .PHONY: molecule
-molecule: test-tools ## run the scenarios of make test; SCENARIO=name selects any other
+molecule: test-tools ## run the scenarios hyperconverged and own-kernel; SCENARIO=name selects any other
 	@python tools/test.py $(or $(SCENARIO),molecule)
 
 .PHONY: sanity

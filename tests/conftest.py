@@ -13,6 +13,6 @@ if not LINK.exists():
     # pyproject.toml has already put .cache/collections on the path, and Python has cached that it does not exist.
     importlib.invalidate_caches()
 
-# Unit tests run at the lowest priority beside a scenario, so limits on elapsed time would measure the host's load.
+# Tests run in parallel, so limits on elapsed time would measure the host's load.
 settings.register_profile("nebula", derandomize=True, deadline=None, suppress_health_check=[HealthCheck.too_slow])
 settings.load_profile("nebula")

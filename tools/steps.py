@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import sys
 from collections.abc import Iterable
 from dataclasses import dataclass
@@ -20,6 +21,8 @@ TIMED_DIRECTORIES = {
     "agent": "tests/unit/plugins/daemons/health_agent",
     "balancer": "tests/unit/roles/balancer",
 }
+# One more than there are CPUs, because many tests wait for servers. Each reserves a range of tests/support/ports.py.
+WORKERS = min((os.cpu_count() or 1) + 1, 8)
 DEBIAN_12, DEBIAN_13 = "LAB_DEBIAN=12", "LAB_DEBIAN=13"
 
 
@@ -45,6 +48,11 @@ def background(name: str, command: list[str]) -> Step:
     return Step(name, ["nice", "-n", "19", *command], yields=True)
 
 
+def parallel(name: str, *arguments: str) -> Step:
+    """Return a step that uses all CPUs before any step with time limits. A file's tests share one worker's fixtures."""
+    return Step(name, pytest(f"--numprocesses={WORKERS}", "--dist=loadfile", *arguments))
+
+
 def timed(name: str) -> Step:
     return Step(name, pytest(TIMED_DIRECTORIES[name]), waits=True)
 
@@ -63,21 +71,31 @@ def list_scenarios() -> list[str]:
     return sorted(path.parent.name for path in ROOT.glob("molecule/*/molecule.yml"))
 
 
+def list_play_files() -> list[str]:
+    """Return the roles' test files that run Ansible on simulated hosts, at seconds of CPU time for each play."""
+    files = sorted(ROOT.glob("tests/unit/roles/test_*.py"))
+    return [str(path.relative_to(ROOT)) for path in files if "run_play" in path.read_text(encoding="utf-8")]
+
+
 LINT = [
     background("yamllint", ["yamllint", "--strict", "."]),
     background("ruff", ["ruff", "check", "."]),
     background("mypy", ["mypy"]),
     background("ansible-lint", ["ansible-lint", "--nocolor", "--parseable"]),
-    background("own-checks", pytest("tests/lint")),
     background("changelog", ["antsibull-changelog", "lint"]),
     background("build", python("tools/build.py")),
     background("docsite", python("-m", "tools.docsite")),
+    background("own-checks", pytest("tests/lint")),
 ]
+PLAY_FILES = list_play_files()
 UNIT = [
+    parallel(
+        "unit-tests", *UNIT_DIRECTORIES, *(f"--ignore={path}" for path in (*TIMED_DIRECTORIES.values(), *PLAY_FILES))
+    ),
     timed("fireedge"),
     timed("clients"),
-    background("unit-tests", pytest(*UNIT_DIRECTORIES, *(f"--ignore={path}" for path in TIMED_DIRECTORIES.values()))),
 ]
+PLAYS = parallel("plays", *PLAY_FILES)
 DAEMONS = [
     timed("agent"),
     timed("balancer"),
@@ -88,13 +106,12 @@ STANDIN = [
     background("simulated", ["env", "STANDIN_PROCESSES=1", *pytest("lab/standin/tests/simulated")]),
 ]
 WITHOUT_HOSTS = [
-    background("images", ["env", DEBIAN_13, *python("-m", "lab.molecule.images")]),
     *UNIT,
     *LINT,
     background("lab", pytest("lab/tests", "-m", "not lab")),
 ]
 OWN_KERNEL = scenario("own-kernel", DEBIAN_13)
-QUICK_SCENARIOS = [scenario("hyperconverged", markers=QUICK), OWN_KERNEL]
+HYPERCONVERGED = scenario("hyperconverged", markers=QUICK)
 FORMATS = sorted(read_formats())
 
 # The scenarios of make test-all that start from a snapshot, by the scenario that saves it.
@@ -113,11 +130,13 @@ SHARED = {
 # Those of them that have tests with the marker `soak`.
 WITH_SOAK_TESTS = [name for names in SHARED.values() for name in names if name not in ("quorum-loss", "import-vm")]
 
-TEST = [*WITHOUT_HOSTS, *QUICK_SCENARIOS]
+TEST = [*WITHOUT_HOSTS, HYPERCONVERGED]
 TEST_ALL = [
     Step("contract", python("-m", "tests.contract", "--quick"), waits=True),
     *DAEMONS,
+    background("images", ["env", DEBIAN_13, *python("-m", "lab.molecule.images")]),
     *WITHOUT_HOSTS,
+    PLAYS,
     *STANDIN,
     background("preflight", scenario("preflight").command),
     background("sanity", python("-m", "tools.sanity")),
@@ -168,7 +187,7 @@ SUITES = {
     "test-all": TEST_ALL,
     "soak": SOAK,
     "lint": LINT,
-    "unit": [*UNIT, *DAEMONS, *STANDIN],
-    "molecule": QUICK_SCENARIOS,
+    "unit": [*UNIT, PLAYS, *DAEMONS, *STANDIN],
+    "molecule": [HYPERCONVERGED, OWN_KERNEL],
 }
 STEPS = {step.name: step for steps in SUITES.values() for step in steps}

@@ -1,7 +1,8 @@
 """Run linters, tests and scenarios, and end with the number that passed and failed.
 
-A failed step does not stop the others. Tests that mostly wait run first, in parallel. Scenarios measure time, so they
-follow one by one, with CPU-bound steps beside them at low priority. A step's output is in tests/output/NAME.log.
+A failed step does not stop the others. Unit tests run first, on all CPUs, and then those that mostly wait. Scenarios
+measure time, so they follow one by one, with the linters beside them at low priority. A step's output is in
+tests/output/NAME.log.
 """
 
 from __future__ import annotations

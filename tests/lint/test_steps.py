@@ -24,7 +24,8 @@ def list_files(step):
         return []
     ignored = [ROOT / word.removeprefix("--ignore=") for word in step.command if word.startswith("--ignore=")]
     paths = [ROOT / word for word in step.command if word.startswith(("tests/", "lab/"))]
-    return [file for path in paths for file in path.rglob("test_*.py") if not any(map(file.is_relative_to, ignored))]
+    files = [file for path in paths for file in (path.rglob("test_*.py") if path.is_dir() else [path])]
+    return [file for file in files if not any(map(file.is_relative_to, ignored))]
 
 
 def test_make_test_all_runs_every_test_that_needs_no_host_exactly_once():

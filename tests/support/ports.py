@@ -1,4 +1,4 @@
-"""Allocate ports for test servers without conflicts between concurrent test runs."""
+"""Allocate ports for test servers without conflicts between concurrent test runs or workers of pytest-xdist."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from collections.abc import Iterator
 
 # These ports are below the kernel's ephemeral range.
 PORTS = range(20000, 32000)
-RANGE_SIZE = 1000
+RANGE_SIZE = 500
 
 
 @functools.cache

@@ -12,10 +12,14 @@ import tempfile
 import time
 from pathlib import Path
 
+import pymysql.connections
 import pytest
 
 from tests.support.pace import TIMEOUT_S
 from tests.support.ports import free_port
+
+# Unlike Debian's releases, the locked PyMySQL prefers TLS, and loads all system CAs for every connection.
+pymysql.connections.SSL_ENABLED = False
 
 PASSWORD = "long secret # of ; the test"
 needs_mariadb = pytest.mark.skipif(

@@ -1,7 +1,6 @@
 """Errors of an SFTP repository name their cause, with the real OpenSSH as client and server."""
 
 import os
-import socket
 import subprocess
 from types import SimpleNamespace
 
@@ -12,6 +11,7 @@ from ansible_collections.nebula.ha.plugins.daemons.backup.config import Config
 from ansible_collections.nebula.ha.plugins.daemons.backup.system import BackupError
 
 from tests.support.backup.sftp_server import BackupServer
+from tests.support.ports import free_port
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="the server needs a mount namespace")
 CONFIG = Config("one1", {}, repository="sftp:backup@nas:/srv/backups", public_key="the-public-key")
@@ -20,8 +20,7 @@ RESTIC_ERROR = "restic init failed: Fatal: permission denied"
 
 @pytest.fixture(params=[0o002, 0o077], ids=oct)
 def server(request, tmp_path, monkeypatch):
-    with socket.create_server(("127.0.0.1", 0)) as probe:
-        port = probe.getsockname()[1]
+    port = free_port()
     subprocess.run(["ssh-keygen", "-q", "-t", "ecdsa", "-N", "", "-f", tmp_path / "key"], check=True)
     (tmp_path / "config").write_text(
         f"HostName 127.0.0.1\nPort {port}\nUser backup\nIdentityFile {tmp_path}/key\n"

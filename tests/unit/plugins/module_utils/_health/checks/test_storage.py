@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import os
+import tempfile
 from dataclasses import replace
 from pathlib import Path
 
@@ -151,10 +152,10 @@ def test_storage_probe_reports_a_writable_mount_and_cleans_up(tmp_path: Path, mo
     assert [item.name for item in tmp_path.iterdir()] == [".sentinel"]
 
 
-def test_storage_probe_reports_an_unwritable_mount(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    for directory in (tmp_path, *tmp_path.parents[:2]):
-        directory.chmod(0o755)
-    result = probe_mount(monkeypatch, tmp_path, 9869)
+def test_storage_probe_reports_an_unwritable_mount(monkeypatch: pytest.MonkeyPatch) -> None:
+    with tempfile.TemporaryDirectory() as directory:  # another user cannot enter the parents of tmp_path
+        Path(directory).chmod(0o755)
+        result = probe_mount(monkeypatch, Path(directory), 9869)
     assert (result["sentinel"], result["writable"], result["reason"]) == (None, False, "permission denied")
 
 
