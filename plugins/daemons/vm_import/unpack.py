@@ -10,20 +10,18 @@ import fcntl
 import gzip
 import io
 import os
-import shutil
 import tempfile
 import zlib
 from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
 
 from ..backup.system import MIB
+from ..datastore_guard.workspace import measure
 from . import formats
 from .files import File
 from .model import InputError
 
 PREFIX = "nebula-unpacked-"
-# The file system may also hold the database and a Ceph monitor, so a fifth of it stays free, up to this limit.
-MAX_RESERVE = 50 * 2**30
 ELSEWHERE = "Set import_vm_scratch_dir to a directory with more space in which oneadmin can write"
 
 Report = Callable[[File, int], None]
@@ -64,9 +62,10 @@ def require_space(directory: str, size: int) -> None:
             f"import_vm_scratch_dir is {directory}, but must be the absolute path of a directory in which oneadmin "
             "can write"
         )
-    total, _used, free = shutil.disk_usage(directory)
-    if free - size < (reserve := min(total // 5, MAX_RESERVE)):
-        raise InputError(f"The unpacked disks would leave less than {reserve // MIB} MiB in {directory}. {ELSEWHERE}")
+    if (space := measure(Path(directory))).spare < size:
+        raise InputError(
+            f"The unpacked disks would leave less than {space.reserve // MIB} MiB in {directory}. {ELSEWHERE}"
+        )
 
 
 def remove_abandoned(directory: str) -> None:

@@ -3,6 +3,7 @@
 
 import gzip
 import hashlib
+import os
 import random
 import re
 import shlex
@@ -11,6 +12,7 @@ import tarfile
 from contextlib import ExitStack, suppress
 
 import pytest
+from ansible_collections.nebula.ha.plugins.daemons.datastore_guard import workspace
 from ansible_collections.nebula.ha.plugins.daemons.vm_import import formats, unpack
 from ansible_collections.nebula.ha.plugins.daemons.vm_import.model import InputError, Request
 
@@ -24,7 +26,7 @@ IMAGES = [("a.vhd", VHD), ("a.vhd", FIXED_VHD), ("a.vdi", ("vdi",))]
 
 @pytest.fixture(autouse=True)
 def _no_reserve(monkeypatch):
-    monkeypatch.setattr(unpack, "MAX_RESERVE", 0)
+    monkeypatch.setattr(unpack, "measure", lambda _path: workspace.Space(2**40, 0))
 
 
 def write_ovf(directory, name, uri="", attributes="", more=""):
@@ -133,9 +135,12 @@ def test_unpacking_stops_at_damage_and_before_the_file_system_is_full(tmp_path, 
     (path := tmp_path / "a.raw.gz").write_bytes(gzip.compress(DATA * 3)[:-20])
     refuse(path, "damaged or incomplete")
     refuse(path, "import_vm_scratch_dir is scratch", scratch_dir="scratch")
-    monkeypatch.setattr(unpack, "MAX_RESERVE", 2**30)
-    monkeypatch.setattr(unpack.shutil, "disk_usage", lambda _path: (2**40, 0, 2**30 + 2**19))
-    refuse(path, "less than 1024 MiB .* Set import_vm_scratch_dir")
+    # A Ceph monitor needs a share of the system's disk, however large that is.
+    monkeypatch.setattr(unpack, "measure", workspace.measure)
+    monkeypatch.setattr(workspace, "SYSTEM_DATA", tmp_path)
+    total, free = 2000 * 2**30, 200 * 2**30 + 2**19
+    monkeypatch.setattr(os, "statvfs", lambda _path: os.statvfs_result((1, 1, total, free, free, 0, 0, 0, 0, 0)))
+    refuse(path, "less than 204800 MiB .* Set import_vm_scratch_dir")
 
 
 def run_advice(message, directory):

@@ -11,6 +11,7 @@ from ansible_collections.nebula.ha.plugins.daemons.backup.model import DONE, REA
 from ansible_collections.nebula.ha.plugins.daemons.backup.restore import disks as restore_disks
 from ansible_collections.nebula.ha.plugins.daemons.backup.restore.vm_template import set_text
 from ansible_collections.nebula.ha.plugins.daemons.backup.system import BackupError
+from ansible_collections.nebula.ha.plugins.daemons.datastore_guard import workspace
 from ansible_collections.nebula.ha.plugins.daemons.vm_import import disks, run, unpack
 from ansible_collections.nebula.ha.plugins.daemons.vm_import.model import MARK, Request
 from ansible_collections.nebula.ha.plugins.daemons.vm_import.source import open_source
@@ -133,7 +134,7 @@ def test_import_gives_the_owner_a_running_vm_and_repeating_it_changes_nothing(cl
 
 
 def test_gzipped_disk_is_unpacked_only_while_it_is_imported(cloud, tmp_path, monkeypatch):
-    monkeypatch.setattr(unpack, "MAX_RESERVE", 0)
+    monkeypatch.setattr(unpack, "measure", lambda _path: workspace.Space(2**40, 0))
     (tmp_path / "disk.gz").write_bytes(gzip.compress((tmp_path / "disk").read_bytes()))
     (tmp_path / "100.conf").write_text((tmp_path / "100.conf").read_text().replace("local:disk", "local:disk.gz"))
     (abandoned := tmp_path / f"{unpack.PREFIX}killed").write_text("data")
