@@ -99,6 +99,12 @@ def open_source(request: Request) -> Source:
         if content not in (*FORMATS.values(), "gzip"):
             raise InputError(f"{path.name} is compressed with {content}. Decompress it")
         raise InputError(f"The name of {path.name} does not tell its format. {remedy}")
+    named = formats.from_name(path.name)
+    if request.format == "raw" and named != "raw" and named == formats.recognize(file.read(formats.HEADER_SIZE)):
+        raise InputError(
+            f"import_vm_format is raw, but {path.name} is {named} by its name and contents. "
+            f"Use `-e import_vm_format={named}`"
+        )
     nics = tuple(Nic(f"NIC {index}", network) for index, network in enumerate(request.networks))
     disk = Disk(path.name, request.disk_bus or VIRTIO, (path.name,), request.format)
     return _open_disks(directory, file, Guest(name.stem, (disk,), nics, q35=disk.bus != IDE), request)

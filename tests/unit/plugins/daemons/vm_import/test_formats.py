@@ -98,6 +98,13 @@ def test_disk_in_another_format_than_declared_is_read_only_as_advised(tmp_path, 
     assert read_disk(path, **follow(refuse(path, "but looks like"))) == DATA
 
 
+def test_disk_file_is_not_read_as_raw_against_its_name_and_contents(tmp_path):
+    path = convert(tmp_path, "a.vhd", *VHD)
+    assert read_disk(path, **follow(refuse(path, "is vhd by its name and contents", format="raw"))) == DATA
+    path.write_bytes(DATA)
+    assert read_disk(path, format="raw") == DATA
+
+
 def test_file_is_a_raw_disk_only_with_the_declared_capacity(tmp_path):
     (tmp_path / "disk").write_bytes(DATA[:4608])
     refuse(write_ovf(tmp_path, "disk"), "holds 4608 bytes", format="raw")
