@@ -301,7 +301,7 @@ def build_template(plan: Plan, images: Sequence[int], mark: str) -> str:
         # The driver's defaults would fill in what is missing. Since OpenNebula 7.2, the default machine is q35.
         "MACHINE": "q35" if guest.q35 else "pc",
         "FIRMWARE": "UEFI" if guest.uefi else "BIOS",
-        "FIRMWARE_SECURE": "YES" if guest.secure_boot else "",
+        "FIRMWARE_SECURE": "YES" if guest.secure_boot else "NO" if guest.uefi else "",
         "UUID": guest.uuid,
     }
     attributes: list[tuple[str, str | dict[str, str]]] = [

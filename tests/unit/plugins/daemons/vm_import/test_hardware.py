@@ -84,7 +84,7 @@ def test_replaced_devices_are_reported_and_have_drivers_in_the_guest(system, bus
 
 
 @pytest.mark.parametrize(
-    ("bios_type", "firmware"), [(0, "pc BIOS"), (1, "q35 BIOS"), (2, "q35 UEFI"), (3, "q35 UEFI YES")]
+    ("bios_type", "firmware"), [(0, "pc BIOS"), (1, "q35 BIOS"), (2, "q35 UEFI NO"), (3, "q35 UEFI YES")]
 )
 def test_ovirt_guest_keeps_firmware_boot_disk_serial_and_mac_address(bios_type, firmware):
     template, notes = build(OVIRT.replace("<BiosType>2", f"<BiosType>{bios_type}"))
