@@ -23,6 +23,7 @@ FORBIDDEN = {
 EXEMPT = {
     "ignore_errors: true": "tests/unit/plugins/callback/test_phases.py",  # lets a task fail on purpose
     "except Exception": "plugins/daemons/vm_failover/background.py",  # passes the exception on to another thread
+    "a fixed wait": "roles/health/tasks/poll.yml",  # the interval of a poll that spans several tasks
 }
 
 
