@@ -7,8 +7,8 @@
   hosts: ~^(balancers|one_web_hosts|sunstones|caches|frontends|nodes|ceph_hosts)$
   become: true
   gather_facts: false
-  vars:
-    __one_keeps_absent: true # the report covers the hosts that are down
   tasks:
     - name: Probe the hosts and the zone
       ansible.builtin.import_role: {name: nebula.ha.health, rolespec_validate: false}
+      vars:
+        __one_keeps_absent: true # the report covers the hosts that are down

@@ -3,5 +3,5 @@
 # thereby in the other hosts' configuration.
 - name: Leave out an absent host
   ansible.builtin.meta: end_host
-  when: inventory_hostname in __one_absent and __one_keeps_absent is undefined
+  when: inventory_hostname in __one_absent and not __one_keeps_absent
   tags: [always]

@@ -36,5 +36,6 @@ __one_proxy: "{{ 'one_http_proxy' | nebula.ha.setting }}"
 __one_absent: >-
   {{ __preflight_machines.absent | default([]) if 'leaving' not in group_names
   else groups['all'] | map('extract', hostvars) | map(attribute='__preflight_machines.absent', default=[]) | flatten | unique }}
+__one_keeps_absent: false
 __one_absent_frontends: "{{ __one_absent | select('in', groups['frontends'] | default([])) }}"
 __one_absent_ceph_hosts: "{{ __one_absent | select('in', groups['ceph_hosts'] | default([])) }}"

@@ -23,7 +23,7 @@
     frontend_missing: "{{ groups['recover_missing'] | default([]) }}"
 
 # site.yml can leave out servers of a zone that has its quorum, but not those that a recovery has deleted from it.
-- name: Let site.yml run without the unreachable front-ends
+- name: Let nebula.ha.site run without the unreachable front-ends
   ansible.builtin.group_by:
     key: recover_quorate
   changed_when: false # an in-memory group does not change the host
