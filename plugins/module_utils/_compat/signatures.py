@@ -113,7 +113,7 @@ def adapt(target: Any) -> Any:
         return _translate(target, change)
     # A class is extended in place: with a subclass, isinstance() and == would fail on the collection's own objects.
     if not hasattr(target.__init__, "__wrapped__"):
-        target.__init__ = _translate(target.__init__, change)
+        target.__init__ = _translate(target.__init__, change)  # type: ignore[method-assign]
         for former, current in change.renamed.items() if is_dataclass(target) else ():
             setattr(target, former, property(attrgetter(current)))
     return target
