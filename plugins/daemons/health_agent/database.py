@@ -67,6 +67,8 @@ class Connection:
                 connect_timeout=self._timeout,
                 read_timeout=self._timeout,
                 write_timeout=self._timeout,
+                # MariaDB goes on with an abandoned query, so slow ones would pile up until no connection is left.
+                init_command=f"SET max_statement_time = {2 * self._timeout:g}",
             )
         with self._handle.cursor() as cursor:
             cursor.execute(sql)

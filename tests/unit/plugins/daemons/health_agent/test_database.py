@@ -19,6 +19,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._api.model import (
 )
 
 from lab.standin.tests.zone import Database
+from tests.support.pace import wait_until
 from tests.unit.plugins.daemons.health_agent.components import Log, settings
 
 
@@ -238,3 +239,12 @@ def test_slow_query_times_out_and_connection_is_kept(databases: list[Database], 
     assert probe._query("SELECT log_index FROM {log}") == ((1,),)
     assert probe._connection is connection
     connection.close()
+
+
+def test_abandoned_query_does_not_keep_running(databases: list[Database], log: Log) -> None:
+    database = {"socket": str(databases[0].socket), "user": "root", "schema": log.name, "zone_schema": log.name}
+    connection = agent_database.Connection(parse(settings(database=database), "").database, 1.0)
+    with pytest.raises(pymysql.OperationalError):
+        connection.query("SELECT BENCHMARK(10000000000, MD5('x'))")
+    running = "SELECT 1 FROM information_schema.processlist WHERE info LIKE 'SELECT BENCHMARK%'"
+    wait_until("the end of the query", lambda: not log.sql(running), 30)
