@@ -12,10 +12,7 @@ from tests.support.new_inventory import Operator
 
 
 def test_first_site_ends_in_a_healthy_cloud_that_runs_a_vm(operator: Operator) -> None:
-    declared = cloud.hyperconverged_resources(operator.lab)
-    del declared["one_networks"]
-    declared["one_templates"][cloud.TEMPLATE]["NIC"]["NETWORK"] = "lan"
-    operator.init(**declared, ceph_cluster_options={"mon_data_avail_warn": 2, "mon_data_avail_crit": 1})
+    operator.init_with_guest()
     # The servers of the fixtures backup_server and mailbox. No scheduled backup falls into the scenario.
     services = {
         "one_backup_repository": f"sftp://backup@{operator.lab.gateway}:2222//srv/backups",

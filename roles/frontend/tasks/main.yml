@@ -32,8 +32,8 @@
   tags: [service]
 
 # Before the zone's restarts, because a zone that stalls on a full log would not pass their health checks.
-- name: Prepare the Raft log of a running zone
-  ansible.builtin.import_tasks: log_table.yml
+- name: Prepare the database of a running zone
+  ansible.builtin.import_tasks: schema.yml
   when: __database_available | default(true)
   tags: [configure]
 

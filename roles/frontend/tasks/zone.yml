@@ -53,8 +53,8 @@
         loop_var: step
         label: "{{ step.do }} {{ step.name | default(step.hosts | join(', ')) }}"
 
-    - name: Prepare the Raft log of a new zone
-      ansible.builtin.include_tasks: log_table.yml
+    - name: Prepare the database of a new zone
+      ansible.builtin.include_tasks: schema.yml
       when: __frontend_plan.bootstrap and not ansible_check_mode
 
     - name: Compute and apply the next plan

@@ -17,8 +17,12 @@ THREE_YEARS_S = 3 * 365 * 86400
 FILL_LOG = f"""
 SELECT log_index, term INTO @last, @term FROM logdb ORDER BY log_index DESC LIMIT 1;
 SELECT sqlcmd INTO @record FROM logdb WHERE LENGTH(sqlcmd) >= {RECORD_BYTES} ORDER BY LENGTH(sqlcmd), log_index LIMIT 1;
-INSERT INTO logdb SELECT @last + seq, @term, @record, UNIX_TIMESTAMP(), ~0, 1 FROM seq_1_to_{LOG_RECORDS};
-"""
+""" + "".join(
+    # In batches, because the health agents' queries would have to pass all uncommitted rows.
+    f"INSERT INTO logdb SELECT @last + seq, @term, @record, UNIX_TIMESTAMP(), ~0, 1 "
+    f"FROM seq_{done + 1}_to_{done + 1000};"
+    for done in range(0, LOG_RECORDS, 1000)
+)
 # @vm is the newest VM, which is terminated.
 COPY_VM = f"""
 SELECT MAX(oid) INTO @vm FROM vm_pool;

@@ -33,7 +33,7 @@ OFF: dict[str, Any] = {
     "fe3": ["return_guard", "oned_stop", "sunstone_routes", "logs", "qemu_parallel", "datastore_guard"],
 }
 OFF["fe3"] += ["restricted_attributes", "disk_guard", "saved_templates", "log_access", "shell_guard", "showback"]
-OFF["fe3"] += ["purge_index", "keep_applied"]
+OFF["fe3"] += ["purge_index", "scan_indexes", "keep_applied"]
 
 # The role backup is left out, because its workarounds edit files of the real OpenNebula. daemons/backup/test_drivers.py
 # tests them.
@@ -49,7 +49,7 @@ class HostConfig:
         self.running: set[str] = set()
         self.stopped: set[str] = set()
         self.tables = {given["name"] for module, given in calls if module == "nft_table"}
-        self.log_table = dict(calls)["zone_log_schema"]
+        self.schema = dict(calls)["zone_schema"]
         self.drivers = [
             section["values"]["ARGUMENTS"]
             for module, given in calls
@@ -98,8 +98,9 @@ class HostConfig:
             "oned_stop": ("KillMode=mixed" in oned, "TimeoutStopSec=5" in self.text("flow.service.d/nebula-ha.conf")),
             "lost_uploads": ("ConditionPathExists=!/\n" not in self.text("nebula-lost-uploads.service"),),
             "sunstone_routes": ("post '/upload'" in routes, "build_conf_locals" in routes),
-            "purge_index": (self.log_table["purge_index"],),
-            "keep_applied": (self.log_table["keep_applied"],),
+            "purge_index": (self.schema["purge_index"],),
+            "scan_indexes": (self.schema["scan_indexes"],),
+            "keep_applied": (self.schema["keep_applied"],),
             "parting": ("ExecStop=" in guard,),
             "fireedge_sessions": ("/shared_logins.js" in self.text("fireedge.service.d/nebula-ha.conf"),),
             "vm_logs": (

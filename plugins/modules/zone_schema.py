@@ -2,19 +2,19 @@
 # Copyright: Nebula HA contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Manage the collection's index and trigger on the Raft log table."""
+"""Manage the collection's indexes and trigger in oned's database."""
 
 from __future__ import annotations
 
 DOCUMENTATION = r"""
-module: zone_log_schema
-short_description: Manage the collection's index and trigger on the Raft log table
+module: zone_schema
+short_description: Manage the collection's indexes and trigger in oned's database
 version_added: 0.7.0
 author:
   - Nebula HA contributors (@nebula-ha)
 description:
-  - Changes the local table while oned runs, and holds up its writes for at most a second at a time. Does nothing until
-    oned has created the table.
+  - Changes the local tables while oned runs, and holds up its writes for at most a second at a time. Does nothing until
+    oned has created them.
 extends_documentation_fragment:
   - nebula.ha.database
   - nebula.ha.attributes.declared
@@ -22,6 +22,10 @@ extends_documentation_fragment:
 options:
   purge_index:
     description: Whether an index saves oned's purge from reading every record.
+    type: bool
+    default: true
+  scan_indexes:
+    description: Whether indexes save the scheduler from reading all terminated VMs, and monitord all its records.
     type: bool
     default: true
   keep_applied:
@@ -33,19 +37,19 @@ options:
     type: str
     default: oneadmin
   wait:
-    description: Seconds to wait for a dump or another long transaction to release the table.
+    description: Seconds to wait for a dump or another long transaction to release a table.
     type: float
     default: 600
 """
 
 EXAMPLES = r"""
-- name: Add the index and the trigger
-  nebula.ha.zone_log_schema:
+- name: Add the indexes and the trigger
+  nebula.ha.zone_schema:
 """
 
 RETURN = r"""
 statements:
-  description: The SQL statements that changed the table.
+  description: The SQL statements that changed the database.
   returned: success
   type: list
   elements: str
@@ -66,7 +70,14 @@ try:
 except ImportError:
     PYMYSQL_ERROR = traceback.format_exc()
 
-INDEX, TRIGGER = "nebula_purge_idx", "nebula_keep_applied"
+# The option, table, name and columns of each index.
+INDEXES = (
+    ("purge_index", "logdb", "nebula_purge_idx", "fed_index, applied"),
+    ("scan_indexes", "vm_pool", "nebula_pending_idx", "resched, state, lcm_state"),
+    ("scan_indexes", "vm_monitoring", "nebula_expiry_idx", "last_poll"),
+    ("scan_indexes", "host_monitoring", "nebula_expiry_idx", "last_mon_time"),
+)
+TRIGGER = "nebula_keep_applied"
 # In Raft, records with the same index and term are the same record.
 APPLIED_COPY = "SELECT timestamp FROM logdb WHERE log_index = NEW.log_index AND term = NEW.term AND applied = 1"
 KEEP_APPLIED = (
@@ -77,13 +88,24 @@ UNKNOWN_DATABASE, LOCK_WAIT_TIMEOUT, NO_SERVER = 1049, 1205, 2003
 PAUSE_S = 5.0
 
 
-def list_changes(cursor: Any, params: Mapping[str, Any]) -> Iterator[str]:
-    """Yield the statements that the table needs."""
+def list_index_changes(cursor: Any, params: Mapping[str, Any]) -> Iterator[str]:
+    """Yield the statements that add or drop indexes, on the tables that have their columns."""
+    for option, table, name, columns in INDEXES:
+        cursor.execute(
+            "SELECT column_name FROM information_schema.columns WHERE table_schema = DATABASE() AND table_name = %s",
+            (table,),
+        )
+        if not {row[0] for row in cursor.fetchall()}.issuperset(columns.split(", ")):
+            continue
+        if bool(cursor.execute(f"SHOW INDEX FROM {table} WHERE Key_name = %s", (name,))) != params[option]:
+            change = f"ADD INDEX {name} ({columns})" if params[option] else f"DROP INDEX {name}"
+            yield f"ALTER TABLE {table} {change}, LOCK = NONE"
+
+
+def list_trigger_changes(cursor: Any, params: Mapping[str, Any]) -> Iterator[str]:
+    """Yield the statement that creates, replaces or drops the trigger, if one is needed."""
     if not cursor.execute("SHOW TABLES LIKE 'logdb'"):
         return
-    if bool(cursor.execute("SHOW INDEX FROM logdb WHERE Key_name = %s", (INDEX,))) != params["purge_index"]:
-        change = f"ADD INDEX {INDEX} (fed_index, applied)" if params["purge_index"] else f"DROP INDEX {INDEX}"
-        yield f"ALTER TABLE logdb {change}, LOCK = NONE"
     cursor.execute(
         "SELECT definer, action_statement FROM information_schema.triggers "
         "WHERE trigger_schema = DATABASE() AND trigger_name = %s",
@@ -111,11 +133,12 @@ def execute(cursor: Any, statement: str, deadline: float) -> None:
 
 
 def main() -> None:
-    """Run the zone_log_schema module."""
+    """Run the zone_schema module."""
     module = AnsibleModule(
         argument_spec={
             **OPTIONS,
             "purge_index": {"type": "bool", "default": True},
+            "scan_indexes": {"type": "bool", "default": True},
             "keep_applied": {"type": "bool", "default": True},
             "user": {"type": "str", "default": "oneadmin"},
             "wait": {"type": "float", "default": 600},
@@ -133,13 +156,13 @@ def main() -> None:
     try:
         connection = pymysql.connect(unix_socket=params["socket"], user="root", database=params["database"])
         with connection, connection.cursor() as cursor:
-            statements = list(list_changes(cursor, params))
+            statements = [*list_trigger_changes(cursor, params), *list_index_changes(cursor, params)]
             for statement in () if module.check_mode else statements:
                 execute(cursor, statement, deadline)
     except pymysql.MySQLError as error:
         if error.args[0] != UNKNOWN_DATABASE and not (module.check_mode and error.args[0] == NO_SERVER):
             module.fail_json(
-                msg=f"Cannot change the Raft log table: {error.args[-1]}. To see what uses it, run "
+                msg=f"Cannot change oned's database: {error.args[-1]}. To see what uses it, run "
                 "'mariadb-admin processlist'; then run the playbook again."
             )
     module.exit_json(changed=bool(statements), statements=statements, diff={"prepared": "\n".join(statements)})

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The index and the trigger of the Raft log table, on a real MariaDB."""
+"""The indexes and the trigger in oned's database, on a real MariaDB."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ def server(servers):
 
 @pytest.fixture
 def apply(run, server):
-    return lambda **options: run("zone_log_schema", database="zone", user="oned", socket=str(server.socket), **options)
+    return lambda **options: run("zone_schema", database="zone", user="oned", socket=str(server.socket), **options)
 
 
 def receive(server, index, term):
@@ -43,6 +43,21 @@ def test_purge_reads_only_the_index(apply, server):
     plan = server.sql(f"EXPLAIN {PURGE}").split("\t")
     assert (plan[5], plan[9]) == ("nebula_purge_idx", "Using where; Using index")
     assert not apply()["changed"]
+
+
+def test_search_for_pending_vms_reads_no_terminated_vm(apply, server):
+    server.sql(
+        "USE zone; CREATE TABLE vm_pool (oid INT PRIMARY KEY, body TEXT, state INT, lcm_state INT, resched INT, "
+        "INDEX (state, oid)); INSERT INTO vm_pool SELECT seq, REPEAT('x', 2000), 6, 0, 0 FROM seq_1_to_500"
+    )
+    apply()
+    pending = "state = 1 OR (resched = 1 AND (state = 8 OR lcm_state IN (3, 16)))"
+    assert "nebula_pending_idx" in server.sql(f"EXPLAIN SELECT oid FROM zone.vm_pool WHERE {pending}").split("\t")[5]
+
+
+def test_table_of_an_older_schema_gets_no_index(apply, server):
+    server.sql("CREATE TABLE zone.vm_pool (oid INT PRIMARY KEY, state INT, lcm_state INT)")
+    assert "vm_pool" not in " ".join(apply()["statements"])
 
 
 def test_only_a_retransmitted_record_stays_applied(apply, server):
