@@ -15,10 +15,10 @@ from ansible import context
 from ansible.errors import AnsibleError
 from ansible.parsing.vault import VaultLib, VaultSecret
 from ansible.plugins.action import ActionBase
+from ansible_collections.nebula.ha.plugins.action.preflight_inventory import open_typed_text
 from ansible_collections.nebula.ha.plugins.plugin_utils._init import addresses, given, render, subnet
 from ansible_collections.nebula.ha.plugins.plugin_utils._init.model import Proposal, ProposalError, Request
 from ansible_collections.nebula.ha.plugins.plugin_utils._init.proposal import list_passwords, propose
-from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.typed_text import TypedText
 
 # The options of ansible-playbook that the inventory keeps, and those that prompt and must be repeated.
 KEPT_OPTIONS = {
@@ -96,7 +96,7 @@ class ActionModule(ActionBase):
                 # Ansible's error may quote a secret.
                 raise ProposalError(f"{name} cannot be rendered: define the variables that it uses.") from error
         # The inventory is written from the values, so preflight could not find these later.
-        text = TypedText(self._loader.get_text_file_contents)
+        text = open_typed_text(self._loader)
         text.check(rendered)
         if changed := [*text.errors, *text.warnings]:
             raise ProposalError(*(finding.sentence for finding in changed))

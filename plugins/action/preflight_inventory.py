@@ -42,6 +42,17 @@ from ansible_collections.nebula.ha.plugins.plugin_utils._settings.role_options i
     role_numbers,
 )
 
+try:
+    # Ansible has no public way to ask where a value was read. A release that moves this one must not stop a run.
+    from ansible._internal._datatag._tags import Origin
+except ImportError:
+    Origin = None
+
+
+def open_typed_text(loader: Any) -> TypedText:
+    """Return the check of typed text for the files that Ansible has loaded, including encrypted ones."""
+    return TypedText(Origin.get_tag if Origin else lambda _value: None, loader.get_text_file_contents, AnsibleError)
+
 
 class ActionModule(ActionBase):
     """Report all inventory errors at once."""
@@ -62,7 +73,7 @@ class ActionModule(ActionBase):
         variables = {**variables, "hostvars": {name: CurrentNames(own) for name, own in typed.hosts.items()}}
         hosts = {name: self._values(name, variables) for name in typed.hosts}
         findings = check_inventory(groups, hosts, self._files(hosts))
-        text = TypedText(self._loader.get_text_file_contents)
+        text = open_typed_text(self._loader)
         for name in hosts:
             text.check(variables["hostvars"][name])
             findings += [

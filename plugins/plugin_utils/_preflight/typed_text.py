@@ -13,16 +13,8 @@ from collections.abc import Callable, Iterator, Mapping
 from contextlib import suppress
 from typing import Any
 
-from ansible.errors import AnsibleError
-
 from .findings import Finding
 from .vocabulary import RESOURCES, SETTINGS
-
-try:
-    # Ansible has no public way to ask where a value was read. A release that moves this one must not stop a run.
-    from ansible._internal._datatag._tags import Origin
-except ImportError:
-    Origin = None
 
 VARIABLES = (*RESOURCES, *SETTINGS, "one_interfaces", "one_acme_dns_credentials")
 # The keys whose values mean the same as 0.50 and 0.5, or 07 and 7.
@@ -34,7 +26,11 @@ _QUOTE = "put it in quotes"
 class TypedText:
     """Collect errors for changed values, and warnings for numbers that only lose zeros. No message has a value."""
 
-    def __init__(self, read_file: Callable[[str], str]) -> None:
+    def __init__(
+        self, find_origin: Callable[[Any], Any], read_file: Callable[[str], str], error: type[Exception]
+    ) -> None:
+        self._find_origin = find_origin
+        self._error = error
         self._read_file = read_file
         self._lines: dict[str, list[str]] = {}
         self.errors: list[Finding] = []
@@ -43,7 +39,7 @@ class TypedText:
     def check(self, variables: Mapping[str, Any]) -> None:
         """Check one host's variables. Other checks report one that cannot be rendered or is no mapping."""
         for name in VARIABLES:
-            with suppress(AnsibleError):
+            with suppress(self._error):
                 if isinstance(value := variables.get(name), Mapping):
                     for target, problem, fix in self._walk("", value):
                         if (finding := Finding(name, "", None, problem, fix)) not in target:
@@ -81,9 +77,9 @@ class TypedText:
 
     def _locate(self, value: Any) -> tuple[str, str]:
         """Return the rest of the line from where a value begins, and that place. Both are empty if it is in no file."""
-        origin = Origin.get_tag(value) if Origin else None
+        origin = self._find_origin(value)
         if origin and origin.path and origin.line_num and origin.col_num:
-            with suppress(AnsibleError, IndexError):
+            with suppress(self._error, IndexError):
                 if origin.path not in self._lines:
                     self._lines[origin.path] = self._read_file(origin.path).lstrip("\ufeff").splitlines()
                 line = self._lines[origin.path][origin.line_num - 1]

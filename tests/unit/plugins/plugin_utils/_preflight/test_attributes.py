@@ -6,9 +6,9 @@ from pathlib import Path
 
 import pytest
 from ansible.parsing.dataloader import DataLoader
+from ansible_collections.nebula.ha.plugins.action.preflight_inventory import open_typed_text
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula import oned_conf
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.inventory import collect_inventory_warnings
-from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.typed_text import TypedText
 
 from .inventories import NAMES, hosts, list_errors
 
@@ -33,7 +33,7 @@ def review(tmp_path):
     def run(content):
         (tmp_path / "cloud.yml").write_text(content)
         loader = DataLoader()
-        values, text = loader.load_from_file(str(tmp_path / "cloud.yml")), TypedText(loader.get_text_file_contents)
+        values, text = loader.load_from_file(str(tmp_path / "cloud.yml")), open_typed_text(loader)
         text.check(values)
         errors, warnings = review_values(values)
         return errors + [one.sentence for one in text.errors], warnings + [one.sentence for one in text.warnings]
