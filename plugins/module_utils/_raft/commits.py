@@ -23,14 +23,18 @@ class CommitWatch:
     def __init__(self) -> None:
         self._position: tuple[ServerState, int, int] | None = None
         self._advanced = self._up_to_date = 0.0
+        self._first_wanted = 0
         self.needs_write = self.stalled = False
 
     def update(self, raft: RaftStatus, applied: int, wanted: int, now: float) -> None:
         """Take in the index of the last applied record, and of the last one that the server should apply."""
         position = raft.state, raft.term, applied
+        if not self._first_wanted or self._position is None or position[:2] != self._position[:2]:
+            self._first_wanted = wanted
         if position != self._position:
             self._position, self._advanced, self._up_to_date = position, now, now
-        pending = wanted > applied
+        # After an election or a join, the leader sends older records only with its next write (RaftManager.cc, 7.4.0).
+        pending = wanted > applied and (raft.state is ServerState.LEADER or wanted > self._first_wanted)
         self.needs_write = raft.state is ServerState.LEADER and not pending and now - self._advanced >= QUIET_S
         if not pending and not self.needs_write:
             self._up_to_date = now

@@ -104,3 +104,13 @@ def test_follower_is_stalled_if_it_lacks_one_committed_record(server):
     server.peer_commit += 1
     assert server.run(31) == "record 101 is overdue"
     assert server.writes == []
+
+
+@pytest.mark.parametrize("seconds_without_leader", [0, 5])
+def test_follower_of_a_new_idle_leader_is_not_stalled_before_the_next_write(server, seconds_without_leader):
+    server.state = FOLLOWER
+    server.run(seconds_without_leader)
+    server.peer_state, server.peer_commit = LEADER, 102
+    assert server.run(60) == ""
+    server.peer_commit += 1
+    assert server.run(31) == "record 101 is overdue"
