@@ -33,7 +33,9 @@ options:
     type: bool
     default: true
   user:
-    description: Database user of oned. It owns the trigger, so that C(onedb) can restore its own dumps.
+    description: >-
+      Database user of oned. Its account for localhost owns the trigger, so that C(onedb) can restore its own dumps.
+      Unless that account has the privilege TRIGGER on the database, the table gets no trigger.
     type: str
     default: oneadmin
   wait:
@@ -102,6 +104,14 @@ def list_index_changes(cursor: Any, params: Mapping[str, Any]) -> Iterator[str]:
             yield f"ALTER TABLE {table} {change}, LOCK = NONE"
 
 
+def can_own_trigger(cursor: Any, user: str) -> bool:
+    """Return whether a user may run triggers. MariaDB accepts any owner, and would then reject every record."""
+    query = (
+        "SELECT 1 FROM mysql.db WHERE User = %s AND Host = 'localhost' AND DATABASE() LIKE Db AND Trigger_priv = 'Y'"
+    )
+    return bool(cursor.execute(query, (user,)))
+
+
 def list_trigger_changes(cursor: Any, params: Mapping[str, Any]) -> Iterator[str]:
     """Yield the statement that creates, replaces or drops the trigger, if one is needed."""
     if not cursor.execute("SHOW TABLES LIKE 'logdb'"):
@@ -112,7 +122,7 @@ def list_trigger_changes(cursor: Any, params: Mapping[str, Any]) -> Iterator[str
         (TRIGGER,),
     )
     trigger = cursor.fetchone()
-    if not params["keep_applied"]:
+    if not params["keep_applied"] or not can_own_trigger(cursor, params["user"]):
         yield from [f"DROP TRIGGER {TRIGGER}"] if trigger else []
     elif trigger is None or (trigger[0], trigger[1].strip()) != (f"{params['user']}@localhost", KEEP_APPLIED):
         definer = cursor.mogrify("DEFINER = %s@localhost", (params["user"],))

@@ -92,3 +92,13 @@ def test_change_gives_way_to_a_running_dump(apply, server):
 def test_new_front_end_has_nothing_to_change(apply, server, missing):
     server.sql(f"DROP {missing}")
     assert apply()["statements"] == []
+
+
+@pytest.mark.parametrize("change", ["DROP USER oned@localhost", "REVOKE TRIGGER ON zone.* FROM oned@localhost"])
+def test_table_has_no_trigger_that_its_owner_cannot_run(apply, server, change):
+    apply()
+    server.sql(change)
+    with pytest.raises(subprocess.CalledProcessError):
+        receive(server, 501, 5)
+    assert [apply()["changed"], apply()["changed"]] == [True, False]
+    assert receive(server, 501, 5) == ["0", "0"]
