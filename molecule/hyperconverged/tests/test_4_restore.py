@@ -198,6 +198,8 @@ def test_restoring_an_older_database_keeps_vms_running(site: Site, inventory: Pa
 
     restore(inventory, control_plane=True, backup=backup).must_succeed()
     site.wait_for_api()
+    for host in site.lab.hosts:
+        assert "nebula_keep_applied" in site.shell(host.name, "mariadb opennebula -e 'SHOW TRIGGERS'")
     assert names(site, "user") & {"later", f"deleted-{database}"} == {f"deleted-{database}"}
     assert [(one.number, one.node, one.state) for one in site.guests().values()] == [
         (one.number, one.node, RUNNING) for one in guests

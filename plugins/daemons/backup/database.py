@@ -81,7 +81,7 @@ class Database:
     def dump(self) -> Command:
         """Return the command that prints a consistent dump without locking a table."""
         ignored = (f"--ignore-table-data={self.name}.{table}" for table in MONITORING)
-        # A trigger fails if the restored cloud lacks its database user. `site` creates the collection's own again.
+        # A trigger fails if the restored cloud lacks its database user. The restore adds the collection's own.
         return self._client("mariadb-dump", "--single-transaction", "--quick", "--skip-triggers", *ignored)
 
     def _client(self, program: str, *options: str) -> Command:

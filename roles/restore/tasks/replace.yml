@@ -70,6 +70,13 @@
   changed_when: true
   when: inventory_hostname == __restore_seed
 
+# No backup has the trigger, and one from an earlier release has a full log without the index. The other front-ends copy both.
+- name: Prepare the tables of the restored zone
+  ansible.builtin.include_role:
+    name: nebula.ha.frontend
+    tasks_from: schema.yml
+  when: inventory_hostname == __restore_seed
+
 - name: Read the restored credentials
   nebula.ha.zone_credentials:
   delegate_to: "{{ __restore_seed }}"
