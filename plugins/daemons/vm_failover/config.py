@@ -49,6 +49,8 @@ class Config:
     # Whether Ceph is the cloud's own cluster, and whether the shared storage is that cluster's CephFS.
     own_ceph: bool = False
     cephfs: bool = False
+    # The port of the front-ends' health agents, or 0 to skip them.
+    health_port: int = 0
 
     @classmethod
     def read(cls, path: str) -> Config:
@@ -73,6 +75,7 @@ class Config:
             values.get("watchdog", False),
             values.get("own_ceph", False),
             values.get("cephfs", False),
+            values.get("health_port", 0),
         )
 
     @property

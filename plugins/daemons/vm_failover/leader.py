@@ -11,7 +11,7 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import TypeVar
 from urllib.parse import urlsplit
 
-from ...module_utils._api.client import CallError, Client, endpoint_url
+from ...module_utils._api.client import CallError, Client, endpoint_url, poll_agent
 from ...module_utils._api.model import FailureKind, RaftStatus, ServerState
 from .config import Config
 
@@ -58,6 +58,20 @@ def find_indispensable(config: Config, oned: Client, timeout: float = PEER_TIMEO
     peers = read_peers(config, oned, timeout)
     working = {config.name, *(name for name, status in peers.items() if status.state in serving)}
     return frozenset(() if 2 * (len(working) - 1) > len(config.frontends) + 1 else working)
+
+
+def is_stalled(config: Config, timeout: float) -> bool:
+    """Return whether the health agent of the newest term's leader reports that commits have stalled."""
+    if not config.health_port:
+        return False
+    hosts = [urlsplit(config.endpoint).hostname or "", *config.frontends.values()]
+    with ThreadPoolExecutor(len(hosts)) as pool:
+        stalls = {
+            agent.answer.raft.term: agent.machine.stall
+            for agent in pool.map(lambda host: poll_agent(host, config.health_port, timeout), hosts)
+            if agent and agent.answer.raft and agent.answer.raft.state is ServerState.LEADER
+        }
+    return bool(stalls and stalls[max(stalls)])
 
 
 def retry(config: Config, oned: Client, work: Callable[[], Result]) -> Result:

@@ -11,14 +11,14 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import asdict, replace
 
 from ...module_utils._api.client import Client
-from ...module_utils._health.vm_protection import DOWN, PROTECTED, abridge, summarize_protection
+from ...module_utils._health.vm_protection import DOWN, PROTECTED, abridge, discount_zone, summarize_protection
 from ...module_utils._punctuation import end_sentence
 from .account import Account
 from .agent.protocol import Report
 from .agents import SSH_PORT, Agents, Reply, probe_port
 from .config import Config
 from .desired import is_up
-from .leader import find_indispensable
+from .leader import find_indispensable, is_stalled
 from .monitor import Observation
 from .observer import Observer
 from .ping import find_reachable
@@ -31,9 +31,13 @@ PEER_TIMEOUT_S = 5.0
 
 def show(config: Config, oned: Client, as_json: bool) -> int:
     """Print the protection of the VMs. The exit status is 0 whatever it is."""
-    state = read_state(config, oned)
+    with ThreadPoolExecutor(1) as pool:
+        stalled = pool.submit(is_stalled, config, PEER_TIMEOUT_S)
+        state = read_state(config, oned)
     setup = Setup(frozenset(config.addresses), bool(config.share), config.watchdog, bool(config.witnesses))
     found = evaluate(state, config.policy, setup)
+    if stalled.result():
+        found = replace(found, vms=discount_zone(found.vms))
     mode = "report" if config.policy.reports else "act"
     if as_json:
         print(json.dumps(as_dict(found, mode, state.paused)))

@@ -7,6 +7,7 @@ __vm_failover_guard: nebula-vm-guard.service
 __vm_failover_agent: nebula-vm-agent.service
 # The health agent creates this file while the front-end is the leader.
 __vm_failover_leader_marker: /run/nebula-health-agent/leads
+__vm_failover_health_port: "{{ 'one_health_port' | nebula.ha.setting }}"
 
 # YAML reads on and off as yes and no.
 __vm_failover_mode: >-

@@ -171,7 +171,8 @@ def guests(view: View) -> Iterator[Problem]:
     if status["paused"]:
         yield view.problem("ha_paused", None, "nodes", "HA is paused: no node is fenced and no VM is restarted.")
     for vm in _list_vms(view, status):
-        if vm.state != PROTECTED:
+        # The zone's own check reports a stall once, instead of for each VM.
+        if vm.state != PROTECTED and vm.cause != "zone":
             code = "vm_down" if vm.state == DOWN else "vm_unprotected"
             problem = view.problem(code, None, "nodes", f"VM {vm} {vm.predicate}", remedy=vm.remedy)
             yield advise_unless(vm.managed, replace(problem, vm=str(vm)))

@@ -184,6 +184,28 @@ def test_status_on_a_follower_finds_the_front_ends_that_the_quorum_needs(monkeyp
     assert status.read_state(config, None).indispensable == needed
 
 
+@pytest.mark.parametrize(
+    ("own", "peer", "cause"),
+    [
+        (("LEADER", 5, "overdue"), ("FOLLOWER", 5, ""), "zone"),
+        (("FOLLOWER", 5, ""), ("LEADER", 5, "overdue"), "zone"),
+        (("FOLLOWER", 5, "overdue"), ("LEADER", 5, ""), ""),
+        (("LEADER", 5, ""), ("LEADER", 4, "overdue"), ""),
+    ],
+)
+def test_status_calls_no_vm_protected_while_the_leader_commits_nothing(monkeypatch, capsys, own, peer, cause):
+    def report(role, term, stall):
+        raft = SimpleNamespace(state=ServerState[role], term=term)
+        return SimpleNamespace(answer=SimpleNamespace(raft=raft), machine=SimpleNamespace(stall=stall))
+
+    agents = {("fe1", 2640): report(*own), ("fe2", 2640): report(*peer), ("dead", 2640): None}
+    monkeypatch.setattr(leader, "poll_agent", lambda host, port, _timeout: agents[host, port])
+    monkeypatch.setattr(status, "read_state", lambda *_: cloud(vm()))
+    config = replace(CONFIG, endpoint="http://fe1:2633/RPC2", frontends={"b": "fe2", "c": "dead"}, health_port=2640)
+    status.show(config, None, True)
+    assert json.loads(capsys.readouterr().out)["vms"][0]["cause"] == cause
+
+
 def test_status_reports_a_vm_as_down_only_if_two_agent_reports_lack_it(monkeypatch, capsys):
     guests = vm(), vm(2, name="bad\x1b[2J"), vm(3, 1), vm(4, 1)
     state = cloud(*guests, unverified=frozenset({1, 2}), groups=[VmGroup(0, "g", (Role("r", {3, 4}, "ANTI_AFFINED"),))])

@@ -45,6 +45,7 @@ def report(change, scenario=None):
     ("change", "codes", "healthy"),
     [
         (status(WEB), [], True),
+        (status(WEB.unprotected("zone", "cannot be restarted")), [], True),
         (status(DOWN), ["vm_down"], False),
         (status(replace(DOWN, managed=False)), ["vm_down"], True),
         (all_of(status(WEB), BAD_BMC), ["bmc_failed", "vm_unprotected"], True),
