@@ -1,4 +1,4 @@
 # Copyright: Nebula HA contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Directory logins: the front-ends' settings, and the LDAP client of the health check."""
+"""Directory logins: the front-ends' settings, and the searches of the health check and the login guard."""

@@ -1,117 +1,75 @@
 # Copyright: Nebula HA contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The part of LDAP (RFC 4511) that the health check needs: verified TLS, a simple bind, and reading an entry's DN."""
+"""Search a directory with Debian's python3-ldap3, which uses OpenSSL as OpenNebula's driver does."""
 
 from __future__ import annotations
 
 import contextlib
-import socket
+import importlib
+import math
+import re
 import ssl
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
+from typing import Any
 
-from .settings import split_server
+from .settings import Directory, split_server
 
-_BOOLEAN, _INTEGER, _STRING, _ENUMERATED, _SEQUENCE = 0x01, 0x02, 0x04, 0x0A, 0x30
-_BIND, _SEARCH, _ENTRY, _REFERENCE, _EXTENDED = 0x60, 0x63, 0x64, 0x73, 0x77
-_FIRST_CHOICE, _PRESENT, _LONG_FORM = 0x80, 0x87, 0x80
-_START_TLS = b"1.3.6.1.4.1.1466.20037"
-_MAX_MESSAGE = 1 << 20
-_INVALID_CREDENTIALS = 49
-# A referral, no such object, and invalid DN syntax.
-_NOT_FOUND = (10, 32, 34)
-_NOT_LDAP = "the response is not LDAP"
+ANY_ENTRY = "(objectClass=*)"
+_NOT_FOUND = ("referral", "noSuchObject", "invalidDNSyntax")
+_BIND_ERRORS = {
+    "invalidCredentials": "it rejects bind_dn and bind_password",
+    "invalidDNSyntax": "it needs the account's whole DN as bind_dn",
+}
 
 
 class LdapError(Exception):
-    """The server refused a request, or sent an invalid response."""
+    """The server is unreachable, or has refused a request."""
 
 
-def encode(tag: int, *parts: bytes) -> bytes:
-    """Encode one BER element."""
-    body = b"".join(parts)
-    length = bytes([len(body)]) if len(body) < _LONG_FORM else bytes([_LONG_FORM + 4]) + len(body).to_bytes(4, "big")
-    return bytes([tag]) + length + body
+class LimitError(LdapError):
+    """The server has abandoned a search that is too expensive."""
 
 
-def decode(data: bytes) -> list[tuple[int, bytes]]:
-    """Split BER data into the tags and contents of its elements."""
-    elements = []
-    while data:
-        if len(data) < 2:
-            raise LdapError(_NOT_LDAP)
-        start = 2 + max(data[1] - _LONG_FORM, 0)
-        end = start + (data[1] if data[1] < _LONG_FORM else int.from_bytes(data[2:start], "big"))
-        if end > len(data):
-            raise LdapError(_NOT_LDAP)
-        elements.append((data[0], data[start:end]))
-        data = data[end:]
-    return elements
+def load_library() -> Any:
+    """Import ldap3, which only front-ends with `one_ldap` have. Raise LdapError without it."""
+    try:
+        return importlib.import_module("ldap3")
+    except ImportError:
+        raise LdapError("python3-ldap3 is not installed") from None
+
+
+def equals(attribute: str, value: str) -> str:
+    """Return the filter for an attribute's exact value."""
+    return f"({attribute}={load_library().utils.conv.escape_bytes(value.encode())})"
 
 
 class Connection:
-    """A connection with one request at a time."""
+    """A connection that is bound as the directory's `bind_dn`."""
 
-    def __init__(self, line: socket.socket) -> None:
-        self.line = line
-        self._message_id = 0
+    def __init__(self, bound: Any) -> None:
+        self._bound = bound
 
-    def start_tls(self) -> None:
-        """Ask the server to begin TLS."""
-        code = self._request(encode(_EXTENDED, encode(_FIRST_CHOICE, _START_TLS)))[0]
-        if code:
-            raise LdapError(f"it refuses StartTLS (result {code})")
+    def find(self, name: str, condition: str = ANY_ENTRY) -> str | None:
+        """Return an entry's DN as the server spells it, or None if it is not visible or does not match."""
+        return self._search(name, condition, "BASE").get("dn")
 
-    def bind(self, name: str, password: str) -> None:
-        """Log in, anonymously if both values are empty."""
-        login = encode(_STRING, name.encode()), encode(_FIRST_CHOICE, password.encode())
-        code = self._request(encode(_BIND, encode(_INTEGER, b"\3"), *login))[0]
-        if code == _INVALID_CREDENTIALS:
-            raise LdapError("it rejects bind_dn and bind_password")
-        if code:
-            raise LdapError(f"it refuses the bind (result {code})")
+    def find_below(self, base: str, condition: str) -> str | None:
+        """Return the DN of the first matching entry in a subtree."""
+        return self._search(base, condition, "SUBTREE").get("dn")
 
-    def find(self, name: str) -> str | None:
-        """Return an entry's DN as the server spells it, or None if the entry is not visible."""
-        scope_and_limits = (encode(tag, b"\0") for tag in (_ENUMERATED, _ENUMERATED, _INTEGER, _INTEGER, _BOOLEAN))
-        any_entry, no_attributes = encode(_PRESENT, b"objectClass"), encode(_SEQUENCE, encode(_STRING, b"1.1"))
-        request = encode(_SEARCH, encode(_STRING, name.encode()), *scope_and_limits, any_entry, no_attributes)
-        code, found = self._request(request)
-        if code and code not in _NOT_FOUND:
-            raise LdapError(f"it refuses to search {name} (result {code})")
-        return found
+    def read(self, name: str, attribute: str) -> list[bytes]:
+        """Return the values of an entry's attribute."""
+        return self._search(name, ANY_ENTRY, "BASE", [attribute]).get("raw_attributes", {}).get(attribute) or []
 
-    def _request(self, operation: bytes) -> tuple[int, str | None]:
-        """Send a request. Return its result code, and the DN of the entry that it found."""
-        self._message_id += 1
-        number = self._message_id.to_bytes(self._message_id.bit_length() // 8 + 1, "big")
-        self.line.sendall(encode(_SEQUENCE, encode(_INTEGER, number), operation))
-        found = None
-        while True:
-            message = self._receive()
-            if len(message) < 2 or not (fields := decode(message[1][1])):
-                raise LdapError(_NOT_LDAP)
-            if message[1][0] == _ENTRY:
-                found = fields[0][1].decode("utf-8", "replace")
-            elif message[1][0] != _REFERENCE:
-                return int.from_bytes(fields[0][1], "big"), found
-
-    def _receive(self) -> list[tuple[int, bytes]]:
-        tag, length = self._read(2)
-        if tag == _SEQUENCE and length >= _LONG_FORM:
-            length = int.from_bytes(self._read(length - _LONG_FORM), "big")
-        if tag != _SEQUENCE or length > _MAX_MESSAGE:
-            raise LdapError(_NOT_LDAP)
-        return decode(self._read(length))
-
-    def _read(self, count: int) -> bytes:
-        data = b""
-        while len(data) < count:
-            chunk = self.line.recv(count - len(data))
-            if not chunk:
-                raise LdapError("it closed the connection")
-            data += chunk
-        return data
+    def _search(self, base: str, condition: str, scope: str, attributes: Sequence[str] = ()) -> dict[str, Any]:
+        self._bound.search(base, condition, scope, "NEVER", attributes, size_limit=1)
+        result = self._bound.result["description"]
+        entries: list[dict[str, Any]] = [item for item in self._bound.response if item["type"] == "searchResEntry"]
+        if entries or result in ("success", *_NOT_FOUND):
+            return entries[0] if entries else {}
+        message = f"it refuses to search {base}{'' if self._bound.user else ' without bind_dn'} ({result})"
+        raise LimitError(message) if result.endswith("LimitExceeded") else LdapError(message)
 
 
 def create_context(ca_certificate: str) -> ssl.SSLContext:
@@ -125,19 +83,50 @@ def create_context(ca_certificate: str) -> ssl.SSLContext:
     return context
 
 
+def _create_tls(context: ssl.SSLContext, host: str) -> Any:
+    class Tls(load_library().Tls):  # type: ignore[misc]
+        """Let OpenSSL check the host name. From Python 3.12 on, the check of ldap3 2.9.1 knows no IP addresses."""
+
+        def wrap_socket(self, connection: Any, **_options: object) -> None:
+            try:
+                connection.socket = context.wrap_socket(connection.socket, server_hostname=host)
+            except ssl.SSLCertVerificationError as error:
+                raise LdapError(f"its certificate is rejected ({error.verify_message.rstrip('.')})") from None
+            except ssl.SSLError as error:
+                raise LdapError(f"the TLS handshake failed ({error.reason})") from None
+
+    return Tls()
+
+
 @contextlib.contextmanager
-def connect(server: str, context: ssl.SSLContext, timeout: float) -> Iterator[Connection]:
-    """Open a connection with verified TLS. Raise OSError or LdapError."""
+def connect(directory: Directory, server: str, timeout: float) -> Iterator[Connection]:
+    """Connect with verified TLS and bind. Any failure of the connection or of a search raises LdapError."""
+    ldap3 = load_library()
     host, port, start_tls = split_server(server)
-    with socket.create_connection((host, port), timeout) as plain:
-        connection = Connection(plain)
-        if start_tls:
-            connection.start_tls()
-        try:
-            connection.line = context.wrap_socket(plain, server_hostname=host)
-        except ssl.SSLCertVerificationError as error:
-            raise LdapError(f"its certificate is rejected ({error.verify_message.rstrip('.')})") from None
-        except ssl.SSLError as error:
-            raise LdapError(f"the TLS handshake failed ({error.reason})") from None
-        with connection.line:
-            yield connection
+    tls = _create_tls(create_context(directory.ca_certificate), host)
+    connection = ldap3.Connection(
+        ldap3.Server(host, port, use_ssl=not start_tls, tls=tls, get_info=ldap3.NONE, connect_timeout=timeout),
+        directory.bind_dn or None,
+        # ldap3 would normalize a string, which the driver does not.
+        directory.bind_password.encode() or None,
+        # Following a referral would send the password to another server.
+        auto_referrals=False,
+        check_names=False,
+        receive_timeout=math.ceil(timeout),
+    )
+    try:
+        connection.open()
+        if start_tls and not connection.start_tls():
+            raise LdapError("it refuses StartTLS")
+        if not connection.bind():
+            result = connection.result["description"]
+            raise LdapError(_BIND_ERRORS.get(result, f"it refuses the bind ({result})"))
+        yield Connection(connection)
+    except ldap3.core.exceptions.LDAPException as error:
+        # ldap3 keeps only the text of the cause, after a prefix such as "socket ssl wrapping error: ".
+        cause = re.sub(r"^[a-z ]+: (\[Errno \d+\] )?", "", connection.last_error or str(error))
+        cause = cause.replace("invalid server address", "its name does not resolve")
+        raise LdapError(cause[:1].lower() + cause[1:]) from None
+    finally:
+        if connection.socket:
+            connection.socket.close()

@@ -9,6 +9,7 @@
 # The driver reads its files at every login. Only a new guard needs a restart of oned.
 - name: Write the directories' settings and the login guard
   nebula.ha.service:
+    packages: [python3-ldap3]
     files: >-
       {{ __frontend_ldap_files.files | combine(lookup('nebula.ha.program', 'login_guard', directory=__frontend_login_guard | dirname,
       launchers={__frontend_login_guard: 'relay'}, executable=true)) }}

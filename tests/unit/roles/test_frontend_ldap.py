@@ -22,6 +22,7 @@ def test_one_ldap_installs_the_guard_and_its_removal_restores_the_earlier_config
         "former": ["backup_drivers", "oned_conf", "command", "file", "file"],
     }
     written = [given for name, module, given in calls if (name, module) == ("new", "service")][-1]
+    assert written["packages"] == ["python3-ldap3"]
     assert GUARD in written["files"]
     assert "hunter2" in written["secret_files"]["/etc/one/auth/ldap_auth.conf"]["content"]
     assert "hunter2" not in str(written["files"]) + (tmp_path / "output").read_text()

@@ -13,7 +13,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from ..._api.client import CallError, Client, CredentialsError, endpoint_url, read_session
-from ..._ldap.client import LdapError, connect, create_context
+from ..._ldap.client import LdapError, connect, load_library
 from ..._ldap.settings import SETTINGS, Directory, fetch_group_ids, load_directories
 from .. import probes
 from ..cloud_view import Checks, Problem, View
@@ -32,14 +32,14 @@ KINDS = {
         "a mapped group does not exist",
         "Correct the group in one_ldap or create it, and run nebula.ha.site.",
     ),
+    "ldap_unchecked": row(ADVICE, YOU, "the directories are not checked", "Run nebula.ha.site."),
 }
 
 
 def probe_server(directory: Directory, server: str, timeout: float, result: dict[str, Any]) -> None:
     """Connect and search as the driver does. Store the server's `error`, or else the groups that it lacks."""
     try:
-        with connect(server, create_context(directory.ca_certificate), timeout) as connection:
-            connection.bind(directory.bind_dn, directory.bind_password)
+        with connect(directory, server, timeout) as connection:
             if connection.find(directory.base) is None:
                 raise LdapError(f"the base {directory.base} does not exist or is not readable")
             result["error"] = ""
@@ -53,6 +53,11 @@ def probe_directories(options: probes.Options) -> probes.ProbeValues | None:
     """Probe all servers in parallel, and look up the mapped cloud groups."""
     if not os.path.exists(SETTINGS):
         return None
+    try:
+        load_library()
+    except LdapError as error:
+        # Logins work without it, as in a cloud that an earlier release has deployed.
+        return {"unchecked": str(error)}
     directories = load_directories(SETTINGS)
     timeout = min(max(directory.timeout_s for directory in directories), options["timeout"] * TIMEOUT_SHARE)
     deadline = time.monotonic() + timeout
@@ -83,6 +88,8 @@ def directories(view: View) -> Iterator[Problem]:
         problems = (
             [("ldap_unavailable", f"The directories cannot be checked: {why}")] if (why := host.failed("ldap")) else []
         )
+        if why := host.value("ldap", "unchecked", ""):
+            problems.append(("ldap_unchecked", f"The directories cannot be checked: {why}"))
         for servers in host.value("ldap", "directories", ()):
             problems += _evaluate_directory(servers)
         for name in host.value("ldap", "unknown_groups", ()):
