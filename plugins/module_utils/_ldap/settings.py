@@ -14,6 +14,14 @@ from xml.etree import ElementTree
 from .._api.client import Client
 
 SETTINGS = "/etc/nebula-ha/ldap/directories.json"
+# By schema, the attribute in which a group lists its members. With `ipa`, the driver reads the user's memberOf.
+MEMBER_ATTRIBUTES = {
+    "rfc2307bis": "member",
+    "rfc2307": "memberUid",
+    "uniquemember": "uniqueMember",
+    "ad": "member",
+    "ipa": "member",
+}
 
 
 @dataclass(frozen=True)
@@ -51,6 +59,14 @@ class Directory:
     group_admins: dict[str, list[str]]
     default_group: str
     timeout_s: int
+    group_base: str = ""
+
+    @property
+    def user_base(self) -> str:
+        """Where to search for users. FreeIPA repeats them in cn=compat without memberOf, and may return those first."""
+        accounts = f"cn=accounts,{self.base}"
+        is_freeipa = self.schema == "ipa" and any(is_within(name, f"cn=groups,{accounts}") for name in self.grants)
+        return accounts if is_freeipa else self.base
 
     @property
     def cloud_groups(self) -> list[str]:
@@ -66,6 +82,11 @@ class Directory:
                 for name in names:
                     found.setdefault(name.lower(), []).append(Grant(self.cloud_groups.index(group), group, admin))
         return found
+
+
+def is_within(name: str, base: str) -> bool:
+    """Return whether a DN is in the subtree of another."""
+    return f",{name}".lower().endswith(f",{base}".lower())
 
 
 def split_server(server: str) -> tuple[str, int, bool]:

@@ -11,20 +11,20 @@ from collections.abc import Sequence
 from dataclasses import asdict
 from typing import Any
 
-from ansible_collections.nebula.ha.plugins.module_utils._ldap.settings import SETTINGS, Directory, Grant, split_server
+from ansible_collections.nebula.ha.plugins.module_utils._ldap.settings import (
+    MEMBER_ATTRIBUTES,
+    SETTINGS,
+    Directory,
+    Grant,
+    split_server,
+)
 
 DRIVER_CONF = "/etc/one/auth/ldap_auth.conf"
 DIRECTORY = os.path.dirname(SETTINGS)
 HEADER = "# Written by nebula.ha.frontend\n"
 _VERIFY_PEER = 1
-# By schema, the attribute of a group that lists its members, and the user's attribute that it contains. Active
-# Directory's matching rule follows nested groups. FreeIPA lists those in the user's memberOf.
-_MEMBERSHIP = {
-    "ad": ("member:1.2.840.113556.1.4.1941", "dn"),
-    "ipa": ("member", "dn"),
-    "rfc2307": ("memberUid", "uid"),
-    "rfc2307bis": ("member", "dn"),
-}
+# Active Directory's matching rule that follows nested groups.
+_IN_CHAIN = ":1.2.840.113556.1.4.1941"
 
 
 class Symbol(str):
@@ -58,11 +58,12 @@ def _render_server(directory: Directory, server: str, ca_file: str, mapping_file
         },
         "user": directory.bind_dn or None,
         "password": directory.bind_password or None,
-        "base": directory.base,
+        "base": directory.user_base,
+        "group_base": directory.group_base or None,
         "user_field": directory.user_attribute,
         "rfc2307bis": directory.schema == "ipa",
-        "group_field": _MEMBERSHIP[directory.schema][0],
-        "user_group_field": _MEMBERSHIP[directory.schema][1],
+        "group_field": MEMBER_ATTRIBUTES[directory.schema] + (_IN_CHAIN if directory.schema == "ad" else ""),
+        "user_group_field": "uid" if directory.schema == "rfc2307" else "dn",
         # Each front-end would cache a generated mapping for five minutes, and rewrite it while other logins read it.
         "mapping_generate": False,
         # The driver appends this to /var/lib/one/, which may be a link to a deeper directory.
@@ -70,6 +71,11 @@ def _render_server(directory: Directory, server: str, ca_file: str, mapping_file
         "mapping_default": Grant(0, default).token if default else None,
     }
     return "".join(f"  :{key}: {to_yaml(value)}\n" for key, value in settings.items())
+
+
+def _to_stored(directory: Directory) -> dict[str, Any]:
+    """Leave out what only the driver needs. Until oned restarts, an earlier release's guard rejects unknown keys."""
+    return {key: value for key, value in asdict(directory).items() if key != "group_base"}
 
 
 def render_files(directories: Sequence[Directory]) -> dict[str, dict[str, str]]:
@@ -85,5 +91,5 @@ def render_files(directories: Sequence[Directory]) -> dict[str, dict[str, str]]:
         order.append([f"{server} ({number})" for server in directory.servers])
         for name, server in zip(order[-1], directory.servers):
             conf += f"{to_yaml(name)}:\n{_render_server(directory, server, ca_file, mapping_file)}"
-    stored = json.dumps([asdict(directory) for directory in directories], indent=2)
+    stored = json.dumps([_to_stored(directory) for directory in directories], indent=2)
     return {"files": files, "secret_files": {SETTINGS: f"{stored}\n", DRIVER_CONF: f"{conf}:order: {to_yaml(order)}\n"}}

@@ -5,9 +5,7 @@
 
 from __future__ import annotations
 
-from ansible_collections.nebula.ha.plugins.module_utils._inventory.errors import InvalidValueError
-
-from .._ldap.reader import read_directories
+from .._ldap.reader import parse_directories
 from .cloud import Cloud
 from .findings import Finding
 
@@ -15,9 +13,6 @@ VARIABLE = "one_ldap"
 
 
 def check_ldap(cloud: Cloud) -> list[Finding]:
-    """Return the first error in the directories."""
-    try:
-        read_directories(cloud.values.get(VARIABLE))
-    except InvalidValueError as error:
-        return [Finding(VARIABLE, "", None, error.problem, error.fix)]
-    return []
+    """Return all errors in the directories."""
+    errors = parse_directories(cloud.values.get(VARIABLE))[1]
+    return list(dict.fromkeys(Finding(VARIABLE, "", None, error.problem, error.fix) for error in errors))

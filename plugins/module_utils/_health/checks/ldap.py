@@ -15,6 +15,7 @@ from typing import Any
 from ..._api.client import CallError, Client, CredentialsError, endpoint_url, read_session
 from ..._ldap.client import LdapError, connect, load_library
 from ..._ldap.settings import SETTINGS, Directory, fetch_group_ids, load_directories
+from ..._ldap.survey import check_users, find_group_problem
 from .. import probes
 from ..cloud_view import Checks, Problem, View
 from ..problems import ADVICE, WARNING, YOU, listed, row
@@ -22,6 +23,11 @@ from ..problems import ADVICE, WARNING, YOU, listed, row
 # A server gets as long as a login gives it, but at most this part of the probe's timeout.
 TIMEOUT_SHARE = 0.8
 _STEP = "Check the server and its entry in one_ldap. After changing the variable, run nebula.ha.site."
+_GROUP_MESSAGES = {
+    "missing": "The directory has no group with the exact DN {}",
+    "unusable": "The directory group {}",
+    "empty": "The directory group {} lists no members",
+}
 
 KINDS = {
     "ldap_unavailable": row(WARNING, YOU, "directory logins fail", _STEP),
@@ -32,19 +38,28 @@ KINDS = {
         "a mapped group does not exist",
         "Correct the group in one_ldap or create it, and run nebula.ha.site.",
     ),
+    "ldap_group_unusable": row(
+        WARNING, YOU, "logins cannot see a mapped group's members", "Correct one_ldap, and run nebula.ha.site."
+    ),
+    "ldap_group_empty": row(
+        ADVICE,
+        YOU,
+        "a mapped group has no members",
+        "Add users to the group, and let bind_dn read its members. A user's primary group does not count.",
+    ),
     "ldap_unchecked": row(ADVICE, YOU, "the directories are not checked", "Run nebula.ha.site."),
 }
 
 
 def probe_server(directory: Directory, server: str, timeout: float, result: dict[str, Any]) -> None:
-    """Connect and search as the driver does. Store the server's `error`, or else the groups that it lacks."""
+    """Connect and search as the driver does. Store the server's `error`, or else its groups' problems."""
     try:
         with connect(directory, server, timeout) as connection:
-            if connection.find(directory.base) is None:
-                raise LdapError(f"the base {directory.base} does not exist or is not readable")
+            check_users(connection, directory)
             result["error"] = ""
-            # The driver compares DNs as strings, so another spelling of the same entry does not match.
-            result["missing"] = [name for name in directory.grants if (connection.find(name) or "").lower() != name]
+            for name in directory.grants:
+                if problem := find_group_problem(connection, directory, name):
+                    result[problem[0]].append(problem[1])
     except (OSError, LdapError) as error:
         result["error"] = probes.reason(error)
 
@@ -64,7 +79,12 @@ def probe_directories(options: probes.Options) -> probes.ProbeValues | None:
     results: list[dict[str, dict[str, Any]]] = []
     threads = []
     for directory in directories:
-        results.append({server: {"error": probes.TIMED_OUT, "missing": []} for server in directory.servers})
+        results.append(
+            {
+                server: {"error": probes.TIMED_OUT, **{kind: [] for kind in _GROUP_MESSAGES}}
+                for server in directory.servers
+            }
+        )
         for server, result in results[-1].items():
             # A thread is abandoned at the deadline, because a DNS lookup has no timeout.
             arguments = (directory, server, options["timeout"], result)
@@ -106,8 +126,9 @@ def _evaluate_directory(servers: dict[str, dict[str, Any]]) -> Iterator[tuple[st
         yield "ldap_unavailable", f"Directory users cannot log in: {'; '.join(errors)}"
     else:
         yield from (("ldap_server_failed", f"Directory logins skip {error}") for error in errors)
-    for name in sorted({name for result in servers.values() for name in result["missing"]}):
-        yield "ldap_group_missing", f"The directory has no group with the exact DN {name}"
+    for kind, message in _GROUP_MESSAGES.items():
+        for group in sorted({group for result in servers.values() for group in result.get(kind, ())}):
+            yield f"ldap_group_{kind}", message.format(group)
 
 
 CHECKS = Checks(KINDS, problems=(directories,), probes=(probes.Probe("ldap", probe_directories, of="frontend"),))

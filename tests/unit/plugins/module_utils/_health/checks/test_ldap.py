@@ -19,7 +19,8 @@ from tests.support.slapd import running_slapd
 
 from ..clouds import Case, all_of, assert_catalog_is_covered, assert_reported, probe_fails, probe_returns
 
-UP, DOWN = {"error": "", "missing": []}, {"error": "timed out", "missing": []}
+UP = {"error": "", "missing": [], "unusable": [], "empty": []}
+DOWN = {**UP, "error": "timed out"}
 CASES = {
     "all servers down": Case(
         all_of(*(probe_returns(name, "ldap", directories=[{"a": UP}, {"b": DOWN}]) for name in ("fe2", "fe3"))),
@@ -42,6 +43,20 @@ CASES = {
         ("fe1", "healthy", ""),
         ["DN cn=x", "to sales"],
     ),
+    "an empty group": Case(
+        probe_returns("fe2", "ldap", directories=[{"a": {**UP, "empty": ["cn=x"]}}]),
+        {"ldap_group_empty": ["fe2"]},
+        "healthy",
+        ("fe2", "healthy", ""),
+        ["cn=x lists no members"],
+    ),
+    "an unusable group": Case(
+        probe_returns("fe2", "ldap", directories=[{"a": {**UP, "unusable": ["cn=x is odd"]}}]),
+        {"ldap_group_unusable": ["fe2"]},
+        "degraded",
+        ("fe1", "healthy", ""),
+        ["cn=x is odd"],
+    ),
     "a failed probe": Case(
         probe_fails("fe2", "ldap"), {"ldap_unavailable": ["fe2"]}, "degraded", ("fe1", "healthy", "")
     ),
@@ -54,8 +69,14 @@ CASES = {
 }
 ALICE = "uid=alice,dc=org"
 ENTRIES = {
-    ALICE: "sAMAccountName: alice\nmemberOf: cn=staff,dc=org",
+    ALICE: "uid: alice\nsAMAccountName: alice\nmemberOf: cn=staff,dc=org",
     "cn=staff,dc=org": f"member: {ALICE}",
+    "cn=plain,dc=org": f"member: {ALICE}",
+    "cn=sales\\, eu,dc=org": f"member: {ALICE}",
+    "cn=posix,dc=org": "memberUid: alice",
+    "cn=unique,dc=org": f"uniqueMember: {ALICE}",
+    "cn=new (2),dc=org": "",
+    "cn=domänen-benutzer,dc=org": f"primaryGroupToken: 513\nmember: {ALICE}",
 }
 
 
@@ -93,7 +114,7 @@ def probe(slapd, tmp_path, monkeypatch):
 
 def test_missing_group_is_found_over_ldaps_and_starttls(probe):
     results = probe(groups={"users": ["cn=Staff,dc=org", "cn=gone,dc=org"]})
-    assert results == [{"error": "", "missing": ["cn=gone,dc=org"]}] * 2
+    assert results == [{**UP, "missing": ["cn=gone,dc=org"]}] * 2
 
 
 @pytest.mark.parametrize(
@@ -103,6 +124,7 @@ def test_missing_group_is_found_over_ldaps_and_starttls(probe):
         ({"bind_password": "other"}, "it rejects bind_dn"),
         ({"bind_dn": "cloud"}, "it needs the account's whole DN"),
         ({"bind_dn": "", "bind_password": ""}, "it refuses to search dc=org without bind_dn"),
+        ({"user_attribute": "uuid"}, "no readable entry in the base has the user_attribute uuid"),
         ({"base": "dc=com"}, "the base dc=com does not exist"),
     ],
 )
@@ -131,3 +153,28 @@ def test_front_end_without_the_library_reports_no_outage(monkeypatch):
     monkeypatch.setattr(ldap, "SETTINGS", __file__)
     monkeypatch.setitem(sys.modules, "ldap3", None)
     assert ldap.probe_directories({}) == {"unchecked": "python3-ldap3 is not installed"}
+
+
+@pytest.mark.parametrize("schema", ["ad", "ipa", "rfc2307bis"])
+def test_only_a_group_without_members_is_reported_as_empty(probe, schema):
+    result = probe(schema=schema, groups={"users": ["cn=staff,dc=org", "cn=new (2),dc=org"]})[0]
+    assert result == {**UP, "empty": ["cn=new (2),dc=org"]}
+
+
+@pytest.mark.parametrize(
+    ("schema", "group"), [("rfc2307bis", "posix"), ("rfc2307bis", "unique"), ("rfc2307", "staff"), ("ipa", "plain")]
+)
+def test_advised_schema_finds_the_members(probe, schema, group):
+    groups = {"users": f"cn={group},dc=org"}
+    (message,) = probe(schema=schema, groups=groups)[0]["unusable"]
+    assert probe(schema=message.split("'schema: ")[1].rstrip("'"), groups=groups)[0] == UP
+
+
+def test_advised_spelling_of_a_dn_is_found(probe):
+    (message,) = probe(groups={"users": "cn=sales\\, eu,dc=org"})[0]["missing"]
+    assert probe(groups={"users": message.split("write it as ")[1]})[0] == UP
+
+
+def test_domain_users_is_recognized_in_any_language(probe):
+    (message,) = probe(schema="ad", groups={"users": "CN=Domänen-Benutzer,DC=org"})[0]["unusable"]
+    assert "use default_group" in message
