@@ -43,8 +43,8 @@ _SIMILARITY = 0.75
 def explain_unknown_key(key: str, given: Mapping[str, Any]) -> tuple[str, InvalidValueError]:
     """Return the missing key that it stands for, if any, and the error."""
     # A missing space after the colon makes a password part of the key.
-    word = re.split("[:= ]", key.lstrip(":"))[0]
-    near = "".join(difflib.get_close_matches(word.removeprefix("ldap_"), [*_INTENDED, *_REPLACED], 1, _SIMILARITY))
+    word = re.split("(?<=.)[:= ]", key)[0]
+    near = "".join(difflib.get_close_matches(re.sub("^(:|ldap_)", "", word), [*_INTENDED, *_REPLACED], 1, _SIMILARITY))
     intended, problem = _INTENDED.get(near, ""), f"{describe(word)} is not a known key"
     if intended and intended not in given:
         return intended, InvalidValueError(problem, f"write '{intended}: VALUE'")

@@ -139,7 +139,8 @@ def _read_schema(value: Any) -> str:
 def _read_servers(value: Any) -> list[str]:
     found = []
     for server in variables.texts(value):
-        match = _SERVER.fullmatch(server)
+        # The reader of lists drops the bracket that ends an IPv6 address without a port.
+        match = _SERVER.fullmatch(server) or _SERVER.fullmatch(f"{server}]")
         if match is None:
             raise InvalidValueError("it is not a list of servers", "write each as ldaps://ldap.example.org")
         scheme = (match["scheme"] or _SCHEMES.get(match["port"], "ldaps")).lower()

@@ -57,6 +57,7 @@ def test_driver_verifies_tls_on_each_replica_and_refuses_unmapped_users():
         ({"groups": {"cn=a,dc=example,dc=org": "research"}}, "does not map cloud groups"),
         ({"groups": {"a": "cn=a,dc=com"}}, "outside the base"),
         ({"groups": {"a": "cn=a"}}, "only a part of a DN"),
+        ({":base": "dc=org"}, "':base' is not a known key"),
         ({"hunter2": None}, "an unknown key has no value"),
         ({"groups": {}, "group_admins": {}}, "no user could log in"),
         ({"default_group": "oneadmin"}, "would administer"),

@@ -135,3 +135,7 @@ def test_key_with_one_wrong_letter_is_recognized():
         at = chance.randrange(len(key))
         typed = key[:at] + chance.choice(["", "x", key[at] * 2]) + key[at + 1 :]
         assert explain_unknown_key(typed, {typed: "value"})[0] == key
+
+
+def test_ipv6_server_needs_no_port():
+    assert driver_settings({**VALID, "servers": ["ldaps://[2001:db8::1]"]})[":host"] == "2001:db8::1"
