@@ -12,7 +12,7 @@ from tests.support.tenants import browser, users
 
 
 @pytest.mark.usefixtures("vms")
-@pytest.mark.parametrize("user", ["lena", "adam"], ids=["slapd", "samba"])
+@pytest.mark.parametrize("user", ["lena", "adam@lab.test"], ids=["slapd", "samba"])
 def test_directory_user_starts_a_vm_and_is_stopped_at_the_quota(site: Site, user: str, tmp_path: Path) -> None:
     browser.assert_user_works_within_the_quota(site, user, tmp_path)
 

@@ -17,6 +17,8 @@ from ...module_utils._ldap.settings import Grant
 # The driver's messages for an unusable server, and for a login on which a server has decided.
 _UNUSABLE = re.compile("(timed out|Exception raised) with LDAP")
 _DECIDED = re.compile("not found|differes|Bad user/password|does not belong to a mapped group")
+# How FireEdge's domain_logins.js passes on a login as name@domain.
+_WITH_DOMAIN = re.compile(rb"nebula-ha-domain/([a-z0-9.-]+)/(.*)", re.DOTALL)
 
 
 class RefusedError(Exception):
@@ -31,6 +33,8 @@ class Login:
     stored_dn: str
     has_password: bool
     line: bytes
+    # What the user has typed after an @.
+    domain: str = ""
 
 
 def parse_login(line: bytes) -> Login | None:
@@ -43,10 +47,14 @@ def parse_login(line: bytes) -> Login | None:
         password = base64.b64decode(b"".join(words[6:]))
     except binascii.Error:
         password = b""
+    domain = ""
+    if match := _WITH_DOMAIN.fullmatch(password):
+        domain, password = match[1].decode(), match[2]
+        words[6:] = [base64.b64encode(password)]
     # A bind with an empty password succeeds as an anonymous one (RFC 4513, 5.1.2), and the driver's XML drops blanks.
     usable = re.search(rb"[^\0- ]", password) is not None
     request = b" ".join([*words[:3], b"ldap", *words[4:]]) + b"\n"
-    return Login(words[1].decode("latin-1"), words[5].decode("latin-1"), usable, request)
+    return Login(words[1].decode("latin-1"), words[5].decode("latin-1"), usable, request, domain)
 
 
 def is_outage(failure: str) -> bool:

@@ -21,6 +21,7 @@ from ...module_utils._api.model import DEFAULT_PORT
 from ...module_utils._ldap.settings import SETTINGS, fetch_group_ids, load_directories
 from .admission import Admission
 from .policy import Login, RefusedError, is_outage, parse_login, resolve
+from .principal import check_principal
 
 DRIVER = "/usr/lib/one/mads/one_auth_mad"
 AUTH_FILE = "/var/lib/one/.one/one_auth"
@@ -29,8 +30,11 @@ TIMEOUT_S = 10
 
 def resolve_in_cloud(login: Login, result: str) -> str:
     """Resolve a result with the current settings and groups. Nothing is cached, so all front-ends agree."""
+    directories = load_directories(SETTINGS)
+    if login.domain:
+        check_principal(login.domain, result, directories)
     client = Client(endpoint_url("127.0.0.1", DEFAULT_PORT), read_session(AUTH_FILE), TIMEOUT_S)
-    return resolve(login, result, [directory.base for directory in load_directories(SETTINGS)], fetch_group_ids(client))
+    return resolve(login, result, [directory.base for directory in directories], fetch_group_ids(client))
 
 
 class Relay:

@@ -40,14 +40,15 @@ def fetch(visitor: Visitor, method: str, path: str, **body: object) -> Any:
     return json.loads(text)["data"]
 
 
-def assert_user_works_within_the_quota(site: Site, user: str, home: Path) -> None:
+def assert_user_works_within_the_quota(site: Site, typed: str, home: Path) -> None:
     """Log in for the first time, land in the group research, start its last VM, and be refused another."""
+    user = typed.partition("@")[0]
     users.forget(site, user)
     template = f"template/instantiate/{users.list_ids(site, 'template')['research']}"
     with contextlib.closing(Visitor(home, str(site.lab.floating), site.ca)) as visitor:
         visitor.driver.set_script_timeout(TIMEOUT_S)
         visitor.driver.get(f"https://{site.lab.floating}{API}version")
-        fetch(visitor, "POST", "auth", user=user, token=PASSWORD)
+        fetch(visitor, "POST", "auth", user=typed, token=PASSWORD)
         # A follower learns of the new user with the leader's next heartbeat.
         wait_for(lambda: send(visitor, "GET", "user/info")[0], (200).__eq__, 5)
         account = fetch(visitor, "GET", "user/info")["USER"]

@@ -64,7 +64,7 @@ def test_login_that_the_driver_accepts_is_refused_without_a_group_or_from_anothe
     assert cause in response
 
 
-@pytest.mark.parametrize("password", [b"", b" \n", b"\0"])
+@pytest.mark.parametrize("password", [b"", b" \n", b"\0", b"nebula-ha-domain/example.org/ "])
 def test_blank_password_never_reaches_the_directory(password):
     guard = Guard()
     guard.relay.handle_request(request(7, password=password))
