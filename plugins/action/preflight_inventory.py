@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import contextlib
 from collections.abc import Iterable, Mapping
 from typing import Any
 
@@ -14,7 +15,7 @@ from ansible.plugins.action import ActionBase
 from ansible_collections.nebula.ha.plugins.module_utils._api.connection import host_address
 from ansible_collections.nebula.ha.plugins.module_utils._inventory.former_names import CurrentNames
 from ansible_collections.nebula.ha.plugins.module_utils._network.ports import map_host_groups
-from ansible_collections.nebula.ha.plugins.plugin_utils._preflight import bmc_settings, watchdog
+from ansible_collections.nebula.ha.plugins.plugin_utils._preflight import acme, bmc_settings, watchdog
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.findings import (
     OLD_PASSWORDS,
     SECRETS,
@@ -181,4 +182,8 @@ class ActionModule(ActionBase):
                     values[variable] = read(variable, self._templar.template(variables[variable]))
             except AnsibleError as error:
                 values[variable] = Unrenderable(" ".join(str(error).split()))
+        for variable in acme.BALANCER_VARIABLES:
+            # The role reports a value that cannot be rendered.
+            with contextlib.suppress(AnsibleError):
+                values[variable] = self._templar.template(own.get(variable))
         return values

@@ -27,11 +27,8 @@ _ENTRY = re.compile(r"(?m)^\d{4}/\d\d/\d\d \d\d:\d\d:\d\d ")
 def order_certificate(config: Config) -> Certificate:
     """Order a certificate for a new key. The first order registers this host's account."""
     home = Path(config.state_directory, f"lego-{hashlib.sha256(config.directory.encode()).hexdigest()[:12]}")
-    command = ["lego", f"--path={home}", f"--server={config.directory}", f"--email={config.email}", "--accept-tos"]
-    command += [*(f"--domains={name}" for name in config.names), "--filename=new", *config.options, "run"]
-    trust = {"LEGO_CA_CERTIFICATES": config.ca_file} if config.ca_file else {}
     try:
-        run(command, env={**trust, **config.environment}, timeout=TIMEOUT_S)
+        run_lego(config, home, ["--accept-tos", *config.options], TIMEOUT_S)
     except AcmeError as error:
         if "accountDoesNotExist" in str(error):
             # The next order registers again.
@@ -39,6 +36,14 @@ def order_certificate(config: Config) -> Certificate:
         raise AcmeError(summarize(str(error), config.environment.values())) from None
     files = (home / "certificates" / name for name in ("new.crt", "new.key"))
     return parse("\n".join([f"# {config.order}", *(path.read_text(encoding="utf-8") for path in files)]))
+
+
+def run_lego(config: Config, home: Path, options: Iterable[str], timeout: float) -> None:
+    """Run `lego run`. Its AcmeError has the whole log, which may contain credentials."""
+    command = ["lego", f"--path={home}", f"--server={config.directory}", f"--email={config.email}"]
+    command += [*(f"--domains={name}" for name in config.names), "--filename=new", *options, "run"]
+    trust = {"LEGO_CA_CERTIFICATES": config.ca_file} if config.ca_file else {}
+    run(command, env={**trust, **config.environment}, timeout=timeout)
 
 
 def summarize(log: str, secrets: Iterable[str]) -> str:

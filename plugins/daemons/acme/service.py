@@ -18,6 +18,7 @@ from pathlib import Path
 from ..json_file import write_json
 from ..systemd import Systemd
 from . import peers, pem
+from .dry_run import RETRY_S, DryRun, try_settings
 from .haproxy import Haproxy
 from .lego import order_certificate
 from .rules import Attempts, Certificate, is_due, may_order, rank
@@ -37,10 +38,12 @@ class Renewer:
         # The last order's result, so that a certificate that cannot be installed is not ordered again.
         self.issued = self.state / "issued.pem"
         self.attempts_file = self.state / "attempts.json"
+        self.dry_run_file = self.state / "dry-run.json"
         # An operator creates this file to renew early.
         self.request = self.state / "renew"
         self.haproxy = Haproxy(config.socket, self.installed)
-        self.checksum = hashlib.sha256(json.dumps(asdict(config)).encode()).hexdigest()
+        trusted = Path(config.ca_file).read_bytes() if config.ca_file else b""
+        self.checksum = hashlib.sha256(json.dumps(asdict(config)).encode() + trusted).hexdigest()
         self.logged = ""
 
     def synchronize(self) -> Certificate | None:
@@ -81,6 +84,21 @@ class Renewer:
                 return
             self._order()
             self.synchronize()
+
+    def check_settings(self, retry: bool) -> None:
+        """Try changed settings. With `retry`, also try those again that have not passed."""
+        last = self._read_dry_run()
+        if not last.config or (retry and not last.passed and abs(time.time() - last.time) > RETRY_S):
+            certificate = pem.load(self.installed)
+            result = try_settings(self.config, certificate is not None and certificate.order == self.config.order)
+            self._save(self.dry_run_file, json.dumps(asdict(DryRun(self.checksum, time.time(), *result))))
+
+    def _read_dry_run(self) -> DryRun:
+        try:
+            last = DryRun(**json.loads(self.dry_run_file.read_bytes()))
+        except (FileNotFoundError, ValueError):
+            return DryRun()
+        return last if last.config == self.checksum else DryRun()
 
     def _order(self) -> None:
         # The attempt is recorded first, so that a service that keeps crashing also respects the CA's rate limits.
@@ -128,6 +146,7 @@ class Renewer:
             "as_configured": certificate is not None and certificate.order == self.config.order,
             "failures": attempts.failures,
             "error": error,
+            "mistake": self._read_dry_run().mistake,
         }
         write_json(Path(self.config.status_file), status)
 
@@ -139,9 +158,12 @@ def main(arguments: Sequence[str]) -> int:
         renewer = Renewer(config, server)
         renewer.offer(pem.load(renewer.installed))
         server.start()
+        # `site` waits for the start, so its health report has the result. A boot does not wait for the CA.
+        renewer.check_settings(retry=False)
         # At boot, keepalived waits for this, so that a host that was down has caught up before it gets users.
         renewer.synchronize()
         Systemd().notify("READY=1")
         while True:
             time.sleep(INTERVAL_S)
+            renewer.check_settings(retry=True)
             renewer.run_once()

@@ -37,9 +37,10 @@ UNANSWERED = ("machine_unreachable", "machine_unknown")
 WORSE = {
     "certificate_aging": ("certificate_ending", "certificate_expired"),
     "certificate_ending": ("certificate_expired",),
-    "acme_failing": ("acme_expired",),
     "raid_rebuilding": ("raid_degraded",),
     "disk_worn": ("disk_failing",),
+    "acme_failing": ("acme_expired", "acme_misconfigured"),
+    "acme_misconfigured": ("acme_expired",),
     "ceph_nearly_full": ("ceph_osd_full",),
 }
 

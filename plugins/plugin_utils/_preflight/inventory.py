@@ -20,7 +20,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._opennebula.passwords im
 )
 
 from .accounts import check_accounts, warn_about_accounts
-from .acme import check_acme
+from .acme import BALANCER_VARIABLES, check_acme
 from .addresses import check_addresses
 from .attributes import check_settings, warn_about_attributes, warn_about_port_ranges
 from .backup import check_backup
@@ -57,7 +57,7 @@ def build_cloud(
     values: Dict[str, Any] = {}
     unresolved = set()
     for variable in dict.fromkeys(variable for name in names for variable in hosts[name]):
-        if variable in (*PER_HOST_VARIABLES, *NETWORK_VARIABLES):
+        if variable in (*PER_HOST_VARIABLES, *NETWORK_VARIABLES, *BALANCER_VARIABLES):
             continue
         value, found = _read_shared_value(variable, names, hosts)
         findings += found

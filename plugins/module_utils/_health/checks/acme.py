@@ -26,6 +26,7 @@ RETRY = "On {name}, read `journalctl -u nebula-acme`, fix the cause, and retry w
 KINDS = {
     "acme_expired": row(FATAL, YOU, "ACME certificate has expired", RETRY),
     "acme_failing": row(WARNING, YOU, "certificate renewal fails", RETRY),
+    "acme_misconfigured": row(WARNING, YOU, "an ACME setting is wrong", "Correct it, and run nebula.ha.site."),
     "acme_stopped": row(
         WARNING,
         RUN,
@@ -65,6 +66,9 @@ def renewals(view: View) -> Iterator[Problem]:
         if end is not None and end <= view.now:
             code = "acme_expired" if host in view.holders else "acme_failing"
             yield view.problem(code, host, "balancers", f"The ACME certificate on {host.name} has expired{cause}")
+        elif status.get("mistake"):
+            message = f"{host.name} cannot order certificates: {status['mistake']}."
+            yield view.problem("acme_misconfigured", host, "balancers", message)
         elif not status["as_configured"]:
             code = "acme_failing" if status["error"] else "acme_pending"
             message = f"{host.name} has no certificate from one_acme_directory for {view.host} yet{cause}"

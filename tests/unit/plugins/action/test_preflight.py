@@ -356,3 +356,13 @@ def test_values_that_yaml_has_changed_are_traced_to_their_lines(play: Play) -> N
     )
     _code, text, found = play.run("localhost", INVENTORY)
     assert re.findall(r"all\.yml, line (\d)", found["localhost"]["msg"]) == ["1", "4", "5"], text
+
+
+def test_acme_names_of_a_load_balancer_are_rendered_and_checked(play: Play) -> None:
+    play.inventory({"fe1": {}}, one_service_name="cloud.example.org", one_acme_directory="https://ca.example.org/dir")
+    content = yaml.safe_load((play.directory / "hosts.yml").read_text())
+    content["balancers"] = {"hosts": {"lb1": {"balancer_acme_names": ["*.{{ one_service_name }}"]}}}
+    (play.directory / "hosts.yml").write_text(yaml.safe_dump(content))
+    faults = play.run("fe1", INVENTORY)[2]["fe1"]["faults"]
+    problems = [fault["problem"] for fault in faults if fault["variable"] == "balancer_acme_names"]
+    assert problems == ["the wildcard *.cloud.example.org needs DNS-01"]

@@ -38,6 +38,13 @@ CASES = {
         status(-1), {"acme_expired": ["lb1"]}, "no_service", ("lb1", "degraded", "ACME certificate has expired")
     ),
     "expired on the standby": Case(status(-1, "lb2"), {"acme_failing": ["lb2"]}, "degraded", HEALTHY),
+    "a wrong setting long before the renewal": Case(
+        probe_returns("lb1", "acme", not_before=NOW, not_after=NOW + 90 * DAY, error="", mistake="no token"),
+        {"acme_misconfigured": ["lb1"]},
+        "degraded",
+        ("lb1", "degraded", "an ACME setting is wrong"),
+        ["no token"],
+    ),
     "a stopped service": Case(
         probe_fails("lb1", "acme", "nebula-acme is stopped"),
         {"acme_stopped": ["lb1"]},
