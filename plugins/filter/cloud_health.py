@@ -46,6 +46,11 @@ options:
     type: list
     elements: str
     default: []
+  absent:
+    description: Hosts that the run has left out. They are reported, but do not affect may_settle.
+    type: list
+    elements: str
+    default: []
 seealso:
   - module: nebula.ha.machine_info
   - module: nebula.ha.zone_health
@@ -72,6 +77,7 @@ _value:
 
 import time
 from collections.abc import Iterable, Mapping
+from dataclasses import replace
 from typing import Any, Callable
 
 from ansible.errors import AnsibleFilterError
@@ -88,6 +94,7 @@ def cloud_health(
     machine: str = "__health_machine",
     zone: str = "__health_zone",
     leaving: Iterable[str] = (),
+    absent: Iterable[str] = (),
 ) -> dict[str, Any]:
     """Return the cloud's health as a dict. Hosts are ordered by tier, starting with the load balancers."""
     if not isinstance(cloud, Mapping) or not groups.get("frontends"):
@@ -102,7 +109,8 @@ def cloud_health(
     found = [hostvars[name].get(zone) for name in groups["frontends"]]
     zone_results = [health for health in found if isinstance(health, Mapping)]
     failure = next((str(health["msg"]) for health in zone_results if health.get("msg")), "")
-    return evaluate_cloud(cloud_from(cloud), hosts, best_zone(zone_results), time.time(), failure).as_dict()
+    result = evaluate_cloud(cloud_from(cloud), hosts, best_zone(zone_results), time.time(), failure)
+    return replace(result, absent=tuple(absent)).as_dict()
 
 
 class FilterModule:

@@ -98,12 +98,14 @@ class CloudHealth:
     protection: Mapping[str, Any] | None = None
     backups: Mapping[str, Any] | None = None
     not_set_up: tuple[str, ...] = ()
+    # The hosts that the run has left out, and does not wait for.
+    absent: tuple[str, ...] = ()
 
     @property
     def may_settle(self) -> bool:
         """Whether waiting after a deployment can help: all hosts respond, and a problem may end without an operator."""
-        serious = (problem for problem in self.problems if problem.kind.severity is not ADVICE)
-        complete = self.answered == len(self.machines)
+        serious = (one for one in self.problems if one.kind.severity is not ADVICE and one.machine not in self.absent)
+        complete = self.answered + len(self.absent) >= len(self.machines)
         return complete and any(problem.kind.repair is RUN or problem.code in TRANSIENT for problem in serious)
 
     def codes(self) -> tuple[str, ...]:

@@ -23,7 +23,7 @@
   when:
     - health_settle_s | int > 0
     - health_stage == 'check' and not ansible_check_mode
-    - __health_result.may_settle
+    - __health_retry and __health_result.may_settle
   tags: [health, always]
 
 - name: Write the health report to a file

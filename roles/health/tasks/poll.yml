@@ -15,4 +15,4 @@
 
 - name: Poll the cloud's health again
   ansible.builtin.include_tasks: poll.yml
-  when: __health_result.may_settle and __health_in_time
+  when: __health_retry and __health_result.may_settle and __health_in_time

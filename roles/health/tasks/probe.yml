@@ -39,5 +39,5 @@
 
 - name: Evaluate the cloud's health
   ansible.builtin.set_fact:
-    __health_result: "{{ health_cloud | nebula.ha.cloud_health(groups, hostvars, leaving=health_leaving) }}"
+    __health_result: "{{ health_cloud | nebula.ha.cloud_health(groups, hostvars, leaving=health_leaving, absent=__one_absent) }}"
   run_once: true

@@ -207,3 +207,11 @@ def test_cloud_may_settle_after_a_timeout_but_not_with_a_full_disk_or_a_dead_hos
     assert scenario.evaluate().may_settle
     scenario.unreachable("node2")
     assert not scenario.evaluate().may_settle
+
+
+def test_cloud_may_settle_without_a_host_that_the_run_has_left_out():
+    scenario = Scenario()
+    scenario.unreachable("node2")
+    assert not replace(scenario.evaluate(), absent=("node2",)).may_settle
+    scenario.fail("node1", "vm_filter", "timed out")
+    assert replace(scenario.evaluate(), absent=("node2",)).may_settle
