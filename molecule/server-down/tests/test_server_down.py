@@ -74,6 +74,7 @@ def change_settings(operator: Operator) -> None:
 
 def test_1_site_deploys_the_proposed_cloud(operator: Operator) -> None:
     operator.init_with_guest()
+    (operator.inventory / "group_vars/all/monitoring.yml").write_text("one_monitoring: true\n")
     cloud.provide(operator.lab)
     operator.run("site").must_succeed()
 
