@@ -78,7 +78,8 @@ KINDS = {
         ADVICE,
         YOU,
         "Ceph host in maintenance",
-        "When the work is done, run nebula.ha.maintain -e maintain_host=HOST -e maintain_done=true",
+        "If the host has missed a run, run nebula.ha.site when it is back. "
+        "After maintenance, run nebula.ha.maintain -e maintain_host=HOST -e maintain_done=true",
     ),
     "ceph_warning": row(ADVICE, YOU, "Ceph reports a warning", "Run on a Ceph host: ceph health detail"),
 }
