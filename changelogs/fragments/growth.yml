@@ -7,3 +7,4 @@ minor_changes:
 bugfixes:
   - vm_failover, backup, maintain - a VM's long history no longer slows its failover, backup or migration.
   - kvm_node - Debian 13 no longer deletes the PID file and settings of OpenNebula's monitoring client.
+  - repository - every ``site`` renews the signing key of OpenNebula's repository, or warns that it cannot.

@@ -15,8 +15,8 @@ author:
 description:
   - Writes the credentials, key, pins and source in that order, so that an interrupted run never leaves a source without
     the others.
-  - A key given as a local path is compared on every run. A key given as a URL is fetched through apt and its proxy when
-    the source changes.
+  - The key is compared on every run, so that one with a later expiry arrives in time. A URL is fetched through apt and
+    its proxy. If that fails and the source is unchanged, the installed key stays and the module warns.
   - Warns about a C(policy-rc.d) like the one that M(ansible.builtin.apt) leaves when it is killed. The file stays,
     because administrators write the same two lines.
 extends_documentation_fragment:
@@ -94,6 +94,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._system.text_file import
 )
 
 APT_MODULE_POLICY = "#!/bin/sh\nexit 101\n"
+KEY_END = "-----END PGP PUBLIC KEY BLOCK-----"
 
 
 class MaskingModule(UrlMasking, AnsibleModule):
@@ -116,6 +117,22 @@ def write_credentials(module: AnsibleModule, path: str, text: str) -> bool:
         os.chmod(path, 0o600)
         replace_text(module, path, text)
     return True
+
+
+def read_key(module: AnsibleModule, required: bool) -> str:
+    """Return the repository's current signing key, or an empty string if the run can continue without it."""
+    params = module.params
+    key, problem = fetch_key(params["key"], params["token"], params["token_for"], proxy_from(params))
+    # A proxy's error page or a truncated download must not replace a working key.
+    if KEY_END in key:
+        return key
+    fix = "Correct one_source_key, or make the key reachable from this host."
+    if not required:
+        module.warn(f"Cannot renew the repository signing key, so the installed one stays and may expire. {fix}")
+    elif not module.check_mode:
+        problem = problem or "it is not an ASCII-armored key"
+        module.fail_json(msg=f"Cannot fetch the repository signing key {params['key']} ({problem}). {fix}")
+    return ""
 
 
 def main() -> None:
@@ -141,16 +158,8 @@ def main() -> None:
     # The diff also shows the URL that is being replaced.
     module.no_log_values.update(find_url_credentials(read_or_empty(source)))
     files = {preferences: params["preferences"], source: params["source"]}
-    key = params["key_text"]
-    if not key and (
-        params["key"].startswith("/") or not read_or_empty(keyring) or not is_up_to_date(source, params["source"])
-    ):
-        key, problem = fetch_key(params["key"], params["token"], params["token_for"], proxy_from(params))
-        if problem and not module.check_mode:
-            module.fail_json(
-                msg=f"Cannot fetch the repository signing key {params['key']} ({problem}). Correct one_source_key, or "
-                "make the key reachable from this host."
-            )
+    is_configured = bool(read_or_empty(keyring)) and is_up_to_date(source, params["source"])
+    key = params["key_text"] or read_key(module, required=params["key"].startswith("/") or not is_configured)
     if key:
         files = {keyring: key, **files}
     changed = write_credentials(

@@ -17,7 +17,7 @@ from .conftest import Run
 from .upstream import TOKEN, build_repository, serve
 
 TEMPLATES = Path(__file__).resolve().parents[4] / "roles/repository/templates"
-KEY = "-----BEGIN PGP PUBLIC KEY BLOCK-----\n"
+KEY = "-----BEGIN PGP PUBLIC KEY BLOCK-----\n\nfirst\n-----END PGP PUBLIC KEY BLOCK-----\n"
 
 
 def render_files(base: str, version: str, chosen: str, **variables: Any) -> dict[str, str]:
@@ -86,27 +86,32 @@ def test_apt_auth_file_is_root_only_and_removed_when_the_token_is_unset(run: Run
     assert not login.exists()
 
 
-def test_signing_key_is_fetched_when_the_apt_source_changes(
-    run: Run, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    fetched: list[str] = []
+@pytest.fixture
+def configure(run, tmp_path, monkeypatch):
+    def write(fetched, version="6.10.4", key="https://repo.example.com/repo2.key", **options):
+        monkeypatch.setattr(repository_source, "fetch_key", lambda *_arguments: fetched)
+        options.update(key=key, folder=str(tmp_path), policy_rc_d=str(tmp_path / "policy"))
+        return run("repository_source", **render_files("https://x", version, ""), **options)
 
-    def fetch(url: str, *_token: str) -> tuple[str, str]:
-        fetched.append(url)
-        return ("", "Could not resolve 'x'") if "nowhere" in url else (KEY, "")
+    assert write((KEY, ""))["changed"]
+    return write
 
-    monkeypatch.setattr(repository_source, "fetch_key", fetch)
-    key = "https://repo.example.com/repo2.key"
 
-    def write(version: str, key: str) -> dict[str, Any]:
-        return run("repository_source", **render_files("https://x", version, ""), key=key, folder=str(tmp_path))
+def test_signing_key_is_renewed_although_the_source_is_unchanged(configure, tmp_path):
+    keyring, extended = tmp_path / "keyrings/opennebula.asc", KEY.replace("first", "extended")
+    assert configure((extended, ""), check=True)["changed"] and keyring.read_text() == KEY
+    assert configure((extended, ""))["written"] == [str(keyring)] and keyring.read_text() == extended
+    again = configure((extended, ""))
+    assert not again["changed"] and not again["warnings"]
 
-    assert write("6.10.4", key)["changed"] and fetched == [key]
-    assert not write("6.10.4", key)["changed"] and fetched == [key]
-    assert write("6.10.5", key)["changed"] and fetched == [key] * 2
-    assert not write("6.10.5", "/srv/one-repo/key.asc")["changed"] and len(fetched) == 3
-    failed = write("6.10.4", "https://nowhere.example.com/key")
-    assert failed["failed"] and "Correct one_source_key" in failed["msg"]
+
+@pytest.mark.parametrize("fetched", [("", "Could not resolve 'x'"), ("<html>Log in</html>", ""), (KEY[:40], "")])
+def test_unavailable_signing_key_fails_only_a_new_source_or_a_local_path(configure, tmp_path, fetched):
+    kept = configure(fetched)
+    assert not kept["changed"] and "Cannot renew" in kept["warnings"][0]
+    for failed in (configure(fetched, "6.10.5"), configure(fetched, key="/srv/one-repo/key.asc")):
+        assert failed["failed"] and "Correct one_source_key" in failed["msg"]
+    assert (tmp_path / "keyrings/opennebula.asc").read_text() == KEY
 
 
 def test_possible_leftover_policy_rc_d_is_reported_and_kept(run: Run, tmp_path: Path) -> None:
