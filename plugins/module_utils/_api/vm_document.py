@@ -15,6 +15,7 @@ from typing import Any
 from xml.etree import ElementTree
 
 from .client import ALL_OWNERS, CallError
+from .model import FailureKind
 
 # The state filter of one.vmpool.infoextended that includes terminated VMs.
 ANY_STATE = -2
@@ -31,7 +32,9 @@ def read_vm(call: Callable[..., Any], vm: int) -> str:
     for item in pool.findall(f"VM[ID='{vm}']"):
         for history in item.findall("HISTORY_RECORDS"):
             last = int(history.findtext("HISTORY/SEQ") or 0)
-            if last >= LONG_HISTORY and (records := _read_records(call, vm, last - LONG_HISTORY)):
+            records = _read_records(call, vm, last - LONG_HISTORY) if last >= LONG_HISTORY else []
+            # The VM may have moved between the two calls, and a follower forwards only the second to the leader.
+            if records and records[-1].findtext("SEQ") == str(last):
                 history[:] = records
                 return ElementTree.tostring(item, encoding="unicode")
     document: str = call("one.vm.info", vm, False)
@@ -39,11 +42,12 @@ def read_vm(call: Callable[..., Any], vm: int) -> str:
 
 
 def _read_records(call: Callable[..., Any], vm: int, after: int) -> list[ElementTree.Element]:
-    """Return a VM's history records after a sequence number, or none if oned refuses the query."""
+    """Return a VM's history records after a sequence number, or none if oned cannot run the query."""
     try:
         result = ElementTree.fromstring(call("one.system.sqlquery", _QUERY.format(vm, after)))
     except CallError as error:
-        if not error.refused:
+        # Unlike one.vm.info, the query needs a leader and the user oneadmin.
+        if not error.refused and error.failure.kind is not FailureKind.ERROR:
             raise
         return []
     # oned encodes a column that holds XML, and appends 64 to its name.

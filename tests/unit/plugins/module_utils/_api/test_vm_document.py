@@ -19,19 +19,20 @@ RECORD = "<HISTORY><SEQ>{0}</SEQ><HID>{0}</HID><ETIME>{1}</ETIME></HISTORY>"
 
 
 class Oned(Client):
-    def __init__(self, count, unclosed=(), allows_sql=True):
+    def __init__(self, count, unclosed=(), sql_error=(), lag=0):
         super().__init__("http://oned.invalid", "a:b", 1)
         self.records = [RECORD.format(seq, int(seq not in (*unclosed, count - 1))) for seq in range(count)]
-        self.allows_sql, self.loaded = allows_sql, 0
+        self.replicated = self.records[: count - lag]
+        self.sql_error, self.loaded = sql_error, 0
 
     def call(self, method, *arguments):
         if method == "one.vmpool.infoextended":
-            return f"<VM_POOL>{VM.format(self.records[-1])}</VM_POOL>"
+            return f"<VM_POOL>{VM.format(self.replicated[-1])}</VM_POOL>"
         if method == "one.vm.info":
-            self.loaded += len(self.records)
-            return VM.format("".join(self.records))
-        if not self.allows_sql:
-            return self._result(method, ([False, "Not authorized", int(Errno.AUTHORIZATION)],))
+            self.loaded += len(self.replicated)
+            return VM.format("".join(self.replicated))
+        if self.sql_error:
+            return self._result(method, ([False, *self.sql_error],))
         with closing(sqlite3.connect(":memory:")) as database:
             database.create_function("SUBSTRING_INDEX", 3, lambda text, mark, _count: text.partition(mark)[0])
             database.execute("CREATE TABLE history (vid, seq, body)")
@@ -53,8 +54,15 @@ def test_cost_of_reading_a_vm_is_bounded(count):
     assert asdict(guest) == asdict(*parse_guests(oned.call("one.vm.info")))
 
 
-def test_vm_is_read_in_full_if_the_query_is_refused():
-    assert vms.read(Oned(100, allows_sql=False), 7).before == 98
+@pytest.mark.parametrize(
+    ("text", "errno"), [("Not authorized", Errno.AUTHORIZATION), ("no leader found", Errno.INTERNAL)]
+)
+def test_vm_is_read_in_full_if_oned_cannot_run_the_query(text, errno):
+    assert vms.read(Oned(100, sql_error=(text, int(errno))), 7).before == 98
+
+
+def test_state_from_a_follower_is_not_combined_with_a_later_host_from_the_leader():
+    assert vms.read(Oned(100, lag=1), 7).node == 98
 
 
 def test_only_the_previous_record_makes_a_vm_count_as_arriving():
