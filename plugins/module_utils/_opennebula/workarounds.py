@@ -158,7 +158,7 @@ TABLE = (
         ("frontend",),
         switch="applies only when you run `recover`",
     ),
-    Workaround(46, "showback recalculates all years every night", "7.4.0", ("leader_services",), "showback"),
+    Workaround(46, "showback recalculates all years every night", "all", ("leader_services",), "showback"),
     Workaround(
         47, "periodic queries read all terminated VMs and monitoring records", "7.4.0", ("frontend",), "scan_indexes"
     ),
