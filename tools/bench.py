@@ -193,7 +193,8 @@ def guests(scenario: str) -> bool:
     """Measure how long a VM's client gets no response after the VM or its node fails."""
     faults = "power:10,freeze:3,link:3,leader:3,recovery:3" + (",hang:3,crash:10" if scenario == "guests" else "")
     wanted = os.environ.get("GUESTS_TRIALS", "watchdog:3" if scenario == "kernel" else faults)
-    only = {"PYTEST_ADDOPTS": "-k 'survives_its_node or crashed_vm_is_restarted'"} if scenario == "guests" else {}
+    selected = "survives_its_node or crashed_vm_is_restarted or migrates_a_vm_live"
+    only = {"PYTEST_ADDOPTS": f"-k '{selected}'"} if scenario == "guests" else {}
     passed, records = trials(scenario, {"GUESTS_TRIALS": wanted, **only}, anew=False)
     rows = [["FAULT", "TRIALS", "QEMU RUNS AFTER S", "VM RESPONDS AFTER S", "RECORDS", "WRONG"]]
     for fault in dict.fromkeys(record["fault"] for record in records):
@@ -202,6 +203,9 @@ def guests(scenario: str) -> bool:
         times = (spread([record[key] for record in found]) for key in ("qemu_seconds", "seconds"))
         rows.append([fault, str(len(found)), *times, *counts])
     print("\nThe VM or its node fails: min/median/max\n" + "\n".join(aligned(rows)), flush=True)
+    log = (OUTPUT / f"{STEPS[scenario]}.log").read_text(encoding="utf-8", errors="replace")
+    if migration := re.search(r"live migration: no response for [\d.]+ s", log):
+        print(migration[0])
     if passed:
         (OUTPUT / f"{scenario}.jsonl").replace(OUTPUT / f"bench-{scenario}.jsonl")
     if scenario == "ceph" and (power := [one["qemu_seconds"] for one in records if one["fault"] == "power"]):
