@@ -143,7 +143,10 @@ def _serve(*arguments: str) -> Iterator[tuple[subprocess.Popen[bytes], Callable[
             _read_exactly(replies, 10)
             yield server, request
             request(NBD_DISCONNECT)
-        except Exception:
+        except GeneratorExit:  # the reader of read_image() has stopped early
+            server.terminate()
+            raise
+        except OSError:
             server.terminate()
             raise
 
