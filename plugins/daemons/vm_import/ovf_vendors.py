@@ -91,6 +91,10 @@ def _apply_virtualbox(guest: Guest, machine: Element, left_out: list[str]) -> Gu
     q35 = read("Chipset") == "ich9" and all(disk.bus != IDE for disk in guest.disks)
     if read("Chipset") == "ich9" and not q35:
         left_out.append("chipset ICH9")
+    if read("Firmware") == "efi32":
+        left_out.append("32-bit EFI (OpenNebula's UEFI needs a 64-bit boot loader)")
+    boot = (one.get("device", "None") for one in machine.findall("Hardware/Boot/Order"))
+    left_out += [f"booting from {device}" for device in boot if device not in ("HardDisk", "None")]
     return replace(
         guest,
         cores_per_socket=guest.cpus,
@@ -109,8 +113,12 @@ def apply(guest: Guest, system: Element, hardware: Element, left_out: list[str])
     def take(*names: str) -> list[str]:
         return [settings.pop(name) for name in names if settings.get(name)]
 
+    def take_switch(*names: str) -> bool:
+        """Leave other values to be reported, such as XCP-ng's `auto`, whose meaning depends on the pool."""
+        return bool(take(*(name for name in names if settings.get(name) == "true")))
+
     uefi = any("efi" in value for value in take("firmware", "HVM_boot_params:firmware"))
-    secure = "true" in take("bootOptions.efiSecureBootEnabled", "uefi.secureBoot.enabled", "platform:secureboot")
+    secure = take_switch("bootOptions.efiSecureBootEnabled", "uefi.secureBoot.enabled", "platform:secureboot")
     q35, uuid = False, "".join(take("uuid"))
     for bios_type in take("BiosType"):
         if bios_type not in BIOS_TYPES:
@@ -118,7 +126,7 @@ def apply(guest: Guest, system: Element, hardware: Element, left_out: list[str])
         (q35, uefi, secure), uuid = BIOS_TYPES[bios_type], system.get("id", "")
     for cores in take("cpuid.coresPerSocket", "platform:cores-per-socket"):
         guest = replace(guest, cores_per_socket=parse_count(cores.lstrip("0") or "1", "The cores per socket"))
-    tpm = "true" in take("platform:vtpm") or guest.tpm
+    tpm = take_switch("platform:vtpm") or guest.tpm
     guest = replace(guest, uefi=uefi, secure_boot=uefi and secure, q35=q35, tpm=tpm, uuid=parse_uuid(uuid))
     # Every KVM guest has these.
     take("platform:acpi", "platform:apic", "platform:nx", "platform:pae")

@@ -312,6 +312,7 @@ def build_template(plan: Plan, images: Sequence[int], mark: str) -> str:
         ("MEMORY", str(guest.memory_mb)),
         ("OS", {key: value for key, value in system.items() if value}),
         ("GRAPHICS", {"TYPE": "VNC", "LISTEN": "0.0.0.0"}),  # noqa: S104 - the web hosts connect to the console
+        ("FEATURES", {"LOCALTIME": "YES" if guest.local_time else "NO"}),
     ]
     for disk, image in zip(guest.disks, images):
         drive = {"IMAGE_ID": str(image), "DEV_PREFIX": hardware.select_prefix(guest, disk), "SERIAL": disk.serial}
@@ -322,8 +323,6 @@ def build_template(plan: Plan, images: Sequence[int], mark: str) -> str:
     if guest.cores_per_socket > 1:
         sockets = guest.cpus // guest.cores_per_socket
         attributes.append(("TOPOLOGY", {"SOCKETS": str(sockets), "CORES": str(guest.cores_per_socket), "THREADS": "1"}))
-    if guest.local_time:
-        attributes.append(("FEATURES", {"LOCALTIME": "YES"}))
     if guest.tpm:
         attributes.append(("TPM", {"MODEL": "tpm-crb"}))
     return serialize_template(attributes)

@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from pathlib import PurePosixPath
 from urllib.parse import unquote
@@ -128,6 +128,15 @@ def _read_nics(settings: Mapping[str, str], notes: list[str]) -> Iterator[Nic]:
         yield nic if model in NIC_MODELS else replace(nic, model="e1000", original=model)
 
 
+def _read_boot_order(settings: Mapping[str, str], disks: Sequence[Disk]) -> tuple[str, ...]:
+    """Return the devices that boot. In the legacy form, c stands for the boot disk and n for the NICs."""
+    options, labels = _split(settings.get("boot", ""), "legacy"), [disk.label for disk in disks]
+    if "order" in options:
+        return tuple(options["order"].split(";"))
+    devices = {"c": [one for one in labels if one == settings.get("bootdisk")] or labels, "n": _select(settings, "net")}
+    return tuple(dict.fromkeys(one for letter in options.get("legacy", "") + "c" for one in devices.get(letter, ())))
+
+
 def _list_unread(settings: Mapping[str, str]) -> Iterator[str]:
     """Name what does not carry over. The value of an unknown setting could be a secret, as that of cipassword is."""
     for key, value in settings.items():
@@ -162,7 +171,6 @@ def parse(text: str, default_name: str) -> Guest:
     notes += note_left_out(left_out)
     cores, sockets = (parse_count(settings.get(key, "1"), key) for key in ("cores", "sockets"))
     uefi, store = settings.get("bios") == "ovmf", _split(settings.get("efidisk0", ""), "file")
-    order = _split(settings.get("boot", ""), "legacy").get("order", settings.get("bootdisk", ""))
     return Guest(
         name=settings.get("name") or f"vm-{default_name}",
         disks=disks,
@@ -179,6 +187,6 @@ def parse(text: str, default_name: str) -> Guest:
         local_time=settings["localtime"] in TRUE if "localtime" in settings else bool(windows),
         tpm="tpmstate0" in settings,
         uuid=parse_uuid(_split(settings.get("smbios1", ""), "").get("uuid", "")),
-        boot=tuple(order.split(";")),
+        boot=_read_boot_order(settings, disks),
         notes=tuple(notes),
     )

@@ -111,6 +111,42 @@ def test_windows_11_from_virtualbox_keeps_its_tpm_and_one_socket():
     assert read(build(VIRTUALBOX, cpus=8)[0], "TOPOLOGY/*") == ["1", "8", "1"]
 
 
+@pytest.mark.parametrize(
+    ("text", "old", "new", "note"),
+    [
+        (VIRTUALBOX, '"EFI"', '"EFI32"', "32-bit EFI"),
+        (
+            VIRTUALBOX,
+            "<UART>",
+            '<Boot><Order device="Network"/><Order device="HardDisk"/></Boot><UART>',
+            "from Network.",
+        ),
+        (XCP_NG, "secureboot=true", "secureboot=auto", "platform:secureboot"),
+    ],
+    ids=["EFI32", "network boot", "secureboot=auto"],
+)
+def test_boot_settings_that_do_not_carry_over_are_listed(text, old, new, note):
+    assert note in build(text.replace(old, new))[1] and note not in build(text)[1]
+
+
+@pytest.mark.parametrize(
+    ("boot", "order"),
+    [
+        ("boot: ncd\nbootdisk: virtio1", "nic0,disk1"),
+        ("boot: legacy=cdn", "disk0,disk1,nic0"),
+        ("bootdisk: virtio1", "disk1"),
+    ],
+)
+def test_legacy_proxmox_boot_order_carries_over(boot, order):
+    text = f"virtio0: local:a\nvirtio1: local:b\nnet0: virtio=BC:24:11:00:00:07\n{boot}\n"
+    assert read(build(text)[0], "OS/BOOT") == [order]
+
+
+@pytest.mark.parametrize(("system", "local_time"), [("l26", "NO"), ("win11", "YES")])
+def test_guest_clock_does_not_depend_on_the_clouds_default(system, local_time):
+    assert read(build(f"virtio0: local:a\nostype: {system}\n")[0], "FEATURES/LOCALTIME") == [local_time]
+
+
 def test_hardware_that_opennebula_6_10_lacks_is_reported():
     guest = make(VIRTUALBOX).guest
     assert [len(list(hardware.list_unsupported(guest, release))) for release in ("6.10.0.1", "7.4.0")] == [2, 0]
