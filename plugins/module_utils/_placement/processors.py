@@ -9,6 +9,8 @@ from dataclasses import dataclass
 from xml.etree import ElementTree
 
 PASSTHROUGH = "host-passthrough"
+# KVM can provide these on a CPU that lacks them.
+EMULATED_FEATURES = frozenset(("arat", "arch-capabilities", "tsc-deadline", "tsc_adjust", "umip", "x2apic"))
 
 
 @dataclass(frozen=True)
@@ -22,6 +24,9 @@ class Processor:
     default: str = ""
     evc_mode: str = ""
     emulated: bool = False
+    features: frozenset[str] = frozenset()
+    # The FEATURES in the CPU_MODEL of the host, or else of its cluster.
+    default_features: str = ""
 
     def select_model(self, own: str | None) -> str:
         """Return the model that a VM boots with, as LibVirtDriverKVM.cc of 7.4.0 does. `own` is the VM's setting."""
@@ -36,6 +41,10 @@ def parse_processor(host: ElementTree.Element) -> Processor:
         default=host.findtext("TEMPLATE/CPU_MODEL/MODEL", host.findtext("CLUSTER_TEMPLATE/CPU_MODEL/MODEL", "")),
         evc_mode=host.findtext("CLUSTER_TEMPLATE/EVC_MODE", ""),
         emulated=host.findtext("VM_MAD") == "qemu",
+        features=frozenset(host.findtext("TEMPLATE/KVM_CPU_FEATURES", "").replace(",", " ").split()),
+        default_features=host.findtext(
+            "TEMPLATE/CPU_MODEL/FEATURES", host.findtext("CLUSTER_TEMPLATE/CPU_MODEL/FEATURES", "")
+        ),
     )
 
 
@@ -57,3 +66,16 @@ def find_missing_model(own: str | None, source: Processor, target: Processor, ke
     if (model == current and model not in source.models) or (target.emulated and not keeps_state):
         return ""
     return "" if model in target.models else model
+
+
+def find_missing_features(
+    own_model: str | None, own: str | None, source: Processor, target: Processor, keeps_state: bool
+) -> str:
+    """Return a VM's model with the required features that the source lists and the target lacks, or an empty string."""
+    host = source if keeps_state else target
+    # oned ignores features without a model.
+    if not (model := host.select_model(own_model)) or not target.features or (target.emulated and not keeps_state):
+        return ""
+    required = source.features.intersection((host.default_features if own is None else own).split(","))
+    missing = required - target.features - EMULATED_FEATURES
+    return f"{model} with {', '.join(sorted(missing))}" if missing else ""

@@ -14,7 +14,7 @@ from types import MappingProxyType
 
 from .affinity import Conflict, Locations, Role, VmGroup, find_conflicts, parse_groups, select_running
 from .host_pool import HugePages, Node, needs_monitoring, parse_nodes, take_cores, take_pages
-from .processors import PASSTHROUGH, find_missing_model
+from .processors import PASSTHROUGH, find_missing_features, find_missing_model
 from .requirements import CURRENT_VMS, ExpressionError, parse_expression
 from .vm_pool import (
     ACTIVE,
@@ -147,7 +147,7 @@ class _Planner:
         self._others = [_Target(one) for _number, one in sorted(others.items())]
         self._targets = [one for one in self._others if _runs_vms_of(one.node, source, live)]
         self._matches: dict[tuple[str, str], list[_Target]] = {}
-        self._missing: dict[tuple[str | None, bool], dict[int, str]] = {}
+        self._missing: dict[tuple[str | None, str | None, bool], dict[int, str]] = {}
 
     def run(self, units: Iterable[Sequence[Guest]], pack: bool) -> Plan:
         """Place each unit of VMs on one host. With `pack`, fit as many as possible instead of spreading the load."""
@@ -218,12 +218,18 @@ class _Planner:
 
     def _find_missing_models(self, guest: Guest) -> dict[int, str]:
         """Return the IDs of the hosts whose CPU cannot run a VM, each with the model that it lacks."""
-        own, keeps_state = key = guest.cpu_model, self._live or guest.vm_state == SUSPENDED
+        source, keeps_state = self._source.processor, self._live or guest.vm_state == SUSPENDED
+        key = guest.cpu_model, guest.cpu_features, keeps_state
         if key not in self._missing:
             self._missing[key] = {
                 one.id: model
                 for one in self._targets
-                if (model := find_missing_model(own, self._source.processor, one.node.processor, keeps_state))
+                if (
+                    model := find_missing_model(guest.cpu_model, source, one.node.processor, keeps_state)
+                    or find_missing_features(
+                        guest.cpu_model, guest.cpu_features, source, one.node.processor, keeps_state
+                    )
+                )
             }
         return self._missing[key]
 

@@ -130,6 +130,7 @@ class Guest:
     pinning: Pinning | None = field(default=None, compare=False)
     # The VM's own CPU model. With None it gets that of its host or cluster, and with an empty one QEMU's default.
     cpu_model: str | None = field(default=None, compare=False)
+    cpu_features: str | None = field(default=None, compare=False)
 
     @property
     def lcm(self) -> LcmState:
@@ -237,6 +238,7 @@ def _parse_guest(item: ElementTree.Element, history: list[ElementTree.Element]) 
         nics=tuple((nic.findtext("NIC_ID", ""), nic.findtext("VN_MAD", "")) for nic in template.findall("NIC")),
         network_drivers=parse_network_drivers(item),
         cpu_model=_child(template, "CPU_MODEL").findtext("MODEL"),
+        cpu_features=_child(template, "CPU_MODEL").findtext("FEATURES"),
         copies_files=_copies_files(history),
         hotplugged=template.findtext("DISK[ATTACH='YES']/TARGET", "") or template.findtext("NIC[ATTACH='YES']/MAC", ""),
     )

@@ -28,6 +28,11 @@ def model(name):
     return f"<CPU_MODEL><MODEL>{name}</MODEL></CPU_MODEL>"
 
 
+def features(names, name="EPYC"):
+    return f"<CPU_MODEL><MODEL>{name}</MODEL><FEATURES>{names}</FEATURES></CPU_MODEL>"
+
+
+PKU, NO_PKU = (f"<KVM_CPU_FEATURES>{names}</KVM_CPU_FEATURES>" for names in ("aes,pku,x2apic", "aes"))
 NEW, OLD = cpu("EPYC 7313", "kvm64 EPYC EPYC-Milan"), cpu("EPYC 7251", "kvm64 EPYC")
 MILAN, EPYC, HOST = model("EPYC-Milan"), model("EPYC"), model("host-passthrough")
 
@@ -68,6 +73,13 @@ CASES = {
     "a target without a list": ("", hosts(MILAN, NEW, ""), True, True),
     "a list for another architecture": ("", hosts(MILAN, NEW, cpu("EPYC 7313", "cortex-a57")), True, True),
     "a model that runs unlisted": (model("qemu64"), hosts("", NEW, OLD), True, True),
+    "the cluster's feature": (EPYC, hosts(features("aes,pku"), PKU, NO_PKU), False, False),
+    "the VM's feature": (features("pku"), hosts("", PKU, NO_PKU), False, False),
+    "the VM's shared feature": (features("aes"), hosts(features("pku"), PKU, NO_PKU), True, True),
+    "the source's feature": ("", hosts(EPYC, PKU + features("pku"), NO_PKU), True, False),
+    "a feature without a model": ("", hosts(features("pku", ""), PKU, NO_PKU), True, True),
+    "emulated and unlisted features": ("", hosts(features("x2apic,hypervisor"), PKU, NO_PKU), True, True),
+    "a target without features": ("", hosts(features("pku"), PKU, ""), True, True),
     "emulation": ("", hosts(MILAN, NEW, OLD, driver="qemu"), True, False),
 }
 
