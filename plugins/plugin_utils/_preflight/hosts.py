@@ -33,6 +33,8 @@ from .other_firewall import Network, check_firewalls
 
 # Maximum clock skew in seconds. Raft timers and expiring credentials are affected before a person would notice.
 CLOCK_TOLERANCE = 2.0
+# The largest skew that is left to chrony. apt runs first, and rejects a repository that is dated in the host's future.
+CORRECTABLE_SKEW = 300.0
 
 
 # Minimum resources for the base system, plus an amount for each group that a host is in.
@@ -135,8 +137,7 @@ def check_hosts(found: Mapping[str, Mapping[str, Any]], settings: Settings, limi
     findings += check_installations(found, settings, known)
     findings += _check_image_storage(found, settings)
     findings += _check_virtual_ip(found, settings)
-    if not awaits_time_sync(found, settings):
-        findings += check_clocks(found, limits.clock_tolerance)
+    findings += check_clocks(found, limits.clock_tolerance, awaits_time_sync(found, settings))
     return findings
 
 
@@ -456,8 +457,8 @@ def awaits_time_sync(found: Mapping[str, Mapping[str, Any]], settings: Settings)
     return any(clock["settable"] and clock["servers"] != list(settings.ntp_servers) for clock in clocks)
 
 
-def check_clocks(found: Mapping[str, Mapping[str, Any]], tolerance: float) -> List[Finding]:
-    """Report hosts whose clock skew is certain to exceed the tolerance.
+def check_clocks(found: Mapping[str, Mapping[str, Any]], tolerance: float, awaits_sync: bool = False) -> List[Finding]:
+    """Report hosts whose clock skew is certain to exceed the tolerance, unless the awaited sync can correct it.
 
     Each host's time was read between two readings of the controller's clock, so its offset is known only as an
     interval. Only a gap between two intervals proves skew.
@@ -475,12 +476,17 @@ def check_clocks(found: Mapping[str, Mapping[str, Any]], tolerance: float) -> Li
     findings = []
     for name, (own_low, own_high) in intervals.items():
         gap = max(own_low - high, low - own_high)
-        if gap > tolerance:
+        if gap > tolerance and (gap > CORRECTABLE_SKEW or not awaits_sync):
             way = "ahead of" if own_low > high else "behind"
             problem = f"it is {gap:.1f} s or more {way} {median}, and {tolerance:g} s is the limit"
             fix = (
                 "set one_ntp_servers to servers that both hosts reach and run nebula.ha.site, or, if `chronyc sources` "
                 "shows a working server, run `chronyc makestep` on the host whose time is wrong"
             )
+            if gap > CORRECTABLE_SKEW:
+                fix = (
+                    "run `date -u -s 'YYYY-MM-DD hh:mm:ss'` with the current UTC time on the host whose time is wrong, "
+                    f"because apt needs it before chrony is configured; then {fix}"
+                )
             findings.append(Finding("clock", "", name, problem, fix))
     return findings

@@ -62,7 +62,7 @@ def test_preflight_rechecks_the_storage_only_on_hosts_where_it_did_not_respond(t
     assert [(host, module) for host, module, _ in calls] == [("fe2", "preflight_facts")]
 
 
-@pytest.mark.parametrize(("later", "status"), [(0, 0), (9000, 2)])
+@pytest.mark.parametrize(("later", "status"), [(0, 0), (250, 2)])
 def test_clocks_that_differ_are_compared_again_after_chrony_has_its_servers(tmp_path, later, status):
     def read_clock(*epochs):
         (result,) = facts("7.4.0-1")["preflight_facts"]
@@ -70,7 +70,7 @@ def test_clocks_that_differ_are_compared_again_after_chrony_has_its_servers(tmp_
         return {"preflight_facts": [{**result, "facts": {**found, "epoch": epoch}} for epoch in epochs]}
 
     hosts = {"fe1": {"one_address": "192.0.2.1"}, "fe2": {"one_address": "192.0.2.2"}}
-    results = {"fe1": read_clock(9000, later), "all": read_clock(0)}
+    results = {"fe1": read_clock(250, later), "all": read_clock(0)}
     play = PLAY.replace("storage", "clocks")
     calls = run_play(tmp_path, play, hosts, results, status=status, one_ntp_servers=["ntp.invalid"])
     assert [module for host, module, _ in calls if host == "fe1"][1:3] == ["command", "preflight_facts"]

@@ -300,6 +300,15 @@ def test_clock_skew_passes_only_if_site_is_about_to_configure_chrony(settable, s
     assert [one.variable for one in check_hosts(found, Settings("6.10.5", ntp_servers=["ntp"]))] == errors
 
 
+@pytest.mark.parametrize("behind", [["fe1"], ["fe1", "fe2"]])
+def test_clock_that_is_hours_behind_must_be_set_before_apt_runs(behind) -> None:
+    found = {f"fe{n}": {**host_facts(n), "clock": {"settable": True, "servers": None}} for n in (1, 2, 3)}
+    for name in behind:
+        found[name]["epoch"] -= 7200
+    (finding,) = check_hosts(found, Settings("6.10.5", ntp_servers=["ntp"]))
+    assert finding.fix.startswith("run `date -u -s")
+
+
 def test_slow_response_is_not_clock_skew() -> None:
     slow = host_facts(1)
     slow["controller"] = {"before": 900.0, "after": 1100.0}
