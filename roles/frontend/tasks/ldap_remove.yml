@@ -5,10 +5,8 @@
     removes: "{{ __frontend_ldap_saved }}"
 
 # The settings go last, because they tell the next run that the removal is unfinished.
-- name: Remove the login guard and the directories' settings
+# The login guard stays: until its restart, which may be postponed, oned starts the guard again whenever it ends.
+- name: Remove the directories' settings
   ansible.builtin.file:
-    path: "{{ item }}"
+    path: "{{ __frontend_ldap_directory }}"
     state: absent
-  loop:
-    - "{{ __frontend_login_guard | dirname }}"
-    - "{{ __frontend_ldap_directory }}"
