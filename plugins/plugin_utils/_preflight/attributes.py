@@ -44,11 +44,20 @@ def _check_setting(variable: str, address: Address, value: str | None) -> tuple[
         return f"{name} is a vector", f"write {name}: {{KEY: value}} with a key out of {', '.join(sorted(keys[name]))}"
     if address.key and name in keys[""] - keys.keys():
         return f"{name} takes a single value, and has no key {address.key}", f"write {name}: value"
-    if path in INTEGERS[variable] and not re.fullmatch(r"\s*[-+]?[0-9]+", value):
+    if path in INTEGERS[variable] and not _is_read_as_meant(variable, address, value):
         return f"{address.path} is {value!r}, which is not a whole number", _advise_integer(path, value)
     if path in FLAGS[variable] and value.strip().lower() in _TRUE_WORDS:
         return f"{address.path} is {value!r}, which OpenNebula reads as NO", "write YES"
     return None
+
+
+def _is_read_as_meant(variable: str, address: Address, value: str) -> bool:
+    """Outside vectors, oned and monitord keep an integer's leading digits, or else 0 (7.4.0, Template::get)."""
+    if (address.name, value.upper()) == ("LIVE_RESCHEDS", "NO"):
+        return True
+    # A division in Jinja gives 900.0.
+    digits = value if address.key or variable == "one_kvm_settings" else value.removesuffix(".0")
+    return re.fullmatch(r"\s*[-+]?[0-9]+", digits) is not None
 
 
 def _advise_integer(path: str, value: str) -> str:

@@ -66,6 +66,7 @@ def review(tmp_path):
             "QUOTA_VM_ATTRIBUTE: [GPU, VCPU]",
         ),
         (ONED, "SESSION_EXPIRATION_TIME: 15m", "write 900", "SESSION_EXPIRATION_TIME: 900"),
+        (ONED, "MANAGER_TIMER: 0.5", "number of seconds", "MANAGER_TIMER: 1"),
         (ONED, "LIVE_RESCHEDS: yes", "write 1", "LIVE_RESCHEDS: 1"),
         (ONED, "RPC_LOG: 'true'", "write YES", "RPC_LOG: YES"),
         (ONED, "AUTH_MAD: {AUTHN: ssh,x509}", "whole value in quotes", "AUTH_MAD: {AUTHN: 'ssh,x509'}"),
@@ -114,6 +115,7 @@ def test_advice_of_a_warning_works(review, frame, typed, advice, corrected):
         f"{NETWORK % 'VLAN: blue'}\n{ONED % 'INHERIT_VNET_ATTR: VLAN'}",
         GROUP % "VM: small, DEPARTMENT: physics",
         "one_groups: {red: {}, green, blue}",
+        ONED % "LIVE_RESCHEDS: false, SESSION_EXPIRATION_TIME: 900.0",
         ONED % "OWN: 15m, RPC_LOG: 0, TIMEOUT: null, DRS_INTERVAL: -1, QUOTA_VM_ATTRIBUTE: null",
     ],
 )
