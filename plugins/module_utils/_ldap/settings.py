@@ -83,6 +83,10 @@ class Directory:
                     found.setdefault(name.lower(), []).append(Grant(self.cloud_groups.index(group), group, admin))
         return found
 
+    def grants_only_default(self, name: str) -> bool:
+        """Return whether a directory group grants only what users without a mapped group get anyway."""
+        return all(grant.group == self.default_group and not grant.admin for grant in self.grants[name])
+
 
 def is_within(name: str, base: str) -> bool:
     """Return whether a DN is in the subtree of another."""

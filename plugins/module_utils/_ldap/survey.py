@@ -27,7 +27,8 @@ def find_group_problem(connection: Connection, directory: Directory, name: str) 
     if spelled.lower() != name:
         return "missing", f"{name}; write it as {spelled}" if spelled else name
     if directory.schema == "ad" and _DOMAIN_USERS in connection.read(name, "primaryGroupToken"):
-        return "unusable", f"{name} is a primary group, which does not list its users; use default_group instead"
+        cause = f"{name} is a primary group, which does not list its users; use default_group instead"
+        return None if directory.grants_only_default(name) else ("unusable", cause)
     if directory.schema == "ipa":
         expected, has_members = "the users' memberOf", _may_have_user(connection, directory, equals("memberOf", name))
     else:
@@ -35,6 +36,10 @@ def find_group_problem(connection: Connection, directory: Directory, name: str) 
         has_members = connection.find(name, f"({expected}=*)") is not None
     if has_members:
         return None
+    # If another group works, the schema is right: this one has only a placeholder, or members outside the base.
+    others = (equals("memberOf", other) for other in directory.grants if other != name)
+    if directory.schema == "ipa" and any(_may_have_user(connection, directory, other) for other in others):
+        return "empty", name
     for schema, attribute in MEMBER_ATTRIBUTES.items():
         if attribute != expected and connection.find(name, f"({attribute}=*)"):
             return "unusable", f"{name} has its members in {attribute}, not in {expected}; write 'schema: {schema}'"

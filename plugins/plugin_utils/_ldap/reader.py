@@ -112,7 +112,7 @@ def _find_conflicts(directory: Directory) -> Iterator[tuple[str, str]]:
         fix = f"correct its DN, or write 'group_base: {common}'" if common else "correct its DN"
         yield f"the group {outside[0]} is outside {'group_base' if directory.group_base else 'the base'}", fix
     for name, (grant, *others) in directory.grants.items():
-        if directory.schema == "ad" and name.startswith("cn=domain users,"):
+        if directory.schema == "ad" and name.startswith("cn=domain users,") and not directory.grants_only_default(name):
             fix = "map a group to which the users were added"
             if not (others or grant.admin or grant.group == "oneadmin" or directory.default_group):
                 fix += f", or remove it and write 'default_group: {grant.group}' for all users without a mapped group"

@@ -49,6 +49,7 @@ def test_domain_users_is_refused_and_the_advised_default_group_admits_them():
     (finding,) = check(entry)
     assert "primary group" in finding.problem
     assert driver_settings({**entry, "groups": None, **advised(finding)})[":mapping_default"] == "0/member/users"
+    assert check({**entry, **advised(finding)}) == []
 
 
 @pytest.mark.parametrize(

@@ -176,5 +176,14 @@ def test_advised_spelling_of_a_dn_is_found(probe):
 
 
 def test_domain_users_is_recognized_in_any_language(probe):
-    (message,) = probe(schema="ad", groups={"users": "CN=Domänen-Benutzer,DC=org"})[0]["unusable"]
+    (message,) = probe(schema="ad", groups={"staff": "CN=Domänen-Benutzer,DC=org"})[0]["unusable"]
     assert "use default_group" in message
+
+
+def test_domain_users_is_no_problem_beside_the_same_default_group(probe):
+    assert probe(schema="ad", groups={"users": "CN=Domänen-Benutzer,DC=org"})[0] == UP
+
+
+def test_no_other_schema_is_advised_while_a_group_works(probe):
+    result = probe(schema="ipa", groups={"new": "cn=plain,dc=org", "old": "cn=staff,dc=org"})[0]
+    assert result == {**UP, "empty": ["cn=plain,dc=org"]}
