@@ -48,12 +48,13 @@ const send = ({ socket, method, url, headers }, body) =>
 const logIn = async (request, response) => {
   const body = await buffer(request)
   let answer = await send(request, body)
-  const second = answer.statusCode === 401 && moveDomain(body)
+  let content = await buffer(answer)
+  // A wrong second factor also gives 401, but then the account with the typed name has accepted the password.
+  const second = answer.statusCode === 401 && !content.includes('invalid_2fa') && moveDomain(body)
   if (second) {
-    answer.resume()
     answer = await send(request, second)
+    content = await buffer(answer)
   }
-  const content = await buffer(answer)
   response.writeHead(answer.statusCode, answer.rawHeaders).end(content)
 }
 

@@ -8,8 +8,10 @@ from tests.unit.roles.simulated_hosts import ROOT
 
 SERVER = """
 const passwords = { alice: 'nebula-ha-domain/example.org/pä:ss', local: 'own', 'alice@example.org': 'own' }
+passwords.bob = 'nebula-ha-domain/example.org/same'
 const server = require('http').createServer(async (request, response) => {
   const { user, token } = await require('stream/consumers').json(request)
+  if (user === 'bob@example.org') return response.writeHead(401).end('{"data":{"status":"invalid_2fa"}}')
   response.writeHead(passwords[user] === token ? 200 : 401, { 'Set-Cookie': user }).end('{}')
 })
 server.listen(0, '127.0.0.1', async () => {
@@ -28,6 +30,7 @@ EXPECTED = {
     ("Alice@EXAMPLE.org", "pä:ss"): "alice",
     ("alice@example.org", "wrong"): 401,
     ("alice@example.org", "own"): "alice@example.org",
+    ("bob@example.org", "same"): 401,
     ("local", "own"): "local",
     ("local@example.org", "own"): 401,
 }
