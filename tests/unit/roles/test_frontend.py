@@ -194,12 +194,19 @@ def test_no_server_is_removed_while_another_servers_state_is_unreadable(tmp_path
     assert "zone_server" not in (tmp_path / "calls").read_text()
 
 
-def test_frontend_role_makes_only_five_module_calls_per_host_if_nothing_changes(tmp_path: Path) -> None:
+def test_frontend_role_makes_only_six_module_calls_per_host_if_nothing_changes(tmp_path: Path) -> None:
     members = [healthy(rank, 3) for rank in range(3)]
     hosts = {member["name"]: {"one_address": f"10.0.0.{rank + 1}"} for rank, member in enumerate(members)}
     results = {"all": {}, **{member["name"]: {"zone_member": [{"member": member}]} for member in members}}
     calls = run_play(tmp_path, role_play("frontend"), hosts, results, frontend_zone_name="", frontend_packages=[])
     own = [(module, given) for host, module, given in calls if host == "fe1"]
-    assert [module for module, _ in own] == ["service", "stat", "backup_drivers", "oned_conf", "zone_member"]
+    assert [module for module, _ in own] == [
+        "service",
+        "stat",
+        "backup_drivers",
+        "oned_conf",
+        "zone_schema",
+        "zone_member",
+    ]
     assert own[0][1]["secret_files"]["/var/lib/one/.one/one_auth"]["content"] == f"oneadmin:{'a' * 32}\n"
-    assert own[-2][1]["files"][-1] == {"path": "/etc/one/defaultrc", "variables": {"PRIORITY": 0}}
+    assert dict(own)["oned_conf"]["files"][-1] == {"path": "/etc/one/defaultrc", "variables": {"PRIORITY": 0}}
