@@ -8,7 +8,7 @@ from collections.abc import Iterator
 import pytest
 
 from tests.support.client.fireedge import FireEdgeUser
-from tests.support.guests.cloud import Site
+from tests.support.guests.cloud import DISK, Site
 from tests.support.zone.api import wait_for
 
 READY, ERROR = "1", "5"
@@ -19,7 +19,7 @@ LEFTOVERS = "find /var/tmp -maxdepth 1 -regextype egrep -regex '.*[0-9a-f]{32}.*
 
 def find_datastore(site: Site, driver: str) -> int:
     pool = ET.fromstring(site.call("one.datastorepool.info"))
-    return int(pool.findtext(f"DATASTORE[DS_MAD='{driver}'][TYPE='0']/ID", ""))
+    return int(pool.findtext(f"DATASTORE[DS_MAD='{driver}']/ID", ""))
 
 
 def try_image(site: Site, template: str, driver: str = "ceph") -> str:
@@ -57,11 +57,14 @@ def test_image_is_refused_only_if_its_converted_data_does_not_fit(
     assert site.shell(cramped, f"ls -A {SMALL}").split() == []
 
 
-@pytest.mark.parametrize("driver", ["ceph", "fs"])
-def test_formatted_datablock_leaves_no_file(site: Site, driver: str) -> None:
+def test_formatted_datablock_leaves_no_file(site: Site) -> None:
     before = site.shell(site.leader().name, LEFTOVERS)
-    assert try_image(site, f"NAME=formatted-{driver} TYPE=DATABLOCK SIZE=32 FORMAT=raw FS=ext4", driver) == ""
+    assert try_image(site, "NAME=formatted TYPE=DATABLOCK SIZE=32 FORMAT=raw FS=ext4") == ""
     assert site.shell(site.leader().name, LEFTOVERS) == before
+
+
+def test_file_is_copied_to_the_shared_file_system(site: Site) -> None:
+    assert try_image(site, f'NAME=copied TYPE=CONTEXT PATH="/{DISK}"', "fs") == ""
 
 
 def test_upload_is_deleted_after_its_copy(site: Site) -> None:
