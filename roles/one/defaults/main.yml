@@ -97,8 +97,7 @@ one_broadcast_timeout_ms: ""
 # Overrides the profile's timeout for calls between servers, in milliseconds.
 one_xmlrpc_timeout_ms: ""
 
-# Number of records to keep in the Raft log; an idle cloud writes about 5000 a day. A server that falls further behind is rebuilt by the
-# next run of site.
+# Number of records to keep in the Raft log. A server that falls further behind is rebuilt by the next run of site.
 one_log_retention: 50000
 
 # Maximum number of records deleted by one log purge, during which writes wait.

@@ -147,8 +147,7 @@ argument_specs:
         default: ""
       one_log_retention:
         description: >-
-          Number of records to keep in the Raft log; an idle cloud writes about 5000 a day. A server that falls further behind is rebuilt by
-          the next run of site.
+          Number of records to keep in the Raft log. A server that falls further behind is rebuilt by the next run of site.
         type: int
         default: 50000
       one_limit_purge:
