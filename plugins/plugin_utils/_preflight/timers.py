@@ -77,8 +77,7 @@ def warn_about_timers(cloud: Cloud) -> List[str]:
 
 def warn_about_state_probe(cloud: Cloud) -> List[str]:
     """Warn that a slow state probe revives VMs that were powered off."""
-    periods = cloud.values.get("one_monitord_settings", {}).get("PROBES_PERIOD")
-    period = str(periods.get("STATE_VM")) if isinstance(periods, Mapping) else ""
+    period = cloud.values.get("one_monitord_settings", {}).get("PROBES_PERIOD/STATE_VM") or ""
     if not period.isdecimal() or int(period) <= MAX_STATE_PROBE_S:
         return []
     message = (
