@@ -1,6 +1,7 @@
 ---
 minor_changes:
-  - preflight - refuses settings of the wrong type, and values that YAML has changed, such as ``20:21``. It warns of keys that resemble known ones.
+  - preflight - refuses settings of the wrong type, and values that YAML has changed, such as ``20:21``. It warns of keys that resemble
+    known ones.
   - resources - ``QUOTA`` takes the attributes that ``QUOTA_VM_ATTRIBUTE`` lists, and a security group's rule takes ``0.0.0.0/0``.
 bugfixes:
   - resources - an account's ``VM_QUOTA`` or ``VM`` had no effect. The next ``site`` enforces these limits.

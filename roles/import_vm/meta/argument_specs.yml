@@ -48,11 +48,13 @@ argument_specs:
         type: str
         default: ""
       import_vm_disk_bus:
-        description: V(virtio), V(scsi), V(sata) or V(ide) for all disks, if not the source's. A disk file gets VirtIO. IDE selects the i440fx machine.
+        description: V(virtio), V(scsi), V(sata) or V(ide) for all disks, if not the source's. A disk file gets VirtIO. IDE selects the
+          i440fx machine.
         type: str
         default: ""
       import_vm_format:
-        description: V(qcow2), V(vmdk), V(vhdx), V(vhd), V(vdi) or V(raw), for a disk whose extension or descriptor does not tell its true format.
+        description: V(qcow2), V(vmdk), V(vhdx), V(vhd), V(vdi) or V(raw), for a disk whose extension or descriptor does not tell its true
+          format.
         type: str
         default: ""
       import_vm_start:
