@@ -16,8 +16,11 @@ from .world import CANDIDATE, DEAD, FOLLOWER, GIB, LEADER, OK, SOLO, STUCK, Serv
 MAX_LAG = 100
 # Problems that concern no particular server.
 ZONE_WIDE = (
-    "no_zone", "zone_disabled", "no_quorum", "no_leader", "record_refused", "single", "even_servers",
+    "no_zone", "zone_disabled", "no_quorum", "no_leader", "record_refused", "commits_stalled", "single", "even_servers",
 )  # fmt: skip
+# Problems that already explain why the zone, or one follower, applies no records.
+STOP_THE_ZONE = ("zone_disabled", "no_quorum", "leader_unable", "record_refused")
+STOP_A_FOLLOWER = ("database_dead", "out_of_window", "record_skipped", "server_unreachable")
 
 Found = tuple[str, str]
 
@@ -107,11 +110,19 @@ class Oracle:
         self.credentials()
         if not world.enabled:
             self.add("zone_disabled")
+        self.check_progress()
         followers = [] if self.leader is None else [self.leader, *self.followers_of(self.leader)]
         self.truth.open = (alone is not None and self.agent_reports(alone)) or (
             bool(followers) and all(map(self.agent_reports_log, followers)) and len(self.seen) == len(world.members)
         )
         return self.truth
+
+    def check_progress(self) -> None:
+        for server in self.world.members if self.leader else ():
+            own = set() if server is self.leader else {(code, self.name(server)) for code in STOP_A_FOLLOWER}
+            causes = {one for one in self.truth.must | self.truth.may if one[0] in STOP_THE_ZONE or one in own}
+            if server.overdue and self.agent_reports(server) and not causes & self.truth.must:
+                self.add("commits_stalled" if server is self.leader else "replication_stalled", server, bool(causes))
 
     def document_is_right(self) -> bool:
         """Return whether the zone's true server list takes precedence among the documents returned."""

@@ -145,4 +145,5 @@ def facts(server: Server) -> HostFacts:
         else LogFacts(log.oldest, log.newest, log.applied, tuple(log.skipped[:NAMED]), len(log.skipped)),
         credentials=server.credentials,
         held=StartDelay(Awaited(server.held), "It waits.") if server.held and server.oned == "stopped" else None,
+        stall="a record is overdue" if server.overdue else "",
     )

@@ -61,6 +61,7 @@ class Server:
     agent: str = "none"  # none, fresh, stale
     held: str = ""  # what its start guard waits for: majority or leader
     refuses: bool = False  # whether the server's database rejects the last Raft log record
+    overdue: bool = False  # whether it has stopped applying records, for a cause that no response shows
 
     @property
     def name(self) -> str:
@@ -138,7 +139,7 @@ class World:
             if alone.server_id < 0:
                 return alone.oned == "running" and alone.database is OK
         leader = self.leads()
-        if leader is None or leader.stalled or not self.stores(leader, leader):
+        if leader is None or leader.stalled or leader.overdue or not self.stores(leader, leader):
             return False
         return sum(self.stores(server, leader) for server in self.connected_to(leader)) >= self.quorum
 
@@ -515,7 +516,17 @@ def make(seed: int) -> World:
         if server.server_id < 0:
             server.state, server.voted_for = SOLO, -1
     _remove_undetectable_faults(world)
+    if rng.random() < 0.2:
+        stop_applying(world, rng)
     return world
+
+
+def stop_applying(world: World, rng: random.Random) -> None:
+    """Stall the elected leader or one of its followers. Only that server's agent can tell."""
+    if leader := world.leads():
+        server = leader if rng.random() < 0.25 else rng.choice(world.connected_to(leader))
+        server.overdue = server.agent == "fresh"
+        world.faults.append("stop_applying")
 
 
 def _remove_undetectable_faults(world: World) -> None:
