@@ -16,9 +16,9 @@ from xml.etree.ElementTree import Element
 
 from ...module_utils._api.client import MERGE
 from ...module_utils._api.model import template_text
-from .model import number
-from .system import BackupError
-from .zone import Zone, wait_for
+from ..cloud.model import number
+from ..cloud.system import BackupError
+from ..cloud.zone import Zone, wait_for
 
 PREFIX = "nebula-ha-"
 NO_SUCH_DISK = "999999"

@@ -11,22 +11,22 @@ from dataclasses import replace
 
 from ...module_utils._api.client import CallError
 from ...module_utils._backup.schedule import last_start
+from ..cloud import uefi
+from ..cloud.config import Config
+from ..cloud.model import FULL, INCREMENT
+from ..cloud.system import BackupError
+from ..cloud.transfer import Progress
+from ..cloud.zone import Zone
 from ..journal import ERROR, WARNING, log
 from . import catalog, control_plane, pace, retention, upkeep, vm_backups
 from .access import explained_errors
-from .config import Config
 from .database import Database
-from .model import FULL, INCREMENT
 from .restic import Repository
-from .restore import uefi
 from .rounds import Candidate, Failure, Round, Step
 from .run_progress import Meter
 from .state import REQUEST_ATTRIBUTE, STATE_ATTRIBUTE, State
 from .status import RunProgress
-from .system import BackupError
-from .transfer import Progress
 from .vm_backups import TransferError, VmBackups
-from .zone import Zone
 
 # The pauses of a run that waits.
 PAUSES = {Step.AWAIT_VM: 5.0, Step.AWAIT_WINDOW: 30.0}

@@ -13,8 +13,8 @@ import time
 from collections.abc import Sequence
 
 from ...module_utils._backup.schedule import DAY_S
+from ..cloud.system import BackupError
 from .restic import Snapshot
-from .system import BackupError
 
 VERIFIED = "verified"
 # The names of tags: the cloud's ID, a snapshot that belongs to the backup, and the size of the database in MiB.

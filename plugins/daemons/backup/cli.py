@@ -15,12 +15,12 @@ from pathlib import Path
 
 from ...module_utils._api.client import CallError, CredentialsError
 from ...module_utils._punctuation import end_sentence
+from ..cloud.config import CONFIG, Config
+from ..cloud.system import BackupError
+from ..cloud.zone import Zone
 from . import commands, repair, request
-from .config import CONFIG, Config
 from .restore.control_plane import ControlPlaneRestore, read_position
 from .service import Service
-from .system import BackupError
-from .zone import Zone
 
 # A restore that a killed playbook has started may still be running.
 LOCK = Path("/run/nebula-restore.lock")

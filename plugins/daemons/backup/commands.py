@@ -9,18 +9,18 @@ import sys
 import time
 from collections.abc import Iterator
 
+from ..cloud.config import Config
+from ..cloud.model import DONE
+from ..cloud.system import BackupError, UnresponsiveError
+from ..cloud.transfer import Progress
+from ..cloud.zone import Zone
 from ..vm_failover.pause import PAUSE_ATTRIBUTE
 from . import catalog, datastore
 from .access import explained_errors
 from .backup_run import open_repository
-from .config import Config
-from .model import DONE
 from .restic import Repository
 from .restore import vm as vm_restore
 from .state import RESTORED_ATTRIBUTE, STATE_ATTRIBUTE, State
-from .system import BackupError, UnresponsiveError
-from .transfer import Progress
-from .zone import Zone
 
 # The first word of the output of a command that has changed nothing, which the playbooks look for.
 UNCHANGED = "Nothing"

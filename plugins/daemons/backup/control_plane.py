@@ -10,14 +10,14 @@ from collections.abc import Callable, Mapping, Sequence
 from functools import partial
 from xml.etree.ElementTree import Element
 
+from ..cloud.model import Image
+from ..cloud.system import BackupError, Command, run
+from ..cloud.transfer import Progress
+from ..cloud.zone import Zone
 from . import catalog, images
 from .database import Database
 from .locks import when_unlocked
-from .model import Image
 from .restic import Repository, Snapshot
-from .system import BackupError, Command, run
-from .transfer import Progress
-from .zone import Zone
 
 # Relative to the root directory.
 FILES = ("etc/one", "etc/nebula-ha", "var/lib/one/.one", "var/lib/one/remotes")

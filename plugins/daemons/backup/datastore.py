@@ -10,11 +10,11 @@ import shlex
 from ...module_utils._api.client import MERGE
 from ...module_utils._api.model import template_text
 from ...module_utils._backup.location import S3
-from .config import DATASTORES, SERVER, Config
-from .model import number
+from ..cloud.config import DATASTORES, SERVER, Config
+from ..cloud.model import number
+from ..cloud.system import BackupError, remote, run
+from ..cloud.zone import Zone, wait_for
 from .restic import VMS
-from .system import BackupError, remote, run
-from .zone import Zone, wait_for
 
 # The driver runs these programs on an SFTP server.
 PROGRAMS = ("bash", "jq", "qemu-img", "rsync")

@@ -14,18 +14,18 @@ from collections.abc import Collection, Iterable
 from dataclasses import dataclass
 from xml.etree.ElementTree import Element
 
+from ..cloud.ceph import is_in_ceph, list_options, rbd
+from ..cloud.model import BACKUP_ATTRIBUTE, DISABLED, HOLD, READY, USED, USED_PERSISTENT, Image, number
+from ..cloud.system import BackupError, Command, run
+from ..cloud.transfer import Report, transfer
 from . import image_stream
 from .locks import when_unlocked
-from .model import BACKUP_ATTRIBUTE, DISABLED, HOLD, READY, USED, USED_PERSISTENT, Image, number
 from .restic import Repository, Snapshot
-from .system import BackupError, Command, run
-from .transfer import Report, transfer
 
 # The tags of an image's snapshot: which image it is, which state of its data, and about how much that is.
 IMAGE, STAMP, BYTES = "image", "stamp", "bytes"
 # The tag of a snapshot that image_stream.py has written. Others hold an image's files, or the output of `rbd export`.
 STREAM_FORMAT = "format=2"
-RBD_OPTIONS = {"CEPH_USER": "--id", "CEPH_CONF": "--conf", "CEPH_KEY": "--keyfile"}
 # librbd does not record a write within rbd_mtime_update_interval (60 s) of the last one that it has recorded.
 SETTLED_S = 120
 
@@ -40,24 +40,9 @@ def has_data(image: Image) -> bool:
     return not image.points and bool(image.source) and image.state in (READY, USED, DISABLED, USED_PERSISTENT)
 
 
-def is_in_ceph(datastore: Element) -> bool:
-    """Return whether a datastore's images are RBD images."""
-    return datastore.findtext("DS_MAD") == "ceph"
-
-
-def rbd(datastore: Element, *arguments: str) -> Command:
-    """Return an rbd command with a datastore's credentials."""
-    return Command(["rbd", *_list_options(datastore), *arguments], as_oneadmin=True, title=f"rbd {arguments[0]}")
-
-
-def _list_options(datastore: Element) -> list[str]:
-    values = {option: datastore.findtext(f"TEMPLATE/{name}") for name, option in RBD_OPTIONS.items()}
-    return [f"{option}={value}" for option, value in values.items() if value]
-
-
 def stream_command(datastore: Element, action: str, *arguments: str) -> Command:
     """Return the command that packs or unpacks an image of a datastore."""
-    kind, options = ("rbd", _list_options(datastore)) if is_in_ceph(datastore) else ("files", [])
+    kind, options = ("rbd", list_options(datastore)) if is_in_ceph(datastore) else ("files", [])
     program = [sys.executable, "-I", image_stream.__file__, f"{action}-{kind}", *arguments, *options]
     return Command(program, as_oneadmin=True, title=f"{action.capitalize()}ing the image")
 

@@ -9,11 +9,11 @@ import contextlib
 import re
 from pathlib import Path
 
+from ..cloud.config import DATASTORES
+from ..cloud.model import Vm
+from ..cloud.system import BackupError, remote, run
+from ..cloud.zone import Zone
 from ..journal import WARNING, log
-from .config import DATASTORES
-from .model import Vm
-from .system import BackupError, remote, run
-from .zone import Zone
 
 # The operation code of one.vm.recover.
 FAILURE = 0

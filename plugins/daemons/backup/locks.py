@@ -13,9 +13,9 @@ import time
 from collections.abc import Callable
 from typing import TypeVar
 
+from ..cloud.system import BackupError, run
 from ..journal import log
 from .restic import OPEN_S, Repository
-from .system import BackupError, run
 
 RETRY_S, TIMEOUT_S = 10.0, 6 * 3600
 WAITING = "Waiting for the repository's lock. To end a prune, run on the leader: systemctl restart nebula-backup"

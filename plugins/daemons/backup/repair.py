@@ -14,12 +14,12 @@ import re
 from collections.abc import Collection, Iterator
 from dataclasses import replace
 
+from ..cloud.config import HOME, Config
+from ..cloud.system import BackupError
+from ..cloud.transfer import transfer
+from ..cloud.zone import Zone
 from . import catalog, datastore, retention, upkeep, verification
-from .config import HOME, Config
 from .restic import CONTROL_PLANE, Repository
-from .system import BackupError
-from .transfer import transfer
-from .zone import Zone
 
 # Debian 12's restic has no `repair`, and OpenNebula's has.
 RESTIC = f"{HOME}/remotes/datastore/restic/restic"

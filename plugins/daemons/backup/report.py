@@ -10,11 +10,11 @@ import re
 from collections.abc import Mapping
 from typing import Any
 
+from ..cloud import target
+from ..cloud.config import Config
+from ..cloud.model import Vm, number
+from ..cloud.zone import Zone
 from . import backup_job, datastore, status, upkeep, vm_backups
-from .config import Config
-from .model import Vm, number
-from .restore import target
-from .zone import Zone
 
 
 def collect(

@@ -12,12 +12,12 @@ from collections.abc import Iterator
 
 from ...module_utils._api.client import CallError
 from ...module_utils._backup.schedule import COMPLETED
+from ..cloud.config import Config
+from ..cloud.system import BackupError
+from ..cloud.zone import Zone
 from . import run_progress
-from .config import Config
 from .run_progress import PROGRESS_ATTRIBUTE
 from .state import REQUEST_ATTRIBUTE, STATE_ATTRIBUTE, State
-from .system import BackupError
-from .zone import Zone
 
 POLL_S, REPORT_S = 2.0, 60.0
 # The service renews its progress every minute, whatever it does.

@@ -14,16 +14,16 @@ from dataclasses import replace
 
 from ...module_utils._api.client import CallError, Errno
 from ...module_utils._backup.schedule import DAY_S
+from ..cloud.config import Config
+from ..cloud.model import Image
+from ..cloud.system import BackupError, run
+from ..cloud.transfer import transfer
+from ..cloud.zone import Zone
 from ..journal import log
 from . import catalog, datastore, images, locks, upkeep, vm_plan
-from .config import Config
-from .model import Image
 from .restic import CONTROL_PLANE, VMS, Repository, Snapshot
 from .state import RESTORED_ATTRIBUTE
-from .system import BackupError, run
-from .transfer import transfer
 from .upkeep import PRUNING_ATTRIBUTE, Pruning
-from .zone import Zone
 
 
 def unlock_repositories(config: Config, backups: Iterable[Image]) -> None:

@@ -10,8 +10,8 @@ from dataclasses import asdict, dataclass, field
 from urllib.parse import parse_qsl, urlencode
 
 from ...module_utils._backup.schedule import DAY_S, open_seconds
+from ..cloud.transfer import format_duration, format_size
 from .status import RunProgress
-from .transfer import format_duration, format_size
 
 PROGRESS_ATTRIBUTE = "NEBULA_HA_BACKUP_PROGRESS"
 

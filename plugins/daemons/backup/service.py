@@ -15,18 +15,18 @@ from typing import NoReturn
 
 from ...module_utils._api.client import CallError, CredentialsError
 from ...module_utils._backup.schedule import STATUS_FILE
+from ..cloud.config import Config
+from ..cloud.zone import LeadershipLostError, Zone, read_term
 from ..journal import WARNING, log
 from ..json_file import write_json
 from . import pace, report, run_progress
 from .backup_run import Run
-from .config import Config
 from .interrupted import Recovery
 from .restore.disposal import Disposal
 from .rounds import Failure
 from .run_progress import PROGRESS_ATTRIBUTE
 from .state import REQUEST_ATTRIBUTE, STATE_ATTRIBUTE, State, is_due
 from .verification import Verification
-from .zone import LeadershipLostError, Zone, read_term
 
 POLL_S = 5.0
 # The status lists all VMs and images, so it is renewed only this often while the zone's attributes stay the same.

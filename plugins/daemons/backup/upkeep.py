@@ -12,9 +12,9 @@ from typing import TypeVar
 from urllib.parse import parse_qsl, urlencode
 
 from ...module_utils._backup.schedule import DAY_S
-from .model import Image, Vm
+from ..cloud.model import Image, Vm
+from ..cloud.system import MIB
 from .restic import VMS
-from .system import MIB
 from .vm_plan import Support, select_members
 
 # Two zone attributes, because pruning and verification run in different threads.

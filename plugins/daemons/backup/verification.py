@@ -9,15 +9,15 @@ import time
 from dataclasses import replace
 
 from ...module_utils._backup.schedule import is_open
+from ..cloud.config import Config
+from ..cloud.system import BackupError, run
+from ..cloud.transfer import transfer
+from ..cloud.zone import Zone, read_term
 from ..journal import ERROR, WARNING, log
 from . import upkeep
-from .config import Config
 from .restic import Repository
 from .state import RESTORED_ATTRIBUTE
-from .system import BackupError, run
-from .transfer import transfer
 from .upkeep import DAILY_S, HOUR_S, PRUNING_ATTRIBUTE, VERIFICATION_ATTRIBUTE, Check, Pruning
-from .zone import Zone, read_term
 
 POLL_S = 60.0
 # A check is followed by a pause of this many times its duration, so checks take at most two hours a day.

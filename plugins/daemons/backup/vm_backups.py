@@ -13,16 +13,16 @@ from pathlib import Path
 from xml.etree.ElementTree import Element
 
 from ...module_utils._api.client import CallError
+from ..cloud.ceph import is_in_ceph
+from ..cloud.config import DATASTORES, HOME, Config
+from ..cloud.model import FULL, INCREMENT, Vm
+from ..cloud.system import MIB, BackupError, remote, run
+from ..cloud.transfer import STALL_S
+from ..cloud.zone import POLL_S, Zone
 from ..journal import WARNING, log
 from . import backup_job, datastore, progress, retention, staging, vm_plan
 from .backup_job import Job
-from .config import DATASTORES, HOME, Config
-from .images import is_in_ceph
-from .model import FULL, INCREMENT, Vm
 from .rounds import Candidate
-from .system import MIB, BackupError, remote, run
-from .transfer import STALL_S
-from .zone import POLL_S, Zone
 
 # The role backup adds the workaround ceph_backup to this driver, and a package update removes it.
 DRIVER, WORKAROUND = Path(HOME, "remotes/tm/shared/prebackup_live"), "nebula_ceph_backup"

@@ -14,7 +14,7 @@ from dataclasses import dataclass
 
 from ...module_utils._backup.schedule import DAY_S
 from ...module_utils._placement.vm_pool import POWEROFF
-from .model import FULL, INCREMENT, Disk, Image, Vm
+from ..cloud.model import FULL, INCREMENT, Disk, Image, Vm
 from .restic import Snapshot
 
 # The age at which a chain is renewed even if there is no time for it, so that old backups can expire.

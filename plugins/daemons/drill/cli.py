@@ -12,8 +12,8 @@ from pathlib import Path
 from ...module_utils._api.client import CallError, CredentialsError, read_session
 from ...module_utils._opennebula.paths import ONE_AUTH
 from ...module_utils._punctuation import end_sentence
-from ..backup.config import Config
-from ..backup.system import BackupError
+from ..cloud.config import Config
+from ..cloud.system import BackupError
 from . import node, outage
 from .guest import Guest
 

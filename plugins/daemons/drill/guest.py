@@ -12,14 +12,14 @@ from xml.etree.ElementTree import Element
 
 from ...module_utils._api.model import serialize_template, template_text
 from ...module_utils._placement.vm_pool import ACTIVE
-from ..backup import images
-from ..backup.config import Config
-from ..backup.model import BACKUP_ATTRIBUTE, DONE, ERROR, READY, Image, Vm, number
 from ..backup.restore.control_plane import open_datastore
-from ..backup.restore.target import DEFAULT_DATASTORE
 from ..backup.restore.vm import VmRestore, list_backups
-from ..backup.system import BackupError, Command, remote, run, summarize
-from ..backup.zone import Zone, wait_for
+from ..cloud.ceph import is_in_ceph, rbd
+from ..cloud.config import Config
+from ..cloud.model import BACKUP_ATTRIBUTE, DONE, ERROR, READY, Image, Vm, number
+from ..cloud.system import BackupError, Command, remote, run, summarize
+from ..cloud.target import DEFAULT_DATASTORE
+from ..cloud.zone import Zone, wait_for
 
 NAME = "nebula-drill"
 # Marks the drill's VMs, so that no user's VM of the same name is deleted.
@@ -71,7 +71,7 @@ class Guest:
             for oid, one in datastores.items()
             if number(one, "TYPE") == 0 and cluster in (None, *(item.text for item in one.findall("CLUSTERS/ID")))
         ]
-        target = min(usable, key=lambda oid: not images.is_in_ceph(datastores[oid]), default=DEFAULT_DATASTORE)
+        target = min(usable, key=lambda oid: not is_in_ceph(datastores[oid]), default=DEFAULT_DATASTORE)
         path = (
             run(remote(zone.frontend, 'file=$(mktemp -p /var/tmp) && cat >"$file" && echo "$file"'), given=CONTENTS)
             .decode()
@@ -119,8 +119,8 @@ class Guest:
     def _read_disk(zone: Zone, vm: int) -> bytes:
         image = Image.parse(zone.read("one.image.info", number(zone.read("one.vm.info", vm), "TEMPLATE/DISK/IMAGE_ID")))
         datastore = zone.datastores()[image.datastore]
-        if images.is_in_ceph(datastore):
-            return run(images.rbd(datastore, "export", "--no-progress", image.source, "-"))
+        if is_in_ceph(datastore):
+            return run(rbd(datastore, "export", "--no-progress", image.source, "-"))
         script = 'copy=$(mktemp); trap \'rm "$copy"\' EXIT; qemu-img convert -U -O raw "$0" "$copy"; cat "$copy"'
         return run(Command(["sh", "-ec", script, image.source], as_oneadmin=True, title="qemu-img"))
 

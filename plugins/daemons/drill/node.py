@@ -14,10 +14,10 @@ from ...module_utils._api.client import ENABLE, MERGE, CallError
 from ...module_utils._api.model import template_text
 from ...module_utils._health.vm_protection import PROTECTED
 from ...module_utils._placement.vm_pool import ACTIVE
-from ..backup.config import Config
-from ..backup.model import number
-from ..backup.system import BackupError, Command, run
-from ..backup.zone import Zone, wait_for
+from ..cloud.config import Config
+from ..cloud.model import number
+from ..cloud.system import BackupError, Command, run
+from ..cloud.zone import Zone, wait_for
 from ..vm_failover.state import FENCE_ATTRIBUTE
 from .guest import ATTRIBUTE, Guest
 

@@ -15,7 +15,7 @@ from dataclasses import dataclass
 from xml.parsers.expat import ExpatError
 
 from ...module_utils._api.client import MERGE, SERVER_USER
-from ..backup.system import BackupError
+from ..cloud.system import BackupError
 
 INTERVAL_S, CALL_TIMEOUT_S = 0.2, 2.0
 # The cloud has recovered after this many consecutive writes.

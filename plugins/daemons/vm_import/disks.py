@@ -16,14 +16,14 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from xml.etree.ElementTree import Element
 
 from ...module_utils._api.model import template_text
-from ..backup.config import Config
-from ..backup.images import is_in_ceph
-from ..backup.model import DISABLED, ERROR, READY, Image, number
-from ..backup.restore import chain, target
-from ..backup.restore.disks import BATCH, COPIED, COPYING, MONITOR_S, place_writer, set_stage
-from ..backup.system import MIB, QUICK_S, BackupError, Command, summarize
-from ..backup.transfer import Progress, transfer
-from ..backup.zone import Zone, wait_for
+from ..cloud import target
+from ..cloud.ceph import is_in_ceph
+from ..cloud.config import Config
+from ..cloud.model import DISABLED, ERROR, READY, Image, number
+from ..cloud.system import MIB, QUICK_S, BackupError, Command, summarize
+from ..cloud.transfer import Progress, transfer
+from ..cloud.writer import BATCH, COPIED, COPYING, MONITOR_S, STREAMER, place_writer, set_stage
+from ..cloud.zone import Zone, wait_for
 from .model import MARK, InputError
 from .volume import Part, Volume
 
@@ -122,7 +122,7 @@ class DiskCopy:
             require_space(read_datastore, self.remaining, MONITOR_S)
             self._require_claim(zone, image)
             self._report_progress(Progress())
-            arguments = ["python3", "-I", "-c", chain.STREAMER, "read-image", part.address, str(part.start)]
+            arguments = ["python3", "-I", "-c", STREAMER, "read-image", part.address, str(part.start)]
             reader = Command(arguments, title=f"Reading {part.file.name}")
             transfer(reader, writer, given=json.dumps(ranges).encode(), report=self._report_progress)
             self._require_claim(zone, image)

@@ -13,8 +13,8 @@ from dataclasses import dataclass, replace
 from xml.etree.ElementTree import Element
 
 from ...module_utils._api.model import HostState, serialize_template
-from ..backup.model import number
-from ..backup.restore import target
+from ..cloud import target
+from ..cloud.model import number
 from . import hardware
 from .model import MARK, SATA, SCSI, Guest, InputError, Nic, Request
 

@@ -15,7 +15,7 @@ import zlib
 from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
 
-from ..backup.system import MIB
+from ..cloud.system import MIB
 from ..datastore_guard.workspace import measure
 from . import formats
 from .files import File

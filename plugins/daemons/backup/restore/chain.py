@@ -17,11 +17,12 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import NamedTuple
 
-from ..config import SERVER
+from ...cloud.config import SERVER
+from ...cloud.system import SERVICE_USER, BackupError, Command, start
+from ...cloud.transfer import IDLE_BYTES, SAMPLE_S, STALL_S, StallWatch, transfer
+from ...cloud.writer import STREAMER
 from ..restic import Repository
-from ..system import SERVICE_USER, BackupError, Command, start
-from ..transfer import IDLE_BYTES, SAMPLE_S, STALL_S, StallWatch, transfer
-from . import diff_stream, qcow2_map
+from . import qcow2_map
 
 # restic runs as root, who reads the mount. oneadmin has the SSH key and knows the server's.
 SFTP = f"setpriv --reuid={SERVICE_USER} --regid={SERVICE_USER} --clear-groups ssh {SERVER} -s sftp"
@@ -30,7 +31,7 @@ ISOLATED = ("setpriv", "--pdeathsig=INT", "unshare", "--mount", "--propagation=s
 # oneadmin's `restic unlock` would remove the lock of a process on the same host that it cannot signal.
 RENAMED = ("sh", "-ec", 'hostname nebula-restore; exec "$@"', "sh")
 # Read at once, because `site` may replace this program's files during a long restore.
-MAPPER, STREAMER = (Path(str(module.__file__)).read_text(encoding="utf-8") for module in (qcow2_map, diff_stream))
+MAPPER = Path(qcow2_map.__file__).read_text(encoding="utf-8")
 TITLE = "Reading the backup"
 UNMOUNT_S, POLL_S = 20, 0.1
 

@@ -16,18 +16,18 @@ import time
 from collections.abc import Iterator
 from pathlib import Path
 
+from ...cloud.config import HOME, Config
+from ...cloud.model import DONE, Image, Vm
+from ...cloud.system import PATH, SERVICE_USER, BackupError, Command, remote, require_space, run, summarize
+from ...cloud.transfer import transfer
+from ...cloud.zone import Zone
 from ...vm_failover.pause import ZONE
 from .. import catalog, datastore, locks
 from ..access import explained_errors
 from ..backup_run import open_repository
-from ..config import HOME, Config
 from ..database import Database
-from ..model import DONE, Image, Vm
 from ..restic import Repository
 from ..state import RESTORED_ATTRIBUTE
-from ..system import PATH, SERVICE_USER, BackupError, Command, remote, require_space, run, summarize
-from ..transfer import transfer
-from ..zone import Zone
 from . import report, zone_reset
 from .data import DataRestore
 from .merge import LIVING, Merge

@@ -14,15 +14,15 @@ from xml.etree.ElementTree import Element
 
 from ....module_utils._api.client import CallError
 from ....module_utils._placement.vm_pool import PRIORITY_ATTRIBUTE, parse_priority
+from ...cloud.config import Config
+from ...cloud.model import USED_PERSISTENT, Image, Vm
+from ...cloud.system import MIB, BackupError
+from ...cloud.transfer import Progress, Report
+from ...cloud.zone import Zone
 from ...journal import log
 from .. import catalog
-from ..config import Config
 from ..images import IMAGE, key_of
-from ..model import USED_PERSISTENT, Image, Vm
 from ..restic import Repository, Snapshot
-from ..system import MIB, BackupError
-from ..transfer import Progress, Report
-from ..zone import Zone
 from .images import ImageRestore, find_missing
 from .order import Item, list_needs, select_next, sort_items
 from .vm import Backup, VmRestore, read_backups

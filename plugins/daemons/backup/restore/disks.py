@@ -11,36 +11,26 @@ from __future__ import annotations
 
 import contextlib
 import json
-import shlex
 import time
 import uuid
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from pathlib import Path
 from typing import TypeVar
-from xml.etree.ElementTree import Element
 
-from ....module_utils._api.client import MERGE, CallError
+from ....module_utils._api.client import CallError
 from ....module_utils._api.model import template_text
-from .. import images
-from ..config import Config
-from ..model import DISABLED, ERROR, READY, RESTORE_ATTRIBUTE, Image
+from ...cloud import target
+from ...cloud.ceph import is_in_ceph
+from ...cloud.config import Config
+from ...cloud.model import DISABLED, ERROR, READY, Image
+from ...cloud.system import MIB, QUICK_S, BackupError, UnresponsiveError, summarize
+from ...cloud.transfer import STALL_S, Progress, Report, transfer
+from ...cloud.writer import ATTEMPTS, BATCH, COPIED, COPYING, MONITOR_S, PAUSE_S, place_writer, set_stage
+from ...cloud.zone import Zone, wait_for
 from ..restic import Repository
-from ..system import MIB, QUICK_S, BackupError, Command, UnresponsiveError, is_reachable, remote, summarize
-from ..transfer import STALL_S, Progress, Report, transfer
-from ..zone import Zone, wait_for
-from . import chain, target
+from . import chain
 from .chain import Chain
-
-# The stages of an image. COPYING is followed by the position and by the run that writes.
-COPYING, COPIED = "copying", "copied"
-# An interruption costs at most this much data.
-BATCH = 512 * MIB
-# How often a step may fail without progress although the repository responds, and the pause after each failure.
-ATTEMPTS, PAUSE_S = 4, 5.0
-# oned probes a datastore after it has created an image there.
-MONITOR_S = 60
-LOCKS = "/run/lock"
 
 Result = TypeVar("Result")
 
@@ -56,36 +46,6 @@ class SavedDisk:
     name: str
     datastore: int
     files: Sequence[str]
-
-
-def set_stage(zone: Zone, image: int, *stage: object) -> None:
-    """Record an image's stage. Without one, it becomes an ordinary image."""
-    value = " ".join(map(str, (image, *stage))) if stage else ""
-    zone.call("one.image.update", image, template_text({RESTORE_ATTRIBUTE: value}), MERGE)
-
-
-def build_writer(image: Image, datastore: Element) -> Command:
-    """Return the command that writes the output of a chain's reader into an image."""
-    lock = f"{LOCKS}/nebula-restore-{image.id}"
-    if images.is_in_ceph(datastore):
-        # Without the cache, each write has been acknowledged by the OSDs when rbd ends.
-        rbd = images.rbd(datastore, "import-diff", "--no-progress", "--rbd-cache=false", "-", image.source)
-        arguments = ["rbd", lock, *rbd.arguments]
-    else:
-        arguments = ["file", lock, "qcow2" if image.format == "qcow2" else "raw", image.source]
-    return Command(["python3", "-I", "-c", chain.STREAMER, *arguments], as_oneadmin=True, title="Writing the image")
-
-
-def place_writer(config: Config, zone: Zone, image: Image, datastore: Element) -> Command:
-    """Write where OpenNebula's driver does: on a host of BRIDGE_LIST, or else on the leader."""
-    bridges = datastore.findtext("TEMPLATE/BRIDGE_LIST", "").split() or ["localhost"]
-    writer = build_writer(image, datastore)
-    for host in (zone.frontend if one == "localhost" else one for one in bridges):
-        if host == config.name:
-            return writer
-        if is_reachable(host):
-            return replace(remote(host, f"exec {shlex.join(writer.arguments)}"), title=f"{writer.title} on {host}")
-    raise BackupError(f"No host that writes to the datastore {datastore.findtext('NAME')} is reachable")
 
 
 class DiskRestore:
@@ -188,7 +148,7 @@ class DiskRestore:
         if (datastore := target.select_datastore(disk.datastore, datastores)) < 0:
             raise PermanentError("There is no image datastore with files or Ceph")
         attributes = {"NAME": disk.name, "TYPE": "OS", "PERSISTENT": "YES", "SIZE": str(-(-size // MIB))}
-        attributes["FORMAT"] = "raw" if images.is_in_ceph(datastores[datastore]) else "qcow2"
+        attributes["FORMAT"] = "raw" if is_in_ceph(datastores[datastore]) else "qcow2"
         # The last argument skips oned's capacity check, which compares the free space with the virtual size.
         oid = int(self.zone.call("one.image.allocate", template_text(attributes), datastore, True))
         wait_for(lambda: self._read_image(oid).state in (READY, ERROR), f"the new image {oid}", QUICK_S)

@@ -15,11 +15,11 @@ from collections.abc import Iterable
 from xml.etree.ElementTree import Element
 
 from ....module_utils._api.client import CallError
+from ...cloud.model import DONE, READY, USED_PERSISTENT, Image, number
+from ...cloud.writer import set_stage
+from ...cloud.zone import Zone
 from ...journal import WARNING, log
-from ..model import DONE, READY, USED_PERSISTENT, Image, number
 from ..state import RESTORED_ATTRIBUTE
-from ..zone import Zone
-from .disks import set_stage
 from .vm_template import DISPOSABLE_ATTRIBUTE
 
 # The stage of such an image, which is followed by its VM's ID.

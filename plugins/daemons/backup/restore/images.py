@@ -13,12 +13,13 @@ from pathlib import PurePosixPath
 from typing import Any
 from xml.etree.ElementTree import Element
 
+from ...cloud.ceph import is_in_ceph, rbd
+from ...cloud.model import Image
+from ...cloud.system import MIB, Command, run
+from ...cloud.transfer import Report, transfer
 from ..image_stream import POSITION
-from ..images import BYTES, STREAM_FORMAT, has_data, is_in_ceph, list_files, list_rbd, rbd, shell, stream_command
-from ..model import Image
+from ..images import BYTES, STREAM_FORMAT, has_data, list_files, list_rbd, shell, stream_command
 from ..restic import STREAM, Repository, Snapshot
-from ..system import MIB, Command, run
-from ..transfer import Report, transfer
 from .chain import mount
 
 

@@ -11,8 +11,8 @@ from collections.abc import Collection, Iterable, Mapping
 from xml.etree.ElementTree import Element
 
 from ....module_utils._database.mariadb import text
+from ...cloud.model import BACKUP_TYPE, DONE, number
 from ..database import Database, serialize
-from ..model import BACKUP_TYPE, DONE, number
 from . import vm_records
 from .survey import Survey, sequence
 from .vm_records import Outcome

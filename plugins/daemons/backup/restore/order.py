@@ -10,7 +10,7 @@ from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass
 from xml.etree.ElementTree import Element
 
-from ..model import Image, number
+from ...cloud.model import Image, number
 
 
 @dataclass(frozen=True)

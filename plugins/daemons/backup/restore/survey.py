@@ -12,11 +12,12 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
 from xml.etree.ElementTree import Element
 
-from ..config import DATASTORES
+from ...cloud.ceph import is_in_ceph
+from ...cloud.config import DATASTORES
+from ...cloud.model import WITHOUT_DATA, number
+from ...cloud.system import BackupError, remote, run
 from ..database import parse_body
-from ..images import is_in_ceph, list_rbd
-from ..model import WITHOUT_DATA, number
-from ..system import BackupError, remote, run
+from ..images import list_rbd
 
 # OpenNebula's drivers write a VM's record to vm.xml in its directory whenever they start it.
 SCRIPT = f"""

@@ -16,17 +16,19 @@ from pathlib import PurePosixPath
 from xml.etree.ElementTree import Element
 
 from ....module_utils._api.client import CallError, Errno
+from ...cloud import uefi
+from ...cloud.config import Config
+from ...cloud.model import DONE, HOLD, Image, Point, number
+from ...cloud.system import BackupError, run
+from ...cloud.transfer import Report
+from ...cloud.writer import set_stage
+from ...cloud.zone import Zone
 from .. import catalog, datastore
 from ..access import explained_errors
-from ..config import Config
 from ..database import parse_body, serialize
-from ..model import DONE, HOLD, Image, Point, number
 from ..restic import VMS, Repository, Snapshot
-from ..system import BackupError, run
-from ..transfer import Report
-from ..zone import Zone
-from . import uefi, vm_template
-from .disks import DiskRestore, SavedDisk, set_stage
+from . import vm_template
+from .disks import DiskRestore, SavedDisk
 from .disposal import OF_VM
 from .vm_template import DISPOSABLE_ATTRIBUTE, ORIGIN_ATTRIBUTE, PENDING
 

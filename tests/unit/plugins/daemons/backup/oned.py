@@ -3,8 +3,8 @@
 import re
 from dataclasses import dataclass, field
 
-from ansible_collections.nebula.ha.plugins.daemons.backup.model import Disk, Image, Point, Vm
-from ansible_collections.nebula.ha.plugins.daemons.backup.zone import Zone
+from ansible_collections.nebula.ha.plugins.daemons.cloud.model import Disk, Image, Point, Vm
+from ansible_collections.nebula.ha.plugins.daemons.cloud.zone import Zone
 
 DATASTORE, MANAGER_TIMER = 100, 15
 RUNNING, MIGRATE, BACKUP = 3, 4, 69

@@ -12,12 +12,12 @@ from ansible_collections.nebula.ha.plugins.daemons.backup import (
     staging,
     upkeep,
     vm_backups,
-    zone,
 )
-from ansible_collections.nebula.ha.plugins.daemons.backup.config import Config
 from ansible_collections.nebula.ha.plugins.daemons.backup.run_progress import PROGRESS_ATTRIBUTE
 from ansible_collections.nebula.ha.plugins.daemons.backup.state import REQUEST_ATTRIBUTE, STATE_ATTRIBUTE, State
-from ansible_collections.nebula.ha.plugins.daemons.backup.system import MIB, BackupError
+from ansible_collections.nebula.ha.plugins.daemons.cloud import zone
+from ansible_collections.nebula.ha.plugins.daemons.cloud.config import Config
+from ansible_collections.nebula.ha.plugins.daemons.cloud.system import MIB, BackupError
 from ansible_collections.nebula.ha.plugins.module_utils._api.client import CallError
 
 from .oned import BACKUP, DATASTORE, MANAGER_TIMER, MIGRATE, RUNNING, Guest, Oned

@@ -2,7 +2,7 @@
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.backup import catalog
-from ansible_collections.nebula.ha.plugins.daemons.backup.system import BackupError
+from ansible_collections.nebula.ha.plugins.daemons.cloud.system import BackupError
 
 from .samples import DAY, NOW, snapshot
 

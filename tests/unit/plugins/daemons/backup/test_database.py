@@ -5,15 +5,16 @@ import xml.etree.ElementTree as ET
 from dataclasses import replace
 
 import pytest
-from ansible_collections.nebula.ha.plugins.daemons.backup import catalog, control_plane, system
-from ansible_collections.nebula.ha.plugins.daemons.backup.config import Config
+from ansible_collections.nebula.ha.plugins.daemons.backup import catalog, control_plane
 from ansible_collections.nebula.ha.plugins.daemons.backup.database import Database, serialize
-from ansible_collections.nebula.ha.plugins.daemons.backup.model import Vm
 from ansible_collections.nebula.ha.plugins.daemons.backup.restic import Repository, Snapshot
 from ansible_collections.nebula.ha.plugins.daemons.backup.restore import report, zone_reset
 from ansible_collections.nebula.ha.plugins.daemons.backup.restore.merge import Merge
 from ansible_collections.nebula.ha.plugins.daemons.backup.restore.survey import Survey
-from ansible_collections.nebula.ha.plugins.daemons.backup.system import BackupError, Command, run
+from ansible_collections.nebula.ha.plugins.daemons.cloud import system
+from ansible_collections.nebula.ha.plugins.daemons.cloud.config import Config
+from ansible_collections.nebula.ha.plugins.daemons.cloud.model import Vm
+from ansible_collections.nebula.ha.plugins.daemons.cloud.system import BackupError, Command, run
 
 from tests.support.doubles.mariadb import Server, needs_mariadb, reject_tls
 from tests.support.pace import TIMEOUT_S

@@ -6,12 +6,13 @@ from types import SimpleNamespace
 from xml.etree.ElementTree import fromstring
 
 import pytest
-from ansible_collections.nebula.ha.plugins.daemons.backup import control_plane, images, system
-from ansible_collections.nebula.ha.plugins.daemons.backup.config import Config
-from ansible_collections.nebula.ha.plugins.daemons.backup.model import READY, USED_PERSISTENT, Image
+from ansible_collections.nebula.ha.plugins.daemons.backup import control_plane, images
 from ansible_collections.nebula.ha.plugins.daemons.backup.restic import Repository, Snapshot
 from ansible_collections.nebula.ha.plugins.daemons.backup.restore.images import ImageRestore, find_missing
-from ansible_collections.nebula.ha.plugins.daemons.backup.system import BackupError, run
+from ansible_collections.nebula.ha.plugins.daemons.cloud import system
+from ansible_collections.nebula.ha.plugins.daemons.cloud.config import Config
+from ansible_collections.nebula.ha.plugins.daemons.cloud.model import READY, USED_PERSISTENT, Image
+from ansible_collections.nebula.ha.plugins.daemons.cloud.system import BackupError, run
 
 FILES = fromstring("<DATASTORE><DS_MAD>fs</DS_MAD></DATASTORE>")
 

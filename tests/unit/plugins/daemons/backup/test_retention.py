@@ -10,12 +10,12 @@ from unittest.mock import Mock
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.backup import locks, repair, retention, upkeep, verification
-from ansible_collections.nebula.ha.plugins.daemons.backup.config import Config
-from ansible_collections.nebula.ha.plugins.daemons.backup.model import READY, Disk, Image, Point, Vm
 from ansible_collections.nebula.ha.plugins.daemons.backup.restic import CONTROL_PLANE, Repository
-from ansible_collections.nebula.ha.plugins.daemons.backup.system import BackupError, run
 from ansible_collections.nebula.ha.plugins.daemons.backup.upkeep import Check, Pruning
-from ansible_collections.nebula.ha.plugins.daemons.backup.zone import wait_for
+from ansible_collections.nebula.ha.plugins.daemons.cloud.config import Config
+from ansible_collections.nebula.ha.plugins.daemons.cloud.model import READY, Disk, Image, Point, Vm
+from ansible_collections.nebula.ha.plugins.daemons.cloud.system import BackupError, run
+from ansible_collections.nebula.ha.plugins.daemons.cloud.zone import wait_for
 
 from tests.support import debian_13
 

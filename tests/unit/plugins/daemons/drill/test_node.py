@@ -6,9 +6,9 @@ import xml.etree.ElementTree as ET
 from types import SimpleNamespace
 
 import pytest
-from ansible_collections.nebula.ha.plugins.daemons.backup import zone as zone_module
-from ansible_collections.nebula.ha.plugins.daemons.backup.model import Vm
-from ansible_collections.nebula.ha.plugins.daemons.backup.system import BackupError
+from ansible_collections.nebula.ha.plugins.daemons.cloud import zone as zone_module
+from ansible_collections.nebula.ha.plugins.daemons.cloud.model import Vm
+from ansible_collections.nebula.ha.plugins.daemons.cloud.system import BackupError
 from ansible_collections.nebula.ha.plugins.daemons.drill import node
 
 from tests.unit.plugins.daemons.backup.documents import vm

@@ -3,7 +3,7 @@
 import itertools
 
 import pytest
-from ansible_collections.nebula.ha.plugins.daemons.backup.system import BackupError
+from ansible_collections.nebula.ha.plugins.daemons.cloud.system import BackupError
 from ansible_collections.nebula.ha.plugins.daemons.drill import outage
 
 

@@ -9,13 +9,13 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from ansible_collections.nebula.ha.plugins.daemons.backup import system
-from ansible_collections.nebula.ha.plugins.daemons.backup.model import DISABLED, READY, Image
 from ansible_collections.nebula.ha.plugins.daemons.backup.restic import Repository, Snapshot
-from ansible_collections.nebula.ha.plugins.daemons.backup.restore import chain, disks, target, uefi
+from ansible_collections.nebula.ha.plugins.daemons.backup.restore import chain, disks
 from ansible_collections.nebula.ha.plugins.daemons.backup.restore.vm import Backup, VmRestore, list_disk_files
 from ansible_collections.nebula.ha.plugins.daemons.backup.restore.vm_template import set_text
-from ansible_collections.nebula.ha.plugins.daemons.backup.system import MIB, BackupError, Command
+from ansible_collections.nebula.ha.plugins.daemons.cloud import system, target, uefi, writer
+from ansible_collections.nebula.ha.plugins.daemons.cloud.model import DISABLED, READY, Image
+from ansible_collections.nebula.ha.plugins.daemons.cloud.system import MIB, BackupError, Command
 
 from tests.unit.plugins.daemons.backup import documents
 from tests.unit.plugins.daemons.backup.restore.oned import CONFIG, Oned, datastore
@@ -109,11 +109,11 @@ def cloud(tmp_path, saved, monkeypatch):
         "BATCH": 2 * MIB,
         "PAUSE_S": 0,
         "MONITOR_S": 0,
-        "LOCKS": tmp_path,
         "transfer": count_batch,
     }.items():
         monkeypatch.setattr(disks, name, value)
-    for module in (disks, uefi, system):
+    monkeypatch.setattr(writer, "LOCKS", tmp_path)
+    for module in (writer, uefi, system):
         monkeypatch.setattr(module, "remote", shell)
     monkeypatch.setattr(uefi, "DATASTORES", tmp_path)
     return cloud
@@ -168,7 +168,7 @@ def test_incomplete_image_that_was_enabled_is_replaced(cloud):
 
 
 def test_restore_stops_when_another_run_takes_the_image_over(cloud):
-    cloud.before_batch = lambda: disks.set_stage(cloud.oned, 50, disks.COPYING, 0, "other")
+    cloud.before_batch = lambda: writer.set_stage(cloud.oned, 50, writer.COPYING, 0, "other")
     with pytest.raises(BackupError, match=r"taken it over$"):
         cloud.restore()
     assert (cloud.batches, cloud.only_image().restore) == (1, ("copying", "0", "other"))

@@ -9,11 +9,11 @@ import re
 import shlex
 from xml.etree.ElementTree import Element
 
-from ...journal import WARNING, log
-from ..config import DATASTORES, Config
-from ..model import DONE, Vm, number
-from ..system import BackupError, remote, run
-from ..zone import Zone
+from ..journal import WARNING, log
+from .config import DATASTORES, Config
+from .model import DONE, Vm, number
+from .system import BackupError, remote, run
+from .zone import Zone
 
 SYSTEM_DATASTORE = 1
 QCOW2_MAGIC = b"QFI\xfb"

@@ -8,8 +8,8 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping
 from xml.etree.ElementTree import Element
 
-from ..model import Image, number
-from ..system import MAX_RESERVE_MB
+from .model import Image, number
+from .system import MAX_RESERVE_MB
 
 DEFAULT_DATASTORE = 1
 IMAGE_DATASTORE = 0
