@@ -149,6 +149,7 @@ TEST_ALL = [
     scenario("install-from-tarball"),
     scenario("first-install"),
     scenario("server-down"),
+    scenario("everyday"),
     scenario("adopt-one-deploy"),
     scenario("adopt-sqlite"),
     OWN_KERNEL,

@@ -84,7 +84,8 @@ def put(lab: Lab, host: Host, path: str, content: bytes) -> None:
     if host.own_kernel:
         install = ssh(lab, host, "sudo", "install", "-D", "--mode=644", "/dev/stdin", f"/{path}")
         subprocess.run(install, input=content, check=True)
-    else:
+    # A VM may be booting from the file, so an unchanged one is not rewritten.
+    elif not (host.root / path).is_file() or (host.root / path).read_bytes() != content:
         (host.root / path).parent.mkdir(parents=True, exist_ok=True)
         (host.root / path).write_bytes(content)
 

@@ -15,16 +15,16 @@ LOGIN = "FireedgeToken"  # FireEdge's session cookie
 class FireEdgeUser:
     """One browser with its cookies."""
 
-    def __init__(self, base: str, ca: str = "", cookies: dict[str, str] | None = None) -> None:
+    def __init__(self, base: str, ca: str = "", cookies: dict[str, str] | None = None, timeout: float = 10) -> None:
         """Take the URL of the web interface, and optionally the cookies of another browser."""
-        self._base, self._ca = base.rstrip("/"), ca
+        self._base, self._ca, self._timeout = base.rstrip("/"), ca, timeout
         self.cookies = dict(cookies or {})
         self.served_by = ""
 
     def login(self, session: str) -> int:
         """Log in with `user:password`, and return the HTTP status."""
         user, _, password = session.partition(":")
-        return self._send("auth", json.dumps({"user": user, "token": password}).encode()).status
+        return self.send("POST", "auth", {"user": user, "token": password}).status
 
     def check_session(self, timeout: float = 5) -> int:
         """Request a resource that requires a login, and return the HTTP status."""
@@ -33,7 +33,7 @@ class FireEdgeUser:
     def logout(self) -> int:
         """Log out but keep the cookie, which a real page would drop. Return the HTTP status."""
         kept = dict(self.cookies)
-        status = self._send("auth/logout", b"{}").status
+        status = self.send("POST", "auth/logout", {}).status
         self.cookies = kept
         return status
 
@@ -46,8 +46,11 @@ class FireEdgeUser:
         (path,) = json.loads(response.body)["data"]
         return str(path)
 
-    def _send(self, name: str, body: bytes) -> Response:
-        return self._request("POST", name, body, "application/json")
+    def send(self, method: str, name: str, body: dict[str, object]) -> Response:
+        """Send a request to a route of the API. As in a browser, a GET has no body."""
+        if method == "GET":
+            return self._request(method, name, timeout=self._timeout)
+        return self._request(method, name, json.dumps(body).encode(), "application/json", self._timeout)
 
     def _request(self, method: str, name: str, body: bytes = b"", kind: str = "", timeout: float = 10) -> Response:
         headers: dict[str, Any] = {"Cookie": "; ".join(f"{key}={value}" for key, value in self.cookies.items())}

@@ -1,0 +1,73 @@
+"""Fixtures of the cloud that the first stage deploys. Each file has its own users, so files can run in parallel."""
+
+from __future__ import annotations
+
+import socket
+from collections.abc import Iterator, Mapping
+from pathlib import Path
+
+import pytest
+from testinfra.host import Host as Machine
+
+from lab.guest import shell
+from lab.hosts.plan import Lab
+from tests.support.everyday.settings import BACKUP_PORT, GROUP, OTHER_GROUP
+from tests.support.everyday.tenant import Tenant, Vm, temporary_tenant
+from tests.support.guests.cloud import Site, provide
+from tests.support.new_inventory import Operator, get_source
+
+
+@pytest.fixture(scope="session")
+def inventory() -> Path:
+    return Path(__file__).resolve().parents[1] / "first-install/inventory"
+
+
+@pytest.fixture(scope="session", autouse=True)
+def operator(lab: Lab, machines: Mapping[str, Machine]) -> Operator:
+    if get_source(lab).kind == "standin":
+        pytest.skip("needs a real OpenNebula (ONE_SOURCE): the test double has neither its drivers nor FireEdge")
+    provide(lab, shell.built())
+    return Operator(lab, machines)
+
+
+@pytest.fixture(scope="session")
+def site(operator: Operator) -> Site:
+    """The cloud as oneadmin."""
+    return operator.connect()
+
+
+@pytest.fixture(scope="session")
+def backups(request: pytest.FixtureRequest, lab: Lab) -> None:
+    """Run the backup server, unless another process does."""
+    try:
+        socket.create_connection((str(lab.gateway), BACKUP_PORT), 10).close()
+    except ConnectionRefusedError:
+        request.getfixturevalue("backup_server")
+
+
+@pytest.fixture(scope="module")
+def tenant(request: pytest.FixtureRequest, site: Site) -> Iterator[Tenant]:
+    """An ordinary user."""
+    with temporary_tenant(site, f"{request.path.stem}-tenant", GROUP) as user:
+        yield user
+
+
+@pytest.fixture(scope="module")
+def stranger(request: pytest.FixtureRequest, site: Site) -> Iterator[Tenant]:
+    """An ordinary user of another group."""
+    with temporary_tenant(site, f"{request.path.stem}-stranger", OTHER_GROUP) as user:
+        yield user
+
+
+@pytest.fixture(scope="module")
+def group_admin(request: pytest.FixtureRequest, site: Site) -> Iterator[Tenant]:
+    """An administrator of the tenant's group."""
+    with temporary_tenant(site, f"{request.path.stem}-admin", GROUP) as user:
+        site.call("one.group.addadmin", user.find("group", GROUP), user.id)
+        yield user
+
+
+@pytest.fixture(scope="module")
+def vm(tenant: Tenant) -> Vm:
+    """The tenant's VM, which the tests of a file share and leave running."""
+    return tenant.start("shared")

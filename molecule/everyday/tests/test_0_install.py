@@ -1,0 +1,13 @@
+"""The first stage. The other files need its cloud, and run no playbook."""
+
+from __future__ import annotations
+
+from tests.support.everyday.settings import write_settings
+from tests.support.new_inventory import Operator
+
+
+def test_site_deploys_the_proposed_cloud_with_tenants_and_backups(operator: Operator) -> None:
+    operator.init_with_guest()
+    write_settings(operator)
+    operator.run("secrets").must_succeed()
+    operator.run("site").must_succeed()
