@@ -1,0 +1,107 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A VM's libvirt domain, on its node."""
+
+from __future__ import annotations
+
+import os
+import subprocess
+import sys
+from collections.abc import Iterator
+from contextlib import ExitStack, contextmanager
+from pathlib import Path
+from xml.etree import ElementTree
+
+from ..vm_failover.agent.firmware import NVRAM_DIRECTORY, SWTPM_DIRECTORY, TPM_FILE
+from .rbd import DiskError, run
+
+VIRSH = ("virsh", "--connect", "qemu:///system")
+# OpenNebula's script that gives libvirt the TPM state from a VM's directory.
+TPM_SETUP = "/var/tmp/one/vtpm_setup"  # noqa: S108
+# The time for a guest to flush its caches. libvirt would wait forever.
+HOLD_S = 60
+_AGENT = "devices/channel/target[@name='org.qemu.guest_agent.0'][@state='connected']"
+_UNDO = 'cat; for attempt in 1 2 3; do "$@" && exit; sleep 1; done; exit 1'
+
+
+class Domain:
+    """A domain's definition."""
+
+    def __init__(self, text: str) -> None:
+        self.text = text
+        self._xml = ElementTree.fromstring(text)
+        self._name = self._xml.findtext("name", "")
+        self._uuid = self._xml.findtext("uuid", "")
+
+    @classmethod
+    def read(cls, vm: int, *options: str) -> Domain:
+        """Return the definition of a running VM. Unlike its deployment file, that has the hot-plugged devices."""
+        return cls(run(*VIRSH, "dumpxml", f"one-{vm}", *options))
+
+    def list_images(self) -> set[str]:
+        """Return the RBD images to which the guest can write."""
+        disks = (disk for disk in self._xml.findall("devices/disk") if disk.find("readonly") is None)
+        return {source.get("name", "") for disk in disks for source in disk.findall("source[@protocol='rbd']")}
+
+    def list_firmware(self) -> dict[str, tuple[Path, str]]:
+        """Return for each kind of firmware state its file, and the one in the VM's directory that a boot reads."""
+        found = {}
+        if self._xml.find("devices/tpm/backend[@type='emulator']") is not None:
+            found["tpm"] = SWTPM_DIRECTORY / self._uuid / "tpm2" / TPM_FILE, f"tpm/{TPM_FILE}"
+        if path := self._xml.findtext("os/nvram"):
+            file = Path(path)
+            found[f"uefi{file.suffix}"] = file, f"nvram/{file.name}" if file.parent == NVRAM_DIRECTORY else file.name
+        return found
+
+    @contextmanager
+    def paused(self) -> Iterator[None]:
+        """Stop all writes for the block. A freeze alone would leave those to raw devices and to the firmware."""
+        if f"{self._name}\n" not in run(*VIRSH, "list", "--name", "--state-running"):
+            raise DiskError("The guest is paused, possibly by a storage error. Try again when it runs.")
+        with ExitStack() as stack:
+            has_agent = self._xml.find(_AGENT) is not None
+            if not (has_agent and stack.enter_context(self._held("domfsfreeze", "domfsthaw"))):
+                sys.stderr.write("INFO: No guest agent has frozen the file systems: the snapshot is crash-consistent.\n")
+            if not stack.enter_context(self._held("suspend", "resume")):
+                raise DiskError("libvirt cannot pause the guest. Try again later.")
+            yield
+
+    @contextmanager
+    def _held(self, command: str, undo: str) -> Iterator[bool]:
+        """Yield whether a command of virsh has succeeded, and undo it afterwards, even if this process is killed.
+
+        A separate process waits for a pipe to close. The command also keeps that open, so a late freeze is thawed.
+        """
+        reader, writer = os.pipe()
+        guard = _spawn(["sh", "-c", _UNDO, "sh", *VIRSH, undo, self._name], reader, subprocess.DEVNULL)
+        os.close(reader)
+        held = False
+        try:
+            held = _succeeds(_spawn([*VIRSH, command, self._name], subprocess.DEVNULL, writer), command)
+            yield held
+        finally:
+            os.close(writer)
+            if held and not _succeeds(guard, undo):
+                raise DiskError(f"The guest does not continue. Run on its node: virsh {undo} {self._name}")
+
+    def destroy(self) -> None:
+        """End QEMU. The HA manager takes that for a crash, and so restarts the VM after an interrupted revert."""
+        run(*VIRSH, "destroy", self._name)
+
+    def boot(self, directory: Path) -> None:
+        """Start QEMU. The hook restore-uefi-variables provides the UEFI variables."""
+        if "tpm" in self.list_firmware() and (directory / "tpm").exists():
+            run("sudo", "-n", TPM_SETUP, "recover", self._uuid, str(directory))
+        run(*VIRSH, "create", "/dev/stdin", stdin=self.text)
+
+
+def _spawn(command: list[str], stdin: int, stdout: int) -> subprocess.Popen[bytes]:
+    return subprocess.Popen(command, stdin=stdin, stdout=stdout, stderr=subprocess.DEVNULL, start_new_session=True)
+
+
+def _succeeds(process: subprocess.Popen[bytes], command: str) -> bool:
+    try:
+        return process.wait(HOLD_S) == 0
+    except subprocess.TimeoutExpired:
+        raise DiskError(f"The guest did not complete {command} within {HOLD_S} s. Check its agent.") from None
