@@ -57,12 +57,12 @@ class Domain:
     @contextmanager
     def paused(self) -> Iterator[None]:
         """Stop all writes for the block. A freeze alone would leave those to raw devices and to the firmware."""
-        if f"{self._name}\n" not in run(*VIRSH, "list", "--name", "--state-running"):
+        if self._name not in run(*VIRSH, "list", "--name", "--state-running").split():
             raise DiskError("The guest is paused, possibly by a storage error. Try again when it runs.")
         with ExitStack() as stack:
             has_agent = self._xml.find(_AGENT) is not None
             if not (has_agent and stack.enter_context(self._held("domfsfreeze", "domfsthaw"))):
-                sys.stderr.write("INFO: No guest agent has frozen the file systems: the snapshot is crash-consistent.\n")
+                sys.stderr.write("INFO: No agent has frozen the guest, so the snapshot is crash-consistent.\n")
             if not stack.enter_context(self._held("suspend", "resume")):
                 raise DiskError("libvirt cannot pause the guest. Try again later.")
             yield

@@ -12,6 +12,7 @@ from contextlib import suppress
 from pathlib import Path
 from xml.etree.ElementTree import Element, fromstring
 
+from ..vm_failover.agent.domains import STATUS_DIRECTORY, list_vms
 from . import rules, store, switch
 from .domain import Domain
 from .rbd import DiskError, Image
@@ -32,10 +33,17 @@ def _find_images(vm: Element, domain: Domain) -> dict[str, Image]:
     return images
 
 
+def finish(directory: Path) -> None:
+    """Complete an interrupted switch, but never under a guest that was started without the driver."""
+    if switch.is_pending(directory) and int(directory.name) in list_vms(STATUS_DIRECTORY):
+        raise DiskError("An earlier revert or restore is incomplete. Power the VM off and resume it.")
+    switch.finish(directory)
+
+
 def delete(directory: Path, vm: Element) -> str:
     """Remove the active snapshot, and those that oned has forgotten."""
     # An interrupted revert still needs its snapshot.
-    switch.finish(directory)
+    finish(directory)
     others = (one for one in vm.findall("TEMPLATE/SNAPSHOT") if one is not rules.find_active(vm))
     store.prune(directory, keep={rules.name_snapshot(vm, one) for one in others})
     return ""
@@ -45,7 +53,6 @@ def create(directory: Path, vm: Element) -> str:
     """Take the active snapshot, and return its name."""
     domain, snapshot = Domain.read(int(directory.name)), _find_snapshot(directory, vm)
     images = _find_images(vm, domain)
-    _refuse_pending(directory)
     delete(directory, vm)
     snapshot.begin(images)
     try:
@@ -60,11 +67,6 @@ def create(directory: Path, vm: Element) -> str:
             snapshot.remove()
         raise
     return snapshot.path.name
-
-
-def _refuse_pending(directory: Path) -> None:
-    if switch.is_pending(directory):
-        raise DiskError("An earlier revert or restore is incomplete. Power the VM off and resume it.")
 
 
 def _plan_rollbacks(snapshot: store.Snapshot, vm: Element, domain: Domain) -> list[switch.Rollback]:
@@ -82,8 +84,9 @@ def _plan_rollbacks(snapshot: store.Snapshot, vm: Element, domain: Domain) -> li
 
 def revert(directory: Path, vm: Element) -> str:
     """Stop the guest and return it to the active snapshot. Return the definition from which it can boot again."""
-    domain, snapshot = Domain.read(int(directory.name), "--migratable", "--security-info"), _find_snapshot(directory, vm)
-    _refuse_pending(directory)
+    domain = Domain.read(int(directory.name), "--migratable", "--security-info")
+    snapshot = _find_snapshot(directory, vm)
+    finish(directory)
     rollbacks = _plan_rollbacks(snapshot, vm, domain)
     files, obsolete = {}, []
     for kind, (file, copy) in domain.list_firmware().items():
@@ -105,14 +108,14 @@ def _list_holders(directory: Path, disk: str) -> dict[str, Image]:
 
 def release(directory: Path, disk: str) -> None:
     """Remove the snapshots from a persistent image that leaves its VM."""
-    switch.finish(directory)
+    finish(directory)
     for name, image in _list_holders(directory, disk).items():
         image.remove_snapshot(name)
 
 
 def permit_disk_revert(directory: Path, disk: str) -> None:
     """Refuse to revert a disk snapshot while the disk has snapshots of the VM: the driver would replace their image."""
-    switch.finish(directory)
+    finish(directory)
     if _list_holders(directory, disk):
         raise DiskError(f"Disk {disk} cannot be reverted alone while the VM has snapshots. Delete those first.")
 
@@ -122,7 +125,7 @@ def main(arguments: list[str]) -> int:
     action, path = arguments[0], Path(arguments[1])
     try:
         if action == "finish":
-            switch.finish(path)
+            finish(path)
         elif action == "boot":
             Domain(sys.stdin.read()).boot(path)
         elif on_disk := {"mvds": release, "snap_revert": permit_disk_revert}.get(action):

@@ -15,8 +15,6 @@ from .store import PREFIX
 HOTPLUG_SNAPSHOT = "24"
 HISTORY = "HISTORY_RECORDS/HISTORY[last()]"
 DEFAULT_LIMIT = -1
-# In 7.x an account can also have VM quotas for single clusters, which have CLUSTER_IDS.
-_VM_QUOTA = "VM_QUOTA/VM"
 
 
 def _read(element: Element, name: str) -> str:
@@ -28,7 +26,7 @@ def _is_volatile(disk: Element) -> bool:
 
 
 def _is_in_ceph(disk: Element) -> bool:
-    return _read(disk, "DISK_TYPE" if _is_volatile(disk) else "TYPE") == "RBD"
+    return "RBD" in (_read(disk, "TYPE"), _read(disk, "DISK_TYPE"))
 
 
 def _list_writable(vm: Element) -> dict[str, Element]:
@@ -68,7 +66,7 @@ def is_unchanged(before: Element, now: Element) -> bool:
 
 def check_disks(vm: Element) -> None:
     """Refuse a snapshot that could not be reverted as a whole."""
-    if vm.findtext(f"{HISTORY}/TM_MAD") not in ("shared", "qcow2"):
+    if vm.findtext(f"{HISTORY}/TM_MAD") != "shared":
         raise DiskError("A snapshot of Ceph disks needs a shared system datastore. Take disk snapshots instead.")
     for number, disk in _list_writable(vm).items():
         if _read(disk, "SHAREABLE") == "YES":
@@ -89,9 +87,9 @@ def count_usage(vms: Iterable[Element]) -> Counter[str]:
 
 
 def _read_quota(quotas: Iterable[Element], datastore: str, suffix: str = "") -> int:
-    path, name = (f"DATASTORE_QUOTA/DATASTORE[ID='{datastore}']", "SIZE")
-    if not datastore:
-        path, name = _VM_QUOTA, "SYSTEM_DISK_SIZE"
+    """Return the first value that does not defer to the default. VM quotas for single clusters are left out."""
+    path = f"DATASTORE_QUOTA/DATASTORE[ID='{datastore}']" if datastore else "VM_QUOTA/VM"
+    name = "SIZE" if datastore else "SYSTEM_DISK_SIZE"
     rows = (row for one in quotas for row in one.findall(path) if not row.findtext("CLUSTER_IDS"))
     values = (int(float(row.findtext(name + suffix) or DEFAULT_LIMIT)) for row in rows)
     return next((value for value in values if value != DEFAULT_LIMIT), DEFAULT_LIMIT)

@@ -1,0 +1,96 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What the leader refuses, and what it sends to the node."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from xml.etree.ElementTree import fromstring, tostring
+
+import pytest
+from ansible_collections.nebula.ha.plugins.daemons.vm_snapshots import driver
+from ansible_collections.nebula.ha.plugins.daemons.vm_snapshots.rbd import DiskError
+
+from .records import CDROM, CLONE, FILE, build_vm, tag
+
+REVERT = {"ACTION": "REVERT", "HYPERVISOR_ID": "nebula_vm_7_0_9"}
+
+
+@pytest.fixture
+def perform(monkeypatch):
+    def perform(vm, /, **answers):
+        sent = []
+        monkeypatch.setattr(driver, "ask", lambda method, *_arguments: {"vm": vm, **answers}[method.split(".")[1]])
+        monkeypatch.setattr(driver, "run_on", lambda _host, command, _stdin: sent.append(command))
+        driver.perform(f"<DATA>{tostring(vm).decode()}</DATA>", ["uuid", "0", "7", "node1"])
+        return [f"{Path(command[0]).name} {command[1]}" for command in sent]
+
+    return perform
+
+
+@pytest.mark.parametrize(
+    ("vm", "commands"),
+    [
+        (build_vm(), ["node create"]),
+        (build_vm([CLONE, {**FILE, "TYPE": "swap"}]), ["node create"]),
+        (build_vm(snapshot=REVERT), ["node revert", "node boot"]),
+        (build_vm([FILE], snapshot={**REVERT, "ACTION": "DELETE"}), ["node delete"]),
+        (build_vm([FILE, CDROM]), ["snapshot_create uuid"]),
+        (build_vm([FILE, CLONE], snapshot={"ACTION": "DELETE", "HYPERVISOR_ID": "snap-0"}), ["snapshot_delete uuid"]),
+    ],
+)
+def test_only_snapshots_of_ceph_disks_bypass_libvirt(perform, vm, commands):
+    assert perform(vm) == commands
+
+
+@pytest.mark.parametrize(
+    ("vm", "message"),
+    [
+        (build_vm([CLONE, FILE]), "Disk 1 is not in Ceph"),
+        (build_vm([{**CLONE, "SHAREABLE": "YES"}]), "Disk 0 is shared"),
+        (build_vm(history={"TM_MAD": "ceph"}), "shared system datastore"),
+    ],
+)
+def test_snapshot_that_could_not_be_reverted_is_refused(perform, vm, message):
+    with pytest.raises(DiskError, match=message):
+        perform(vm)
+
+
+@pytest.mark.parametrize("now", [build_vm(LCM_STATE=3), build_vm(history={"SEQ": 1})])
+def test_revert_that_was_given_up_does_not_boot_the_vm(perform, now):
+    with pytest.raises(DiskError, match="ended before the VM could boot"):
+        perform(build_vm(snapshot=REVERT), vm=now)
+
+
+@pytest.mark.parametrize("kind", ["USER", "GROUP"])
+@pytest.mark.parametrize(
+    ("size", "default", "system", "message"),
+    [
+        (1000, 0, 50, ""),
+        (-2, 0, -1, ""),
+        (999, -2, 50, "need 600 MiB, but the quota SIZE of datastore 100 leaves 599"),
+        (-1, 999, 50, "leaves 599"),
+        (1000, -2, 49, "need 30 MiB, but the quota SYSTEM_DISK_SIZE leaves 29"),
+    ],
+)
+def test_all_snapshots_of_an_account_count_at_full_size(perform, kind, size, default, system, message):
+    quotas = {
+        "DATASTORE_QUOTA": tag("DATASTORE", ID=100, SIZE=size, SIZE_USED=400),
+        "VM_QUOTA": tag("VM", SYSTEM_DISK_SIZE=system, SYSTEM_DISK_SIZE_USED=20),
+        f"DEFAULT_{kind}_QUOTAS": f"<DATASTORE_QUOTA>{tag('DATASTORE', ID=100, SIZE=default)}</DATASTORE_QUOTA>",
+    }
+    owner = {f"{kind[0]}ID": 4}
+    vms = [build_vm(**owner), build_vm(ID=8, others=[1], **owner), build_vm(ID=9)]
+    answers = {kind.lower(): fromstring(tag(kind, ID=4, **quotas)), "vmpool": vms}
+    if message:
+        with pytest.raises(DiskError, match=message):
+            perform(vms[0], **answers)
+    else:
+        assert perform(vms[0], **answers) == ["node create"]
+
+
+def test_users_text_reaches_the_node_unchanged(tmp_path, monkeypatch):
+    (tmp_path / "ssh").write_text("#!/bin/sh\nexec $2\n")
+    (tmp_path / "ssh").chmod(0o755)
+    monkeypatch.setenv("PATH", str(tmp_path), prepend=":")
+    text = "it's $HOME\nEOT\n`date` \\ ü"
+    assert driver.run_on("node1", ["cat"], text) == f"{text}\n"
