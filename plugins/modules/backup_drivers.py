@@ -13,8 +13,8 @@ version_added: 0.6.0
 author:
   - Nebula HA contributors (@nebula-ha)
 description:
-  - Writes files into each copy of the drivers, then adds or removes the lines that load them. This module is
-    internal to the roles P(nebula.ha.backup#role), P(nebula.ha.datastore#role) and P(nebula.ha.frontend#role).
+  - Writes files into each copy of the drivers, then adds or removes the lines that load them. No role uses it
+    any more; see M(nebula.ha.patches).
   - An edited driver keeps its owner, group and mode. It may be a symbolic link only to a file in the same copy.
 extends_documentation_fragment:
   - nebula.ha.attributes.declared

@@ -167,6 +167,7 @@ member:
       type: dict
 """
 
+import glob
 import hashlib
 import os
 import traceback
@@ -210,9 +211,8 @@ PACKAGE = "/var/lib/dpkg/info/opennebula.list"
 OTHER_CONFIGS = ("monitord.conf", "defaultrc", "vmm_exec/vmm_exec_kvm.conf")
 DATASTORE_GUARD = "/usr/local/lib/nebula-ha/datastore-guard/datastore_guard"
 LOGIN_GUARD = "/usr/local/lib/nebula-ha/login-guard/login_guard"
-# Each guard, and the driver that loads it when oned starts.
-DISK_GUARD = ("/usr/lib/one/ruby/nebula_disk_guard.rb", "/usr/lib/one/mads/one_tm.rb")
-SHELL_GUARD = ("/usr/lib/one/ruby/nebula_shell_guard.rb", "/usr/lib/one/mads/one_vmm_exec.rb")
+# The patches that drivers load when oned starts, and those drivers.
+PATCHED = ("/usr/lib/one/ruby/nebula_*.rb", "/usr/lib/one/mads/*.rb")
 
 
 def read_server_id(module: AnsibleModule, path: str) -> Optional[int]:
@@ -388,8 +388,7 @@ def main() -> None:
                     PACKAGE,
                     DATASTORE_GUARD,
                     LOGIN_GUARD,
-                    *DISK_GUARD,
-                    *SHELL_GUARD,
+                    *(path for pattern in PATCHED for path in glob.glob(pattern)),
                     module.params["config"],
                     *(os.path.join(os.path.dirname(module.params["config"]), name) for name in OTHER_CONFIGS),
                     os.path.join(home, ".one/one_auth"),

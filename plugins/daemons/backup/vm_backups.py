@@ -24,7 +24,7 @@ from . import backup_job, datastore, progress, retention, staging, vm_plan
 from .backup_job import Job
 from .rounds import Candidate
 
-# The role backup adds the workaround ceph_backup to this driver, and a package update removes it.
+# The role patches adds the workaround ceph_backup to this driver, and a package update removes it.
 DRIVER, WORKAROUND = Path(HOME, "remotes/tm/shared/prebackup_live"), "nebula_ceph_backup"
 LOGS, LOG_TAIL = Path("/var/log/one"), 2**16
 CACHE_PROBE = (

@@ -96,10 +96,10 @@ TABLE = (
         24,
         "a VM with Ceph disks and a shared system datastore cannot be backed up",
         "7.4.0",
-        ("backup",),
+        ("patches",),
         "ceph_backup",
     ),
-    Workaround(25, "a VM loses writes if its node fails during a full backup", "7.4.0", ("backup",), "live_backup"),
+    Workaround(25, "a VM loses writes if its node fails during a full backup", "7.4.0", ("patches",), "live_backup"),
     Workaround(
         26, "a VM stays in BACKUP after a change of leader or the loss of its node", "7.4.0", ("backup", "vm_failover")
     ),
@@ -107,21 +107,21 @@ TABLE = (
         27,
         "a failed backup shows the repository's credentials to the VM's owner",
         "7.4.0",
-        ("backup",),
+        ("patches",),
         "backup_secrets",
     ),
     Workaround(
         28,
         "the export of a Ceph disk takes space for its virtual size, can exhaust memory, and ignores errors",
         "7.4.0",
-        ("backup",),
+        ("patches",),
         "ceph_export",
     ),
     Workaround(
         29,
         "backups of a running VM fail for good if its qcow2 disks have different bitmaps",
         "7.4.0",
-        ("backup",),
+        ("patches",),
         "stale_bitmaps",
     ),
     Workaround(
@@ -131,24 +131,26 @@ TABLE = (
         ("frontend",),
         "datastore_guard",
     ),
-    Workaround(31, "the owner of a backup can run commands as oneadmin", "7.4.0", ("backup",), "backup_ids"),
-    Workaround(32, "deleting a backup locks and rewrites its repository", "7.4.0", ("backup",), "restic_prune"),
-    Workaround(33, "`FS_FREEZE` has no effect on Ceph disks", "7.4.0", ("backup",), "ceph_freeze"),
-    Workaround(34, "a guest decides in which format its raw disk is backed up", "7.4.0", ("backup",), "file_export"),
-    Workaround(35, "a backup lacks the VM's UEFI variables", "7.4.0", ("backup",), "uefi_backup"),
+    Workaround(31, "the owner of a backup can run commands as oneadmin", "7.4.0", ("patches",), "backup_ids"),
+    Workaround(32, "deleting a backup locks and rewrites its repository", "7.4.0", ("patches",), "restic_prune"),
+    Workaround(33, "`FS_FREEZE` has no effect on Ceph disks", "7.4.0", ("patches",), "ceph_freeze"),
+    Workaround(34, "a guest decides in which format its raw disk is backed up", "7.4.0", ("patches",), "file_export"),
+    Workaround(35, "a backup lacks the VM's UEFI variables", "7.4.0", ("patches",), "uefi_backup"),
     Workaround(
-        36, "a long upload shows no progress, and fills the node's memory", "7.4.0", ("backup",), "restic_upload"
+        36, "a long upload shows no progress, and fills the node's memory", "7.4.0", ("patches",), "restic_upload"
     ),
     Workaround(
         37, "users can rewire their NICs, and read a node's files", "all", ("frontend",), "restricted_attributes"
     ),
-    Workaround(38, "any user can use any image, and run commands as oneadmin", "all", ("frontend",), "disk_guard"),
     Workaround(
-        39, "users cannot save or restore a VM with restricted attributes", "all", ("frontend",), "saved_templates"
+        38, "any user can use any image, and run commands as oneadmin", "all", ("frontend", "patches"), "disk_guard"
+    ),
+    Workaround(
+        39, "users cannot save or restore a VM with restricted attributes", "all", ("patches",), "saved_templates"
     ),
     Workaround(40, "any user can read any VM's log", "7.4.0", ("fireedge",), "log_access"),
     Workaround(41, "a follower applies outdated rights", "7.4.0", ("fireedge",)),
-    Workaround(42, "a VM's attributes can run commands as oneadmin", "all", ("frontend",), "shell_guard"),
+    Workaround(42, "a VM's attributes can run commands as oneadmin", "all", ("patches",), "shell_guard"),
     Workaround(43, "purging a full Raft log stalls the zone every minute", "all", ("frontend",), "purge_index"),
     Workaround(44, "a follower appears to have skipped a record after a stall", "all", ("frontend",), "keep_applied"),
     Workaround(

@@ -1,15 +1,4 @@
 ---
-- name: Patch OpenNebula's backup drivers
-  nebula.ha.backup_drivers:
-    corrections: "{{ dict(__backup_patches | zip(query('ansible.builtin.file', *__backup_patches, rstrip=false))) }}"
-    copies:
-      # The drivers on a front-end, and their copy on a registered node.
-      - path: /var/lib/one/remotes
-        lines: "{{ __backup_driver_lines + (__backup_frontend_driver_lines if __backup_frontend else []) }}"
-      - path: /var/tmp/one
-        lines: "{{ __backup_driver_lines }}"
-  tags: [configure]
-
 # Nodes send the VMs' disks themselves, so they need the drivers' programs and access to an SFTP server.
 - name: Configure access to the repository and start the backup service
   nebula.ha.service:

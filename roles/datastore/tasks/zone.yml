@@ -12,34 +12,20 @@
   when: "'configure' not in ansible_skip_tags"
   tags: [service]
 
-- name: Keep new volatile disks in RBD
+# With the patch volatile_disks, this keeps new volatile disks in RBD.
+# A disk inherits only the attributes that it lacks, so existing disks stay files. DRIVER must not be set here:
+# at a VM's next migration it would replace the format of those files.
+- name: Set the disk type of the system datastore
+  nebula.ha.datastore:
+    host: "{{ datastore_address }}"
+    port: "{{ datastore_port }}"
+    id: 0
+    template:
+      DISK_TYPE: RBD
+      CEPH_CONF: "{{ __one_ceph.conf }}"
+      CEPH_SECRET: "{{ __one_ceph_secret }}"
+      CEPH_USER: "{{ __one_ceph.user }}"
+      POOL_NAME: "{{ __one_ceph.pool }}"
+  run_once: true
   when: __datastore_volatile_in_rbd and 'configure' not in ansible_skip_tags
-  block:
-    # First, and on every front-end, because any of them may lead.
-    - name: Extend the shared transfer driver
-      nebula.ha.backup_drivers:
-        corrections:
-          nebula_volatile_disks.sh: "{{ lookup('nebula.ha.template', 'nebula_volatile_disks.sh.j2') }}"
-        copies:
-          - path: /var/lib/one/remotes
-            lines:
-              - files: "{{ ['tm/shared', 'tm/qcow2'] | product(['mkimage', 'resize', 'delete']) | map('join', '/') }}"
-                line: . "$(dirname "$0")/../lib/nebula_volatile_disks.sh"
-                before: ^(SIZE|SRC|DST)=\$1$
-      tags: [configure, service]
-
-    # A disk inherits only the attributes that it lacks, so existing disks stay files. DRIVER must not be set here:
-    # at a VM's next migration it would replace the format of those files.
-    - name: Set the disk type of the system datastore
-      nebula.ha.datastore:
-        host: "{{ datastore_address }}"
-        port: "{{ datastore_port }}"
-        id: 0
-        template:
-          DISK_TYPE: RBD
-          CEPH_CONF: "{{ __one_ceph.conf }}"
-          CEPH_SECRET: "{{ __one_ceph_secret }}"
-          CEPH_USER: "{{ __one_ceph.user }}"
-          POOL_NAME: "{{ __one_ceph.pool }}"
-      run_once: true
-      tags: [service]
+  tags: [service]

@@ -9,8 +9,9 @@
         content: "oneadmin:{{ frontend_oneadmin_password }}\n"
         owner: oneadmin
         group: oneadmin
-    files: "{{ __frontend_guard_files | combine({__frontend_drop_in: lookup('nebula.ha.template', 'unit.conf.j2')}) }}"
-    obsolete: ["{{ __frontend_guard | dirname }}/lib-*"]
+    files: >-
+      {{ __frontend_guard_files | combine(__frontend_patcher_files, {__frontend_drop_in: lookup('nebula.ha.template', 'unit.conf.j2')}) }}
+    obsolete: ["{{ __frontend_guard | dirname }}/lib-*", "{{ __frontend_patcher | dirname }}/lib-*"]
 
 # Before oned.conf names the optimizer, because the scheduler driver does not start without it.
 - name: Prepare rebalancing
@@ -33,9 +34,9 @@
       tags: [configure]
   when: __frontend_has_ldap
 
-# The drivers load their patches when oned restarts, so the module zone_member also knows the transfer driver's paths.
-- name: Protect the drivers from users' attributes
-  ansible.builtin.import_tasks: patches.yml
+# Before oned.conf, which may name a patch's files. The module zone_member sees which patches need a restart of oned.
+- name: Patch OpenNebula
+  ansible.builtin.import_role: {name: nebula.ha.patches, rolespec_validate: false}
 
 # SERVER_ID is not set here. The zone assigns it, and it is written when the server joins.
 # The operator's settings are only staged. Each front-end applies them in its own restart.

@@ -57,6 +57,9 @@ __frontend_guard: /usr/local/lib/nebula-ha/datastore-guard/datastore_guard
 __frontend_guard_files: >-
   {{ lookup('nebula.ha.program', 'datastore_guard', directory=__frontend_guard | dirname, launchers={__frontend_guard: 'relay'},
   executable=true) }}
+__frontend_patcher: /usr/local/lib/nebula-ha/patches/restore
+__frontend_patcher_files: >-
+  {{ lookup('nebula.ha.program', 'patches', directory=__frontend_patcher | dirname, launchers={__frontend_patcher: 'restore'}) }}
 
 __frontend_has_ldap: "{{ 'one_ldap' | nebula.ha.setting | length > 0 }}"
 __frontend_had_ldap: "{{ __frontend_ldap_state.stat.exists | default(false) }}"
@@ -114,7 +117,6 @@ __frontend_restricted_sections: >-
 __frontend_restricted_origin: >-
   {{ {'name': 'VM_RESTRICTED_ATTR', 'value': 'TEMPLATE_ID'}
   | combine({} if 'disk_guard' | nebula.ha.works_around else {'state': 'absent'}) }}
-__frontend_saves_templates: "{{ 'saved_templates' | nebula.ha.works_around }}"
 
 # A restore and the disk guard trust the first attribute.
 # All users can read the backup datastore's attributes, and oned encrypts only restic's password.

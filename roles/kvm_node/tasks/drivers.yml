@@ -6,3 +6,8 @@
     auto_converge: "{{ 'one_migration_auto_converge' | nebula.ha.setting }}"
     bandwidth_mb: "{{ 'one_migration_bandwidth_mb' | nebula.ha.setting }}"
   tags: [configure]
+
+# The role frontend has patched the nodes that are also front-ends.
+- name: Patch the node's copy of the drivers
+  ansible.builtin.import_role: {name: nebula.ha.patches, rolespec_validate: false}
+  when: "'frontends' not in group_names"

@@ -102,7 +102,7 @@ def test_cephfs_client_and_migration_option_are_checked_whether_or_not_the_stora
 @pytest.mark.parametrize(
     ("cephfs", "version", "in_rbd"), [(True, "7.4", True), (True, "6.10", False), (False, "7.4", False)]
 )
-def test_disk_type_becomes_rbd_only_on_own_cephfs_and_after_all_drivers_are_extended(tmp_path, cephfs, version, in_rbd):
+def test_disk_type_becomes_rbd_only_on_own_cephfs(tmp_path, cephfs, version, in_rbd):
     calls = run_play(
         tmp_path,
         role_play("datastore"),
@@ -114,11 +114,9 @@ def test_disk_type_becomes_rbd_only_on_own_cephfs_and_after_all_drivers_are_exte
         one_ceph_monitors=["192.0.2.1"],
         one_version=version,
     )
-    assert [module for _host, module, _given in calls[1:]] == ["backup_drivers", "backup_drivers", "datastore"] * in_rbd
+    assert [module for _host, module, _given in calls[1:]] == ["datastore"] * in_rbd
     if in_rbd:
-        (extension,) = calls[1][2]["corrections"].values()
-        assert '/cephfs/volatile-disks /etc/ceph/nebula-ha.conf one one "$0" "$@"' in extension
-        template = calls[3][2]["template"]
+        template = calls[1][2]["template"]
         # Any of these would change existing disks at their VM's next migration.
         assert not {"DRIVER", "TM_MAD", "DISK_TYPE_SHARED"} & set(template)
         assert (template["DISK_TYPE"], template["POOL_NAME"]) == ("RBD", "one")

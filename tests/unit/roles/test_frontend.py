@@ -114,7 +114,7 @@ def test_planned_front_end_steps_run_on_their_hosts_in_plan_order(tmp_path: Path
         ("fe3", "command", ""),
         ("fe3", "file", "absent"),
         # The new packages lack the drivers' patches.
-        ("fe3", "backup_drivers", ""),
+        ("fe3", "patches", ""),
         ("fe1", "zone_credentials", ""),
         ("fe3", "zone_credentials", ""),
         ("fe3", "database_clone", ""),
@@ -203,7 +203,7 @@ def test_frontend_role_makes_only_six_module_calls_per_host_if_nothing_changes(t
     assert [module for module, _ in own] == [
         "service",
         "stat",
-        "backup_drivers",
+        "patches",
         "oned_conf",
         "zone_schema",
         "zone_member",

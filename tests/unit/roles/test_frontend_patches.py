@@ -4,7 +4,6 @@
 from __future__ import annotations
 
 import json
-import re
 import subprocess
 from pathlib import Path
 from typing import Any
@@ -13,7 +12,7 @@ import pytest
 
 from tests.unit.roles.simulated_hosts import ROOT
 
-ROLE = ROOT / "roles/frontend"
+LIBRARY = ROOT / "roles/patches/files/lib/ruby"
 DRIVER = """
 require 'json'
 class TransferManagerDriver
@@ -135,7 +134,7 @@ def ruby(script: str, directory: Path, given: object) -> Any:
 
 @pytest.fixture(scope="module")
 def outcomes() -> Any:
-    return ruby(DRIVER, ROLE / "files", {name: given for name, (given, _expected) in CASES.items()})
+    return ruby(DRIVER, LIBRARY, {name: given for name, (given, _expected) in CASES.items()})
 
 
 @pytest.mark.parametrize("name", CASES)
@@ -155,7 +154,7 @@ def test_disk_guard_repeats_a_failed_call_but_not_for_a_missing_object(tmp_path:
         end
     """)
     script = f"""
-        require 'json'; class TransferManagerDriver; end; require '{ROLE}/files/nebula_disk_guard'
+        require 'json'; class TransferManagerDriver; end; require '{LIBRARY}/nebula_disk_guard'
         def NebulaDiskGuard.sleep(_seconds) = nil
         results = JSON.parse($stdin.read).map do |answers|
             $answers = answers
@@ -170,8 +169,7 @@ def test_disk_guard_repeats_a_failed_call_but_not_for_a_missing_object(tmp_path:
 
 
 def test_refused_template_is_sent_again_without_restricted_attributes(tmp_path: Path) -> None:
-    source = (ROLE / "templates/nebula_saved_templates.rb.j2").read_text(encoding="utf-8")
-    (tmp_path / "patch.rb").write_text(re.sub(r"\{\{ .* \}\}", "NEBULA_HA_PRIORITY NIC/PHYDEV OS/KERNEL", source))
+    (tmp_path / "patch.rb").symlink_to(LIBRARY / "nebula_saved_templates.rb")
     (tmp_path / "opennebula").mkdir()
     (tmp_path / "opennebula.rb").write_text("module OpenNebula; def self.is_error?(one) = one.is_a?(Exception); end")
     (tmp_path / "opennebula/template.rb").write_text("""

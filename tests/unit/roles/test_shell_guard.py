@@ -12,7 +12,7 @@ from typing import Any
 
 import pytest
 
-from tests.unit.roles.test_frontend_patches import ROLE, ruby, xml
+from tests.unit.roles.test_frontend_patches import LIBRARY, ruby, xml
 
 DRIVER = """
 require 'json'
@@ -48,7 +48,7 @@ def values(encoded: str) -> list[str]:
 
 
 def drive(*calls: tuple[str, str]) -> Any:
-    return ruby(DRIVER, ROLE / "files", calls)
+    return ruby(DRIVER, LIBRARY, calls)
 
 
 def test_ordinary_values_reach_the_driver_unchanged() -> None:

@@ -32,12 +32,11 @@ OFF: dict[str, Any] = {
     "fe2": "reset-guard, fence, parting, lost_uploads, fireedge_sessions, vm-logs",
     "fe3": ["return_guard", "oned_stop", "sunstone_routes", "logs", "qemu_parallel", "datastore_guard"],
 }
-OFF["fe3"] += ["restricted_attributes", "disk_guard", "saved_templates", "log_access", "shell_guard", "showback"]
+OFF["fe3"] += ["restricted_attributes", "disk_guard", "log_access", "showback"]
 OFF["fe3"] += ["purge_index", "scan_indexes", "keep_applied"]
 
-# The role backup is left out, because its workarounds edit files of the real OpenNebula. daemons/backup/test_drivers.py
-# tests them.
-IN_PLAY = set(NAMES) - {row.name for row in TABLE if "backup" in row.roles}
+# test_patches.py tests the workarounds that are only rows in the table of patches.
+IN_PLAY = set(NAMES) - {row.name for row in TABLE if row.roles == ("patches",) or "backup" in row.roles}
 VARIABLES = {"one_version": "7.4", "vm_logs_web_servers": ["web1"]}
 
 
@@ -69,13 +68,7 @@ class HostConfig:
             for section in given.get("files", [{}])[0].get("sections", [])
             if section["name"] == "VM_RESTRICTED_ATTR" and section.get("state") != "absent"
         }
-        self.patches = {
-            line["files"][0]: line["present"]
-            for module, given in calls
-            if module == "backup_drivers"
-            for copy in given["copies"]
-            for line in copy["lines"]
-        }
+        self.patches = {row["name"]: row.get("enabled") for row in dict(calls)["patches"]["table"]}
         for _module, given in calls:
             found = given.get("files")
             self.files |= found if isinstance(found, dict) else {}
@@ -112,12 +105,7 @@ class HostConfig:
             "datastore_guard": (self.datastore_driver != "one_datastore", self.datastore_driver in self.files),
             "restricted_attributes": ("NEBULA_HA_PRIORITY" in self.restricted, "NIC/PHYDEV" in self.restricted),
             "log_access": ("/log_access.js" in self.text("fireedge.service.d/nebula-ha.conf"),),
-            "disk_guard": (self.patches["mads/one_tm.rb"], "TEMPLATE_ID" in self.restricted),
-            "shell_guard": (self.patches["mads/one_vmm_exec.rb"],),
-            "saved_templates": (
-                self.patches["ruby/opennebula/virtual_machine_ext.rb"],
-                self.patches["datastore/restic/restore"],
-            ),
+            "disk_guard": (self.patches["disk_guard"], "TEMPLATE_ID" in self.restricted),
             "showback": (
                 "calculate --start" in self.text("service.d/nebula-showback.conf"),
                 "Persistent=false" in self.text("timer.d/nebula-showback.conf"),

@@ -7,4 +7,4 @@
 
 # The packages have replaced the patched files.
 - name: Patch the new drivers
-  ansible.builtin.import_tasks: ../../patches.yml
+  ansible.builtin.import_role: {name: nebula.ha.patches, rolespec_validate: false}

@@ -23,5 +23,5 @@ DRIVER = """
 @pytest.mark.parametrize(("repository", "attributes", "prunes"), [("job_3", OWN, 0), ("7", OWN, 1), ("job_3", {}, 1)])
 def test_driver_only_forgets_in_the_repositories_that_the_service_prunes(repository, attributes, prunes):
     words = [word for item in attributes.items() for word in item]
-    command = ["ruby", "-I", ROOT / "roles/backup/files", "-e", DRIVER, repository, *words]
+    command = ["ruby", "-I", ROOT / "roles/patches/files/remotes/tm/lib", "-e", DRIVER, repository, *words]
     assert subprocess.check_output(command, text=True) == "forget abc" + " prune max-unused max-repack-size" * prunes

@@ -10,7 +10,7 @@ from tests.support.drift.play import ROOT
 
 from .documents import FILE, RBD, vm
 
-FILES = ROOT / "roles/backup/files"
+FILES = ROOT / "roles/patches/files/remotes/tm/lib"
 
 
 def ruby(script):

@@ -1,6 +1,6 @@
 # frozen_string_literal: true
 
-# Written by nebula.ha.frontend (docs/upstream.md, defect 39).
+# Written by nebula.ha.patches (docs/upstream.md, defect 39).
 # `onevm save` and `oneimage restore` copy a VM's attributes into a template, including restricted ones. If oned refuses
 # that template, it is sent again without those that only describe the original VM or come from its networks.
 require 'opennebula'
@@ -8,8 +8,15 @@ require 'opennebula/template'
 
 module NebulaSavedTemplates
 
-    DROPPED = %w[
-        {{ (__frontend_restricted_attributes + __frontend_packaged_restrictions + ['NEBULA_HA_RESTORED_FROM']) | join(' ') }}
+    WIRING = %w[
+        MAC BRIDGE BRIDGE_TYPE VN_MAD PHYDEV TARGET SCRIPT MTU VLAN_ID OUTER_VLAN_ID VLAN_TAGGED_ID VLAN_DEV CVLANS QINQ_TYPE
+        VXLAN_MODE VXLAN_TEP VXLAN_MC CONF BRIDGE_CONF OVS_BRIDGE_CONF IP_LINK_CONF FILTER FILTER_IP_SPOOFING FILTER_MAC_SPOOFING
+        TRUST SPOOFCHK
+    ].freeze
+    DROPPED = [
+        *%w[NEBULA_HA_PRIORITY NEBULA_HA_DESIRED NEBULA_HA_IMPORT NEBULA_HA_DRILL NEBULA_HA_RESTORED_FROM OS/KERNEL OS/INITRD],
+        *%w[DISK/SOURCE DISK/DISK_TYPE DISK/TM_MAD DISK/CLONE_TARGET DISK/LN_TARGET],
+        *%w[NIC NIC_DEFAULT NIC_ALIAS PCI].product(WIRING).map {|path| path.join('/') }
     ].freeze
     # Both commands quote every value that can contain a separator.
     VALUE = /"(?:\\.|[^"\\])*"|[^\s,\[\]"]*/m.freeze

@@ -1,6 +1,6 @@
 # frozen_string_literal: true
 
-# Written by nebula.ha.frontend (docs/upstream.md, defect 38).
+# Written by nebula.ha.patches (docs/upstream.md, defect 38).
 # Checks a VM's new disks before the transfer driver creates them. oned does not always authorize a disk's image, and
 # the drivers pass the owner's attributes to a shell.
 require 'rexml/document'

@@ -1,6 +1,6 @@
 # frozen_string_literal: true
 
-# Written by nebula.ha.frontend (docs/upstream.md, defect 42).
+# Written by nebula.ha.patches (docs/upstream.md, defect 42).
 # The VM and network drivers paste a VM's attributes into shell commands. They get a copy of its record without shell
 # syntax, so that no stop, failover or deletion has to be refused.
 require 'rexml/document'

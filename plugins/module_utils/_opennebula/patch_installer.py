@@ -1,0 +1,181 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Compare a host's OpenNebula files with the table of patches, for `site`, the start of oned, and health."""
+
+from __future__ import annotations
+
+import json
+import os
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from dataclasses import asdict, dataclass, field, replace
+
+from .._system import safe_paths
+from .._system.safe_paths import DIRECTORY_MODE, Access
+from .._system.text_file import choose_mode, read_or_empty
+from .patches import Patch, PatchError, insert_line, remove_line
+
+TABLE = "/usr/local/lib/nebula-ha/patches/table.json"
+# What the first component of a path in the table stands for.
+FRONTEND = {"lib": "/usr/lib/one", "remotes": "/var/lib/one/remotes"}
+# A leader copies its drivers to a node only when it starts to monitor it, so the copy gets the same patches.
+NODE = {"remotes": "/var/tmp/one"}  # noqa: S108 - SCRIPTS_REMOTE_DIR
+REMEDY = (
+    "Restore a changed file from its package (on a node: `onehost sync --force`). For a new release of OpenNebula, "
+    "update the collection, or add the workaround to one_workarounds_off. Then run nebula.ha.site."
+)
+
+
+@dataclass(frozen=True)
+class Table:
+    """A host's patches, and whether it has a node's copy of the drivers."""
+
+    patches: Sequence[Patch]
+    node: bool
+
+    def to_json(self) -> str:
+        """Return the text that read_table() reads."""
+        return json.dumps(asdict(self), sort_keys=True) + "\n"
+
+
+@dataclass(frozen=True)
+class File:
+    """The text, owner and mode of a file."""
+
+    text: str
+    access: Access
+
+
+@dataclass(frozen=True)
+class Change:
+    """A file to write or delete."""
+
+    path: str
+    before: File | None
+    after: File | None
+
+    def apply(self) -> None:
+        """Replace the file atomically, or delete it."""
+        if self.after is None:
+            safe_paths.remove_file(self.path)
+        else:
+            _make_directory(os.path.dirname(self.path), self.after.access._replace(mode=DIRECTORY_MODE))
+            safe_paths.replace_file(self.path, self.after.text.encode("utf-8", "surrogateescape"), self.after.access)
+
+
+@dataclass(frozen=True)
+class Fault:
+    """Why a patch does not apply."""
+
+    patch: Patch
+    cause: str
+
+    def describe(self) -> str:
+        """Return the error message."""
+        return f"The patch {self.patch.name} does not apply: {self.cause}."
+
+
+@dataclass
+class Plan:
+    """The changes in a safe order, the names of the patches that they restore, and the patches that do not apply."""
+
+    changes: list[Change] = field(default_factory=list)
+    missing: set[str] = field(default_factory=set)
+    faults: list[Fault] = field(default_factory=list)
+
+
+def _make_directory(path: str, access: Access) -> None:
+    # With the file's owner, because oneadmin's rsync must be able to update a node's copy.
+    if safe_paths.read_directory_access(path) is None:
+        _make_directory(os.path.dirname(path), access)
+        safe_paths.set_directory_access(path, access)
+
+
+def _read(path: str) -> File | None:
+    found = safe_paths.read_file(path)
+    return File(found[0].decode("utf-8", "surrogateescape"), Access.from_status(found[1])) if found else None
+
+
+class _Draft:
+    """One installation of the drivers, as it will be. Nothing is written."""
+
+    def __init__(self, trees: Mapping[str, str]) -> None:
+        self.trees = trees
+        self.files: dict[str, File | None] = {}
+
+    def locate(self, name: str) -> Iterator[str]:
+        """Yield the path for a name in the table, unless it is in a tree that only front-ends have."""
+        tree, _, relative = name.partition("/")
+        if top := self.trees.get(tree):
+            # A driver may be a link to another. oneadmin owns them, so safe_paths judges a link out of the tree.
+            real = os.path.relpath(os.path.realpath(f"{top}/{relative}"), os.path.realpath(top))
+            yield f"{top}/{relative if real.startswith(os.pardir) else real}"
+
+    def read(self, path: str) -> File | None:
+        """Return a file with the changes so far."""
+        return self.files[path] if path in self.files else _read(path)
+
+    def add(self, patch: Patch, own_lines: Collection[str]) -> bool:
+        """Add a whole patch, or raise PatchError and add nothing. Return whether a part of it was missing."""
+        wanted: dict[str, File] = {}
+        for name, text in patch.files.items():
+            for path in self.locate(name):
+                owner = os.stat(self.trees[name.partition("/")[0]])
+                wanted[path] = File(text, Access(owner.st_uid, owner.st_gid, choose_mode(text)))
+        for edit in patch.edits:
+            for path in (path for name in edit.paths for path in self.locate(name)):
+                if file := wanted.get(path) or self.read(path):
+                    try:
+                        wanted[path] = replace(file, text=insert_line(file.text, edit, own_lines))
+                    except PatchError as error:
+                        raise PatchError(f"{path} {error}") from None
+                elif not edit.optional:
+                    raise PatchError(f"{path} is missing, or is a link out of the drivers' directory")
+        changed = {path: file for path, file in wanted.items() if file != self.read(path)}
+        self.files.update(changed)
+        return bool(changed)
+
+    def remove(self, unwanted: Sequence[Patch], wanted: Sequence[Patch]) -> None:
+        """Remove the lines and files that only unwanted patches have."""
+        for path, line in sorted(self._list_lines(unwanted) - self._list_lines(wanted)):
+            if file := self.read(path):
+                self.files[path] = replace(file, text=remove_line(file.text, line))
+        self.files.update(dict.fromkeys(sorted(self._list_files(unwanted) - self._list_files(wanted))))
+
+    def _list_lines(self, patches: Sequence[Patch]) -> set[tuple[str, str]]:
+        edits = (edit for patch in patches for edit in patch.edits)
+        return {(path, edit.line) for edit in edits for name in edit.paths for path in self.locate(name)}
+
+    def _list_files(self, patches: Sequence[Patch]) -> set[str]:
+        return {path for patch in patches for name in patch.files for path in self.locate(name)}
+
+
+def read_table(root: str = "") -> Table:
+    """Return the table that the last run has stored. `root` is empty on a real host."""
+    stored = json.loads(read_or_empty(root + TABLE) or "{}")
+    return Table([Patch.from_dict(row) for row in stored.get("patches", ())], stored.get("node", False))
+
+
+def plan_host(table: Table, former: Sequence[Patch] = (), root: str = "") -> Plan:
+    """Plan the changes for each installation of the drivers on this host. What only `former` has is removed."""
+    plan = Plan()
+    own_lines = {edit.line for patch in table.patches for edit in patch.edits}
+    for trees in (FRONTEND, NODE) if table.node else (FRONTEND,):
+        version = _read(f"{root}{trees['remotes']}/VERSION")
+        if version is None:
+            continue
+        draft = _Draft({name: root + path for name, path in trees.items()})
+        wanted = [patch for patch in table.patches if patch.is_wanted(version.text)]
+        if unwanted := [patch for patch in (*former, *table.patches) if patch not in wanted]:
+            draft.remove(unwanted, wanted)
+        for patch in wanted:
+            try:
+                if draft.add(patch, own_lines):
+                    plan.missing.add(patch.name)
+            except PatchError as error:
+                plan.faults.append(Fault(patch, str(error)))
+        changes = (Change(path, _read(path), file) for path, file in draft.files.items())
+        plan.changes += [change for change in changes if change.before != change.after]
+    # Drivers run meanwhile, so a file must exist for as long as a line loads it.
+    plan.changes.sort(key=lambda change: (change.after is None, change.before is not None))
+    return plan

@@ -1,0 +1,79 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The rows of the table in the role patches, and their effect on a file's text. No I/O."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection, Mapping, Sequence
+from dataclasses import dataclass
+from typing import Any
+
+
+class PatchError(Exception):
+    """A file is not as a patch expects it. The message continues a sentence that begins with the file's path."""
+
+
+@dataclass(frozen=True)
+class Edit:
+    """One line for some of OpenNebula's files. Without an anchor, it goes at their end."""
+
+    paths: Sequence[str]
+    line: str
+    after: str | None = None
+    before: str | None = None
+    optional: bool = False
+
+
+@dataclass(frozen=True)
+class Patch:
+    """New files by path, and the edits that load them."""
+
+    name: str
+    files: Mapping[str, str]
+    edits: Sequence[Edit]
+    enabled: bool = True
+    since: str = ""
+    guard: bool = False
+
+    @classmethod
+    def from_dict(cls, row: Mapping[str, Any]) -> Patch:
+        """Build a patch from its form in JSON."""
+        return cls(**{**row, "edits": [Edit(**edit) for edit in row["edits"]]})
+
+    def is_wanted(self, version: str) -> bool:
+        """Return whether drivers of this version get the patch."""
+        return self.enabled and _parse_version(version) >= _parse_version(self.since)
+
+
+def _parse_version(text: str) -> list[int]:
+    return [int(number) for number in re.findall(r"\d+", text)]
+
+
+def remove_line(text: str, line: str) -> str:
+    """Return the text without a line."""
+    return re.sub(rf"(?m)^{re.escape(line)}(\n|\Z)", "", text)
+
+
+def insert_line(text: str, edit: Edit, own_lines: Collection[str]) -> str:
+    """Return the text with the edit's line at its anchor. Only `own_lines`, those of the table, may come between.
+
+    A line elsewhere is moved: earlier releases appended it if they found no anchor, where it has no effect.
+    """
+    lines = text.removesuffix("\n").split("\n")
+    pattern = edit.after or edit.before
+    if not pattern:
+        return text if edit.line in lines else "\n".join([*lines, edit.line, ""])
+    anchors = [number for number, line in enumerate(lines) if line not in own_lines and re.search(pattern, line)]
+    if len(anchors) != 1:
+        raise PatchError(f"has {len(anchors)} lines that match {pattern}, instead of one")
+    position = anchors[0] + bool(edit.after)
+    head, tail = lines[:position], lines[position:]
+    for line in tail if edit.after else head[::-1]:
+        if line == edit.line:
+            return text
+        if line not in own_lines:
+            break
+    head, tail = ([line for line in part if line != edit.line] for part in (head, tail))
+    return "\n".join([*head, edit.line, *tail, ""])

@@ -1,0 +1,170 @@
+---
+# Every change to OpenNebula's drivers and libraries. The module nebula.ha.patches documents the fields, and docs/upstream.md the defects.
+# Playbooks without preflight also apply the table, so it must not depend on the release series: use `since`.
+__patches_table:
+  # New disks are checked before the transfer driver creates them.
+  - name: disk_guard
+    enabled: "{{ 'disk_guard' | nebula.ha.works_around }}"
+    guard: true
+    files: [lib/ruby/nebula_disk_guard.rb]
+    edits:
+      - paths: [lib/mads/one_tm.rb]
+        line: require 'nebula_disk_guard'
+        before: ^if __FILE__ ==
+
+  # The VM and network drivers get a VM's attributes without shell syntax.
+  - name: shell_guard
+    enabled: "{{ 'shell_guard' | nebula.ha.works_around }}"
+    guard: true
+    files: [lib/ruby/nebula_shell_guard.rb]
+    edits:
+      - paths: [lib/mads/one_vmm_exec.rb]
+        line: require 'nebula_shell_guard'
+        before: ^exec_driver =
+
+  # Templates that are made from VMs have no restricted attributes.
+  - name: saved_templates
+    enabled: "{{ 'saved_templates' | nebula.ha.works_around }}"
+    files: [lib/ruby/nebula_saved_templates.rb]
+    edits:
+      - paths: [lib/ruby/opennebula/virtual_machine_ext.rb]
+        line: require_relative '../nebula_saved_templates'
+      - paths: [remotes/datastore/restic/restore, remotes/datastore/rsync/restore]
+        line: require 'nebula_saved_templates'
+        before: ^one_client =
+        optional: true
+
+  # New volatile disks are RBD images instead of files in CephFS.
+  - name: volatile_disks
+    enabled: "{{ __one_cephfs }}"
+    since: "7.4"
+    generated:
+      remotes/tm/lib/nebula_volatile_disks.sh: "{{ lookup('nebula.ha.template', 'nebula_volatile_disks.sh.j2') if __one_cephfs else '' }}"
+    edits:
+      - paths: "{{ __patches_shared_drivers | product(['mkimage', 'resize', 'delete']) | map('join', '/') }}"
+        line: . "$(dirname "$0")/../lib/nebula_volatile_disks.sh"
+        before: ^(SIZE|SRC|DST)=\$1$
+
+  # The exports below share these files.
+  - name: sparse_copy
+    enabled: "{{ __one_backups }}"
+    since: "7.4"
+    files: [remotes/tm/lib/nebula_nbd_reader.rb, remotes/tm/lib/nebula_qcow2_writer.rb, remotes/tm/lib/nebula_sparse_copy.rb]
+
+  # Full backups read running VMs through libvirt.
+  - name: live_backup
+    enabled: "{{ __one_backups and 'live_backup' | nebula.ha.works_around }}"
+    since: "7.4"
+    files: [remotes/tm/lib/nebula_live_backup.rb]
+    edits:
+      - paths: [remotes/tm/lib/backup_qcow2.rb]
+        line: require_relative 'nebula_live_backup'
+        after: ^require_relative 'backup_kvm'$
+
+  # Full backups remove each disk's own bitmaps.
+  - name: stale_bitmaps
+    enabled: "{{ __one_backups and 'stale_bitmaps' | nebula.ha.works_around }}"
+    since: "7.4"
+    files: [remotes/tm/lib/nebula_stale_bitmaps.rb]
+    edits:
+      - paths: [remotes/tm/lib/backup_qcow2.rb]
+        line: require_relative 'nebula_stale_bitmaps'
+        after: ^require_relative 'backup_kvm'$
+
+  # Full backups read a powered-off VM's files in their declared format.
+  - name: file_export
+    enabled: "{{ __one_backups and 'file_export' | nebula.ha.works_around }}"
+    since: "7.4"
+    files: [remotes/tm/lib/nebula_file_export.rb]
+    edits:
+      - paths: [remotes/tm/lib/backup_qcow2.rb]
+        line: require_relative 'nebula_file_export'
+        after: ^require_relative 'backup_kvm'$
+
+  # Backups include the UEFI variables.
+  - name: uefi_backup
+    enabled: "{{ __one_backups and 'uefi_backup' | nebula.ha.works_around }}"
+    since: "7.4"
+    files: [remotes/tm/lib/nebula_uefi_backup.rb]
+    edits:
+      - paths: [remotes/tm/lib/backup_qcow2.rb]
+        line: require_relative 'nebula_uefi_backup'
+        after: ^require_relative 'backup_kvm'$
+
+  # The repository's credentials stay out of VMs' logs.
+  - name: backup_secrets
+    enabled: "{{ 'backup_secrets' | nebula.ha.works_around }}"
+    since: "7.4"
+    guard: true
+    files: [remotes/tm/lib/nebula_backup_secrets.rb]
+    edits:
+      - paths: [remotes/tm/lib/tm_action.rb]
+        line: require_relative 'nebula_backup_secrets'
+
+  # Ceph's driver backs up Ceph disks, and recognizes a volatile disk whose TYPE is in upper case.
+  - name: ceph_backup
+    enabled: "{{ __one_backups and 'ceph_backup' | nebula.ha.works_around }}"
+    since: "7.4"
+    files: [remotes/tm/lib/nebula_ceph_backup.rb]
+    edits:
+      - paths: >-
+          {{ __patches_shared_drivers | product(['prebackup', 'prebackup_live', 'postbackup', 'postbackup_live']) | map('join', '/') }}
+        line: require_relative '../lib/nebula_ceph_backup'
+        before: ^_?vm_xml = STDIN.read$
+      - paths: [remotes/tm/lib/ceph.rb]
+        line: "@type = @type&.downcase"
+        after: ^ *@type = disk_xml
+
+  # The export of Ceph disks is replaced, in incremental and full backups.
+  - name: ceph_export
+    enabled: "{{ __one_backups and 'ceph_export' | nebula.ha.works_around }}"
+    since: "7.4"
+    files: [remotes/tm/lib/nebula_ceph_export.rb, remotes/tm/lib/nebula_ceph_script.rb]
+    edits:
+      - paths: [remotes/tm/lib/backup_rbd.rb]
+        line: require_relative 'nebula_ceph_export'
+        after: ^require 'DriverLogger'$
+      - paths: [remotes/tm/lib/ceph.rb]
+        line: require_relative 'nebula_ceph_script'
+
+  # FS_FREEZE applies to Ceph disks.
+  - name: ceph_freeze
+    enabled: "{{ __one_backups and 'ceph_freeze' | nebula.ha.works_around }}"
+    since: "7.4"
+    files: [remotes/tm/lib/nebula_ceph_freeze.rb]
+    edits:
+      - paths: [remotes/tm/lib/ceph.rb]
+        line: require_relative 'nebula_ceph_freeze'
+
+  # An upload reports its progress, and keeps its cache in the system datastore.
+  - name: restic_upload
+    enabled: "{{ __one_backups and 'restic_upload' | nebula.ha.works_around }}"
+    since: "7.4"
+    files: [remotes/tm/lib/nebula_restic_upload.rb]
+    edits:
+      - paths: [remotes/datastore/restic/restic.rb]
+        line: require_relative '../../tm/lib/nebula_restic_upload'
+
+  # The restic driver checks the IDs in backup images.
+  - name: backup_ids
+    enabled: "{{ 'backup_ids' | nebula.ha.works_around }}"
+    since: "7.4"
+    guard: true
+    files: [remotes/tm/lib/nebula_backup_ids.rb]
+    edits:
+      - paths: [remotes/datastore/restic/restic.rb]
+        line: require_relative '../../tm/lib/nebula_backup_ids'
+
+  # Deleting a backup does not prune the repository.
+  - name: restic_prune
+    enabled: "{{ __one_backups and 'restic_prune' | nebula.ha.works_around }}"
+    since: "7.4"
+    files: [remotes/tm/lib/nebula_restic_prune.rb]
+    edits:
+      - paths: [remotes/datastore/restic/restic.rb]
+        line: require_relative '../../tm/lib/nebula_restic_prune'
+
+__patches_shared_drivers: [remotes/tm/shared, remotes/tm/qcow2]
+__patches_files: >-
+  {{ __patches_table | zip(__patches_table | map(attribute='enabled', default=true)) | selectattr('1')
+  | map(attribute='0.files', default=[]) | flatten | unique }}

@@ -1,0 +1,108 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The life of a patch: installed by the module, lost in an update, reported by health, restored before oned starts."""
+
+import pytest
+from ansible_collections.nebula.ha.plugins.daemons.patches import restore
+from ansible_collections.nebula.ha.plugins.module_utils._health.checks.patches import probe_patches
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula.patches import Edit, insert_line, remove_line
+from hypothesis import given
+from hypothesis import strategies as st
+
+COPIES = ("var/lib/one/remotes", "var/tmp/one")
+ORIGINAL, PATCHED = b"# caf\xe9\nstart\nrun\n", b"# caf\xe9\nstart\nload\nrun\n"
+EDIT = {"paths": ["remotes/driver"], "line": "load", "after": "^start$"}
+FIX = {"name": "fix", "files": ["remotes/new/fix"], "edits": [EDIT]}
+OTHER = {"name": "other", "edits": [{"paths": ["remotes/driver"], "line": "last"}]}
+
+
+@pytest.fixture
+def driver(tmp_path):
+    for copy in COPIES:
+        (tmp_path / copy).mkdir(parents=True)
+        (tmp_path / copy / "VERSION").write_text("6.10.0\n")
+        (tmp_path / copy / "driver").write_bytes(ORIGINAL)
+        (tmp_path / copy / "driver").chmod(0o750)
+    return tmp_path / COPIES[0] / "driver"
+
+
+@pytest.fixture
+def install(run, tmp_path):
+    options = {"sources": {"remotes/new/fix": "#!/bin/sh\n"}, "node": True, "root": str(tmp_path)}
+    return lambda *table, check=False: run("patches", table=list(table), check=check, **options)
+
+
+def test_both_copies_get_the_file_before_the_line_that_loads_it(install, driver, tmp_path):
+    predicted = install(FIX, check=True)["written"]
+    assert driver.read_bytes() == ORIGINAL
+    assert install(FIX)["written"] == predicted
+    paths = [tmp_path / copy / name for name in ("new/fix", "driver") for copy in COPIES]
+    assert predicted[:4] == list(map(str, paths))
+    assert [path.stat().st_mode & 0o777 for path in paths] == [0o755, 0o755, 0o750, 0o750]
+    assert [path.read_bytes() for path in paths[2:]] == [PATCHED, PATCHED]
+    assert not install(FIX)["changed"]
+
+
+def test_host_without_drivers_is_healthy(install, tmp_path):
+    assert not install(FIX)["failed"]
+    assert probe_patches({}, str(tmp_path)) == {"missing": []}
+    assert not (tmp_path / "var").exists()
+
+
+@pytest.mark.parametrize("text", ["run\n", "run\nload\n", "start\nstart\n"])
+def test_missing_or_ambiguous_anchor_fails_before_any_change(install, driver, text):
+    driver.write_text(text)
+    assert install(OTHER, FIX)["msg"].startswith(f"The patch fix does not apply: {driver} has ")
+    assert driver.read_text() == text
+
+
+@pytest.mark.parametrize("optional", [False, True])
+def test_missing_file_is_an_error_unless_optional(install, driver, optional):
+    driver.unlink()
+    assert install({**FIX, "edits": [{**EDIT, "optional": optional}]})["failed"] != optional
+
+
+@pytest.mark.parametrize("text", [PATCHED, ORIGINAL + b"load\n"])
+def test_line_of_an_earlier_release_is_taken_over(install, driver, text):
+    driver.write_bytes(text)
+    install(FIX)
+    assert driver.read_bytes() == PATCHED
+
+
+@pytest.mark.parametrize("table", [[], [{**FIX, "enabled": False}], [{**FIX, "since": "7.4"}]])
+def test_unwanted_patch_loses_its_line_before_its_file(install, driver, table):
+    install({**FIX, "since": "6.8"})
+    assert install(*table)["written"][0] == str(driver)
+    assert (driver.read_bytes(), (driver.parent / "new/fix").exists()) == (ORIGINAL, False)
+
+
+@pytest.mark.parametrize(("target", "inside"), [("real", True), ("../real", False)])
+def test_link_is_followed_only_within_the_drivers(install, driver, target, inside):
+    driver.rename(driver.parent / target)
+    driver.symlink_to(target)
+    assert install(FIX)["failed"] != inside
+    assert (driver.is_symlink(), driver.read_bytes()) == (True, PATCHED if inside else ORIGINAL)
+
+
+def test_patch_that_an_update_removed_is_reported_and_restored(install, driver, tmp_path):
+    install(FIX)
+    driver.write_bytes(ORIGINAL)
+    assert probe_patches({}, str(tmp_path)) == {"missing": ["fix"]}
+    assert restore.main([], str(tmp_path)) == 0
+    assert (driver.read_bytes(), probe_patches({}, str(tmp_path))) == (PATCHED, {"missing": []})
+
+
+@pytest.mark.parametrize("guard", [False, True])
+def test_only_a_guard_that_does_not_apply_keeps_oned_from_starting(install, driver, tmp_path, guard):
+    install({**FIX, "guard": guard}, OTHER)
+    driver.write_text("new\n")
+    assert restore.main([], str(tmp_path)) == guard
+    assert (driver.read_text(), probe_patches({}, str(tmp_path))) == ("new\nlast\n", {"missing": ["fix"]})
+
+
+@given(st.text("a \r\n\f"), st.text("a \r\n\f"), st.sampled_from([{}, {"after": "^x"}, {"before": "^x"}]))
+def test_lines_with_one_anchor_are_idempotent_and_reversible(head, tail, anchor):
+    text, lines = f"{head}\nx\n{tail}\n", ("x1", "x2")
+    first, second = (Edit([], line, **anchor) for line in lines)
+    edited = insert_line(insert_line(text, first, lines), second, lines)
+    assert insert_line(edited, first, lines) == insert_line(edited, second, lines) == edited != text
+    assert remove_line(remove_line(edited, "x1"), "x2") == text

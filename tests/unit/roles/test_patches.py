@@ -1,0 +1,75 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The table of patches. With ONE_FILES, the root of unpacked OpenNebula packages, it is applied to a copy of them."""
+
+import json
+import os
+import re
+import shutil
+from pathlib import Path
+
+import pytest
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula import patch_installer as installer
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula.workarounds import NAMES
+from ansible_collections.nebula.ha.plugins.modules.patches import read_row
+
+from tests.unit.roles.simulated_hosts import ROOT, role_play, run_play
+
+FILES = ROOT / "roles/patches/files"
+
+
+@pytest.fixture(scope="module")
+def tables(tmp_path_factory):
+    """Return the patches of a host with all features, and of one without workarounds."""
+    calls = run_play(
+        tmp_path_factory.mktemp("play"),
+        role_play("patches"),
+        {"on": {}, "off": {"one_workarounds_off": list(NAMES)}},
+        {"all": {}},
+        f"--extra-vars={json.dumps({'__one_cephfs': True, '__one_backups': True})}",
+        one_ceph_monitors=["192.0.2.1"],
+        one_http_proxy="http://192.0.2.2:3128",
+    )
+    defaults = {"enabled": True, "files": [], "generated": {}, "edits": []}
+    return {
+        host: [read_row(None, defaults | row, given["sources"]) for row in given["table"]] for host, _, given in calls
+    }
+
+
+def test_every_file_belongs_to_a_patch(tables):
+    found = {str(path.relative_to(FILES)) for path in FILES.rglob("*") if path.is_file() and path.suffix != ".pyc"}
+    assert found <= {name for patch in tables["on"] for name in patch.files}
+
+
+def test_patch_is_disabled_by_the_name_of_its_workaround(tables):
+    assert {patch.name for patch in tables["on"] if patch.enabled} >= {"disk_guard", "shell_guard", "saved_templates"}
+    assert [patch.name for patch in tables["off"] if patch.enabled and patch.name in NAMES] == []
+
+
+@pytest.mark.parametrize("host", ["on", "off"])
+def test_every_file_that_a_patch_loads_is_installed(tables, host):
+    patches = [patch for patch in tables[host] if patch.enabled]
+    texts = [text for patch in patches for text in (*patch.files.values(), *(edit.line for edit in patch.edits))]
+    loaded = set(re.findall(r"(?m)^require\w* '\S*(nebula_\w+)'$", "\n".join(texts)))
+    assert loaded <= {Path(name).stem for patch in patches for name in patch.files}
+
+
+def test_volatile_disks_get_the_clouds_ceph_settings(tables):
+    (patch,) = (patch for patch in tables["on"] if patch.name == "volatile_disks")
+    assert ' /etc/ceph/nebula-ha.conf one one "$0" "$@"' in patch.files["remotes/tm/lib/nebula_volatile_disks.sh"]
+
+
+@pytest.mark.skipif("ONE_FILES" not in os.environ, reason="needs OpenNebula's files")
+def test_table_applies_to_opennebula_and_can_be_removed(tables, tmp_path):
+    source, root = os.environ["ONE_FILES"], str(tmp_path)
+    for name in ("/usr/lib/one/mads", "/usr/lib/one/ruby", "/var/lib/one/remotes"):
+        shutil.copytree(source + name, root + name, symlinks=True)
+    shutil.copytree(root + installer.FRONTEND["remotes"], root + installer.NODE["remotes"])
+    table = installer.Table(tables["on"], node=True)
+    plan = installer.plan_host(table, root=root)
+    assert [fault.describe() for fault in plan.faults] == []
+    assert "disk_guard" in plan.missing
+    for change in plan.changes:
+        change.apply()
+    assert installer.plan_host(table, root=root) == installer.Plan()
+    removal = installer.plan_host(installer.Table([], node=True), table.patches, root)
+    assert {one.path: one.after for one in removal.changes} == {one.path: one.before for one in plan.changes}
