@@ -32,7 +32,7 @@ def yaml_strings(path):
 
 def test_commands_in_messages_are_not_followed_by_punctuation():
     strings = {path: python_strings(ast.parse(path.read_text())) for path in ROOT.glob("plugins/**/*.py")}
-    for pattern in ("playbooks/*.yml", "roles/*/tasks/**/*.yml", "roles/*/vars/*.yml", "roles/*/files/*.yml"):
+    for pattern in ("playbooks/**/*.yml", "roles/*/tasks/**/*.yml", "roles/*/vars/*.yml", "roles/*/files/*.yml"):
         strings.update({path: yaml_strings(path) for path in ROOT.glob(pattern)})
     found = [
         f"{path.relative_to(ROOT)}: {text}" for path, own in strings.items() for text in own if PUNCTUATED.search(text)

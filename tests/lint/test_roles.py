@@ -15,6 +15,7 @@ from ansible_collections.nebula.ha.plugins.daemons.leader_services.reconcile imp
 from ansible_collections.nebula.ha.plugins.module_utils._inventory.former_names import VARIABLES as RENAMED
 from ansible_collections.nebula.ha.plugins.module_utils._inventory.variables import keep_unchanged
 from ansible_collections.nebula.ha.plugins.plugin_utils._settings.cloud_variables import SETTINGS
+from ansible_collections.nebula.ha.plugins.plugin_utils._settings.leaving_units import read_plays
 from ansible_collections.nebula.ha.plugins.plugin_utils._settings.role_specs import load_entry_points, load_options
 
 from plugins.module_utils._inventory.redaction import is_sensitive
@@ -92,7 +93,7 @@ def test_argument_validation_cannot_print_secrets(role: Path) -> None:
 
 @pytest.mark.parametrize("playbook", ["site", "preflight", "health", "passwords", "remove"])
 def test_playbooks_that_reuse_the_deployment_roles_leave_argument_validation_to_preflight(playbook: str) -> None:
-    for play in yaml.safe_load((ROOT / f"playbooks/{playbook}.yml").read_text(encoding="utf-8")):
+    for play in read_plays(f"{playbook}.yml"):
         assert "roles" not in play
         for task in play.get("tasks", []):
             assert task["ansible.builtin.import_role"]["rolespec_validate"] is False

@@ -11,6 +11,7 @@ from __future__ import annotations
 import re
 from collections.abc import Collection, Iterator
 from pathlib import Path
+from typing import Any
 
 from ansible.module_utils.common.yaml import yaml_load
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.series import SERIES
@@ -18,9 +19,17 @@ from ansible_collections.nebula.ha.plugins.module_utils._opennebula.series impor
 COLLECTION = Path(__file__).parents[3]
 
 
+def read_plays(playbook: str | Path) -> Iterator[dict[str, Any]]:
+    """Yield the entries of a file below playbooks/, with its steps in place of their imports."""
+    path = COLLECTION / "playbooks" / playbook
+    for entry in yaml_load(path.read_text(encoding="utf-8")):
+        imported = entry.get("import_playbook", "")
+        yield from read_plays(path.parent / imported) if imported.endswith(".yml") else [entry]
+
+
 def roles_of(groups: Collection[str]) -> Iterator[str]:
     """Yield the roles of a host in the given groups, in the order in which site.yml applies them."""
-    for play in yaml_load((COLLECTION / "playbooks" / "site.yml").read_text(encoding="utf-8")):
+    for play in read_plays("site.yml"):
         if set(re.findall(r"\w+", str(play.get("hosts", "")))) & set(groups):
             for task in play["tasks"]:
                 name = task["ansible.builtin.import_role"]["name"].rsplit(".", 1)[-1]

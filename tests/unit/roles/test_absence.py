@@ -2,7 +2,7 @@
 """Playbooks on a cloud whose first host is down."""
 
 import pytest
-import yaml
+from ansible_collections.nebula.ha.plugins.plugin_utils._settings.leaving_units import read_plays
 
 from tests.unit.plugins.plugin_utils._raft.test_planner import healthy
 
@@ -84,7 +84,7 @@ def test_only_a_full_run_clears_the_record_of_a_returned_host(tmp_path, options,
 
 @pytest.mark.parametrize("playbook", ["site", "remove"])
 def test_every_play_begins_with_a_role_that_leaves_out_absent_hosts(playbook):
-    for play in yaml.safe_load((ROOT / f"playbooks/{playbook}.yml").read_text()):
+    for play in read_plays(f"{playbook}.yml"):
         for task in play.get("tasks", [])[:1]:
             role = task["ansible.builtin.import_role"]["name"].removeprefix("nebula.ha.")
             assert "role: nebula.ha.one\n" in (ROOT / f"roles/{role}/meta/main.yml").read_text()

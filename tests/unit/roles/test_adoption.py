@@ -9,10 +9,11 @@ from pathlib import Path
 from typing import Any
 
 import yaml
+from ansible_collections.nebula.ha.plugins.plugin_utils._settings.leaving_units import read_plays
 
 from .simulated_hosts import ROOT, Call, run_play
 
-SITE = yaml.safe_load((ROOT / "playbooks/site.yml").read_text())
+SITE = list(read_plays("site.yml"))
 HOSTS = {f"fe{number}": {"one_address": f"10.0.0.{number}"} for number in (1, 2)}
 ZONE_PLAN = {
     "hosts": "frontends",

@@ -4,11 +4,11 @@
 import json
 
 import pytest
-import yaml
+from ansible_collections.nebula.ha.plugins.plugin_utils._settings.leaving_units import read_plays
 
-from .simulated_hosts import ROOT, role_play, run_play
+from .simulated_hosts import role_play, run_play
 
-SITE = {play["name"]: play for play in yaml.safe_load((ROOT / "playbooks/site.yml").read_text())}
+SITE = {play["name"]: play for play in read_plays("site.yml")}
 RESOURCES, HEALTH = "Create the declared resources", "Report the cloud's health"
 LATER = {"hosts": "frontends", "gather_facts": False, "tasks": [{"ansible.builtin.ping": {}}]}
 HOSTS = {"fe1": {"one_address": "10.0.0.1"}, "fe2": {"one_address": "10.0.0.2"}}

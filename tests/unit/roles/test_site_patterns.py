@@ -4,14 +4,12 @@
 from pathlib import Path
 
 import pytest
-import yaml
 from ansible import constants
 from ansible.inventory.manager import InventoryManager
 from ansible.parsing.dataloader import DataLoader
+from ansible_collections.nebula.ha.plugins.plugin_utils._settings.leaving_units import read_plays
 
-from .simulated_hosts import ROOT
-
-PLAYS = yaml.safe_load((ROOT / "playbooks/site.yml").read_text())
+PLAYS = list(read_plays("site.yml"))
 PATTERNS = [play["hosts"] for play in PLAYS if "nebula_" in play.get("hosts", "")]
 
 

@@ -19,6 +19,7 @@ from ansible.parsing.dataloader import DataLoader
 from ansible.parsing.vault import VaultLib, VaultSecret
 from ansible_collections.nebula.ha.plugins.module_utils._inventory.former_names import CHOICES, VARIABLES
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.cloud import check_group_names
+from ansible_collections.nebula.ha.plugins.plugin_utils._settings.leaving_units import read_plays
 from ansible_collections.nebula.ha.plugins.plugin_utils._settings.role_specs import load_entry_points, load_options
 
 from tests.lint.test_inventories import create_ca
@@ -245,7 +246,7 @@ def test_playbooks_ignore_an_unrelated_group_of_web_servers(tmp_path: Path) -> N
 def test_extra_variable_overrides_the_number_of_health_attempts_in_the_site_playbook(
     tmp_path: Path, option: str, attempts: int
 ) -> None:
-    given = yaml.safe_load((ROOT / "playbooks/site.yml").read_text())[-1]["vars"]
+    given = list(read_plays("site.yml"))[-1]["vars"]
     play = {"hosts": "fe1", "vars": given, "tasks": [require(f"health_attempts | int == {attempts}")]}
     status, output = Project(tmp_path).play([play], "-e", option)
     assert status == 0, output

@@ -1,0 +1,16 @@
+---
+- name: Check the inventory and the hosts
+  import_playbook: nebula.ha.preflight
+
+# Before any change, so that an interrupted run leaves the record too.
+- name: Record the absent hosts
+  hosts: ~^(frontends|one_web_hosts|sunstones|balancers|caches|nodes|ceph_hosts)$
+  become: true
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Prepare for the return of the absent hosts
+      ansible.builtin.import_role: {name: nebula.ha.absence, rolespec_validate: false}
+
+- name: Begin the adoption
+  import_playbook: ../adoption_steps/save.yml

@@ -1,0 +1,20 @@
+---
+- name: List the postponed work
+  hosts: ~^(frontends|one_web_hosts|sunstones|balancers|caches|nodes|ceph_hosts)$
+  become: true
+  gather_facts: false
+  tasks:
+    - name: Update the record of absent hosts, and show what waits for them
+      ansible.builtin.import_role: {name: nebula.ha.absence, rolespec_validate: false}
+      vars:
+        absence_stage: finish
+
+- name: Report the cloud's health
+  import_playbook: nebula.ha.health
+  vars:
+    health_attempts: "{{ health_looks }}"  # so that -e works with either name
+    health_looks: 3
+    health_settle_s: 180
+    health_failures: >-
+      {{ groups['frontends'] | map('extract', hostvars) | selectattr('__resources_result.failures', 'defined')
+      | map(attribute='__resources_result.failures') | first | default([]) }}

@@ -1,0 +1,8 @@
+---
+- name: Set up monitoring
+  hosts: ~^(frontends|one_web_hosts|sunstones|balancers|caches|nodes|ceph_hosts)$
+  become: true
+  gather_facts: false
+  tasks:
+    - name: Configure the exporters, Prometheus and Alertmanager
+      ansible.builtin.import_role: {name: nebula.ha.monitoring, rolespec_validate: false}
