@@ -1,10 +1,8 @@
 ---
 # Injects one fault at a time into a healthy cloud, after asking for confirmation (-e drill_confirm=true skips that), and writes the
 # measured outages to drill.html.
-#
-# Hosts are selected by a regular expression, because an inventory may omit some groups.
 - name: Run a drill
-  hosts: ~^(balancers|one_web_hosts|sunstones|caches|frontends|nodes|ceph_hosts)$
+  hosts: "{{ 'cloud' | nebula.ha.hosts }}"
   become: true
   gather_facts: false
   any_errors_fatal: true

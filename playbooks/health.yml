@@ -1,10 +1,8 @@
 ---
 # Reports the cloud's health as a table, JSON (-e health_format=json) or HTML (-e health_report=cloud.html), and in the exit status. Changes
 # nothing.
-#
-# Hosts are selected by a regular expression, because an inventory may omit some groups.
 - name: Report the cloud's health
-  hosts: ~^(balancers|one_web_hosts|sunstones|caches|frontends|nodes|ceph_hosts)$
+  hosts: "{{ 'cloud' | nebula.ha.hosts }}"
   become: true
   gather_facts: false
   tasks:

@@ -4,7 +4,7 @@
 #
 # All hosts must be reachable first: replacing a lost host needs site.yml, which refuses to run while the vault holds old passwords.
 - name: Check front-ends and web hosts
-  hosts: frontends,~^(one_web_hosts|sunstones)$
+  hosts: "{{ 'frontends,one_web_hosts' | nebula.ha.hosts }}"
   become: true
   gather_facts: false
   any_errors_fatal: true
@@ -64,7 +64,7 @@
       ansible.builtin.import_role: {name: nebula.ha.health_agent, rolespec_validate: false}
 
 - name: Set the new password on web hosts
-  hosts: ~^(one_web_hosts|sunstones)$
+  hosts: "{{ 'one_web_hosts' | nebula.ha.hosts }}"
   become: true
   gather_facts: false
   any_errors_fatal: true

@@ -1,7 +1,5 @@
 ---
 # Validates the inventory and the hosts, and reports all errors at once, each with a fix. Changes nothing; nebula.ha.site runs it first.
-#
-# Hosts are selected by a regular expression, because an inventory may omit some groups.
 - name: Check the inventory
   hosts: localhost
   connection: local
@@ -13,7 +11,7 @@
         preflight_stage: inventory
 
 - name: Check the hosts
-  hosts: ~^(balancers|one_web_hosts|sunstones|caches|frontends|nodes|ceph_hosts)$
+  hosts: "{{ 'cloud' | nebula.ha.hosts }}"
   become: true
   gather_facts: false
   any_errors_fatal: true

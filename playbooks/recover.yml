@@ -2,7 +2,7 @@
 # Shows a repair plan for the problems that nebula.ha.health reports and applies it; --check shows only the plan. After a permanent loss of
 # quorum, recovers the zone from one front-end: -e recover_survivor=NAME.
 - name: Show the repair plan
-  hosts: ~^(balancers|one_web_hosts|sunstones|caches|frontends|nodes|ceph_hosts)$
+  hosts: "{{ 'cloud' | nebula.ha.hosts }}"
   become: true
   gather_facts: false
   tasks:

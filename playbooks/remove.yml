@@ -11,7 +11,7 @@
       ansible.builtin.import_role: {name: nebula.ha.remove, rolespec_validate: false}
 
 - name: Check the remaining hosts
-  hosts: ~^(frontends|one_web_hosts|sunstones|balancers|caches|nodes|ceph_hosts)$,!leaving
+  hosts: "{{ 'cloud,!leaving' | nebula.ha.hosts }}"
   become: true
   gather_facts: false
   any_errors_fatal: true
@@ -46,7 +46,7 @@
 
 # Another host replaces a leaving monitor, and the clients get the new monitor list.
 - name: Update Ceph's monitors
-  hosts: ~^(ceph_hosts|frontends|nodes)$,!leaving
+  hosts: "{{ 'ceph_hosts,frontends,nodes,!leaving' | nebula.ha.hosts }}"
   become: true
   gather_facts: false
   any_errors_fatal: true
@@ -60,7 +60,7 @@
       when: "'ceph_hosts' in groups and group_names | intersect(['frontends', 'nodes']) | length > 0"
 
 - name: Remove leaving hosts from Ceph
-  hosts: ~^(ceph_hosts|frontends)$
+  hosts: "{{ 'ceph_hosts,frontends' | nebula.ha.hosts }}"
   become: true
   gather_facts: false
   any_errors_fatal: true
@@ -115,7 +115,7 @@
       ansible.builtin.import_role: {name: nebula.ha.balancer, rolespec_validate: false}
 
 - name: Update the loopback proxies
-  hosts: ~^(one_web_hosts|sunstones)$,frontends,!leaving
+  hosts: "{{ 'one_web_hosts,frontends,!leaving' | nebula.ha.hosts }}"
   become: true
   gather_facts: false
   any_errors_fatal: true
@@ -148,7 +148,7 @@
       ansible.builtin.import_role: {name: nebula.ha.vm_failover, rolespec_validate: false}
 
 - name: Update the monitored hosts
-  hosts: ~^(frontends|one_web_hosts|sunstones|balancers|caches|nodes|ceph_hosts)$,!leaving
+  hosts: "{{ 'cloud,!leaving' | nebula.ha.hosts }}"
   become: true
   gather_facts: false
   any_errors_fatal: true
@@ -200,7 +200,7 @@
       ansible.builtin.import_role: {name: nebula.ha.uploads, rolespec_validate: false}
 
 - name: Revoke leaving hosts' SSH access
-  hosts: frontends,nodes,~^(one_web_hosts|sunstones)$,!leaving
+  hosts: "{{ 'frontends,nodes,one_web_hosts,!leaving' | nebula.ha.hosts }}"
   become: true
   gather_facts: false
   any_errors_fatal: true
@@ -211,7 +211,7 @@
       ansible.builtin.import_role: {name: nebula.ha.oneadmin_ssh, rolespec_validate: false}
 
 - name: Close firewalls to leaving hosts
-  hosts: ~^(frontends|one_web_hosts|sunstones|balancers|caches|nodes|ceph_hosts)$,!leaving
+  hosts: "{{ 'cloud,!leaving' | nebula.ha.hosts }}"
   become: true
   gather_facts: false
   any_errors_fatal: true

@@ -1,7 +1,7 @@
 ---
 # Draws a diagram of the cloud, colored by health: -e topology_file=cloud.svg, or .html.
 - name: Draw the topology diagram
-  hosts: ~^(balancers|one_web_hosts|sunstones|caches|frontends|nodes|ceph_hosts)$
+  hosts: "{{ 'cloud' | nebula.ha.hosts }}"
   become: true
   gather_facts: false
   tasks:

@@ -1,10 +1,8 @@
 ---
 # Removes the cloud from all hosts, after asking for confirmation (-e uninstall_confirm=true skips that). It refuses while VMs exist,
 # and keeps all data unless -e uninstall_erase names it.
-#
-# Hosts are selected by a regular expression, because an inventory may omit some groups.
 - name: Uninstall the cloud
-  hosts: ~^(frontends|one_web_hosts|sunstones|balancers|caches|nodes|ceph_hosts)$
+  hosts: "{{ 'cloud' | nebula.ha.hosts }}"
   become: true
   gather_facts: false
   any_errors_fatal: true

@@ -1,6 +1,6 @@
 ---
 - name: Take over the virtual IP
-  hosts: ~^(nebula_handover|ungrouped)$,!ungrouped
+  hosts: "{{ 'nebula_handover' | nebula.ha.hosts }}"
   become: true
   gather_facts: false
   any_errors_fatal: true

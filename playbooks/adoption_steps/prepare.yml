@@ -1,6 +1,6 @@
 ---
 - name: Prepare the adopted front-ends
-  hosts: ~^(nebula_adopting|ungrouped)$,!ungrouped
+  hosts: "{{ 'nebula_adopting' | nebula.ha.hosts }}"
   become: true
   gather_facts: false
   any_errors_fatal: true

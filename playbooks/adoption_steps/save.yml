@@ -1,8 +1,7 @@
 ---
 # Preflight puts front-ends with a foreign zone into this group. Without an adoption, its plays have no hosts.
-# Ansible warns about a pattern that matches no group, so these patterns also name `ungrouped`, which always exists.
 - name: Begin the adoption
-  hosts: ~^(nebula_adopting|ungrouped)$,!ungrouped
+  hosts: "{{ 'nebula_adopting' | nebula.ha.hosts }}"
   become: true
   gather_facts: false
   any_errors_fatal: true

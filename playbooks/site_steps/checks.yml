@@ -4,7 +4,7 @@
 
 # Before any change, so that an interrupted run leaves the record too.
 - name: Record the absent hosts
-  hosts: ~^(frontends|one_web_hosts|sunstones|balancers|caches|nodes|ceph_hosts)$
+  hosts: "{{ 'cloud' | nebula.ha.hosts }}"
   become: true
   gather_facts: false
   any_errors_fatal: true

@@ -1,6 +1,6 @@
 ---
 - name: Configure log rotation
-  hosts: ~^(one_web_hosts|sunstones)$,frontends
+  hosts: "{{ 'one_web_hosts,frontends' | nebula.ha.hosts }}"
   become: true
   gather_facts: false
   tasks:
@@ -11,7 +11,7 @@
   import_playbook: ../adoption_steps/prepare.yml
 
 - name: Set up the loopback proxies
-  hosts: ~^(one_web_hosts|sunstones)$,frontends
+  hosts: "{{ 'one_web_hosts,frontends' | nebula.ha.hosts }}"
   become: true
   gather_facts: false
   tasks:

@@ -1,6 +1,6 @@
 ---
 - name: List the postponed work
-  hosts: ~^(frontends|one_web_hosts|sunstones|balancers|caches|nodes|ceph_hosts)$
+  hosts: "{{ 'cloud' | nebula.ha.hosts }}"
   become: true
   gather_facts: false
   tasks:

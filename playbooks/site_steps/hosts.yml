@@ -1,6 +1,6 @@
 ---
 - name: Install base packages and chrony
-  hosts: ~^(frontends|one_web_hosts|sunstones|balancers|caches|nodes|ceph_hosts)$
+  hosts: "{{ 'cloud' | nebula.ha.hosts }}"
   become: true
   gather_facts: false
   tasks:
@@ -17,7 +17,7 @@
         preflight_stage: clocks
 
 - name: Configure the hosts' networks
-  hosts: ~^(frontends|one_web_hosts|sunstones|balancers|caches|nodes|ceph_hosts)$
+  hosts: "{{ 'cloud' | nebula.ha.hosts }}"
   become: true
   gather_facts: false
   tasks:
@@ -25,7 +25,7 @@
       ansible.builtin.import_role: {name: nebula.ha.host_network, rolespec_validate: false}
 
 - name: Configure the firewalls
-  hosts: ~^(frontends|one_web_hosts|sunstones|balancers|caches|nodes|ceph_hosts)$,!~^(nebula_adopting|ungrouped)$
+  hosts: "{{ 'cloud,!nebula_adopting' | nebula.ha.hosts }}"
   become: true
   gather_facts: false
   tasks:

@@ -1,6 +1,6 @@
 ---
 - name: Set up monitoring
-  hosts: ~^(frontends|one_web_hosts|sunstones|balancers|caches|nodes|ceph_hosts)$
+  hosts: "{{ 'cloud' | nebula.ha.hosts }}"
   become: true
   gather_facts: false
   tasks:

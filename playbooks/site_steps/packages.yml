@@ -1,6 +1,6 @@
 ---
 - name: Install OpenNebula and dependencies
-  hosts: frontends,~^(one_web_hosts|sunstones)$,nodes
+  hosts: "{{ 'frontends,one_web_hosts,nodes' | nebula.ha.hosts }}"
   become: true
   gather_facts: false
   tasks:
@@ -10,7 +10,7 @@
         repository_installs: true
 
 - name: Distribute oneadmin's SSH keys
-  hosts: frontends,nodes,~^(one_web_hosts|sunstones)$
+  hosts: "{{ 'frontends,nodes,one_web_hosts' | nebula.ha.hosts }}"
   become: true
   gather_facts: false
   tasks:

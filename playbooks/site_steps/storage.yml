@@ -1,6 +1,6 @@
 ---
 - name: Deploy Ceph
-  hosts: ~^(ceph_hosts|frontends|nodes)$
+  hosts: "{{ 'ceph_hosts,frontends,nodes' | nebula.ha.hosts }}"
   become: true
   gather_facts: false
   any_errors_fatal: true

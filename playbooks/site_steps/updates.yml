@@ -1,7 +1,7 @@
 ---
 # With -e maintain_update=true, each node is evacuated, gets its system updates, reboots and returns to service.
 - name: Update the nodes one at a time
-  hosts: ~^(nodes|ceph_hosts)$
+  hosts: "{{ 'nodes,ceph_hosts' | nebula.ha.hosts }}"
   become: true
   gather_facts: false
   serial: "{{ 1 if maintain_update | default(false) | bool else '100%' }}"

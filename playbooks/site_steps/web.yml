@@ -1,6 +1,6 @@
 ---
 - name: Set up VM log forwarding
-  hosts: frontends,~^(one_web_hosts|sunstones)$
+  hosts: "{{ 'frontends,one_web_hosts' | nebula.ha.hosts }}"
   become: true
   gather_facts: false
   tasks:
@@ -8,7 +8,7 @@
       ansible.builtin.import_role: {name: nebula.ha.vm_logs, rolespec_validate: false}
 
 - name: Start the web interface
-  hosts: ~^(one_web_hosts|sunstones)$
+  hosts: "{{ 'one_web_hosts' | nebula.ha.hosts }}"
   become: true
   gather_facts: false
   tasks:
@@ -25,7 +25,7 @@
 
 # The role runs again, because oneadmin, the drivers and apt's source for OpenNebula have been installed or updated since.
 - name: Configure OpenNebula's HTTP proxy
-  hosts: frontends,~^(one_web_hosts|sunstones)$,nodes
+  hosts: "{{ 'frontends,one_web_hosts,nodes' | nebula.ha.hosts }}"
   become: true
   gather_facts: false
   tasks:

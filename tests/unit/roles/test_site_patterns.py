@@ -1,27 +1,39 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The host patterns of site.yml that name the groups of an adoption, which most runs do not have."""
-
-from pathlib import Path
+"""The playbooks' host patterns, for inventories that omit a group or use its former name."""
 
 import pytest
+import yaml
 from ansible import constants
 from ansible.inventory.manager import InventoryManager
 from ansible.parsing.dataloader import DataLoader
-from ansible_collections.nebula.ha.plugins.plugin_utils._settings.leaving_units import read_plays
+from ansible_collections.nebula.ha.plugins.filter.hosts import resolve_pattern
 
-PLAYS = list(read_plays("site.yml"))
-PATTERNS = [play["hosts"] for play in PLAYS if "nebula_" in play.get("hosts", "")]
+from .simulated_hosts import ROOT
 
 
 @pytest.mark.parametrize(
-    ("groups", "expected"),
-    [("", {(), ("fe1", "fe2")}), ("[nebula_adopting]\nfe1\n[nebula_handover]\nfe1\n", {("fe1",), ("fe2",)})],
-    ids=["no adoption", "adoption"],
+    ("pattern", "groups", "expected"),
+    [
+        ("cloud", "[ceph_hosts]\nosd1\n[cloud]\nshop1\n[web_hosts]\nshop2", "fe1 fe2 osd1"),
+        ("cloud", "[sunstones]\nweb1", "fe1 fe2 web1"),
+        ("one_web_hosts,frontends", "[sunstones]\nweb1\n[one_web_hosts]\nweb2", "web1 web2 fe1 fe2"),
+        ("one_web_hosts,!leaving", "[leaving]\nfe1", ""),
+        ("nebula_adopting", "", ""),
+        ("nebula_adopting", "[nebula_adopting]\nfe1", "fe1"),
+        ("cloud,!nebula_adopting", "", "fe1 fe2"),
+        ("cloud,!nebula_adopting", "[nebula_adopting]\nfe1", "fe2"),
+    ],
 )
-def test_patterns_select_their_hosts_without_a_warning(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, groups: str, expected: set[tuple[str, ...]]
-) -> None:
+def test_pattern_selects_its_hosts_without_a_warning(tmp_path, monkeypatch, pattern, groups, expected):
     monkeypatch.setattr(constants, "HOST_PATTERN_MISMATCH", "error")
-    (tmp_path / "hosts.ini").write_text(f"stranger\n[frontends]\nfe1\nfe2\n{groups}")
+    (tmp_path / "hosts.ini").write_text(f"stranger\n[frontends]\nfe1\nfe2\n{groups}\n")
     inventory = InventoryManager(DataLoader(), [str(tmp_path / "hosts.ini")])
-    assert {tuple(host.name for host in inventory.get_hosts(pattern)) for pattern in PATTERNS} == expected
+    assert [host.name for host in inventory.get_hosts(resolve_pattern(pattern, inventory.groups))] == expected.split()
+
+
+def test_plays_leave_former_and_optional_groups_to_the_filter():
+    plays = [play for path in ROOT.glob("playbooks/**/*.yml") for play in yaml.safe_load(path.read_text())]
+    for pattern in {play["hosts"] for play in plays if "hosts" in play}:
+        assert "~" not in pattern and "sunstones" not in pattern
+        if any(group in pattern for group in ("cloud", "one_web_hosts", "ceph_hosts", "nebula_")):
+            assert pattern.endswith("| nebula.ha.hosts }}")

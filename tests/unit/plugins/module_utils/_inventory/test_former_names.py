@@ -14,8 +14,6 @@ from typing import Any
 
 import pytest
 import yaml
-from ansible.inventory.manager import InventoryManager
-from ansible.parsing.dataloader import DataLoader
 from ansible.parsing.vault import VaultLib, VaultSecret
 from ansible_collections.nebula.ha.plugins.module_utils._inventory.former_names import CHOICES, VARIABLES
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.cloud import check_group_names
@@ -217,28 +215,7 @@ def test_roles_render_the_same_files_from_old_and_new_variable_names(tmp_path: P
     assert others == [[["web1", "web2"], "192.0.2.10"], ["one_web_hosts"], {"node1": BMC, "node2": {}}]
 
 
-def test_playbooks_select_the_same_hosts_under_the_old_and_the_new_group_name(tmp_path: Path) -> None:
-    plays = [play for path in ROOT.glob("playbooks/**/*.yml") for play in yaml.safe_load(path.read_text())]
-    patterns = {play["hosts"] for play in plays if re.search("one_web_hosts|sunstones", play.get("hosts", ""))}
-    selected = []
-    for web in ("sunstones", "one_web_hosts"):
-        inventory = InventoryManager(DataLoader(), [str(Project(tmp_path / web, web).path / "hosts.ini")])
-        inventory.add_group("leaving")
-        selected.append([[host.name for host in inventory.get_hosts(pattern)] for pattern in patterns])
-    assert selected[0] == selected[1]
-    assert ["web1", "web2"] in selected[0]
-    assert all("web1" in hosts for hosts in selected[0])
-
-
-def test_playbooks_ignore_an_unrelated_group_of_web_servers(tmp_path: Path) -> None:
-    project = Project(tmp_path)
-    project.write("hosts.ini", HOSTS.format(web="sunstones") + "[web_hosts]\nshop1\n")
-    inventory = InventoryManager(DataLoader(), [str(tmp_path / "hosts.ini")])
-    plays = [play for path in ROOT.glob("playbooks/**/*.yml") for play in yaml.safe_load(path.read_text())]
-    patterns = {play["hosts"] for play in plays if "sunstones" in play.get("hosts", "")}
-    selected = {host.name for pattern in patterns for host in inventory.get_hosts(pattern)}
-    assert "web1" in selected
-    assert "shop1" not in selected
+def test_unrelated_group_of_web_servers_is_accepted() -> None:
     assert check_group_names({"web_hosts": ["shop1"]}) == []
 
 

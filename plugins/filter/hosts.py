@@ -1,0 +1,70 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Resolve the former and absent groups in a play's host pattern."""
+
+from __future__ import annotations
+
+DOCUMENTATION = r"""
+name: hosts
+short_description: Resolve the former and absent groups in a play's host pattern
+version_added: 0.5.0
+author:
+  - Nebula HA contributors (@nebula-ha)
+extends_documentation_fragment:
+  - nebula.ha.internal
+description:
+  - Adds each group's former name, and drops the groups that the inventory lacks, about which Ansible would warn.
+  - A first play could not do this, because a task cannot create an empty group and C(--list-hosts) runs no task.
+options:
+  _input:
+    description:
+      - Group names, separated by commas. C(cloud) stands for all groups of the collection. A leading C(!) excludes.
+    type: str
+    required: true
+"""
+
+EXAMPLES = r"""
+- name: Configure the remaining hosts
+  hosts: "{{ 'cloud,!leaving' | nebula.ha.hosts }}"
+  roles: [nebula.ha.common]
+"""
+
+RETURN = r"""
+_value:
+  description: A host pattern.
+  type: str
+"""
+
+from collections.abc import Callable, Collection
+from typing import Any
+
+from ansible_collections.nebula.ha.plugins.module_utils._inventory.former_names import GROUPS as CURRENT_NAME
+from ansible_collections.nebula.ha.plugins.module_utils._network.ports import GROUPS
+from jinja2 import pass_context
+
+
+def resolve_pattern(pattern: str, existing: Collection[str]) -> str:
+    """Return the pattern in terms of the existing groups."""
+    included: list[str] = []
+    excluded: list[str] = []
+    for term in pattern.split(","):
+        name = term.removeprefix("!")
+        wanted = GROUPS if name == "cloud" else (name,)
+        found = [group for group in existing if CURRENT_NAME.get(group, group) in wanted]
+        (excluded if term.startswith("!") else included).extend(found)
+    # Ansible subtracts from all hosts if a pattern has only exclusions.
+    return ",".join([*included, *(f"!{group}" for group in excluded)]) if included else "!all"
+
+
+@pass_context
+def hosts(context: Any, pattern: str) -> str:
+    """Resolve a pattern against the inventory of this run."""
+    return resolve_pattern(pattern, list(context["groups"]))
+
+
+class FilterModule:
+    """Register the filter with Ansible."""
+
+    def filters(self) -> dict[str, Callable[..., Any]]:
+        return {"hosts": hosts}
