@@ -3,6 +3,7 @@
   hosts: "{{ 'one_web_hosts,frontends' | nebula.ha.hosts }}"
   become: true
   gather_facts: false
+  tags: [web]
   tasks:
     - name: Rotate OpenNebula's logs
       ansible.builtin.import_role: {name: nebula.ha.logs, rolespec_validate: false}
@@ -14,6 +15,7 @@
   hosts: "{{ 'one_web_hosts,frontends' | nebula.ha.hosts }}"
   become: true
   gather_facts: false
+  tags: [web]
   tasks:
     - name: Configure HAProxy on the loopback address
       ansible.builtin.import_role: {name: nebula.ha.loopback_proxy, rolespec_validate: false}

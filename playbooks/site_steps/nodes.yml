@@ -21,6 +21,7 @@
   hosts: frontends:nodes
   become: true
   gather_facts: false
+  tags: [storage]
   tasks:
     - name: Configure access to Ceph
       ansible.builtin.import_role: {name: nebula.ha.ceph, rolespec_validate: false}
@@ -29,6 +30,7 @@
   hosts: frontends:nodes
   become: true
   gather_facts: false
+  tags: [storage]
   tasks:
     - name: Mount the datastore directory
       ansible.builtin.import_role: {name: nebula.ha.datastore, rolespec_validate: false}
@@ -38,6 +40,7 @@
   hosts: frontends:nodes
   become: true
   gather_facts: false
+  tags: [storage]
   tasks:
     - name: Configure the KVM driver
       ansible.builtin.import_role: {name: nebula.ha.kvm_node, rolespec_validate: false}
@@ -58,6 +61,7 @@
   become: true
   gather_facts: false
   any_errors_fatal: true
+  tags: [storage]
   tasks:
     - name: Set the transfer driver
       ansible.builtin.import_role: {name: nebula.ha.datastore, rolespec_validate: false}

@@ -28,6 +28,7 @@
   hosts: "{{ 'frontends,one_web_hosts,nodes' | nebula.ha.hosts }}"
   become: true
   gather_facts: false
+  tags: [hosts]
   tasks:
     - name: Configure the HTTP proxy
       ansible.builtin.import_role: {name: nebula.ha.http_proxy, rolespec_validate: false}

@@ -43,9 +43,9 @@ class ActionModule(Packages):
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         variables = task_vars or {}
-        arguments = select_steps(
-            self._task.args, variables.get("ansible_run_tags", ()), variables.get("ansible_skip_tags", ())
-        )
+        # The tag of another part, as in --tags install,web, must not start this task's units.
+        run_tags = [tag for tag in variables.get("ansible_run_tags", ()) if tag in ("all", "tagged", *self._task.tags)]
+        arguments = select_steps(self._task.args, run_tags, variables.get("ansible_skip_tags", ()))
         first = self._execute_module(module_args=arguments, task_vars=task_vars)
         missing = first.get("missing")
         if first.get("failed") or not missing or self._task.check_mode:

@@ -12,10 +12,11 @@ short_description: Show plays as numbered phases with their durations
 version_added: 0.1.0
 description:
   - Each play is shown as a phase with its number, name, duration and the number of changes and changed hosts.
-  - A play without hosts prints nothing, and its number is skipped.
+  - Consecutive plays with the same play variable C(nebula_phase) are one phase of that name.
+  - A phase in which no task runs is shown as skipped.
   - Successful tasks are not listed. On a terminal, the phase's line shows the running task.
   - A failure is reported in one message that names the host, the task and the cause.
-  - Messages of C(ansible.builtin.debug) tasks are printed verbatim at the end of their phase. Identical messages from
+  - Messages of C(ansible.builtin.debug) tasks are printed verbatim at the end of their play. Identical messages from
     several hosts are printed once. The messages of the last phase appear at the very end of the output.
   - C(--diff) shows differences, and C(-v) lists every task that made a change.
 author:
@@ -25,6 +26,7 @@ author:
 import shutil
 import sys
 import time
+from itertools import groupby
 from typing import Any, Callable, Collection, Iterable, Mapping
 
 from ansible import constants as C
@@ -33,6 +35,12 @@ from ansible.plugins.callback import CallbackBase
 
 NAME_WIDTH = 44
 OUTPUT_LINES = 20
+PHASE = "nebula_phase"
+
+
+def identify_phase(play: Any) -> object:
+    """Return a value that the plays and serial batches of one phase share."""
+    return play.vars.get(PHASE) or play._uuid
 
 
 def phase_line(number: int, total: int, name: str, outcome: str) -> str:
@@ -104,7 +112,7 @@ class CallbackModule(CallbackBase):
         self._total = 0
         self._number = 0
         self._skipped = 0
-        self._play: object = None
+        self._phase: object = None
         self._name = ""
         self._line_open = False  # the phase's line is unterminated and nothing was printed after it
         self._messages: list[list[str]] = []
@@ -117,7 +125,7 @@ class CallbackModule(CallbackBase):
         self._changed = 0
         self._hosts: set[str] = set()
         self._failed: set[str] = set()
-        self._announced = False
+        self._ran = False
         self._messages = []
 
     @property
@@ -147,13 +155,16 @@ class CallbackModule(CallbackBase):
             self._display.display(line, color=color)
 
     def _finish_phase(self) -> None:
-        if self._play is None:
+        if self._phase is None:
             return
         outcome = outcome_text(
             self._clock() - self._started, self._changed, self._hosts, self._failed, self._check_mode
         )
-        line = phase_line(self._number, self._total, self._name, outcome)
         color = C.COLOR_ERROR if self._failed else C.COLOR_CHANGED if self._changed else C.COLOR_OK
+        if not self._ran:
+            outcome, color = " skipped", C.COLOR_SKIP
+            self._skipped += 1
+        line = phase_line(self._number, self._total, self._name, outcome)
         if self._live:
             self._display.display("\r\033[K", newline=False, screen_only=True)
             self._display.display(line, color=color)
@@ -163,37 +174,31 @@ class CallbackModule(CallbackBase):
         else:
             self._display.display(line, color=color)
         self._line_open = False
-        self._play = None
+        self._phase = None
         self._all_changed += self._changed
         self._all_hosts |= self._hosts
 
     # Playbook events
 
     def v2_playbook_on_start(self, playbook: Any) -> None:
-        self._total += len(playbook.get_plays())
+        self._total += len(list(groupby(playbook.get_plays(), identify_phase)))
         if self._check_mode and not self._number:
             self._print(["Check mode: nothing is changed. The output shows what a real run would change."])
 
     def v2_playbook_on_play_start(self, play: Any) -> None:
-        identity = getattr(play, "_uuid", play)
-        if identity == self._play:
-            return  # the next batch of a serial play is the same phase
+        identity = identify_phase(play)
+        if identity == self._phase:
+            self._print_messages()
+            return
         self._finish_phase()
         self._print_messages()
-        self._play = identity
+        self._phase = identity
         self._number += 1
-        self._name = play.get_name().strip() or "play"
+        self._name = play.vars.get(PHASE) or play.get_name().strip() or "play"
         self._reset(self._clock())
-
-    def v2_playbook_on_no_hosts_matched(self) -> None:
-        self._play = None
-        self._skipped += 1
+        self._show_status()
 
     def v2_playbook_on_task_start(self, task: Any, is_conditional: bool) -> None:
-        # The phase is announced with its first task, because Ansible also starts plays that have no hosts.
-        if not self._announced:
-            self._announced = True
-            self._show_status()
         self._show_status(task.get_name())
 
     def v2_playbook_on_handler_task_start(self, task: Any) -> None:
@@ -206,6 +211,7 @@ class CallbackModule(CallbackBase):
         self._show_status("%s, retrying on %s" % (result.task_name, result.host.name))
 
     def v2_runner_on_ok(self, result: Any) -> None:
+        self._ran = True
         self._warn(result)
         if result.task.action in C._ACTION_DEBUG and "results" not in result.result:
             self._queue_message(result.result)
@@ -221,6 +227,7 @@ class CallbackModule(CallbackBase):
             self._queue_message(result.result)
 
     def v2_runner_on_failed(self, result: Any, ignore_errors: bool = False) -> None:
+        self._ran = True
         self._warn(result)
         if not ignore_errors:
             self._failed.add(result.host.name)
@@ -238,6 +245,7 @@ class CallbackModule(CallbackBase):
         )
 
     def v2_runner_on_unreachable(self, result: Any) -> None:
+        self._ran = True
         if not result.task_fields.get("ignore_unreachable"):
             self._failed.add(result.host.name)
         reason = " ".join(message_lines(result.result.get("msg") or "no reason was given"))
@@ -268,7 +276,7 @@ class CallbackModule(CallbackBase):
     # Task messages and warnings
 
     def _queue_message(self, result: dict[str, Any]) -> None:
-        """Queue a debug message for the end of the phase, unless another host has queued the same one."""
+        """Queue a debug message for the end of the play, unless another host has queued the same one."""
         if "msg" in result:
             lines = message_lines(result["msg"])
         else:

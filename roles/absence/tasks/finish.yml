@@ -3,9 +3,7 @@
 - name: Delete the configured hosts from the record
   nebula.ha.text_files:
     files: "{{ {__absence_record: __absence_outdated | reject('in', ansible_play_hosts) | map('regex_replace', '$', '\n') | join} }}"
-  when:
-    - "'all' in ansible_run_tags"
-    - ansible_skip_tags | intersect(['install', 'configure', 'service']) | length == 0
+  when: __one_complete_run
 
 - name: Show the postponed work
   ansible.builtin.debug:

@@ -4,9 +4,7 @@
     msg: >-
       The adoption of {{ ansible_play_hosts | join(', ') }} needs all steps on all front-ends and load balancers: run nebula.ha.site
       without --limit, --tags and --skip-tags.
-  when: >-
-    __adoption_excluded | length > 0 or 'all' not in ansible_run_tags
-    or ansible_skip_tags | intersect(['install', 'configure', 'service']) | length > 0
+  when: __adoption_excluded | length > 0 or not __one_complete_run
   run_once: true
 
 - name: List the listeners on the load balancer's web ports

@@ -9,4 +9,4 @@
 - name: Set up or stop scheduled backups, or make one now
   ansible.builtin.include_tasks:
     file: "{{ backup_stage if __one_backups or backup_stage == 'now' else 'stop' }}.yml"
-  tags: [always]
+  tags: "{{ 'install configure service' | nebula.ha.step_tags }}"

@@ -146,7 +146,7 @@ __frontend_monitor_settings:
 # Those of the tags configure and service that this run includes.
 __frontend_tags: >-
   {{ 'configure service' | nebula.ha.step_tags
-  | intersect(['configure', 'service'] if ansible_run_tags | intersect(['all', 'tagged']) else ansible_run_tags) }}
+  | intersect(['configure', 'service'] if ansible_run_tags | intersect(['all', 'tagged', 'frontends']) else ansible_run_tags) }}
 
 # Front-ends that the plan needs but that have dropped out of the play.
 __frontend_dropped: "{{ frontend_hosts | reject('in', ansible_play_hosts + frontend_missing + frontend_remove_servers) }}"

@@ -9,4 +9,4 @@
 - name: Set up or stop monitoring
   ansible.builtin.include_tasks:
     file: "{{ 'deploy.yml' if __one_exporters else 'stop.yml' }}"
-  tags: [always]
+  tags: "{{ 'install configure service' | nebula.ha.step_tags }}"

@@ -32,6 +32,11 @@ __one_backups: "{{ 'one_backup_repository' | nebula.ha.setting | length > 0 }}"
 
 __one_proxy: "{{ 'one_http_proxy' | nebula.ha.setting }}"
 
+# Whether --tags and --skip-tags leave all steps and parts of site.yml in this run.
+__one_complete_run: "{{ 'all' in ansible_run_tags and ansible_skip_tags | intersect(__one_step_tags + __one_part_tags) | length == 0 }}"
+__one_step_tags: [install, configure, service]
+__one_part_tags: [hosts, storage, caches, frontends, nodes, web, balancers, resources, backups, monitoring]
+
 # The members that preflight has left out of this run. Hosts that are being removed take no part in preflight.
 __one_absent: >-
   {{ __preflight_machines.absent | default([]) if 'leaving' not in group_names

@@ -75,7 +75,9 @@ def test_fatal_error_still_ends_the_playbook(tmp_path):
     assert "went on" not in (tmp_path / "output").read_text()
 
 
-@pytest.mark.parametrize(("options", "records"), [((), [""]), (("--skip-tags=service",), [])])
+@pytest.mark.parametrize(
+    ("options", "records"), [((), [""]), (("--skip-tags=service",), []), (("--skip-tags=nodes",), [])]
+)
 def test_only_a_full_run_clears_the_record_of_a_returned_host(tmp_path, options, records):
     results = {"all": {}}
     play = PLAY % ("absence", "absence_stage: finish, __preflight_facts: {facts: {missed: [fe1]}}")

@@ -113,12 +113,15 @@ def test_run_prints_its_phases_and_ends_with_the_final_message(tmp_path: Path) -
     assert "changed 2" not in text
 
 
-def test_a_phase_without_hosts_prints_nothing(tmp_path: Path) -> None:
-    report = {"name": "Report", "ansible.builtin.debug": {"msg": "done"}}
-    plays = [play("Empty", report, hosts="all:!all"), play("Health", report), play("Empty", report, hosts="all:!all")]
+def test_plays_share_a_named_phase_and_no_number_is_skipped(tmp_path: Path) -> None:
+    check = {"name": "Check", "ansible.builtin.assert": {"that": True}, "changed_when": True}
+    zone = [play("Adopt", check, hosts="!all"), play("Install", check), play("Join", check)]
+    plays = [play("Empty", check, hosts="!all"), *({**one, "vars": {"nebula_phase": "Zone"}} for one in zone)]
     status, text = run(tmp_path, plays)
     assert status == 0, text
-    assert re.fullmatch(r"\[2/3\] Health \.+ +\S+ s  nothing changed\ndone\n1 phase in \S+ s, nothing changed\n", text)
+    assert re.fullmatch(
+        r"\[1/2\] Empty \.+ +skipped\n\[2/2\] Zone \.+ +\S+ s  changed 4 on 2 hosts\n1 phase .*\n", text
+    )
 
 
 def test_failed_run_shows_host_task_and_cause(tmp_path: Path) -> None:
