@@ -8,6 +8,7 @@
     python tools/bench.py hyperconverged  each of three hosts that run everything loses power, then its link
     python tools/bench.py watchdog        a node without a BMC is partitioned, and its watchdog fences it
     python tools/bench.py backup          VM backups beside plain rbd export and restic; needs ONE_SOURCE
+    python tools/bench.py snapshot        a guest's pause for a snapshot on Ceph; needs ONE_SOURCE
     python tools/bench.py aged            the slowest write in a new cloud and after three years; needs ONE_SOURCE
     python tools/bench.py scale           the HA manager with 50 nodes and 2,000 VMs; needs no lab
     python tools/bench.py failover        a simulated node with 30 VMs and a dead BMC fails and returns; needs no lab
@@ -51,6 +52,7 @@ STEPS = {
     "hyperconverged": "hyperconverged-checks-soak",
     "backup": "large-backups",
     "aged": "aged",
+    "snapshot": "everyday",
 }
 # The timing profile that molecule deploys comes first, because each further profile costs a run of site.yml.
 PROFILES = "default:10,fast:10,upstream:3"
@@ -64,6 +66,8 @@ CEPH_FAILOVER_S = 15.0
 BACKUP_TIME_RATIO, BACKUP_EXTRA_S, BACKUP_UPLOAD_RATIO, BACKUP_MEMORY_RATIO = 1.5, 20.0, 3.0, 1.25
 # The target for the seconds that three years of data add to the slowest write.
 AGED_EXTRA_S = 1.0
+# The target for a guest's pause during a snapshot, whatever the size of its disks.
+SNAPSHOT_PAUSE_S = 2.0
 MIB = 2**20
 
 
@@ -276,6 +280,14 @@ def aged() -> bool:
     return report_aging(records) and passed
 
 
+def snapshot() -> bool:
+    """Measure a writing guest's pause for a snapshot. Return whether all tests passed and the target was met."""
+    passed, records = trials("snapshot", {"PYTEST_ADDOPTS": "-k 'test_0_install or test_snapshot_pauses'"})
+    rows = [["SECOND DISK MIB", "PAUSE S"], *([str(one["mib"]), spread(one["pauses"])] for one in records)]
+    print(f"\nA snapshot of two disks: min/median/max (target: {SNAPSHOT_PAUSE_S:g} s)", *aligned(rows), sep="\n")
+    return passed and all(max(one["pauses"]) <= SNAPSHOT_PAUSE_S for one in records)
+
+
 def simulate(module: str) -> int:
     """Measure the HA manager in a network namespace, where it may ping and can reach nothing but its mocks."""
     script = 'ip link set lo up && echo 0 0 >/proc/sys/net/ipv4/ping_group_range && exec "$0" -m "$1"'
@@ -335,7 +347,7 @@ def suite() -> bool:
 
 def main(arguments: Sequence[str]) -> int:
     """Run the selected benchmark."""
-    for benchmark in (suite, planned, hyperconverged, backup, aged):
+    for benchmark in (suite, planned, hyperconverged, backup, snapshot, aged):
         if list(arguments) == [benchmark.__name__]:
             return 0 if benchmark() else 1
     if list(arguments) in (["scale"], ["failover"]):

@@ -1,0 +1,88 @@
+"""Snapshots of whole VMs on Ceph. `make bench ROUNDS=snapshot` reports the pauses."""
+
+from __future__ import annotations
+
+import json
+import re
+from datetime import datetime
+
+import pytest
+
+from tests.support.drift.play import ROOT
+from tests.support.everyday.snapshots import WRITER, attach_vdb, revert, take
+from tests.support.everyday.tenant import Tenant, Vm
+from tests.support.guests.cloud import POWEROFF, Site
+
+DONE = (6, 0)
+
+
+def list_in_ceph(site: Site, vm: Vm) -> list[str]:
+    return re.findall(rf"\S+@nebula_vm_{vm.id}_", site.shell(site.leader().name, "rbd ls --long one"))
+
+
+def test_snapshot_survives_changes_of_its_vm_and_goes_with_it(site: Site, tenant: Tenant) -> None:
+    vm = tenant.start("changing")
+    template = "NAME=data\nTYPE=DATABLOCK\nSIZE=4\nPERSISTENT=YES"
+    image = tenant.api.call("one.image.allocate", template, tenant.find("datastore", "ceph"))
+    tenant.wait_for_image(image)
+    attach_vdb(vm, IMAGE_ID=image)
+    marks = [vm.write_mark(disk) for disk in ("vda", "vdb")]
+    snapshot = take(vm)
+    assert len(list_in_ceph(site, vm)) == 2
+    for disk in ("vda", "vdb"):
+        vm.write_mark(disk)
+    vm.change("POST", "diskresize", disk=0, size="16")
+    vm.change("POST", "disksnapshotcreate", disk=0, name="disk")
+    vm.act("poweroff-hard", POWEROFF)
+    with pytest.raises(AssertionError, match="cannot be reverted alone"):
+        vm.change("PUT", "disksnapshotrevert", POWEROFF, disk=0, snapshot=0)
+    vm.wait_for_state(POWEROFF)
+    vm.act("resume")
+    site.move(vm.guest, next(node for node in site.hosts() if node != vm.guest.node))
+
+    revert(vm, snapshot)
+    assert [vm.read_mark(disk) for disk in ("vda", "vdb")] == marks
+    assert vm.run("cat /sys/block/vda/size") == str(16 * 2048)
+    vm.act("terminate-hard", DONE)
+    assert not list_in_ceph(site, vm)
+
+
+def test_snapshots_stay_within_the_quota_and_are_deleted_while_the_vm_is_off(site: Site, stranger: Tenant) -> None:
+    vm = stranger.start("limited")
+    datastore, size = (int(vm.read().findtext(f"TEMPLATE/DISK/{key}", "")) for key in ("DATASTORE_ID", "SIZE"))
+    site.call("one.user.quota", stranger.id, f"DATASTORE=[ID={datastore},SIZE={2 * size}]")
+    snapshot = take(vm)
+    with pytest.raises(AssertionError, match="quota SIZE"):
+        take(vm)
+    stranger.wait("vm", vm.id, lambda found: len(found.findall("TEMPLATE/SNAPSHOT")) == 1)
+    vm.act("poweroff-hard", POWEROFF)
+    vm.send("DELETE", "snapshotdelete", snapshot=snapshot)
+    stranger.wait("vm", vm.id, lambda found: found.find("TEMPLATE/SNAPSHOT") is None)
+    assert not list_in_ceph(site, vm)
+    vm.act("resume")
+    take(vm)
+    vm.act("terminate-hard", DONE)
+
+
+@pytest.mark.parametrize("mib", [16, 2**21])
+def test_snapshot_pauses_a_writing_guest_briefly(site: Site, tenant: Tenant, mib: int) -> None:
+    vm = tenant.start(f"writing-{mib}")
+    attach_vdb(vm, TYPE="fs", FORMAT="raw", SIZE=mib)
+    vm.run(WRITER)
+    node, log = vm.guest.node, f"/run/lab-events-{vm.id}"
+    watch = f"stdbuf -oL virsh event one-{vm.id} --event lifecycle --loop --timestamp --timeout 600"
+    watcher = int(site.shell(node, f"{watch} >{log} 2>&1 </dev/null & echo $!"))
+    for _ in range(3):
+        take(vm)
+    events = site.shell(node, f"kill {watcher}; cat {log}; rm {log}")
+    vm.act("terminate-hard", DONE)
+    began, ended = (
+        [datetime.fromisoformat(stamp) for stamp in re.findall(rf"(?m)^(.*?)\+0000: .* {event} ", events)]
+        for event in ("Suspended", "Resumed")
+    )
+    pauses = [(end - start).total_seconds() for start, end in zip(began, ended, strict=True)]
+    (ROOT / "tests/output").mkdir(exist_ok=True)
+    with (ROOT / "tests/output/snapshot.jsonl").open("a") as records:
+        print(json.dumps({"mib": mib, "pauses": pauses}), file=records)
+    assert len(pauses) == 3
+    assert max(pauses) < 10
