@@ -31,7 +31,7 @@ def test_snapshot_survives_changes_of_its_vm_and_goes_with_it(site: Site, tenant
     assert len(list_in_ceph(site, vm)) == 2
     for disk in ("vda", "vdb"):
         vm.write_mark(disk)
-    vm.change("POST", "diskresize", disk=0, size="16")
+    vm.change("PUT", "diskresize", disk=0, size="16")
     vm.change("POST", "disksnapshotcreate", disk=0, name="disk")
     vm.act("poweroff-hard", POWEROFF)
     with pytest.raises(AssertionError, match="cannot be reverted alone"):

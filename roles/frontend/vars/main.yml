@@ -6,6 +6,7 @@ __frontend_conf_files:
     sections: >-
       {{ (__frontend_restricted if frontend_restrict_vlan_trunks | bool else [])
       + __frontend_restricted_sections + [__frontend_restricted_origin]
+      + __frontend_snapshot_drivers
       + __frontend_backup_attributes + [__frontend_qemu_driver] + ([] if __frontend_has_ldap else [__frontend_unguarded_logins]) }}
     rebalancing: "{{ __frontend_rebalances }}"
     overrides: "{{ 'one_oned_settings' | nebula.ha.setting }}"
@@ -136,6 +137,11 @@ __frontend_qemu_driver:
     ARGUMENTS: "{{ __frontend_qemu_arguments[0 if __frontend_qemu_parallel else 1] }}"
   values:
     ARGUMENTS: "{{ __frontend_qemu_arguments[1 if __frontend_qemu_parallel else 0] }}"
+
+# The role patches installs this wrapper, which adds snapshots on Ceph.
+__frontend_snapshot_drivers:
+  - {name: VM_MAD, key: {NAME: kvm}, only_if: {EXECUTABLE: one_vmm_exec}, values: {EXECUTABLE: nebula_vmm_exec}}
+  - {name: VM_MAD, key: {NAME: qemu}, only_if: {EXECUTABLE: one_vmm_exec}, values: {EXECUTABLE: nebula_vmm_exec}}
 
 # Settings for monitord, which receives the nodes' monitoring data and has its own configuration file.
 __frontend_monitor_settings:

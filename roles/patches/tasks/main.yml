@@ -1,4 +1,12 @@
 ---
+- name: Install the program for VM snapshots
+  nebula.ha.service:
+    files: >-
+      {{ lookup('nebula.ha.program', 'vm_snapshots', directory=__patches_snapshots, executable=true,
+      launchers={__patches_snapshots ~ '/driver': 'driver', __patches_snapshots ~ '/node': 'node'}) }}
+    obsolete: ["{{ __patches_snapshots }}/lib-*"]
+  tags: [configure]
+
 - name: Patch OpenNebula's drivers and libraries
   nebula.ha.patches:
     table: "{{ __patches_table }}"

@@ -45,6 +45,20 @@ __patches_table:
         line: . "$(dirname "$0")/../lib/nebula_volatile_disks.sh"
         before: ^(SIZE|SRC|DST)=\$1$
 
+  # Snapshots of whole VMs on Ceph. oned.conf names the first file.
+  - name: vm_snapshots
+    files: [lib/mads/nebula_vmm_exec, remotes/vmm/kvm/nebula_snapshot]
+    generated: >-
+      {{ dict(['remotes/tm/ceph/'] | product(['mvds', 'cpds', 'snap_create', 'snap_revert'], ['.shared']) | map('join')
+      | product([lookup('nebula.ha.template', 'ceph_action.sh.j2')])) }}
+
+  # An interrupted revert or restore is completed before the VM boots. A libvirt hook would run after the TPM state is read.
+  - name: disk_switch
+    edits:
+      - paths: [remotes/vmm/kvm/deploy]
+        line: test ! -e "$DEP_FILE_LOCATION/disk-switch.json" || {{ __patches_snapshots }}/node finish "$DEP_FILE_LOCATION" || exit
+        after: ^cat > \$DEP_FILE$
+
   # The exports below share these files.
   - name: sparse_copy
     enabled: "{{ __one_backups }}"
@@ -164,6 +178,7 @@ __patches_table:
       - paths: [remotes/datastore/restic/restic.rb]
         line: require_relative '../../tm/lib/nebula_restic_prune'
 
+__patches_snapshots: /usr/local/lib/nebula-ha/vm-snapshots
 __patches_shared_drivers: [remotes/tm/shared, remotes/tm/qcow2]
 __patches_files: >-
   {{ __patches_table | zip(__patches_table | map(attribute='enabled', default=true)) | selectattr('1')

@@ -5,6 +5,7 @@ import json
 import os
 import re
 import shutil
+import subprocess
 from pathlib import Path
 
 import pytest
@@ -31,7 +32,9 @@ def tables(tmp_path_factory):
     )
     defaults = {"enabled": True, "files": [], "generated": {}, "edits": []}
     return {
-        host: [read_row(None, defaults | row, given["sources"]) for row in given["table"]] for host, _, given in calls
+        host: [read_row(None, defaults | row, given["sources"]) for row in given["table"]]
+        for host, module, given in calls
+        if module == "patches"
     }
 
 
@@ -56,6 +59,27 @@ def test_every_file_that_a_patch_loads_is_installed(tables, host):
 def test_volatile_disks_get_the_clouds_ceph_settings(tables):
     (patch,) = (patch for patch in tables["on"] if patch.name == "volatile_disks")
     assert ' /etc/ceph/nebula-ha.conf one one "$0" "$@"' in patch.files["remotes/tm/lib/nebula_volatile_disks.sh"]
+
+
+@pytest.mark.parametrize(
+    ("action", "file", "output"),
+    [
+        ("snap_revert", "vm.xml", "packaged 0"),
+        ("snap_revert", "nebula_vm_7_0_9", "node1 snap_revert ./disk.1"),
+        ("cpds", "nebula_vm_7_0_9", "packaged 0"),
+        ("cpds", "disk-switch.json", "node1 finish ."),
+    ],
+)
+def test_node_can_stop_a_ceph_action_of_a_vm_with_snapshots(tables, tmp_path, monkeypatch, action, file, output):
+    (patch,) = (patch for patch in tables["on"] if patch.name == "vm_snapshots")
+    wrapper = patch.files[f"remotes/tm/ceph/{action}.shared"]
+    scripts = {"ssh": "read program rest; echo $1 $rest; exit 1", action: "echo packaged $2", file: ""}
+    for name, text in {**scripts, f"{action}.shared": wrapper}.items():
+        (tmp_path / name).write_text(text)
+        (tmp_path / name).chmod(0o755)
+    monkeypatch.setenv("PATH", str(tmp_path), prepend=":")
+    command = [f"./{action}.shared", "node1:./disk.1", "0"]
+    assert subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False).stdout.strip() == output
 
 
 @pytest.mark.skipif("ONE_FILES" not in os.environ, reason="needs OpenNebula's files")

@@ -54,7 +54,7 @@ class HostConfig:
             for module, given in calls
             if module == "oned_conf"
             for section in given.get("files", [{}])[0].get("sections", [])
-            if section["name"] == "VM_MAD"
+            if section["name"] == "VM_MAD" and "ARGUMENTS" in section["values"]
         ]
         self.datastore_driver = next(
             given["files"][0]["settings"]["DATASTORE_MAD"]["EXECUTABLE"]
