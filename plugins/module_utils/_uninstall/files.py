@@ -15,7 +15,13 @@ SEARCHED = (
     *("etc/apparmor.d", "etc/apt", "etc/ceph", "etc/chrony", "etc/haproxy", "etc/keepalived", "etc/libvirt/hooks"),
     *("etc/memcached.conf", "etc/mysql", "etc/needrestart", "etc/ssh", "etc/sysctl.d", "etc/systemd/system"),
     *("etc/systemd/system-preset", "etc/tmpfiles.d", "etc/udev", "usr/lib/one/sunstone/routes", "usr/local/bin"),
-    *("usr/local/sbin", "usr/local/share/ca-certificates", "usr/share/keyrings", "usr/lib/one/ruby"),
+    *(
+        "usr/local/sbin",
+        "usr/local/share/ca-certificates",
+        "usr/share/keyrings",
+        "usr/lib/one/ruby",
+        "usr/lib/one/mads",
+    ),
 )
 # Files and directories that have neither the header nor the collection's name. The patterns are globs.
 UNMARKED = (
