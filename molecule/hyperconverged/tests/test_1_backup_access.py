@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.support.backup.steps import back_up, real
+from tests.support.backup.steps import back_up, delete_backup, real
 from tests.support.guests.cloud import ALL, ALL_OWNERS, Guest, Site
 from tests.support.zone.api import wait_for
 
@@ -25,7 +25,7 @@ def log_in(site: Site, name: str) -> Iterator[Site]:
     user = dataclasses.replace(site, session=f"{name}:{password}")
     yield user
     for image in ET.fromstring(site.call("one.imagepool.info", number, ALL, ALL)):
-        site.call("one.image.delete", int(image.findtext("ID")), True)
+        delete_backup(site, int(image.findtext("ID")), force=True)
 
 
 @pytest.fixture(scope="module")
@@ -90,7 +90,10 @@ def test_backup_path_with_a_quote_is_rejected(other: Site, restored: ET.Element)
         allocate_like(other, restored, "'/disk.0")
 
 
-def test_restore_with_an_invalid_backup_job_id_is_rejected(owner: Site, backup: int, restored: ET.Element) -> None:
+def test_restore_with_an_invalid_backup_job_id_is_rejected(
+    site: Site, owner: Site, backup: int, restored: ET.Element
+) -> None:
+    site.call("one.image.unlock", backup)
     owner.call("one.image.update", backup, 'BACKUP_JOB_ID="0 1"', MERGE)
     try:
         with pytest.raises(AssertionError, match="invalid BACKUP_JOB_ID"):

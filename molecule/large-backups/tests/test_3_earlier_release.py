@@ -14,7 +14,17 @@ import pytest
 
 from lab.molecule.earlier import checkout
 from tests.support.backup.disks import MIB, Disk, declare_disk
-from tests.support.backup.steps import SETTINGS, ask, list_backups, real, restore, restore_copy, settings, terminate
+from tests.support.backup.steps import (
+    SETTINGS,
+    ask,
+    delete_backup,
+    list_backups,
+    real,
+    restore,
+    restore_copy,
+    settings,
+    terminate,
+)
 from tests.support.drift.play import run
 from tests.support.guests.cloud import Guest, Site
 from tests.support.zone.api import wait_for
@@ -95,7 +105,7 @@ def test_chain_of_the_earlier_release_is_restored_and_continued(site: Site, save
 def test_control_plane_and_image_of_the_earlier_release_are_restored(site: Site, inventory: Path, saved: Saved) -> None:
     image = open_image(site, saved.image).name.partition("/")[2]
     site.call("one.user.delete", saved.user)
-    site.call("one.image.delete", saved.image, False)
+    delete_backup(site, saved.image)
     assert wait_for(lambda: image not in site.shell("one1", "rbd ls one").split(), bool, 120)
 
     restore(inventory, saved.option, control_plane=True, backup=saved.control_plane).must_succeed()

@@ -10,7 +10,8 @@ with the tag VERIFIED, so a run may be interrupted anywhere.
 from __future__ import annotations
 
 import time
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
+from datetime import date
 
 from ...module_utils._backup.schedule import DAY_S
 from ..cloud.system import BackupError
@@ -53,15 +54,45 @@ def require_own(snapshots: Sequence[Snapshot], cloud: str) -> None:
         )
 
 
-def list_kept(snapshots: Sequence[Snapshot], keep_days: int, now: float) -> list[Snapshot]:
+def select_periodic(moments: Iterable[float], now: float, weeks: int, months: int) -> set[float]:
+    """Return the last moment of the current and of so many past calendar weeks and months, in the host's time zone."""
+
+    def week_of(moment: float) -> int:
+        # The first ordinal is a Monday.
+        return (date(*time.localtime(moment)[:3]).toordinal() - 1) // 7
+
+    def month_of(moment: float) -> int:
+        year, month = time.localtime(moment)[:2]
+        return year * 12 + month
+
+    ordered = sorted(moments)
+    return {
+        moment
+        for period_of, count in ((week_of, weeks), (month_of, months))
+        for period, moment in {period_of(one): one for one in ordered}.items()
+        if count and period_of(now) - period <= count
+    }
+
+
+def list_kept(
+    snapshots: Sequence[Snapshot], keep_days: int, now: float, weeks: int = 0, months: int = 0
+) -> list[Snapshot]:
     """Return the backups that are retained."""
     backups = list_backups(snapshots)
-    return [one for one in backups if one in backups[-ALWAYS_KEPT:] or now - one.time < keep_days * DAY_S]
+    periodic = select_periodic((one.time for one in backups), now, weeks, months)
+    return [
+        one
+        for one in backups
+        if one in backups[-ALWAYS_KEPT:] or one.time in periodic or now - one.time < keep_days * DAY_S
+    ]
 
 
-def find_expired(snapshots: Sequence[Snapshot], keep_days: int, now: float) -> set[str]:
+def find_expired(
+    snapshots: Sequence[Snapshot], keep_days: int, now: float, weeks: int = 0, months: int = 0
+) -> set[str]:
     """Return the snapshots that no retained backup uses. Those of the last day may belong to a running backup."""
-    used = {name for backup in list_kept(snapshots, keep_days, now) for name in (backup.id, *backup.values(USES))}
+    kept = list_kept(snapshots, keep_days, now, weeks, months)
+    used = {name for backup in kept for name in (backup.id, *backup.values(USES))}
     return {one.id for one in snapshots if one.id not in used and now - one.time >= DAY_S}
 
 

@@ -19,6 +19,7 @@ from .restic import VMS
 # The driver runs these programs on an SFTP server.
 PROGRAMS = ("bash", "jq", "qemu-img", "rsync")
 MONITOR_TIMEOUT_S = 300
+UNCHANGED = -1
 # Where the drivers stage a restored disk on the leader.
 STAGING = "/var/tmp/nebula-scratch"  # noqa: S108 - the datastore guard creates, limits and cleans it
 
@@ -90,9 +91,16 @@ def prepare(config: Config, zone: Zone, repository_id: str) -> int:
     else:
         drivers = {"NAME": name_of(repository_id), "TYPE": "BACKUP_DS", "DS_MAD": "restic", "TM_MAD": "-"}
         datastore = int(zone.call("one.datastore.allocate", template_text({**drivers, **attributes}), -1))
+    share(zone, datastore)
     if directory:
         _link(config, datastore, f"{directory}/{VMS}")
     return datastore
+
+
+def share(zone: Zone, datastore: int) -> None:
+    """Let all users back up their VMs to the datastore. That gives no access to the backups in it."""
+    other_use = (*[UNCHANGED] * 6, 1, UNCHANGED, UNCHANGED)
+    zone.call("one.datastore.chmod", datastore, *other_use)
 
 
 def _link(config: Config, datastore: int, target: str) -> None:

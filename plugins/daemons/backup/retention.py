@@ -9,18 +9,19 @@ Deleting only forgets snapshots. A prune reads all snapshots, locks the reposito
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Collection, Iterable, Sequence
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
 
 from ...module_utils._api.client import CallError, Errno
 from ...module_utils._backup.schedule import DAY_S
 from ..cloud.config import Config
-from ..cloud.model import Image
+from ..cloud.model import FOREVER, Image
 from ..cloud.system import BackupError, run
 from ..cloud.transfer import transfer
 from ..cloud.zone import Zone
 from ..journal import log
-from . import catalog, datastore, images, locks, upkeep, vm_plan
+from . import backup_job, catalog, datastore, images, locks, upkeep, vm_plan
+from .owners import protection
 from .restic import CONTROL_PLANE, VMS, Repository, Snapshot
 from .state import RESTORED_ATTRIBUTE
 from .upkeep import PRUNING_ATTRIBUTE, Pruning
@@ -77,7 +78,9 @@ class _CleanUp:
         self._id = repository_id
         self._make_room = make_room
         self._now = int(time.time())
-        self._keep_s = int(config.keep_days * DAY_S)
+        # A sum, which shows that any part of the retention was lowered.
+        self._keep_s = int((config.keep_days + 7 * config.keep_weeks + 31 * config.keep_months) * DAY_S)
+        self._periods = config.keep_weeks, config.keep_months
         attributes = zone.attributes()
         self._stored = attributes.get(PRUNING_ATTRIBUTE, "")
         self._records = upkeep.parse(self._stored, repository_id, Pruning)
@@ -88,13 +91,15 @@ class _CleanUp:
     def execute(self, repository: Repository) -> list[str]:
         """Clean up, and return the errors."""
         days, snapshots = self._config.keep_days, repository.snapshots()
-        own, known, vms = datastore.find(self._zone, self._id), self._zone.images(), self._zone.vms()
+        own = datastore.find(self._zone, self._id)
+        try:
+            protection.protect(self._config, self._zone, own)
+        except BackupError as error:
+            return [f"Some backups are not protected from their owners, so none has expired: {error}"]
+        known, vms = self._zone.images(), self._zone.vms()
         backups = [image for image in known if image.datastore == own and image.points]
         ended = {vm: self._zone.vm(vm).ended for vm in {image.vm for image in backups} - {vm.id for vm in vms}}
-        needed = vm_plan.find_needed(
-            backups, ended, [one.time for one in catalog.list_kept(snapshots, days, self._now)]
-        )
-        expired = [image for image in vm_plan.find_expired(backups, ended, days, self._now) if image.id not in needed]
+        expired = self._find_expired(backups, ended, snapshots)
         uploading = upkeep.awaits_first_upload(vms, backups)
         in_use = {CONTROL_PLANE, *map(upkeep.directory_of, backups)}
         for name in in_use - self._records.keys():
@@ -111,9 +116,23 @@ class _CleanUp:
             if name not in in_use and (pruned or self._now > self._records[name].due + upkeep.POSTPONE_S):
                 del self._records[name]
         uploading = _lacks_images(images.select_idle(known, self._zone.vm_records()), snapshots)
-        self._clean(CONTROL_PLANE, [], lambda found: catalog.find_expired(found, days, self._now), uploading)
+        self._clean(
+            CONTROL_PLANE, [], lambda found: catalog.find_expired(found, days, self._now, *self._periods), uploading
+        )
         self._store()
         return self._errors
+
+    def _find_expired(
+        self, backups: Iterable[Image], ended: Mapping[int, int], snapshots: Sequence[Snapshot]
+    ) -> list[Image]:
+        """Return the scheduled backups that nothing retains. All others are left to those who made them."""
+        days, jobs = self._config.keep_days, {job.id for job in backup_job.find_jobs(self._zone).values()}
+        scheduled = [image for image in backups if image.retention or image.job in jobs]
+        moments = [one.time for one in catalog.list_kept(snapshots, days, self._now, *self._periods)]
+        kept = vm_plan.find_needed(scheduled, ended, moments)
+        kept |= vm_plan.find_periodic(scheduled, self._now, *self._periods)
+        old = vm_plan.find_expired(scheduled, ended, days, self._now)
+        return [image for image in old if image.id not in kept and image.retention != FOREVER]
 
     def _clean(
         self, name: str, expired: Iterable[Image], select: Callable[[Sequence[Snapshot]], set[str]], uploading: bool

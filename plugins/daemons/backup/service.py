@@ -16,12 +16,14 @@ from typing import NoReturn
 from ...module_utils._api.client import CallError, CredentialsError
 from ...module_utils._backup.schedule import STATUS_FILE
 from ..cloud.config import Config
+from ..cloud.system import BackupError
 from ..cloud.zone import LeadershipLostError, Zone, read_term
 from ..journal import WARNING, log
 from ..json_file import write_json
-from . import pace, report, run_progress
+from . import datastore, pace, report, run_progress, upkeep
 from .backup_run import Run
 from .interrupted import Recovery
+from .owners import protection
 from .restore.disposal import Disposal
 from .rounds import Failure
 from .run_progress import PROGRESS_ATTRIBUTE
@@ -44,6 +46,7 @@ class Service:
         self._published: tuple[Run | None, str, float] = None, "", 0
         self._recovery: tuple[str, Recovery] | None = None
         self._disposal = Disposal()
+        self._protected_term = ""
         self._reported: tuple[dict[str, str], float] = {}, float("-inf")
 
     def run(self) -> NoReturn:
@@ -63,6 +66,9 @@ class Service:
         zone, now = Zone(self._config, term=term), time.time()
         attributes = zone.attributes()
         state = State.parse(attributes.get(STATE_ATTRIBUTE, ""))
+        if term != self._protected_term:
+            self._protect(zone, upkeep.read_repository_id(attributes))
+            self._protected_term = term
         if not state.since:
             zone.set_attributes({STATE_ATTRIBUTE: replace(state, since=int(now)).serialize()})
         elif is_due(state, attributes.get(REQUEST_ATTRIBUTE, ""), self._config.schedule, now):
@@ -71,6 +77,15 @@ class Service:
                 self._run.execute()
             finally:
                 self._run = None
+
+    def _protect(self, zone: Zone, repository_id: str) -> None:
+        """Take over the backups of an earlier leader or release, without waiting for the next run."""
+        if (target := datastore.find(zone, repository_id)) >= 0:
+            datastore.share(zone, target)
+            try:
+                protection.protect(self._config, zone, target)
+            except (BackupError, CallError) as error:
+                log(f"Some backups stay unprotected until the next run: {error}", WARNING)
 
     def publish(self) -> None:
         """Store a run's progress in the zone, where every front-end reads it, and remove it after the run."""

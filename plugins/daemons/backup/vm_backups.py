@@ -22,6 +22,7 @@ from ..cloud.zone import POLL_S, Zone
 from ..journal import WARNING, log
 from . import backup_job, datastore, progress, retention, staging, vm_plan
 from .backup_job import Job
+from .owners import protection, settings
 from .rounds import Candidate
 
 # The role patches adds the workaround ceph_backup to this driver, and a package update removes it.
@@ -88,6 +89,7 @@ class VmBackups:
     """The VMs and jobs of a run. `mode` is the default, and no chain from before `not_before` is continued."""
 
     def __init__(self, config: Config, zone: Zone, repository_id: str, mode: str, not_before: int) -> None:
+        self._config = config
         self._zone = zone
         self._incremental = mode == INCREMENT
         self._not_before = not_before
@@ -104,8 +106,12 @@ class VmBackups:
     def resume(self, tick: Tick) -> None:
         """Wait for a backup that an earlier run has left running, and release the VMs that need no job."""
         ended = [vm for job in self._jobs.values() for vm in job.settle(lambda vm: self._follow(vm, tick))]
+        protection.reclaim_vms(self._zone)
+        jobs = {job.id for job in self._jobs.values()}
+        settings.remember_chains(self._zone, [vm.id for vm in self._zone.vms() if vm.job in jobs and vm.chain >= 0])
         self.survey()
         self._release(ended)
+        settings.give_back(self._zone)
 
     def survey(self) -> list[Candidate]:
         """Read the VMs and their backups."""
@@ -144,23 +150,22 @@ class VmBackups:
             self._jobs[name] = Job.create(self._zone, name)
         self._release([vm] if full else [])
         logged = _read_log(vm)[1]
-        self._jobs[name].start(
-            vm,
-            MODE=mode,
-            FS_FREEZE=freeze,
-            DATASTORE_ID=str(self._target),
-            KEEP_LAST="0",
-            BACKUP_VOLATILE="YES" if self._support.volatile else "NO",
-        )
+        imposed = {"MODE": mode, "KEEP_LAST": "0", "BACKUP_VOLATILE": "YES" if self._support.volatile else "NO"}
+        settings.remember(self._zone, vm, imposed)
+        self._jobs[name].start(vm, FS_FREEZE=freeze, DATASTORE_ID=str(self._target), **imposed)
         failed = self._jobs[name].settle(lambda running: self._follow(running, tick))
         self.survey()
         self._release(failed)
+        settings.give_back(self._zone, [vm])
         if vm in failed:
             error = TransferError("see its log")
             error.output = _read_log(vm, logged)[0]
             raise error
         if self._list_snapshots(vm) <= before:
             raise BackupError("OpenNebula did not begin its backup: see /var/log/one/oned.log")
+        # The run's clean-up tries again, and reports a failure.
+        with contextlib.suppress(BackupError):
+            protection.protect(self._config, self._zone, self._target)
 
     def _list_snapshots(self, vm: int) -> set[str]:
         return {point.snapshot for image in self._zone.images() if image.vm == vm for point in image.points}

@@ -15,6 +15,7 @@ from dataclasses import dataclass
 from ...module_utils._backup.schedule import DAY_S
 from ...module_utils._placement.vm_pool import POWEROFF
 from ..cloud.model import FULL, INCREMENT, Disk, Image, Vm
+from .catalog import select_periodic
 from .restic import Snapshot
 
 # The age at which a chain is renewed even if there is no time for it, so that old backups can expire.
@@ -83,6 +84,15 @@ def find_expired(images: Iterable[Image], ended: Mapping[int, int], keep_days: i
         return now - max(image.latest, ended.get(image.vm, now) if latest.get(image.vm) == image.id else 0)
 
     return [image for image in backups if age(image) >= keep_days * DAY_S]
+
+
+def find_periodic(images: Iterable[Image], now: float, weeks: int, months: int) -> set[int]:
+    """Return the chains with each VM's weekly and monthly backups, among those that its owner cannot delete."""
+    chains: dict[int, dict[float, int]] = {}
+    for image in images:
+        if image.is_retained:
+            chains.setdefault(image.vm, {}).update({point.time: image.id for point in image.points})
+    return {own[moment] for own in chains.values() for moment in select_periodic(own, now, weeks, months)}
 
 
 def find_needed(images: Iterable[Image], ended: Mapping[int, int], moments: Iterable[float]) -> set[int]:

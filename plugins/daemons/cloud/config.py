@@ -46,6 +46,10 @@ class Config:
     s3_region: str = ""
     public_key: str = ""
     socket: str = "/run/mysqld/mysqld.sock"
+    keep_weeks: int = 0
+    keep_months: int = 0
+    # How many backups of their own each user may have.
+    user_limit: int = 10
 
     @classmethod
     def read(cls, path: str = CONFIG) -> Config:

@@ -16,6 +16,9 @@ BACKUP_ATTRIBUTE = "NEBULA_HA_BACKUP"
 # The attribute of an image that a restore is writing, or will delete with its VM: the image's ID, which a clone's
 # copy of the attribute does not match, and the words of its stage.
 RESTORE_ATTRIBUTE = "NEBULA_HA_RESTORE"
+# The restricted attribute of a scheduled backup. It is kept for the retention, is kept for good, or may be deleted.
+RETAINED_ATTRIBUTE = "NEBULA_HA_RETAINED"
+RETAINED, FOREVER, RELEASED = "YES", "FOREVER", "NO"
 # OpenNebula's modes, by the value of that attribute.
 FULL, INCREMENT = "FULL", "INCREMENT"
 MODES = {"full": FULL, "increment": INCREMENT, "incremental": INCREMENT}
@@ -154,6 +157,9 @@ class Image:
     format: str = ""
     # The stage in RESTORE_ATTRIBUTE.
     restore: tuple[str, ...] = ()
+    # The value of RETAINED_ATTRIBUTE, and the user who has locked the image.
+    retention: str = ""
+    locked_by: int | None = None
 
     @classmethod
     def parse(cls, item: Element) -> Image:
@@ -184,6 +190,8 @@ class Image:
             error=item.findtext("TEMPLATE/ERROR", ""),
             format=item.findtext("FORMAT", "").lower(),
             restore=restore,
+            retention=item.findtext(f"TEMPLATE/{RETAINED_ATTRIBUTE}", "").upper(),
+            locked_by=None if item.find("LOCK") is None else number(item, "LOCK/OWNER"),
         )
 
     @property
@@ -197,9 +205,14 @@ class Image:
         return max(point.time for point in self.points)
 
     @property
+    def is_retained(self) -> bool:
+        """Whether the datastore guard keeps this backup's data, even in the state DELETE."""
+        return self.retention in (RETAINED, FOREVER)
+
+    @property
     def is_usable_backup(self) -> bool:
         """Whether this is a backup that is not being deleted."""
-        return bool(self.points) and self.state in (READY, USED, USED_PERSISTENT)
+        return bool(self.points) and (self.is_retained or self.state in (READY, USED, USED_PERSISTENT))
 
     def __str__(self) -> str:
         return f"{self.name} ({self.id})"

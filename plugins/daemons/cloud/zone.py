@@ -18,7 +18,7 @@ from ...module_utils._api.vm_document import read_vm
 from ...module_utils._opennebula.paths import LEADER_MARKER, ONE_AUTH
 from ..vm_failover.pause import ZONE
 from .config import Config
-from .model import DONE, LOCKED, Image, Vm
+from .model import DONE, LOCKED, RELEASED, RETAINED_ATTRIBUTE, Image, Vm
 from .system import BackupError, summarize
 
 # The state filter of one.vmpool.infoextended for all VMs that are not DONE.
@@ -118,6 +118,11 @@ class Zone:
         """Return all images and VM backups."""
         return [Image.parse(item) for item in self.pool("image")]
 
+    def set_retention(self, image: int, value: str) -> None:
+        """Unlock a backup, and set its RETAINED_ATTRIBUTE."""
+        self.call("one.image.unlock", image)
+        self.call("one.image.update", image, template_text({RETAINED_ATTRIBUTE: value}), MERGE)
+
     def delete_image(self, image: Image, force: bool = False) -> None:
         """Delete an image or a backup, and wait until its driver has finished. `force` ignores the driver's failure."""
 
@@ -127,6 +132,8 @@ class Zone:
                 raise BackupError(f"{image} was not deleted: {summarize(left[0].error)}")
             return not left
 
+        if image.is_retained:
+            self.set_retention(image.id, RELEASED)
         self.call("one.image.delete", image.id, force or image.state == LOCKED)
         wait_for(is_gone, f"the deletion of {image}", DELETION_S)
 

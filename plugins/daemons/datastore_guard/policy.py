@@ -16,6 +16,8 @@ from dataclasses import dataclass
 from xml.etree.ElementTree import Element, ParseError, fromstring
 
 ADMINISTRATOR = "0"
+# The backup service sets this restricted attribute.
+RETENTION = "IMAGE/TEMPLATE/NEBULA_HA_RETAINED"
 BACKUP_DRIVERS = ("restic", "rsync")
 BACKUP_SCHEME = re.compile(r"(restic|rsync)[+:]")
 # INCREMENT:SNAPSHOT. restic accepts any prefix of an ID, with which a user could find IDs digit by digit.
@@ -47,6 +49,10 @@ class RefusedError(Exception):
     """A request must not reach the driver. The message is for the user who caused it."""
 
 
+class RetainedError(RefusedError):
+    """A scheduled backup was to be deleted. oned must get no response: after a forced deletion, any drops the image."""
+
+
 @dataclass(frozen=True)
 class Grant:
     """A restore that oned has authorized."""
@@ -76,6 +82,9 @@ class Policy:
             _check_stat(root, request)
         elif action == "CP":
             self._check_copy(root)
+        elif action in ("RM", "INCREMENT_FLATTEN") and root.findtext(RETENTION, "").upper() in ("YES", "FOREVER"):
+            # oned applies a VM's KEEP_LAST to all its backups, without regard to their locks.
+            raise (RetainedError if action == "RM" else RefusedError)("A scheduled backup is kept until it expires.")
 
     def _check_copy(self, root: Element) -> None:
         url = _check_path(root)

@@ -24,7 +24,7 @@ from typing import IO, cast
 from xml.etree.ElementTree import Element, ParseError, fromstring, tostring
 
 from . import staging, workspace
-from .policy import BACKUP_SCHEME, Policy, RefusedError
+from .policy import BACKUP_SCHEME, Policy, RefusedError, RetainedError
 from .scratch import Scratch
 from .staging import Result
 
@@ -35,7 +35,7 @@ MAX_WORKSPACES = 32
 
 
 def refuse(policy: Policy, line: bytes) -> bytes:
-    """Return the failure response to a line "ACTION ID BASE64" from oned, or nothing if the driver may have it."""
+    """Return the refusal of a line "ACTION ID BASE64" from oned, or nothing if the driver may have it."""
     words = line.decode("ascii", "replace").split()
     if len(words) < 3:
         return b""
@@ -44,6 +44,8 @@ def refuse(policy: Policy, line: bytes) -> bytes:
         policy.check(action, base64.b64decode(words[2]).decode("utf-8", "replace"), time.monotonic())
     except (RefusedError, binascii.Error) as error:
         syslog.syslog(syslog.LOG_WARNING, f"Refused {action} {request_id}: {error}")
+        if isinstance(error, RetainedError):
+            return f"LOG W {request_id} {error}\n".encode()
         return f"{action} FAILURE {request_id} {error}\n".encode()
     return b""
 

@@ -96,7 +96,7 @@ def number(value: Any) -> int:
 
 
 def limit(value: Any) -> int:
-    """Read a positive integer, or 0 for no limit."""
+    """Read a positive integer or 0."""
     return 0 if trim(str(value)) == "0" else number(value)
 
 
@@ -498,6 +498,9 @@ BY_NAME: Mapping[str, Reader] = {
     "one_backup_schedule": times_of_day,
     "one_backup_window": time_window,
     "one_backup_bandwidth_mbit": limit,
+    "one_backup_keep_weeks": limit,
+    "one_backup_keep_months": limit,
+    "one_backup_user_limit": limit,
     "one_backup_password": keep_unchanged,
     "one_backup_s3_secret": keep_unchanged,
     "one_datastore_fstype": word,

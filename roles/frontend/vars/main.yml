@@ -119,10 +119,10 @@ __frontend_restricted_origin: >-
   {{ {'name': 'VM_RESTRICTED_ATTR', 'value': 'TEMPLATE_ID'}
   | combine({} if 'disk_guard' | nebula.ha.works_around else {'state': 'absent'}) }}
 
-# A restore and the disk guard trust the first attribute.
+# A restore and the disk guard trust the first attribute, and the datastore guard the second.
 # All users can read the backup datastore's attributes, and oned encrypts only restic's password.
 __frontend_backup_attributes: >-
-  {{ [{'name': 'VM_RESTRICTED_ATTR', 'value': 'NEBULA_HA_RESTORED_FROM'}]
+  {{ [{'name': 'VM_RESTRICTED_ATTR', 'value': 'NEBULA_HA_RESTORED_FROM'}, {'name': 'IMAGE_RESTRICTED_ATTR', 'value': 'NEBULA_HA_RETAINED'}]
   + ([{'name': 'DATASTORE_ENCRYPTED_ATTR', 'value': 'RESTIC_S3_SECRET_ACCESS_KEY'}]
   if 'one_backup_repository' | nebula.ha.setting is match('s3:') else []) }}
 

@@ -401,6 +401,18 @@ argument_specs:
         description: Days for which backups are kept.
         type: int
         default: 14
+      one_backup_keep_weeks:
+        description: Past calendar weeks whose last scheduled backup is also kept.
+        type: int
+        default: 0
+      one_backup_keep_months:
+        description: Past calendar months whose last scheduled backup is also kept.
+        type: int
+        default: 0
+      one_backup_user_limit:
+        description: How many backups of their own each user may have, besides the scheduled ones. 0 allows none.
+        type: int
+        default: 10
       one_backup_vms:
         description: Whether VMs are backed up unless their attribute NEBULA_HA_BACKUP says otherwise.
         type: bool

@@ -93,3 +93,10 @@ def ask(guest: Guest, what: str) -> str:
     answer = wait_for(lambda: client.ask(guest.address, what, 10), bool, 300)
     assert answer, f"{guest} does not respond"
     return answer
+
+
+def delete_backup(site: Site, image: int, force: bool = False) -> None:
+    """Delete an image as the manual describes for a scheduled backup."""
+    site.call("one.image.unlock", image)
+    site.call("one.image.update", image, "NEBULA_HA_RETAINED=NO", 1)
+    site.call("one.image.delete", image, force)

@@ -176,6 +176,9 @@ one_timezone: Etc/UTC
 # one_backup_repository: sftp:backup@nas.example.org:/srv/cloud
 # one_backup_schedule: ["02:00"]
 # one_backup_keep_days: 14
+# one_backup_keep_weeks: 0
+# one_backup_keep_months: 0
+# one_backup_user_limit: 10
 # one_backup_vms: true
 # OpenNebula refuses to take snapshots of VMs with incremental backups.
 # one_backup_incremental: false

@@ -1,13 +1,17 @@
 """A model of the backup jobs of oned 7.4.0, with a clock that advances only while the caller sleeps."""
 
 import re
+import xml.etree.ElementTree as ET
 from dataclasses import dataclass, field
 
 from ansible_collections.nebula.ha.plugins.daemons.cloud.model import Disk, Image, Point, Vm
 from ansible_collections.nebula.ha.plugins.daemons.cloud.zone import Zone
+from ansible_collections.nebula.ha.plugins.module_utils._api.client import CallError, Errno
+from ansible_collections.nebula.ha.plugins.module_utils._api.model import Failure, FailureKind
 
 DATASTORE, MANAGER_TIMER = 100, 15
 RUNNING, MIGRATE, BACKUP = 3, 4, 69
+REFUSAL = CallError("one1", "one.vm.updateconf", Failure(FailureKind.ERROR, "locked", Errno.LOCKED))
 DISK = Disk(1024, in_ceph=True, volatile=False)
 
 
@@ -24,6 +28,8 @@ class Guest:
     job: int = -1
     chain: int = -1
     since: int = 0
+    settings: dict = field(default_factory=dict)
+    locked: bool = False
 
 
 @dataclass
@@ -76,6 +82,7 @@ class Oned(Zone):
                 job.error.add(number)
                 continue
             guest.mode = "FULL" if guest.has_snapshots else job.template["MODE"]
+            guest.settings.update({key: job.template.get(key, "") for key in ("KEEP_LAST", "DISK_IDS")})
             guest.chain = guest.chain if guest.mode == "INCREMENT" else -1
             guest.lcm_state, guest.since = BACKUP, int(self.now)
             job.backing_up.add(number)
@@ -126,6 +133,8 @@ class Oned(Zone):
             self.jobs.append(Job({}))
             self._update(len(self.jobs) - 1, first)
             return len(self.jobs) - 1
+        if method == "one.vm.updateconf":
+            return self._configure(self.guests[first], dict(re.findall(r'(\w+) ?= ?"([^"]*)"', arguments[1])))
         if method == "one.vm.backupcancel":
             return self._end_backup(first, cancelled=True)
         job, action = self.jobs[first], method.removeprefix("one.backupjob.")
@@ -140,6 +149,19 @@ class Oned(Zone):
             assert not any(self.guests[vm].lcm_state == BACKUP for vm in job.backing_up), "a running backup is lost"
             job.outdated, job.backing_up = set(), set()
         return self._describe(first)
+
+    def _configure(self, guest, values):
+        if guest.locked or guest.lcm_state != RUNNING:
+            raise REFUSAL
+        guest.chain = -1 if values.keys() & {"MODE", "DISK_IDS"} else guest.chain
+        guest.mode = values.pop("MODE", guest.mode)
+        guest.settings.update(values)
+
+    def record(self, vm):
+        guest = self.guests[vm]
+        values = {**guest.settings, "MODE": guest.mode, "BACKUP_JOB_ID": guest.job}
+        config = "".join(f"<{key}>{value}</{key}>" for key, value in values.items())
+        return ET.fromstring(f"<VM><BACKUPS><BACKUP_CONFIG>{config}</BACKUP_CONFIG></BACKUPS></VM>")
 
     def vm(self, vm):
         guest = self.guests[vm]

@@ -306,3 +306,31 @@ def test_progress_with_an_estimate_is_in_the_zone_only_during_a_run(cloud_of):
     assert middle.remaining_s == pytest.approx(cloud.now - START - 1800, abs=120)
     publish()
     assert seen[cloud.now] is None
+
+
+OWN_SETTINGS = {"KEEP_LAST": "3", "DISK_IDS": "0,2"}
+
+
+@pytest.mark.parametrize("failures", [0, 2])
+def test_owners_settings_outlast_the_run(cloud_of, failures):
+    guest = Guest(mode="INCREMENT", settings=dict(OWN_SETTINGS), failures=failures)
+    assert 0 in cloud_of(guest).run()
+    assert (guest.mode, guest.settings) == ("INCREMENT", OWN_SETTINGS)
+
+
+def test_next_leader_gives_settings_back_unless_the_owner_has_changed_them(cloud_of):
+    cloud = cloud_of(guest := Guest(settings=dict(OWN_SETTINGS), locked=True))
+    cloud.run()
+    guest.locked, guest.settings["KEEP_LAST"] = False, "5"
+    cloud.restart()
+    cloud.run(START + DAY + 1)
+    assert guest.settings == {**OWN_SETTINGS, "KEEP_LAST": "5"}
+
+
+def test_settings_that_would_end_a_chain_return_after_it(cloud_of):
+    cloud = cloud_of(guest := Guest(settings=dict(OWN_SETTINGS)), incremental=True)
+    cloud.run()
+    assert (guest.chain, guest.settings["KEEP_LAST"]) == (0, "3")
+    cloud.restart(incremental=False)
+    cloud.run(START + DAY + 1)
+    assert (guest.mode, guest.settings) == ("FULL", OWN_SETTINGS)

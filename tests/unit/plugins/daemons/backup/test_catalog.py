@@ -1,5 +1,7 @@
 """Which control-plane backups can be restored, and which snapshots expire."""
 
+import time
+
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.backup import catalog
 from ansible_collections.nebula.ha.plugins.daemons.cloud.system import BackupError
@@ -31,3 +33,14 @@ def test_backup_repository_of_another_cloud_is_refused():
     catalog.require_own([snapshot("one", 1)], "a")
     with pytest.raises(BackupError, match="another cloud"):
         catalog.require_own([snapshot("one", 1)], "b")
+
+
+def test_nightly_expiry_leaves_the_last_backup_of_each_week_and_month():
+    kept = []
+    for day in range(1, 381):
+        now = time.mktime((2026, 1, day, 4, 0, 0, 0, 0, -1))
+        kept = catalog.list_kept(
+            [*kept, catalog.Snapshot(str(day), now, (catalog.VERIFIED,))], 4, now, weeks=2, months=3
+        )
+    days = " ".join(time.strftime("%m-%d", time.localtime(one.time)) for one in kept)
+    assert days == "10-31 11-30 12-31 01-03 01-10 01-12 01-13 01-14 01-15"

@@ -64,6 +64,19 @@ class Site:
     def vm(self, vm):
         return self.guests[0]
 
+    def pool(self, _kind):
+        return [ET.fromstring("<BACKUPJOB><ID>1</ID><UID>0</UID><NAME>nebula-ha-full-none</NAME></BACKUPJOB>")]
+
+    def change(self, image, **changes):
+        self.backups = [replace(one, **changes) if one.id == image else one for one in self.backups]
+
+    def set_retention(self, image, value):
+        self.change(image, retention=value, locked_by=None)
+
+    def call(self, method, image, level, _test):
+        assert (method, level) == ("one.image.lock", 2)
+        self.change(image, locked_by=0)
+
     def delete_image(self, image):
         retention.forget(self.job, [image.source])
         self.backups.remove(image)
@@ -111,6 +124,24 @@ def test_expired_backup_is_deleted_at_once_and_its_data_with_the_weekly_prune(si
     site.make_prune_due()
     assert (site.clean_up(), old.exists(), new.exists()) == ([], False, True)
     assert upkeep.parse(site.stored[upkeep.PRUNING_ATTRIBUTE], ID, Pruning)[JOB].due > time.time() + 6 * DAY
+
+
+def test_scheduled_backups_are_locked_and_only_they_expire(site):
+    for days_ago in (400, 300, 200, 60, 1):
+        site.back_up(days_ago)
+    own, pinned, _expired, monthly, last = (image.id for image in site.backups)
+    site.change(own, job=-1)
+    empty_repository.create(site.root / "vms/1", "test")
+    site.change(pinned, locked_by=5)
+    site.backups.append(replace(site.backups[-1], id=7, points=(Point(last, -1, "not-of-the-job"),)))
+    assert site.clean_up(replace(CONFIG, keep_months=3)) == []
+    assert {image.id: (image.retention, image.locked_by) for image in site.backups} == {
+        own: ("", None),
+        pinned: ("FOREVER", 0),
+        monthly: ("YES", 0),
+        last: ("YES", 0),
+        7: ("", None),
+    }
 
 
 def test_prune_rewrites_data_only_beyond_the_tolerance_and_within_the_budget(site, monkeypatch):

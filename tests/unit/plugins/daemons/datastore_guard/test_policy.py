@@ -188,3 +188,19 @@ def test_datastore_guard_forwards_accepted_requests_and_exits_with_the_drivers_s
         assert exchange("CP", 3, copy()) == "CP SUCCESS 3 -t 15\n"
         guard.stdin.write("FINALIZE\n")
         assert guard.wait(60) == 3
+
+
+@pytest.mark.parametrize(
+    ("action", "value", "response"),
+    [
+        ("RM", "YES", b"LOG W 7"),
+        ("RM", "FOREVER", b"LOG W 7"),
+        ("INCREMENT_FLATTEN", "YES", b"INCREMENT_FLATTEN FAILURE 7"),
+        ("RM", "NO", b""),
+        ("RM", "", b""),
+    ],
+)
+def test_retained_backup_keeps_its_data_and_its_record(action, value, response):
+    request = f"<A><IMAGE><TEMPLATE><NEBULA_HA_RETAINED>{value}</NEBULA_HA_RETAINED></TEMPLATE></IMAGE></A>"
+    line = f"{action} 7 ".encode() + base64.b64encode(request.encode())
+    assert refuse(Policy(), line).split()[:3] == response.split()
