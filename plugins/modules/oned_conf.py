@@ -115,6 +115,13 @@ options:
           - Shell variables to set in a file such as C(defaultrc). Values are plain words or numbers, and are not
             masked. The entry's other edits are ignored.
         type: dict
+      owner_operations:
+        description:
+          - Operations to move from C(VM_ADMIN_OPERATIONS) to C(VM_MANAGE_OPERATIONS), unless O(files[].overrides) sets
+            one of the two.
+        type: list
+        elements: str
+        version_added: 0.7.0
   backup:
     description:
       - Create a timestamped backup next to the file.
@@ -172,7 +179,13 @@ import os
 from typing import Any, Dict, Iterator, List, Mapping, Tuple
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils._opennebula import oned_conf, overrides, rebalancing, staging
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula import (
+    oned_conf,
+    overrides,
+    rebalancing,
+    staging,
+    vm_operations,
+)
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.oned_conf import ConfError
 from ansible_collections.nebula.ha.plugins.module_utils._system.text_file import (
     make_diff,
@@ -224,6 +237,8 @@ def apply_edits(params: Mapping[str, Any], before: str) -> Tuple[str, List[str]]
     after = oned_conf.edit(staging.roll_back(before) if staged else before, params["settings"], sections)
     if params.get("rebalancing") is not None:
         after = rebalancing.edit_conf(after, params["rebalancing"])
+    if params.get("owner_operations"):
+        after = vm_operations.grant(after, params["owner_operations"], params.get("overrides") or {})
     findings = oned_conf.find_errors(after) if after != before else []
     if findings:
         raise ConfError("; ".join(findings))
@@ -291,6 +306,7 @@ def main() -> None:
                     "rebalancing": {"type": "bool"},
                     "overrides": {"type": "dict"},
                     "variables": {"type": "dict"},
+                    "owner_operations": {"type": "list", "elements": "str"},
                 },
             },
             "backup": {"type": "bool", "default": False},

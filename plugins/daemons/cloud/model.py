@@ -24,6 +24,8 @@ FULL, INCREMENT = "FULL", "INCREMENT"
 MODES = {"full": FULL, "increment": INCREMENT, "incremental": INCREMENT}
 # A VM's STATE.
 HOLD, DONE = 2, 6
+# A VM's LCM_STATE.
+RESTORING = 71
 # An image's TYPE and STATE.
 BACKUP_TYPE = 6
 READY, USED, DISABLED, LOCKED, ERROR, USED_PERSISTENT = 1, 2, 3, 4, 5, 8
@@ -117,6 +119,11 @@ class Vm:
     def is_running(self) -> bool:
         """Whether the VM runs and is in no operation."""
         return (self.state, self.lcm_state) == (ACTIVE, RUNNING)
+
+    @property
+    def is_restoring(self) -> bool:
+        """Whether OpenNebula waits for the VM's restore in place."""
+        return (self.state, self.lcm_state) == (ACTIVE, RESTORING)
 
     @property
     def is_backing_up(self) -> bool:

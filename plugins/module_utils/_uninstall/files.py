@@ -34,7 +34,7 @@ UNMARKED = (
         "var/lib/nebula-ha-adoption",
     ),
     *("var/lib/nebula-ha-conversion", "var/lib/one/.nebula-logs.status"),
-    *("run/nebula-vm-filter", "etc/sudoers.d/nebula-ha-vm-filter"),
+    *("run/nebula-vm-filter", "etc/sudoers.d/nebula-ha-vm-filter", "etc/sudoers.d/nebula-ha-backup"),
     *("var/tmp/nebula-scratch", "var/tmp/.nebula-staging-*"),
 )
 # Files of others that get marked blocks. The block in /etc/hosts stays, because sudo resolves the host name.

@@ -12,8 +12,10 @@ __backup_ready: >-
   | selectattr('__backup_installed.stat.exists') | map(attribute='inventory_hostname') | list }}
 
 __backup_files: >-
-  {{ lookup('nebula.ha.program', 'backup', directory=__backup_program, launchers={__backup_program ~ '/__main__.py': 'cli'})
+  {{ lookup('nebula.ha.program', 'backup', directory=__backup_program,
+  launchers={__backup_program ~ '/__main__.py': 'cli', __backup_program ~ '/driver.py': 'driver'})
   | combine({__backup_command: lookup('nebula.ha.template', 'nebula-backup.j2'),
+  '/etc/sudoers.d/nebula-ha-backup': {'content': lookup('nebula.ha.template', 'sudoers.j2'), 'mode': '0440'},
   '/etc/systemd/system/nebula-backup.service': lookup('nebula.ha.template', 'nebula-backup.service.j2')}) }}
 __backup_service:
   files: "{{ __backup_files }}"

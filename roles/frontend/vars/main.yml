@@ -9,6 +9,7 @@ __frontend_conf_files:
       + __frontend_snapshot_drivers
       + __frontend_backup_attributes + [__frontend_qemu_driver] + ([] if __frontend_has_ldap else [__frontend_unguarded_logins]) }}
     rebalancing: "{{ __frontend_rebalances }}"
+    owner_operations: "{{ ['backup', 'restore'] if 'one_backup_repository' | nebula.ha.setting else [] }}"
     overrides: "{{ 'one_oned_settings' | nebula.ha.setting }}"
   - path: /etc/one/monitord.conf
     settings: "{{ __frontend_monitor_settings }}"

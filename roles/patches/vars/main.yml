@@ -169,6 +169,24 @@ __patches_table:
       - paths: [remotes/datastore/restic/restic.rb]
         line: require_relative '../../tm/lib/nebula_backup_ids'
 
+  # Owners' backups keep to their limits, and a restore in place replaces all disks or none.
+  - name: owner_backup
+    enabled: "{{ __one_backups }}"
+    since: "7.4"
+    files: [remotes/tm/lib/nebula_owner_backup.rb]
+    edits:
+      - paths: [remotes/tm/lib/tm_action.rb]
+        line: require_relative 'nebula_owner_backup'
+
+  # The rsync driver takes neither UEFI variables nor TPM state for a disk when it merges increments.
+  - name: rsync_flatten
+    enabled: "{{ __one_backups and 'uefi_backup' | nebula.ha.works_around }}"
+    since: "7.4"
+    edits:
+      - paths: [remotes/datastore/rsync/increment_flatten]
+        line: stdout_lines.reject! {|path| path.end_with?('/disk.uefi.0', '/disk.tpm.0') }
+        after: ^ *stdout_lines = rc.stdout
+
   # Deleting a backup does not prune the repository.
   - name: restic_prune
     enabled: "{{ __one_backups and 'restic_prune' | nebula.ha.works_around }}"

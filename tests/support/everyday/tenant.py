@@ -16,6 +16,7 @@ from typing import Any
 from urllib.parse import urlsplit
 from xml.sax.saxutils import escape
 
+from tests.support.backup.steps import delete_backup
 from tests.support.client.fireedge import FireEdgeUser
 from tests.support.client.rpc import NotAnsweredError, NotReachedError, request
 from tests.support.guests.cloud import ALL, POWEROFF, RUNNING, TEMPLATE, Guest, Site
@@ -185,7 +186,10 @@ def delete_user(site: Site, user: int) -> None:
     wait_until_none("vm")
     for kind in ("template", "image", "vmgroup", "vn", "secgroup"):
         for item in reversed(list_owned(kind)):
-            site.call(f"one.{kind}.delete", int(item.findtext("ID", "")))
+            if item.findtext("TEMPLATE/NEBULA_HA_RETAINED"):
+                delete_backup(site, int(item.findtext("ID", "")))
+            else:
+                site.call(f"one.{kind}.delete", int(item.findtext("ID", "")))
         wait_until_none(kind)
     site.call("one.user.delete", user)
 

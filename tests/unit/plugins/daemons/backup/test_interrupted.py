@@ -31,3 +31,15 @@ def test_abandoned_backup_is_failed_only_if_it_outlasts_the_cleanup(monkeypatch,
     for _poll in range(interrupted.POLLS):
         recovery.poll()
     assert zone.call.call_args_list == calls
+
+
+@pytest.mark.parametrize(("disks", "recoveries"), [(b"new", [1]), (b"old", [0]), (b"foreign", [])])
+def test_abandoned_restore_ends_once_with_the_result_that_its_disks_show(monkeypatch, disks, recoveries):
+    vm = replace(ABANDONED, lcm_state=71)
+    zone = Mock(**{"vms.return_value": [vm], "vm.return_value": vm})
+    monkeypatch.setattr(interrupted, "has_driver", lambda _vm: False)
+    monkeypatch.setattr(interrupted, "run", lambda _command: disks)
+    recovery = interrupted.Recovery(zone)
+    for _poll in range(interrupted.POLLS + 1):
+        recovery.poll()
+    assert [one.args[2] for one in zone.call.call_args_list if one.args[0] == "one.vm.recover"] == recoveries

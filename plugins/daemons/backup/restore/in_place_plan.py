@@ -1,0 +1,67 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Decide which disks a restore in place replaces, and refuse one that would do harm. No I/O."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+from xml.etree.ElementTree import Element
+
+from ...cloud.model import WITHOUT_DATA, Image, number
+from ...cloud.system import BackupError
+from .vm import Backup, list_backups
+
+# In one.vm.restore: all disks, or the last increment.
+DEFAULT = -1
+
+
+def is_set(disk: Element, attribute: str) -> bool:
+    """Return whether a disk has a flag."""
+    return disk.findtext(attribute, "").upper() == "YES"
+
+
+def is_rbd(disk: Element) -> bool:
+    """Return whether a disk is in Ceph."""
+    return disk.findtext("DISK_TYPE", "").upper() == "RBD"
+
+
+def select_backup(image: Image, vm: int, increment: int) -> Backup:
+    """Return the requested state of a VM."""
+    if image.vm != vm:
+        raise BackupError(f"backup {image.id} is of another VM")
+    found = [one for one in list_backups([image]).get(vm, []) if increment in (DEFAULT, one.point.increment)]
+    if not found:
+        raise BackupError(f"backup {image.id} is being deleted, or lacks that increment")
+    return max(found, key=lambda one: one.point.increment)
+
+
+def _list_writable(record: Element) -> dict[int, Element]:
+    disks = (one for one in record.findall("TEMPLATE/DISK") if one.findtext("TYPE", "").upper() not in WITHOUT_DATA)
+    return {number(disk, "DISK_ID"): disk for disk in disks if not is_set(disk, "READONLY")}
+
+
+def select_disks(record: Element, saved_record: Element, saved: Collection[int], wanted: int) -> dict[int, Element]:
+    """Return the VM's disks to replace, by ID. `saved` has the IDs of those in the backup."""
+    now, then = _list_writable(record), _list_writable(saved_record)
+    chosen = [key for key in then if key in saved and wanted in (DEFAULT, key)]
+    if not chosen:
+        raise BackupError("the backup does not contain that disk")
+    with_snapshots = {number(one, "DISK_ID") for one in record.findall("SNAPSHOTS[SNAPSHOT]")}
+    for key in chosen:
+        # oned gives a detached disk's ID to the next one.
+        if key not in now or not _is_same_disk(now[key], then[key]):
+            raise BackupError(f"disk {key} was detached after the backup. Restore single disks, or restore as a new VM")
+        if is_set(now[key], "SHAREABLE") or now[key].findtext("DISK_TYPE", "FILE").upper() not in ("FILE", "RBD"):
+            raise BackupError(f"disk {key} is shareable, or neither a file nor in Ceph. Restore as a new VM")
+    # After a restore, oned forgets all snapshots but those of persistent disks, whichever disks were replaced.
+    for key, disk in now.items():
+        if key in with_snapshots and is_set(disk, "PERSISTENT") == (key in chosen):
+            raise BackupError(f"disk {key} has snapshots. Delete them first")
+        if key not in chosen and not is_rbd(disk) and record.find("TEMPLATE/SNAPSHOT") is not None:
+            raise BackupError(f"disk {key} would keep the VM's snapshots. Delete them first")
+    return {key: now[key] for key in chosen}
+
+
+def _is_same_disk(now: Element, then: Element) -> bool:
+    return number(now, "IMAGE_ID") == number(then, "IMAGE_ID") and number(now, "SIZE") >= number(then, "SIZE")
