@@ -117,7 +117,8 @@ class VmBackups:
         """Read the VMs and their backups."""
         vms = vm_plan.select_members(self._zone.vms(), [job.id for job in self._jobs.values()], self._support)
         images = {one.id: one for one in self._zone.images() if one.is_usable_backup and one.datastore == self._target}
-        saved = vm_plan.find_latest(images.values(), time.time())
+        # An owner's backup is no substitute, because the owner can delete it.
+        saved = vm_plan.find_latest((one for one in images.values() if one.job >= 0), time.time())
         self.members = {vm.id: vm for vm in vms}
         self.chains = {
             vm.id: images[vm.chain].created

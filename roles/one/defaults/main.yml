@@ -271,6 +271,15 @@ one_backup_schedule:
 # Days for which backups are kept.
 one_backup_keep_days: 14
 
+# Past calendar weeks whose last scheduled backup is also kept.
+one_backup_keep_weeks: 0
+
+# Past calendar months whose last scheduled backup is also kept.
+one_backup_keep_months: 0
+
+# How many backups of their own each user may have, besides the scheduled ones. 0 allows none.
+one_backup_user_limit: 10
+
 # Whether VMs are backed up unless their attribute NEBULA_HA_BACKUP says otherwise.
 one_backup_vms: true
 

@@ -51,6 +51,7 @@ class Oned(Zone):
     def __init__(self, now, guests):
         self.now, self.guests = now, dict(enumerate(guests))
         self.jobs, self.backups, self.template, self.events = [], [], {}, []
+        self.by_owners = set()
         self.on_sleep = lambda: None
         self._next_timer = now + MANAGER_TIMER
 
@@ -174,7 +175,14 @@ class Oned(Zone):
     def images(self):
         return [
             Image(
-                number, "", 1, DATASTORE, created=times[0], vm=vm, points=tuple(Point(at, 0, str(at)) for at in times)
+                number,
+                "",
+                1,
+                DATASTORE,
+                created=times[0],
+                vm=vm,
+                job=-1 if number in self.by_owners else 0,
+                points=tuple(Point(at, 0, str(at)) for at in times),
             )
             for number, (vm, times) in enumerate(self.backups)
         ]

@@ -46,6 +46,7 @@ class Cloud(Oned):
             (backup_run, "control_plane", Mock(save=self._save_control_plane)),
             (backup_run, "retention", Mock(clean_up=self._clean_up)),
             (vm_backups, "retention", Mock()),
+            (vm_backups, "protection", Mock()),
             (vm_backups, "datastore", Mock(**{"prepare.return_value": DATASTORE})),
             (staging, "measure", lambda *_arguments: staging.Size(1000, 10)),
             (staging, "require_capacity", self.require_capacity),
@@ -334,3 +335,9 @@ def test_settings_that_would_end_a_chain_return_after_it(cloud_of):
     cloud.restart(incremental=False)
     cloud.run(START + DAY + 1)
     assert (guest.mode, guest.settings) == ("FULL", OWN_SETTINGS)
+
+
+def test_owners_backup_does_not_replace_the_scheduled_one(cloud_of):
+    cloud = cloud_of(Guest())
+    cloud.backups, cloud.by_owners = [(0, [START + 1])], {0}
+    assert 0 in cloud.run()
