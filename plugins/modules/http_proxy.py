@@ -118,6 +118,7 @@ def plan_files(proxy: Proxy, sources: list[str], user: pwd.struct_passwd | None,
         apt: File(settings, 0o600 if clients.has_login(proxy) else 0o644, os.geteuid(), os.getegid()),
         runner: File(),
         curlrc: File.read(curlrc).with_block(""),
+        # Earlier releases wrote a block here. The patch restic_proxy has replaced it.
         driver: File.read(driver).with_block(""),
     }
     if proxy.url and user:
@@ -125,8 +126,6 @@ def plan_files(proxy: Proxy, sources: list[str], user: pwd.struct_passwd | None,
         if os.path.isdir(os.path.dirname(curlrc)):
             text = File.read(curlrc).with_block(clients.format_curlrc(proxy)).text
             files[curlrc] = File(text, 0o600, user.pw_uid, user.pw_gid)
-        if files[driver].text:
-            files[driver] = File.read(driver).with_block(clients.RESTIC_DRIVER)
     return files
 
 

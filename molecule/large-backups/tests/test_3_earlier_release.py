@@ -35,6 +35,7 @@ DEFAULT_DATASTORE, READY = 1, "1"
 EXPORT = "nebula_ceph_export.rb"
 # The earlier role adds its own lines to OpenNebula's drivers, but would leave those of later releases.
 UNPATCH_DRIVERS = r"""
+rm -rf /usr/local/lib/nebula-ha/patches
 added="^require_relative '.*nebula_[a-z0-9_]*'$"
 grep -rlI --exclude='nebula_*' "$added" /var/lib/one/remotes /var/tmp/one | xargs sed -i "/$added/d"
 """

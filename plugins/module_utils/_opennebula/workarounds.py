@@ -164,5 +164,8 @@ TABLE = (
     Workaround(
         47, "periodic queries read all terminated VMs and monitoring records", "7.4.0", ("frontend",), "scan_indexes"
     ),
+    Workaround(48, "the web interface runs users' commands as oneadmin", "7.4.0", ("fireedge",), "fireedge_commands"),
+    Workaround(49, "a VM's attributes can add devices to its libvirt domain", "all", ("patches",), "domain_guard"),
+    Workaround(50, "a VM's owner can replace the files in its directory", "7.4.0", ("patches",), "tpm_state"),
 )
 NAMES = tuple(sorted(workaround.name for workaround in TABLE if workaround.name))

@@ -13,21 +13,11 @@ from collections.abc import Iterable, Mapping
 from typing import Any
 from urllib.parse import urlsplit
 
-from .._network.proxy import RUNNER, Proxy
+from .._network.proxy import Proxy
 from .text_file import read_or_empty
 
 _SOURCES = ("sources.list", "sources.list.d/*", "mirrors/*")
 _HOST = re.compile(r"https?://(?:[^/\s]*@)?([\w.-]+)")
-# Appended to OpenNebula's restic.rb, which builds the commands for front-ends and nodes. With SFTP they need no proxy.
-RESTIC_DRIVER = f"""\
-if defined?(Restic::S3)
-    Restic::S3.prepend(Module.new do
-        def restic(*)
-            "$(command -v {RUNNER}) #{{super}}"
-        end
-    end)
-end
-"""
 
 
 def proxy_spec() -> dict[str, Any]:

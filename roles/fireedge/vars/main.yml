@@ -11,6 +11,7 @@ __fireedge_startup_files:
   - "{{ __fireedge_listen_or_exit }}"
   - "{{ __fireedge_upload_space }}"
   - "{{ __fireedge_log_access }}"
+  - "{{ __fireedge_user_commands }}"
   - "{{ __fireedge_logins }}"
   - "{{ __fireedge_domain_logins }}"
   - "{{ __fireedge_vm_logs }}"
@@ -24,11 +25,13 @@ __fireedge_upload_space: /usr/local/lib/nebula-ha/upload_space.js
 __fireedge_logins: /usr/local/lib/nebula-ha/shared_logins.js
 __fireedge_vm_logs: /usr/local/lib/nebula-ha/vm_logs.js
 __fireedge_log_access: /usr/local/lib/nebula-ha/log_access.js
+__fireedge_user_commands: /usr/local/lib/nebula-ha/user_commands.js
 __fireedge_domain_logins: /usr/local/lib/nebula-ha/domain_logins.js
 __fireedge_preloads: >-
   {{ [__fireedge_local_oned, __fireedge_listen_or_exit, __fireedge_upload_space]
   + ([__fireedge_logins] if 'fireedge_sessions' | nebula.ha.works_around else [])
   + ([__fireedge_log_access] if 'log_access' | nebula.ha.works_around else [])
+  + ([__fireedge_user_commands] if 'fireedge_commands' | nebula.ha.works_around else [])
   + ([__fireedge_domain_logins] if 'one_ldap' | nebula.ha.setting else [])
   + ([__fireedge_vm_logs] if 'vm_logs' | nebula.ha.works_around else []) }}
 
@@ -42,6 +45,7 @@ __fireedge_files:
   /usr/local/lib/nebula-ha/upload_space.js: "{{ lookup('ansible.builtin.file', 'upload_space.js') }}\n"
   /usr/local/lib/nebula-ha/shared_logins.js: "{{ lookup('ansible.builtin.file', 'shared_logins.js') }}\n"
   /usr/local/lib/nebula-ha/log_access.js: "{{ lookup('ansible.builtin.file', 'log_access.js') }}\n"
+  /usr/local/lib/nebula-ha/user_commands.js: "{{ lookup('ansible.builtin.file', 'user_commands.js') }}\n"
   /usr/local/lib/nebula-ha/domain_logins.js: "{{ lookup('ansible.builtin.file', 'domain_logins.js') }}\n"
   /usr/local/lib/nebula-ha/vm_logs.js: "{{ lookup('ansible.builtin.file', 'vm_logs.js') }}\n"
   /etc/systemd/system/opennebula-fireedge.service.d/nebula-ha.conf: "{{ lookup('nebula.ha.template', 'unit.conf.j2') }}"

@@ -5,7 +5,7 @@ __frontend_conf_files:
     settings: "{{ __frontend_settings | combine(__frontend_grpc_settings, __frontend_console_settings, __frontend_ldap_settings) }}"
     sections: >-
       {{ (__frontend_restricted if frontend_restrict_vlan_trunks | bool else [])
-      + __frontend_restricted_sections + [__frontend_restricted_origin]
+      + __frontend_restricted_sections + __frontend_unrestricted + [__frontend_restricted_origin]
       + __frontend_snapshot_drivers
       + __frontend_backup_attributes + [__frontend_qemu_driver] + ([] if __frontend_has_ldap else [__frontend_unguarded_logins]) }}
     rebalancing: "{{ __frontend_rebalances }}"
@@ -96,11 +96,12 @@ __frontend_restricted:
   - name: VM_RESTRICTED_ATTR
     value: NIC/VLAN_TAGGED_ID
 
-# What only administrators may set in a VM or template (docs/upstream.md, defect 37): our marks, a node's files, and a NIC's wiring.
+# What only administrators may set in a VM or template (docs/upstream.md, defect 37): our marks, a node's files, XML, and a NIC's wiring.
 # NIC/VROUTER_* is left out, because oned removes restricted attributes from a virtual router's floating NIC.
 __frontend_restricted_attributes: >-
   {{ ['NEBULA_HA_PRIORITY', 'NEBULA_HA_DESIRED', 'NEBULA_HA_IMPORT', 'NEBULA_HA_DRILL', 'OS/KERNEL', 'OS/INITRD']
-  + ['DISK'] | product(['SOURCE', 'DISK_TYPE', 'TM_MAD', 'CLONE_TARGET', 'LN_TARGET']) | map('join', '/') | list
+  + ['HYPERV_OPTIONS', 'SPICE_OPTIONS']
+  + ['DISK'] | product(['SOURCE', 'CLONE_TARGET', 'LN_TARGET']) | map('join', '/') | list
   + ['NIC', 'NIC_DEFAULT', 'NIC_ALIAS', 'PCI'] | product(__frontend_wiring) | map('join', '/')
   | reject('in', __frontend_packaged_restrictions) | list }}
 __frontend_wiring: [
@@ -115,6 +116,11 @@ __frontend_packaged_restrictions: >-
 __frontend_restricted_sections: >-
   {{ __frontend_restricted_attributes | map('regex_replace', '.+', '{"name": "VM_RESTRICTED_ATTR", "value": "\g<0>"}') | map('from_json')
   | map('combine', {} if 'restricted_attributes' | nebula.ha.works_around else {'state': 'absent'}) | list }}
+# Earlier releases restricted these. oned adds them to a new volatile disk before it checks the request, and so refused every user's.
+# It always replaces TM_MAD, and the disk guard checks DISK_TYPE.
+__frontend_unrestricted:
+  - {name: VM_RESTRICTED_ATTR, value: DISK/DISK_TYPE, state: absent}
+  - {name: VM_RESTRICTED_ATTR, value: DISK/TM_MAD, state: absent}
 # The disk guard trusts a VM's TEMPLATE_ID, which a user could otherwise set in `onevm create`.
 __frontend_restricted_origin: >-
   {{ {'name': 'VM_RESTRICTED_ATTR', 'value': 'TEMPLATE_ID'}

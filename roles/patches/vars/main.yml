@@ -22,6 +22,36 @@ __patches_table:
         line: require 'nebula_shell_guard'
         before: ^exec_driver =
 
+  # A VM whose attributes have added markup to libvirt's XML does not start.
+  - name: domain_guard
+    enabled: "{{ 'domain_guard' | nebula.ha.works_around }}"
+    guard: true
+    files: [lib/ruby/nebula_domain_guard.rb]
+    edits:
+      - paths: [lib/mads/one_vmm_exec.rb]
+        line: require 'nebula_domain_guard'
+        before: ^exec_driver =
+
+  # Only the TPM's state is taken from the archive TPM_STATE.
+  - name: tpm_state
+    enabled: "{{ 'tpm_state' | nebula.ha.works_around }}"
+    since: "7.4"
+    guard: true
+    files: [remotes/vmm/kvm/nebula_tpm_state.sh]
+    edits:
+      - paths: [remotes/vmm/kvm/deploy]
+        line: . "$(dirname "$0")/nebula_tpm_state.sh" || exit
+        before: ^if \[ ! -d "\$DEP_FILE_LOCATION/tpm" \]
+
+  # restic reaches an S3 repository through the HTTP proxy.
+  - name: restic_proxy
+    enabled: "{{ __one_proxy | length > 0 }}"
+    since: "7.4"
+    files: [remotes/tm/lib/nebula_restic_proxy.rb]
+    edits:
+      - paths: [remotes/datastore/restic/restic.rb]
+        line: require_relative '../../tm/lib/nebula_restic_proxy'
+
   # Templates that are made from VMs have no restricted attributes.
   - name: saved_templates
     enabled: "{{ 'saved_templates' | nebula.ha.works_around }}"

@@ -51,6 +51,7 @@ def case(
     acl: tuple[str, str] = ("0", "0"),
     template: dict[str, Any] | None = None,
     mark: str = "",
+    rights: int = 1,
     seq: int = 0,
     group: int = 100,
 ) -> tuple[str, dict[str, str]]:
@@ -77,7 +78,8 @@ def case(
         "template.info5": xml(
             VMTEMPLATE={"ID": 5, "UID": 0, "GID": 0, "TEMPLATE": {"DISK": FOREIGN}, **(template or {})}
         ),
-        "acl.info": xml(ACL_POOL={"ACL": {"USER": acl[0], "RESOURCE": acl[1], "RIGHTS": 1}}),
+        "acl.info": xml(ACL_POOL={"ACL": {"USER": acl[0], "RESOURCE": acl[1], "RIGHTS": rights}}),
+        "datastore.info0": xml(DATASTORE={"TEMPLATE": {"DISK_TYPE": "RBD"}}),
         "datastorepool.info": xml(DATASTORE_POOL={"DATASTORE": {"TEMPLATE": CEPH}}),
     }
 
@@ -107,7 +109,18 @@ CASES = {
     "template that the user can edit": (case(FOREIGN, template={"PERMISSIONS": {"OTHER_M": 1}}), FORBIDDEN),
     "another user's template": (case(FOREIGN, template={**PUBLIC, "UID": BOB}), FORBIDDEN),
     "template with another image": (case(FOREIGN, template={**PUBLIC, "TEMPLATE": {"DISK": OWN}}), FORBIDDEN),
-    "user's template": (case(FOREIGN, template={**PUBLIC, "GID": 100}), FORBIDDEN),
+    "template shared by chgrp": (case(FOREIGN, template={"GID": 100, "PERMISSIONS": {"GROUP_U": 1}}), RAN),
+    "template that a group administrator can edit": (
+        case(FOREIGN, template={"GID": 100}, acl=("100000003", "20200000064"), rights=3),
+        FORBIDDEN,
+    ),
+    "template that another group can edit": (
+        case(FOREIGN, template={"GID": 101, "PERMISSIONS": {"GROUP_M": 1}}),
+        FORBIDDEN,
+    ),
+    "volatile disk of the datastore's type": (case({**VOLATILE, "DISK_TYPE": "RBD"}, "MKIMAGE"), RAN),
+    "volatile disk in a file": (case({**VOLATILE, "DISK_TYPE": "FILE"}, "MKIMAGE"), RAN),
+    "volatile disk of another type": (case({**VOLATILE, "DISK_TYPE": "ISCSI"}, "MKIMAGE"), "its datastore; remove it."),
     "restored VM": (case(FOREIGN, mark="4 1.0"), RAN),
     "attached by an administrator": (case({**FOREIGN, "ATTACH": "YES"}, attached_by=0), RAN),
     "attached to a restored VM": (case({**FOREIGN, "ATTACH": "YES"}, attached_by=ALICE, mark="4 1.0"), FORBIDDEN),
@@ -185,3 +198,21 @@ def test_refused_template_is_sent_again_without_restricted_attributes(tmp_path: 
     refused = f'{note}NEBULA_HA_PRIORITY= "5"\nOS=[KERNEL="/k"]\nNIC = [ NAME="a,b]",\nPHYDEV="eth0",\nNETWORK_ID = 3 ]'
     accepted = 'NEBULA_HA_PRIORITY="5"'
     assert ruby(script, tmp_path, [refused, accepted]) == [f'{note}\n\nNIC=[NAME="a,b]",NETWORK_ID=3]', accepted]
+
+
+def test_saved_template_keeps_only_the_wiring_of_its_source_template(tmp_path: Path) -> None:
+    (tmp_path / "opennebula").mkdir()
+    (tmp_path / "opennebula.rb").write_text("module OpenNebula; def self.is_error?(_one) = false; end")
+    (tmp_path / "opennebula/template.rb").write_text("""
+        class OpenNebula::Template
+            def info = @values = { 'TEMPLATE/NIC/FILTER' => ['clean-traffic'] }
+            def retrieve_elements(path) = @values[path]
+            def update(text, _append) = text
+        end
+    """)
+    script = f"""
+        require 'json'; require '{LIBRARY}/nebula_saved_templates'
+        puts JSON.parse($stdin.read).map {{ OpenNebula::Template.new.update(_1, true) }}.to_json
+    """
+    nic, saved = 'NIC = [ FILTER="clean-traffic",MTU="1450",NETWORK="lan",PHYDEV="eth0" ]\n', "SAVED_TEMPLATE_ID = 5\n"
+    assert ruby(script, tmp_path, [nic + saved, nic]) == [f'NIC=[FILTER="clean-traffic",NETWORK="lan"]\n{saved}', nic]

@@ -32,7 +32,7 @@ OFF: dict[str, Any] = {
     "fe2": "reset-guard, fence, parting, lost_uploads, fireedge_sessions, vm-logs",
     "fe3": ["return_guard", "oned_stop", "sunstone_routes", "logs", "qemu_parallel", "datastore_guard"],
 }
-OFF["fe3"] += ["restricted_attributes", "disk_guard", "log_access", "showback"]
+OFF["fe3"] += ["restricted_attributes", "disk_guard", "log_access", "fireedge_commands", "showback"]
 OFF["fe3"] += ["purge_index", "scan_indexes", "keep_applied"]
 
 # test_patches.py tests the workarounds that are only rows in the table of patches.
@@ -105,6 +105,7 @@ class HostConfig:
             "datastore_guard": (self.datastore_driver != "one_datastore", self.datastore_driver in self.files),
             "restricted_attributes": ("NEBULA_HA_PRIORITY" in self.restricted, "NIC/PHYDEV" in self.restricted),
             "log_access": ("/log_access.js" in self.text("fireedge.service.d/nebula-ha.conf"),),
+            "fireedge_commands": ("/user_commands.js" in self.text("fireedge.service.d/nebula-ha.conf"),),
             "disk_guard": (self.patches["disk_guard"], "TEMPLATE_ID" in self.restricted),
             "showback": (
                 "calculate --start" in self.text("service.d/nebula-showback.conf"),
@@ -131,6 +132,16 @@ def test_workarounds_are_enabled_unless_disabled_by_name(configs: dict[str, Host
     assert configs["fe3"].enabled_workarounds() == {
         *("reset_guard", "fence", "parting", "lost_uploads", "fireedge_sessions", "vm_logs")
     }
+
+
+def test_nothing_that_oned_or_the_forms_add_to_a_users_request_is_restricted(configs: dict[str, HostConfig]) -> None:
+    # In 7.4.0: Datastore::disk_attribute for a system datastore, and FireEdge's AttachDiskForm and AttachNicForm.
+    added = {
+        "DISK": "DATASTORE DATASTORE_ID TM_MAD CLUSTER_ID DISK_TYPE DRIVER FORMAT CEPH_CONF CEPH_SECRET CEPH_USER "
+        "POOL_NAME IMAGE IMAGE_ID IMAGE_UID IMAGE_UNAME IMAGE_STATE TYPE TARGET SERIAL",
+        "NIC": "NETWORK NETWORK_ID NETWORK_UID NETWORK_UNAME NETWORK_MODE SECURITY_GROUPS GUEST_MTU VIRTIO_QUEUES",
+    }
+    assert not configs["fe1"].restricted & {f"{kind}/{name}" for kind, names in added.items() for name in names.split()}
 
 
 def test_roles_use_exactly_the_workarounds_that_the_workaround_table_lists() -> None:

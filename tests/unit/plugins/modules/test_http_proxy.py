@@ -123,7 +123,7 @@ def test_proxy_settings_are_written_once_and_removed_with_the_proxy(configure, r
     assert configure(proxy=proxy.url, check=True)["changed"]
     assert read_tree(root) == before
     result = configure(proxy=proxy.url)
-    assert len(result["written"]) == 4
+    assert len(result["written"]) == 3
     assert "p%40ss" not in str(result)
     assert not configure(proxy=proxy.url)["changed"]
     assert [path.stat().st_mode & 0o007 for path, text in read_tree(root).items() if "p%40ss" in text] == [0, 0, 0]
@@ -213,9 +213,12 @@ def test_no_proxy_applies_to_the_hosts_of_apt_sources(configure, root, proxy):
     assert format_apt_conf(Proxy(), ["http://b.test"]) == ""
 
 
-def test_restic_driver_uses_the_proxy_only_on_hosts_with_the_wrapper_script(configure, root, proxy):
+def test_restic_driver_uses_the_proxy_only_on_hosts_with_the_wrapper_script(configure, root, proxy, pytestconfig):
     configure(proxy=proxy.url)
-    command = execute("ruby", "-r", root / RESTIC_DRIVER, "-e", "puts Restic::S3.new.restic('HTTPS_PROXY', 'a' => 1)")
+    patch = pytestconfig.rootpath / "roles/patches/files/remotes/tm/lib/nebula_restic_proxy.rb"
+    command = execute(
+        "ruby", "-r", root / RESTIC_DRIVER, "-r", patch, "-e", "puts Restic::S3.new.restic('HTTPS_PROXY', 'a' => 1)"
+    )
     assert "p%40ss" not in command
     for runner, expected in ((root / RUNNER[1:], proxy.url), (root / "missing", "inherited")):
         assert execute("bash", "-ec", command.replace(RUNNER, str(runner)), HTTPS_PROXY="inherited").strip() == expected

@@ -24,6 +24,15 @@ module NebulaDiskGuard
 
         attr_reader :name
 
+        # Returns the users and groups to which ACL rules give a right to an object.
+        def self.grantees(cloud, right, object, clusters = [])
+            objects = [ALL, ONE | object.text('ID').to_i, GROUP | object.text('GID').to_i, *clusters.map {|id| CLUSTER | id }]
+            cloud.call('acl.info').get_elements('ACL').filter_map do |rule|
+                user, resource, rights = ['USER', 'RESOURCE', 'RIGHTS'].map {|name| rule.text(name).hex }
+                user if rights.anybits?(RIGHTS[right]) && resource.anybits?(KINDS[object.name]) && objects.include?(resource & SELECTOR)
+            end
+        end
+
         def initialize(cloud, id)
             user = cloud.call('user.info', id, false)
             @cloud = cloud
@@ -47,12 +56,7 @@ module NebulaDiskGuard
 
         def granted?(right, object, clusters)
             users = [ALL, ONE | @id, *@groups.map {|group| GROUP | group }]
-            objects = [ALL, ONE | object.text('ID').to_i, GROUP | object.text('GID').to_i, *clusters.map {|id| CLUSTER | id }]
-            @cloud.call('acl.info').get_elements('ACL').any? do |rule|
-                user, resource, rights = ['USER', 'RESOURCE', 'RIGHTS'].map {|name| rule.text(name).hex }
-                users.include?(user) && rights.anybits?(RIGHTS[right]) &&
-                    resource.anybits?(KINDS[object.name]) && objects.include?(resource & SELECTOR)
-            end
+            (users & Account.grantees(@cloud, right, object, clusters)).any?
         end
 
     end
@@ -112,9 +116,7 @@ module NebulaDiskGuard
 
         def image_error(disk)
             # oned replaces the TYPE of a disk that has an image.
-            if ['FS', 'SWAP'].include?(disk.text('TYPE').to_s.upcase)
-                return disk.text('SOURCE').to_s.empty? ? nil : 'a volatile disk cannot have a SOURCE.'
-            end
+            return volatile_error(disk) if ['FS', 'SWAP'].include?(disk.text('TYPE').to_s.upcase)
 
             account = Account.new(@cloud, requester)
             id = disk.text('IMAGE_ID').to_i
@@ -123,6 +125,17 @@ module NebulaDiskGuard
             return if !ran? && !disk.elements['ATTACH'] && provided?(account, image)
 
             "#{account.name} may not use image #{id}."
+        end
+
+        # Another DISK_TYPE would connect the VM to storage that its owner names, such as an iSCSI target.
+        def volatile_error(disk)
+            return 'a volatile disk cannot have a SOURCE.' unless disk.text('SOURCE').to_s.empty?
+
+            type = disk.text('DISK_TYPE').to_s.upcase
+            return if ['', 'FILE'].include?(type)
+
+            datastore = @cloud.call('datastore.info', disk.text('DATASTORE_ID').to_i, false)
+            "its DISK_TYPE is not that of its datastore; remove it." unless type == datastore&.text('TEMPLATE/DISK_TYPE')&.upcase
         end
 
         # An administrator may attach any image to a user's VM.
@@ -140,9 +153,15 @@ module NebulaDiskGuard
             return MARKS.any? {|mark| !@vm.text("USER_TEMPLATE/#{mark}").to_s.empty? } unless source
 
             template = @cloud.call('template.info', source.to_i, false, false)
-            image && template && template.text('GID').to_i == Account::ADMINISTRATORS &&
-                owned_by_administrator?(template) && !account.may?('M', template) &&
+            image && template && owned_by_administrator?(template) && !account.may?('M', template) &&
+                (template.text('GID').to_i == Account::ADMINISTRATORS || !editable_by_others?(template)) &&
                 template.get_elements('TEMPLATE/DISK').any? {|disk| names?(disk, image) }
+        end
+
+        # A group's administrator can edit the group's templates, and could name any image for another member.
+        def editable_by_others?(template)
+            ['GROUP', 'OTHER'].any? {|name| template.text("PERMISSIONS/#{name}_M") == '1' } ||
+                Account.grantees(@cloud, 'M', template).any?
         end
 
         # Without an owner, oned looks a name up among the images of whoever instantiates the template.

@@ -11,36 +11,66 @@ module NebulaSavedTemplates
     WIRING = %w[
         MAC BRIDGE BRIDGE_TYPE VN_MAD PHYDEV TARGET SCRIPT MTU VLAN_ID OUTER_VLAN_ID VLAN_TAGGED_ID VLAN_DEV CVLANS QINQ_TYPE
         VXLAN_MODE VXLAN_TEP VXLAN_MC CONF BRIDGE_CONF OVS_BRIDGE_CONF IP_LINK_CONF FILTER FILTER_IP_SPOOFING FILTER_MAC_SPOOFING
-        TRUST SPOOFCHK
+        TRUST SPOOFCHK INBOUND_AVG_BW INBOUND_PEAK_BW INBOUND_PEAK_KB OUTBOUND_AVG_BW OUTBOUND_PEAK_BW OUTBOUND_PEAK_KB
     ].freeze
     DROPPED = [
         *%w[NEBULA_HA_PRIORITY NEBULA_HA_DESIRED NEBULA_HA_IMPORT NEBULA_HA_DRILL NEBULA_HA_RESTORED_FROM OS/KERNEL OS/INITRD],
-        *%w[DISK/SOURCE DISK/DISK_TYPE DISK/TM_MAD DISK/CLONE_TARGET DISK/LN_TARGET],
+        *%w[DISK/SOURCE DISK/DISK_TYPE DISK/TM_MAD DISK/CLONE_TARGET DISK/LN_TARGET HYPERV_OPTIONS SPICE_OPTIONS],
         *%w[NIC NIC_DEFAULT NIC_ALIAS PCI].product(WIRING).map {|path| path.join('/') }
     ].freeze
     # Both commands quote every value that can contain a separator.
     VALUE = /"(?:\\.|[^"\\])*"|[^\s,\[\]"]*/m.freeze
     PAIR = /(\w+)\s*=\s*(#{VALUE})/.freeze
     ATTRIBUTE = /(\w+)\s*=\s*(?:\[((?:"(?:\\.|[^"\\])*"|[^\]"])*)\]|#{VALUE})/m.freeze
+    # A NIC that needs no NETWORK_ID.
+    NAMES_NETWORK = /\bNETWORK_(UID=|UNAME=|MODE="auto")/i.freeze
 
-    def self.clean(text)
+    # `onevm save` keeps only a network's name, which oned then seeks among the networks of whoever uses the template.
+    module NetworkIds
+
+        def extend_object(machine)
+            super.tap { machine.singleton_class::REMOVE_VNET_ATTRS.delete('NETWORK_ID') }
+        end
+
+    end
+
+    # Returns a template without the attributes for whose path, value and enclosing vector the block is true.
+    def self.reject(text)
         text.gsub(ATTRIBUTE) do |attribute|
             name, vector = Regexp.last_match.captures
-            next DROPPED.include?(name) ? '' : attribute unless vector
+            next yield(name) ? '' : attribute unless vector
 
-            pairs = vector.scan(PAIR).reject {|key, _value| DROPPED.include?("#{name}/#{key}") }
+            pairs = vector.scan(PAIR).reject {|key, value| yield("#{name}/#{key}", value, vector) }
             pairs.empty? ? '' : "#{name}=[#{pairs.map {|pair| pair.join('=') }.join(',')}]"
+        end
+    end
+
+    # `onevm save` updates a clone of the VM's template. Wiring that the clone lacks comes from the VM's networks. oned
+    # accepts it from an administrator, but then lets no user choose another network.
+    def self.without_inherited(text, clone)
+        reject(text) do |path, value, vector|
+            next NAMES_NETWORK.match?(vector) if path == 'NIC/NETWORK_ID'
+
+            path.start_with?('NIC/') && DROPPED.include?(path) &&
+                Array(clone.retrieve_elements("TEMPLATE/#{path}")).none? {|own| value == %("#{own}") }
         end
     end
 
     [:allocate, :update].each do |action|
         define_method(action) do |text = nil, *options|
+            if action == :update && text&.match?(/^SAVED_TEMPLATE_ID = \d+\n\z/)
+                result = info
+                return result if OpenNebula.is_error?(result)
+
+                text = NebulaSavedTemplates.without_inherited(text, self)
+            end
             result = super(text, *options)
             refused = text && OpenNebula.is_error?(result) && result.message.include?('restricted attribute')
-            refused ? super(NebulaSavedTemplates.clean(text), *options) : result
+            refused ? super(NebulaSavedTemplates.reject(text) {|path, _value| DROPPED.include?(path) }, *options) : result
         end
     end
 
 end
 
 OpenNebula::Template.prepend(NebulaSavedTemplates)
+OpenNebula::VirtualMachineExt.singleton_class.prepend(NebulaSavedTemplates::NetworkIds) if defined?(OpenNebula::VirtualMachineExt)

@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+// Written by nebula.ha.fireedge: runs FireEdge's commands as the user who asks for them (docs/upstream.md, fireedge_commands).
+//
+// FireEdge 7.4.0 starts commands in three ways: spawnSync to save a VM and to import or export a marketplace app, exec to download an app,
+// and spawn for a console's SSH tunnel.
+'use strict'
+
+const { AsyncLocalStorage } = require('node:async_hooks')
+const childProcess = require('node:child_process')
+const fs = require('node:fs')
+const http = require('node:http')
+const os = require('node:os')
+const path = require('node:path')
+
+// FireEdge's child processes must not load this file.
+delete process.env.NODE_OPTIONS
+
+// The options that FireEdge passes. Any other comes from a user's text.
+const OPTIONS = new Map([
+  ['onevm', ['--persistent']],
+  ['onemarketapp', ['--datastore', '--file-datastore', '--market', '--no', '--tag', '--template', '--vmname', '--yes']],
+])
+const DOWNLOAD = /^DRV_ACTION=[\w+/=]*; (\S+) ((?:https?|s3):\/\/[\w.~:/?#@&=+,%[\]-]+) -$/
+const TUNNEL = /^ssh -N -L \d+:[\w.]+:\d+ \w[\w.:-]* & echo \$!$/
+
+const current = new AsyncLocalStorage()
+const { execFile, spawn, spawnSync } = childProcess
+
+const refuse = (message) => ({ status: 1, stdout: Buffer.alloc(0), stderr: Buffer.from(message) })
+
+// Without ONE_AUTH, the command would read oneadmin's credentials.
+const runAs = ({ user, password }, command, words, options) => {
+  const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'nebula-auth-'))
+  try {
+    const file = path.join(directory, 'one_auth')
+    fs.writeFileSync(file, `${user}:${password}`, { mode: 0o600 })
+
+    return spawnSync(command, words, { ...options, env: { ...process.env, ONE_AUTH: file } })
+  } finally {
+    fs.rmSync(directory, { recursive: true, force: true })
+  }
+}
+
+childProcess.spawnSync = (command, given, options) => {
+  const request = current.getStore()?.request
+  const known = OPTIONS.get(command)
+  if (!request && !known) return spawnSync(command, given, options)
+  // FireEdge sets `auth` when it checks the session.
+  if (!known || !request?.auth?.user || !request.auth.password) return refuse(`${command} cannot be run with your credentials.`)
+
+  const words = given.map(String)
+  // Every local user can read a command line.
+  if (words.at(-4) === '--user' && words.at(-2) === '--password') words.splice(-4)
+  if (words.some((word) => /^-(?!\d+$)/.test(word) && !known.includes(word))) return refuse('A name must not begin with a hyphen.')
+  // The form sends a Boolean, and FireEdge looks for a string.
+  if (command === 'onevm' && request.body?.persistent === true && !words.includes('--persistent')) words.push('--persistent')
+
+  return runAs(request.auth, command, words, options)
+}
+
+// An app's SOURCE must not reach a shell, or name a file of this host.
+childProcess.exec = (script, ...rest) => {
+  const [, downloader, source] = DOWNLOAD.exec(script) ?? []
+  if (source) return execFile(downloader, [source, '-'], ...rest)
+
+  const response = current.getStore()?.response
+  if (response) response.statusCode = 400
+
+  return execFile('false', [], ...rest)
+}
+
+// A VM's owner chooses the address and port of an SSH or RDP console.
+childProcess.spawn = (command, words, ...rest) => {
+  if (command === 'bash' && !TUNNEL.test(words[1])) throw new Error("The console's address or port is invalid.")
+
+  return spawn(command, words, ...rest)
+}
+
+const { emit } = http.Server.prototype
+http.Server.prototype.emit = function (event, ...values) {
+  if (event !== 'request') return emit.call(this, event, ...values)
+
+  const [request, response] = values
+  // The request's events come from the socket, which other users' requests share.
+  const emitEvent = request.emit.bind(request)
+  request.emit = (...details) => current.run({ request, response }, emitEvent, ...details)
+
+  return current.run({ request, response }, () => emit.call(this, event, ...values))
+}

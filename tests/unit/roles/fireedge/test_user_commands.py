@@ -1,0 +1,75 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The preload for FireEdge's commands, in a server that starts them as FireEdge 7.4.0 does."""
+
+import json
+import os
+import subprocess
+
+import pytest
+
+from tests.unit.roles.simulated_hosts import ROOT
+
+SERVER = """
+const { exec, spawn, spawnSync } = require('child_process')
+const http = require('http')
+const { text } = require('stream/consumers')
+const handle = (request, response) => {
+  const { user, run, source, tunnel } = request.body
+  if (user) request.auth = { user, password: 'token' }
+  if (source) return exec(`DRV_ACTION=YQ==; echo ${source} -`, {}, () => {}).stdout.pipe(response)
+  if (tunnel) return spawn('bash', ['-c', `ssh -N -L 5900:127.0.0.1:${tunnel} & echo $!`], {}).stderr.pipe(response)
+  const result = spawnSync(run[0], run.slice(1), {})
+  response.end(result.status ? result.stderr : result.stdout)
+}
+const server = http.createServer((request, response) => {
+  request.on('data', (body) => (request.body = JSON.parse(body))).on('end', () => {
+    try { handle(request, response) } catch (error) { response.end(error.message) }
+  })
+}).listen(0, '127.0.0.1', async () => {
+  const agent = new http.Agent({ keepAlive: true, maxSockets: 2 })
+  const send = async (body) => {
+    const options = { host: '127.0.0.1', port: server.address().port, method: 'POST', agent }
+    const answer = await new Promise((resolve) => http.request(options, resolve).end(JSON.stringify(body)))
+    return (await text(answer)).trim() || answer.statusCode
+  }
+  console.log(JSON.stringify(await Promise.all(JSON.parse(process.argv[1]).map(send))))
+  process.exit()
+})
+"""
+SAVE = ["onevm", "save", "7", "my copy"]
+CASES = {
+    "save": ({"user": "alice", "run": SAVE}, "alice:token save 7 my copy"),
+    "persistent": ({"user": "bob", "run": SAVE, "persistent": True}, "bob:token save 7 my copy --persistent"),
+    "no session": ({"run": SAVE}, "onevm cannot be run with your credentials."),
+    "option as name": ({"user": "bob", "run": [*SAVE[:3], "--help"]}, "A name must not begin with a hyphen."),
+    "import": ({"user": "eve", "run": ["onemarketapp", "vm", "import", 7, "--no"]}, "eve:token vm import 7 --no"),
+    "export": (
+        {"user": "bob", "run": ["onemarketapp", "export", "--datastore", 1, "--user", "bob", "--password", "token"]},
+        "bob:token export --datastore 1",
+    ),
+    "download": ({"source": "https://apps.test/a?b=1&c=2"}, "https://apps.test/a?b=1&c=2 -"),
+    "download of a file": ({"source": "/srv/file"}, 400),
+    "tunnel": ({"tunnel": "5907 node-1.test"}, "-N -L 5900:127.0.0.1:5907 node-1.test"),
+    "tunnel with a bad port": ({"tunnel": "$PORT node-1.test"}, "The console's address or port is invalid."),
+}
+
+
+@pytest.fixture(scope="module")
+def answers(tmp_path_factory):
+    programs, scratch = tmp_path_factory.mktemp("bin"), tmp_path_factory.mktemp("scratch")
+    client = 'echo "$(cat "$ONE_AUTH")" "$@"'
+    for name, script in {"onevm": client, "onemarketapp": client, "ssh": 'echo "$@" >&2'}.items():
+        (programs / name).write_text(f"#!/bin/sh\n{script}\n")
+        (programs / name).chmod(0o755)
+    bodies = json.dumps([body for body, _expected in CASES.values()])
+    command = ["node", "--require", ROOT / "roles/fireedge/files/user_commands.js", "-e", SERVER, bodies]
+    # With SHLVL, bash reads no startup file that could change PATH.
+    environment = {"PATH": f"{programs}:{os.environ['PATH']}", "TMPDIR": str(scratch), "SHLVL": "1"}
+    output = subprocess.check_output(command, env=environment, timeout=120)
+    assert not list(scratch.iterdir()), "credentials were left behind"
+    return dict(zip(CASES, json.loads(output), strict=True))
+
+
+@pytest.mark.parametrize("name", CASES)
+def test_command_runs_as_the_user_and_takes_text_as_text(answers, name):
+    assert answers[name] == CASES[name][1]
