@@ -43,6 +43,12 @@ RESTORE_OPTIONS = re.compile(
 GRANT_LIFETIME_S = 3600
 # The path that a browser gets for a refused upload (upload_space.js in the role fireedge).
 REFUSED_UPLOAD = "/upload-refused/not-enough-free-space"
+REMOTE_URL = re.compile(r"(?!file:|ssh:|rbd:)[a-z][a-z0-9+]*://")
+# Every datastore's default for SAFE_DIRS, which also holds dumps and other users' disks. Uploads have random names.
+TEMPORARY = "/var/tmp"  # noqa: S108
+UPLOADS = f"{TEMPORARY}/sunstone"
+# What would lead out of a directory, or what a shell would expand to other files.
+INDIRECT = re.compile(r"/\.\./|[\s*?\[]")
 
 
 class RefusedError(Exception):
@@ -89,7 +95,10 @@ class Policy:
     def _check_copy(self, root: Element) -> None:
         url = _check_path(root)
         datastore = url["datastore"] if url else root.findtext("IMAGE/TEMPLATE/FROM_BACKUP_DS")
-        if datastore is None or ADMINISTRATOR in (root.findtext("IMAGE/UID"), root.findtext("IMAGE/GID")):
+        if ADMINISTRATOR in (root.findtext("IMAGE/UID"), root.findtext("IMAGE/GID")):
+            return
+        _check_local_file(root)
+        if datastore is None:
             return
         user = root.findtext("IMAGE/UNAME")
         snapshots = {link.partition(":")[2] for link in url["chain"].split(",")} if url else set()
@@ -134,6 +143,17 @@ def _check_path(root: Element) -> re.Match[str] | None:
     if ENDS_QUOTING.search(path):
         raise RefusedError("PATH must not contain a single quote or a backslash. In a URL, write %27 or %5C.")
     return url
+
+
+def _check_local_file(root: Element) -> None:
+    """Admit a host's file only if it is an upload, or in a directory that the operator has added to SAFE_DIRS."""
+    path = _read_attribute(root, "PATH")
+    # An operator who has changed the default of RESTRICTED_DIRS offers the other directories on purpose.
+    if not path or REMOTE_URL.match(path) or "/" not in root.findtext("DATASTORE/TEMPLATE/RESTRICTED_DIRS", "").split():
+        return
+    offered = {name.rstrip("/") for name in root.findtext("DATASTORE/TEMPLATE/SAFE_DIRS", "").split()} - {TEMPORARY}
+    if INDIRECT.search(path) or not any(path.startswith(f"{name}/") for name in (UPLOADS, *offered)):
+        raise RefusedError("Only administrators may copy this file. Upload it in the web interface, or give its URL.")
 
 
 def _check_stat(root: Element, request: str) -> None:

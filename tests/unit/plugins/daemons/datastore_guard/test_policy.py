@@ -6,7 +6,12 @@ import sys
 from xml.sax.saxutils import escape
 
 import pytest
-from ansible_collections.nebula.ha.plugins.daemons.datastore_guard.policy import GRANT_LIFETIME_S, Policy, RefusedError
+from ansible_collections.nebula.ha.plugins.daemons.datastore_guard.policy import (
+    GRANT_LIFETIME_S,
+    TEMPORARY,
+    Policy,
+    RefusedError,
+)
 from ansible_collections.nebula.ha.plugins.daemons.datastore_guard.relay import refuse
 from hypothesis import given
 from hypothesis import strategies as st
@@ -204,3 +209,23 @@ def test_retained_backup_keeps_its_data_and_its_record(action, value, response):
     request = f"<A><IMAGE><TEMPLATE><NEBULA_HA_RETAINED>{value}</NEBULA_HA_RETAINED></TEMPLATE></IMAGE></A>"
     line = f"{action} 7 ".encode() + base64.b64encode(request.encode())
     assert refuse(Policy(), line).split()[:3] == response.split()
+
+
+@pytest.mark.parametrize(
+    ("path", "admitted"),
+    [
+        ("https://images.test/a.qcow2?b=c", True),
+        ("/srv/images/a.iso", True),
+        (f"{TEMPORARY}/sunstone/web1/0a1b", True),
+        (f"{TEMPORARY}/dump.sql", False),
+        (f"file://{TEMPORARY}/dump.sql", False),
+        (f"{TEMPORARY}/sunstone/../dump.sql", False),
+        (f"{TEMPORARY}/sunstone/web1/*", False),
+        ("/srv/images-private/a.iso", False),
+    ],
+)
+def test_user_copies_only_urls_uploads_and_files_that_the_operator_offers(path, admitted):
+    directories = f"<RESTRICTED_DIRS>/</RESTRICTED_DIRS><SAFE_DIRS>{TEMPORARY}/ /srv/images</SAFE_DIRS>"
+    safe = f"<TEMPLATE>{directories}</TEMPLATE></DATASTORE>"
+    user, administrator = (copy(path, gid=gid, template="").replace("</DATASTORE>", safe) for gid in (1, 0))
+    assert (admits(Policy(), "CP", user), admits(Policy(), "CP", administrator)) == (admitted, True)
