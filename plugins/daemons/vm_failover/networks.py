@@ -13,6 +13,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
+from ...module_utils._network.vm_security_groups import FILTERING
 from ...module_utils._placement.scheduler import ACTIVE, Guest
 from .desired import MIGRATING, is_up, should_run
 from .state import BLOCKLISTED, ON, Action, ClusterState, Step
@@ -21,8 +22,6 @@ from .state import BLOCKLISTED, ON, Action, ClusterState, Step
 BOOTING = (2, 19, 20, 21, 22, 32, 35)
 BOOT_FAILED = (36, 37, 47, 48)
 HOTPLUG_NIC = 25
-# The network drivers that give each NIC its own iptables chains.
-FILTERING = frozenset({"fw", "802.1Q", "vxlan"})
 
 
 @dataclass(frozen=True)

@@ -61,6 +61,8 @@ class Protection:
     vms: Sequence[VmStatus]
     conflicts: Sequence[Conflict]
     nodes: Sequence[NodeProblem]
+    # The VMs with security groups that have no effect.
+    exposed: Sequence[Guest] = ()
 
 
 def evaluate(state: ClusterState, policy: Policy, setup: Setup) -> Protection:
@@ -79,6 +81,7 @@ def evaluate(state: ClusterState, policy: Policy, setup: Setup) -> Protection:
         sorted(vms, key=lambda vm: vm.id),
         find_conflicts(state.nodes, [guest for guest in state.guests if guest.id not in down], state.groups),
         [one for node in state.nodes if node.name in setup.nodes for one in _check_node(node, state, setup)],
+        [guest for guest in state.guests if guest.ineffective_groups],
     )
 
 

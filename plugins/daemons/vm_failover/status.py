@@ -94,6 +94,7 @@ def as_dict(found: Protection, mode: str, paused: bool) -> dict[str, object]:
             for one in found.conflicts
         ],
         "node_problems": [asdict(one) for one in found.nodes],
+        "ineffective_groups": [{"vm": f"{vm.name} ({vm.id})", "nics": vm.ineffective_groups} for vm in found.exposed],
     }
 
 

@@ -11,6 +11,7 @@ from dataclasses import dataclass, field
 from typing import Tuple
 from xml.etree import ElementTree
 
+from .._network.vm_security_groups import find_ineffective
 from .lcm_states import LcmState, look_up
 
 # OpenNebula's VM state numbers. Among the LCM states of an ACTIVE VM, RUNNING allows live migration and UNKNOWN
@@ -131,6 +132,8 @@ class Guest:
     # The VM's own CPU model. With None it gets that of its host or cluster, and with an empty one QEMU's default.
     cpu_model: str | None = field(default=None, compare=False)
     cpu_features: str | None = field(default=None, compare=False)
+    # The ID of each NIC whose security groups have no effect, with the cause.
+    ineffective_groups: Tuple[Tuple[str, str], ...] = field(default=(), compare=False)
 
     @property
     def lcm(self) -> LcmState:
@@ -236,6 +239,7 @@ def _parse_guest(item: ElementTree.Element, history: list[ElementTree.Element]) 
         has_filesystem_disk=any(disk.findtext("TYPE", "").upper() == "FILESYSTEM" for disk in template.findall("DISK")),
         resources=_list_resources(template, history[-1]),
         nics=tuple((nic.findtext("NIC_ID", ""), nic.findtext("VN_MAD", "")) for nic in template.findall("NIC")),
+        ineffective_groups=tuple(find_ineffective(item)),
         network_drivers=parse_network_drivers(item),
         cpu_model=_child(template, "CPU_MODEL").findtext("MODEL"),
         cpu_features=_child(template, "CPU_MODEL").findtext("FEATURES"),
