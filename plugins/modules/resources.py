@@ -98,7 +98,7 @@ EXAMPLES = r"""
   nebula.ha.resources:
     networks:
       lan:
-        VN_MAD: bridge
+        VN_MAD: fw
         BRIDGE: br0
         AR: {TYPE: IP4, IP: 192.0.2.100, SIZE: 50}
     images:

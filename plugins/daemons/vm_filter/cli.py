@@ -1,7 +1,7 @@
 # Copyright: Nebula HA contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The command nebula-vm-filter, which the network drivers' hooks and the systemd unit run as root."""
+"""The command nebula-vm-filter, which the network drivers' hooks, the leader and the systemd unit run as root."""
 
 from __future__ import annotations
 
@@ -9,20 +9,27 @@ import argparse
 import base64
 import fcntl
 import json
+import re
 import subprocess
 import sys
+import time
 from collections.abc import Sequence
 from dataclasses import asdict, replace
 from pathlib import Path
 from xml.etree import ElementTree
 
 from ...module_utils._network import vm_filter
-from .nics import Nic, merge_nics, read_nics
-from .rules import FAMILIES, Config, find_nfs_servers, render, render_deletion
+from ..json_file import write_json
+from . import dhcp, dhcp_servers, drops, early_groups
+from .commands import run, run_script
+from .nics import Nic, find_vm, merge_nics, read_nics
+from .rules import FAMILIES, WRONG, Config, find_nfs_servers, render, render_deletion
+from .zone import Zone
 
 CONFIG = Path("/etc/nebula-ha/vm-filter.json")
 MOUNTS = Path("/proc/mounts")
-NFT = "/usr/sbin/nft"
+# This outlasts a reboot, after which VMs may start before the leader calls.
+ZONE = Path("/var/lib/nebula-vm-filter/zone.json")
 
 
 def read_state(path: Path) -> dict[str, Nic]:
@@ -38,35 +45,72 @@ def record(vm: ElementTree.Element, cleaning: bool) -> None:
         path.unlink(missing_ok=True)
     elif path.exists() or not cleaning:
         nics = merge_nics(read_state(path), read_nics(vm, detaching=cleaning))
-        temporary = path.with_suffix(".new")
-        temporary.write_text(json.dumps({tap: asdict(nic) for tap, nic in nics.items()}))
-        temporary.replace(path)
+        write_json(path, {tap: asdict(nic) for tap, nic in nics.items()})
 
 
-def run_script(script: str) -> None:
-    """Apply an nft script."""
-    done = subprocess.run([NFT, "--file", "-"], input=script, text=True, capture_output=True, check=False)
-    if done.returncode:
-        raise OSError(f"nft rejected the rules: {done.stderr.strip()}")
+def read_zone() -> Zone:
+    """Return what the leader has last sent. A file that a power failure has damaged must not keep VMs from starting."""
+    try:
+        return Zone.parse(json.loads(ZONE.read_text()))
+    except (FileNotFoundError, ValueError):
+        return Zone()
+
+
+def plan(zone: Zone) -> tuple[Config, dict[str, Nic], list[dhcp.Lease]]:
+    """Return the node's settings, the NICs to filter, and the leases to serve."""
+    config = Config(**json.loads(CONFIG.read_text()))
+    config = replace(config, storage=[*config.storage, *find_nfs_servers(MOUNTS.read_text(errors="replace"))])
+    nics = {tap: nic for path in vm_filter.STATE.glob("*.json") for tap, nic in read_state(path).items()}
+    exempt = {tap for tap, nic in nics.items() if config.exempts(tap, nic) or zone.exempts(tap, nic)}
+    filtered = {tap: zone.extend(tap, nic) for tap, nic in nics.items() if tap not in exempt}
+    return config, filtered, list(dhcp.list_leases(zone, nics))
 
 
 def list_tables() -> list[bytes]:
-    """Return the live tables without their counters. A missing table is empty."""
-    commands = ([NFT, "--stateless", "list", "table", family, vm_filter.TABLE] for family in FAMILIES)
-    return [subprocess.run(command, capture_output=True, check=False).stdout for command in commands]
+    """Return the live tables without what traffic changes. A missing table is empty."""
+    commands = (["nft", "--stateless", "list", "table", family, vm_filter.TABLE] for family in (*FAMILIES, "netdev"))
+    tables = (subprocess.run(command, capture_output=True, check=False).stdout for command in commands)
+    return [re.sub(rb"(?s)\tset wrong_.*?\n\t}", b"", table) for table in tables]
 
 
 def load() -> None:
     """Replace the tables with the rules for all recorded VMs."""
-    config = Config(**json.loads(CONFIG.read_text()))
-    config = replace(config, storage=[*config.storage, *find_nfs_servers(MOUNTS.read_text(errors="replace"))])
-    nics = {tap: nic for path in vm_filter.STATE.glob("*.json") for tap, nic in read_state(path).items()}
-    run_script(render(config, nics))
+    run_script(render(*plan(read_zone())))
 
 
-def run_hook(action: str, enabled: bool) -> None:
+def unload() -> None:
+    """Remove all rules and DHCP servers."""
+    run_script(render_deletion())
+    dhcp_servers.serve([])
+    early_groups.replace(early_groups.list_taps(), {})
+
+
+def serve_dhcp() -> None:
+    """Serve the VMs' leases. A failure stops no VM: health reports it, and the leader's next call tries again."""
+    failure = vm_filter.STATE / vm_filter.DHCP_FAILURE
+    try:
+        dhcp_servers.serve(plan(read_zone())[2])
+    except OSError as error:
+        failure.write_text(str(error))
+    else:
+        failure.unlink(missing_ok=True)
+
+
+def hand_over_groups(vm: ElementTree.Element, action: str) -> None:
+    """Apply the security groups of the NICs that are about to appear, until the driver has done so or they are gone."""
+    devices = vm_filter.list_devices()
+    early = {tap for tap in early_groups.list_taps() if find_vm(tap) == vm.findtext("ID")}
+    if action == "pre":
+        coming = {tap: rules for tap, rules in early_groups.read_rules(vm).items() if tap not in devices}
+        early_groups.replace(early - devices, coming)
+    elif early:
+        # Each of a VM's drivers runs the hook after its own NICs.
+        early_groups.replace(early & early_groups.list_finished() if action == "post" else early - devices, {})
+
+
+def run_hook(action: str, enabled: bool, document: str) -> None:
     """Filter a VM's NICs. While isolation is off, only keep the records current, and refuse no VM."""
-    vm = ElementTree.fromstring(base64.b64decode(sys.stdin.read()))
+    vm = ElementTree.fromstring(base64.b64decode(document))
     path = vm_filter.locate_record(int(vm.findtext("ID", "")))
     before = read_state(path)
     try:
@@ -74,9 +118,41 @@ def run_hook(action: str, enabled: bool) -> None:
     except ValueError:
         if enabled:
             raise
+    if not enabled:
+        return
     # A load takes long on a full node, and a failure of `post` would destroy a VM that `pre` has already filtered.
-    if enabled and (action == "pre" or read_state(path) != before):
+    if action == "pre" or read_state(path) != before:
         load()
+    hand_over_groups(vm, action)
+    if action != "pre":
+        serve_dhcp()
+
+
+def sync(zone: Zone) -> dict[str, str]:
+    """Apply what the leader has sent, and return a message for each VM that sends from a wrong address."""
+    known = read_zone()
+    config, nics, leases = planned = plan(zone)
+    messages = collect_drops(nics)
+    changed = planned != plan(known)
+    if changed:
+        run_script(render(config, nics, leases))
+    if zone != known:
+        ZONE.parent.mkdir(mode=0o700, exist_ok=True)
+        write_json(ZONE, asdict(zone))
+    if changed or (vm_filter.STATE / vm_filter.DHCP_FAILURE).exists():
+        serve_dhcp()
+    write_json(vm_filter.STATE / vm_filter.REPORT, messages)
+    return messages
+
+
+def collect_drops(nics: dict[str, Nic]) -> dict[str, str]:
+    """Remember the wrong addresses in a file, because each load empties the sets."""
+    path = vm_filter.STATE / "drops"
+    before = {tap: drops.Drop(**one) for tap, one in json.loads(path.read_text()).items()} if path.exists() else {}
+    listings = [run("nft", "--json", "list", "set", "bridge", vm_filter.TABLE, name) for name in WRONG if nics]
+    found = drops.update(before, (one for text in listings for one in drops.parse_set(text)), nics, time.monotonic())
+    write_json(path, {tap: asdict(drop) for tap, drop in found.items()})
+    return drops.describe(found, nics)
 
 
 def converge(enabled: bool) -> bool:
@@ -84,25 +160,33 @@ def converge(enabled: bool) -> bool:
     before = list_tables()
     if enabled:
         load()
+        serve_dhcp()
+        # Health takes the age of this file as the time without a call of the leader.
+        if not (report := vm_filter.STATE / vm_filter.REPORT).exists():
+            write_json(report, {})
     elif any(before):
-        run_script(render_deletion())
+        unload()
     return before != list_tables()
 
 
 def main(arguments: Sequence[str]) -> int:
     """Run one action. A failure of `pre` keeps OpenNebula from starting the VM on this node."""
     parser = argparse.ArgumentParser(prog="nebula-vm-filter", description="Bind the VMs' NICs to their addresses.")
-    parser.add_argument("action", choices=("load", "unload", "pre", "post", "clean"))
+    parser.add_argument("action", choices=("load", "unload", "sync", "pre", "post", "clean"))
     action = parser.parse_args(arguments).action
+    # Read before locking, because a leader may die while it sends.
+    document = "" if action in ("load", "unload") else sys.stdin.read()
     try:
         vm_filter.STATE.mkdir(mode=0o700, exist_ok=True)
         with (vm_filter.STATE / "lock").open("w") as lock:
             fcntl.flock(lock, fcntl.LOCK_EX)
             enabled = vm_filter.is_enabled()
             if action == "unload":
-                run_script(render_deletion())
+                unload()
+            elif action == "sync":
+                json.dump(sync(Zone.parse(json.loads(document))) if enabled else {}, sys.stdout)
             elif action != "load":
-                run_hook(action, enabled)
+                run_hook(action, enabled, document)
             else:
                 sys.stdout.write("changed\n" if converge(enabled) else "unchanged\n")
     except (OSError, ValueError, ElementTree.ParseError) as error:

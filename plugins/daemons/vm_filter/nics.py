@@ -14,8 +14,8 @@ from dataclasses import dataclass, field, replace
 from ipaddress import IPv4Address, IPv6Address
 from xml.etree.ElementTree import Element
 
-# The drivers that put a tap device into a Linux bridge and run hooks.
-DRIVERS = ("bridge", "fw", "802.1Q", "vxlan")
+from ...module_utils._network.vm_filter import DRIVERS
+
 _LINK_LOCAL = 0xFE80 << 112
 _INTERFACE_ID = 2**64 - 1
 
@@ -30,6 +30,16 @@ class Nic:
     leased: bool = True
     ipv4: list[str] = field(default_factory=list)
     ipv6: list[str] = field(default_factory=list)
+
+    @property
+    def detached(self) -> bool:
+        """Every attached NIC has a link-local address."""
+        return not self.ipv6
+
+
+def find_vm(tap: str) -> str:
+    """Return the ID of a tap device's VM."""
+    return tap.split("-")[1]
 
 
 def read_nics(vm: Element, detaching: bool = False) -> dict[str, Nic]:

@@ -14,7 +14,8 @@ from dataclasses import dataclass, field
 from ipaddress import IPv4Network, IPv6Address, ip_network
 
 from ...module_utils._network.vm_filter import TABLE
-from .nics import Nic
+from .dhcp import REQUEST, Lease, match_client
+from .nics import Nic, find_vm
 
 FAMILIES = ("bridge", "inet")
 # Linux's default, which OpenNebula's driver keeps.
@@ -23,6 +24,9 @@ VXLAN_PORT = 8472
 _STORAGE_PORTS = "111, 2049, 3300, 6789, 6800-7568, 24007-24008, 49152-60999"
 # QEMU announces a migrated VM with RARP.
 _RARP = "0x8035"
+# The sets that collect wrong source addresses until the leader asks, with their types.
+WRONG = {"wrong_mac": "ether_addr", "wrong_ipv4": "ipv4_addr", "wrong_ipv6": "ipv6_addr"}
+_COLLECTING = "flags dynamic, timeout; timeout 90s; size 65535;"
 
 
 @dataclass(frozen=True)
@@ -38,7 +42,7 @@ class Config:
 
     def exempts(self, tap: str, nic: Nic) -> bool:
         """Return whether a NIC may send anything."""
-        return tap.split("-")[1] in self.exempt_vms or any(name in self.exempt_networks for name in nic.network)
+        return find_vm(tap) in self.exempt_vms or any(name in self.exempt_networks for name in nic.network)
 
 
 def find_nfs_servers(mounts: str) -> list[str]:
@@ -51,17 +55,23 @@ def render_deletion() -> str:
     return "".join(f"table {family} {TABLE}\ndelete table {family} {TABLE}\n" for family in FAMILIES)
 
 
-def render(config: Config, nics: Mapping[str, Nic]) -> str:
+def render(config: Config, nics: Mapping[str, Nic], leases: Iterable[Lease] = ()) -> str:
     """Return a script that replaces the tables in one transaction."""
-    filtered = {tap: nic for tap, nic in sorted(nics.items()) if not config.exempts(tap, nic)}
+    filtered = dict(sorted(nics.items()))
     cloud, trusted = _define_set("cloud", config.cloud), _define_set("trusted", config.trusted)
     jumps = ", ".join(f'"{tap}" : jump {tap}' for tap in filtered)
+    # The site's server must not hear a guest that asks before it is connected to the node's.
+    requests = [f'iifname "{one.tap}" {REQUEST} {match_client(one.mac)} drop' for one in leases]
+    from_vms = [f"{REQUEST} jump dhcp", *([f"iifname vmap {{ {jumps} }}"] if jumps else [])]
     bridge = [
+        *(f"  set {name} {{ type ifname . {kind}; {_COLLECTING} }}\n" for name, kind in WRONG.items()),
+        _define_chain("dhcp", requests),
+        _define_chain("other_ipv6", _OTHER_IPV6),
         *(cloud, trusted, _define_set("storage", config.storage)),
         _define_chain("any_nic", _ANY_NIC),
         *(_define_chain(tap, _list_rules(nic)) for tap, nic in filtered.items()),
         # Before br_netfilter, which hands the frames to the security groups.
-        _define_chain("from_vms", [f"iifname vmap {{ {jumps} }}"] if jumps else [], "prerouting"),
+        _define_chain("from_vms", from_vms, "prerouting"),
         _define_chain("to_vms", _TO_VMS, "postrouting"),
     ]
     inet = [cloud, trusted, _define_chain("routed", _ROUTED, "prerouting"), _define_chain("tunnels", _TUNNELS, "input")]
@@ -69,6 +79,12 @@ def render(config: Config, nics: Mapping[str, Nic]) -> str:
     return render_deletion() + "".join(tables)
 
 
+def _match_random_link_local(header: str) -> str:
+    """Match the address at bit 64 of a header, unless it follows from a MAC address or is short, as routers' are."""
+    return f"@{header},64,64 0xfe80000000000000 @{header},128,32 != 0 @{header},152,16 != 0xfffe"
+
+
+_OTHER_IPV6 = (f"{_match_random_link_local('nh')} return", "counter drop")
 _ANY_NIC = (
     # A VLAN tag would lead into the other networks of the bridge's uplink.
     f"ether type != {{ ip, ip6, arp, {_RARP} }} counter drop",
@@ -101,21 +117,33 @@ _TUNNELS = (
 
 
 def _list_rules(nic: Nic) -> list[str]:
-    rules = [f"ether saddr != {nic.mac} counter drop", f"arp saddr ether != {nic.mac} counter drop", "jump any_nic"]
+    link = [
+        _collect("ether saddr", nic.mac, "wrong_mac"),
+        *(f"{source} != {nic.mac} counter drop" for source in ("ether saddr", "arp saddr ether")),
+    ]
     if not nic.leased:
-        return [*rules, "arp saddr ip @trusted counter drop", "ip saddr @trusted counter drop"]
+        return [*link, "jump any_nic", "arp saddr ip @trusted counter drop", "ip saddr @trusted counter drop"]
     # The unspecified addresses serve DHCP and the detection of duplicate addresses.
     ipv4, ipv6 = ", ".join(["0.0.0.0", *nic.ipv4]), ", ".join(["::", *nic.ipv6])  # noqa: S104
     return [
-        *rules,
+        *link,
+        *(_collect(source, ipv4, "wrong_ipv4") for source in ("arp saddr ip", "ip saddr")),
+        f"ip6 saddr != fe80::/64 {_collect('ip6 saddr', ipv6, 'wrong_ipv6')}",
+        "jump any_nic",
         f"arp saddr ip != {{ {ipv4} }} counter drop",
-        "ip saddr 0.0.0.0 udp sport 68 udp dport 67 accept",
+        f"ip saddr 0.0.0.0 {REQUEST} accept",
         f"ip saddr != {{ {', '.join(nic.ipv4)} }} counter drop" if nic.ipv4 else "ether type ip counter drop",
-        f"ip6 saddr != {{ {ipv6} }} counter drop",
+        f"ip6 saddr != {{ {ipv6} }} {'counter drop' if nic.detached else 'jump other_ipv6'}",
+        f"icmpv6 type nd-neighbor-advert {_match_random_link_local('th')} accept",
         # nftables 1.0.6 has no name for an advertisement's target, and a single rule holds only about 60 comparisons.
         *(f"icmpv6 type nd-neighbor-advert @th,64,128 {int(IPv6Address(one)):#x} accept" for one in nic.ipv6),
         "icmpv6 type nd-neighbor-advert counter drop",
     ]
+
+
+def _collect(source: str, own: str, name: str) -> str:
+    """The limit keeps one VM from filling the set."""
+    return f"{source} != {{ {own} }} limit rate 6/minute update @{name} {{ iifname . {source} }}"
 
 
 def _define_set(name: str, sources: Iterable[str]) -> str:

@@ -13,6 +13,7 @@ from dataclasses import dataclass, replace
 from xml.etree.ElementTree import Element
 
 from ...module_utils._api.model import HostState, serialize_template
+from ...module_utils._network.vm_filter import DHCP_ON, read_dhcp_mode
 from ..cloud import target
 from ..cloud.model import number
 from . import hardware
@@ -49,6 +50,17 @@ class Link:
     nic: Nic
     network: Element
     new_range: bool = False
+
+    @property
+    def needs_alias(self) -> bool:
+        """A range of the type ETHER has no IP address for DHCP to offer. An alias leases one, and forbids no other."""
+        ranges = self.network.findall("AR_POOL/AR[IP]")
+        return (
+            read_dhcp_mode(self.network.findtext("TEMPLATE/DHCP", "")) == DHCP_ON
+            and bool(self.nic.mac)
+            and not any(one.findtext("MAC", "") <= self.nic.mac <= one.findtext("MAC_END", "") for one in ranges)
+            and any(number(one, "USED_LEASES", 0) < number(one, "SIZE", 0) for one in ranges)
+        )
 
 
 @dataclass(frozen=True)
@@ -317,8 +329,11 @@ def build_template(plan: Plan, images: Sequence[int], mark: str) -> str:
     for disk, image in zip(guest.disks, images):
         drive = {"IMAGE_ID": str(image), "DEV_PREFIX": hardware.select_prefix(guest, disk), "SERIAL": disk.serial}
         attributes.append(("DISK", {key: value for key, value in drive.items() if value}))
-    for link in plan.links:
+    for index, link in enumerate(plan.links):
         nic = {"NETWORK_ID": link.network.findtext("ID", ""), "MODEL": link.nic.model, "MAC": link.nic.mac}
+        if link.needs_alias:
+            nic["NAME"] = f"net{index}"
+            attributes.append(("NIC_ALIAS", {"NETWORK_ID": nic["NETWORK_ID"], "PARENT": nic["NAME"]}))
         attributes.append(("NIC", {key: value for key, value in nic.items() if value}))
     if guest.cores_per_socket > 1:
         sockets = guest.cpus // guest.cores_per_socket

@@ -11,6 +11,7 @@ from fractions import Fraction
 from typing import Any, Callable, Mapping
 
 from .._inventory.errors import InvalidValueError
+from .._network.vm_filter import read_dhcp_mode
 from .attributes import PERMISSIONS
 from .secret_attributes import is_secret
 
@@ -188,6 +189,12 @@ def _read_driver(text: str) -> str:
     return next((driver for driver in built_in if driver.lower() == text.lower()), text)
 
 
+def _read_dhcp(text: str) -> str:
+    if (mode := read_dhcp_mode(text)) is None:
+        raise InvalidValueError("not a DHCP mode", "write true, false or site")
+    return mode
+
+
 _NETWORK_CONVERTERS: Mapping[str, Callable[[str], str]] = {
     "NETWORK_MASK": _read_netmask,
     "MAC": _read_mac,
@@ -200,6 +207,7 @@ _CONVERTERS: Mapping[str, Callable[[str], str]] = {
     **_NETWORK_CONVERTERS,
     PERMISSIONS: _read_permissions,
     "CPU": _read_cpu,
+    "DHCP": _read_dhcp,
     "MEMORY": _read_memory,
     "AR/TYPE": str.upper,
     **dict.fromkeys(("AR/IP", "GATEWAY", "AR/GATEWAY"), _read_ipv4),

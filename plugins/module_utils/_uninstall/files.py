@@ -33,7 +33,7 @@ UNMARKED = (
         "var/lib/nebula-ha-updating",
         "var/lib/nebula-ha-adoption",
     ),
-    *("var/lib/nebula-ha-conversion", "var/lib/one/.nebula-logs.status"),
+    *("var/lib/nebula-ha-conversion", "var/lib/one/.nebula-logs.status", "var/lib/nebula-vm-filter"),
     *("run/nebula-vm-filter", "etc/sudoers.d/nebula-ha-vm-filter", "etc/sudoers.d/nebula-ha-backup"),
     *("var/tmp/nebula-scratch", "var/tmp/.nebula-staging-*"),
 )

@@ -75,11 +75,13 @@ def _add_network(
         proposal.questions.append("No address is free for VMs, so declare their network in one_networks.")
         return
     network: dict[str, Any] = {
-        "VN_MAD": "bridge",
+        "VN_MAD": "fw",
         "BRIDGE": bridge,
         "AR": {"TYPE": "IP4", "IP": str(addresses[0]), "SIZE": len(addresses)},
         "NETWORK_MASK": str(first.address.netmask),
     }
+    if request.given.get("one_vm_isolation", True):
+        network["DHCP"] = True
     # Jumbo frames are not passed on, because the gateway may not take them.
     mtu = min(host.hardware["links"][host.interface].get("mtu", DEFAULT_MTU) for host in hosts)
     if mtu < DEFAULT_MTU:

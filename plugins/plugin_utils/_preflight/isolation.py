@@ -7,20 +7,32 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from ansible_collections.nebula.ha.plugins.module_utils._network.vm_filter import DHCP_ON, DRIVERS
+from ansible_collections.nebula.ha.plugins.module_utils._network.vm_security_groups import IGNORING
 from ansible_collections.nebula.ha.plugins.module_utils._resources.attributes import Attributes, get_string, get_vectors
 from ansible_collections.nebula.ha.plugins.module_utils._resources.security_groups import SECURITY_GROUPS
 
 from .cloud import Cloud
 
 SWITCH = "one_vm_isolation"
-_WITHOUT_GROUPS = ("bridge", "dummy", "ovswitch", "ovswitch_vxlan")
 # The group that every new network gets, and that admits everything.
 _DEFAULT_GROUP = {"0", "default"}
 
 
 def warn_about_isolation(cloud: Cloud) -> list[str]:
-    """Return the advice on the spoofing filter and on security groups."""
-    return [*_warn_about_filter(cloud), *_warn_about_groups(cloud)]
+    """Return the advice on the spoofing filter, security groups and DHCP."""
+    return [*_warn_about_filter(cloud), *_warn_about_groups(cloud), *_warn_about_dhcp(cloud)]
+
+
+def _warn_about_dhcp(cloud: Cloud) -> Iterator[str]:
+    """The spoofing filter serves the leases."""
+    for name, network in cloud.values.get("one_networks", {}).items():
+        if get_string(network, "DHCP") != DHCP_ON:
+            continue
+        if cloud.values.get(SWITCH) is not True:
+            yield f"The network {name} has DHCP: true, which has no effect until you set {SWITCH}: true."
+        elif (driver := get_string(network, "VN_MAD")) and driver not in DRIVERS:
+            yield f"The network {name} has the driver {driver}, which gets no DHCP: use fw, 802.1Q or vxlan."
 
 
 def _warn_about_groups(cloud: Cloud) -> Iterator[str]:
@@ -30,7 +42,7 @@ def _warn_about_groups(cloud: Cloud) -> Iterator[str]:
         others = [one.get(SECURITY_GROUPS, "0") for one in _list_ranges_and_nics(cloud, name, network)]
         if set(",".join([listed, *others]).split(",")) <= _DEFAULT_GROUP:
             continue
-        if (driver := get_string(network, "VN_MAD")) in _WITHOUT_GROUPS:
+        if (driver := get_string(network, "VN_MAD")) in IGNORING:
             yield f"The network {name} has the driver {driver}, which ignores security groups: use fw, 802.1Q or vxlan."
         elif driver and _DEFAULT_GROUP & set(listed.split(",")):
             yield (

@@ -37,9 +37,7 @@ def check_networks(
     for name, network in networks.items():
         # In a running cloud, a declaration may set just a few attributes of an existing network.
         if new_cloud and "VN_MAD" not in network:
-            findings.append(
-                Finding(VARIABLE, "", None, f"{name} has no VN_MAD", "set a driver, such as VN_MAD: bridge")
-            )
+            findings.append(Finding(VARIABLE, "", None, f"{name} has no VN_MAD", "set a driver, such as VN_MAD: fw"))
         for host, facts in found.items():
             if "nodes" in groups.get(host, ()):
                 for label, own in protected.items():
@@ -69,7 +67,7 @@ def _check_uplink(
                 f"{name} has PHYDEV {device}, and {port} carries the node's {label} {address}: the first VM would "
                 f"move {port} into a bridge and disconnect the node",
                 "create the bridge first, with the address on it (see one_bridge and one_interfaces), then declare "
-                "VN_MAD: bridge and that BRIDGE without PHYDEV, or use another interface or VLAN",
+                "VN_MAD: fw and that BRIDGE without PHYDEV, or use another interface or VLAN",
             )
 
 

@@ -1,2 +1,3 @@
 ---
 - nebula-vm-filter.service
+- nebula-vm-filter-sync.service

@@ -11,11 +11,14 @@
 
 - name: Install the VM filter and the network drivers' hooks
   nebula.ha.service:
-    packages: "{{ ['nftables', 'sudo'] if __vm_filter_is_node else [] }}"
+    packages: "{{ ['dnsmasq-base', 'ethtool', 'iptables', 'nftables', 'sudo'] if __vm_filter_is_node else [] }}"
     directories: "{{ dict(__vm_filter_hook_directories | product([{'owner': 'oneadmin', 'group': 'oneadmin', 'mode': '0750'}])) }}"
     files: >-
       {{ (__vm_filter_node_files if __vm_filter_is_node else {})
+      | combine(__vm_filter_frontend_files if __vm_filter_is_frontend else {})
       | combine(dict(__vm_filter_hook_directories | map('regex_replace', '$', '/nebula-ha') | product([__vm_filter_hook]))) }}
-    obsolete: "{{ [__vm_filter_directory ~ '/lib-*'] if __vm_filter_is_node else [] }}"
-    units: "{{ {'nebula-vm-filter.service': {}} if __vm_filter_is_node else {} }}"
+    obsolete: >-
+      {{ ([__vm_filter_directory ~ '/lib-*'] if __vm_filter_is_node else [])
+      + ([__vm_filter_sync | dirname ~ '/lib-*'] if __vm_filter_is_frontend else []) }}
+    units: "{{ __vm_filter_units }}"
   tags: "{{ 'install configure service' | nebula.ha.step_tags }}"

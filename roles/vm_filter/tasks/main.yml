@@ -6,8 +6,8 @@
 
 - name: Stop filtering the VMs' traffic
   nebula.ha.service:
-    stopped: [nebula-vm-filter.service]
-  when: __vm_filter_on is false and __vm_filter_is_node
+    stopped: "{{ __vm_filter_units | list }}"
+  when: __vm_filter_on is false
   tags: [service]
 
 # This applies new settings and repairs rules that were flushed or edited. It also deletes those that hooks loaded while the unit was down.

@@ -1,6 +1,7 @@
 ---
 __vm_filter_on: "{{ 'one_vm_isolation' | nebula.ha.setting }}"
 __vm_filter_is_node: "{{ inventory_hostname in 'nodes' | nebula.ha.staying }}"
+__vm_filter_is_frontend: "{{ inventory_hostname in 'frontends' | nebula.ha.staying }}"
 __vm_filter_program: /usr/local/sbin/nebula-vm-filter
 __vm_filter_directory: /usr/local/lib/nebula-ha/vm-filter
 
@@ -26,10 +27,26 @@ __vm_filter_node_files: >-
   {{ {'/etc/nebula-ha/vm-filter.json': __vm_filter_config | to_nice_json ~ __vm_filter_newline,
   '/etc/sudoers.d/nebula-ha-vm-filter': {'content': lookup('nebula.ha.template', 'sudoers.j2'), 'mode': '0440'},
   '/etc/systemd/system/nebula-vm-filter.service': lookup('nebula.ha.template', 'nebula-vm-filter.service.j2'),
+  '/etc/systemd/system/nebula-dhcp@.service': lookup('nebula.ha.template', 'nebula-dhcp@.service.j2'),
   '/etc/systemd/system/nftables.service.d/nebula-vm-filter.conf': lookup('nebula.ha.template', 'nftables.service.conf.j2')}
   | combine(lookup('nebula.ha.program', 'vm_filter', directory=__vm_filter_directory, launchers={__vm_filter_program: 'cli'},
   executable=true)) }}
 __vm_filter_newline: "\n"
+
+__vm_filter_sync: /usr/local/lib/nebula-ha/vm-filter-sync/nebula-vm-filter-sync
+__vm_filter_sync_unit: /etc/systemd/system/nebula-vm-filter-sync.service
+__vm_filter_endpoint: "http://{{ 'one_address' | nebula.ha.setting }}:{{ 'one_rpc_port' | nebula.ha.setting }}/RPC2"
+__vm_filter_frontend_files: >-
+  {{ {__vm_filter_sync_unit: lookup('nebula.ha.template', 'nebula-vm-filter-sync.service.j2')}
+  | combine(lookup('nebula.ha.program', 'vm_filter', directory=__vm_filter_sync | dirname, launchers={__vm_filter_sync: 'sync'},
+  executable=true)) }}
+__vm_filter_frontend_units:
+  nebula-vm-filter-sync.service:
+    restart: ["{{ __vm_filter_sync }}", "{{ __vm_filter_sync_unit }}"]
+    at_once: true
+__vm_filter_units: >-
+  {{ ({'nebula-vm-filter.service': {}} if __vm_filter_is_node else {})
+  | combine(__vm_filter_frontend_units if __vm_filter_is_frontend else {}) }}
 
 # A leader copies its drivers to a node whenever it starts to monitor it. Until then the node's copy counts, so both get the hooks.
 __vm_filter_drivers: >-

@@ -41,10 +41,15 @@ def test_nodes_are_filtered_released_or_left_alone_as_the_variable_says(tmp_path
     calls = run_play(tmp_path, PLAY, HOSTS, results, **VARIABLES)
     services = {host: given for host, module, given in calls if module == "service"}
     assert "unset" not in {host for host, _module, _given in calls}
-    assert services["off"]["stopped"] == list(services["on"]["units"]) == ["nebula-vm-filter.service"]
+    units = ["nebula-vm-filter.service", "nebula-vm-filter-sync.service"]
+    assert (
+        "sync http://192.0.2.11:2633/RPC2 off on unset\n" in services["fe"]["files"][f"/etc/systemd/system/{units[1]}"]
+    )
+    assert list(services["fe"]["units"]) == units[1:]
+    assert services["off"]["stopped"] == list(services["on"]["units"]) == units
     assert {host for host, module, given in calls if module == "command" and "removes" in given} == {"on", "off"}
     hooks = [f"{DRIVER}/{action}.d/nebula-ha" for action in ("pre", "post", "clean")]
-    assert list(services["fe"]["files"]) == list(services["on"]["files"])[-3:] == hooks
+    assert list(services["fe"]["files"])[-3:] == list(services["on"]["files"])[-3:] == hooks
     assert json.loads(services["on"]["files"]["/etc/nebula-ha/vm-filter.json"]) == {
         "cloud": [
             *(f"10.0.0.{number}" for number in range(11, 15)),

@@ -1,136 +1,44 @@
 # SPDX-License-Identifier: Apache-2.0
 """Frames from VMs, sent through real tap devices and the real nftables in a private network namespace."""
 
-import base64
-import ctypes
-import fcntl
-import io
-import json
 import os
 import random
-import select
-import shutil
 import socket
-import struct
 import subprocess
-from ipaddress import ip_address
-from pathlib import Path
 
 import pytest
-from ansible_collections.nebula.ha.plugins.daemons.vm_filter import cli
+from ansible_collections.nebula.ha.plugins.daemons.vm_filter import cli, drops
 from ansible_collections.nebula.ha.plugins.daemons.vm_filter.nics import Nic
 from ansible_collections.nebula.ha.plugins.daemons.vm_filter.rules import Config, render
 from ansible_collections.nebula.ha.plugins.module_utils._health import probes
 from ansible_collections.nebula.ha.plugins.module_utils._health.checks.isolation import probe_filter
 from ansible_collections.nebula.ha.plugins.module_utils._network import vm_filter
 
-pytestmark = pytest.mark.skipif(
-    os.geteuid() != 0 or not all(map(shutil.which, ("nft", "ip"))) or not Path("/dev/net/tun").exists(),
-    reason="needs root, nftables, iproute2 and tap devices",
+from .node import (
+    ALIAS,
+    BRIDGE_MAC,
+    IP,
+    IP6,
+    LEASED,
+    LINK_LOCAL,
+    MAC,
+    MARK,
+    NAS,
+    NIC,
+    NODE,
+    OTHER,
+    OTHER_MAC,
+    PEER,
+    TAP,
+    TRUSTED,
+    arp,
+    ether,
+    icmpv6,
+    ipv4,
+    make_zone,
+    network,
+    tagged,
 )
-CLONE_NEWNET, TUNSETIFF, TAP_WITHOUT_HEADER = 0x40000000, 0x400454CA, 0x1002
-NODE, PEER, NAS, TRUSTED = "192.0.2.11", "192.0.2.12", "192.0.2.60", "192.0.2.200"
-MAC, IP, IP6, LINK_LOCAL = "02:00:c0:00:02:64", "192.0.2.100", "2001:db8::c0ff:fe00:264", "fe80::c0ff:fe00:264"
-OTHER, OTHER_MAC, BRIDGE_MAC, ALL = "192.0.2.101", "02:00:c0:00:02:65", "02:00:00:00:00:01", "ff:ff:ff:ff:ff:ff"
-TAP, MARK = "one-7-0", b"nebula-test"
-NIC = {"NIC_ID": 0, "TARGET": TAP, "VN_MAD": "bridge", "BRIDGE": "br0", "NETWORK": "lan", "NETWORK_ID": 3, "MAC": MAC}
-LEASED = {**NIC, "IP": IP, "IP6_GLOBAL": IP6}
-ALIAS = {"NIC_ID": 1, "PARENT_ID": 0, "BRIDGE": "br0", "MAC": OTHER_MAC, "IP": OTHER}
-
-
-def pack_mac(mac):
-    return bytes.fromhex(mac.replace(":", ""))
-
-
-def ether(kind, payload, mac=MAC, to=ALL):
-    return pack_mac(to) + pack_mac(mac) + struct.pack("!H", kind) + payload
-
-
-def ipv4(source, target=OTHER, port=80, protocol="udp", source_port=4000, **link):
-    if protocol == "udp":
-        segment = struct.pack("!HHHH", source_port, port, 8 + len(MARK), 0) + MARK
-    else:
-        segment = struct.pack("!HHIIBBHHH", source_port, port, 0, 0, 0x50, 0x02, 0, 0, 0) + MARK
-    header = struct.pack("!BBHIBB", 0x45, 0, 20 + len(segment), 0, 64, 17 if protocol == "udp" else 6)
-    addresses = ip_address(source).packed + ip_address(target).packed
-    checksum = -sum(struct.unpack("!9H", header + addresses)) % 0xFFFF
-    return ether(0x0800, header + struct.pack("!H", checksum) + addresses + segment, **link)
-
-
-def arp(source, sender=MAC):
-    return ether(0x0806, b"\0\1\x08\0\6\4\0\2" + pack_mac(sender) + ip_address(source).packed + bytes(10) + MARK)
-
-
-def icmpv6(source, kind=128, target="::"):
-    message = bytes([kind]) + bytes(7) + ip_address(target).packed + MARK
-    header = struct.pack("!IHBB", 6 << 28, len(message), 58, 255)
-    return ether(0x86DD, header + ip_address(source).packed + ip_address("ff02::1").packed + message)
-
-
-def tagged(vlan, frame):
-    return frame[:12] + struct.pack("!HH", 0x8100, vlan) + frame[12:]
-
-
-class Node:
-    """A bridge with a VM's tap device and an uplink."""
-
-    def __init__(self, monkeypatch):
-        self.monkeypatch, self.taps = monkeypatch, {}
-        for name in (TAP, "uplink"):
-            self.taps[name] = os.open("/dev/net/tun", os.O_RDWR)
-            fcntl.ioctl(self.taps[name], TUNSETIFF, struct.pack("16sH22x", name.encode(), TAP_WITHOUT_HEADER))
-        commands = [f"link add br0 address {BRIDGE_MAC} up type bridge mcast_snooping 0", f"addr add {NODE}/24 dev br0"]
-        commands += [f"link set {name} master br0 up" for name in self.taps]
-        subprocess.run(["ip", "-batch", "-"], input="\n".join(commands), text=True, check=True)
-        self.configure()
-
-    def configure(self, **more):
-        cli.CONFIG.write_text(json.dumps({"cloud": [NODE, PEER], "storage": [NAS], "trusted": [TRUSTED], **more}))
-
-    def hook(self, action, nic=LEASED, alias=None):
-        parts = {"NIC": nic, **({"NIC_ALIAS": alias} if alias else {})}
-        template = "".join(
-            f"<{tag}>{''.join(f'<{key}>{value}</{key}>' for key, value in part.items())}</{tag}>"
-            for tag, part in parts.items()
-        )
-        document = f"<VM><ID>7</ID><TEMPLATE>{template}</TEMPLATE></VM>"
-        self.monkeypatch.setattr("sys.stdin", io.StringIO(base64.b64encode(document.encode()).decode() + "\n"))
-        return cli.main([action])
-
-    def passes(self, frame, source=TAP, target="uplink"):
-        """The kernel forwards a frame during the write, so it is either queued afterwards or dropped."""
-        os.write(self.taps[source], frame)
-        received = []
-        while select.select([self.taps[target]], [], [], 0)[0]:
-            received.append(os.read(self.taps[target], 2000))
-        return any(MARK in one for one in received)
-
-
-@pytest.fixture
-def node(tmp_path, monkeypatch):
-    (tmp_path / "enabled").symlink_to("unit")
-    (tmp_path / "mounts").write_text(
-        "nas:/one /var/lib/one/datastores nfs4 rw,clientaddr=192.0.2.11,addr=192.0.2.61 0 0"
-    )
-    monkeypatch.setattr(cli, "CONFIG", tmp_path / "config")
-    monkeypatch.setattr(cli, "MOUNTS", tmp_path / "mounts")
-    monkeypatch.setattr(vm_filter, "STATE", tmp_path / "state")
-    monkeypatch.setattr(vm_filter, "ENABLED", tmp_path / "enabled")
-    libc = ctypes.CDLL(None)
-    with Path("/proc/thread-self/ns/net").open("rb") as original:
-        if libc.unshare(CLONE_NEWNET):
-            pytest.skip("needs the privilege to create a network namespace")
-        try:
-            if subprocess.run(["nft", "add", "table", "bridge", "probe"], check=False).returncode:
-                pytest.skip("needs a kernel with nftables' bridge family")
-            monkeypatch.setattr(vm_filter, "DEVICES", Path("/proc/thread-self/net/dev"))
-            created = Node(monkeypatch)
-            yield created
-            for descriptor in created.taps.values():
-                os.close(descriptor)
-        finally:
-            assert libc.setns(original.fileno(), CLONE_NEWNET) == 0
-
 
 ALLOWED = {
     "IPv4": ipv4(IP),
@@ -141,6 +49,7 @@ ALLOWED = {
     "ARP probe": arp("0.0.0.0"),  # noqa: S104
     "DHCP request": ipv4("0.0.0.0", "255.255.255.255", 67, source_port=68),  # noqa: S104
     "QEMU's announcement": ether(0x8035, MARK),
+    "random link-local address": icmpv6("fe80::9d3a:41c7:e2b:77f0", 136, "fe80::9d3a:41c7:e2b:77f0"),
     "IPv6": icmpv6(IP6),
     "duplicate address detection": icmpv6("::", 135, IP6),
     "neighbor advertisement": icmpv6(LINK_LOCAL, 136, IP6),
@@ -162,6 +71,9 @@ NOT_LEASED = {
     "another IPv4": ipv4(OTHER),
     "ARP for another": arp(OTHER),
     "unspecified IPv4": ipv4("0.0.0.0"),  # noqa: S104
+    "another's link-local address": icmpv6("fe80::c0ff:fe00:265"),
+    "advertisement for another's link-local address": icmpv6(LINK_LOCAL, 136, "fe80::c0ff:fe00:265"),
+    "advertisement for a router": icmpv6(LINK_LOCAL, 136, "fe80::1"),
     "another IPv6": icmpv6("2001:db8::1"),
     "advertisement for another": icmpv6(LINK_LOCAL, 136, "2001:db8::1"),
 }
@@ -174,9 +86,9 @@ def list_passing(node):
 
 def test_vm_sends_only_with_its_leases_once_its_hook_has_run(node):
     assert cli.main(["load"]) == 0
-    assert (list_passing(node), probe_filter({})) == (set(FRAMES), {"unfiltered": [7]})
+    assert (list_passing(node), probe_filter({})["unfiltered"]) == (set(FRAMES), [7])
     assert node.hook("pre") == 0
-    assert (list_passing(node), probe_filter({})) == (set(ALLOWED), {"unfiltered": []})
+    assert (list_passing(node), probe_filter({})["unfiltered"]) == (set(ALLOWED), [])
 
 
 def test_imported_vm_without_a_lease_keeps_its_address_but_cannot_be_a_host(node):
@@ -187,8 +99,8 @@ def test_imported_vm_without_a_lease_keeps_its_address_but_cannot_be_a_host(node
 def test_attributes_that_a_user_adds_to_a_nic_lift_nothing(node):
     node.configure(exempt_networks=["open", "5"])
     forged = {"FILTER_IP_SPOOFING": "NO", "VROUTER_IP": OTHER, "IP6_ULA": "2001:db8::1"}
-    for network in ({"NETWORK": "open", "PARENT_NETWORK_ID": 1}, {"NETWORK": "5"}):
-        node.hook("pre", {**LEASED, **forged, **network}, {**ALIAS, "BRIDGE": "onebr9"})
+    for named in ({"NETWORK": "open", "PARENT_NETWORK_ID": 1}, {"NETWORK": "5"}):
+        node.hook("pre", {**LEASED, **forged, **named}, {**ALIAS, "BRIDGE": "onebr9"})
         assert list_passing(node) == set(ALLOWED)
 
 
@@ -305,3 +217,68 @@ def test_nic_without_a_bridge_cannot_reach_its_node(node):
         cli.main(["unload"])
         os.write(node.taps[TAP], ipv4("198.51.100.3", NODE, 4124, to=OTHER_MAC))
         assert service.recvfrom(100)[1][0] == "198.51.100.3"
+
+
+def test_only_an_administrators_network_can_leave_addresses_to_the_site(node):
+    node.hook("pre")
+    site, reservation = network(DHCP="site"), {"PARENT_NETWORK_ID": 1, "UID": 5}
+    for networks, more in (
+        ([site], NOT_LEASED),
+        ([{**site, "UID": 5}], ()),
+        ([network(1, DHCP="SITE"), {**network(), **reservation}], NOT_LEASED),
+        ([network(1), {**site, **reservation}], ()),
+    ):
+        node.sync(make_zone(*networks))
+        assert list_passing(node) == {*ALLOWED, *more}
+
+
+def test_site_network_gives_a_floating_only_nic_no_address(node):
+    node.sync(make_zone(network(DHCP="SITE")))
+    node.hook("pre", {**NIC, "FLOATING_IP": "YES", "FLOATING_ONLY": "YES"})
+    assert not list_passing(node) & set(NOT_LEASED)
+
+
+def test_router_has_its_floating_address_and_forwards_only_for_an_administrator(node):
+    node.hook("pre")
+    floating = ("another IPv4", "ARP for another")
+    for router, owners, driver, more in (
+        (2, (5, 5), "vxlan", floating),
+        (2, (0, 5), "fw", floating),
+        (9, (5, 0), "fw", ()),
+        (2, (0, 0), "fw", NOT_LEASED),
+        (2, (0, 0), "vxlan", FRAMES),
+    ):
+        lan = {"ID": 3, "VN_MAD": driver, "AR_POOL": {"AR": {"LEASES": {"LEASE": {"IP": OTHER, "VROUTER": 2}}}}}
+        node.sync(make_zone(lan, owner=owners[1], routers=[{"ID": router, "UID": owners[0], "VMS": {"ID": 7}}]))
+        assert list_passing(node) == {*ALLOWED, *more}
+
+
+@pytest.mark.parametrize(
+    ("frame", "wrong", "right"),
+    [
+        (arp(OTHER), OTHER, IP),
+        (ipv4(PEER), PEER, IP),
+        (icmpv6("2001:db8::1"), "2001:db8::1", IP6),
+        (ipv4(IP, mac=OTHER_MAC), OTHER_MAC, MAC),
+    ],
+    ids=["ARP", "IPv4", "IPv6", "MAC"],
+)
+def test_wrong_address_is_reported_with_the_right_one_until_it_stops(node, monkeypatch, frame, wrong, right):
+    node.hook("pre")
+    assert all(map(node.passes, ALLOWED.values()))
+    assert node.sync(make_zone()) == {}
+    assert not node.passes(frame)
+    expected = {"7": f"The network drops traffic of NIC 0, which sends from {wrong}. The guest must use {right}."}
+    assert node.sync(make_zone()) == expected
+    assert not cli.converge(True)
+    assert node.sync(make_zone()) == probe_filter({})["drops"] == expected
+    monkeypatch.setattr(drops, "REMEMBER_S", 0)
+    assert node.sync(make_zone()) == {}
+
+
+def test_stray_ipv6_does_not_hide_a_wrong_ipv4_address(node):
+    node.hook("pre", {**NIC, "IP": IP})
+    node.passes(icmpv6("2001:db8::1"))
+    assert node.sync(make_zone()) == {}
+    node.passes(arp(OTHER))
+    assert OTHER in node.sync(make_zone())["7"]

@@ -139,3 +139,13 @@ QUOTA = "<VM_QUOTA><VM><MEMORY>{}</MEMORY><MEMORY_USED>1</MEMORY_USED></VM></VM_
 def test_conflict_with_the_cloud_is_refused_with_the_cause(given, message):
     with pytest.raises(InputError, match=message):
         make(**given)
+
+
+@pytest.mark.parametrize(("mode", "used", "aliases"), [("YES", 0, 1), ("YES", 5, 0), ("SITE", 0, 0)])
+def test_foreign_mac_address_gets_a_free_lease_for_dhcp(mode, used, aliases):
+    planned = make()
+    lan = planned.links[0].network
+    ranges = f"<AR_POOL><AR><IP>192.0.2.100</IP><SIZE>5</SIZE><USED_LEASES>{used}</USED_LEASES></AR></AR_POOL>"
+    lan[:] = fromstring(f"<VNET><ID>7</ID><TEMPLATE><DHCP>{mode}</DHCP></TEMPLATE>{ranges}</VNET>")
+    template = plan.build_template(planned, [1, 2], "").replace('"', "")
+    assert template.count("NIC_ALIAS = [ NETWORK_ID = 7, PARENT = net0 ]") == template.count("NAME = net0") == aliases

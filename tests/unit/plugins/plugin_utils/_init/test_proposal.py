@@ -336,3 +336,8 @@ def test_guests_get_no_resolver_that_only_the_host_reaches(server):
 def test_hosts_that_are_reached_by_vpn_get_the_cloud_on_their_lan():
     assert cloud(plan(meshed()))["one_subnet"] == str(SUBNET)
     assert any("is on a VPN" in text for text in plan(meshed(), one_subnet="100.70.0.0/16").questions)
+
+
+def test_proposed_network_applies_security_groups_and_has_dhcp():
+    lan = cloud(plan(rented(1500)))["one_networks"]["lan"]
+    assert (lan["VN_MAD"], lan["DHCP"]) == ("fw", True)

@@ -31,3 +31,12 @@ def test_security_groups_that_restrict_nothing_are_reported(network, nic, phrase
     templates = {"small": {"NIC": {"NETWORK": "lan", **nic}}}
     warnings = list_warnings(one_vm_isolation=True, one_networks={"lan": network}, one_templates=templates)
     assert len(warnings) == len(phrases) and all(map(str.__contains__, warnings, phrases))
+
+
+@pytest.mark.parametrize(
+    ("isolation", "driver", "mode", "count"),
+    [(True, "fw", True, 0), (False, "fw", "on", 1), (False, "fw", "site", 0), (True, "ovswitch", True, 1)],
+)
+def test_dhcp_that_nothing_would_serve_is_reported(isolation, driver, mode, count):
+    networks = {"lan": {"VN_MAD": driver, "DHCP": mode}}
+    assert len(list_warnings(one_vm_isolation=isolation, one_networks=networks)) == count

@@ -7,6 +7,7 @@ import pytest
 from ansible_collections.nebula.ha.plugins.module_utils._health.checks import isolation
 
 from ..clouds import Case, assert_catalog_is_covered, assert_reported, probe_fails, probe_returns
+from .test_vms import status
 
 CASES = {
     "the rules are missing": Case(
@@ -22,6 +23,41 @@ CASES = {
         "healthy",
         ("node1", "healthy", "MONITORED"),
         ["3 and 8", "Migrate each VM"],
+    ),
+    "a DHCP server has failed": Case(
+        probe_returns("node1", "vm_filter", dhcp_failure="nebula-dhcp@0 is failed"),
+        {"vm_dhcp_down": ["node1"]},
+        "degraded",
+        ("node1", "degraded", "no DHCP"),
+        ["nebula-dhcp@0 is failed", "journalctl"],
+    ),
+    "the leader does not call": Case(
+        probe_returns("node1", "vm_filter", stale=True),
+        {"vm_filter_stale": ["node1"]},
+        "healthy",
+        ("node1", "healthy", "MONITORED"),
+        ["nebula-vm-filter-sync"],
+    ),
+    "a guest has a wrong address": Case(
+        probe_returns("node1", "vm_filter", drops={"7": "The guest must use 192.0.2.100."}),
+        {"vm_wrong_address": ["node1"]},
+        "healthy",
+        ("node1", "healthy", "MONITORED"),
+        ["VM 7 on node1", "192.0.2.100"],
+    ),
+    "the driver ignores security groups": Case(
+        status(ineffective_groups=[{"vm": "web (7)", "nics": [["0", "driver"]]}]),
+        {"vm_security_groups_ineffective": [None]},
+        "healthy",
+        ("node1", "healthy", "MONITORED"),
+        ["web (7)", "nic-attach"],
+    ),
+    "a group admits everything": Case(
+        status(ineffective_groups=[{"vm": "web (7)", "nics": [["1", "open_group"]]}]),
+        {"vm_security_groups_ineffective": [None]},
+        "healthy",
+        ("node1", "healthy", "MONITORED"),
+        ["NIC 1", "sg-detach"],
     ),
 }
 
