@@ -25,5 +25,8 @@ fireedge_servers: "{{ 'frontends' | nebula.ha.staying | nebula.ha.zone_endpoints
 # Seconds to wait for FireEdge to respond after a start.
 fireedge_start_timeout_s: 60
 
+# Whether the views user, groupadmin and cloud are adjusted to what tenants can do.
+fireedge_adjust_views: true
+
 # Packages to install.
 fireedge_packages: "{{ 'web_packages' | nebula.ha.of_series }}"

@@ -39,6 +39,10 @@ argument_specs:
         description: Seconds to wait for FireEdge to respond after a start.
         type: int
         default: 60
+      fireedge_adjust_views:
+        description: Whether the views C(user), C(groupadmin) and C(cloud) are adjusted to what tenants can do.
+        type: bool
+        default: true
   variables:
     short_description: Further variables, which are not validated when the role starts
     description:
