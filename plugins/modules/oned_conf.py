@@ -122,6 +122,11 @@ options:
         type: list
         elements: str
         version_added: 0.7.0
+      defaults:
+        description:
+          - Single values to add if neither the file nor O(files[].overrides) has their attribute.
+        type: dict
+        version_added: 0.7.0
   backup:
     description:
       - Create a timestamped backup next to the file.
@@ -223,6 +228,13 @@ class MaskingModule(AnsibleModule):
         super()._log_invocation()
 
 
+def add_defaults(text: str, defaults: Mapping[str, Any], overridden: Mapping[str, Any]) -> str:
+    """Add the attributes that the operator has set neither in the file nor in the inventory."""
+    taken = {attribute.name for attribute in oned_conf.parse(text)}
+    taken.update(overrides.Address.parse(path).name for path in overridden)
+    return oned_conf.edit(text, {name: value for name, value in defaults.items() if name.upper() not in taken}, [])
+
+
 def apply_edits(params: Mapping[str, Any], before: str) -> Tuple[str, List[str]]:
     """Return the edited text and the list of changes. Raise ConfError if the file or an edit is invalid."""
     if params.get("variables"):
@@ -235,6 +247,8 @@ def apply_edits(params: Mapping[str, Any], before: str) -> Tuple[str, List[str]]
     sections = [oned_conf.section_from(section) for section in params["sections"]]
     staged = params.get("overrides") is not None
     after = oned_conf.edit(staging.roll_back(before) if staged else before, params["settings"], sections)
+    if params.get("defaults"):
+        after = add_defaults(after, params["defaults"], params.get("overrides") or {})
     if params.get("rebalancing") is not None:
         after = rebalancing.edit_conf(after, params["rebalancing"])
     if params.get("owner_operations"):
@@ -257,6 +271,7 @@ def prepare_file(module: AnsibleModule, options: Mapping[str, Any]) -> Dict[str,
     """Compute one file's new contents and module result without writing it."""
     path = os.path.realpath(options["path"])
     edited = any(options.get(name) for name in ("settings", "sections", "rebalancing", "variables", "overrides"))
+    edited = edited or bool(options.get("defaults") and os.path.exists(path))
     if options.get("overrides") == {} and not edited and not oned_conf.RECORD.search(read_or_empty(path)):
         return {"result": {"changed": False, "path": path, "changes": []}}
     before = read_text(module, path)
@@ -307,6 +322,7 @@ def main() -> None:
                     "overrides": {"type": "dict"},
                     "variables": {"type": "dict"},
                     "owner_operations": {"type": "list", "elements": "str"},
+                    "defaults": {"type": "dict"},
                 },
             },
             "backup": {"type": "bool", "default": False},

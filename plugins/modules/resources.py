@@ -103,7 +103,7 @@ EXAMPLES = r"""
         AR: {TYPE: IP4, IP: 192.0.2.100, SIZE: 50}
     images:
       debian:
-        PATH: https://images.example.org/debian-12-genericcloud-amd64.qcow2
+        PATH: https://images.example.org/debian-13-generic-amd64.qcow2
     templates:
       small:
         CPU: 1

@@ -14,7 +14,7 @@ from .addresses import choose_range
 from .model import Host, Proposal, Request, Setting
 from .subnet import find_bridge, list_guest_resolvers, name_bridge
 
-IMAGE = "https://cloud.debian.org/images/cloud/bookworm/latest/debian-12-generic-amd64.qcow2"
+IMAGE = "https://cloud.debian.org/images/cloud/trixie/latest/debian-13-generic-amd64.qcow2"
 
 
 def add_resources(proposal: Proposal, hosts: Sequence[Host], request: Request, used: Collection[str]) -> None:

@@ -16,6 +16,9 @@ __frontend_conf_files:
     overrides: "{{ 'one_monitord_settings' | nebula.ha.setting }}"
   - path: /etc/one/vmm_exec/vmm_exec_kvm.conf
     overrides: "{{ 'one_kvm_settings' | nebula.ha.setting }}"
+    # Cloud images expect a serial console. These devices are not in the templates, because users may not set RAW in their own.
+    defaults:
+      RAW: <devices><serial type='pty'/><rng model='virtio'><backend model='random'>/dev/urandom</backend></rng></devices>
   # At the packaged 19, a busy host starves the drivers: logins time out, and oned exits if a driver needs 10 s to start.
   - path: /etc/one/defaultrc
     variables:

@@ -115,12 +115,37 @@ one_vm_isolation: true
 # one_networks:
 #   lan: {VN_MAD: fw, BRIDGE: br0, AR: {TYPE: IP4, IP: 192.0.2.100, SIZE: 50}, GATEWAY: 192.0.2.1, PERMISSIONS: '644'}
 # one_images:
-#   debian: {PATH: 'https://images.example.org/debian-12-genericcloud-amd64.qcow2'}
+#   debian: {PATH: 'https://images.example.org/debian-13-generic-amd64.qcow2'}
+#   blank: {TYPE: DATABLOCK, SIZE: 64G, FORMAT: raw, DEV_PREFIX: vd}
+#   debian-iso: {TYPE: CDROM, PATH: 'https://images.example.org/debian-13-netinst.iso'}
+#   windows-iso: {TYPE: CDROM, PATH: 'https://images.example.org/windows-11.iso'}
+#   virtio-win: {TYPE: CDROM, PATH: 'https://images.example.org/virtio-win.iso'}
 # A template joins a VM group with VMGROUP: {VMGROUP_NAME: web, ROLE: app}.
 # one_vm_groups:
 #   web: {ROLE: [{NAME: app, POLICY: ANTI_AFFINED}]}
 # one_templates:
 #   small: {CPU: 1, MEMORY: 1024, DISK: {IMAGE: debian}, NIC: {NETWORK: lan}, GRAPHICS: {TYPE: VNC, LISTEN: 0.0.0.0}}
+#   installer:  # untested; boots from the ISO while the disk is empty (docs/web-interface.md)
+#     CPU: 1
+#     MEMORY: 2G
+#     DISK: [{IMAGE: blank}, {IMAGE: debian-iso}]
+#     OS: {BOOT: 'disk0,disk1'}
+#     NIC: {NETWORK: lan}
+#     GRAPHICS: {TYPE: VNC, LISTEN: 0.0.0.0}
+#     INPUT: {TYPE: tablet, BUS: usb}
+#   windows-11:  # untested; needs OpenNebula 7.4, and a CPU model that Windows supports
+#     CPU: 2
+#     VCPU: 2
+#     TOPOLOGY: {SOCKETS: 1, CORES: 2, THREADS: 1}
+#     MEMORY: 8G
+#     DISK: [{IMAGE: blank}, {IMAGE: windows-iso}, {IMAGE: virtio-win}]
+#     # With a pinned machine version, Windows sees the same hardware after an update of QEMU.
+#     OS: {BOOT: 'disk0,disk1', MACHINE: pc-q35-7.2, FIRMWARE: UEFI, FIRMWARE_SECURE: true}
+#     TPM: {MODEL: tpm-crb}
+#     FEATURES: {ACPI: true, APIC: true, HYPERV: true, LOCALTIME: true}
+#     NIC: {NETWORK: lan}
+#     GRAPHICS: {TYPE: VNC, LISTEN: 0.0.0.0}
+#     INPUT: {TYPE: tablet, BUS: usb}
 
 # --- Groups and users (docs/tenants.md; examples) ---
 # one_groups:

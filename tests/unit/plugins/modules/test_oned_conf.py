@@ -212,3 +212,20 @@ def test_variable_in_a_shell_syntax_file_is_set_idempotently(run: Run, conf: Pat
 def test_shell_variable_with_special_characters_is_rejected(run: Run, conf: Path) -> None:
     result = run("oned_conf", files=[{"path": str(conf), "variables": {"PRIORITY": "0; reboot"}}])
     assert "PRIORITY cannot be set" in result["msg"]
+
+
+@pytest.mark.parametrize(
+    ("text", "overrides", "added"),
+    [('#RAW = "example"\n', {}, True), ('raw = "own"\n', {}, False), ("", {"RAW": None}, False)],
+)
+def test_default_yields_to_the_operator(run: Run, conf: Path, text: str, overrides: Any, added: bool) -> None:
+    conf.write_text(TEXT + text)
+    files = [{"path": str(conf), "overrides": overrides, "defaults": {"RAW": "<serial type='pty'/>"}}]
+    assert not run("oned_conf", files=files)["failed"]
+    assert ("""RAW = "<serial type='pty'/>"\n""" in conf.read_text()) == added
+    assert not run("oned_conf", files=files)["changed"]
+
+
+def test_default_needs_no_file(run: Run, tmp_path: Path) -> None:
+    result = run("oned_conf", files=[{"path": str(tmp_path / "missing"), "overrides": {}, "defaults": {"RAW": "x"}}])
+    assert (result["failed"], result["changed"]) == (False, False)
