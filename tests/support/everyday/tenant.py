@@ -23,9 +23,10 @@ from tests.support.guests.cloud import ALL, POWEROFF, RUNNING, TEMPLATE, Guest, 
 from tests.support.tenants.users import list_ids
 from tests.support.zone.api import wait_for, wait_for_user
 
-HOLD, STOPPED, SUSPENDED, DONE, UNDEPLOYED = (2, 0), (4, 0), (5, 0), (6, 0), (9, 0)
+PENDING, HOLD, STOPPED, SUSPENDED, DONE, UNDEPLOYED = (1, 0), (2, 0), (4, 0), (5, 0), (6, 0), (9, 0)
 IMAGE_READY, IMAGE_ERROR = "1", "5"
 RECOVER_DELETE = 3
+SERVICE, SERVICE_TEMPLATE = 100, 101  # OneFlow's document types
 POLL_S = 1.0
 
 
@@ -191,6 +192,9 @@ def delete_user(site: Site, user: int) -> None:
             else:
                 site.call(f"one.{kind}.delete", int(item.findtext("ID", "")))
         wait_until_none(kind)
+    for document_type in (SERVICE, SERVICE_TEMPLATE):
+        for item in ET.fromstring(site.call("one.documentpool.info", user, ALL, ALL, document_type)):
+            site.call("one.document.delete", int(item.findtext("ID", "")))
     site.call("one.user.delete", user)
 
 

@@ -45,7 +45,9 @@ def respond(body: object, backups: bool = True) -> Any:
 
 @pytest.fixture(scope="module")
 def views() -> Any:
-    return respond({"data": {"views": dict.fromkeys(("user", "groupadmin", "admin", "custom"), PAGES)}})["data"]["views"]
+    return respond({"data": {"views": dict.fromkeys(("user", "groupadmin", "admin", "custom"), PAGES)}})["data"][
+        "views"
+    ]
 
 
 def test_user_is_offered_only_what_oned_permits(views: Any) -> None:
