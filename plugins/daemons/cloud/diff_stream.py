@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import contextlib
 import fcntl
+import functools
 import json
 import os
 import re
@@ -19,6 +20,7 @@ import struct
 import subprocess
 import sys
 import tempfile
+import weakref
 from collections import deque
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from concurrent.futures import Future, ThreadPoolExecutor
@@ -29,6 +31,8 @@ RANGE = struct.Struct("<QQ")
 # Parallel reads hide the repository's latency. Together they must fit into restic's cache of 64 MiB.
 READERS, PIECE = 4, 4 * 2**20
 CLUSTER = 2**16
+# Part of the format of backups (block_backup/layout.py). A segment is as large as an RBD object by default.
+SEGMENT, SEGMENTS_PER_DIRECTORY = 4 * 2**20, 256
 # A writer whose sender has lost power would otherwise keep the image locked.
 IDLE_S = 300
 NBD_REQUEST, NBD_REPLY = struct.Struct(">IHHQQI"), struct.Struct(">IIQ")
@@ -51,19 +55,56 @@ def plan_reads(extents: Iterable[Sequence[int]]) -> list[list[tuple[int, int, in
     return [pieces[key] for key in sorted(pieces)]
 
 
+def read_layer(path: str, offset: int, length: int) -> bytes:
+    """Read from a qcow2 file, which may end within its last cluster, or from a directory of segments."""
+    if not os.path.isdir(path):
+        return _read_file(path, offset, length, CLUSTER - 1)
+    parts = []
+    for segment in range(offset // SEGMENT, -(-(offset + length) // SEGMENT)):
+        first, end = max(offset, segment * SEGMENT), min(offset + length, (segment + 1) * SEGMENT)
+        parts.append(_read_file(f"{path}/{segment // SEGMENTS_PER_DIRECTORY}/{segment}", first % SEGMENT, end - first))
+    return b"".join(parts)
+
+
+def _read_file(path: str, offset: int, length: int, may_lack: int = 0) -> bytes:
+    file, data = _open(path), b""
+    # A read is also short before an error, which only the next one reports.
+    while len(data) < length and (more := os.pread(file.descriptor, length - len(data), offset + len(data))):
+        data += more
+    if length - len(data) > may_lack:
+        raise OSError(f"{path} ends early")
+    return data
+
+
+class _OpenFile:
+    """A descriptor that is closed when neither the cache nor a reader has it."""
+
+    def __init__(self, path: str) -> None:
+        self.descriptor = os.open(path, os.O_RDONLY)
+        weakref.finalize(self, os.close, self.descriptor)
+
+
+# restic looks up all chunks of a file whenever it is opened.
+_open = functools.lru_cache(maxsize=128)(_OpenFile)
+
+
+def close_layers() -> None:
+    """Close the files that read_layer has opened."""
+    _open.cache_clear()
+
+
+def _skip_zeroes(start: int, data: bytes) -> Iterator[tuple[int, bytes]]:
+    zeroes = bytes(CLUSTER)
+    used = bytes(not zeroes.startswith(data[at : at + CLUSTER]) for at in range(0, len(data), CLUSTER))
+    for run in re.finditer(b"\x01+", used):
+        yield start + run.start() * CLUSTER, data[run.start() * CLUSTER : run.end() * CLUSTER]
+
+
 def read_extents(files: Sequence[str], extents: Iterable[Sequence[int]]) -> Iterator[tuple[int, bytes]]:
     """Yield the data of extents with its position on the disk. Zeroes are left out, as the target is empty."""
-    descriptors = [os.open(path, os.O_RDONLY) for path in files]
 
     def read(start: int, length: int, layer: int, offset: int) -> tuple[int, bytes]:
-        data = b""
-        # A read is also short before an error, which only the next one reports.
-        while len(data) < length and (more := os.pread(descriptors[layer], length - len(data), offset + len(data))):
-            data += more
-        # A qcow2 file may end within its last cluster.
-        if length - len(data) >= CLUSTER:
-            raise OSError(f"{files[layer]} ends early")
-        return start, b"" if data == bytes(len(data)) else data
+        return start, read_layer(files[layer], offset, length)
 
     def read_ahead(pool: ThreadPoolExecutor) -> Iterator[Future[list[tuple[int, bytes]]]]:
         pending: deque[Future[list[tuple[int, bytes]]]] = deque()
@@ -73,8 +114,13 @@ def read_extents(files: Sequence[str], extents: Iterable[Sequence[int]]) -> Iter
                 yield pending.popleft()
         yield from pending
 
-    with ThreadPoolExecutor(READERS) as pool:
-        yield from ((start, data) for piece in read_ahead(pool) for start, data in piece.result() if data)
+    try:
+        with ThreadPoolExecutor(READERS) as pool:
+            for piece in read_ahead(pool):
+                for start, data in piece.result():
+                    yield from _skip_zeroes(start, data)
+    finally:
+        close_layers()
 
 
 def encode(records: Iterable[tuple[int, bytes]], stream: IO[bytes]) -> None:
@@ -162,14 +208,11 @@ def write_file(records: Iterable[tuple[int, bytes]], image_format: str, path: st
 
 def read_image(address: str, shift: int, ranges: Iterable[Sequence[int]]) -> Iterator[tuple[int, bytes]]:
     """Yield the ranges of an image that qemu-nbd can open, moved by `shift`, without the clusters of zeroes."""
-    zeroes = bytes(CLUSTER)
     with _serve("--read-only", address) as (_server, request):
         for first, length in ranges:
             for start in range(first, first + length, PIECE):
                 data = request(NBD_READ, start, length=min(PIECE, first + length - start))
-                used = bytes(not zeroes.startswith(data[at : at + CLUSTER]) for at in range(0, len(data), CLUSTER))
-                for run in re.finditer(b"\x01+", used):
-                    yield shift + start + run.start() * CLUSTER, data[run.start() * CLUSTER : run.end() * CLUSTER]
+                yield from _skip_zeroes(shift + start, data)
 
 
 def main(mode: str, *arguments: str) -> int:

@@ -2,12 +2,14 @@
 # Nodes send the VMs' disks themselves, so they need the drivers' programs and access to an SFTP server.
 - name: Configure access to the repository and start the backup service
   nebula.ha.service:
-    packages: "{{ ['file', 'jq', 'libnbd-bin'] + (['fuse3', 'qemu-utils', 'restic'] if __backup_frontend else []) }}"
+    packages: "{{ ['file', 'fuse3', 'jq', 'libnbd-bin', 'python3-pyfuse3'] + (['qemu-utils', 'restic'] if __backup_frontend else []) }}"
     directories:
       /etc/nebula-ha/backup: {owner: root, group: root, mode: "0755"}
-    files: "{{ (__backup_service.files if __backup_frontend else {}) | combine(__backup_ssh.files if __backup_sftp else {}) }}"
+    files: >-
+      {{ __backup_uploader_files
+      | combine(__backup_service.files if __backup_frontend else {}, __backup_ssh.files if __backup_sftp else {}) }}
     secret_files: "{{ (__backup_service.secrets if __backup_frontend else {}) | combine(__backup_ssh.secrets if __backup_sftp else {}) }}"
-    obsolete: "{{ [__backup_program ~ '/lib-*'] if __backup_frontend else [] }}"
+    obsolete: ["{{ __backup_program }}/lib-*", "{{ __backup_uploader }}/lib-*"]
     units: "{{ __backup_service.units if __backup_frontend else {} }}"
   tags: "{{ 'install configure service' | nebula.ha.step_tags }}"
 

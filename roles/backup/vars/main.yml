@@ -1,5 +1,6 @@
 ---
 __backup_program: /usr/local/lib/nebula-ha/backup
+__backup_uploader: /usr/local/lib/nebula-ha/block-backup
 __backup_directory: /etc/nebula-ha/backup
 __backup_command: /usr/local/sbin/nebula-backup
 __backup_frontends: "{{ 'frontends' | nebula.ha.staying }}"
@@ -11,6 +12,8 @@ __backup_ready: >-
   {{ ansible_play_hosts | map('extract', hostvars) | selectattr('__backup_installed.stat', 'defined')
   | selectattr('__backup_installed.stat.exists') | map(attribute='inventory_hostname') | list }}
 
+__backup_uploader_files: >-
+  {{ lookup('nebula.ha.program', 'block_backup', directory=__backup_uploader, launchers={__backup_uploader ~ '/__main__.py': 'cli'}) }}
 __backup_files: >-
   {{ lookup('nebula.ha.program', 'backup', directory=__backup_program,
   launchers={__backup_program ~ '/__main__.py': 'cli', __backup_program ~ '/driver.py': 'driver'})

@@ -163,7 +163,7 @@ __patches_table:
   - name: ceph_export
     enabled: "{{ __one_backups and 'ceph_export' | nebula.ha.works_around }}"
     since: "7.4"
-    files: [remotes/tm/lib/nebula_ceph_export.rb, remotes/tm/lib/nebula_ceph_script.rb]
+    files: [remotes/tm/lib/nebula_ceph_export.rb, remotes/tm/lib/nebula_ceph_script.rb, remotes/tm/lib/nebula_file_disks.rb]
     edits:
       - paths: [remotes/tm/lib/backup_rbd.rb]
         line: require_relative 'nebula_ceph_export'
@@ -188,6 +188,17 @@ __patches_table:
     edits:
       - paths: [remotes/datastore/restic/restic.rb]
         line: require_relative '../../tm/lib/nebula_restic_upload'
+
+  # Backups of changed blocks restore, and their base snapshot blocks no revert. Both outlast the backup service.
+  - name: changed_blocks
+    since: "7.4"
+    files: [remotes/tm/lib/nebula_restic_blocks.rb]
+    edits:
+      - paths: [remotes/datastore/restic/restic.rb]
+        line: require_relative '../../tm/lib/nebula_restic_blocks'
+      - paths: [remotes/datastore/ceph/ceph_utils.sh]
+        line: for nebula_base in $($RBD snap ls $2 | grep -o 'nebula_backup_[0-9a-f]*'); do $RBD snap rm $2@$nebula_base; done
+        after: ^rbd_rename_rm\(\)
 
   # The restic driver checks the IDs in backup images.
   - name: backup_ids

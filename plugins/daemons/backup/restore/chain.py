@@ -1,7 +1,7 @@
 # Copyright: Nebula HA contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Read a disk from the qcow2 files of a full backup and its increments, in place in the repository."""
+"""Read a disk from its segments, or the qcow2 files of a full backup and its increments, in place in the repository."""
 
 from __future__ import annotations
 

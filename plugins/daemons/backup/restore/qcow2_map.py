@@ -1,7 +1,7 @@
 # Copyright: Nebula HA contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A program that prints a disk's size, and where a chain of qcow2 files holds its data.
+"""A program that prints a disk's size, and where a chain of qcow2 files or a directory of segments holds its data.
 
 `qemu-img map` cannot do this in a FUSE mount: an interruption soon after its start fails a slow open with EINTR
 (QEMU 7.2 and 10.0). The backing files that the files name are ignored. The format is QEMU's docs/interop/qcow2.rst.
@@ -10,6 +10,7 @@
 from __future__ import annotations
 
 import itertools
+import json
 import os
 import struct
 import sys
@@ -100,8 +101,21 @@ def overlay(upper: Iterator[Run], lower: Iterator[Run]) -> Iterator[Run]:
         position = run.end
 
 
+def map_segments(directory: str) -> Iterator[bytes]:
+    """Yield the output for a directory of segments (block_backup/layout.py), whose offsets are those of the disk."""
+    with open(f"{directory}/map.json", "rb") as file:
+        description = json.load(file)
+    if description["format"] != 1:
+        raise OSError("a later release has written this backup: update the collection")
+    yield SIZE.pack(description["size"])
+    yield from (EXTENT.pack(start, end - start, 0, start) for start, end in description["ranges"])
+
+
 def map_chain(files: Sequence[str]) -> Iterator[bytes]:
     """Yield the output for the files of a full backup and its increments."""
+    if os.path.isdir(files[-1]):
+        yield from map_segments(files[-1])
+        return
     layers = [Layer(path, index) for index, path in enumerate(files)]
     runs: Iterator[Run] = iter(())
     for layer in layers:

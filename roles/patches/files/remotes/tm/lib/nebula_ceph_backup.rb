@@ -19,6 +19,8 @@ in_ceph, in_files = disks.select {|disk| wanted.include?(disk.text('DISK_ID')) }
                          .partition {|disk| disk.text('DISK_TYPE').to_s.casecmp?('RBD') }
 unless in_ceph.empty?
     step = File.basename($PROGRAM_NAME)
-    abort 'A backup cannot combine disks in Ceph and in files' if in_files.any? && step.start_with?('pre')
+    if in_files.any? && step.start_with?('pre') && !File.exist?("#{__dir__}/nebula_file_disks.rb")
+        abort 'A backup of disks both in Ceph and in files needs the workaround ceph_export'
+    end
     exec File.expand_path("../ceph/#{step}", __dir__), *ARGV
 end

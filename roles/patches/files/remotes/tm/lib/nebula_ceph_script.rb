@@ -2,16 +2,27 @@
 
 # Written by nebula.ha.backup (docs/upstream.md, defect 28).
 # For a backup in the mode FULL, OpenNebula exports a Ceph disk to a raw file of its virtual size, and converts that.
-# This uses the exporter of increments instead, and lets the node's script clean up after a cancellation.
+# This leaves only a snapshot for the program block_backup, or else uses the exporter of increments. It also includes
+# the VM's disks in files, and lets the node's script clean up after a cancellation.
+require 'json'
+require 'rexml/document'
+require 'securerandom'
+require 'shellwords'
+
 module NebulaCephScript
 
     EXPORTER = '/var/tmp/one/tm/lib/backup_rbd.rb'
+    # The program that uploads snapshots, and the patch that runs it.
+    UPLOADER = ['/usr/local/lib/nebula-ha/block-backup/__main__.py', "#{__dir__}/nebula_restic_upload.rb"].freeze
     LOCK_TIMEOUT_S = 300
 
     module Disk
 
-        # A powered-off VM's disk is also read from a snapshot.
         def backup_cmds(directory, datastore, _live, format = nil)
+            is_direct = datastore['TEMPLATE/NEBULA_HA_PRUNES'] == 'YES' && UPLOADER.all? {|path| File.exist?(path) }
+            return snapshot_cmds(directory) if is_direct && @vm_backup_config[:mode] == :full
+
+            # A powered-off VM's disk is also read from a snapshot.
             commands = super(directory, datastore, true, format)
             export = commands[:export]
             if @vm_backup_config[:mode] == :full
@@ -22,18 +33,65 @@ module NebulaCephScript
             commands.merge(:export => "test -f #{directory}/vm.xml\n#{export}")
         end
 
+        private
+
+        def snapshot_cmds(directory)
+            name = "nebula_backup_#{SecureRandom.hex(8)}"
+            request = @ceph_env.shellsplit.to_h {|one| one.split('=', 2) }.merge('image' => @rbd_image, 'snapshot' => name)
+            {
+                :snapshot => "#{@rbd_cmd} snap create #{@rbd_image}@#{name}\n",
+                :export => <<~SCRIPT,
+                    echo #{request.to_json.shellescape} >#{directory}/blocks.#{@id}
+                    ln -s blocks.#{@id} #{directory}/disk.#{@id}.0
+                SCRIPT
+                :snapshot_clup => rm_snaps_sh({ :type => :prefix, :text => 'one_backup' }),
+                :snapshot_abort => "#{@rbd_cmd} snap rm #{@rbd_image}@#{name}\n"
+            }
+        end
+
+    end
+
+    # Stands for all disks in files, because libvirt has one backup job for a VM.
+    FileDisks = Struct.new(:ids, :home) do
+        def id
+            ids.first
+        end
+
+        def backup_cmds(directory, datastore, live, _format)
+            run = ->(step) { "ruby #{File.dirname(EXPORTER)}/nebula_file_disks.rb #{step} #{home} #{ids.join(':')} #{directory}\n" }
+            return { :export => datastore.cmd_confinement(run['copy_files'], directory) } unless live
+
+            export = datastore.cmd_confinement(run['copy_held'], directory)
+            { :snapshot => run['hold'], :export => export, :export_clup => run['release'], :snapshot_abort => run['release'] }
+        end
     end
 
     module VM
 
         # A cancelled script outlives its connection, and must remove its snapshots before the next one makes its own.
-        def backup_disks_sh(*)
+        def backup_disks_sh(options)
+            add_file_disks(options[:disks])
             <<~SCRIPT
                 trap '' PIPE
                 mkdir -p #{@vm_dir} && exec 9>#{@vm_dir}/.backup.lock || exit
                 flock --verbose --timeout #{LOCK_TIMEOUT_S} 9 >&2 || exit
+                if [ -e #{@vm_dir}/disk-switch.json ]; then
+                    echo 'A revert or restore of the disks is unfinished: start the VM to complete it' >&2
+                    exit 1
+                fi
                 #{super}
             SCRIPT
+        end
+
+        private
+
+        def add_file_disks(wanted)
+            ids = wanted - @disks.compact.map {|disk| disk.id.to_s }
+            return if ids.empty?
+
+            mode = REXML::Document.new(@xml).text('VM/BACKUPS/BACKUP_CONFIG/MODE')
+            abort 'A VM with disks both in Ceph and in files needs the backup mode FULL' if mode == 'INCREMENT'
+            @disks = [FileDisks.new(ids, @vm_dir), *@disks]
         end
 
     end

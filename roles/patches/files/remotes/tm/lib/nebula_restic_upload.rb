@@ -8,6 +8,18 @@ module NebulaResticUpload
     # Keeps the last status in a file for the backup service (progress.py), and passes the summary on. It fails when
     # the staging directory is removed, which ends restic. The driver's backticks allow no backslash or dollar sign.
     FILTER = 'STDIN.each_line {|line| line.include?("percent_done") ? File.write(ARGV[0], line) : print(line) }'
+    # Adds the Ceph disks that nebula_ceph_script.rb has not staged.
+    BLOCK_BACKUP = '/usr/local/lib/nebula-ha/block-backup/__main__.py'
+
+    # This patch must wrap all others, such as the HTTP proxy's, because it turns a command into a pipeline.
+    module Outermost
+
+        def initialize(*)
+            extend NebulaResticUpload
+            super
+        end
+
+    end
 
     def restic(command, options = {})
         return super('cat config', options.merge('no-lock' => nil)) if command == 'stats'
@@ -16,9 +28,12 @@ module NebulaResticUpload
         return super unless staging
 
         upload = super(command, options.merge('cache-dir' => File.expand_path('../../.restic-cache', staging)))
+        if File.exist?(BLOCK_BACKUP) && safe_get("#{@prefix}TEMPLATE/NEBULA_HA_PRUNES", 'NO') == 'YES'
+            upload = "/usr/bin/python3 -B #{BLOCK_BACKUP} '#{staging}' #{upload}"
+        end
         "set -o pipefail; RESTIC_PROGRESS_FPS=0.2 #{upload} --cleanup-cache | ruby -e '#{FILTER}' '#{staging}/progress.upload'"
     end
 
 end
 
-Restic.prepend(NebulaResticUpload)
+Restic.prepend(NebulaResticUpload::Outermost)
