@@ -44,14 +44,14 @@ class Size:
         return int(self.read_mb(increment) * (1 + MARGIN)) + MARGIN_MB
 
 
-def measure(zone: Zone, vm: Vm, volatile: bool) -> Size:
-    """Ask a VM's node how much data its disks hold. `volatile` tells whether volatile disks are backed up."""
-    script = write_script(zone.read("one.vm.info", vm.id), f"{DATASTORES}/{vm.datastore}/{vm.id}", volatile)
+def measure(zone: Zone, vm: Vm, volatile: bool, ceph: bool = True) -> Size:
+    """Ask a VM's node how much data its disks hold. `volatile` and `ceph` tell whether such disks count."""
+    script = write_script(zone.read("one.vm.info", vm.id), f"{DATASTORES}/{vm.datastore}/{vm.id}", volatile, ceph)
     output = run(remote(vm.node, "bash -s"), given=script.encode(), timeout=MEASURE_S)
     return Size(*(-(-int(size) // MIB) for size in output.split()[-2:]))
 
 
-def write_script(record: Element, directory: str, volatile: bool) -> str:
+def write_script(record: Element, directory: str, volatile: bool, ceph: bool = True) -> str:
     """Return the script that prints the allocated and the changed bytes of a VM. All of a file counts as changed."""
     lines = ["set -e -o pipefail; allocated=0 changed=0"]
     increment = number(record, "BACKUPS/BACKUP_CONFIG/LAST_INCREMENT_ID")
@@ -60,6 +60,8 @@ def write_script(record: Element, directory: str, volatile: bool) -> str:
         if kind in WITHOUT_DATA or (kind == "FS" and not volatile):
             continue
         if disk.findtext("DISK_TYPE", "").upper() == "RBD":
+            if not ceph:
+                continue
             image = _name_image(disk, number(record, "ID"))
             diff = shlex.join(["rbd", *_list_options(disk), "diff", "--whole-object", "--format=json", image])
             lines.append(f"all=$({diff} | {SUM_RBD}); new=$all")

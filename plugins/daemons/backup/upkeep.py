@@ -100,7 +100,7 @@ def awaits_first_upload(vms: Iterable[Vm], images: Iterable[Image]) -> bool:
     """Return whether the repositories may hold a part of a VM's first backup, which no snapshot refers to yet."""
     saved = {image.vm for image in images if image.is_usable_backup}
     # Between its backups, a VM without a chain is in no job of the service.
-    return any(vm.id not in saved for vm in select_members(vms, (), Support(volatile=False, ceph_on_files=True)))
+    return any(vm.id not in saved for vm in select_members(vms, (), Support(volatile=True, ceph_on_files=True)))
 
 
 def budget(bandwidth_kib: int) -> int:

@@ -27,6 +27,8 @@ from .rounds import Candidate
 
 # The role patches adds the workaround ceph_backup to this driver, and a package update removes it.
 DRIVER, WORKAROUND = Path(HOME, "remotes/tm/shared/prebackup_live"), "nebula_ceph_backup"
+# The files of the workarounds ceph_export and restic_upload.
+EXPORT, UPLOAD = (Path(HOME, f"remotes/tm/lib/nebula_{name}.rb") for name in ("file_disks", "restic_upload"))
 LOGS, LOG_TAIL = Path("/var/log/one"), 2**16
 CACHE_PROBE = (
     "yes stale | head -c 4096 >{path}; yes fresh | dd of={path} bs=4096 count=1 iflag=fullblock oflag=direct "
@@ -56,9 +58,10 @@ def _read_log(vm: int, start: int = 0) -> tuple[str, int]:
 
 
 def read_support(datastores: Mapping[int, Element]) -> vm_plan.Support:
-    """Find out what can be backed up. Volatile disks may be files, which a backup cannot mix with Ceph disks."""
+    """Find out what can be backed up."""
     has_workaround = DRIVER.exists() and WORKAROUND in DRIVER.read_text(encoding="utf-8")
-    return vm_plan.Support(not any(map(is_in_ceph, datastores.values())), has_workaround)
+    volatile = EXPORT.exists() or not any(map(is_in_ceph, datastores.values()))
+    return vm_plan.Support(volatile, has_workaround, EXPORT.exists() and UPLOAD.exists())
 
 
 def is_needed(zone: Zone) -> bool:
@@ -135,8 +138,13 @@ class VmBackups:
         """Raise BackupError unless a VM's backup can be staged now. Return the bytes that it reads at most."""
         member = self.members[vm]
         size = staging.measure(self._zone, member, self._support.volatile)
-        staging.require_capacity(self._zone, member, size.needed_mb(not full))
-        if not all(disk.in_ceph for disk in self._support.disks_of(member)):
+        has_files = not all(disk.in_ceph for disk in self._support.disks_of(member))
+        if not self._support.changed_blocks or vm_plan.settings_of(member, self._incremental)[0] == INCREMENT:
+            staging.require_capacity(self._zone, member, size.needed_mb(not full))
+        elif has_files:
+            files = staging.measure(self._zone, member, self._support.volatile, ceph=False)
+            staging.require_capacity(self._zone, member, files.needed_mb(increment=False))
+        if has_files:
             _require_coherent_cache(member)
         return size.read_mb(not full) * MIB
 

@@ -26,10 +26,14 @@ SKEW_S = 60
 
 @dataclass(frozen=True)
 class Support:
-    """What can be backed up: volatile disks, and Ceph disks of a VM whose system datastore is a file system."""
+    """What the patched drivers can back up."""
 
+    # Volatile disks, which may be files beside a VM's Ceph disks.
     volatile: bool
+    # Ceph disks of a VM whose system datastore is a file system.
     ceph_on_files: bool
+    # Only the changes of Ceph disks, without staging, in the mode FULL.
+    changed_blocks: bool = False
 
     def disks_of(self, vm: Vm) -> list[Disk]:
         """Return the disks that a VM's backup contains."""
@@ -41,11 +45,11 @@ def find_obstacle(vm: Vm, support: Support) -> str:
     disks = support.disks_of(vm)
     in_ceph = {disk.in_ceph for disk in disks}
     if not disks:
-        return "has only volatile disks, which are not backed up in a cloud with Ceph"
+        return "has only volatile disks, and the workaround ceph_export is not in place"
     if vm.has_filesystem:
         return "has a virtiofs disk"
-    if len(in_ceph) > 1:
-        return "has disks both in Ceph and in files"
+    if len(in_ceph) > 1 and not support.volatile:
+        return "has disks both in Ceph and in files, and the workaround ceph_export is not in place"
     if True in in_ceph and vm.driver != "ceph" and not support.ceph_on_files:
         return "has disks in Ceph, and the workaround ceph_backup is not in place"
     return "" if vm.is_on_node else "is not running or powered off"
@@ -58,6 +62,8 @@ def select_members(vms: Iterable[Vm], jobs: Collection[int], support: Support) -
 
 def settings_of(vm: Vm, incremental: bool) -> tuple[str, str]:
     """Return a VM's MODE and FS_FREEZE. A job imposes its own on its VMs, so each combination has a job."""
+    if len({disk.in_ceph for disk in vm.disks}) > 1:
+        return FULL, vm.freeze
     return vm.mode or (INCREMENT if incremental else FULL), vm.freeze
 
 

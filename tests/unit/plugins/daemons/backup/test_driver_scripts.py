@@ -108,6 +108,8 @@ def test_upload_keeps_its_last_status_and_passes_on_summary_and_exit_status(tmp_
             def restic(_command, options) = "restic #{{options['cache-dir']}}"
         end
         require 'nebula_restic_upload'
+        # The HTTP proxy's patch puts a program before the command.
+        Restic.prepend(Module.new {{ def restic(*) = "env #{{super}}" }})
         print Restic.new.restic("backup '{staging}'/disk.* '{staging}'/vm.xml", 'json' => nil)
     """)
     restic = f'echo percent_done 1; echo percent_done 2; echo "summary $1"; exit {status}'
@@ -121,11 +123,14 @@ def test_ceph_script_holds_a_lock_that_is_removed_with_the_directory_of_its_vm(t
         module TransferManager; module Ceph
             class Disk; end
             class VM
-                def initialize = @vm_dir = '{tmp_path}/7'
+                def initialize = (@vm_dir, @disks = '{tmp_path}/7', [])
                 def backup_disks_sh(*) = 'flock --nonblock {tmp_path}/7/.backup.lock echo free || echo held'
             end
         end; end
         require 'nebula_ceph_script'
-        print TransferManager::Ceph::VM.new.backup_disks_sh
+        print TransferManager::Ceph::VM.new.backup_disks_sh(:disks => [])
     """)
     assert run_script(tmp_path, script).stdout == "held\n"
+    (tmp_path / "7/disk-switch.json").touch()
+    refused = run_script(tmp_path, script)
+    assert (refused.returncode, refused.stdout) == (1, "")

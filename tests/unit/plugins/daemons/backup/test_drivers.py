@@ -17,7 +17,7 @@ def ruby(script):
     return subprocess.run(["ruby", "-I", FILES, "-e", script], capture_output=True, text=True, check=True).stdout
 
 
-@pytest.mark.parametrize(("disks", "driver"), [("0", "ceph"), ("1", "shared"), ("0:1", "")])
+@pytest.mark.parametrize(("disks", "driver"), [("0", "ceph"), ("1", "shared"), ("0:1", "ceph")])
 def test_backup_driver_is_chosen_by_disk_type_and_gets_the_vm_record(tmp_path, disks, driver):
     shutil.copytree(FILES, tmp_path / "lib")
     for name, first in (("ceph", ""), ("shared", "require_relative '../lib/nebula_ceph_backup'")):
@@ -27,7 +27,7 @@ def test_backup_driver_is_chosen_by_disk_type_and_gets_the_vm_record(tmp_path, d
     record = ET.tostring(vm(1, disks=[RBD, FILE]), encoding="unicode")
     command = [tmp_path / "shared/prebackup", "node:/1", disks]
     done = subprocess.run(command, input=record, capture_output=True, text=True, check=False)
-    assert (done.returncode, done.stdout) == ((0, driver + disks + record) if driver else (1, ""))
+    assert (done.returncode, done.stdout) == (0, driver + disks + record)
 
 
 def test_credentials_are_redacted_from_scripts_that_a_driver_logs():

@@ -27,6 +27,12 @@ def test_vm_that_cannot_be_backed_up_is_reported_with_the_reason(document, obsta
     assert bool(found) == bool(obstacle)
 
 
+def test_volatile_file_beside_ceph_disks_is_included_in_a_full_backup():
+    mixed, support = Vm.parse(vm(1, disks=[RBD, "<TYPE>fs</TYPE>"])), replace(SUPPORT, volatile=True)
+    assert (vm_plan.find_obstacle(mixed, support), len(support.disks_of(mixed))) == ("", 2)
+    assert vm_plan.settings_of(mixed, incremental=True)[0] == "FULL"
+
+
 def test_ceph_disks_are_never_backed_up_with_the_file_driver():
     assert "ceph_backup" in vm_plan.find_obstacle(Vm.parse(vm(1)), replace(SUPPORT, ceph_on_files=False))
 
