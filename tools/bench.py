@@ -64,6 +64,9 @@ CEPH_FAILOVER_S = 15.0
 # The targets for a backup: its time against plain restic's, its upload against the changed data, and its memory on a
 # huge disk against that for the same data on a small one.
 BACKUP_TIME_RATIO, BACKUP_EXTRA_S, BACKUP_UPLOAD_RATIO, BACKUP_MEMORY_RATIO = 1.5, 20.0, 3.0, 1.25
+# After 1 % has changed in extents of 1 MiB: the share of the data that is read, and from this size on, the share of the
+# first backup's time.
+BACKUP_READ_SHARE, BACKUP_TIME_SHARE, BACKUP_TIMED_BYTES = 0.1, 0.2, 2 * 2**30
 # The target for the seconds that three years of data add to the slowest write.
 AGED_EXTRA_S = 1.0
 # The target for a guest's pause during a snapshot, whatever the size of its disks.
@@ -239,6 +242,11 @@ def compare_backup(record: Mapping[str, Any], records: Sequence[Mapping[str, Any
     if record["step"] == "first":
         seconds, plain = record["seconds"], same["plain"]["seconds"]
         return f"{seconds / plain:.1f} x the plain time", seconds <= BACKUP_TIME_RATIO * plain + BACKUP_EXTRA_S
+    if (record["step"], record["mode"]) == ("extents", "FULL") and "first" in same:
+        read = 1 if record["read"] is None else record["read"] / record["data"]
+        share = record["vm_seconds"] / same["first"]["vm_seconds"]
+        is_fast = share <= BACKUP_TIME_SHARE or record["data"] < BACKUP_TIMED_BYTES
+        return f"{read:.1%} read, in {share:.0%} of the first one's time", read <= BACKUP_READ_SHARE and is_fast
     if record["step"] == "thin" and "first" in same:
         ratio = record["memory"] / same["first"]["memory"]
         return f"{ratio:.1f} x the small disk's memory", ratio <= BACKUP_MEMORY_RATIO

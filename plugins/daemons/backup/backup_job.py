@@ -31,6 +31,11 @@ def name_of(mode: str, freeze: str) -> str:
     return f"{PREFIX}{mode}-{freeze}".lower()
 
 
+def name_for(vm: int) -> str:
+    """Return the name of a large VM's own job. A job cannot be given another VM while it runs."""
+    return f"{PREFIX}vm-{vm}"
+
+
 def find_jobs(zone: Zone) -> dict[str, Job]:
     """Return this program's jobs by name."""
     jobs = {job.findtext("NAME", ""): number(job, "ID") for job in zone.pool("backupjob") if number(job, "UID") == 0}

@@ -7,13 +7,14 @@ from __future__ import annotations
 
 import contextlib
 import time
+from collections.abc import Iterator
 from dataclasses import replace
 
 from ...module_utils._api.client import CallError
 from ...module_utils._backup.schedule import last_start
 from ..cloud import uefi
 from ..cloud.config import Config
-from ..cloud.model import FULL, INCREMENT
+from ..cloud.model import FULL, INCREMENT, Vm
 from ..cloud.system import BackupError
 from ..cloud.transfer import Progress
 from ..cloud.zone import Zone
@@ -26,10 +27,10 @@ from .rounds import Candidate, Failure, Round, Step
 from .run_progress import Meter
 from .state import REQUEST_ATTRIBUTE, STATE_ATTRIBUTE, State
 from .status import RunProgress
-from .vm_backups import TransferError, VmBackups
+from .vm_backups import Transfer, TransferError, VmBackups
 
 # The pauses of a run that waits.
-PAUSES = {Step.AWAIT_VM: 5.0, Step.AWAIT_WINDOW: 30.0}
+PAUSES = {Step.AWAIT_VM: 5.0, Step.AWAIT_LARGE: 10.0, Step.AWAIT_WINDOW: 30.0}
 
 
 def open_repository(config: Config, create: bool) -> tuple[Repository, str]:
@@ -86,8 +87,11 @@ class Run:
             self._save_control_plane()
         self._prepare_vms()
         while not self._is_superseded():
+            if vms := self._vms:
+                for transfer in vms.poll():
+                    self._finish_vm(vms, transfer, full=True)
             self._survey()
-            step, vm = self._round.decide(self._candidates, time.time())
+            step, vm = self._round.decide(self._candidates, time.time(), self._vms.background if self._vms else ())
             if step is Step.FINISH:
                 self._conclude()
                 return
@@ -190,33 +194,49 @@ class Run:
         return vm not in vms.chains or vm in self._renewals
 
     def _save_vm(self, vms: VmBackups, vm: int) -> None:
-        name, full, self._vm_began = str(vms.members[vm]), self._is_full(vms, vm), time.monotonic()
-        first = not any(one.saved for one in self._candidates if one.id == vm)
-        error = ""
+        full, self._vm_began, transfer = self._is_full(vms, vm), time.monotonic(), None
         self._show(f"{Step.VM.value} {vm}")
-        try:
+        with self._recording_failure(vms, vms.members[vm]):
             self._meter.sizes[vm] = vms.check(vm, full)
-            vms.save(vm, full, self._tick)
+            transfer = vms.begin(vm, full)
+        if transfer and vm not in vms.background:
+            self._finish_vm(vms, transfer, full)
+
+    def _finish_vm(self, vms: VmBackups, transfer: Transfer, full: bool) -> None:
+        vm, is_parallel = transfer.vm.id, transfer.vm.id in vms.background
+        with self._recording_failure(vms, transfer.vm):
+            vms.finish(transfer, self._tick)
+            seconds = transfer.seen - transfer.began if is_parallel else time.monotonic() - self._vm_began
+            log(f"VM {transfer.vm} was backed up in {seconds:.0f} s")
+            # The timings add up to the duration of a round.
+            seconds /= vms.count_lanes() if is_parallel else 1
+            self._round.record_vm(vm, time.time())
+            self._renewals.discard(vm)
+            self._meter.add(vm, seconds)
+            timings = pace.parse_timings(self._state.timings)
+            timings[vm] = timings.get(vm, pace.Timing()).update(seconds, transfer.is_first, full)
+            self._record(timings=pace.format_timings(timings), vms_error=self._list_vm_errors())
+
+    @contextlib.contextmanager
+    def _recording_failure(self, vms: VmBackups, vm: Vm) -> Iterator[None]:
+        try:
+            yield
         except TransferError as failure:
             # The VM's own error has the driver's whole script, which is not for an attribute that all users can read.
-            error = f"The backup of VM {name} failed: see its log"
+            error = f"The backup of VM {vm} failed: see its log"
             self._diagnose(failure.output)
         except BackupError as refusal:
-            error = f"VM {name} was not backed up: {refusal}"
+            error = f"VM {vm} was not backed up: {refusal}"
         except CallError as refusal:
-            error = f"VM {name} was not backed up: {refusal}"
+            error = f"VM {vm} was not backed up: {refusal}"
             # The backup may have begun, and may yet succeed.
             vms.resume(self._tick)
             self._round.unsaved = True
-        seconds, timings = time.monotonic() - self._vm_began, pace.parse_timings(self._state.timings)
-        self._round.record_vm(vm, time.time(), error)
-        if error:
-            log(error, WARNING)
         else:
-            log(f"VM {name} was backed up in {seconds:.0f} s")
-            self._meter.add(vm, seconds)
-            timings[vm] = timings.get(vm, pace.Timing()).update(seconds, first, full)
-        self._record(timings=pace.format_timings(timings), vms_error=self._list_vm_errors())
+            return
+        log(error, WARNING)
+        self._round.record_vm(vm.id, time.time(), error)
+        self._record(vms_error=self._list_vm_errors())
 
     def _diagnose(self, output: str) -> None:
         """End the VMs' part if the repository is gone, since every further attempt would only cost a VM its chain."""
@@ -240,6 +260,8 @@ class Run:
 
     def _show(self, step: str, sent: int = 0, elapsed: float = 0) -> None:
         pending, total = [vm.id for vm in self._round.list_pending(self._candidates)], len(self._candidates)
+        for transfer in self._vms.background.values() if self._vms else ():
+            sent, elapsed = sent + transfer.sent, max(elapsed, transfer.seen - transfer.began)
         estimate = self._meter.estimate(pending, sent, elapsed)
         self.progress = RunProgress(self._began, step, total - len(pending), total, *estimate)
 

@@ -8,7 +8,7 @@ The backups in OpenNebula's database tell which VMs are done, so a round resumes
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass, field
 from enum import Enum
 
@@ -32,6 +32,7 @@ class Step(Enum):
     CLEAN_UP = "deleting expired backups"
     AWAIT_WINDOW = "waiting for its time window"
     AWAIT_VM = "waiting for a VM that has failed or is in another operation"
+    AWAIT_LARGE = "saving large VMs"
     FINISH = "ending"
 
 
@@ -77,21 +78,38 @@ class Round:
     # The clock may be set back, so the times of backups alone would not end the round.
     _done: set[int] = field(default_factory=set)
     _waiting_since: float = 0
+    # The large VMs whose backups have lasted into the next round, once that has happened.
+    _overrunning: set[int] | None = None
 
-    def decide(self, vms: Iterable[Candidate], now: float) -> tuple[Step, int]:
-        """Return the next step, with the ID of the VM for Step.VM. The oldest backup is replaced first."""
+    def decide(self, vms: Iterable[Candidate], now: float, running: Collection[int] = ()) -> tuple[Step, int]:
+        """Return the next step, with the ID of the VM for Step.VM. The oldest backup is replaced first.
+
+        `running` has the large VMs that are being backed up in the background.
+        """
         if self.is_control_plane_due(now):
             return Step.CONTROL_PLANE, -1
-        if not self.control_failed and now - max(self.cleaned, self.began) >= DAY_S:
+        if not (self.control_failed or running) and now - max(self.cleaned, self.began) >= DAY_S:
             return Step.CLEAN_UP, -1
         due = [vm for vm in self.list_pending(vms) if self._count_failures(vm.id) < ATTEMPTS]
+        ready = [vm for vm in due if vm.ready and not self._is_pausing(vm.id, now)]
+        if ready and self._is_open(now):
+            return Step.VM, min(ready, key=lambda vm: (self._count_failures(vm.id), vm.saved or vm.created)).id
+        if running:
+            self._keep_schedule(running, now)
+            return Step.AWAIT_LARGE, -1
         if due and self._is_open(now):
-            if ready := [vm for vm in due if vm.ready and not self._is_pausing(vm.id, now)]:
-                return Step.VM, min(ready, key=lambda vm: (self._count_failures(vm.id), vm.saved or vm.created)).id
             self._waiting_since = self._waiting_since or now
             if now - self._waiting_since < BUSY_S:
                 return Step.AWAIT_VM, -1
         return self._decide_idle(bool(due), now), -1
+
+    def _keep_schedule(self, running: Collection[int], now: float) -> None:
+        """Let the other VMs begin their next round. Only the first VMs to overrun prolong a run, so that it ends."""
+        if self._last_start(now) > self.began:
+            self._overrunning = set(running) if self._overrunning is None else self._overrunning
+            if self._overrunning.intersection(running):
+                self.began = int(self._last_start(now))
+                self._done.clear()
 
     def _decide_idle(self, unfinished: bool, now: float) -> Step:
         awaits_window = unfinished and not self._is_open(now)
@@ -133,6 +151,8 @@ class Round:
     def record_vm(self, vm: int, ended: float, error: str = "") -> None:
         """Note an attempt to back up a VM."""
         self._waiting_since = 0
+        if self._overrunning:
+            self._overrunning.discard(vm)
         if error:
             self.failures[vm] = Failure(self._count_failures(vm) + 1, max(ended, self.began), error)
         else:

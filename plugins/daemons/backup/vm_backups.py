@@ -9,6 +9,7 @@ import contextlib
 import os
 import time
 from collections.abc import Callable, Collection, Mapping
+from dataclasses import dataclass
 from pathlib import Path
 from xml.etree.ElementTree import Element
 
@@ -45,6 +46,31 @@ class TransferError(BackupError):
     """OpenNebula has begun a VM's backup, and it has failed. `output` is what the VM's log has gained meanwhile."""
 
     output = ""
+
+
+@dataclass
+class Transfer:
+    """A backup that a job was told to begin, with the VM's earlier snapshots and the earlier size of its log."""
+
+    vm: Vm
+    job: Job
+    before: set[str]
+    logged: int
+    # Whether the job's repository has no backup of the VM, so that the time says nothing about the next.
+    is_first: bool
+    # When it began, was last seen running, was last sampled, and last made progress or was cancelled.
+    began: float
+    seen: float = 0
+    sampled: float = 0
+    changed: float = 0
+    sample: progress.Sample | None = None
+    cancelled: bool = False
+    ended: bool = False
+
+    @property
+    def sent(self) -> int:
+        """The bytes that restic has read or skipped."""
+        return self.sample.done if self.sample and self.sample.phase == progress.UPLOAD else 0
 
 
 def _read_log(vm: int, start: int = 0) -> tuple[str, int]:
@@ -102,13 +128,20 @@ class VmBackups:
         # The VMs that are to have backups, and when the chains began that may be continued.
         self.members: dict[int, Vm] = {}
         self.chains: dict[int, int] = {}
+        # The backups of large VMs, which run beside the others until `finish` is called.
+        self.background: dict[int, Transfer] = {}
         # An unusable repository fails its own job later, and must not stop the others.
         with contextlib.suppress(BackupError):
             retention.unlock_repositories(config, (one for one in zone.images() if one.datastore == self._target))
 
     def resume(self, tick: Tick) -> None:
-        """Wait for a backup that an earlier run has left running, and release the VMs that need no job."""
-        ended = [vm for job in self._jobs.values() for vm in job.settle(lambda vm: self._follow(vm, tick))]
+        """Take over the backups that an earlier run has left running, and release the VMs that need no job."""
+        for vm in self._zone.vms():
+            own = self._jobs.get(backup_job.name_for(vm.id))
+            if own and own.id == vm.job and vm.is_backing_up and self.is_parallel(vm):
+                self.background.setdefault(vm.id, self._track(vm, own))
+        busy = [transfer.job for transfer in self.background.values()]
+        ended = [vm for job in self._jobs.values() if job not in busy for vm in self._settle(job, tick)]
         protection.reclaim_vms(self._zone)
         jobs = {job.id for job in self._jobs.values()}
         settings.remember_chains(self._zone, [vm.id for vm in self._zone.vms() if vm.job in jobs and vm.chain >= 0])
@@ -128,7 +161,20 @@ class VmBackups:
             for vm in vms
             if vm.chain in images and images[vm.chain].created > self._not_before and self._is_in_its_job(vm)
         }
-        return [Candidate(vm.id, saved.get(vm.id, 0), vm.created, vm_plan.is_idle(vm)) for vm in vms]
+        return [Candidate(vm.id, saved.get(vm.id, 0), vm.created, self._is_ready(vm)) for vm in vms]
+
+    def is_parallel(self, vm: Vm) -> bool:
+        """Return whether a VM is backed up in the background. Each restic would use a whole bandwidth limit."""
+        return vm_plan.is_large(vm, self._incremental, self._support) and not self._config.bandwidth_mbit
+
+    def count_lanes(self) -> int:
+        """Return how many large VMs can be backed up at once."""
+        return min(len({vm.node for vm in self.members.values() if self.is_parallel(vm)}) or 1, vm_plan.PARALLEL)
+
+    def _is_ready(self, vm: Vm) -> bool:
+        running = [transfer.vm for transfer in self.background.values()]
+        is_free = vm.id not in self.background and (not self.is_parallel(vm) or vm_plan.has_slot(vm, running))
+        return is_free and vm_plan.is_idle(vm)
 
     def measure(self, vm: int, full: bool) -> int:
         """Return the bytes that a VM's backup reads at most."""
@@ -148,29 +194,43 @@ class VmBackups:
             _require_coherent_cache(member)
         return size.read_mb(not full) * MIB
 
-    def save(self, vm: int, full: bool, tick: Tick) -> None:
-        """Back up a VM, or raise BackupError.
-
-        A failure ends the VM's chain, because the record of its changed blocks may be gone.
-        """
-        mode, freeze = vm_plan.settings_of(self.members[vm], self._incremental)
-        name, before = backup_job.name_of(mode, freeze), self._list_snapshots(vm)
+    def begin(self, vm: int, full: bool) -> Transfer:
+        """Begin a VM's backup. `finish` must follow."""
+        member = self.members[vm]
+        mode, freeze = vm_plan.settings_of(member, self._incremental)
+        is_large = vm_plan.is_large(member, self._incremental, self._support)
+        name = backup_job.name_for(vm) if is_large else backup_job.name_of(mode, freeze)
         if name not in self._jobs:
             self._jobs[name] = Job.create(self._zone, name)
         self._release([vm] if full else [])
-        logged = _read_log(vm)[1]
+        transfer = self._track(member, self._jobs[name])
         imposed = {"MODE": mode, "KEEP_LAST": "0", "BACKUP_VOLATILE": "YES" if self._support.volatile else "NO"}
         settings.remember(self._zone, vm, imposed)
         self._jobs[name].start(vm, FS_FREEZE=freeze, DATASTORE_ID=str(self._target), **imposed)
-        failed = self._jobs[name].settle(lambda running: self._follow(running, tick))
+        if self.is_parallel(member):
+            self.background[vm] = transfer
+        return transfer
+
+    def poll(self) -> list[Transfer]:
+        """Watch the backups in the background, and return those that have ended."""
+        return [transfer for transfer in self.background.values() if not self._watch(transfer)]
+
+    def finish(self, transfer: Transfer, tick: Tick) -> None:
+        """Wait for the end of a backup, and raise BackupError unless it has succeeded.
+
+        A failure ends the VM's chain, because the record of its changed blocks may be gone.
+        """
+        vm = transfer.vm.id
+        self.background.pop(vm, None)
+        failed = self._settle(transfer.job, tick)
         self.survey()
         self._release(failed)
         settings.give_back(self._zone, [vm])
         if vm in failed:
             error = TransferError("see its log")
-            error.output = _read_log(vm, logged)[0]
+            error.output = _read_log(vm, transfer.logged)[0]
             raise error
-        if self._list_snapshots(vm) <= before:
+        if self._list_snapshots(vm) <= transfer.before:
             raise BackupError("OpenNebula did not begin its backup: see /var/log/one/oned.log")
         # The run's clean-up tries again, and reports a failure.
         with contextlib.suppress(BackupError):
@@ -188,28 +248,42 @@ class VmBackups:
         running = {vm.id for vm in self._zone.vms() if vm.is_backing_up}
         self.chains = {vm: began for vm, began in self.chains.items() if vm not in ended}
         for job in self._jobs.values():
-            job.keep({*self.chains, *running})
+            job.keep({*self.chains, *running, *self.background})
 
-    def _follow(self, vm: int, tick: Tick) -> None:
-        """Wait for the end of a VM's backup, and cancel it if it stalls."""
-        last: progress.Sample | None = None
-        unchanged_s = 0
-        while current := self._await_end(vm, SAMPLE_S):
-            sample = progress.read(current)
-            last, unchanged_s = sample, unchanged_s + SAMPLE_S if sample == last else 0
-            if unchanged_s >= (STALL_S if sample else UNKNOWN_S):
+    def _track(self, vm: Vm, job: Job) -> Transfer:
+        now = time.monotonic()
+        own = (image for image in self._zone.images() if image.vm == vm.id and image.datastore == self._target)
+        is_first = all(image.job != job.id for image in own)
+        return Transfer(vm, job, self._list_snapshots(vm.id), _read_log(vm.id)[1], is_first, now, now, now, now)
+
+    def _settle(self, job: Job, tick: Tick) -> list[int]:
+        def follow(vm: int) -> None:
+            transfer = self._track(self._zone.vm(vm), job)
+            ticked = transfer.sampled
+            while self._watch(transfer):
+                if ticked != transfer.sampled:
+                    ticked = transfer.sampled
+                    self.poll()
+                    tick(vm, transfer.sent)
+                time.sleep(POLL_S)
+
+        return job.settle(follow)
+
+    def _watch(self, transfer: Transfer) -> bool:
+        """Return whether a backup is still worth waiting for, and cancel it if it stalls."""
+        if transfer.ended or not (current := self._zone.vm(transfer.vm.id)).is_backing_up:
+            transfer.ended = True
+            return False
+        now = transfer.seen = time.monotonic()
+        if transfer.cancelled:
+            return now - transfer.changed < CANCEL_S
+        if now - transfer.sampled >= SAMPLE_S:
+            transfer.sampled, sample = now, progress.read(current)
+            if sample != transfer.sample:
+                transfer.sample, transfer.changed = sample, now
+            elif now - transfer.changed >= (STALL_S if sample else UNKNOWN_S):
                 log(f"The backup of VM {current} makes no progress: cancelling it", WARNING)
+                transfer.cancelled, transfer.changed = True, now
                 with contextlib.suppress(CallError):
-                    self._zone.call("one.vm.backupcancel", vm)
-                self._await_end(vm, CANCEL_S)
-                return
-            tick(vm, sample.done if sample and sample.phase == progress.UPLOAD else 0)
-
-    def _await_end(self, vm: int, seconds: float) -> Vm | None:
-        """Return the VM if its backup still runs after this time."""
-        deadline = time.monotonic() + seconds
-        while (current := self._zone.vm(vm)).is_backing_up:
-            if time.monotonic() >= deadline:
-                return current
-            time.sleep(POLL_S)
-        return None
+                    self._zone.call("one.vm.backupcancel", current.id)
+        return True

@@ -22,6 +22,8 @@ from .restic import Snapshot
 LONGEST_CHAIN_S = 42 * DAY_S
 # How far the front-ends' clocks may differ.
 SKEW_S = 60
+# The virtual size from which a VM is backed up beside the others, and how many such backups run at once.
+LARGE_MB, PARALLEL = 256 * 1024, 3
 
 
 @dataclass(frozen=True)
@@ -65,6 +67,17 @@ def settings_of(vm: Vm, incremental: bool) -> tuple[str, str]:
     if len({disk.in_ceph for disk in vm.disks}) > 1:
         return FULL, vm.freeze
     return vm.mode or (INCREMENT if incremental else FULL), vm.freeze
+
+
+def is_large(vm: Vm, incremental: bool, support: Support) -> bool:
+    """Return whether a VM gets its own job. Backups that are staged would compete for space."""
+    is_direct = support.changed_blocks and settings_of(vm, incremental)[0] == FULL
+    return is_direct and all(disk.in_ceph for disk in vm.disks) and sum(disk.size_mb for disk in vm.disks) >= LARGE_MB
+
+
+def has_slot(vm: Vm, running: Collection[Vm]) -> bool:
+    """Return whether a large VM may begin. oned's default limits, 5 in all and 2 on a node, leave room for the rest."""
+    return len(running) < PARALLEL and all(other.node != vm.node for other in running)
 
 
 def is_idle(vm: Vm) -> bool:

@@ -36,7 +36,7 @@ STEPS_PER_REPORT = 64
 @contextlib.contextmanager
 def present_disk(link: Path, now_ns: int) -> Iterator[Directory]:
     """Yield a disk's files. Its snapshot becomes the next backup's base only if the block succeeds."""
-    from .source import open_source  # noqa: PLC0415 - a node without Ceph has no python3-rbd
+    from .source import open_source  # a node without Ceph has no python3-rbd
 
     home, disk, steps = link.parent.parent, link.name.split(".")[1], itertools.count()
     stored = home / f".backup-base.{disk}"
@@ -79,7 +79,7 @@ def rewrite_command(command: Sequence[str], links: Sequence[Path], paths: Sequen
 
 def upload(staging: Path, links: Sequence[Path], command: Sequence[str]) -> None:
     """Run restic while the disks are mounted."""
-    from ..cloud.fuse_mount import mount  # noqa: PLC0415 - a backup of files needs no FUSE
+    from ..cloud.fuse_mount import mount  # a backup of files needs no FUSE
 
     point, now_ns = f"{VIEWS}{staging}", time.time_ns()
     with contextlib.ExitStack() as stack:

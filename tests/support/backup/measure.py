@@ -29,6 +29,8 @@ class Cost:
     vm_seconds: float
     uploaded: int
     memory: int
+    # The bytes that a backup of changed blocks has read from Ceph; None for any other command.
+    read: int | None = None
 
     def __str__(self) -> str:
         return (
@@ -58,6 +60,7 @@ def list_sizes(directory: Path) -> dict[Path, int]:
 def measure(site: Site, guest: Guest, repository: Path, script: str = "nebula-backup run") -> Cost:
     """Run a script on a VM's node. restic never rewrites a file, so the repository's new files are the upload."""
     known, memory, vm_seconds = list_sizes(repository), 0, 0.0
+    journal = f"journalctl --identifier=nebula-backup --output=cat --since=@{time.time():.0f}"
     began = sampled = time.monotonic()
 
     def run() -> float:
@@ -71,4 +74,5 @@ def measure(site: Site, guest: Guest, repository: Path, script: str = "nebula-ba
             is_backing_up, previous, sampled = site.guests()[guest.name].state == BACKUP, sampled, time.monotonic()
             vm_seconds += sampled - previous if is_backing_up else 0
     uploaded = sum(size for path, size in list_sizes(repository).items() if path not in known)
-    return Cost(seconds.result(), vm_seconds, uploaded, memory)
+    read = re.findall(rf"VM {guest.number}: read (\d+) bytes", site.shell(guest.node, journal))
+    return Cost(seconds.result(), vm_seconds, uploaded, memory, sum(map(int, read)) if read else None)

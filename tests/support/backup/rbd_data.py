@@ -40,17 +40,22 @@ def list_contiguous_changes(disk: int, data: int) -> list[Extent]:
     return [(list_data(disk, data)[-1][0], align(data // 100))]
 
 
-def list_scattered_changes(disk: int, data: int) -> list[Extent]:
-    """Return 1 % of the data as extents of 64 KiB at random places."""
+def list_scattered_changes(disk: int, data: int, extent: int = SCATTERED_WRITE) -> list[Extent]:
+    """Return 1 % of the data as extents at random places."""
     places = [
-        (offset, SCATTERED_WRITE)
+        (offset, extent)
         for start, length in list_data(disk, data)
-        for offset in range(start, start + length - SCATTERED_WRITE + 1, SCATTERED_WRITE)
+        for offset in range(start, start + length - extent + 1, extent)
     ]
-    return random.Random(0).sample(places, data // 100 // SCATTERED_WRITE)
+    return random.Random(0).sample(places, data // 100 // extent)
 
 
-PATTERNS = {"fill": list_data, "contiguous": list_contiguous_changes, "scattered": list_scattered_changes}
+PATTERNS = {
+    "fill": list_data,
+    "contiguous": list_contiguous_changes,
+    "scattered": list_scattered_changes,
+    "extents": lambda disk, data: list_scattered_changes(disk, data, MIB),
+}
 
 
 def write(image: rbd.Image, extents: Iterable[Extent]) -> int:

@@ -28,6 +28,8 @@ class Guest:
     job: int = -1
     chain: int = -1
     since: int = 0
+    node: str = "node1"
+    disk: Disk = DISK
     settings: dict = field(default_factory=dict)
     locked: bool = False
 
@@ -166,8 +168,8 @@ class Oned(Zone):
 
     def vm(self, vm):
         guest = self.guests[vm]
-        given = {"node": "node1", "since": guest.since, "job": guest.job, "chain": guest.chain, "created": vm}
-        return Vm(vm, f"vm{vm}", 3, guest.lcm_state, disks=(DISK,), driver="ceph", **given)
+        given = {"node": guest.node, "since": guest.since, "job": guest.job, "chain": guest.chain, "created": vm}
+        return Vm(vm, f"vm{vm}", 3, guest.lcm_state, disks=(guest.disk,), driver="ceph", **given)
 
     def vms(self):
         return [self.vm(vm) for vm in self.guests]

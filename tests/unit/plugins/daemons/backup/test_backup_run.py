@@ -12,6 +12,7 @@ from ansible_collections.nebula.ha.plugins.daemons.backup import (
     staging,
     upkeep,
     vm_backups,
+    vm_plan,
 )
 from ansible_collections.nebula.ha.plugins.daemons.backup.run_progress import PROGRESS_ATTRIBUTE
 from ansible_collections.nebula.ha.plugins.daemons.backup.state import REQUEST_ATTRIBUTE, STATE_ATTRIBUTE, State
@@ -20,7 +21,7 @@ from ansible_collections.nebula.ha.plugins.daemons.cloud.config import Config
 from ansible_collections.nebula.ha.plugins.daemons.cloud.system import MIB, BackupError
 from ansible_collections.nebula.ha.plugins.module_utils._api.client import CallError
 
-from .oned import BACKUP, DATASTORE, MANAGER_TIMER, MIGRATE, RUNNING, Guest, Oned
+from .oned import BACKUP, DATASTORE, DISK, MANAGER_TIMER, MIGRATE, RUNNING, Guest, Oned
 from .samples import DAY, HOUR, START
 
 CONTROL, IMAGES, CLEAN = "control plane", "large images", "cleanup"
@@ -341,3 +342,56 @@ def test_owners_backup_does_not_replace_the_scheduled_one(cloud_of):
     cloud = cloud_of(Guest())
     cloud.backups, cloud.by_owners = [(0, [START + 1])], {0}
     assert 0 in cloud.run()
+
+
+def large(seconds, **given):
+    return Guest(seconds, disk=replace(DISK, size_mb=vm_plan.LARGE_MB), **given)
+
+
+@pytest.fixture(name="ceph_cloud_of")
+def fixture_ceph_cloud_of(cloud_of, monkeypatch):
+    def build(*guests, **settings):
+        cloud = cloud_of(*guests, **settings)
+        cloud.sleep = lambda seconds: Cloud.sleep(cloud, seconds * 10)
+        return cloud
+
+    monkeypatch.setattr(vm_backups, "read_support", lambda _datastores: vm_plan.Support(True, True, True))
+    return build
+
+
+@pytest.mark.parametrize(("mbit", "ends"), [(0, [3, 2, 0, 1]), (100, [0, 1, 2, 3])])
+def test_one_large_vm_of_each_node_runs_beside_the_others_unless_bandwidth_is_limited(ceph_cloud_of, mbit, ends):
+    cloud = ceph_cloud_of(large(900), large(300), large(300, node="node2"), Guest(), bandwidth_mbit=mbit)
+    assert cloud.run()[-2:] == [CONTROL, CLEAN]
+    assert ([vm for vm, _times in cloud.backups], cloud.state.error) == (ends, "")
+    assert {guest.job for guest in cloud.guests.values()} == {-1}
+    cloud.require_capacity.assert_not_called()
+
+
+def test_other_vms_keep_their_schedule_while_a_large_one_overruns(ceph_cloud_of):
+    cloud = ceph_cloud_of(large(2.5 * HOUR), Guest(), schedule=["02:00", "03:00", "04:00"])
+    cloud.run()
+    assert ([vm for vm, _times in cloud.backups], cloud.state.error) == ([1, 1, 1, 0], "")
+
+
+def test_run_ends_although_large_vms_always_overlap(ceph_cloud_of):
+    def limit():
+        assert cloud.now < START + 12 * HOUR
+
+    hourly = [f"{hour:02}:00" for hour in range(24)]
+    cloud = ceph_cloud_of(large(1.5 * HOUR), large(2.5 * HOUR, node="node2"), schedule=hourly)
+    cloud.on_sleep = limit
+    assert cloud.run()[-1] == CLEAN
+
+
+def test_new_request_takes_over_a_large_vm_without_waiting_for_it(ceph_cloud_of):
+    cloud = ceph_cloud_of(large(1500), Guest())
+    cloud.on_sleep = lambda: cloud.now > START + 300 and cloud.template.update({REQUEST_ATTRIBUTE: "now"})
+    cloud.run()
+    cloud.run()
+    assert ([vm for vm, _times in cloud.backups], cloud.state.request) == ([1, 1, 0], "now")
+
+
+def test_stalled_large_vm_is_cancelled_and_reported(ceph_cloud_of):
+    cloud = ceph_cloud_of(large(float("inf")))
+    assert (cloud.run().count(0), cloud.state.error) == (2, "The backup of VM vm0 (0) failed: see its log")

@@ -10,6 +10,8 @@ import pytest
 from ansible_collections.nebula.ha.plugins.daemons.backup import pace
 from ansible_collections.nebula.ha.plugins.daemons.backup.rounds import CHECKPOINT_S, Candidate, Round, Step
 from ansible_collections.nebula.ha.plugins.daemons.backup.state import State, is_due
+from ansible_collections.nebula.ha.plugins.daemons.block_backup.index import SAMPLE_RATE
+from ansible_collections.nebula.ha.plugins.daemons.cloud.diff_stream import SEGMENT
 from ansible_collections.nebula.ha.plugins.module_utils._backup.schedule import last_start
 
 from .samples import DAY, HOUR, START
@@ -22,6 +24,8 @@ KIB, MIB, GB = 2**10, 2**20, 10**9
 LOCAL, PAYLOAD, VM_S, CONTROL_S, CLEAN_UP_S = 200 * 10**6, 0.95, 30, 60, 600
 # A changed extent also dirties the rest of the restic chunks or qcow2 clusters that it touches.
 CHUNK, CLUSTER = 1.5 * MIB, 64 * KIB
+# A full backup reads each RBD object that has changed. Assumed: the seconds in which it checks and skips any other.
+SKIP_S = 0.001
 LARGE, SMALL = MIB, 64 * KIB
 
 
@@ -76,10 +80,18 @@ class Site:
     def _compute_seconds(self, vm, full):
         """A full backup shares its chunks with the previous full one, and not with increments."""
         base = self.chains.get(vm, 0) if full else self.vms[vm].saved
-        amplification = 1 + (CHUNK if full else CLUSTER) / self.extent
-        sent = self.sizes[vm] * (1 - math.exp(-CHANGE * amplification * (self.now - base) / DAY))
-        read = self.sizes[vm] if full else sent
-        return VM_S + read / LOCAL + max(read / LOCAL, sent / (self.mbit * 10**6 / 8 * PAYLOAD))
+        size, days = self.sizes[vm], (self.now - base) / DAY
+
+        def count_touched(unit):
+            return size * (1 - math.exp(-CHANGE * (1 + unit / self.extent) * days))
+
+        sent = count_touched(CHUNK if full else CLUSTER)
+        upload_s = sent / (self.mbit * 10**6 / 8 * PAYLOAD)
+        if not self.incremental:
+            check_s = size / SEGMENT * SKIP_S + size / SAMPLE_RATE / LOCAL
+            return VM_S + check_s + max(count_touched(SEGMENT) / LOCAL, upload_s)
+        read = size if full else sent
+        return VM_S + read / LOCAL + max(read / LOCAL, upload_s)
 
     def _back_up(self, plan, vm, full):
         seconds = self._compute_seconds(vm, full)
