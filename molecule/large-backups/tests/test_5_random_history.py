@@ -13,7 +13,11 @@ from tests.support.drift.play import ROOT
 from tests.support.guests.cloud import Site
 
 pytestmark = real
-FILES = ("plugins", "tests/support/backup/random_history.py", "roles/patches/files/remotes/tm/lib/nebula_restic_blocks.rb")
+FILES = (
+    "plugins",
+    "tests/support/backup/random_history.py",
+    "roles/patches/files/remotes/tm/lib/nebula_restic_blocks.rb",
+)
 # Each kind of step occurs in so many.
 STEPS = 58
 

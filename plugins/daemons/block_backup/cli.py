@@ -10,7 +10,6 @@ from __future__ import annotations
 
 import contextlib
 import fcntl
-import itertools
 import json
 import os
 import random
@@ -30,7 +29,6 @@ VIEWS = "/run/one/backup-view"
 RECORD = "vm.xml"
 # restic compares with the latest snapshot of the same host, which stands for the VM. These need restic 0.16.
 OPTIONS = ("--group-by=host", "--ignore-inode", "--no-scan", "--read-concurrency=4")
-STEPS_PER_REPORT = 64
 
 
 @contextlib.contextmanager
@@ -38,14 +36,13 @@ def present_disk(link: Path, now_ns: int) -> Iterator[Directory]:
     """Yield a disk's files. Its snapshot becomes the next backup's base only if the block succeeds."""
     from .source import open_source  # a node without Ceph has no python3-rbd
 
-    home, disk, steps = link.parent.parent, link.name.split(".")[1], itertools.count()
+    home, disk = link.parent.parent, link.name.split(".")[1]
     stored = home / f".backup-base.{disk}"
     base = Index.parse(stored.read_bytes()) if stored.exists() else None
 
-    def report_progress() -> None:
-        """Write the file for backup/progress.py. This fails after a cancellation, which removes its directory."""
-        if not (step := next(steps)) % STEPS_PER_REPORT:
-            link.with_name(f"progress.{link.name}").write_text(f"{step} {step}\n", encoding="ascii")
+    def check_cancelled() -> None:
+        if not link.is_symlink():
+            raise OSError("it was cancelled")
 
     def read(segment: int) -> bytes:
         if not index.accept(segment, data := source.read(segment)):
@@ -53,7 +50,7 @@ def present_disk(link: Path, now_ns: int) -> Iterator[Directory]:
             raise OSError(f"segment {segment} of disk {disk} has changed unnoticed; the next backup reads everything")
         return data
 
-    with open_source(json.loads(link.read_bytes()), report_progress) as source:
+    with open_source(json.loads(link.read_bytes()), check_cancelled) as source:
         try:
             index, doubt = plan(source, base, now_ns, random.SystemRandom())
             if doubt:
@@ -102,7 +99,7 @@ def upload(staging: Path, links: Sequence[Path], command: Sequence[str]) -> None
 def main(arguments: Sequence[str]) -> int:
     """Return the exit status."""
     staging, command = Path(arguments[0]), arguments[1:]
-    if not (links := sorted(path for path in staging.glob("disk.*") if path.is_symlink())):
+    if not (links := sorted(staging / f"disk{path.suffix}.0" for path in staging.glob("blocks.*"))):
         return subprocess.call(command)
     syslog.openlog("nebula-backup")
     try:

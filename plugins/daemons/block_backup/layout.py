@@ -3,9 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The files that stand for a disk in the repository. qcow2_map.py and nebula_restic_blocks.rb read them.
 
-    disk.N.0            a link to blocks.N: OpenNebula lists it as a disk, and without our patch refuses to restore it
-    blocks.N/map.json   the disk's size and the ranges that have files, so that a lost file is not taken for a hole
-    blocks.N/G/S        segment S, which is in the disk's Gth GiB
+disk.N.0            a link to blocks.N: OpenNebula lists it as a disk, and without our patch refuses to restore it
+blocks.N/map.json   the disk's size and the ranges that have files, so that a lost file is not taken for a hole
+blocks.N/G/S        segment S, which is in the disk's Gth GiB
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
 # Copyright: Nebula HA contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Mount a file_tree for the user's other processes, with Debian's python3-pyfuse3. A process has one mount at a time."""
+"""Mount a file_tree for the user's other processes, with Debian's python3-pyfuse3. A process can have one mount."""
 
 from __future__ import annotations
 

@@ -185,7 +185,14 @@ def main(pool_name: str, seed: str, steps: str) -> object:
         deck = [name for name, weight in WEIGHTS.items() for _ in range(weight)]
         deck *= -(-int(steps) // len(deck))
         # Most disks are clones of an image.
-        for step in [*["write"] * 6, "revert", "snapshot", "back_up", *history.chance.sample(deck, int(steps)), "back_up"]:
+        for step in [
+            *["write"] * 6,
+            "revert",
+            "snapshot",
+            "back_up",
+            *history.chance.sample(deck, int(steps)),
+            "back_up",
+        ]:
             print(step, end=" ", file=sys.stderr, flush=True)
             getattr(history, step)()
             history.counts[step] += 1

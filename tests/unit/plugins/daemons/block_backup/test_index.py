@@ -34,7 +34,7 @@ class Disk:
 def back_up(disk, base=None, now=1):
     """Return the stored index, and the segments that restic reads."""
     index, _doubt = plan(disk, base, now, random.Random(0))
-    read = [segment for segment, mtime in zip(index.segments, index.mtimes) if mtime == now]
+    read = [segment for segment, mtime in zip(index.segments, index.mtimes, strict=True) if mtime == now]
     assert all(index.accept(segment, disk.read(segment)) for segment in read)
     assert UNREAD not in index.checksums
     return Index.parse(index.serialize()), read
