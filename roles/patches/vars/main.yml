@@ -238,6 +238,24 @@ __patches_table:
         line: require_relative '../../tm/lib/nebula_restic_prune'
 
 __patches_snapshots: /usr/local/lib/nebula-ha/vm-snapshots
+  # A node's frequent probes run only when they have something to report.
+  - name: idle_probes
+    enabled: "{{ 'idle_probes' | nebula.ha.works_around }}"
+    files: [remotes/im/lib/nebula_idle_probes.rb]
+    edits:
+      - paths: [remotes/im/kvm.d/monitord-client.rb, remotes/im/qemu.d/monitord-client.rb]
+        line: require_relative '../lib/nebula_idle_probes'
+        before: ^xml_txt = STDIN\.read$
+
+  # A VM's load is forecast every five minutes.
+  - name: forecast_cache
+    enabled: "{{ 'idle_probes' | nebula.ha.works_around }}"
+    since: "7.4"
+    files: [remotes/im/lib/nebula_forecast_cache.rb]
+    edits:
+      - paths: [remotes/im/lib/kvm.rb]
+        line: require_relative 'nebula_forecast_cache'
+
 __patches_shared_drivers: [remotes/tm/shared, remotes/tm/qcow2]
 __patches_files: >-
   {{ __patches_table | zip(__patches_table | map(attribute='enabled', default=true)) | selectattr('1')

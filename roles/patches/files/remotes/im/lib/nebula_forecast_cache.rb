@@ -1,0 +1,35 @@
+# frozen_string_literal: true
+
+require 'fileutils'
+
+# Written by nebula.ha.patches (docs/upstream.md, defect 51).
+# Every 30 s, the monitoring probe starts Python and NumPy for each VM, to forecast its load in five minutes. Each
+# forecast is reused for that long.
+module NebulaForecastCache
+
+    DIRECTORY = '/var/run/one/nebula-forecasts'
+    MAX_AGE_S = 300
+
+    # Once per probe, which also removes the forecasts of VMs that have left the node.
+    def self.expire
+        @expire ||= Dir.glob("#{DIRECTORY}/*").each do |path|
+            FileUtils.rm_f(path) if (Time.now - File.mtime(path)).abs > MAX_AGE_S
+        end
+    end
+
+    def predictions
+        NebulaForecastCache.expire
+        path = "#{DIRECTORY}/#{@vm[:id]}"
+        unless File.exist?(path)
+            FileUtils.mkdir_p(DIRECTORY)
+            File.write("#{path}.new", super)
+            File.rename("#{path}.new", path)
+        end
+        File.read(path)
+    rescue SystemCallError
+        super
+    end
+
+end
+
+Domain.prepend(NebulaForecastCache)

@@ -1,0 +1,92 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The patches that keep a node's probes idle, loaded by minimal classes with OpenNebula's interface."""
+
+from __future__ import annotations
+
+import os
+import subprocess
+
+import pytest
+
+from tests.unit.roles.simulated_hosts import ROOT
+
+LIBRARY = ROOT / "roles/patches/files/remotes/im/lib"
+# `intervals` prints P for each interval of 5 s in which the probe runs, and a dot for each other.
+CLIENT = """
+class VirtualMachineDB
+    def self.load_conf(*) = { :times_missing => 2 }
+end
+class ProbeRunner
+    def initialize(path) = @path = path
+    def run_probes = [$status, +'P']
+end
+require 'nebula_idle_probes'
+NebulaIdleProbes::GUEST_COMMANDS = 'one-*'
+$now = $status = 0
+def Process.clock_gettime(*) = $now
+def intervals(count, path = 'vm/status')
+    $runner ||= ProbeRunner.new(path)
+    puts count.times.map { $now += 5; $runner.run_probes.last.tap(&:strip!).ljust(1, '.') }.join
+end
+File.write('states', "one-1 running\\n\\none-2 running\\n\\n")
+"""
+PROBE = """
+class Domain
+    def initialize(id) = @vm = { :id => id }
+    def predictions = "#{@vm[:id]}:#{Process.pid}"
+end
+require 'nebula_forecast_cache'
+NebulaForecastCache::DIRECTORY = 'cache'
+puts [1, 2].map {|id| Domain.new(id).predictions }
+"""
+
+
+@pytest.fixture
+def ruby(tmp_path):
+    (tmp_path / "virsh").write_text("#!/bin/sh\ncat states\n")
+    (tmp_path / "virsh").chmod(0o755)
+
+    def run(script):
+        command = ["ruby", "-W0", "--disable-gems", f"-I{LIBRARY}", "-e", script]
+        environment = {"PATH": f"{tmp_path}:{os.environ['PATH']}"}
+        return subprocess.check_output(command, cwd=tmp_path, env=environment, text=True).split()
+
+    return run
+
+
+def test_idle_node_is_probed_once_a_minute(ruby):
+    assert ruby(f"{CLIENT}intervals(27)") == ["PPP...........P...........P"]
+
+
+@pytest.mark.parametrize(
+    ("event", "expected"),
+    [
+        ('File.write("states", "one-1 running\n\n")', "PPP.."),
+        ('File.write("states", "one-1 running\n\none-2 paused\n\n")', "PPP.."),
+        ('File.write("states", "one-2 running\n\none-1 running\n\n")', "....."),
+        ('File.delete("states")', "PPPPP"),
+        ("$now += 60; $status = -1", "PPPPP"),
+    ],
+    ids=["ended", "paused", "reordered", "libvirt is down", "probe fails"],
+)
+def test_change_is_probed_at_the_next_interval_until_it_is_reported(ruby, event, expected):
+    assert ruby(f"{CLIENT}intervals(5); {event}; intervals(5)") == ["PPP..", expected]
+
+
+def test_guest_commands_are_polled_only_while_one_runs(ruby):
+    assert ruby(f"{CLIENT}intervals(2, 'vm/execution'); File.write('one-7', '1'); intervals(2)") == ["..", "PP"]
+
+
+def test_other_probes_always_run(ruby):
+    assert ruby(f"{CLIENT}intervals(5, 'host/beacon')") == ["PPPPP"]
+
+
+def test_forecast_is_reused_until_it_expires(ruby, tmp_path):
+    first = ruby(PROBE)
+    os.utime(tmp_path / "cache/1", (0, 0))
+    assert [new == old for new, old in zip(ruby(PROBE), first, strict=True)] == [False, True]
+
+
+def test_forecast_is_reported_without_a_usable_cache(ruby, tmp_path):
+    (tmp_path / "cache").touch()
+    assert [forecast[0] for forecast in ruby(PROBE)] == ["1", "2"]
