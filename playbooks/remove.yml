@@ -147,6 +147,27 @@
     - name: Configure the HA manager and the node agents
       ansible.builtin.import_role: {name: nebula.ha.vm_failover, rolespec_validate: false}
 
+# Before the others stop sending VRRP advertisements to a leaving host, which would then take the gateways too.
+- name: Fail over the gateways
+  hosts: frontends:&leaving
+  become: true
+  gather_facts: false
+  ignore_unreachable: true
+  tasks:
+    - name: Stop the gateways
+      ansible.builtin.import_role: {name: nebula.ha.gateway, tasks_from: leave.yml, rolespec_validate: false}
+
+- name: Update the private networks' hosts
+  hosts: frontends:nodes:!leaving
+  become: true
+  gather_facts: false
+  any_errors_fatal: true
+  vars:
+    one_leaving: "{{ groups['leaving'] }}"
+  tasks:
+    - name: Configure the gateways and tunnels
+      ansible.builtin.import_role: {name: nebula.ha.gateway, rolespec_validate: false}
+
 - name: Update the monitored hosts
   hosts: "{{ 'cloud,!leaving' | nebula.ha.hosts }}"
   become: true

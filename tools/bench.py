@@ -12,6 +12,7 @@
     python tools/bench.py aged            the slowest write in a new cloud and after three years; needs ONE_SOURCE
     python tools/bench.py scale           the HA manager with 50 nodes and 2,000 VMs; needs no lab
     python tools/bench.py failover        a simulated node with 30 VMs and a dead BMC fails and returns; needs no lab
+    python tools/bench.py gateway         100 gateways between namespaces: idle cost, throughput, failover; needs no lab
     python tools/bench.py suite           make test, compared with the commit LONG_SUITE
     python tools/bench.py site [LAYOUT]   site.yml without changes, compared with a baseline; see bench_site.py
 
@@ -313,6 +314,13 @@ def simulate(module: str) -> int:
     return subprocess.run(command, cwd=ROOT, env=environment, check=False).returncode
 
 
+def gateway() -> bool:
+    """Measure the gateways. Return whether all targets were met."""
+    command = [sys.executable, "-m", "tests.support.gateway.bench"]
+    environment = {**os.environ, "PYTHONPATH": str(ROOT / ".cache/collections")}
+    return subprocess.run(command, cwd=ROOT, env=environment, check=False).returncode == 0
+
+
 def drill() -> bool:
     """Measure repeated leader faults. Return whether all limits were met."""
     profiles = os.environ.get("DRILL_PROFILES", PROFILES)
@@ -355,7 +363,7 @@ def suite() -> bool:
 
 def main(arguments: Sequence[str]) -> int:
     """Run the selected benchmark."""
-    for benchmark in (suite, planned, hyperconverged, backup, snapshot, aged):
+    for benchmark in (gateway, suite, planned, hyperconverged, backup, snapshot, aged):
         if list(arguments) == [benchmark.__name__]:
             return 0 if benchmark() else 1
     if list(arguments) in (["scale"], ["failover"]):

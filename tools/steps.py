@@ -20,6 +20,7 @@ TIMED_DIRECTORIES = {
     "clients": "tests/support/client",
     "agent": "tests/unit/plugins/daemons/health_agent",
     "balancer": "tests/unit/roles/balancer",
+    "gateway": "tests/unit/roles/gateway",
 }
 # One more than there are CPUs, because many tests wait for servers. Each reserves a range of tests/support/ports.py.
 WORKERS = min((os.cpu_count() or 1) + 1, 8)
@@ -99,6 +100,7 @@ PLAYS = parallel("plays", *PLAY_FILES)
 DAEMONS = [
     timed("agent"),
     timed("balancer"),
+    timed("gateway"),
 ]
 STANDIN = [
     Step("standin", pytest("lab/standin", "--ignore=lab/standin/tests/simulated"), waits=True),

@@ -56,6 +56,15 @@
     - name: Bind the VMs to their addresses
       ansible.builtin.import_role: {name: nebula.ha.vm_filter, rolespec_validate: false}
 
+- name: Connect the private networks
+  hosts: frontends:nodes
+  become: true
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Configure the gateways and tunnels
+      ansible.builtin.import_role: {name: nebula.ha.gateway, rolespec_validate: false}
+
 - name: Set the zone's datastore drivers
   hosts: frontends
   become: true

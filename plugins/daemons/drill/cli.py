@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import argparse
 import json
+from functools import partial
 from pathlib import Path
 
 from ...module_utils._api.client import CallError, CredentialsError, read_session
@@ -32,6 +33,11 @@ def _execute(step: str, target: str) -> float | None:
     if step == "watch":
         api, session = outage.Api(**settings["api"]), read_session(ONE_AUTH)
         try:
+            if target:
+                ping = partial(outage.ping, target)
+                return outage.measure(
+                    ping, WATCHING.touch, INJECTED.exists, settings["timeout"], f"The gateway {target}"
+                )
             return outage.measure(lambda: api.write(session), WATCHING.touch, INJECTED.exists, settings["timeout"])
         finally:
             WATCHING.unlink(missing_ok=True)

@@ -1,7 +1,7 @@
 # Copyright: Nebula HA contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Measure how long writes through the virtual IP fail during a fault."""
+"""Measure how long writes through the virtual IP, or pings to a gateway, fail during a fault."""
 
 from __future__ import annotations
 
@@ -15,6 +15,7 @@ from dataclasses import dataclass
 from xml.parsers.expat import ExpatError
 
 from ...module_utils._api.client import MERGE, SERVER_USER
+from ...module_utils._system.ping import find_unresponsive
 from ..cloud.system import BackupError
 
 INTERVAL_S, CALL_TIMEOUT_S = 0.2, 2.0
@@ -51,18 +52,27 @@ class Api:
         return isinstance(result, list) and result[0] is True
 
 
+def ping(address: str) -> bool:
+    """Return whether an address responds."""
+    return not find_unresponsive({address: 84})
+
+
 def measure(
-    write: Callable[[], bool], announce: Callable[[], None], is_injected: Callable[[], bool], timeout: float
+    write: Callable[[], bool],
+    announce: Callable[[], None],
+    is_injected: Callable[[], bool],
+    timeout: float,
+    subject: str = "The API",
 ) -> float:
     """Return the longest time between two acknowledged writes, until writes are steady while the fault lasts."""
     if not any(write() for _attempt in range(STEADY)):
-        raise BackupError("The API does not accept writes through the virtual IP even without a fault")
+        raise BackupError(f"{subject} is unavailable even without a fault")
     announce()
     last, longest, steady = time.monotonic(), 0.0, 0
     deadline = last + timeout
     while steady < STEADY:
         if time.monotonic() >= deadline:
-            raise BackupError(f"The API did not recover within {timeout:g} s")
+            raise BackupError(f"{subject} did not recover within {timeout:g} s")
         injected = is_injected()
         if write():
             longest, last = max(longest, time.monotonic() - last), time.monotonic()

@@ -15,7 +15,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from .checks import CHECKS, KINDS, backup
+from .checks import CHECKS, KINDS, backup, gateway
 from .checks.host import separate_timeouts
 from .checks.vms import protection
 from .cloud_view import Problem, View, url
@@ -100,6 +100,7 @@ class CloudHealth:
     not_set_up: tuple[str, ...] = ()
     # The hosts that the run has left out, and does not wait for.
     absent: tuple[str, ...] = ()
+    gateways: Mapping[str, Any] | None = None
 
     @property
     def may_settle(self) -> bool:
@@ -139,6 +140,7 @@ class CloudHealth:
             "zone": self.zone,
             "protection": self.protection,
             "backups": self.backups,
+            "gateways": self.gateways,
             "problems": [problem.as_dict() for problem in self.problems],
             "codes": list(self.codes()),
             "not_set_up": {name: NOT_SET_UP[name] for name in self.not_set_up},
@@ -192,6 +194,7 @@ def evaluate_cloud(
         problems=problems,
         protection=protection(view),
         backups=backup.summary(view),
+        gateways=gateway.summary(view),
         not_set_up=tuple(name for name in NOT_SET_UP if not cloud.settings.get(f"has_{name}", True)),
     )
 

@@ -462,6 +462,7 @@ BY_NAME: Mapping[str, Reader] = {
     "one_interfaces": nested,
     "one_ldap": nested,
     "one_vm_isolation": boolean,
+    "one_gateway_blocked": ip_networks,
     "one_service_name": host_name,
     "one_acme_directory": http_url,
     "one_acme_email": mail_address,

@@ -206,6 +206,17 @@ PORTS: Tuple[Port, ...] = (
     ),
     Port("balancer", "keepalived", None, ("vrrp",), OWN, ("balancers",), "virtual IP failover", ("balancers",)),
     Port(
+        "gateway",
+        "keepalived",
+        None,
+        ("vrrp",),
+        OWN,
+        ("frontends",),
+        "gateway failover",
+        ("frontends",),
+        switches=("one_gateway_uplinks",),
+    ),
+    Port(
         "oneadmin_ssh",
         "sshd",
         22,

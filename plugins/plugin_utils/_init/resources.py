@@ -96,6 +96,7 @@ def _add_network(
             proposal.questions.append(f"No {what} was found for the VMs: add {key} to the network lan.")
     comment = f"VMs get {addresses[0]} to {addresses[-1]}. Keep these addresses out of any DHCP pool."
     proposal.settings["one_networks"] = Setting({"lan": network}, comment)
+    proposal.settings["one_gateway_uplinks"] = Setting(["lan"], "A private network with UPLINK: lan gets a gateway.")
 
 
 def _add_image(proposal: Proposal, hosts: Sequence[Host], given: Mapping[str, Any]) -> None:

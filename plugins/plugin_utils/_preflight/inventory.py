@@ -29,6 +29,7 @@ from .certificate import Files, check_certificate
 from .cloud import Cloud, check_group_names, check_topology, warn_about_topology
 from .dedicated_networks import check_dedicated_networks
 from .findings import OLD_PASSWORDS, PASSWORDS, Finding, InvalidSetting, Unrenderable, format_value
+from .gateways import check_gateways
 from .host_network import VARIABLES as NETWORK_VARIABLES
 from .host_network import check_declarations
 from .ldap import check_ldap
@@ -96,6 +97,7 @@ def check_inventory(
     findings += check_declarations(cloud)
     findings += check_topology(cloud)
     findings += check_ceph_inventory(cloud)
+    findings += check_gateways(cloud)
     findings += check_vm_groups(cloud)
     findings += check_accounts(cloud)
     findings += check_settings(cloud)

@@ -8,6 +8,7 @@ drill_confirm: false
 drill_steps:
   - leader
   - balancer
+  - gateway
   - fencing
   - restore
   - alert

@@ -9,19 +9,21 @@
         state: absent
       loop: [watching, injected]
 
-    - name: Start writing through the virtual IP
+    - name: Start writing through the virtual IP, or pinging a gateway
       ansible.builtin.command:
-        argv: "{{ __drill_command + ['watch'] }}"
+        argv: "{{ __drill_command + ['watch'] + ([__health_result.gateways.networks[0].address] if __drill_step == 'gateway' else []) }}"
       async: "{{ drill_timeout_s | int + 120 }}"
       poll: 0
       register: __drill_watch
       changed_when: false
 
-    - name: Wait for the first write
+    - name: Wait for the first response
       ansible.builtin.wait_for:
         path: "{{ __drill_directory }}/watching"
         timeout: 60
-        msg: The API does not accept writes through the virtual IP, so no fault was injected.
+        msg: >-
+          {{ 'The gateway does not answer pings' if __drill_step == 'gateway'
+          else 'The API does not accept writes through the virtual IP' }}, so no fault was injected.
 
     # systemd starts the services again when the unit ends, at the latest after its time limit.
     - name: Stop the services
@@ -45,7 +47,7 @@
         state: touch
         mode: "0644"
 
-    - name: Wait until writes succeed
+    - name: Wait until the responses are steady
       ansible.builtin.async_status:
         jid: "{{ __drill_watch.ansible_job_id }}"
       register: __drill_watched

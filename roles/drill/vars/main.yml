@@ -18,23 +18,27 @@ __drill_integrations: "{{ 'integrations' | nebula.ha.monitoring_config | from_js
 __drill_titles:
   leader: Stop oned on the leader
   balancer: Stop the active load balancer
+  gateway: Stop the active gateways
   fencing: Evacuate a node, and cut it off with a test VM until it is fenced
   restore: Back up, delete and restore a test VM
   alert: Send a test alert
 __drill_measures:
   leader: without writes
   balancer: without writes
+  gateway: without a response from a gateway
   fencing: until the VM ran on another node
   restore: until the restored VM ran
   alert: until the delivery
 __drill_units:
   leader: [opennebula]
   balancer: [keepalived, haproxy]
+  gateway: [nebula-gateway]
 
 # Why a step does not apply to this cloud.
 __drill_skip_reasons:
   leader: "{{ '' if __drill_balancers else 'The cloud has no load balancer.' }}"
   balancer: "{{ '' if __drill_balancers | length > 1 else 'The cloud has no second load balancer.' }}"
+  gateway: "{{ '' if __health_result.gateways | default(none) else 'No private network has a gateway.' }}"
   fencing: >-
     {{ 'The cloud has no second node.' if __drill_nodes | length < 2
     else '' if (__health_result.protection or {}).mode | default('act') == 'act' else 'vm_failover_mode is not act.' }}
@@ -56,6 +60,7 @@ __drill_errors: >-
 __drill_targets:
   leader: "{{ __health_result.leader }}"
   balancer: "{{ __health_result.holder }}"
+  gateway: "{{ __health_result.gateways.host | default('') }}"
   fencing: "{{ drill_node or __drill_nodes | reject('equalto', __health_result.leader) | list | last | default('') }}"
   restore: ""
   alert: ""

@@ -38,7 +38,8 @@ __maintain_port: "{{ __maintain_peer.endpoint | ansible.builtin.urlsplit('port')
 # The services to hand over before maintenance. The virtual IP moves first, so that its new holder can route clients to the leader.
 # Ceph is stopped too, so that it refuses the maintenance of a second host.
 __maintain_units: >-
-  {{ (['keepalived'] if __maintain_keepalived else []) + (['opennebula'] if __maintain_endpoint else [])
+  {{ (['nebula-gateway'] if __maintain_endpoint and 'one_gateway_uplinks' | nebula.ha.setting else [])
+  + (['keepalived'] if __maintain_keepalived else []) + (['opennebula'] if __maintain_endpoint else [])
   + (['ceph.target'] if __maintain_ceph else []) }}
 # A single load balancer may have no virtual IP, and then has no keepalived.
 __maintain_keepalived: >-

@@ -179,6 +179,15 @@ one_trusted_sources: []
 # stay as they are, and preflight advises a choice.
 one_vm_isolation: ""
 
+# Names or IDs of the networks that a private network may name as its UPLINK. If empty, the cloud has no gateways.
+one_gateway_uplinks: []
+
+# Addresses and networks that no VM reaches through a gateway, besides the cloud's hosts and storage.
+one_gateway_blocked: []
+
+# Run VXLAN networks without multicast, and more than 20 on a node. one_gateway_uplinks implies it.
+one_vxlan_unicast: false
+
 # Mount source of the shared storage for /var/lib/one/datastores. If empty, nothing is mounted and images are copied over SSH.
 one_datastore_source: ""
 

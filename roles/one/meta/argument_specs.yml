@@ -259,6 +259,20 @@ argument_specs:
           empty, the nodes stay as they are, and preflight advises a choice.
         type: str
         default: ""
+      one_gateway_uplinks:
+        description: Names or IDs of the networks that a private network may name as its C(UPLINK). If empty, the cloud has no gateways.
+        type: list
+        elements: str
+        default: []
+      one_gateway_blocked:
+        description: Addresses and networks that no VM reaches through a gateway, besides the cloud's hosts and storage.
+        type: list
+        elements: str
+        default: []
+      one_vxlan_unicast:
+        description: Run VXLAN networks without multicast, and more than 20 on a node. C(one_gateway_uplinks) implies it.
+        type: bool
+        default: false
       one_datastore_source:
         description: >-
           Mount source of the shared storage for C(/var/lib/one/datastores). If empty, nothing is mounted and images are copied over SSH.

@@ -19,6 +19,7 @@ def write_settings(operator: Operator) -> None:
         "one_groups": {
             name: {"NETWORKS": ["lan"], "IMAGES": [IMAGE], "TEMPLATES": [TEMPLATE]} for name in (GROUP, OTHER_GROUP)
         },
+        "one_gateway_uplinks": ["lan"],
         "one_backup_repository": f"sftp://backup@{operator.lab.gateway}:{BACKUP_PORT}//srv/backups",
         "one_backup_schedule": f"{(time.gmtime().tm_hour + 12) % 24}:00",
     }

@@ -106,6 +106,11 @@ vm_failover_mode: act
 # --- Isolation ---
 # A VM can send only with the addresses that it has leased (docs/isolation.md).
 one_vm_isolation: true
+# A private network with UPLINK: lan gets a gateway, through which its VMs cannot reach the BMCs (docs/gateways.md; example).
+# one_gateway_uplinks: [lan]
+# one_gateway_blocked: [198.51.100.0/24]
+# VXLAN without multicast in the switches, which gateways turn on too.
+# one_vxlan_unicast: false
 # Networks and NICs name these in SECURITY_GROUPS (example).
 # one_security_groups:
 #   web: {RULE: [{PROTOCOL: TCP, RULE_TYPE: inbound, RANGE: [22, 443]}, {PROTOCOL: ALL, RULE_TYPE: outbound}], PERMISSIONS: '644'}

@@ -47,9 +47,11 @@ INCONCLUSIVE = {
     "acme": "the certificate's renewal",
     "backup": "the backup service",
     "certificate": "the certificate",
+    "gateway": "the gateways",
     "ldap": "the directories",
     "monitoring": "the monitoring services",
     "names": "the nodes' names",
+    "segments": "the tunnels",
     "vm_filter": "the VM filter",
 }
 

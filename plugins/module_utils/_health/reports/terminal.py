@@ -39,9 +39,9 @@ def cloud_lines(verdict: Mapping[str, Any]) -> list[str]:
 
 
 def protection_lines(verdict: Mapping[str, Any]) -> list[str]:
-    """Return the lines on VM protection, unless that is unknown or no VMs run, on backups, and on what is off."""
+    """Return the lines on VM protection, unless that is unknown or no VMs run, backups, gateways and what is off."""
     protection, backups = verdict.get("protection"), verdict.get("backups")
-    parts = (protection if protection and protection["total"] else None, backups)
+    parts = (protection if protection and protection["total"] else None, backups, verdict.get("gateways"))
     return [*(str(part["sentence"]) for part in parts if part), *verdict.get("not_set_up", {}).values()]
 
 

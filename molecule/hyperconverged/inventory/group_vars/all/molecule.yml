@@ -17,6 +17,7 @@ one_trusted_sources: ["{{ lab_subnet | ansible.utils.nthhost(1) }}"]
 # The test double runs no network drivers, and so none of their hooks.
 one_vm_isolation: false
 one_networks: {}
+one_gateway_uplinks: []
 one_images: {}
 one_templates: {}
 

@@ -66,8 +66,8 @@ CASES |= {
     )
     for name, probes in {
         "lb1": ("acme", "certificate"),
-        "fe1": ("backup", "ldap", "monitoring"),
-        "node1": ("names", "vm_filter"),
+        "fe1": ("backup", "gateway", "ldap", "monitoring"),
+        "node1": ("names", "segments", "vm_filter"),
     }.items()
     for probe in probes
 }

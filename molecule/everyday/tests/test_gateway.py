@@ -1,0 +1,49 @@
+"""Tenants publish applications from private networks."""
+
+import re
+from urllib.parse import urlsplit
+
+import pytest
+
+from tests.support.everyday.gateways import GATEWAY, SECOND, Exercise, expect, publish, run
+from tests.support.everyday.tenant import RefusedError, to_xml
+from tests.support.zone.api import wait_for
+
+
+@pytest.fixture(scope="module")
+def exercise(site, tenant, stranger):
+    return Exercise.build(site, tenant, stranger)
+
+
+def test_client_outside_reaches_the_application_and_equal_subnets_stay_separate(exercise):
+    exercise.assert_served_and_separate()
+
+
+def test_vm_names_resolve_only_in_their_own_network(exercise, tenant):
+    query = f"nslookup {re.sub('[^a-z0-9]+', '-', tenant.name)}-app.vm.internal {GATEWAY}"
+    expect(exercise.public, query, SECOND)
+    expect(exercise.strangers_public, query, "NXDOMAIN")
+
+
+def test_guest_reaches_onegate_but_no_host(exercise, site, lab):
+    virtual_ip = urlsplit(site.api).hostname
+    expect(exercise.public, f"wget -O- http://{virtual_ip}:5030/vm", "HTTP/1.1 40")
+    for address in (virtual_ip, *(host.address for host in lab.hosts)):
+        assert "No route to host" in run(exercise.public, f"nc -w 3 {address} 22")
+
+
+def test_public_addresses_count_against_the_quota(exercise, site, tenant):
+    site.call("one.user.quota", tenant.id, to_xml({"NETWORK": {"ID": tenant.find("vn", "lan"), "LEASES": 1}}))
+    with pytest.raises(RefusedError, match="quota"):
+        publish(exercise.application)
+
+
+def test_owner_moves_the_public_address_and_security_groups_apply_to_it(exercise):
+    alias = int(exercise.balancer.read().findtext("TEMPLATE/NIC_ALIAS/NIC_ID"))
+    exercise.balancer.change("PUT", "detachnic", nic=alias)
+    vm = exercise.application
+    assert publish(vm, IP=exercise.public) == exercise.public
+    group = to_xml({"NAME": "closed", "RULE": {"PROTOCOL": "ALL", "RULE_TYPE": "outbound"}})
+    vm.change("PUT", "attachsg", nic=0, secgroup=vm.owner.api.call("one.secgroup.allocate", group))
+    vm.change("PUT", "detachsg", nic=0, secgroup=0)
+    assert not wait_for(lambda: run(exercise.public, "echo open", 5), lambda output: not output, 60, 1)

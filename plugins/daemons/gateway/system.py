@@ -1,0 +1,60 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Run commands, and enter network namespaces."""
+
+from __future__ import annotations
+
+import ctypes
+import json
+import os
+import subprocess
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+from typing import Any
+
+NAMESPACES = Path("/run/netns")
+TIMEOUT_S = 60
+_CLONE_NEWNET = 0x40000000
+# os.setns needs Python 3.12.
+_LIBC = ctypes.CDLL(None, use_errno=True)
+
+
+def run(*command: str, stdin: str = "", harmless: str = "") -> str:
+    """Return a command's output. Raise OSError if it fails, unless its message contains `harmless`."""
+    try:
+        result = subprocess.run(command, input=stdin, capture_output=True, text=True, timeout=TIMEOUT_S, check=False)
+    except subprocess.TimeoutExpired:
+        raise OSError(f"{command[0]} timed out") from None
+    if result.returncode and not (harmless and harmless in result.stderr):
+        raise OSError(f"{command[0]} failed: {' '.join(result.stderr.split())}")
+    return result.stdout
+
+
+def ip(*commands: str) -> None:
+    """Run commands of ip(8) in one process, up to the first that fails."""
+    if commands:
+        run("ip", "-batch", "-", stdin="".join(f"{command}\n" for command in commands))
+
+
+def read_links(*selection: str) -> dict[str, dict[str, Any]]:
+    """Return the selected interfaces by name."""
+    links = json.loads(run("ip", "-json", "link", "show", *selection, harmless="does not exist") or "[]")
+    return {link["ifname"]: link for link in links if link}
+
+
+@contextmanager
+def entered(namespace: str) -> Iterator[None]:
+    """Put this thread into a network namespace. The sockets and processes that it creates there stay in it."""
+    with Path("/proc/thread-self/ns/net").open("rb") as home, (NAMESPACES / namespace).open("rb") as target:
+        _switch(target.fileno())
+        try:
+            yield
+        finally:
+            _switch(home.fileno())
+
+
+def _switch(descriptor: int) -> None:
+    if _LIBC.setns(descriptor, _CLONE_NEWNET):
+        raise OSError(ctypes.get_errno(), os.strerror(ctypes.get_errno()))

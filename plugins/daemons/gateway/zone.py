@@ -1,0 +1,74 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Follow the zone's networks at a low cost, and make the leader's changes."""
+
+from __future__ import annotations
+
+import time
+from contextlib import suppress
+
+from ...module_utils._api.client import CallError, Client, read_session
+from ...module_utils._api.model import ServerState
+from ...module_utils._opennebula.paths import ONE_AUTH
+from .model import Config
+from .plan import Plan, build_plan, list_private
+from .pools import parse_leases, parse_networks
+
+TIMEOUT_S, CONNECT_S = 20, 1
+# Renaming a VM changes no network, so the VMs are read this often in any case.
+REFRESH_S = 120
+
+
+class Zone:
+    """Reads from the leader, because a follower's outdated lease could give a public address to its former owner."""
+
+    def __init__(self, config: Config) -> None:
+        self._config = config
+        self._leader = config.endpoints[0]
+        self._commits: list[int] = []
+        self._pools: list[str] = []
+        self._due = 0.0
+
+    def poll(self) -> Plan | None:
+        """Return a new plan, or None if nothing has changed or the zone has no leader."""
+        if (found := self._find_leader()) is None:
+            return None
+        client, commit = found
+        if time.monotonic() >= self._due:
+            self._commits, self._pools = [], []
+        # Each state is read twice, because oned applies a record after its commit, and stores a lease before its NIC.
+        if self._commits == [commit, commit]:
+            return None
+        pool = client.pool(str, "one.vnpool.info")
+        plan = None if self._pools == [pool, pool] else self._plan(client, pool)
+        self._commits, self._pools = [*(self._commits[-1:] or [commit]), commit], [*(self._pools[-1:] or [pool]), pool]
+        return plan
+
+    def _find_leader(self) -> tuple[Client, int] | None:
+        session = read_session(ONE_AUTH)
+        for endpoint in dict.fromkeys([self._leader, *self._config.endpoints]):
+            with suppress(CallError):
+                client = Client(endpoint, session, TIMEOUT_S, CONNECT_S)
+                status = client.raft_status()
+                if status.state is ServerState.LEADER:
+                    if endpoint != self._leader:
+                        self._leader, self._due = endpoint, 0.0
+                    return client, status.commit
+        return None
+
+    def _plan(self, client: Client, pool: str) -> Plan:
+        networks = parse_networks(pool)
+        private = list_private(networks)
+        vms = {str(vm) for one in networks.values() if one.root in private for vm in one.leases.values()}
+        leases = parse_leases(client.call("one.vmpool.infoset", ",".join(sorted(vms)), True), networks) if vms else ()
+        plan = build_plan(networks, list(leases), self._config.uplinks)
+        for method, arguments in plan.calls if self._leader == self._config.endpoints[0] else ():
+            try:
+                client.call(method, *arguments)
+            except CallError as error:
+                if not error.failure.kind.answered:
+                    raise
+                plan.rejected.append(f"The network with the ID {arguments[0]} cannot be changed: {error}.")
+        self._due = time.monotonic() + REFRESH_S
+        return plan

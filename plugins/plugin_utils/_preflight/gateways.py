@@ -1,0 +1,66 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Check the declared networks that ask for a gateway. Health reports those that only the zone knows."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator, Mapping, Sequence
+
+from ansible_collections.nebula.ha.plugins.module_utils._inventory.errors import InvalidValueError
+from ansible_collections.nebula.ha.plugins.module_utils._network.gateway import (
+    UPLINK,
+    check_overlap,
+    find_subnet,
+    locate_gateway,
+)
+from ansible_collections.nebula.ha.plugins.module_utils._resources.attributes import Attributes, get_string, get_vectors
+
+from .cloud import Cloud
+from .findings import Finding
+
+NETWORKS, UPLINKS = "one_networks", "one_gateway_uplinks"
+
+
+def check_gateways(cloud: Cloud) -> list[Finding]:
+    """Return the errors of private networks and their uplinks."""
+    if UPLINKS in cloud.unresolved:
+        return []
+    return list(_check(cloud.values.get(NETWORKS, {}), cloud.values.get(UPLINKS, ())))
+
+
+def _check(networks: Mapping[str, Attributes], allowed: Sequence[str]) -> Iterator[Finding]:
+    uplinks = {name: get_string(network, UPLINK) for name, network in networks.items() if UPLINK in network}
+    for name, uplink in uplinks.items():
+        if uplink not in allowed:
+            yield Finding(NETWORKS, "", None, f"{name} has {UPLINK} {uplink}, which {UPLINKS} lacks", "add it there")
+        if not _is_complete(networks[name]):
+            continue
+        try:
+            subnet = locate_gateway(_read_strings(networks[name]), _list_ranges(networks[name])).network
+            for one in _list_ranges(networks.get(uplink, {})):
+                check_overlap(subnet, find_subnet({**_read_strings(networks[uplink]), **one}))
+        except InvalidValueError as error:
+            yield Finding(NETWORKS, "", None, f"{name} cannot have a gateway, because {error.problem}", error.fix)
+    for uplink, needed in Counter(uplinks.values()).items():
+        network = networks.get(uplink, {})
+        size = sum(int(one.get("SIZE", 1)) for one in _list_ranges(network))
+        if _is_complete(network) and size < needed:
+            problem = (
+                f"the uplink {uplink} has no free address for a gateway (IPv4 addresses: {size}, gateways: {needed})"
+            )
+            yield Finding(NETWORKS, "", None, problem, "add an address range to it")
+
+
+def _is_complete(network: Attributes) -> bool:
+    """Return false for a declaration that sets only a few attributes of an existing network."""
+    return "VN_MAD" in network and "AR" in network
+
+
+def _read_strings(network: Attributes) -> dict[str, str]:
+    return {key: get_string(network, key) for key in network}
+
+
+def _list_ranges(network: Attributes) -> list[dict[str, str]]:
+    return [one for one in get_vectors(network, "AR") if "IP" in one]

@@ -1,0 +1,4 @@
+---
+- nebula-gateway-vrrp.service
+- nebula-gateway.service
+- nebula-segments.service

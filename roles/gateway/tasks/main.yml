@@ -1,0 +1,29 @@
+---
+- name: Find the interface with the host's address
+  ansible.builtin.command:
+    argv: [ip, -oneline, address, show, to, "{{ __gateway_address }}"]
+  register: __gateway_found
+  changed_when: false
+  check_mode: false
+  when: __gateway_routes
+  tags: "{{ 'install configure service' | nebula.ha.step_tags }}"
+
+- name: Install and start the services of private networks
+  nebula.ha.service:
+    packages: >-
+      {{ (['nftables'] if __gateway_tunnels else []) + (['conntrack', 'dnsmasq-base', 'keepalived'] if __gateway_routes else []) }}
+    files: "{{ __gateway_tunnel_files | combine(__gateway_files if __gateway_routes else {}) if __gateway_tunnels else {} }}"
+    obsolete: ["{{ __gateway_directory }}/lib-*"]
+    units: "{{ __gateway_tunnel_units | combine(__gateway_units if __gateway_routes else {}) if __gateway_tunnels else {} }}"
+    stopped: [nebula-gateway-vrrp.service, nebula-gateway.service, nebula-segments.service]
+  register: __gateway_services
+  tags: "{{ 'install configure service' | nebula.ha.step_tags }}"
+
+# The unit is ready when the host can take the gateways over again.
+- name: Restart the gateways on one host at a time
+  ansible.builtin.systemd_service:
+    name: nebula-gateway.service
+    state: restarted
+  throttle: 1
+  when: "'nebula-gateway.service' in __gateway_services.restart | default([]) and not ansible_check_mode"
+  tags: [service]

@@ -1,0 +1,88 @@
+"""The exercise of docs/gateways.md, beside a second tenant with the same subnet."""
+
+from __future__ import annotations
+
+import json
+from dataclasses import dataclass
+
+from tests.support.client.rpc import NotAnsweredError, NotReachedError, request
+from tests.support.everyday.tenant import Tenant, Vm, to_xml
+from tests.support.guests.cloud import RUNNING, Site
+from tests.support.zone.api import wait_for
+
+GATEWAY, FIRST, SECOND = "10.101.0.1", "10.101.0.10", "10.101.0.11"
+
+
+def run(address: str, script: str, timeout: float = 20) -> str:
+    """Return a script's output in the guest with this public address, or an empty string if it does not respond."""
+    try:
+        return request("POST", f"http://{address}/cgi-bin/shell", timeout, script.encode()).body.decode().strip()
+    except (NotAnsweredError, NotReachedError):
+        return ""
+
+
+def expect(address: str, script: str, text: str) -> None:
+    assert text in wait_for(lambda: run(address, script), lambda output: text in output, 180, 1)
+
+
+def forward(address: str, script: str) -> str:
+    """Return a script that runs another in a neighbor."""
+    return f"timeout 5 wget -qO- --post-data='{script}' http://{address}/cgi-bin/shell || echo unreachable"
+
+
+def find_active(site: Site) -> str:
+    states = {name: json.loads(site.shell(name, "cat /run/nebula-gateway/status.json")) for name in site.endpoints}
+    (active,) = (name for name, status in states.items() if status["state"] == "MASTER")
+    return active
+
+
+def create_network(site: Site, owner: Tenant) -> int:
+    """Give a user a private network, and wait for its gateway."""
+    bridge = owner.read("vn", owner.find("vn", "lan")).findtext("BRIDGE")
+    template = {"NAME": owner.name, "VN_MAD": "vxlan", "PHYDEV": bridge, "AUTOMATIC_VLAN_ID": "YES", "UPLINK": "lan"}
+    addresses = {"TYPE": "IP4", "IP": FIRST, "SIZE": 10}
+    number: int = site.call("one.vn.allocate", to_xml({**template, "AR": addresses}), -1)
+    site.call("one.vn.chown", number, owner.id, -1)
+    owner.wait("vn", number, lambda network: network.findtext("TEMPLATE/UPLINK_STATUS", "").startswith("NAT"))
+    return number
+
+
+def publish(vm: Vm, **attributes: str) -> str:
+    """Give a VM a public address, and return it once the guest responds there."""
+    vm.wait_for_state(RUNNING)
+    alias = {"PARENT": "NIC0", "NETWORK_ID": vm.owner.find("vn", "lan"), "EXTERNAL": "YES", **attributes}
+    vm.change("PUT", "attachnic", template=to_xml({"NIC_ALIAS": alias}))
+    address = vm.read().findtext("TEMPLATE/NIC_ALIAS/IP", "")
+    expect(address, "ip address", f"{vm.guest.address}/")
+    return address
+
+
+@dataclass
+class Exercise:
+    """A tenant's load balancer and application server, and the public addresses of both tenants."""
+
+    balancer: Vm
+    application: Vm
+    public: str
+    strangers_public: str
+
+    @classmethod
+    def build(cls, site: Site, tenant: Tenant, stranger: Tenant) -> Exercise:
+        """Start the VMs away from the gateways' host, so that their traffic crosses the tunnels."""
+        own, other = (create_network(site, user) for user in (tenant, stranger))
+        elsewhere = f'NAME != "{find_active(site)}"'
+        layout = ((tenant, "lb", own, FIRST), (tenant, "app", own, SECOND), (stranger, "lb", other, FIRST))
+        balancer, application, strangers = (
+            user.create(name, NIC={"NETWORK_ID": network, "IP": address}, SCHED_REQUIREMENTS=elsewhere)
+            for user, name, network, address in layout
+        )
+        exercise = cls(balancer, application, publish(balancer), publish(strangers))
+        expect(exercise.public, "echo tenant | tee /run/owner", "tenant")
+        expect(exercise.strangers_public, "echo stranger | tee /run/owner", "stranger")
+        return exercise
+
+    def assert_served_and_separate(self) -> None:
+        expect(self.public, forward(SECOND, "echo application"), "application")
+        expect(self.public, forward(SECOND, f'wget -qO- --post-data="cat /run/owner" {FIRST}/cgi-bin/shell'), "tenant")
+        assert [run(one, "cat /run/owner") for one in (self.public, self.strangers_public)] == ["tenant", "stranger"]
+        assert run(self.strangers_public, forward(SECOND, "true")).endswith("unreachable")

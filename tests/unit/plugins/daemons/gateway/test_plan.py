@@ -1,0 +1,79 @@
+# SPDX-License-Identifier: Apache-2.0
+"""From oned's pools to gateways and the leader's calls."""
+
+import re
+from pathlib import Path
+
+import pytest
+from ansible_collections.nebula.ha.plugins.daemons.gateway.plan import build_plan
+from ansible_collections.nebula.ha.plugins.daemons.gateway.pools import parse_leases, parse_networks
+from ansible_collections.nebula.ha.plugins.daemons.gateway.render import render_dns
+from ansible_collections.nebula.ha.plugins.module_utils._resources.template_syntax import parse_template
+from hypothesis import given, settings
+from hypothesis import strategies as st
+
+from tests.support.gateway.zone import build_lan, build_private, build_range, build_reservation, build_vm, to_pool
+
+LAN, TEAM, RESERVED = build_lan({5: 7}), build_private(1, {0: 7}), build_reservation(1)
+PRIVATE, PUBLIC = "10.0.0.10", "198.18.1.5"
+TEXT = st.text('aZ019.-/ \n#=,;"\\<é²', max_size=70) | st.ip_addresses().map(str) | st.integers().map(str)
+
+
+def plan(*documents, vms=()):
+    networks = parse_networks(to_pool("VNET", list(documents)))
+    return build_plan(networks, list(parse_leases(to_pool("VM", list(vms)), networks)), ["lan"])
+
+
+def list_calls(found):
+    return [(method, arguments[0]) for method, arguments in found.calls]
+
+
+def test_one_key_leads_to_an_address_and_the_guests_settings_and_then_to_no_further_call():
+    assert list_calls(plan(LAN, TEAM)) == [("one.vn.reserve", 0), ("one.vn.update", 1)]
+    ((_method, (_id, text, _merge)),) = plan(LAN, TEAM, RESERVED).calls
+    added = {key: value for key, (value,) in parse_template(text).items()}
+    assert added.items() >= {"GATEWAY": "10.0.0.1", "DNS": "10.0.0.1", "GUEST_MTU": "1450"}.items()
+    assert not plan(LAN, build_private(1, {}, **{**added, "DNS": "192.0.2.53"}), RESERVED).calls
+
+
+def test_address_is_released_with_the_network_but_not_for_a_typing_error():
+    assert list_calls(plan(LAN, RESERVED)) == [("one.vn.delete", 1001)]
+    assert list_calls(plan(LAN, build_private(1, {}, UPLINK="lam"), RESERVED)) == [("one.vn.update", 1)]
+    assert not plan(LAN, {**RESERVED, "UID": 5}).calls
+
+
+@pytest.mark.parametrize(
+    ("networks", "phrase"),
+    [
+        ([build_lan({0: 3}, size=1), TEAM], "lan has no free address"),
+        ([{**LAN, "UID": 5}, TEAM], "not a network in one_gateway_uplinks"),
+        ([LAN, TEAM, build_private(2, {}, UPLINK="team1")], "not a network in one_gateway_uplinks; use lan"),
+        ([LAN, {**TEAM, "PHYDEV": "enp129s0f1np1x"}], "not a valid interface name"),
+        ([LAN, {**TEAM, "AR_POOL": build_range("198.18.9.9", 5, {})}], "overlaps"),
+    ],
+)
+def test_operator_and_owner_learn_why_a_network_has_no_gateway(networks, phrase):
+    found = plan(*networks)
+    assert phrase in found.rejected[0]
+    assert phrase in found.calls[-1][1][1]
+
+
+@pytest.mark.parametrize(("public_vm", "private_vm", "expected"), [(7, 7, {PUBLIC: PRIVATE}), (8, 7, {}), (7, 8, {})])
+def test_public_address_needs_both_leases(public_vm, private_vm, expected):
+    networks = build_lan({5: public_vm}), build_private(1, {0: private_vm}), RESERVED
+    assert plan(*networks, vms=[build_vm(7, "web", 1, PRIVATE, PUBLIC)]).gateways[0].public == expected
+
+
+def test_reservation_uses_the_gateway_of_its_parent():
+    own = {**TEAM, "ID": 9, "PARENT_NETWORK_ID": 1}
+    found = plan(LAN, build_private(1, {}), RESERVED, own, vms=[build_vm(7, "Web 1", 9, PRIVATE, PUBLIC)])
+    assert [(one.public, one.names) for one in found.gateways] == [({PUBLIC: PRIVATE}, {PRIVATE: "web-1"})]
+
+
+@settings(max_examples=60)
+@given(st.sampled_from(["GATEWAY", "NETWORK_MASK", "MTU", "VXLAN_MC", "UPLINK"]), TEXT)
+def test_no_text_of_a_user_affects_another_network_or_leaves_its_line(key, text):
+    other = build_private(2, {}, **{key: text})
+    gateway = plan(LAN, TEAM, RESERVED, other, build_reservation(2), vms=[build_vm(7, text, 1, PRIVATE)]).gateways[0]
+    assert gateway.id == 1
+    assert re.fullmatch(r"(10\.0\.0\.10 ([a-z0-9-]{1,63})\.vm\.internal \2\n)?", render_dns(gateway, Path())["hosts"])

@@ -1,0 +1,43 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Preflight's checks of networks that ask for a gateway."""
+
+import pytest
+from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.gateways import check_gateways
+from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.inventory import build_cloud
+from ansible_collections.nebula.ha.plugins.plugin_utils._settings.cloud_variables import read
+
+LAN = {"VN_MAD": "fw", "BRIDGE": "br0", "AR": {"TYPE": "IP4", "IP": "192.0.2.100", "SIZE": 1}}
+RANGE = {"TYPE": "IP4", "IP": "10.0.0.10", "SIZE": 100}
+TEAM = {"VN_MAD": "vxlan", "PHYDEV": "br0", "VLAN_ID": 5, "UPLINK": "lan", "AR": RANGE}
+
+
+def list_errors(**networks):
+    typed = {"one_networks": {"lan": LAN, **networks}, "one_gateway_uplinks": "lan"}
+    values = {name: read(name, value) for name, value in typed.items()}
+    return [one.sentence for one in check_gateways(build_cloud({"frontends": ["a"]}, {"a": values})[0])]
+
+
+@pytest.mark.parametrize("network", [TEAM, {"uplink": "lan"}, {**TEAM, "GATEWAY": "10.0.0.110"}])
+def test_valid_or_partial_declaration_passes(network):
+    assert not list_errors(team=network)
+
+
+@pytest.mark.parametrize(
+    ("change", "phrase"),
+    [
+        ({"GATEWAY": "10.0.1.1"}, "GATEWAY 10.0.1.1 is outside its subnet 10.0.0.0/24"),
+        ({"GATEWAY": "10.0.0.109"}, "10.0.0.10 includes GATEWAY 10.0.0.109"),
+        ({"AR": {**RANGE, "SIZE": 300}}, "exceeds its subnet"),
+        ({"AR": {**RANGE, "IP": "192.0.2.10"}}, "overlaps"),
+        ({"VN_MAD": "fw"}, "use VN_MAD vxlan"),
+        ({"UPLINK": "wan"}, "one_gateway_uplinks lacks"),
+    ],
+)
+def test_mistake_is_named(change, phrase):
+    (error,) = list_errors(team={**TEAM, **change})
+    assert phrase in error
+
+
+def test_uplink_needs_an_address_for_each_gateway():
+    (error,) = list_errors(team=TEAM, other={**TEAM, "VLAN_ID": 6})
+    assert "lan has no free address" in error
