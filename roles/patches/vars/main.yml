@@ -237,7 +237,6 @@ __patches_table:
       - paths: [remotes/datastore/restic/restic.rb]
         line: require_relative '../../tm/lib/nebula_restic_prune'
 
-__patches_snapshots: /usr/local/lib/nebula-ha/vm-snapshots
   # A node's frequent probes run only when they have something to report.
   - name: idle_probes
     enabled: "{{ 'idle_probes' | nebula.ha.works_around }}"
@@ -256,6 +255,7 @@ __patches_snapshots: /usr/local/lib/nebula-ha/vm-snapshots
       - paths: [remotes/im/lib/kvm.rb]
         line: require_relative 'nebula_forecast_cache'
 
+__patches_snapshots: /usr/local/lib/nebula-ha/vm-snapshots
 __patches_shared_drivers: [remotes/tm/shared, remotes/tm/qcow2]
 __patches_files: >-
   {{ __patches_table | zip(__patches_table | map(attribute='enabled', default=true)) | selectattr('1')
