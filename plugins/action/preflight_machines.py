@@ -24,11 +24,11 @@ from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.absence impor
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.ceph import CephSettings, check_ceph_hosts
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.findings import Finding, InvalidSetting, report
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.former_names import TypedNames
+from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.host_settings import Settings
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.hosts import (
     DISK_MB,
     MEMORY_MB,
     Limits,
-    Settings,
     check_clocks,
     check_hosts,
     collect_host_warnings,

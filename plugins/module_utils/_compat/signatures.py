@@ -75,7 +75,7 @@ CHANGES = {
     "_placement.vm_pool.Guest": Change({"wishes": "user_template", "comes": "arriving", "beside": "has_other_disks"}),
     "_preflight.cloud.Cloud": Change({"unclear": "unresolved"}),
     "_preflight.findings.report": Change({"what": "where"}),
-    "_preflight.hosts.Settings": Change(inserted=[("share_options images_without_share", _is(Mapping))]),
+    "_preflight.host_settings.Settings": Change(inserted=[("share_options images_without_share", _is(Mapping))]),
     "_preflight.releases.select_release": Change({"unheard": "unreachable"}),
     "_raft.leadership.Leadership": Change({"standing": "role"}),
     "_raft.log_tail.outlived": Change({"vouched": "confirmed"}),

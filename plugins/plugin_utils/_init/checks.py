@@ -13,7 +13,8 @@ from ansible_collections.nebula.ha.plugins.module_utils._ceph.layout import CEPH
 from ansible_collections.nebula.ha.plugins.module_utils._network.ports import CEPH_HOSTS, map_host_groups
 
 from .._preflight.findings import SECRETS
-from .._preflight.hosts import Settings, check_hosts
+from .._preflight.host_settings import Settings
+from .._preflight.hosts import check_hosts
 from .._preflight.inventory import check_inventory
 from .._settings.cloud_variables import read
 from .._settings.role_specs import ROLES, load_options

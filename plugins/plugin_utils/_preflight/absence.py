@@ -17,7 +17,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._ceph.layout import sele
 from ansible_collections.nebula.ha.plugins.module_utils._network.ports import CEPH_HOSTS
 
 from .findings import Finding, format_value
-from .hosts import Settings
+from .host_settings import Settings
 
 # The hosts of these groups accept only the peers that they were configured with.
 CONTROL_GROUPS = frozenset(("frontends", "balancers", "one_web_hosts", "caches"))

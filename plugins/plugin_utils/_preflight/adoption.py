@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from ansible_collections.nebula.ha.plugins.module_utils._api.model import endpoint_key
 from ansible_collections.nebula.ha.plugins.module_utils._ceph.layout import CEPHFS_SOURCE
@@ -15,9 +15,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._opennebula.paths import
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.survey import ZoneSurvey
 
 from .findings import Finding, format_value
-
-if TYPE_CHECKING:
-    from .hosts import Settings
+from .host_settings import Settings
 
 Facts = Mapping[str, Any]
 # For each password comparison of preflight_facts: the variable, and the file that holds the password in use.

@@ -15,7 +15,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._inventory.former_names 
 from ansible_collections.nebula.ha.plugins.module_utils._monitoring import settings as monitoring
 from ansible_collections.nebula.ha.plugins.module_utils._network.ports import PACKAGED
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.releases import Release, packaged, parse
-from ansible_collections.nebula.ha.plugins.module_utils._opennebula.series import NEWEST, Series, series_of
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula.series import series_of
 from ansible_collections.nebula.ha.plugins.module_utils._raft.endpoints import find_moved_servers
 
 from .addresses import parse_address
@@ -29,7 +29,8 @@ from .adoption import (
 )
 from .cloud import PRIVATE_NETWORKS
 from .findings import Finding, format_value
-from .other_firewall import Network, check_firewalls
+from .host_settings import Settings
+from .other_firewall import check_firewalls
 
 # Maximum clock skew in seconds. Raft timers and expiring credentials are affected before a person would notice.
 CLOCK_TOLERANCE = 2.0
@@ -62,55 +63,6 @@ class Limits:
 
 # Matches mount options that select NFS 3.
 NFS3 = re.compile(r"(^|,)(v|vers=|nfsvers=)3(,|$)")
-
-
-@dataclass(frozen=True)
-class Settings:
-    """The selected release and the inventory settings against which the hosts are checked."""
-
-    version: str = ""
-    source: str = ""
-    allow_standin: bool = False
-    adopt: bool = False
-    database: str = "opennebula"
-    database_user: str = "oneadmin"
-    floating: str = ""
-    share: str = ""
-    share_options: str = ""
-    images_without_share: bool = False
-    addresses: Mapping[str, str] = field(default_factory=dict)
-    # The collection's groups that each host is in.
-    parts: Mapping[str, Sequence[str]] = field(default_factory=dict)
-    subnet: str = ""
-    # The values of configurable ports and of the variables that enable ports, by variable name.
-    ports: Mapping[str, Any] = field(default_factory=dict)
-    # The subnet of each dedicated network, and each host's address in it.
-    subnets: Mapping[str, str] = field(default_factory=dict)
-    dedicated: Mapping[str, Mapping[str, str]] = field(default_factory=dict)
-    ntp_servers: Sequence[str] = ()
-
-    @property
-    def series(self) -> Series:
-        """The series of the selected release."""
-        return series_of(self.version) or NEWEST
-
-    @property
-    def network(self) -> Network:
-        """The network settings from which the required connections are derived."""
-        return Network(
-            self.series.ports,
-            self.addresses,
-            self.parts,
-            self.subnet,
-            self.floating,
-            self.ports,
-            self.subnets,
-            self.dedicated,
-        )
-
-    def in_group(self, name: str, part: str) -> bool:
-        """Return whether a host is in a group."""
-        return part in self.parts.get(name, ())
 
 
 def check_hosts(found: Mapping[str, Mapping[str, Any]], settings: Settings, limits: Limits = Limits()) -> List[Finding]:

@@ -3,7 +3,7 @@
 
 import pytest
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.absence import Absence, Run, evaluate_absence
-from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.hosts import Settings
+from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.host_settings import Settings
 
 MEMBERS = {f"one{n}": f"192.0.2.{n}" for n in (1, 2, 3)}
 STORING = ["nodes", "ceph_hosts"]

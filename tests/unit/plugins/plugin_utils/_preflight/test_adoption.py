@@ -8,11 +8,8 @@ from typing import Any
 
 import pytest
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.releases import PackageHost
-from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.hosts import (
-    Settings,
-    check_hosts,
-    collect_host_warnings,
-)
+from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.host_settings import Settings
+from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.hosts import check_hosts, collect_host_warnings
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.releases import PackageSettings, select_release
 
 from .inventories import hosts, list_errors

@@ -9,9 +9,9 @@ from typing import Any
 
 import pytest
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.findings import Finding
+from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.host_settings import Settings
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.hosts import (
     Limits,
-    Settings,
     check_clocks,
     check_hosts,
     collect_host_warnings,
