@@ -6,11 +6,9 @@
     make bench ROUNDS='site scale keep'        keeps the lab, to time this checkout again
 
 For each layout, the baseline deploys the cloud and is timed; then this checkout takes the cloud over and is timed.
+Last, it adds a network with --tags resources.
 Each timed run starts with an open SSH connection to every host, and keeps it. After a failure or an interruption the
 lab stays, and the next call for that layout continues on it. Each step has a log in tests/output/bench-site/.
-
-At the baseline, all nodes connect to one front-end at once, and sshd drops some of them at random. MaxStartups is
-therefore raised on the front-ends for all runs of both commits. It only decides whether a connection is dropped.
 """
 
 from __future__ import annotations
@@ -25,16 +23,16 @@ from collections.abc import Sequence
 from dataclasses import asdict, dataclass
 from pathlib import Path
 
-from lab.hosts import access, state
+from lab.hosts import state
 from lab.hosts.inventory import read_lab
 from lab.hosts.plan import Lab, LabError
-from lab.hosts.run import run
 from lab.hosts.state import CHECKOUT
 from lab.molecule import earlier
 
-BASELINE_FORMAT = 3
+BASELINE_FORMAT = 4
 LAYOUTS = {
-    "hyperconverged": CHECKOUT / f"molecule/takeover/format{BASELINE_FORMAT}/inventory",
+    # Both commits accept this inventory. That of format 4 describes only the lab's hosts.
+    "hyperconverged": CHECKOUT / "molecule/takeover/format3/inventory",
     "scale": CHECKOUT / "molecule/scale/inventory",
 }
 LOGS = CHECKOUT / "tests/output/bench-site"
@@ -112,10 +110,6 @@ class Bench:
         self.execute("destroy", CHECKOUT, "python", "-m", "lab.hosts", "destroy", "--abandoned")
         self.execute("secrets", baseline, "ansible-playbook", "playbooks/secrets.yml")
         self.execute("create", CHECKOUT, "python", "-m", "lab.hosts", "create")
-        for host in self.lab.of("frontends"):
-            access.put(self.lab, host, "etc/ssh/sshd_config.d/bench.conf", b"MaxStartups 100\n")
-            run(access.ssh(self.lab, host, "sudo", "systemctl", "reload", "ssh"))
-            access.wait_until_answering(self.lab, host)
 
     def destroy(self) -> None:
         self.execute("destroy", CHECKOUT, "python", "-m", "lab.hosts", "destroy")
@@ -123,12 +117,24 @@ class Bench:
     def deploy(self, step: str, checkout: Path) -> None:
         """Run site.yml, which may change the hosts. This also fills the bytecode caches for the timed run."""
         self.report(f"{step} started, see {self.log(step)}")
-        self.report(f"{step} took {self.execute(step, checkout, 'ansible-playbook', 'playbooks/site.yml'):.0f} s")
+        seconds = self.execute(step, checkout, "ansible-playbook", "playbooks/site.yml", earlier.HEALTH_ATTEMPTS)
+        self.report(f"{step} took {seconds:.0f} s")
 
     def time_site(self, step: str, checkout: Path) -> Timing:
         """Connect to all hosts, and then time site.yml."""
         self.execute("connect", checkout, "ansible", "all", "--module-name=ansible.builtin.ping")
         return parse_timing(self.log(step), self.execute(step, checkout, "ansible-playbook", "playbooks/site.yml"))
+
+    def time_resources(self) -> float:
+        """Add a network with --tags resources. Its name is new, because a lab may be kept."""
+        network = {"VN_MAD": "bridge", "BRIDGE": "br0", "AR": {"TYPE": "IP4", "IP": "192.0.2.1", "SIZE": 1}}
+        declared = json.dumps({"resources_networks": {f"bench-{time.time():.0f}": network}})
+        options = ("--tags=resources", f"--extra-vars={declared}")
+        seconds = self.execute("resources", CHECKOUT, "ansible-playbook", "playbooks/site.yml", *options)
+        log = self.log("resources")
+        if not any(int(changed) for _ok, changed, _skipped in RECAP.findall(log.read_text(encoding="utf-8"))):
+            raise LabError(f"The timed run is invalid, because it added no network: see {log}.")
+        return seconds
 
     def report(self, message: str) -> None:
         print(f"{self.layout}: {message}", flush=True)
@@ -155,6 +161,8 @@ class Bench:
         after = self.time_site("checkout", CHECKOUT)
         self.report(f"this checkout without changes: {after}")
         self.report(f"ratio {after.seconds / before.seconds:.2f}")
+        seconds = self.time_resources()
+        self.report(f"a new network with --tags resources: {seconds:.0f} s, {seconds / after.seconds:.2f} of a run")
 
 
 def main(arguments: Sequence[str]) -> int:

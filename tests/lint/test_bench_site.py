@@ -36,8 +36,8 @@ class Programs:
             raise LabError(f"{step} failed")
         if step == "create":
             bench.lab.folder.mkdir()
-        bench.log(step).write_text(OUTPUT.format(0))
-        return {"baseline": 200.0, "checkout": 90.0}.get(step, 1.0)
+        bench.log(step).write_text(OUTPUT.format(int("--tags=resources" in command)))
+        return {"baseline": 200.0, "checkout": 90.0, "resources": 18.0}.get(step, 1.0)
 
 
 @pytest.fixture
@@ -46,7 +46,7 @@ def programs(tmp_path, monkeypatch):
     lab = make_lab("scale", "10.213.103.0/24", {"one1": "10.213.103.11"})
     monkeypatch.setattr(plan, "STATE", tmp_path)
     monkeypatch.setattr(state, "STATE", tmp_path)
-    monkeypatch.setattr(earlier, "checkout", lambda number: tmp_path / "9fb59bd33123")
+    monkeypatch.setattr(earlier, "checkout", lambda number: tmp_path / earlier.read_formats()[number])
     monkeypatch.setattr(bench_site, "LOGS", tmp_path)
     monkeypatch.setattr(bench_site, "read_lab", lambda inventory: lab)
 
@@ -61,11 +61,11 @@ def test_site_benchmark_times_the_baseline_and_the_current_commit_after_the_same
     assert bench_site.main(["scale"]) == 0
     assert " ".join(programs.steps) == (
         "destroy@new secrets@old create@new deployment@old connect@old baseline@old "
-        "takeover@new connect@new checkout@new destroy@new"
+        "takeover@new connect@new checkout@new resources@new destroy@new"
     )
     printed = capsys.readouterr().out
-    assert "scale: 9fb59bd without changes: 200 s, 2 tasks, 302 ok and 121 skipped on all hosts\n" in printed
-    assert printed.endswith("scale: ratio 0.45\n")
+    assert "scale: f25e803 without changes: 200 s, 2 tasks, 302 ok and 121 skipped on all hosts\n" in printed
+    assert printed.endswith("ratio 0.45\nscale: a new network with --tags resources: 18 s, 0.20 of a run\n")
 
 
 @pytest.mark.parametrize(
@@ -80,7 +80,7 @@ def test_failed_benchmark_resumes_on_the_existing_lab(programs, capsys, failing,
     bench_site.main(["scale", "keep"])
     assert programs.steps[0] == resumed_at
     assert "destroy@new" not in programs.steps
-    assert capsys.readouterr().out.endswith("scale: ratio 0.45\n")
+    assert "scale: ratio 0.45\n" in capsys.readouterr().out
 
 
 @pytest.mark.parametrize(("output", "error"), [(OUTPUT.format(3), "changed=3"), ("ERROR", "no recap")])
