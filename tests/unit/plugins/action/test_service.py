@@ -28,7 +28,9 @@ def run(monkeypatch: pytest.MonkeyPatch, changed: bool, *tags: str) -> dict[str,
     monkeypatch.setattr(service.ActionModule, "apt", lambda *_arguments: {"changed": changed, "warnings": ["of apt"]})
     action = service.ActionModule.__new__(service.ActionModule)
     action._task = SimpleNamespace(
-        args={"packages": [PINNED], "units": {"haproxy": {"at_once": True}}}, check_mode=False
+        args={"packages": [PINNED], "units": {"haproxy": {"at_once": True}}},
+        check_mode=False,
+        tags=["install", "configure", "service", "balancers"],
     )
     result: dict[str, Any] = action.run(task_vars={"ansible_run_tags": list(tags)})
     return result
@@ -74,3 +76,8 @@ def test_skipping_a_tag_disables_only_the_service_options_that_belong_to_it(skip
     }
     selected = service.select_steps(arguments, ["all"], skipped)
     assert {name: value for name, value in selected.items() if value} == {name: arguments[name] for name in left}
+
+
+@pytest.mark.parametrize(("part", "started"), [("balancers", ["haproxy"]), ("web", [])])
+def test_install_tag_starts_only_the_units_of_a_part_that_is_also_named(monkeypatch, part, started):
+    assert run(monkeypatch, False, "install", part)["started"] == started
