@@ -9,3 +9,4 @@
       ansible.builtin.import_role: {name: nebula.ha.kvm_node, rolespec_validate: false}
       vars:
         kvm_node_stage: names
+      when: "'one_adopt' | nebula.ha.setting"
