@@ -8,16 +8,13 @@ import os
 import shutil
 import subprocess
 import sys
-from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 import pytest
 import yaml
 from ansible_collections.nebula.ha.plugins.plugin_utils._settings.role_specs import load_options
-from cryptography import x509
-from cryptography.hazmat.primitives import hashes
-from cryptography.hazmat.primitives.asymmetric import ec
-from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
+
+from tests.support.ca import create_ca
 
 ROOT = Path(__file__).resolve().parents[2]
 LISTING = subprocess.run(["git", "ls-files", "-z"], cwd=ROOT, capture_output=True, text=True, check=True).stdout
@@ -29,23 +26,6 @@ INVENTORIES = sorted(
 # The inventories that users copy and edit. They use only documentation addresses, or those of the 2023 study
 # "OpenNebula in high availability".
 SHIPPED = [name for name in INVENTORIES if name.startswith("inventories/") and name != "inventories/lab"]
-
-
-def create_ca() -> dict[str, str]:
-    """Return a CA as playbooks/secrets.yml writes it to the vault."""
-    key = ec.generate_private_key(ec.SECP256R1())
-    name = x509.Name([])
-    now = datetime.now(UTC)
-    certificate = (
-        x509.CertificateBuilder(name, name, key.public_key(), x509.random_serial_number())
-        .not_valid_before(now - timedelta(days=1))
-        .not_valid_after(now + timedelta(days=1))
-        .sign(key, hashes.SHA256())
-    )
-    return {
-        "one_ca_certificate": certificate.public_bytes(Encoding.PEM).decode(),
-        "one_ca_key": key.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption()).decode(),
-    }
 
 
 def copy_inventory(inventory: str, directory: Path) -> Path:
