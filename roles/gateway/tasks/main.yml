@@ -8,7 +8,7 @@
   when: __gateway_routes
   tags: "{{ 'install configure service' | nebula.ha.step_tags }}"
 
-- name: Install and start the services of private networks
+- name: Install the services of private networks
   nebula.ha.service:
     packages: >-
       {{ (['nftables'] if __gateway_tunnels else []) + (['conntrack', 'dnsmasq-base', 'keepalived'] if __gateway_routes else []) }}
@@ -26,4 +26,11 @@
     state: restarted
   throttle: 1
   when: "'nebula-gateway.service' in __gateway_services.restart | default([]) and not ansible_check_mode"
+  tags: [service]
+
+# A new front-end starts only now that the others send it their advertisements. Without those, it would take the gateways too.
+- name: Start the gateways
+  nebula.ha.service:
+    units: {nebula-gateway.service: {}, nebula-gateway-vrrp.service: {}}
+  when: __gateway_routes and not ansible_check_mode
   tags: [service]

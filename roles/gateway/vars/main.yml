@@ -31,4 +31,6 @@ __gateway_files:
 __gateway_units:
   nebula-gateway.service:
     restart: "{{ __gateway_files | list + [__gateway_directory ~ '/service'] }}"
-  nebula-gateway-vrrp.service: {}
+    started: false
+  nebula-gateway-vrrp.service:
+    started: false

@@ -15,7 +15,7 @@ HOSTS = {"on": {"one_address": "192.0.2.12", "one_gateway_uplinks": "lan"}, "off
 
 
 def test_gateways_are_installed_only_with_an_uplink(tmp_path):
-    results = {"all": {"service": [{}], "command": [{"rc": 0, "stdout": "3: br0    inet 192.0.2.12/24"}]}}
+    results = {"all": {"service": [{}, {}], "command": [{"rc": 0, "stdout": "3: br0    inet 192.0.2.12/24"}]}}
     calls = run_play(
         tmp_path,
         PLAY,
@@ -25,9 +25,11 @@ def test_gateways_are_installed_only_with_an_uplink(tmp_path):
         one_datastore_source="192.0.2.61:/one",
         one_gateway_blocked="10.9.0.0/16",
     )
-    services = {host: given for host, module, given in calls if module == "service"}
+    services = {host: given for host, module, given in reversed(calls) if module == "service"}
     assert not any(services["off"][key] for key in ("packages", "files", "units"))
     assert set(services["off"]["stopped"]) == set(services["on"]["units"])
+    assert services["on"]["units"]["nebula-gateway.service"]["started"] is False
+    assert calls[-1][2]["units"]["nebula-gateway.service"] == {}
     files = services["on"]["files"]
     assert "interface br0\n" in files["/etc/nebula-ha/gateway-vrrp.conf"]
     assert json.loads(files["/etc/nebula-ha/segments.json"])["senders"] == ["192.0.2.12", "192.0.2.11"]
