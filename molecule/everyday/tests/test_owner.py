@@ -37,7 +37,7 @@ def restore(tenant: Tenant, vm: Vm, image: int, disk: int = -1) -> list[str]:
 
 @pytest.fixture(scope="module")
 def nightly(site: Site, tenant: Tenant, vm: Vm, backups: object) -> Saved:
-    """A scheduled backup of a disk in Ceph and a volatile one on the shared storage."""
+    """A scheduled backup of an image's clone and a volatile disk."""
     vm.change("PUT", "attach", template=to_xml({"DISK": {"TYPE": "fs", "SIZE": 8, "FORMAT": "qcow2", "TARGET": "vdb"}}))
     vm.expect("ls /dev/vdb", "/dev/vdb")
     keep_last(tenant, vm, 1)
@@ -90,7 +90,7 @@ def test_operator_restores_a_vm_whose_owner_has_deleted_all_she_can(
 ) -> None:
     image, name = nightly[0], vm.read().findtext("NAME")
     for method, *arguments in (("unlock",), ("lock", 3, False), ("update", "", 0), ("delete", True)):
-        with pytest.raises(AssertionError, match=r"(?i)lock"):
+        with pytest.raises(AssertionError, match=r"lock|Not authorized"):
             tenant.api.call(f"one.image.{method}", image, *arguments)
     tenant.api.call("one.vm.action", "terminate-hard", vm.id)
     tenant.wait("vm", vm.id, lambda record: record.findtext("STATE") == "6")

@@ -7,16 +7,17 @@ from __future__ import annotations
 
 import argparse
 import sys
+from xml.etree.ElementTree import Element
 
 from ...module_utils._api.client import CallError, CredentialsError
 from ...module_utils._punctuation import end_sentence
 from ..cloud.config import Config
-from ..cloud.model import Image, Vm, number
+from ..cloud.model import INCREMENT, Image, Vm, number
 from ..cloud.system import BackupError
 from ..cloud.zone import LeadershipLostError, Zone, read_term
 from ..vm_snapshots import switch
 from ..vm_snapshots.rbd import DiskError
-from . import backup_job, datastore, staging
+from . import backup_job, datastore, staging, vm_backups
 from .owners import admission, protection, settings
 from .restic import Repository
 from .restore import in_place_plan
@@ -54,14 +55,26 @@ def admit(config: Config, zone: Zone, vm_id: int) -> None:
     if excess := admission.find_excess(record, images, running, config.user_limit):
         raise BackupError(excess)
     volatile = record.findtext(f"{settings.CONFIG}/BACKUP_VOLATILE") == "YES"
-    staging.require_capacity(zone, vm, staging.measure(zone, vm, volatile).needed_mb(vm.chain >= 0))
+    staged = staging.measure(zone, vm, volatile, ceph=_stages_ceph(zone, record))
+    if needed_mb := staged.needed_mb(vm.chain >= 0):
+        staging.require_capacity(zone, vm, needed_mb)
+
+
+def _stages_ceph(zone: Zone, record: Element) -> bool:
+    datastores = zone.datastores()
+    target = datastores.get(number(record, f"{settings.CONFIG}/LAST_DATASTORE_ID"))
+    is_full = record.findtext(f"{settings.CONFIG}/MODE") != INCREMENT
+    return not (is_full and _is_own(target) and vm_backups.read_support(datastores).changed_blocks)
+
+
+def _is_own(target: Element | None) -> bool:
+    return target is not None and target.findtext("TEMPLATE/NEBULA_HA_PRUNES") == "YES"
 
 
 def restore(config: Config, zone: Zone, vm_id: int, image_id: int, increment: int, disk: int) -> str:
     """Restore a VM in place, or return FOREIGN to leave that to OpenNebula's driver."""
     vm, image = zone.vm(vm_id), Image.parse(zone.read("one.image.info", image_id))
-    is_own = zone.datastores()[image.datastore].findtext("TEMPLATE/NEBULA_HA_PRUNES") == "YES"
-    if not is_own or vm.driver not in SHARED_DRIVERS:
+    if not _is_own(zone.datastores()[image.datastore]) or vm.driver not in SHARED_DRIVERS:
         _require_foreign_restore(zone, vm)
         return FOREIGN
     if image.datastore != datastore.find(zone, Repository.of(config).identify()):

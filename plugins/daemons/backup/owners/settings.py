@@ -64,8 +64,10 @@ def _restore(zone: Zone, vm_id: int, key: str, own: str, imposed: str) -> bool:
     if vm.state != DONE and vm.job >= 0 and key != "KEEP_LAST":
         return False
     if vm.state != DONE and record.findtext(f"{CONFIG}/{key}", "") == imposed:
+        # Even when it appends, oned 7.4.0 rejects a volatile disk in DISK_IDS unless the request enables such disks.
+        values = {"BACKUP_VOLATILE": record.findtext(f"{CONFIG}/BACKUP_VOLATILE", "NO"), key: own}
         try:
-            zone.call("one.vm.updateconf", vm_id, serialize_template([("BACKUP_CONFIG", {key: own})]), MERGE)
+            zone.call("one.vm.updateconf", vm_id, serialize_template([("BACKUP_CONFIG", values)]), MERGE)
         except CallError as error:
             if not error.refused:
                 raise

@@ -28,7 +28,7 @@ from ..database import parse_body
 from ..restic import Repository, Snapshot
 from . import chain
 from .chain import Chain
-from .in_place_plan import DEFAULT, is_rbd, is_set, select_disks
+from .in_place_plan import DEFAULT, select_datastore, select_disks
 from .new_disks import NewDisks
 from .vm import RECORD, TPM_STATE, UEFI_VARIABLES, Backup, list_disk_files
 
@@ -102,7 +102,7 @@ class InPlaceRestore:
         return files
 
     def _copy(self, source: Chain, disk: Element, name: str) -> None:
-        store = number(disk, "DATASTORE_ID") if is_rbd(disk) or is_set(disk, "PERSISTENT") else self._vm.datastore
+        store = select_datastore(disk, self._vm.datastore, self._zone.datastores())
         datastore = self._zone.read("one.datastore.info", store)
         _require_space(datastore, sum(extent.length for extent in source.extents(0)))
         is_qcow2 = (disk.findtext("DRIVER") or disk.findtext("FORMAT", "")).lower() == "qcow2"

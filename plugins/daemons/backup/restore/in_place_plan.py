@@ -5,9 +5,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections.abc import Collection, Mapping
 from xml.etree.ElementTree import Element
 
+from ...cloud.ceph import is_in_ceph
 from ...cloud.model import WITHOUT_DATA, Image, number
 from ...cloud.system import BackupError
 from .vm import Backup, list_backups
@@ -34,6 +35,18 @@ def select_backup(image: Image, vm: int, increment: int) -> Backup:
     if not found:
         raise BackupError(f"backup {image.id} is being deleted, or lacks that increment")
     return max(found, key=lambda one: one.point.increment)
+
+
+def select_datastore(disk: Element, system: int, datastores: Mapping[int, Element]) -> int:
+    """Return the datastore with a disk's storage. A volatile disk can be in Ceph although its datastore is shared."""
+    own = number(disk, "DATASTORE_ID")
+    if not is_rbd(disk):
+        return own if is_set(disk, "PERSISTENT") else system
+    pools = {oid: one.findtext("TEMPLATE/POOL_NAME") or "one" for oid, one in datastores.items() if is_in_ceph(one)}
+    same = [oid for oid, pool in pools.items() if pool == (disk.findtext("POOL_NAME") or "one")]
+    if own not in pools and not same:
+        raise BackupError(f"no image datastore uses the pool of disk {number(disk, 'DISK_ID')}. Restore as a new VM")
+    return own if own in pools else same[0]
 
 
 def _list_writable(record: Element) -> dict[int, Element]:

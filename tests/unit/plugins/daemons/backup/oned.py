@@ -157,6 +157,7 @@ class Oned(Zone):
         if guest.locked or guest.lcm_state != RUNNING:
             raise REFUSAL
         guest.chain = -1 if values.keys() & {"MODE", "DISK_IDS"} else guest.chain
+        assert values.pop("BACKUP_VOLATILE")
         guest.mode = values.pop("MODE", guest.mode)
         guest.settings.update(values)
 

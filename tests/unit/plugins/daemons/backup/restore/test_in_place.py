@@ -5,7 +5,11 @@ import xml.etree.ElementTree as ET
 from pathlib import Path
 
 import pytest
-from ansible_collections.nebula.ha.plugins.daemons.backup.restore.in_place_plan import select_backup, select_disks
+from ansible_collections.nebula.ha.plugins.daemons.backup.restore.in_place_plan import (
+    select_backup,
+    select_datastore,
+    select_disks,
+)
 from ansible_collections.nebula.ha.plugins.daemons.backup.restore.new_disks import NewDisks
 from ansible_collections.nebula.ha.plugins.daemons.cloud.model import Image
 from ansible_collections.nebula.ha.plugins.daemons.cloud.system import BackupError
@@ -128,3 +132,9 @@ def test_backup_must_be_of_the_same_vm():
     assert [select_backup(image, 7, increment).name for increment in (-1, 0)] == ["9.1", "9.0"]
     with pytest.raises(BackupError, match="another VM"):
         select_backup(image, 8, -1)
+
+
+def test_volatile_disk_is_written_where_it_is_stored():
+    datastores = {0: ET.fromstring("<D/>"), 1: ET.fromstring("<D><DS_MAD>ceph</DS_MAD></D>")}
+    record = vm(7, disks=[VOLATILE, VOLATILE + "<DISK_TYPE>RBD</DISK_TYPE><DATASTORE_ID>0</DATASTORE_ID>"])
+    assert [select_datastore(disk, 0, datastores) for disk in record.iter("DISK")] == [0, 1]
