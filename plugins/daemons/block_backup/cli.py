@@ -76,7 +76,7 @@ def rewrite_command(command: Sequence[str], links: Sequence[Path], paths: Sequen
 
 def upload(staging: Path, links: Sequence[Path], command: Sequence[str]) -> None:
     """Run restic while the disks are mounted."""
-    from ..cloud.fuse_mount import mount  # a backup of files needs no FUSE
+    from ..cloud.fuse_mount import mount, unmount  # a backup of files needs no FUSE
 
     point, now_ns = f"{VIEWS}{staging}", time.time_ns()
     with contextlib.ExitStack() as stack:
@@ -88,7 +88,7 @@ def upload(staging: Path, links: Sequence[Path], command: Sequence[str]) -> None
             target = os.readlink(link)
             entries.update({link.name: Link(target), target: stack.enter_context(present_disk(link, now_ns))})
         # libfuse may leave the mount of a killed upload.
-        subprocess.run(["fusermount3", "-uzq", point], check=False, stderr=subprocess.DEVNULL)
+        unmount(point)
         os.makedirs(point, exist_ok=True)
         stack.enter_context(mount(Directory(lambda: entries), point))
         restic = rewrite_command(command, links, [f"{point}/{name}" for name in entries], staging.parent.name)

@@ -11,6 +11,7 @@ import functools
 import itertools
 import os
 import stat
+import subprocess
 import sys
 import threading
 from collections.abc import Iterator
@@ -103,6 +104,11 @@ class _Operations(pyfuse3.Operations):  # type: ignore[misc]
         del self._readers[handle]
 
 
+def unmount(point: str) -> None:
+    """Remove a mount, if there is one."""
+    subprocess.run(["fusermount3", "-uzq", point], check=False, stderr=subprocess.DEVNULL)
+
+
 @contextlib.contextmanager
 def mount(root: Directory, point: str) -> Iterator[None]:
     """Serve a tree from a thread. fusermount3 removes the mount if this process is killed."""
@@ -125,5 +131,7 @@ def mount(root: Directory, point: str) -> Iterator[None]:
     finally:
         with contextlib.suppress(trio.RunFinishedError):
             token.run_sync_soon(scope.cancel)
+        # This also wakes a server that waits for a request which its killed reader has withdrawn.
+        unmount(point)
         server.join()
         pyfuse3.close()
