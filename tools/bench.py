@@ -15,6 +15,7 @@
     python tools/bench.py gateway         100 gateways between namespaces: idle cost, throughput, failover; needs no lab
     python tools/bench.py suite           make test, compared with the commit LONG_SUITE
     python tools/bench.py site [LAYOUT]   site.yml without changes, compared with a baseline; see bench_site.py
+    python tools/bench.py idle            the same in the cloud of init, and its CPU time when idle; needs ONE_SOURCE
 
 Each round of ROUNDS clones this checkout's last commit, and starts without base images or our built packages. It uses
 the server's existing apt and pip caches. The lab must not exist, because each round creates and destroys it.
@@ -372,9 +373,9 @@ def main(arguments: Sequence[str]) -> int:
         return 0 if guests(arguments[0]) else 1
     if list(arguments) == ["watchdog"]:
         return 0 if guests("kernel") else 1
-    if list(arguments[:1]) == ["site"]:
+    if list(arguments[:1]) in (["site"], ["idle"]):
         os.chdir(ROOT)
-        os.execv(sys.executable, [sys.executable, "-m", "tools.bench_site", *arguments[1:]])
+        os.execv(sys.executable, [sys.executable, "-m", f"tools.bench_{arguments[0]}", *arguments[1:]])
     if list(arguments) != ["drill"]:
         everything(int(arguments[0]) if arguments else 3)
     return 0 if drill() else 1

@@ -73,12 +73,16 @@ class Bench:
     layout: str
     lab: Lab
 
+    @property
+    def inventory(self) -> Path:
+        return LAYOUTS[self.layout]
+
     def log(self, step: str) -> Path:
         return LOGS / f"{self.layout}-{step}.log"
 
     def execute(self, step: str, checkout: Path, program: str, *arguments: str) -> float:
         """Run a program of the virtual environment on the layout's inventory, and return its duration in seconds."""
-        inventory, log = LAYOUTS[self.layout], self.log(step)
+        inventory, log = self.inventory, self.log(step)
         environment = os.environ | {
             "ANSIBLE_CONFIG": str(checkout / "ansible.cfg"),
             "ANSIBLE_NOCOLOR": "1",
