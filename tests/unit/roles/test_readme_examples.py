@@ -103,3 +103,18 @@ def test_balancer_example_gets_a_certificate_and_starts_its_services(tmp_path):
     assert "DNS:www.cloud.example" in select_calls(calls, "lb1", "openssl_csr_pipe")[0]["subject_alt_name"]
     assert select_calls(calls, "lb1", "haproxy_certificate")
     assert select_calls(calls, "lb1", "service")[0]["units"]["keepalived"]["started"]
+
+
+def test_kvm_node_example_installs_and_registers_a_node_that_the_front_end_can_reach(tmp_path):
+    results = {
+        "cpu_model_info": {"virt_type": "kvm", "cpu": {}},
+        "host_names": {"errors": {}, "ids": {}, "renamed": {}},
+        "cpu_model": {"errors": {}, "messages": []},
+        "host": {"errors": {}},
+    }
+    calls = run_example(tmp_path, "kvm_node", results)
+    assert installs_opennebula_from_its_repository(calls, "node1")
+    assert select_calls(calls, "node1", "libvirt_host")
+    assert "USERKEY" in select_calls(calls, "node1", "text_blocks")[0]["blocks"]["fe1"]
+    assert "HOSTKEY" in select_calls(calls, "fe1", "ssh_client")[0]["known_hosts"]["node1"]
+    assert [host["name"] for host in select_calls(calls, "fe1", "host")[0]["hosts"]] == ["node1"]
