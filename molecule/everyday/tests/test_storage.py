@@ -43,7 +43,7 @@ def test_clone_of_a_saved_disk_has_its_data(tenant: Tenant, vm: Vm) -> None:
     mark = vm.write_mark()
     saved = int(vm.change("PUT", "disksaveas", disk=0, name="saved disk", snapshot=-1))
     assert tenant.wait_for_image(saved).findtext("UNAME") == tenant.name
-    clone = tenant.send("POST", f"image/clone/{saved}", name="copy", datastore=tenant.find("datastore", "ceph"))
+    clone = tenant.send("POST", f"image/clone/{saved}", name="copy", datastore=tenant.find("datastore", "default"))
     assert read_image(vm, int(clone)) == mark
 
 

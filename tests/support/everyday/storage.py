@@ -24,7 +24,7 @@ def make_iso(site: Site) -> bytes:
     return iso
 
 
-def create_image(tenant: Tenant, name: str, datastore: str = "ceph", **attributes: object) -> int:
+def create_image(tenant: Tenant, name: str, datastore: str = "default", **attributes: object) -> int:
     template, target = to_xml({"NAME": name, **attributes}), tenant.find("datastore", datastore)
     number = int(tenant.send("POST", "image/allocate", template=template, datastore=target))
     tenant.wait_for_image(number)
