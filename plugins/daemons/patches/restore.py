@@ -13,11 +13,17 @@ from ...module_utils._opennebula import patch_installer
 
 def main(_arguments: Sequence[str], root: str = "") -> int:
     """Apply what applies. Only a missing guard keeps oned from starting; health reports the other patches."""
-    patches = patch_installer.read_table(root).patches
-    plan = patch_installer.plan_host(patch_installer.Table(patches, node=False), root=root)
-    for change in plan.changes:
-        change.apply()
-        sys.stderr.write(f"Patched {change.path}.\n")
+    table = patch_installer.Table(patch_installer.read_table(root).patches, node=False)
+    plan = patch_installer.plan_host(table, root=root)
+    missing = {fault.patch.name for fault in plan.faults}
+    try:
+        for change in plan.changes:
+            change.apply()
+            sys.stderr.write(f"Patched {change.path}.\n")
+    except OSError as error:
+        # A later change may load the file, so none is tried.
+        sys.stderr.write(f"Cannot patch {change.path}: {error.strerror}.\n")
+        missing |= patch_installer.plan_host(table, root=root).missing
     for fault in plan.faults:
         sys.stderr.write(f"{fault.describe()} {patch_installer.REMEDY}\n")
-    return int(any(fault.patch.guard for fault in plan.faults))
+    return int(any(patch.guard and patch.name in missing for patch in table.patches))

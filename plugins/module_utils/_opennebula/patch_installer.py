@@ -172,7 +172,7 @@ def plan_host(table: Table, former: Sequence[Patch] = (), root: str = "") -> Pla
             try:
                 if draft.add(patch, own_lines):
                     plan.missing.add(patch.name)
-            except PatchError as error:
+            except (PatchError, OSError) as error:
                 plan.faults.append(Fault(patch, str(error)))
         changes = (Change(path, _read(path), file) for path, file in draft.files.items())
         plan.changes += [change for change in changes if change.before != change.after]

@@ -1,6 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """The life of a patch: installed by the module, lost in an update, reported by health, restored before oned starts."""
 
+import errno
+from unittest import mock
+
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.patches import restore
 from ansible_collections.nebula.ha.plugins.module_utils._health.checks.patches import probe_patches
@@ -97,6 +100,23 @@ def test_only_a_guard_that_does_not_apply_keeps_oned_from_starting(install, driv
     driver.write_text("new\n")
     assert restore.main([], str(tmp_path)) == guard
     assert (driver.read_text(), probe_patches({}, str(tmp_path))) == ("new\nlast\n", {"missing": ["fix"]})
+
+
+@pytest.mark.parametrize("guard", [False, True])
+def test_full_disk_keeps_oned_from_starting_only_without_a_guard(install, driver, tmp_path, guard):
+    install({**FIX, "guard": True}, {**OTHER, "guard": guard})
+    driver.write_bytes(PATCHED)
+    with mock.patch("os.rename", side_effect=OSError(errno.ENOSPC, "full")):
+        assert restore.main([], str(tmp_path)) == guard
+
+
+@pytest.mark.parametrize("guard", [False, True])
+def test_unreadable_path_concerns_only_its_own_patch(install, driver, tmp_path, guard):
+    install({**FIX, "guard": guard}, {**OTHER, "guard": True})
+    (driver.parent / "new").rename(driver.parent / "old")
+    (driver.parent / "new").touch()
+    assert restore.main([], str(tmp_path)) == guard
+    assert probe_patches({}, str(tmp_path)) == {"missing": ["fix"]}
 
 
 @given(st.text("a \r\n\f"), st.text("a \r\n\f"), st.sampled_from([{}, {"after": "^x"}, {"before": "^x"}]))
