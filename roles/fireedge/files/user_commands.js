@@ -11,6 +11,7 @@ const fs = require('node:fs')
 const http = require('node:http')
 const os = require('node:os')
 const path = require('node:path')
+const { promisify } = require('node:util')
 
 // FireEdge's child processes must not load this file.
 delete process.env.NODE_OPTIONS
@@ -29,20 +30,40 @@ const { execFile, spawn, spawnSync } = childProcess
 const refuse = (message) => ({ status: 1, stdout: Buffer.alloc(0), stderr: Buffer.from(message) })
 
 // Without ONE_AUTH, the command would read oneadmin's credentials.
-const runAs = ({ user, password }, command, words, options) => {
+const runAs = async ({ user, password }, command, words, options) => {
   const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'nebula-auth-'))
   try {
     const file = path.join(directory, 'one_auth')
     fs.writeFileSync(file, `${user}:${password}`, { mode: 0o600 })
+    const running = promisify(execFile)(command, words, { ...options, env: { ...process.env, ONE_AUTH: file } })
+    running.child.stdin?.end()
 
-    return spawnSync(command, words, { ...options, env: { ...process.env, ONE_AUTH: file } })
+    return await running
   } finally {
     fs.rmSync(directory, { recursive: true, force: true })
   }
 }
 
+// `onevm save` waits for copies of disks. If FireEdge waited too, it would serve nobody, and the load balancers would end its sessions.
+// So the route continues at once, and the command's result replaces its response.
+const respondLater = (response, running) => {
+  const respond = (id, data) => {
+    delete response.json
+    response.status(id).json({ id, message: http.STATUS_CODES[id], data: data.trim() })
+  }
+  response.json = () => response
+  running
+    .then(
+      ({ stdout }) => respond(200, stdout),
+      ({ stderr, stdout, message }) => respond(500, stderr || stdout || message)
+    )
+    .catch(console.error)
+
+  return { status: 0, stdout: Buffer.alloc(0) }
+}
+
 childProcess.spawnSync = (command, given, options) => {
-  const request = current.getStore()?.request
+  const { request, response } = current.getStore() ?? {}
   const known = OPTIONS.get(command)
   if (!request && !known) return spawnSync(command, given, options)
   // FireEdge sets `auth` when it checks the session.
@@ -55,7 +76,7 @@ childProcess.spawnSync = (command, given, options) => {
   // The form sends a Boolean, and FireEdge looks for a string.
   if (command === 'onevm' && request.body?.persistent === true && !words.includes('--persistent')) words.push('--persistent')
 
-  return runAs(request.auth, command, words, options)
+  return respondLater(response, runAs(request.auth, command, words, options))
 }
 
 // An app's SOURCE must not reach a shell, or name a file of this host.

@@ -13,13 +13,17 @@ SERVER = """
 const { exec, spawn, spawnSync } = require('child_process')
 const http = require('http')
 const { text } = require('stream/consumers')
+Object.assign(http.ServerResponse.prototype, {
+  status(statusCode) { return Object.assign(this, { statusCode }) },
+  json({ data }) { this.end(this.statusCode === 200 ? data : `${this.statusCode} ${data}`) },
+})
 const handle = (request, response) => {
   const { user, run, source, tunnel } = request.body
   if (user) request.auth = { user, password: 'token' }
   if (source) return exec(`DRV_ACTION=YQ==; echo ${source} -`, {}, () => {}).stdout.pipe(response)
   if (tunnel) return spawn('bash', ['-c', `ssh -N -L 5900:127.0.0.1:${tunnel} & echo $!`], {}).stderr.pipe(response)
   const result = spawnSync(run[0], run.slice(1), {})
-  response.end(result.status ? result.stderr : result.stdout)
+  response.status(result.status ? 500 : 200).json({ data: result.status ? result.stderr : result.stdout })
 }
 const server = http.createServer((request, response) => {
   request.on('data', (body) => (request.body = JSON.parse(body))).on('end', () => {
@@ -38,10 +42,14 @@ const server = http.createServer((request, response) => {
 """
 SAVE = ["onevm", "save", "7", "my copy"]
 CASES = {
+    # Neither of these two commands ends before the other has started.
+    "slow command": ({"user": "alice", "run": ["onevm", "read"]}, "written"),
+    "command during a slow one": ({"user": "bob", "run": ["onevm", "write"]}, 200),
+    "failure": ({"user": "bob", "run": ["onevm", "fail"]}, "500 over quota"),
     "save": ({"user": "alice", "run": SAVE}, "alice:token save 7 my copy"),
     "persistent": ({"user": "bob", "run": SAVE, "persistent": True}, "bob:token save 7 my copy --persistent"),
-    "no session": ({"run": SAVE}, "onevm cannot be run with your credentials."),
-    "option as name": ({"user": "bob", "run": [*SAVE[:3], "--help"]}, "A name must not begin with a hyphen."),
+    "no session": ({"run": SAVE}, "500 onevm cannot be run with your credentials."),
+    "option as name": ({"user": "bob", "run": [*SAVE[:3], "--help"]}, "500 A name must not begin with a hyphen."),
     "import": ({"user": "eve", "run": ["onemarketapp", "vm", "import", 7, "--no"]}, "eve:token vm import 7 --no"),
     "export": (
         {"user": "bob", "run": ["onemarketapp", "export", "--datastore", 1, "--user", "bob", "--password", "token"]},
@@ -57,7 +65,13 @@ CASES = {
 @pytest.fixture(scope="module")
 def answers(tmp_path_factory):
     programs, scratch = tmp_path_factory.mktemp("bin"), tmp_path_factory.mktemp("scratch")
-    client = 'echo "$(cat "$ONE_AUTH")" "$@"'
+    os.mkfifo(programs / "pipe")
+    client = f"""case $1 in
+        read) timeout 30 cat {programs}/pipe ;;
+        write) timeout 30 sh -c 'echo written >{programs}/pipe' ;;
+        fail) echo over quota >&2; exit 1 ;;
+        *) echo "$(cat "$ONE_AUTH" -)" "$@" ;;
+    esac"""
     for name, script in {"onevm": client, "onemarketapp": client, "ssh": 'echo "$@" >&2'}.items():
         (programs / name).write_text(f"#!/bin/sh\n{script}\n")
         (programs / name).chmod(0o755)
