@@ -32,15 +32,19 @@ def read_usage(host: Machine) -> tuple[float, float]:
 
 def measure_throughput(rig: Rig, guest: Machine) -> float:
     """Return the rate through the gateway, relative to that through the same tunnel to a guest on its host."""
-    neighbor = rig.add_guest(1, "10.0.0.11", rig.await_election())
-    for server in (neighbor, rig.outside):
+    active = rig.await_election()
+    neighbor, public = rig.add_guest(1, "10.0.0.11", active), Machine(rig.stack)
+    # Both paths cross the switch once, because a simulated switch costs CPU time too.
+    public.plug(active, "br0")
+    public.run("ip address add 198.18.0.2/16 dev eth0")
+    for server in (neighbor, public):
         server.run("iperf3 --server --daemon")
-    wait_until(lambda: all(":5201" in server.run("ss -ltn") for server in (neighbor, rig.outside)))
+    wait_until(lambda: all(":5201" in server.run("ss -ltn") for server in (neighbor, public)))
 
     def send(address: str) -> float:
         return float(json.loads(guest.run(f"iperf3 -J -t2 -c {address}"))["end"]["sum_received"]["bits_per_second"])
 
-    return statistics.median(send(OUTSIDE) / send("10.0.0.11") for _round in range(ROUNDS))
+    return statistics.median(send("198.18.0.2") / send("10.0.0.11") for _round in range(ROUNDS))
 
 
 def measure_failover(rig: Rig, guests: list[Machine]) -> float:
