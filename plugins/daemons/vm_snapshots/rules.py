@@ -40,11 +40,21 @@ def list_disks(vm: Element) -> dict[str, Element]:
 
 
 def find_active(vm: Element) -> Element:
-    """Return the snapshot on which oned works."""
-    found = vm.find("TEMPLATE/SNAPSHOT[ACTIVE='YES']")
-    if found is None:
+    """Return the snapshot on which oned works.
+
+    A snapshot stays marked if its VM is resumed during its deletion. oned 7.4.0 then applies each result to the first
+    marked snapshot, so only an operation on the remaining one ends the ambiguity.
+    """
+    found = vm.findall("TEMPLATE/SNAPSHOT[ACTIVE='YES']")
+    if not found:
         raise DiskError("OpenNebula has ended the operation.")
-    return found
+    if len(found) > 1:
+        remedy = "Repeat the revert to" if _read(found[-1], "ACTION") == "REVERT" else "Delete"
+        raise DiskError(
+            "An earlier snapshot operation was interrupted, so this one was not carried out. "
+            f"{remedy} snapshot {_read(found[-1], 'SNAPSHOT_ID')} before you use or take another."
+        )
+    return found[0]
 
 
 def name_snapshot(vm: Element, snapshot: Element) -> str:

@@ -55,6 +55,17 @@ def test_snapshot_that_could_not_be_reverted_is_refused(perform, vm, message):
         perform(vm)
 
 
+@pytest.mark.parametrize(
+    ("first", "last", "remedy"),
+    [("REVERT", "CREATE", "Delete snapshot 1"), ("DELETE", "REVERT", "Repeat the revert to snapshot 1")],
+)
+def test_action_that_oned_left_marked_is_not_taken_for_the_requested_one(perform, first, last, remedy):
+    vm = build_vm(snapshot={"ACTION": first})
+    vm.find("TEMPLATE").append(fromstring(tag("SNAPSHOT", SNAPSHOT_ID=1, ACTIVE="YES", ACTION=last)))
+    with pytest.raises(DiskError, match=remedy):
+        perform(vm)
+
+
 @pytest.mark.parametrize("now", [build_vm(LCM_STATE=3), build_vm(history={"SEQ": 1})])
 def test_revert_that_was_given_up_does_not_boot_the_vm(perform, now):
     with pytest.raises(DiskError, match="ended before the VM could boot"):
