@@ -207,11 +207,13 @@ def _parse_guest(item: ElementTree.Element, history: list[ElementTree.Element]) 
     user_template = {child.tag: (child.text or "").strip() for child in reversed(_child(item, "USER_TEMPLATE"))}
     records = tuple(_parse_record(record) for record in history[-HISTORY_LENGTH:])
     images, has_other_disks = _parse_disks(item)
+    vm_state = int(item.findtext("STATE", ""))
     return Guest(
         id=int(item.findtext("ID", "")),
         name=item.findtext("NAME", ""),
         node=records[-1].node,
-        state=int(item.findtext("LCM_STATE", "")),
+        # oned 7.4.0 leaves the LCM_STATE of a VM that is off at RUNNING after it deletes a snapshot.
+        state=int(item.findtext("LCM_STATE", "")) if vm_state == ACTIVE else 0,
         memory=int(template.findtext("MEMORY") or 0) * 1024,
         cpu=round(float(template.findtext("CPU") or 0) * 100),
         bound="" if template.find("PCI") is None else "uses a PCI device of the node",
@@ -226,7 +228,7 @@ def _parse_guest(item: ElementTree.Element, history: list[ElementTree.Element]) 
         has_only_volatile_files=has_other_disks and _has_only_volatile_files(item),
         lock=parse_lock(item),
         own_images=_drop_read_only(item, images),
-        vm_state=int(item.findtext("STATE", "")),
+        vm_state=vm_state,
         history=records,
         priority=parse_priority(user_template.get(PRIORITY_ATTRIBUTE, "")),
         system_driver=history[-1].findtext("TM_MAD", ""),

@@ -192,6 +192,12 @@ def test_repeated_vm_priority_counts_only_where_oned_checks_it(fixtures: Path) -
     assert parse_guests(pool)[0].priority == 0
 
 
+def test_vm_whose_snapshot_was_deleted_while_it_was_off_does_not_run(fixtures: Path) -> None:
+    pool = (fixtures / "zone/placement/vmpool.xml").read_text()
+    assert parse_guests(pool)[0].runs
+    assert not parse_guests(pool.replace("<STATE>3<", "<STATE>8<"), stopped=True)[0].runs
+
+
 def test_parse_large_pool_of_stopped_vms(fixtures: Path) -> None:
     one = (fixtures / "zone/placement/vmpool.xml").read_text().strip()[len("<VM_POOL>") : -len("</VM_POOL>")]
     one = one.replace("<STATE>3<", "<STATE>8<").replace("</OS>", "<FIRMWARE>UEFI</FIRMWARE></OS>")
