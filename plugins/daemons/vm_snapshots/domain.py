@@ -19,6 +19,8 @@ from .rbd import DiskError, run
 VIRSH = ("virsh", "--connect", "qemu:///system")
 # OpenNebula's script that gives libvirt the TPM state from a VM's directory.
 TPM_SETUP = "/var/tmp/one/vtpm_setup"  # noqa: S108
+# While this directory has the file snapshot-DOMAIN, the monitoring probe reports the paused guest as running.
+RUN_DIRECTORY = Path("/run/one")
 # The time for a guest to flush its caches. libvirt would wait forever.
 HOLD_S = 60
 _AGENT = "devices/channel/target[@name='org.qemu.guest_agent.0'][@state='connected']"
@@ -60,6 +62,9 @@ class Domain:
         if self._name not in run(*VIRSH, "list", "--name", "--state-running").split():
             raise DiskError("The guest is paused, possibly by a storage error. Try again when it runs.")
         with ExitStack() as stack:
+            marker = RUN_DIRECTORY / f"snapshot-{self._name}"
+            marker.touch()
+            stack.callback(marker.unlink, missing_ok=True)
             has_agent = self._xml.find(_AGENT) is not None
             if not (has_agent and stack.enter_context(self._held("domfsfreeze", "domfsthaw"))):
                 sys.stderr.write("INFO: No agent has frozen the guest, so the snapshot is crash-consistent.\n")

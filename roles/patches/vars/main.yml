@@ -82,6 +82,13 @@ __patches_table:
       {{ dict(['remotes/tm/ceph/'] | product(['mvds', 'cpds', 'snap_create', 'snap_revert'], ['.shared']) | map('join')
       | product([lookup('nebula.ha.template', 'ceph_action.sh.j2')])) }}
 
+  # A guest that is paused for such a snapshot is reported as running. A late report would leave the VM SUSPENDED, without failover.
+  - name: snapshot_pause
+    edits:
+      - paths: [remotes/im/lib/kvm.rb]
+        line: reason = 'saving' if reason == 'user' && File.exist?("/run/one/snapshot-#{@name}")
+        before: ^ +state = STATE_MAP\['paused'\]
+
   # An interrupted revert or restore is completed before the VM boots. A libvirt hook would run after the TPM state is read.
   - name: disk_switch
     edits:

@@ -55,6 +55,7 @@ def guest(pool, tmp_path, monkeypatch):
     monkeypatch.setattr(domain, "VIRSH", ("sh", "-c", VIRSH, "virsh"))
     monkeypatch.setattr(domain, "SWTPM_DIRECTORY", tmp_path / "swtpm")
     monkeypatch.setattr(domain, "NVRAM_DIRECTORY", tmp_path / "nvram")
+    monkeypatch.setattr(domain, "RUN_DIRECTORY", tmp_path)
     monkeypatch.setattr(node, "STATUS_DIRECTORY", tmp_path)
     for directory in (VM, TPM.parent, UEFI.parent):
         directory.mkdir(parents=True)
@@ -72,6 +73,14 @@ def test_all_disks_are_captured_within_one_pause(pool, agent, log):
     pool.before = lambda words: "create" in words and states.append(read_log()[-1])
     assert node.create(VM, build_vm()) == NAME
     assert (states, read_log()) == (["suspend"] * 3, log)
+
+
+def test_probe_can_tell_the_pause_from_a_suspension():
+    for command in ("suspend", "resume"):
+        Path(command).write_text("ls snapshot-* >>seen")
+    node.create(VM, build_vm())
+    assert Path("seen").read_text().split() == ["snapshot-one-7"] * 2
+    assert not Path("snapshot-one-7").exists()
 
 
 def test_failed_snapshot_releases_the_guest_and_leaves_nothing(pool):
