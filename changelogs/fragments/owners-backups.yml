@@ -4,6 +4,7 @@ minor_changes:
   - backup - ``one_backup_keep_weeks`` and ``one_backup_keep_months`` keep weekly and monthly backups.
 security_fixes:
   - backup - tenants can no longer delete scheduled backups, or take other users' VMs out of the schedule with a backup job.
+  - resources - tenants can no longer create backup jobs, to which OpenNebula lets them add any user's VM.
 bugfixes:
   - backup - ``onevm restore`` restores Ceph disks, and replaces all disks or none.
   - backup - a scheduled run keeps a VM's backup configuration, and expires no backup that a user or another job has made.

@@ -73,7 +73,10 @@ def test_owner_restores_one_disk_from_her_own_backup(tenant: Tenant, vm: Vm, dat
 
 def test_owner_restores_a_scheduled_backup_in_place(tenant: Tenant, vm: Vm, nightly: Saved) -> None:
     write_marks(vm)
+    tenant.api.call("one.vm.diskresize", vm.id, int(vm.read().findtext("TEMPLATE/DISK[TARGET='vdb']/DISK_ID")), "32")
+    vm.wait_for_state(RUNNING)
     assert restore(tenant, vm, nightly[0]) == nightly[1]
+    assert vm.run("cat /sys/block/vdb/size") == str(32 * 2048)
 
 
 def test_nobody_gains_another_right(tenant: Tenant, stranger: Tenant, vm: Vm, nightly: Saved, datastore: int) -> None:
@@ -83,6 +86,11 @@ def test_nobody_gains_another_right(tenant: Tenant, stranger: Tenant, vm: Vm, ni
         stranger.api.call("one.vm.backup", vm.id, datastore, False)
     with pytest.raises(AssertionError, match="Not authorized"):
         tenant.api.call("one.vm.action", "resched", vm.id)
+
+
+def test_tenant_cannot_create_a_backup_job(stranger: Tenant) -> None:
+    with pytest.raises(AssertionError, match="Not authorized"):
+        stranger.api.call("one.backupjob.allocate", f"NAME={stranger.name}")
 
 
 def test_operator_restores_a_vm_whose_owner_has_deleted_all_she_can(

@@ -19,7 +19,7 @@ from ..cloud.system import BackupError
 from ..cloud.transfer import Progress
 from ..cloud.zone import Zone
 from ..journal import ERROR, WARNING, log
-from . import catalog, control_plane, pace, retention, upkeep, vm_backups
+from . import catalog, control_plane, datastore, pace, retention, upkeep, vm_backups
 from .access import explained_errors
 from .database import Database
 from .restic import Repository
@@ -160,7 +160,7 @@ class Run:
             return False
         stored = self._zone.attributes().get(upkeep.PRUNING_ATTRIBUTE, "")
         records = upkeep.parse(stored, self._repository_id, upkeep.Pruning)
-        if not upkeep.needs_room(error, records.values(), self._config.keep_days):
+        if not upkeep.needs_room(error, records.values(), self._config.retention_days):
             return False
         self._may_make_room = False
         with contextlib.suppress(BackupError, CallError):
@@ -173,6 +173,7 @@ class Run:
         if mode != self._state.mode:
             self._record(mode=mode)
         if not vm_backups.is_needed(self._zone):
+            datastore.offer(self._config, self._zone, self._repository_id)
             return
         try:
             self._vms = VmBackups(self._config, self._zone, self._repository_id, mode, self._state.since)

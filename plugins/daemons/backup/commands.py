@@ -28,17 +28,19 @@ PROGRESS_S = 30
 
 
 def check(config: Config) -> Iterator[str]:
-    """Check that backups can be written, and create the repository on first use."""
+    """Check that backups can be written, and create the repository and its datastore on first use."""
     state = State.parse(Zone(config).attributes().get(STATE_ATTRIBUTE, ""))
     try:
-        open_repository(config, create=False)
+        repository_id = open_repository(config, create=False)[1]
     except BackupError as error:
         if isinstance(error, UnresponsiveError) or state.location == config.location_digest:
             raise
-        open_repository(config, create=True)
+        repository_id = open_repository(config, create=True)[1]
         yield f"{config.repository} was created."
     if config.vms and config.nodes:
-        datastore.check_server(config)
+        zone = Zone.of_leader(config)
+        if datastore.find(zone, repository_id) != datastore.prepare(config, zone, repository_id):
+            yield f"The datastore {datastore.name_of(repository_id)} was created."
     yield f"{config.repository} is ready."
 
 

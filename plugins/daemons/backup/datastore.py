@@ -7,13 +7,14 @@ from __future__ import annotations
 
 import shlex
 
-from ...module_utils._api.client import MERGE
+from ...module_utils._api.client import MERGE, CallError
 from ...module_utils._api.model import template_text
 from ...module_utils._backup.location import S3
 from ..cloud.config import DATASTORES, SERVER, Config
 from ..cloud.model import number
 from ..cloud.system import BackupError, remote, run
 from ..cloud.zone import Zone, wait_for
+from ..journal import WARNING, log
 from .restic import VMS
 
 # The driver runs these programs on an SFTP server.
@@ -95,6 +96,15 @@ def prepare(config: Config, zone: Zone, repository_id: str) -> int:
     if directory:
         _link(config, datastore, f"{directory}/{VMS}")
     return datastore
+
+
+def offer(config: Config, zone: Zone, repository_id: str) -> None:
+    """Prepare the datastore for the owner of a cloud's first VM. No backup is due yet, so a failure is only logged."""
+    if config.vms and config.nodes:
+        try:
+            prepare(config, zone, repository_id)
+        except (BackupError, CallError) as error:
+            log(f"Owners cannot back up VMs yet: {error}", WARNING)
 
 
 def share(zone: Zone, datastore: int) -> None:

@@ -78,8 +78,7 @@ class _CleanUp:
         self._id = repository_id
         self._make_room = make_room
         self._now = int(time.time())
-        # A sum, which shows that any part of the retention was lowered.
-        self._keep_s = int((config.keep_days + 7 * config.keep_weeks + 31 * config.keep_months) * DAY_S)
+        self._keep_s = int(config.retention_days * DAY_S)
         self._periods = config.keep_weeks, config.keep_months
         attributes = zone.attributes()
         self._stored = attributes.get(PRUNING_ATTRIBUTE, "")

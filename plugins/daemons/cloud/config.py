@@ -62,6 +62,11 @@ class Config:
         return hashlib.sha256(f"vms:{self.password}".encode()).hexdigest()
 
     @property
+    def retention_days(self) -> float:
+        """The sum of the daily, weekly and monthly retention, which shows that any of them was lowered."""
+        return self.keep_days + 7 * self.keep_weeks + 31 * self.keep_months
+
+    @property
     def bandwidth_kib(self) -> int:
         """The limit for uploads in restic's unit, KiB/s, in which 0 is no limit."""
         return self.bandwidth_mbit * 10**6 // 8 // 1024

@@ -167,6 +167,8 @@ class Image:
     # The value of RETAINED_ATTRIBUTE, and the user who has locked the image.
     retention: str = ""
     locked_by: int | None = None
+    # The IDs of the disks in a backup.
+    disks: frozenset[int] = frozenset()
 
     @classmethod
     def parse(cls, item: Element) -> Image:
@@ -199,6 +201,7 @@ class Image:
             restore=restore,
             retention=item.findtext(f"TEMPLATE/{RETAINED_ATTRIBUTE}", "").upper(),
             locked_by=None if item.find("LOCK") is None else number(item, "LOCK/OWNER"),
+            disks=frozenset(int(one.text or "") for one in item.findall("BACKUP_DISK_IDS/ID")),
         )
 
     @property

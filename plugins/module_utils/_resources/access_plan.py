@@ -34,8 +34,8 @@ _TYPES = {
     "VM_GROUPS": 1 << 53,
 }
 _USE, _MANAGE, _CREATE = 1, 2, 8
-# What oned lets the group `users` create.
-_CREATABLE = _VM | _DOCUMENT | _BACKUP_JOB | sum(_TYPES[key] for key in GRANTS if key not in ("NETWORKS", "DATASTORES"))
+# What oned lets the group `users` create, except backup jobs: 7.4.0 lets a job's owner add any user's VM to it.
+_CREATABLE = _VM | _DOCUMENT | sum(_TYPES[key] for key in GRANTS if key not in ("NETWORKS", "DATASTORES"))
 _SYSTEM_DATASTORE, _BACKUP_DATASTORE = "SYSTEM_DS", "BACKUP_DS"
 _VIEWS = {
     "VIEWS": "user,cloud",
@@ -97,12 +97,20 @@ def plan_access(found: Account, wanted: Attributes, zone: Accounts, catalog: Cat
         if key == "DATASTORES" and _is_tenant(found, wanted, zone):
             names += _list_default_datastores(resources, names if key in wanted else None)
         yield from _plan_use(found, key, names, resources, zone)
-    if not any(rule.user == _GROUP | found.id and rule.rights & _CREATE for rule in zone.rules):
-        # An existing group without this right was meant to have none.
-        if DEFAULT_VDC in wanted or _is_tenant(found, wanted, zone):
-            rule = Rule(_GROUP | found.id, _CREATABLE | _ALL, _CREATE, _ALL)
-            yield _add_rule(rule, "CREATE", "VMs, images, templates, services, backup jobs, VM and security groups")
+    # Any other group without the right to create was meant to have none.
+    if DEFAULT_VDC in wanted or _is_tenant(found, wanted, zone):
+        yield from _plan_creation(found, zone)
     yield from _plan_vdc(found, wanted, zone)
+
+
+def _plan_creation(group: Account, zone: Accounts) -> Plan:
+    """Grant the right to create unless the operator has defined it, and replace the rule that included backup jobs."""
+    wanted, former = (Rule(_GROUP | group.id, _CREATABLE | jobs | _ALL, _CREATE, _ALL) for jobs in (0, _BACKUP_JOB))
+    has_any = any(rule.user == wanted.user and rule.rights & _CREATE for rule in zone.rules)
+    if wanted not in zone.rules and (former in zone.rules or not has_any):
+        yield _add_rule(wanted, "CREATE", "VMs, images, templates, services, VM and security groups")
+    if former in zone.rules:
+        yield Step("acl.delrule", "CREATE backup jobs", (zone.rules[former],), {"CREATE": ["backup jobs"]}, {})
 
 
 def _plan_use(group: Account, key: str, names: List[str], resources: Mapping[str, Resource], zone: Accounts) -> Plan:

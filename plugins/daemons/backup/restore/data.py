@@ -20,12 +20,12 @@ from ...cloud.system import MIB, BackupError
 from ...cloud.transfer import Progress, Report
 from ...cloud.zone import Zone
 from ...journal import log
-from .. import catalog
+from .. import catalog, upkeep
 from ..images import IMAGE, key_of
 from ..restic import Repository, Snapshot
 from .images import ImageRestore, find_missing
 from .order import Item, list_needs, select_next, sort_items
-from .vm import Backup, VmRestore, read_backups
+from .vm import Backup, VmRestore, read_backups, select_latest
 from .vm_template import ORIGIN_ATTRIBUTE
 
 SLOTS = 3
@@ -71,7 +71,7 @@ def execute(actions: Mapping[Item, Action], report: Callable[[str], None] = log)
 
 def choose_backups(lost: Mapping[int, Element], backups: Mapping[int, list[Backup]]) -> dict[int, Backup]:
     """Return each VM's last backup. A restored VM that has none yet gets the one that it came from, if that is free."""
-    chosen = {vm: backups[vm][-1] for vm in lost if vm in backups}
+    chosen = {vm: select_latest(backups[vm]) for vm in lost if vm in backups}
     origins = {
         vm: tuple(record.findtext(f"USER_TEMPLATE/{ORIGIN_ATTRIBUTE}", "").split()) for vm, record in lost.items()
     }
@@ -79,6 +79,18 @@ def choose_backups(lost: Mapping[int, Element], backups: Mapping[int, list[Backu
     free = {(str(vm), one.name): one for vm, own in backups.items() if vm not in lost for one in own}
     inherited = {vm: free[origin] for vm, origin in origins.items() if origin in free and copies[origin[:1]] == 1}
     return {**inherited, **chosen}
+
+
+def drop_deleted(config: Config, backups: list[Backup]) -> list[Backup]:
+    """Fall back on a VM's earlier backups if its owner has deleted the last ones since the control plane was saved."""
+    if len(backups) == 1 or backups[-1].image.job >= 0:
+        return backups
+    try:
+        stored = {one.id for one in Repository.of(config, upkeep.directory_of(backups[-1].image)).snapshots()}
+    except BackupError:
+        # The VM's restore reports this, and stops no other.
+        return backups
+    return [one for one in backups if one.image.job >= 0 or one.point.snapshot in stored] or backups
 
 
 def _delete(zone: Zone, image: Image) -> bool:
@@ -133,7 +145,8 @@ class DataRestore:
         return f"The image {image} was restored{when}"
 
     def _add_vms(self, zone: Zone, lost: Mapping[int, Element], starts: Collection[int]) -> Iterator[str]:
-        backups = choose_backups(lost, read_backups(self._config, zone))
+        listed = read_backups(self._config, zone)
+        backups = choose_backups(lost, {vm: drop_deleted(self._config, own) for vm, own in listed.items()})
         for vm, record in sorted(lost.items()):
             title = f"VM {Vm.parse(record)}"
             if vm not in backups:

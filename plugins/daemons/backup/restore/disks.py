@@ -29,7 +29,7 @@ from ...cloud.transfer import STALL_S, Progress, Report, transfer
 from ...cloud.writer import ATTEMPTS, BATCH, COPIED, COPYING, MONITOR_S, PAUSE_S, place_writer, set_stage
 from ...cloud.zone import Zone, wait_for
 from ..restic import Repository
-from . import chain
+from . import chain, nested_qcow2
 from .chain import Chain
 
 Result = TypeVar("Result")
@@ -46,6 +46,7 @@ class SavedDisk:
     name: str
     datastore: int
     files: Sequence[str]
+    is_nested_qcow2: bool = False
 
 
 class DiskRestore:
@@ -109,6 +110,8 @@ class DiskRestore:
                 plans = []
                 for key, disk in unfinished.items():
                     source = Chain.read([f"{root}/{path}" for path in disk.files])
+                    if disk.is_nested_qcow2:
+                        source = nested_qcow2.unwrap(source)
                     image, position = self._claim(found.get(key), disk, source)
                     plans.append((source, image, position, sum(one.length for one in source.extents(position))))
                     result[key] = image.id

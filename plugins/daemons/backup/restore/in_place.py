@@ -23,12 +23,14 @@ from ...cloud.system import MIB, SERVICE_USER, BackupError, Command, run
 from ...cloud.transfer import transfer
 from ...cloud.writer import BATCH, build_writer
 from ...cloud.zone import Zone
+from ...vm_snapshots import rbd
 from .. import upkeep
 from ..database import parse_body
 from ..restic import Repository, Snapshot
 from . import chain
 from .chain import Chain
 from .in_place_plan import DEFAULT, select_datastore, select_disks
+from .nested_qcow2 import is_nested
 from .new_disks import NewDisks
 from .vm import RECORD, TPM_STATE, UEFI_VARIABLES, Backup, list_disk_files
 
@@ -82,6 +84,11 @@ class InPlaceRestore:
         with chain.mount(self._repository) as root:
             for key, disk in disks.items():
                 self._copy(Chain.read([f"{root}/{path}" for path in files[key]]), disk, names[key])
+        with as_oneadmin():
+            for key, disk in disks.items():
+                if is_nested(disk):
+                    options = rbd.Image.of_disk(self._vm.id, disk).options
+                    rbd.Image(names[key], options).grow_qcow2(number(disk, "SIZE") * MIB)
         self._require_waiting()
         with as_oneadmin():
             new.commit()

@@ -16,6 +16,7 @@ from pathlib import PurePosixPath
 from xml.etree.ElementTree import Element
 
 from ....module_utils._api.client import CallError, Errno
+from ....module_utils._backup.schedule import DAY_S
 from ...cloud import uefi
 from ...cloud.config import Config
 from ...cloud.model import DONE, HOLD, Image, Point, number
@@ -30,10 +31,13 @@ from ..restic import VMS, Repository, Snapshot
 from . import vm_template
 from .disks import DiskRestore, SavedDisk
 from .disposal import OF_VM
+from .nested_qcow2 import is_nested
 from .vm_template import DISPOSABLE_ATTRIBUTE, ORIGIN_ATTRIBUTE, PENDING
 
 # The files beside the disks in a snapshot.
 RECORD, TPM_STATE, UEFI_VARIABLES = "vm.xml", "disk.tpm.0", "disk.uefi.0"
+# A scheduled backup that is this much older than an owner's no longer tells which disks the VM has.
+STALE_S = 7 * DAY_S
 
 
 @dataclass(frozen=True)
@@ -79,9 +83,17 @@ def find_vm(zone: Zone, candidates: Iterable[int], wanted: str) -> int:
     return matches[0].id
 
 
+def select_latest(backups: Sequence[Backup]) -> Backup:
+    """Skip an owner's backups that lack a disk of the last scheduled one. By default they have no volatile disks."""
+    scheduled = [one for one in backups if one.image.job >= 0 and backups[-1].point.time - one.point.time < STALE_S]
+    return next(one for one in reversed(backups) if not scheduled or one.image.disks >= scheduled[-1].image.disks)
+
+
 def select_backup(backups: Sequence[Backup], wanted: str) -> Backup:
     """Return the backup with a name, or the latest if `wanted` is empty or "latest"."""
-    matches = [backup for backup in backups if wanted.lower() in ("", "latest", backup.name)]
+    if wanted.lower() in ("", "latest"):
+        return select_latest(backups)
+    matches = [backup for backup in backups if backup.name == wanted]
     if not matches:
         raise BackupError(f"The VM has no backup {wanted}. Choose one of {', '.join(one.name for one in backups)}")
     return matches[-1]
@@ -153,11 +165,12 @@ class VmRestore:
             raise BackupError(f"Backup {self._backup.name} lacks the VM's record. Choose another")
         tpm_state, variables = base64.b64encode(read(TPM_STATE)).decode(), read(UEFI_VARIABLES)
         if self.result < 0:
-            origins = {number(one, "DISK_ID"): number(one, "DATASTORE_ID") for one in record.findall("TEMPLATE/DISK")}
-            saved = sorted(origins.keys() & files.keys())
-            restored = restore.execute(
-                {key: SavedDisk(self._name_image(key), origins[key], files[key]) for key in saved}
-            )
+            saved = {
+                key: SavedDisk(self._name_image(key), number(disk, "DATASTORE_ID"), files[key], is_nested(disk))
+                for disk in record.findall("TEMPLATE/DISK")
+                if (key := number(disk, "DISK_ID")) in files
+            }
+            restored = restore.execute(saved)
             self._zone = restore.zone
             self.result = self._create(record, restored)
         owner = self._find_owner(record)

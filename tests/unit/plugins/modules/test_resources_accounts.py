@@ -63,10 +63,20 @@ def test_new_group_gets_only_its_networks_and_no_backup_datastore(converge, zone
     assert zone.default_vdc == set()
     assert (usable(zone, RED, NET), usable(zone, RED, DATASTORE), usable(zone, USERS, NET)) == ({0}, {0, 1}, set())
     # The right to create, and the scheduler's right to hosts, as oned 7.4.0 lists them.
-    assert {("200000002", "121429400000000", "8", "400000000"), ("200000002", "2400000000", "2", "400000000")} <= set(
+    assert {("200000002", "21429400000000", "8", "400000000"), ("200000002", "2400000000", "2", "400000000")} <= set(
         zone.rules.values()
     )
     assert zone.pools["group"][RED].admins == {1}
+
+
+def test_tenant_of_an_earlier_release_creates_backup_jobs_only_by_the_operators_rule(converge, declare, zone):
+    declare(**TENANT)
+    current, former, own = (
+        ("200000002", kinds, "8", "400000000") for kinds in ("21429400000000", "121429400000000", "100000400000000")
+    )
+    zone.rules = {-1: own, **{key: former if rule == current else rule for key, rule in zone.rules.items()}}
+    converge(**TENANT)
+    assert {current, former, own} & set(zone.rules.values()) == {current, own}
 
 
 def test_group_with_members_keeps_its_access_until_the_inventory_confines_it(converge, zone):

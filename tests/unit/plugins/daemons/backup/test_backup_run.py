@@ -102,6 +102,21 @@ def test_new_cloud_makes_full_backups_between_two_saves_of_the_control_plane(clo
     assert (cloud.run(START + 2 * HOUR), cloud.state.error) == ([], "")
 
 
+@pytest.mark.parametrize("failure", [None, BackupError("no shell")])
+def test_run_without_vms_offers_the_datastore_but_does_not_need_it(cloud_of, monkeypatch, failure):
+    monkeypatch.setattr(backup_run.datastore, "prepare", prepare := Mock(side_effect=failure))
+    cloud = cloud_of(nodes=["node1"])
+    assert (cloud.run(), cloud.state.error, prepare.call_count) == ([CONTROL, CLEAN], "", 1)
+
+
+def test_weekly_backups_are_not_taken_for_a_lowered_retention(cloud_of):
+    cloud = cloud_of(keep_weeks=8)
+    cloud.template[REQUEST_ATTRIBUTE] = "now"
+    cloud.template[upkeep.PRUNING_ATTRIBUTE] = upkeep.serialize({"vms/job_1": upkeep.Pruning(0, 70 * DAY)}, "id")
+    backup_run.control_plane.save = Mock(side_effect=BackupError("Connection reset"))
+    assert "room" not in cloud.run()
+
+
 def test_large_images_follow_the_vms_once_in_each_of_overrunning_rounds(cloud_of):
     cloud = cloud_of(Guest(seconds=2 * HOUR), Guest(), schedule=[f"{hour:02}:00" for hour in range(24)])
     cloud.images_s, cloud.sleep = 2 * DAY, lambda seconds: Cloud.sleep(cloud, seconds * 10)

@@ -2,6 +2,7 @@
 
 import random
 import threading
+from unittest.mock import Mock
 from xml.etree.ElementTree import fromstring
 
 import pytest
@@ -94,3 +95,10 @@ def test_restored_vm_without_a_backup_gets_its_origin_unless_another_vm_does():
     backups = {vm: [Backup(Image(vm + 10, "", READY, 1), Point(0, step, "")) for step in (0, 1)] for vm in (1, 2, 3)}
     lost = {2: record(""), 5: record("1 11.0"), 6: record("2 12.0"), 7: record("3 13.0"), 8: record("3 13.1")}
     assert {vm: backup.name for vm, backup in data.choose_backups(lost, backups).items()} == {2: "12.1", 5: "11.0"}
+
+
+@pytest.mark.parametrize(("stored", "left"), [([], 1), (["own"], 2)])
+def test_backup_that_its_owner_has_deleted_since_gives_way_to_the_scheduled_one(monkeypatch, stored, left):
+    backups = [Backup(Image(1, "", READY, 1, job=job), Point(0, -1, name)) for job, name in ((0, "night"), (-1, "own"))]
+    monkeypatch.setattr(data.Repository, "of", lambda *_: Mock(snapshots=lambda: [Mock(id=one) for one in stored]))
+    assert data.drop_deleted(None, backups) == backups[:left]

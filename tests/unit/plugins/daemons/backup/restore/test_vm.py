@@ -11,7 +11,13 @@ from pathlib import Path
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.backup.restic import Repository, Snapshot
 from ansible_collections.nebula.ha.plugins.daemons.backup.restore import chain, disks
-from ansible_collections.nebula.ha.plugins.daemons.backup.restore.vm import Backup, VmRestore, list_disk_files
+from ansible_collections.nebula.ha.plugins.daemons.backup.restore.vm import (
+    Backup,
+    VmRestore,
+    list_backups,
+    list_disk_files,
+    select_backup,
+)
 from ansible_collections.nebula.ha.plugins.daemons.backup.restore.vm_template import set_text
 from ansible_collections.nebula.ha.plugins.daemons.cloud import system, target, uefi, writer
 from ansible_collections.nebula.ha.plugins.daemons.cloud.model import DISABLED, READY, Image
@@ -128,6 +134,26 @@ def test_resized_chain_is_restored_thin_for_its_owner(cloud):
     assert Path(image.source).stat().st_size < 6 * MIB
     assert [record.findtext(name) for name in ("UID", "GID", "STATE")] == ["5", "100", "1"]
     assert {report.total for report in cloud.reports} == {cloud.reports[-1].done} == {5 * MIB - 2**17}
+
+
+@pytest.mark.parametrize("driver", ["qcow2", "raw"])
+def test_ceph_disk_with_a_qcow2_header_is_restored_as_its_guest_saw_it(cloud, driver):
+    image = cloud.directory / "rbd"
+    subprocess.run(["qemu-img", "create", "-qf", "qcow2", image, "1G"], check=True)
+    qemu_io(image, ["write -P 1 900M 1M", "write -P 2 4k 300k", "write -P 0 64k 128k", "write -z 900M 64k"])
+    subprocess.run(["qemu-img", "convert", "-f", "raw", "-O", "qcow2", image, cloud.path(0, "disk.0.0")], check=True)
+    for name, value in (("DISK_TYPE", "RBD"), ("DRIVER", driver)):
+        set_text(cloud.record.find("TEMPLATE/DISK"), name, value)
+    cloud.restore(0)
+    subprocess.run(["qemu-img", "compare", "-qf", driver, "-F", "qcow2", image, cloud.only_image().source], check=True)
+
+
+@pytest.mark.parametrize(("saved", "days", "chosen"), [({0}, 1, 1), ({0, 1}, 1, 2), ({0}, 8, 2)])
+def test_default_backup_is_an_owners_only_if_it_has_all_disks_or_the_scheduled_one_is_stale(saved, days, chosen):
+    scheduled = replace(Image.parse(documents.backup(1, 7, 0)), job=0, disks=frozenset({0, 1}))
+    own = replace(Image.parse(documents.backup(2, 7, days * 86400)), disks=frozenset(saved))
+    backups = list_backups([scheduled, own])[7]
+    assert [select_backup(backups, name).image.id for name in ("", "2.0")] == [chosen, 2]
 
 
 def test_earlier_increment_of_a_persistent_disk_is_restored_through_a_bridge_host(cloud):
