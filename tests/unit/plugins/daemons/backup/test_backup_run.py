@@ -105,6 +105,7 @@ def test_new_cloud_makes_full_backups_between_two_saves_of_the_control_plane(clo
 @pytest.mark.parametrize("failure", [None, BackupError("no shell")])
 def test_run_without_vms_offers_the_datastore_but_does_not_need_it(cloud_of, monkeypatch, failure):
     monkeypatch.setattr(backup_run.datastore, "prepare", prepare := Mock(side_effect=failure))
+    monkeypatch.setattr(backup_run, "uefi", Mock())
     cloud = cloud_of(nodes=["node1"])
     assert (cloud.run(), cloud.state.error, prepare.call_count) == ([CONTROL, CLEAN], "", 1)
 
