@@ -15,6 +15,8 @@ from .journal import excerpt, read_tail
 STARTED = "ExecMainStartTimestampMonotonic"
 # For a running service, the time of its last start or reload.
 CHANGED = "StateChangeTimestampMonotonic"
+# The start of a socket, which has no main process.
+ACTIVATED = "ActiveEnterTimestampMonotonic"
 # Seconds between polls of a starting unit.
 PAUSE = 0.5
 # This many automatic restarts count as a crash loop.
@@ -34,6 +36,7 @@ PROPERTIES = (
     "NRestarts",
     STARTED,
     CHANGED,
+    ACTIVATED,
 )
 
 
@@ -112,6 +115,8 @@ def outdated(
     unit: Mapping[str, str], paths: Iterable[str], time_property: str, predicted: Collection[str] = ()
 ) -> bool:
     """Return whether a running unit predates a change to one of its files, real or predicted by check mode."""
+    if unit.get("Id", "").endswith(".socket"):
+        time_property = ACTIVATED
     return unit.get("ActiveState") == "active" and any(
         path in predicted or older_than(unit.get(time_property, ""), path) for path in paths
     )
