@@ -33,6 +33,7 @@ def parse_arguments(arguments: list[str]) -> argparse.Namespace:
     commands = parser.add_subparsers(dest="command", metavar="COMMAND", help="without one, run the HA manager")
     status = commands.add_parser("status", help="show which VMs are protected, and which are down")
     status.add_argument("--json", action="store_true", help="print JSON")
+    status.add_argument("--peer-timeout", type=float, help="seconds to wait for other front-ends (internal)")
     pause = commands.add_parser("pause", help="stop fencing and restarting in the whole cloud, and disarm watchdogs")
     pause.add_argument("--for", dest="seconds", type=_seconds, help="resume after this time, unless already paused")
     resume = commands.add_parser("resume", help="end a pause or a shutdown")
@@ -124,7 +125,7 @@ def _run_on_frontend(options: argparse.Namespace, config: Config) -> int:
         if options.command == "status":
             from . import status
 
-            return status.show(config, oned, options.json)
+            return status.show(config, oned, options.json, options.peer_timeout or status.PEER_TIMEOUT_S)
         if options.command == "finish-network":
             return commands.finish_networks(config, oned, options.vms)
         if options.command == "shutdown":

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Mapping, Sequence
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import ThreadPoolExecutor, wait
 from dataclasses import asdict, replace
 
 from ...module_utils._api.client import Client
@@ -27,13 +27,15 @@ from .state import ClusterState
 
 # A front-end that is merely busy must not count as missing from the quorum.
 PEER_TIMEOUT_S = 5.0
+# After this time, the ports of a node without a report are probed, so that a dead node costs one timeout and not two.
+PROMPT_REPORT_S = 0.3
 
 
-def show(config: Config, oned: Client, as_json: bool) -> int:
+def show(config: Config, oned: Client, as_json: bool, peer_timeout: float = PEER_TIMEOUT_S) -> int:
     """Print the protection of the VMs. The exit status is 0 whatever it is."""
     with ThreadPoolExecutor(1) as pool:
-        stalled = pool.submit(is_stalled, config, PEER_TIMEOUT_S)
-        state = read_state(config, oned)
+        stalled = pool.submit(is_stalled, config, peer_timeout)
+        state = read_state(config, oned, peer_timeout)
     setup = Setup(frozenset(config.addresses), bool(config.share), config.watchdog, bool(config.witnesses))
     found = evaluate(state, config.policy, setup)
     if stalled.result():
@@ -46,11 +48,11 @@ def show(config: Config, oned: Client, as_json: bool) -> int:
     return 0
 
 
-def read_state(config: Config, oned: Client) -> ClusterState:
+def read_state(config: Config, oned: Client, peer_timeout: float = PEER_TIMEOUT_S) -> ClusterState:
     """Return the current state. Without timers, every VM and node counts as having been in its state for long."""
     agents = Agents(config)
     with ThreadPoolExecutor(1) as pool:
-        needed = pool.submit(find_indispensable, config, oned, PEER_TIMEOUT_S) if config.frontends else None
+        needed = pool.submit(find_indispensable, config, oned, peer_timeout) if config.frontends else None
         state = Observer(config, oned, Account(oned)).read(observe(config, agents))
     # A VM may have booted or arrived since its node reported, so it is missing only if a later report lacks it too.
     expected = ((guest.id, state.nodes_by_id[guest.node].name) for guest in state.guests if is_up(guest))
@@ -65,16 +67,17 @@ def read_state(config: Config, oned: Client) -> ClusterState:
 
 def observe(config: Config, agents: Agents) -> Observation:
     """Query and ping all nodes at once."""
-    with ThreadPoolExecutor(2 * len(config.addresses) + 1) as pool:
+    with ThreadPoolExecutor(3 * len(config.addresses) + 1) as pool:
         pings = pool.submit(find_reachable, config.addresses)
-        responses = zip(config.addresses, pool.map(agents.query, config.addresses))
-        reports: Mapping[str, Report] = {name: report for name, report in responses if report}
+        queries = {name: pool.submit(agents.query, name) for name in config.addresses}
+        wait(queries.values(), PROMPT_REPORT_S)
         knocks = {
             name: [pool.submit(probe_port, address, port) for port in (config.agent_port, SSH_PORT)]
             for name, address in config.addresses.items()
-            if name not in reports
+            if not (queries[name].done() and queries[name].result())
         }
-    replies = {name: {one.result() for one in both} for name, both in knocks.items()}
+    reports: Mapping[str, Report] = {name: report for name, query in queries.items() if (report := query.result())}
+    replies = {name: {one.result() for one in both} for name, both in knocks.items() if name not in reports}
     dead = {name for name, seen in replies.items() if seen == {Reply.UNREACHABLE} and name not in pings.result()}
     hung = {
         name for name, seen in replies.items() if Reply.SILENT in seen and seen <= {Reply.SILENT, Reply.UNREACHABLE}

@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import json
+import threading
 import time
 from dataclasses import replace
 from pathlib import Path
@@ -237,3 +238,12 @@ def test_node_without_an_agent_report_is_classified_by_ping_and_ports(monkeypatc
     monkeypatch.setattr(status, "probe_port", lambda _address, port: sshd if port == status.SSH_PORT else agent)
     seen = status.observe(CONFIG, SimpleNamespace(query=lambda name: Report() if name == "node1" else None))
     assert list(seen.unresponsive) == ["node0"] * unresponsive
+
+
+def test_status_probes_a_slow_nodes_ports_while_it_waits_for_the_report(monkeypatch):
+    probed = threading.Event()
+    monkeypatch.setattr(status, "PROMPT_REPORT_S", 0)
+    monkeypatch.setattr(status, "find_reachable", frozenset)
+    monkeypatch.setattr(status, "probe_port", lambda *_: probed.set() or status.Reply.SILENT)
+    seen = status.observe(CONFIG, SimpleNamespace(query=lambda _name: probed.wait(20) and Report()))
+    assert (set(seen.reports), seen.unresponsive) == (set(CONFIG.addresses), {})
