@@ -4,5 +4,8 @@
   become: true
   gather_facts: false
   tasks:
+    - name: Install the command nebula-ha
+      ansible.builtin.import_role: {name: nebula.ha.cli, rolespec_validate: false}
+
     - name: Configure the exporters, Prometheus and Alertmanager
       ansible.builtin.import_role: {name: nebula.ha.monitoring, rolespec_validate: false}

@@ -16,6 +16,8 @@ from tests.support.guests import hyperconverged
 from tests.support.guests.cloud import Site
 from tests.support.guests.hyperconverged import ceph
 from tests.support.listeners import fits, list_listeners
+from tests.support.status import read_status
+from tests.support.zone.api import wait_for
 
 
 def test_every_pool_has_three_replicas_on_three_hosts(site: Site) -> None:
@@ -123,3 +125,10 @@ def test_cached_read_from_cephfs_sees_a_direct_io_write(site: Site) -> None:
     """QEMU writes with O_DIRECT, and backups read through the page cache."""
     probe = CACHE_PROBE.format(path="/var/lib/one/datastores/probe")
     assert site.shell("one1", probe) == "fresh\n"
+
+
+def test_nebula_ha_shows_a_healthy_cloud(site: Site) -> None:
+    status = wait_for(lambda: read_status(site.lab, "one2"), lambda found: found["healthy"], 60)
+    assert status["exit"] == 0, (status["problems"], status["unfinished"])
+    assert (status["leader"], status["ceph"]["osds_up"]) == (site.leader().name, 3)
+    assert f"{status['leader']} is the leader" in site.shell("one2", "nebula-ha events")

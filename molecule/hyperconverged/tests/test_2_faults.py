@@ -18,6 +18,7 @@ from tests.support.drift.play import ROOT
 from tests.support.guests import hyperconverged
 from tests.support.guests.cloud import Site
 from tests.support.guests.hyperconverged import Outage, ceph, health
+from tests.support.status import read_status
 from tests.support.zone.api import wait_for
 
 # Generous time limits, which Ceph's default timers would still exceed. make bench measures the actual times.
@@ -34,12 +35,21 @@ def inject_fault(site: Site, inventory: Path, auth_file: Path, tmp_path: Path, f
     """Inject a fault, check that no write is lost, and wait until the cloud recovers by itself."""
 
     def inject(hosts: list[Host], fault: str) -> Outage:
-        outage = hyperconverged.inject_fault(site, hosts, fault, auth_file, tmp_path)
+        survivors, statuses = [host for host in site.lab.of("frontends") if host not in hosts], []
+
+        def ask_survivor() -> None:
+            if survivors:
+                statuses.append(read_status(site.lab, survivors[0].name))
+
+        outage = hyperconverged.inject_fault(site, hosts, fault, auth_file, tmp_path, ask_survivor)
         figures.append(str(outage))
         with FIGURES.open("a") as lines:
             lines.write(json.dumps(dataclasses.asdict(outage)) + "\n")
         assert outage.wrong == []
         hyperconverged.wait_until_healthy(site, inventory)
+        for status in statuses:
+            assert (status["exit"], status["down"]) == (1, [host.name for host in hosts]), status["problems"]
+            assert status["leader"] in [host.name for host in survivors]
         return outage
 
     return inject

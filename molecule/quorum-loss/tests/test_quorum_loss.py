@@ -5,6 +5,7 @@ from __future__ import annotations
 import dataclasses
 import time
 from pathlib import Path
+from typing import Any
 
 import pytest
 
@@ -15,6 +16,7 @@ from tests.support.drift.play import Run, run
 from tests.support.members.by_hand import Frontend
 from tests.support.members.runbook import commands
 from tests.support.members.steps import Zone, settled, writing
+from tests.support.status import read_status
 from tests.support.zone import api, database
 from tests.support.zone.raft import LEADER
 
@@ -39,6 +41,7 @@ class Recovery:
     ledger: Ledger
     wrong: list[str]
     differing: list[str]
+    status: dict[str, Any]
 
 
 def old_zone_leads(zone: Zone, lost: tuple[str, str]) -> str:
@@ -67,6 +70,7 @@ def recovery(zone: Zone, lab: Lab, inventory: Path, figures: list[str]) -> Recov
         machines.power_cut(lab.host(name))
     check_command, recover_command, rejoin_command = commands("Permanent loss of quorum", {"fe2": survivor.name})
     plan = run(check_command[0], inventory, *check_command[1])
+    status = read_status(lab, survivor.name)
     refused = run(recover_command[0], inventory)
     said = time.monotonic()
     recovered = run(recover_command[0], inventory, *recover_command[1])
@@ -83,7 +87,9 @@ def recovery(zone: Zone, lab: Lab, inventory: Path, figures: list[str]) -> Recov
     held = {name: database.documents(zone.frontends[name].machine, PREFIX) for name in NAMES}
     again = run("playbooks/site.yml", inventory)
     ledger = compare_writes(calls, held, PREFIX)
-    return Recovery(survivor, lost, plan, refused, recovered, old_leader, returned, again, ledger, wrong, differing)
+    return Recovery(
+        survivor, lost, plan, refused, recovered, old_leader, returned, again, ledger, wrong, differing, status
+    )
 
 
 def test_recover_in_check_mode_shows_which_writes_would_be_lost(recovery: Recovery) -> None:
@@ -122,3 +128,10 @@ def test_no_acknowledged_write_is_lost(recovery: Recovery, figures: list[str]) -
     assert len(recovery.ledger.acknowledged) > 50
     assert recovery.ledger.sound, recovery.ledger
     assert recovery.differing == []
+
+
+def test_nebula_ha_works_without_quorum(recovery: Recovery) -> None:
+    status = recovery.status
+    assert (status["exit"], status["leader"], status["reaches_quorum"]) == (2, None, False)
+    assert status["down"] == sorted(recovery.lost)
+    assert "no_quorum" in status["codes"]

@@ -52,19 +52,17 @@ VMS_PER_S = 20
 ZONE_TIMEOUT_S = 5.0
 
 
-def probe_zone(config: Config) -> ProbeValues:
+def probe_zone(config: Config, timeout: float = ZONE_TIMEOUT_S) -> ProbeValues:
     """Evaluate the zone as the module zone_health does."""
     servers = [ExpectedServer(one["name"], one["endpoint"]) for one in config.servers]
     session = _read_session(config)
-    poll_all = partial(
-        poll_zone, [one.endpoint for one in servers], session, ZONE_TIMEOUT_S, agent_port=config.agent_port
-    )
+    poll_all = partial(poll_zone, [one.endpoint for one in servers], session, timeout, agent_port=config.agent_port)
     poll = poll_all()
     health = evaluate_zone(poll.answers, servers, DEFAULT_MAX_LAG, (), poll.machines)
     if not health.healthy or any(server.lag for server in health.servers):
         if poll.timed_out and not health.serving:
             poll = poll_all()
-        poll = poll_again(poll, session, ZONE_TIMEOUT_S)
+        poll = poll_again(poll, session, timeout)
         health = evaluate_zone(poll.answers, servers, DEFAULT_MAX_LAG, poll.earlier, poll.machines)
     return health.as_dict()
 

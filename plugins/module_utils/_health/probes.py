@@ -83,7 +83,7 @@ def run_probes(probes: Probes, abandoned: dict[str, int] | None = None) -> dict[
     for name in [name for name, pid in abandoned.items() if _has_exited(pid)]:
         del abandoned[name]
     children = {name: _fork_probe(probe) for name, (probe, _seconds) in probes.items() if name not in abandoned}
-    results = {name: _describe_timeout(seconds) for name, (_probe, seconds) in probes.items() if name in abandoned}
+    results = {name: describe_timeout(seconds) for name, (_probe, seconds) in probes.items() if name in abandoned}
     for name, (pid, pipe) in children.items():
         seconds = probes[name][1]
         text = _read(pipe, start + seconds)
@@ -92,7 +92,7 @@ def run_probes(probes: Probes, abandoned: dict[str, int] | None = None) -> dict[
                 os.killpg(pid, signal.SIGKILL)
             os.waitpid(pid, os.WNOHANG)
             abandoned[name] = pid
-            results[name] = _describe_timeout(seconds)
+            results[name] = describe_timeout(seconds)
             continue
         os.waitpid(pid, 0)
         response = json.loads(text) if text else {"failure": "the probe exited without a result"}
@@ -101,7 +101,8 @@ def run_probes(probes: Probes, abandoned: dict[str, int] | None = None) -> dict[
     return results
 
 
-def _describe_timeout(seconds: float) -> ProbeValues:
+def describe_timeout(seconds: float) -> ProbeValues:
+    """Return the result of a probe that has exceeded its time limit."""
     return {"failure": f"{NO_RESPONSE} {seconds:.3g} s"}
 
 

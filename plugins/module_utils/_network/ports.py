@@ -257,6 +257,7 @@ PORTS: Tuple[Port, ...] = (
         "kvm_node", "qemu", 49152, _TCP, OWN, ("nodes",), "live migration", ("nodes",), last=49215, network="migration"
     ),
     Port("vm_failover", "node agent", 2641, _TCP, OWN, ("frontends",), "state of the VMs, watchdog lease", ("nodes",)),
+    Port("cli", "nebula-status", 2650, _TCP, OWN, ("frontends",), "requests of nebula-ha", GROUPS, required=False),
     Port(
         "monitoring",
         "health exporter",

@@ -25,12 +25,12 @@ def redact(line: str) -> str:
     return CREDENTIALS.sub(rf"\1{HIDDEN}", SETTING.sub(rf"\1{HIDDEN}", line))
 
 
-def read_tail(path: str) -> str:
+def read_tail(path: str, size: int = TAIL_BYTES) -> str:
     """Return the last whole lines of a log file, or an empty string if it cannot be read."""
     try:
         with open(path, "rb") as handle:
-            start = handle.seek(max(0, os.path.getsize(path) - TAIL_BYTES))
-            text = handle.read(TAIL_BYTES).decode("utf-8", "replace")
+            start = handle.seek(max(0, os.path.getsize(path) - size))
+            text = handle.read(size).decode("utf-8", "replace")
     except OSError:
         return ""
     # A partial first line could show a secret without the name that redact() recognizes it by.

@@ -17,6 +17,7 @@ SEARCHED = (
     *("etc/systemd/system-preset", "etc/tmpfiles.d", "etc/udev", "usr/lib/one/sunstone/routes", "usr/local/bin"),
     *(
         "usr/local/sbin",
+        "usr/local/share/bash-completion",
         "usr/local/share/ca-certificates",
         "usr/share/keyrings",
         "usr/lib/one/ruby",

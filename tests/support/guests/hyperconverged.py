@@ -84,7 +84,14 @@ def spread(site: Site) -> list[Guest]:
     return [site.move(site.running(name), node) for name, node in names.items()]
 
 
-def inject_fault(site: Site, hosts: Sequence[Host], fault: str, auth_file: Path, directory: Path) -> Outage:
+def inject_fault(
+    site: Site,
+    hosts: Sequence[Host],
+    fault: str,
+    auth_file: Path,
+    directory: Path,
+    while_down: Callable[[], None] = lambda: None,
+) -> Outage:
     """Inject a fault into hosts, wait for their VMs, and end the fault. If all hosts fail, the fault ends at once."""
     guests, names, prefix = spread(site), {host.name for host in hosts}, f"hci-{time.time_ns()}-"
     with contextlib.ExitStack() as stack:
@@ -115,6 +122,7 @@ def inject_fault(site: Site, hosts: Sequence[Host], fault: str, auth_file: Path,
         back = wait_for(lambda: max(map(restarted, lost)), math.isfinite, BACK_WITHIN_S)
         for client in clients.values():
             client.interval = HEALING_INTERVAL_S
+        while_down()
         trial.heal(site)
         wrong = [f"{guest.name}: {problem}" for guest, client in clients.items() for problem in client.end()]
     for guest, client in clients.items():

@@ -96,21 +96,23 @@ NODE_CODES = {
 
 def probe_manager(options: probes.Options) -> probes.ProbeValues | None:
     """Read the state of the manager's service. The mode is the inventory's, because `ignore` leaves no trace."""
-    mode = _read_mode(options)
+    mode = read_mode(options)
     return None if mode == "ignore" else {"mode": mode, "state": probes.units([UNIT]).get(UNIT, "unknown")}
 
 
 def probe_protection(options: probes.Options) -> probes.ProbeValues | None:
     """Run `nebula-vm-failover status` on the leader."""
-    if _read_mode(options) == "ignore" or not os.path.exists(LEADER_MARKER) or not os.path.exists(COMMAND):
+    if read_mode(options) == "ignore" or not os.path.exists(LEADER_MARKER) or not os.path.exists(COMMAND):
         return None
     if not _has_status_command():
         return {"outdated": True}
-    text = probes.output("runuser", "-u", bmc_access.SERVICE_USER, "--", COMMAND, "status", "--json")
+    limit = [f"--peer-timeout={options['peer_timeout']}"] if "peer_timeout" in options else []
+    text = probes.output("runuser", "-u", bmc_access.SERVICE_USER, "--", COMMAND, "status", "--json", *limit)
     return {"status": json.loads(text, object_hook=defuse)}
 
 
-def _read_mode(options: probes.Options) -> str:
+def read_mode(options: probes.Options) -> str:
+    """Return the mode of VM failover in the cloud's settings: act, report or ignore."""
     return MODES.get(str(options.get("vm_failover_mode")).lower(), "report")
 
 

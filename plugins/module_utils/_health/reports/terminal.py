@@ -18,18 +18,18 @@ def health_lines(verdict: Mapping[str, Any]) -> list[str]:
     """Format a zone's health: summary, server table, and problems with next steps."""
     lines = [str(verdict["sentence"])]
     known = verdict.get("zone_id") is not None
-    lines += _table([_row(server, known) for server in verdict.get("servers") or []])
-    return lines + _problem_lines(verdict.get("problems") or [])
+    lines += format_table([_row(server, known) for server in verdict.get("servers") or []])
+    return lines + format_problems(verdict.get("problems") or [])
 
 
 def cloud_lines(verdict: Mapping[str, Any]) -> list[str]:
     """Format a cloud's health: summary, host and server tables, problems with next steps, and service URLs."""
     lines = [str(verdict["sentence"])]
     lines += protection_lines(verdict)
-    lines += _table([_host_row(host) for host in verdict["machines"]])
+    lines += format_table([_host_row(host) for host in verdict["machines"]])
     zone = verdict["zone"] or {}
-    lines += _table([_row(server, zone.get("zone_id") is not None) for server in zone.get("servers") or []])
-    lines += _problem_lines(group_problems(verdict["problems"]))
+    lines += format_table([_row(server, zone.get("zone_id") is not None) for server in zone.get("servers") or []])
+    lines += format_problems(group_problems(verdict["problems"]))
     labels = {"Web": "web", "API": "api", "Reads": "reads", "OneFlow": "flow", "OneGate": "gate"}
     labels |= {"Leader": "leader", "Active LB": "holder"}
     found = [f"{title:<13}{verdict[key]}" for title, key in labels.items() if verdict[key]]
@@ -55,7 +55,8 @@ def _host_row(host: Mapping[str, Any]) -> dict[str, str]:
     }
 
 
-def _problem_lines(problems: Sequence[Mapping[str, Any]]) -> list[str]:
+def format_problems(problems: Sequence[Mapping[str, Any]]) -> list[str]:
+    """Format problems with their next steps, after an empty line."""
     lines = [""] if problems else []
     for problem in problems:
         mark = MARKS.get(problem["severity"], "!")
@@ -84,7 +85,8 @@ def _cell(value: Any) -> str:
     return "-" if value is None else str(value)
 
 
-def _table(rows: list[dict[str, str]]) -> list[str]:
+def format_table(rows: list[dict[str, str]]) -> list[str]:
+    """Align rows below their keys, after an empty line."""
     if not rows:
         return []
     names = list(rows[0])

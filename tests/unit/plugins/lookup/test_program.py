@@ -25,7 +25,12 @@ ENTRIES = {
     "vm_logs": ["forwarder"],
 }
 # Add the daemons that have no role of the same name.
-ALL_ENTRIES = {**ENTRIES, "ceph_osd": ["activate"], "cephfs": ["supervisor", "volatile"]}
+ALL_ENTRIES = {
+    **ENTRIES,
+    "command": ["cli", "responder"],
+    "ceph_osd": ["activate"],
+    "cephfs": ["supervisor", "volatile"],
+}
 
 
 @pytest.mark.parametrize("name", ALL_ENTRIES)

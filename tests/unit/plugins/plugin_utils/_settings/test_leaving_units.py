@@ -8,7 +8,7 @@ from ansible_collections.nebula.ha.plugins.plugin_utils._settings.leaving_units 
 
 MONITORING = [
     f"nebula-{name}.service" for name in ("alertmanager", "prometheus", "exporter", "probes", "node-exporter")
-]
+] + ["nebula-status.socket"]
 
 
 def test_units_stop_in_reverse_start_order() -> None:

@@ -1,0 +1,130 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The command line of nebula-ha."""
+
+from __future__ import annotations
+
+import argparse
+import os
+import re
+import signal
+import sys
+from collections.abc import Sequence
+from typing import NamedTuple, NoReturn
+
+# The exit status if the command cannot run. argparse's 2 would mean that the cloud is down.
+FAILED = 3
+UNIT_S = {"": 1, "s": 1, "m": 60, "min": 60, "h": 3600, "d": 86400, "w": 604800}
+MAX_S = 3650 * 86400
+
+
+class Program(NamedTuple):
+    """A host command that is also a subcommand."""
+
+    path: str
+    summary: str
+    requirement: str
+    user: str = ""
+
+
+PROGRAMS = {
+    "backup": Program("/usr/local/sbin/nebula-backup", "make, list and restore backups", "one_backup_repository"),
+    "vm-failover": Program(
+        "/usr/local/bin/nebula-vm-failover", "inspect, pause and resume VM failover", "vm_failover_mode", "oneadmin"
+    ),
+    "vm-filter": Program(
+        "/usr/local/sbin/nebula-vm-filter", "load this node's VM filter", "one_vm_isolation and a node"
+    ),
+}
+
+
+class Parser(argparse.ArgumentParser):
+    """A parser that exits with FAILED."""
+
+    def error(self, message: str) -> NoReturn:
+        """Report an invalid command line."""
+        self.exit(FAILED, f"{self.format_usage()}{self.prog}: {message}\n")
+
+
+def parse_duration(text: str) -> float:
+    """Convert a duration such as 90, 30m or 2d to seconds."""
+    found = re.fullmatch(r"(\d+(?:\.\d+)?) *([a-z]*)", text.strip().lower())
+    seconds = float(found[1]) * UNIT_S.get(found[2], 0) if found else 0
+    if not 1 <= seconds <= MAX_S:
+        raise argparse.ArgumentTypeError(f"{text!r} is not a duration from 1s to 3650d, such as 30s, 15m, 2h or 7d")
+    return seconds
+
+
+def build_parser() -> Parser:
+    """Describe the command line. The shell's completion reads the help text."""
+    parser = Parser("nebula-ha", description="See what the cloud is doing. Run this as root on any front-end.")
+    commands = parser.add_subparsers(dest="command", metavar="COMMAND", required=True)
+    status = commands.add_parser(
+        "status",
+        help="show the cloud, and each problem with its remedy",
+        epilog="Exit status: 0 healthy, 1 degraded, 2 no service, 3 unknown.",
+    )
+    status.add_argument(
+        "--watch",
+        nargs="?",
+        const=10,
+        type=parse_duration,
+        metavar="SECONDS",
+        help="repeat after a pause (default: 10)",
+    )
+    status.add_argument(
+        "--timeout", default=4, type=parse_duration, metavar="SECONDS", help="time for the checks (default: 4)"
+    )
+    events = commands.add_parser("events", help="show what the cloud did lately")
+    report = commands.add_parser("report", help="pack logs and settings, without secrets, for a bug report")
+    report.add_argument("--output", metavar="FILE", help="a new .tar.gz file (default: in the current directory)")
+    for command in (status, events):
+        command.add_argument("--json", action="store_true", help="print JSON")
+    for command in (events, report):
+        command.add_argument(
+            "--since", default="24h", type=parse_duration, metavar="AGE", help="such as 30m or 7d (default: 24h)"
+        )
+    for name, program in PROGRAMS.items():
+        commands.add_parser(name, help=program.summary)
+    return parser
+
+
+def build_command(program: Program, arguments: Sequence[str], is_root: bool) -> list[str]:
+    """Return the command line of a host command."""
+    # Without a subcommand, nebula-vm-failover would start a second HA manager.
+    if all(word.startswith("-") for word in arguments):
+        return [program.path, "--help"]
+    prefix = ["/usr/sbin/runuser", "-u", program.user, "--"] if program.user and is_root else []
+    return [*prefix, program.path, *arguments]
+
+
+def _fail(message: str) -> int:
+    print(f"nebula-ha: {message}", file=sys.stderr)
+    return FAILED
+
+
+def main(arguments: Sequence[str]) -> int:
+    """Run a subcommand."""
+    if not arguments or arguments[0] == "help":
+        arguments = [*arguments[1:], "--help"]
+    if program := PROGRAMS.get(arguments[0]):
+        if not os.path.exists(program.path):
+            return _fail(f"{program.path} is not installed on this host. It needs {program.requirement}.")
+        command = build_command(program, arguments[1:], os.geteuid() == 0)
+        os.execv(command[0], command)
+    options = build_parser().parse_args(arguments)
+    if os.geteuid() != 0:
+        return _fail(f"only root can ask the hosts: sudo nebula-ha {options.command}")
+    # Imported late, because each completion runs --help.
+    from . import commands
+
+    try:
+        return commands.run(options)
+    except KeyboardInterrupt:
+        return 128 + signal.SIGINT
+    except BrokenPipeError:
+        # Python's own exit would flush the output again.
+        os._exit(128 + signal.SIGPIPE)
+    except (OSError, ValueError) as error:
+        return _fail(str(error))

@@ -1,0 +1,96 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The subcommands status, events and report. Each returns its exit status."""
+
+from __future__ import annotations
+
+import json
+import os
+import sys
+import time
+from argparse import Namespace
+from collections.abc import Mapping
+from typing import Any
+
+from ..monitoring.config import Config
+from . import events, protocol, report, status
+from .redaction import Redactor
+from .screen import format_status, make_printable
+
+CLEAR_SCREEN = "\033[H\033[2J"
+# Time limits. A report is often made of a cloud that is overloaded.
+EVENTS_S, REPORT_STATUS_S, REPORT_S = 30.0, 30.0, 300.0
+
+
+def _read_status(config: Config, seconds: float) -> dict[str, Any]:
+    # A busy host also needs time to start the responder.
+    responses = protocol.ask_all(config, {"subject": "status", "seconds": seconds}, 2 * seconds)
+    return status.evaluate(config, responses, time.time())
+
+
+def _warn_of_missing(failures: Mapping[str, str]) -> int:
+    for name, cause in failures.items():
+        print(make_printable(f"{name} is missing: {cause}."), file=sys.stderr)
+    return int(bool(failures))
+
+
+def show_status(config: Config, options: Namespace) -> int:
+    """Print the status, once or until interrupted."""
+    while True:
+        found = _read_status(config, options.timeout)
+        text = json.dumps(found) if options.json else format_status(config, found)
+        redraws = options.watch and not options.json and sys.stdout.isatty()
+        print(CLEAR_SCREEN + text if redraws else text, flush=True)
+        if not options.watch:
+            return status.EXIT_STATUS[found["state"]]
+        time.sleep(options.watch)
+
+
+def show_events(config: Config, options: Namespace) -> int:
+    """Print the events of all hosts."""
+    responses = protocol.ask_all(config, {"subject": "events", "seconds": options.since}, EVENTS_S)
+    found, failures = events.merge(responses), protocol.list_failures(responses)
+    truncated = [name for name, response in responses.items() if response.get("truncated")]
+    if options.json:
+        print(json.dumps({"events": found, "missing": failures, "truncated": truncated}))
+    else:
+        print("\n".join(map(make_printable, events.format_events(found))) or "No events were found.", flush=True)
+    for name in truncated:
+        print(f"Only the last {events.MAX_ENTRIES} journal entries of {name} were read.", file=sys.stderr)
+    return _warn_of_missing(failures)
+
+
+def _collect_report(config: Config, seconds: float) -> tuple[dict[str, str], dict[str, str]]:
+    redactor, found = Redactor(report.read_secrets()), _read_status(config, REPORT_STATUS_S)
+    recent = events.merge(protocol.ask_all(config, {"subject": "events", "seconds": seconds}, EVENTS_S))
+    responses = protocol.ask_all(config, {"subject": "report", "seconds": seconds}, REPORT_S)
+    failures = protocol.list_failures(responses)
+    files = {
+        "status.txt": redactor.clean_text(format_status(config, found)),
+        "status.json": json.dumps(redactor.clean_document(found), indent=2),
+        "events.txt": redactor.clean_text("\n".join(map(make_printable, events.format_events(recent)))),
+        **{f"{host}/{name}": text for host, one in responses.items() for name, text in one.get("files", {}).items()},
+        **{f"{host}/missing.txt": cause for host, cause in failures.items()},
+    }
+    return files, failures
+
+
+def write_report(config: Config, options: Namespace) -> int:
+    """Write the archive to a new file that only root can read."""
+    path = options.output or time.strftime("nebula-ha-report-%Y%m%d-%H%M%S.tar.gz")
+    with open(os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "wb") as target:
+        try:
+            files, failures = _collect_report(config, options.since)
+            report.pack(files, target)
+        except BaseException:
+            os.unlink(path)
+            raise
+    print(f"Wrote {path}\nSecrets are removed, but names and addresses are not. Read it before you share it.")
+    return _warn_of_missing(failures)
+
+
+def run(options: Namespace) -> int:
+    """Run the selected subcommand."""
+    command = {"status": show_status, "events": show_events, "report": write_report}[options.command]
+    return command(Config.read(protocol.CONFIG), options)

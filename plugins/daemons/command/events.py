@@ -1,0 +1,73 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What the cloud did lately, from the hosts' journals."""
+
+from __future__ import annotations
+
+import json
+import re
+import time
+from collections.abc import Iterable, Mapping
+from typing import Any
+
+from ...module_utils._health.probes import output
+from ...module_utils._system.journal import redact
+from .protocol import Responses
+
+# The services that log decisions, not requests.
+SERVICES = ("acme", "backup", "fence", "gateway", "health-agent", "vm-agent", "vm-failover", "vm-guard")
+# From systemd's message catalog.
+BOOTED, UNIT_STARTED = "b07a249cd024414a82dd00cd181378ff", "39f53479d3a045ac8e11786248231fbf"
+UNIT_STOPPED, UNIT_FAILED = "9d1aaa27d60140bd96365438aad20286", "d9b373ed55a64feb8242e02dbe79a49c"
+# For journalctl, matches of one field are alternatives, and so are the groups between plus signs.
+MATCHES = (
+    *(f"_SYSTEMD_UNIT=nebula-{name}.service" for name in SERVICES),
+    "_SYSTEMD_UNIT=keepalived.service",
+    *("+", "_PID=1", f"MESSAGE_ID={BOOTED}"),
+    *("+", "_PID=1", "UNIT=opennebula.service"),
+    *(f"MESSAGE_ID={one}" for one in (UNIT_STARTED, UNIT_STOPPED, UNIT_FAILED)),
+)
+VRRP_STATE = re.compile(r"Entering (MASTER|BACKUP|FAULT) STATE")
+VRRP_MESSAGES = {"MASTER": "Took the virtual IP", "BACKUP": "Standing by", "FAULT": "Cannot hold the virtual IP"}
+MAX_ENTRIES = 5000
+
+
+def parse_entry(entry: Mapping[str, Any]) -> dict[str, Any] | None:
+    """Convert an entry of `journalctl --output=json`, or return None if it is no event."""
+    message = entry.get("MESSAGE") or ""
+    # journalctl gives text with control characters as a list of bytes.
+    if isinstance(message, list):
+        message = bytes(message).decode(errors="replace")
+    source = entry.get("UNIT", entry.get("_SYSTEMD_UNIT", "")).removeprefix("nebula-").removesuffix(".service")
+    if entry.get("MESSAGE_ID") == BOOTED:
+        source, message = "host", "Booted"
+    elif source == "keepalived":
+        state = VRRP_STATE.search(message)
+        message = VRRP_MESSAGES[state[1]] if state else ""
+    moment = int(entry["__REALTIME_TIMESTAMP"]) / 1e6
+    return {"time": moment, "source": source, "message": redact(message)} if message else None
+
+
+def read_journal(seconds: float) -> dict[str, Any]:
+    """Return this host's events of the last seconds, and whether older ones of that period are left out."""
+    fields = "--output-fields=MESSAGE,MESSAGE_ID,UNIT,_SYSTEMD_UNIT"
+    text = output("journalctl", "--quiet", "--all", "--output=json", fields, f"--lines={MAX_ENTRIES}", *MATCHES)
+    since = (time.time() - seconds) * 1e6
+    entries = [
+        one for one in map(json.loads, filter(None, text.split("\n"))) if int(one["__REALTIME_TIMESTAMP"]) >= since
+    ]
+    return {"events": list(filter(None, map(parse_entry, entries))), "truncated": len(entries) == MAX_ENTRIES}
+
+
+def merge(responses: Responses) -> list[dict[str, Any]]:
+    """Return the events of all hosts, oldest first."""
+    found = [{**event, "host": name} for name, response in responses.items() for event in response.get("events", ())]
+    return sorted(found, key=lambda event: event["time"])
+
+
+def format_events(events: Iterable[Mapping[str, Any]]) -> list[str]:
+    """Return a line for each event, in local time."""
+    rows = [(time.strftime("%Y-%m-%d %H:%M:%S", time.localtime(one["time"])), one) for one in events]
+    width = max((len(one["host"]) for _at, one in rows), default=0)
+    return [f"{at}  {one['host']:<{width}}  {one['source']:<12}  {one['message']}" for at, one in rows]

@@ -1,0 +1,82 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Run a host's health probes for an operator who is waiting."""
+
+from __future__ import annotations
+
+import contextlib
+import fcntl
+import json
+import multiprocessing
+import os
+import time
+from functools import partial
+from pathlib import Path
+from typing import Any
+
+from ...module_utils._health import checks
+from ...module_utils._health.checks import bmc_access
+from ...module_utils._health.probes import ProbeError, Probes, ProbeValues, describe_timeout, run_probes
+from ...module_utils._monitoring.config import ALERTMANAGER_FILE
+from ..json_file import write_json
+from ..monitoring.config import Config
+from ..monitoring.prober import is_due, probe_zone
+from .protocol import CONFIG
+
+CACHE = Path("/run/nebula-status")
+# Probes that are slow, or lock an account if they are repeated, with the file of their settings. They run no more often
+# than in monitoring, and continue after the response so that the next request has their result.
+CACHED = {"bmcs": bmc_access.CONFIG, "mail": ALERTMANAGER_FILE, "smart": CONFIG}
+# The share of the time limit for which a probe waits for another front-end. A zone without a leader is polled twice.
+PEER_SHARE = 0.4
+
+
+def probe_host(config: Config, seconds: float) -> dict[str, Any]:
+    """Return the results that are ready in time, and the names of the other probes.
+
+    The probes keep their own timeouts, so that the operator's shorter limit does not make a slow service a failed one.
+    """
+    settings = {**config.probes["settings"], "peer_timeout": PEER_SHARE * seconds}
+    probes = checks.probes({**config.probes, "settings": settings})
+    if config.probes["frontend"]:
+        probes["zone"] = partial(probe_zone, config, PEER_SHARE * seconds), seconds
+    for name in CACHED.keys() & probes.keys():
+        _start_refresh(name, probes)
+        probes[name] = partial(_await_result, name), seconds
+    results = run_probes({name: (probe, min(limit, seconds)) for name, (probe, limit) in probes.items()})
+    return {"looks": results, "unfinished": [name for name, one in results.items() if one == describe_timeout(seconds)]}
+
+
+def _is_current(name: str) -> bool:
+    path = CACHE / f"{name}.json"
+    if not path.exists():
+        return False
+    saved = path.stat().st_mtime
+    with contextlib.suppress(FileNotFoundError):
+        if os.path.getmtime(CACHED[name]) > saved:
+            return False
+    return not is_due(name, abs(time.time() - saved), json.loads(path.read_bytes()))
+
+
+def _start_refresh(name: str, probes: Probes) -> None:
+    """Start a probe that is due and is not running yet. Its process inherits the lock."""
+    path = CACHE / f"{name}.json"
+
+    def refresh() -> None:
+        write_json(path, run_probes({name: probes[name]}).get(name))
+
+    with (CACHE / f"{name}.lock").open("w") as lock, contextlib.suppress(BlockingIOError):
+        fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        if not _is_current(name):
+            path.unlink(missing_ok=True)
+            multiprocessing.get_context("fork").Process(target=refresh).start()
+
+
+def _await_result(name: str) -> ProbeValues | None:
+    with (CACHE / f"{name}.lock").open() as lock:
+        fcntl.flock(lock, fcntl.LOCK_SH)
+        result: ProbeValues | None = json.loads((CACHE / f"{name}.json").read_bytes())
+    if result and (failure := result.pop("failure")):
+        raise ProbeError(failure, **result)
+    return result

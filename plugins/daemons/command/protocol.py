@@ -1,0 +1,80 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""How nebula-ha asks the hosts: a line of JSON, answered by a JSON document.
+
+SSH would not do, because load balancers, caches and Ceph hosts have no account for the front-ends. The exporters exist
+only with monitoring. A request must come from a front-end's address and a privileged port, which only root can bind.
+"""
+
+from __future__ import annotations
+
+import errno
+import json
+import secrets
+import socket
+from collections.abc import Mapping
+from concurrent.futures import ThreadPoolExecutor
+from typing import Any
+
+from ...module_utils._health.probes import reason
+from ..monitoring.config import Config
+
+CONFIG = "/etc/nebula-ha/command.json"
+PORT = 2650
+# Some BMCs that share the host's NIC take the packets for the ports 623 and 664.
+SOURCE_PORTS = range(665, 1024)
+BIND_ATTEMPTS = 50
+# Enough for one lost SYN, which Linux repeats after a second.
+CONNECT_S = 2.5
+PARALLEL = 64
+
+# The response of each host, by name. One that has failed has `msg`, like a registered Ansible task.
+Responses = Mapping[str, Mapping[str, Any]]
+
+
+def is_authorized(config: Config, address: str, port: int) -> bool:
+    """Return whether a connection comes from root on a front-end."""
+    return port in SOURCE_PORTS and any(config.hosts[name]["address"] == address for name in config.frontends)
+
+
+def _connect(source: str, address: str) -> socket.socket:
+    for _attempt in range(BIND_ATTEMPTS):
+        try:
+            return socket.create_connection((address, PORT), CONNECT_S, (source, secrets.choice(SOURCE_PORTS)))
+        except OSError as error:
+            if error.errno != errno.EADDRINUSE:
+                raise
+    raise ConnectionError("this front-end has no free port below 1024")
+
+
+def ask(source: str, address: str, request: Mapping[str, Any], timeout: float) -> dict[str, Any]:
+    """Return one host's response."""
+    try:
+        connection = _connect(source, address)
+    except ConnectionError as error:
+        return {"msg": f"cannot connect to nebula-status.socket on port {PORT} ({reason(error)})"}
+    except OSError as error:
+        return {"unreachable": True, "msg": reason(error)}
+    try:
+        with connection, connection.makefile("rb") as stream:
+            connection.settimeout(timeout)
+            connection.sendall(json.dumps(request).encode() + b"\n")
+            return dict(json.load(stream))
+    except OSError as error:
+        return {"msg": f"it accepts connections but does not respond ({reason(error)})"}
+    except (ValueError, TypeError):
+        return {"msg": "its response is incomplete (journalctl -u 'nebula-status*')"}
+
+
+def ask_all(config: Config, request: Mapping[str, Any], timeout: float) -> Responses:
+    """Ask all hosts at once."""
+    source = config.hosts[config.name]["address"]
+    with ThreadPoolExecutor(PARALLEL) as pool:
+        found = pool.map(lambda host: ask(source, host["address"], request, timeout), config.hosts.values())
+        return dict(zip(config.hosts, found))
+
+
+def list_failures(responses: Responses) -> dict[str, str]:
+    """Return the cause for each host that gave no response."""
+    return {name: response["msg"] for name, response in responses.items() if "msg" in response}

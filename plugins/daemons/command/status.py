@@ -1,0 +1,82 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Evaluate the hosts' responses as nebula.ha.health does, and mark what they leave unknown. No I/O."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import replace
+from typing import Any
+
+from ...module_utils._health.problems import Health, Severity
+from ..monitoring import collector
+from ..monitoring.config import Config
+from .protocol import PORT, Responses
+
+UNKNOWN = "unknown"
+# As in Nagios plugins.
+EXIT_STATUS = {"healthy": 0, "degraded": 1, "no_service": 2, UNKNOWN: 3}
+# Problems that report a missing answer, not a fault.
+UNANSWERED = frozenset({"zone_unknown", "machine_unknown", "ha_status_unknown", "probe_timeout"})
+# Probes whose timeout the checks report with one of those codes.
+REPORTED = ("zone", "protection", "addresses")
+# For the problems whose usual next step is about the controller.
+NEXT_STEPS = {
+    "zone_unknown": "Check the front-ends' load, and wait longer: nebula-ha status --timeout 60",
+    "machine_unknown": "Check the host's load and firewall, and there: systemctl status nebula-status.socket",
+}
+
+
+def evaluate(config: Config, responses: Responses, now: float) -> dict[str, Any]:
+    """Return the JSON report of nebula.ha.health, with the further state `unknown` and some more keys."""
+    finished = {name: _drop_unfinished(response) for name, response in responses.items()}
+    snapshot = collector.evaluate(replace(config, port=PORT), finished, now)
+    health = dict(snapshot.health)
+    unfinished = {name: sorted(one["unfinished"]) for name, one in responses.items() if one.get("unfinished")}
+    problems = [{**one, "next_step": NEXT_STEPS.get(one["code"], one["next_step"])} for one in health["problems"]]
+    faults = [one for one in problems if one["code"] not in UNANSWERED and one["severity"] != "advice"]
+    doubted = {*unfinished, *(one["machine"] for one in problems if one["code"] in UNANSWERED)}
+    state = UNKNOWN if doubted and not faults else Health.of(Severity(one["severity"]) for one in faults).value
+    if state != health["state"]:
+        health["sentence"] = f"The state of cloud {health['name']} is {state}: some checks gave no result."
+    unknown = doubted - {one["machine"] for one in faults}
+    return {
+        **health,
+        "state": state,
+        "healthy": state == "healthy",
+        "machines": [_mark_unknown(host) if host["name"] in unknown else host for host in health["machines"]],
+        "problems": problems,
+        "seen_from": config.name,
+        "reaches_quorum": snapshot.quorate,
+        "unfinished": unfinished,
+        "ceph": _summarize_ceph(finished),
+        "storage": dict(snapshot.storage),
+    }
+
+
+def _drop_unfinished(response: Mapping[str, Any]) -> Mapping[str, Any]:
+    if dropped := set(response.get("unfinished", ())).difference(REPORTED):
+        return {"looks": {name: one for name, one in response["looks"].items() if name not in dropped}}
+    return response
+
+
+def _mark_unknown(host: Mapping[str, Any]) -> dict[str, Any]:
+    parts = [{**part, "state": UNKNOWN, "does": ""} for part in host["parts"]]
+    return {**host, "state": UNKNOWN, "does": "not fully checked", "parts": parts}
+
+
+def _summarize_ceph(responses: Responses) -> dict[str, Any] | None:
+    for response in responses.values():
+        cluster = response.get("looks", {}).get("ceph_cluster")
+        if cluster and not cluster["failure"]:
+            osds = [up for host in cluster["osds"].values() for up in host.values()]
+            errors = [check["error"] for check in cluster["checks"].values()]
+            return {
+                "health": "HEALTH_ERR" if any(errors) else "HEALTH_WARN" if errors else "HEALTH_OK",
+                "monitors": len(cluster["members"]),
+                "monitors_up": len(cluster["running"]["mon"]),
+                "osds": len(osds),
+                "osds_up": sum(osds),
+            }
+    return None

@@ -1,0 +1,2 @@
+---
+- nebula-status.socket

@@ -1,0 +1,103 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The command line of nebula-ha, with made-up responses of the hosts."""
+
+import json
+import random
+import subprocess
+import tarfile
+from pathlib import Path
+
+import pytest
+from ansible_collections.nebula.ha.plugins.daemons.backup.cli import parse_arguments
+from ansible_collections.nebula.ha.plugins.daemons.command import cli, commands, events
+
+COMPLETION = Path(__file__).parents[5] / "roles/cli/files/completion.bash"
+
+
+@pytest.fixture
+def responses(monkeypatch, tmp_path):
+    given = {name: {"unreachable": True, "msg": "timed out"} for name in ("fe1", "fe2", "fe3")}
+    hosts = {name: {"address": name, "groups": ["frontends"]} for name in given}
+    config = commands.Config("fe1", hosts, {"settings": {}, "share": None, "ceph": None}, [], 0)
+    monkeypatch.setattr(commands.Config, "read", lambda _path: config)
+    monkeypatch.setattr(commands.protocol, "ask_all", lambda *_arguments: given)
+    monkeypatch.setattr(commands.report, "ROOT", tmp_path)
+    monkeypatch.setattr(cli.os, "geteuid", lambda: 0)
+    return given
+
+
+def test_durations_are_read_as_typed():
+    rng = random.Random(1)
+    for unit, seconds in {"": 1, "s": 1, " min": 60, "H": 3600, "d ": 86400}.items():
+        for number in rng.sample(range(1, 999), 20):
+            assert cli.parse_duration(f"{number}{unit}") == number * seconds
+
+
+@pytest.mark.parametrize("age", ["0", "-1", "2x", "nan", "", "9" * 400])
+def test_invalid_option_does_not_exit_like_an_outage(age):
+    with pytest.raises(SystemExit, match="3"):
+        cli.main(["status", f"--timeout={age}"])
+
+
+def test_vm_failover_runs_as_oneadmin_and_starts_no_second_manager():
+    program = cli.PROGRAMS["vm-failover"]
+    assert cli.build_command(program, [], True) == cli.build_command(program, ["--"], True) == [program.path, "--help"]
+    assert cli.build_command(program, ["pause"], True)[1:] == ["-u", "oneadmin", "--", program.path, "pause"]
+    assert cli.build_command(program, ["pause"], False) == [program.path, "pause"]
+
+
+def test_events_are_merged_by_time_and_name_the_missing_host(responses, capsys):
+    def read(*entries):
+        keys = ("__REALTIME_TIMESTAMP", "_SYSTEMD_UNIT", "MESSAGE")
+        parsed = (events.parse_entry(dict(zip(keys, one, strict=True))) for one in entries)
+        return {"events": list(filter(None, parsed))}
+
+    responses["fe1"] = read(("2", "nebula-vm-failover.service", list(b"Restarting \x1bvm")))
+    responses["fe2"] = read(
+        ("1", "keepalived.service", "(one) Entering MASTER STATE"), ("3", "keepalived.service", "x")
+    )
+    assert cli.main(["events"]) == 1
+    out, err = capsys.readouterr()
+    lines = [line[21:] for line in out.splitlines()]
+    assert lines == ["fe2  keepalived    Took the virtual IP", "fe1  vm-failover   Restarting ?vm"]
+    assert err == "fe3 is missing: timed out.\n"
+
+
+def test_report_is_private_and_overwrites_nothing(responses, tmp_path):
+    responses["fe1"] = {"files": {"load.txt": "1"}}
+    path = tmp_path / "report.tar.gz"
+    assert [cli.main(["report", f"--output={path}"]) for _run in range(2)] == [1, 3]
+    assert path.stat().st_mode & 0o777 == 0o600
+    with tarfile.open(path) as archive:
+        assert {"status.txt", "fe1/load.txt", "fe2/missing.txt"} < {one.split("/", 1)[1] for one in archive.getnames()}
+
+
+@pytest.mark.usefixtures("responses")
+def test_watch_prints_a_document_per_line_until_interrupted(monkeypatch, capsys):
+    pauses = []
+
+    def sleep(seconds):
+        pauses.append(seconds)
+        if len(pauses) == 2:
+            raise KeyboardInterrupt
+
+    monkeypatch.setattr(commands.time, "sleep", sleep)
+    assert (cli.main(["status", "--watch", "--json"]), pauses) == (130, [10, 10])
+    assert [json.loads(line)["healthy"] for line in capsys.readouterr().out.splitlines()] == [False, False]
+
+
+@pytest.mark.parametrize(
+    ("parse", "words", "typed", "expected"),
+    [
+        (cli.main, [], "vm", "vm-failover vm-filter"),
+        (cli.main, ["status"], "--", "--help --watch --timeout --json"),
+        (parse_arguments, [], "restore-v", "restore-vm"),
+        (parse_arguments, [], "restore-z", ""),
+    ],
+)
+def test_completion_offers_the_public_words_of_the_help(parse, words, typed, expected, capsys, monkeypatch):
+    monkeypatch.setenv("COLUMNS", "500")
+    with pytest.raises(SystemExit):
+        parse([*words, "--help"])
+    script = f'. {COMPLETION}; show() {{ cat; }}; COMP_CWORD=1; _nebula_ha show {typed}; echo "${{COMPREPLY[*]}}"'
+    assert subprocess.check_output(["bash", "-c", script], input=capsys.readouterr().out, text=True).strip() == expected
