@@ -8,6 +8,7 @@
     python tools/bench.py hyperconverged  each of three hosts that run everything loses power, then its link
     python tools/bench.py watchdog        a node without a BMC is partitioned, and its watchdog fences it
     python tools/bench.py backup          VM backups beside plain rbd export and restic; needs ONE_SOURCE
+    python tools/bench.py blocks          a backup of changed blocks beside the VM's first; needs ONE_SOURCE
     python tools/bench.py snapshot        a guest's pause for a snapshot on Ceph; needs ONE_SOURCE
     python tools/bench.py aged            the slowest write in a new cloud and after three years; needs ONE_SOURCE
     python tools/bench.py scale           the HA manager with 50 nodes and 2,000 VMs; needs no lab
@@ -54,6 +55,7 @@ STEPS = {
     "hyperconverged": "hyperconverged-checks-soak",
     "backup": "large-backups",
     "aged": "aged",
+    "blocks": "everyday",
     "snapshot": "everyday",
 }
 # The timing profile that molecule deploys comes first, because each further profile costs a run of site.yml.
@@ -241,10 +243,10 @@ def compare_backup(record: Mapping[str, Any], records: Sequence[Mapping[str, Any
         ratio = record["uploaded"] / record["written"]
         return f"{ratio:.1f} x the changed data", ratio <= BACKUP_UPLOAD_RATIO
     same = {one["step"]: one for one in records if (one["mode"], one["data"]) == (record["mode"], record["data"])}
-    if record["step"] == "first":
+    if record["step"] == "first" and "plain" in same:
         seconds, plain = record["seconds"], same["plain"]["seconds"]
         return f"{seconds / plain:.1f} x the plain time", seconds <= BACKUP_TIME_RATIO * plain + BACKUP_EXTRA_S
-    if (record["step"], record["mode"]) == ("extents", "FULL") and "first" in same:
+    if record["step"] == "extents":
         read = 1 if record["read"] is None else record["read"] / record["data"]
         share = record["vm_seconds"] / same["first"]["vm_seconds"]
         is_fast = share <= BACKUP_TIME_SHARE or record["data"] < BACKUP_TIMED_BYTES
@@ -270,6 +272,13 @@ def report_backups(records: Sequence[Mapping[str, Any]]) -> bool:
 def backup() -> bool:
     """Measure VM backups. Return whether all tests passed and all targets were met."""
     passed, records = trials("backup", {"PYTEST_ADDOPTS": "-k test_4_cost"})
+    return report_backups(records) and passed
+
+
+def blocks() -> bool:
+    """Measure backups of changed blocks. Return whether all tests passed and all targets were met."""
+    selection = "-k 'test_0_install or test_blocks_cost'"
+    passed, records = trials("blocks", {"PYTEST_ADDOPTS": selection, "BLOCKS_MIB": "205 2048"})
     return report_backups(records) and passed
 
 
@@ -364,7 +373,7 @@ def suite() -> bool:
 
 def main(arguments: Sequence[str]) -> int:
     """Run the selected benchmark."""
-    for benchmark in (gateway, suite, planned, hyperconverged, backup, snapshot, aged):
+    for benchmark in (gateway, suite, planned, hyperconverged, backup, blocks, snapshot, aged):
         if list(arguments) == [benchmark.__name__]:
             return 0 if benchmark() else 1
     if list(arguments) in (["scale"], ["failover"]):

@@ -1,4 +1,4 @@
-"""Nightly backups of a VM whose owner takes and reverts snapshots."""
+"""Backups of a VM whose owner adds disks, and takes and reverts snapshots."""
 
 from __future__ import annotations
 
@@ -8,39 +8,56 @@ import pytest
 
 from tests.support.backup.disks import MIB, Disk
 from tests.support.backup.steps import restore_copy, terminate
+from tests.support.everyday.backups import back_up
 from tests.support.everyday.tenant import Vm
-from tests.support.guests.cloud import RUNNING, Site
+from tests.support.guests.cloud import POWEROFF, RUNNING, Site
 
 pytestmark = pytest.mark.usefixtures("backups")
-DATA, POWEROFF = 205 * MIB, (8, 0)
+DATA = 205 * MIB
 
 
-def back_up(site: Site, vm: Vm) -> int:
-    """Return the bytes that were read from the second disk."""
-    site.shell(site.leader().name, "nebula-backup run", 1800)
+def attach(vm: Vm, target: str, image_format: str, mib: int) -> int:
+    """Attach a volatile disk, and return its ID."""
+    vm.owner.api.call("one.vm.attach", vm.id, f"DISK=[TYPE=fs,FORMAT={image_format},TARGET={target},SIZE={mib}]")
+    return int(vm.wait_for_state(RUNNING).findtext(f"TEMPLATE/DISK[TARGET='{target}']/DISK_ID", ""))
+
+
+def count_read(site: Site, vm: Vm, disk: int) -> int:
+    """Return the bytes that the last backup has read from a disk."""
     journal = site.shell(vm.guest.node, "journalctl --identifier=nebula-backup --output=cat")
-    return int(re.findall(rf"VM {vm.id}: read (\d+) bytes of disk [1-9]", journal)[-1])
+    return int(re.findall(rf"VM {vm.id}: read (\d+) bytes of disk {disk}", journal)[-1])
+
+
+def restore_image(site: Site, vm: Vm, backup: int, disk: int) -> Disk:
+    """Restore a disk as `oneimage restore` does."""
+    datastore = int(vm.read().findtext("TEMPLATE/DISK/DATASTORE_ID", ""))
+    image = int(str(site.call("one.image.restore", backup, datastore, f"DISK_ID={disk}")).split()[-1])
+    site.call("one.image.chown", image, vm.owner.id, -1)
+    return Disk(site, vm.guest.node, vm.owner.wait_for_image(image).findtext("SOURCE", ""))
 
 
 def test_second_backup_of_a_volatile_disk_reads_its_changes_and_restores_whole(site: Site, vm: Vm) -> None:
-    vm.owner.api.call("one.vm.attach", vm.id, f"DISK=[TYPE=fs,FORMAT=raw,DEV_PREFIX=vd,SIZE={DATA // MIB + 4}]")
-    vm.wait_for_state(RUNNING)
+    number = attach(vm, "vdb", "raw", DATA // MIB + 4)
     disk = Disk.of(site, vm.guest, 1)
     written = disk.write("fill", DATA)
-    assert back_up(site, vm) >= written
+    back_up(site, vm)
+    assert count_read(site, vm, number) >= written
     disk.write("extents", DATA)
-    assert back_up(site, vm) <= DATA / 10
-    contents, copy = disk.summarize(), restore_copy(site, vm.guest)
+    backup = back_up(site, vm)
+    assert count_read(site, vm, number) <= DATA / 10
+    contents = disk.summarize()
+    assert restore_image(site, vm, backup, number).summarize() == contents
+    copy = restore_copy(site, vm.guest)
     assert Disk.of_held(site, copy, 1).summarize() == contents
     terminate(site, copy)
 
-    record = vm.read()
-    image, datastore = record.findall("BACKUPS/BACKUP_IDS/ID")[-1].text, record.findtext("TEMPLATE/DISK/DATASTORE_ID")
-    number = record.findall("TEMPLATE/DISK/DISK_ID")[-1].text
-    created = site.call("one.image.restore", int(image), int(datastore), f"DISK_ID={number}")
-    restored = int(str(created).split()[-1])
-    site.call("one.image.chown", restored, vm.owner.id, -1)
-    assert Disk(site, disk.host, vm.owner.wait_for_image(restored).findtext("SOURCE", "")).summarize() == contents
+
+def test_volatile_qcow2_disk_restores_as_the_guest_saw_it(site: Site, vm: Vm) -> None:
+    number = attach(vm, "vdc", "qcow2", 8)
+    device = "$(grep -lx 16384 /sys/block/vd?/size | cut -d/ -f4)"
+    vm.expect(f"test -b /dev/{device} && echo found", "found")
+    mark = vm.write_mark(device)
+    assert restore_image(site, vm, back_up(site, vm), number).read_head().strip(b"\0\n") == mark.encode()
 
 
 def test_base_of_a_backup_blocks_no_revert(site: Site, vm: Vm) -> None:
@@ -49,10 +66,10 @@ def test_base_of_a_backup_blocks_no_revert(site: Site, vm: Vm) -> None:
     vm.wait_for_state(RUNNING)
     # After the first revert, the base is the image's only snapshot.
     for _revert in range(2):
-        vm.write_mark()
-        site.shell(site.leader().name, "nebula-backup run", 1800)
+        later, backup = vm.write_mark(), back_up(site, vm)
         vm.act("poweroff-hard", POWEROFF)
         vm.owner.api.call("one.vm.disksnapshotrevert", vm.id, 0, snapshot)
         vm.wait_for_state(POWEROFF)
         vm.act("resume")
         assert vm.read_mark() == mark
+    assert later.encode() in restore_image(site, vm, backup, 0).read_head()

@@ -68,7 +68,7 @@ def test_backups_of_a_filled_disk_upload_all_new_data(
     guest, disk, written = start(site, mode, data + 4 * MIB, data)
     record(mode, data, "plain", written, measure_plain(site, guest, disk, backup_server))
     record(mode, data, "first", written, measure(site, guest, repository))
-    for pattern in ("extents", "contiguous", "scattered"):
+    for pattern in ("contiguous", "scattered"):
         written = disk.write(pattern, data)
         record(mode, data, pattern, written, measure(site, guest, repository))
 

@@ -7,6 +7,7 @@ import dataclasses
 import os
 import re
 import time
+from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor, wait
 from pathlib import Path
 
@@ -58,13 +59,18 @@ def list_sizes(directory: Path) -> dict[Path, int]:
 
 
 def measure(site: Site, guest: Guest, repository: Path, script: str = "nebula-backup run") -> Cost:
-    """Run a script on a VM's node. restic never rewrites a file, so the repository's new files are the upload."""
+    """Run a script on a VM's node."""
+    return measure_call(site, guest, repository, lambda: site.shell(guest.node, script, TIMEOUT_S))
+
+
+def measure_call(site: Site, guest: Guest, repository: Path, back_up: Callable[[], object]) -> Cost:
+    """Call a function. restic never rewrites a file, so the repository's new files are the upload."""
     known, memory, vm_seconds = list_sizes(repository), 0, 0.0
     journal = f"journalctl --identifier=nebula-backup --output=cat --since=@{time.time():.0f}"
     began = sampled = time.monotonic()
 
     def run() -> float:
-        site.shell(guest.node, script, TIMEOUT_S)
+        back_up()
         return time.monotonic() - began
 
     with ThreadPoolExecutor(1) as executor:

@@ -70,3 +70,35 @@ def test_lost_data_is_not_restored_as_zeroes(tmp_path, source, damage):
         list(read_extents(source.files, source.extents(0)))
     assert "lacks a part" in download(tmp_path).stderr
     assert [path.name for path in tmp_path.iterdir()] == ["blocks.0"]
+
+
+@pytest.mark.parametrize(
+    ("kind", "driver", "is_nested"), [("RBD", "qcow2", True), ("RBD", "raw", False), ("FILE", "qcow2", False)]
+)
+def test_record_decides_whether_opennebula_gets_the_content_of_a_qcow2_file(tmp_path, kind, driver, is_nested):
+    def convert(source_format, source, target_format, target):
+        subprocess.run(
+            ["qemu-img", "convert", "-f", source_format, "-O", target_format, source, target], cwd=tmp_path, check=True
+        )
+        return (tmp_path / target).read_bytes()
+
+    (tmp_path / "data").write_bytes(PIECE)
+    container = convert("raw", "data", "qcow2", "container")
+    convert("raw", "container", "qcow2", "saved")
+    disk = f"<DISK><DISK_ID>2</DISK_ID><DISK_TYPE>{kind}</DISK_TYPE><DRIVER>{driver}</DRIVER></DISK>"
+    path = ruby(f"""
+        class Restic
+            def safe_get(*) = 'YES'
+            def pull_chain(*) = {{}}
+            def read_other(*) = ['<VM><TEMPLATE>{disk}</TEMPLATE></VM>'].pack('m')
+        end
+        class Backend < Restic
+            def repo_command(_name, script) = Struct.new(:code).new(system(script) ? 0 : 1)
+            def downloader_commands(path, _directory) = path
+        end
+        require 'nebula_restic_blocks'
+        restic = Backend.new
+        restic.pull_chain(['0123abcd'], '2', nil, '{tmp_path}')
+        print restic.downloader_commands('{tmp_path}/saved', '{tmp_path}')
+    """)
+    assert convert("qcow2", path, "raw", "restored") == (PIECE if is_nested else container)

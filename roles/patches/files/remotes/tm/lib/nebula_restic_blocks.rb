@@ -2,6 +2,8 @@
 
 # Written by nebula.ha (docs/backup.md, "The repository").
 # OpenNebula's restores expect a qcow2 file, while the program block_backup saves a Ceph disk as a directory of segments.
+require 'json'
+require 'rexml/document'
 require 'shellwords'
 
 module NebulaResticBlocks
@@ -36,6 +38,42 @@ module NebulaResticBlocks
             truncate --size="$(jq .size map.json)" raw
             qemu-img convert -f raw -O qcow2 raw #{target.shellescape}
         SCRIPT
+    end
+
+    # The RBD image of a volatile disk can hold a qcow2 file, which a restored raw image must not show to the guest.
+    module NestedQcow2
+
+        # The VM's record decides, because a guest can write any header into a raw disk. For other datastores,
+        # OpenNebula's own restore in place needs the RBD image as it was.
+        def pull_chain(snapshots, index, host = nil, *)
+            paths = super
+            return paths unless safe_get("#{@prefix}TEMPLATE/NEBULA_HA_PRUNES", 'NO') == 'YES'
+
+            record = read_other(snapshots.last, paths[:other], host, /\Avm\.xml\z/).unpack1('m')
+            @is_nested = REXML::Document.new(record).get_elements('VM/TEMPLATE/DISK').any? do |disk|
+                ['DISK_ID', 'DISK_TYPE', 'DRIVER'].map {|name| disk.text(name).to_s.downcase } == [index.to_s, 'rbd', 'qcow2']
+            end
+            paths
+        end
+
+        # The downloader calls this after it has merged any increments.
+        def downloader_commands(path, directory)
+            return super unless @is_nested
+
+            outer = { :driver => 'qcow2', :file => { :driver => 'file', :filename => path } }
+            inner = { :driver => 'qcow2', :backing => nil, :file => outer }
+            result = repo_command('unwrap', ['qemu-img', 'convert', '-O', 'qcow2', "json:#{inner.to_json}", "#{path}.inner"].shelljoin)
+            raise StandardError, "Cannot convert the volatile disk: #{result.stderr}" unless result.code.zero?
+
+            super("#{path}.inner", directory)
+        end
+
+    end
+
+    # Each backend's class has its own downloader_commands, which a module of Restic would not wrap.
+    def initialize(*)
+        extend NestedQcow2
+        super
     end
 
     private

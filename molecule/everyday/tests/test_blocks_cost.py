@@ -1,0 +1,42 @@
+"""The measurements of `make bench ROUNDS=blocks`. BLOCKS_MIB lists the amounts of data."""
+
+from __future__ import annotations
+
+import dataclasses
+import json
+import os
+
+import pytest
+
+from tests.support.backup.disks import MIB, TIB, Disk
+from tests.support.backup.measure import measure_call
+from tests.support.drift.play import ROOT
+from tests.support.everyday.backups import back_up
+from tests.support.everyday.tenant import Tenant
+from tests.support.guests.cloud import IMAGE, Site
+
+RECORDS = ROOT / "tests/output/blocks.jsonl"
+SIZES = [int(one) * MIB for one in os.environ.get("BLOCKS_MIB", "").split()]
+CASES = [
+    *(
+        pytest.param(data, data + 4 * MIB, {"first": "fill", "extents": "extents"}, id=str(data // MIB))
+        for data in SIZES
+    ),
+    *(pytest.param(data, 2 * TIB, {"thin": "fill"}, id="thin") for data in SIZES[:1]),
+]
+
+
+@pytest.mark.usefixtures("backups")
+@pytest.mark.parametrize(("data", "size", "steps"), CASES)
+def test_backups_upload_all_new_data(
+    site: Site, tenant: Tenant, figures: list[str], data: int, size: int, steps: dict[str, str]
+) -> None:
+    vm = tenant.start(str(size // MIB), DISK={"IMAGE_ID": tenant.find("image", IMAGE), "SIZE": size // MIB})
+    disk, repository = Disk.of(site, vm.guest), site.lab.folder / "backup-server/srv/backups"
+    for step, pattern in steps.items():
+        written = disk.write(pattern, data)
+        cost = measure_call(site, vm.guest, repository, lambda: back_up(site, vm))
+        figures.append(f"{data // MIB} MiB, {step}: {cost}, {cost.read} bytes read")
+        with RECORDS.open("a") as lines:
+            print(json.dumps({"mode": "FULL", "data": data, "step": step} | dataclasses.asdict(cost)), file=lines)
+        assert cost.uploaded >= written, "the backup lacks some of the random data"
