@@ -55,12 +55,17 @@ class Router:
 
     def __init__(self, network: int) -> None:
         self.applied: Gateway | None = None
+        self._config: Config | None = None
         self._namespace = f"{PREFIX}{network}"
         self._ports = {"inside": f"ngw{network}i", "outside": f"ngw{network}o"}
         self._unit = f"nebula-gateway-dns@{network}.service"
         self._directory = STATUS.parent / str(network)
         # It stays open, because closing a packet socket takes milliseconds, which would add up in a failover.
         self._announcer: socket.socket | None = None
+
+    def is_current(self, gateway: Gateway, config: Config) -> bool:
+        """Return whether `apply` would change nothing."""
+        return (self.applied, self._config) == (gateway, config)
 
     def apply(self, gateway: Gateway, config: Config) -> None:
         """Create or update the gateway. It is disconnected when new, and removed after an error."""
@@ -75,7 +80,7 @@ class Router:
         except OSError:
             self.remove()
             raise
-        self.applied = gateway
+        self.applied, self._config = gateway, config
         self._configure_dns(gateway, "reload-or-restart")
 
     def _create(self, gateway: Gateway) -> None:

@@ -14,7 +14,7 @@ import select
 import threading
 import time
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from dataclasses import asdict, replace
 from pathlib import Path
 
@@ -60,6 +60,8 @@ class Service:
         failover.start()
         zone, due = Zone(self._config), 0.0
         while failover.is_alive():
+            if self._reload():
+                zone, due = Zone(self._config), 0.0
             changed, check = self._poll(zone), time.monotonic() >= due
             if changed or check:
                 self._converge(check)
@@ -68,6 +70,14 @@ class Service:
             self._write_status()
             self._systemd.notify("READY=1", "WATCHDOG=1")
             failover.join(POLL_S)
+
+    def _reload(self) -> bool:
+        """Read the settings, and return whether they have changed. A restart would break the tenants' connections."""
+        before = self._config
+        # A later release's file may not fit. Its `site` restarts one host at a time.
+        with suppress(OSError, ValueError, TypeError):
+            self._config = _read_config()
+        return self._config != before
 
     def _poll(self, zone: Zone) -> bool:
         """Read the zone, and return whether the gateways must change."""
@@ -97,16 +107,14 @@ class Service:
                         release_bridge(old.inside.segment)
                     del self._routers[number]
         links = read_links() if check and wanted else {}
-        storage = find_nfs_servers(Path("/proc/mounts").read_text(encoding="utf-8", errors="replace"))
-        config = replace(self._config, blocked=[*self._config.blocked, *storage])
         for number, gateway in wanted.items():
             router = self._routers.setdefault(number, Router(number))
-            if check or router.applied != gateway:
+            if check or not router.is_current(gateway, self._config):
                 with self._attempt(number):
                     if check:
                         router.repair(links)
-                    if router.applied != gateway:
-                        router.apply(gateway, config)
+                    if not router.is_current(gateway, self._config):
+                        router.apply(gateway, self._config)
         if wanted:
             self._switch()
         # Only a host without any gateway steps aside: one network's fault on all hosts must not stop the others.
@@ -166,6 +174,13 @@ class Service:
             write_json(STATUS, {"state": self._state, "networks": networks, **problems})
 
 
+def _read_config() -> Config:
+    """Return the settings, with the NFS servers that are mounted at present among the blocked addresses."""
+    config = Config(**json.loads(CONFIG.read_bytes()))
+    storage = find_nfs_servers(Path("/proc/mounts").read_text(encoding="utf-8", errors="replace"))
+    return replace(config, blocked=[*config.blocked, *storage])
+
+
 def _read_saved() -> list[Gateway] | None:
     """Return the last plan's gateways, or None if they are unknown."""
     try:
@@ -188,5 +203,5 @@ def main(arguments: list[str]) -> int:
     if arguments == ["clean"]:
         clean()
         return 0
-    Service(Config(**json.loads(CONFIG.read_bytes()))).run()
+    Service(_read_config()).run()
     return 1

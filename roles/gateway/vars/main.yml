@@ -30,7 +30,8 @@ __gateway_files:
   /etc/systemd/system/nebula-gateway-dns@.service: "{{ lookup('nebula.ha.template', 'nebula-gateway-dns@.service.j2') }}"
 __gateway_units:
   nebula-gateway.service:
-    restart: "{{ __gateway_files | list + [__gateway_directory ~ '/service'] }}"
+    # The service follows gateway.json while it runs.
+    restart: "{{ __gateway_files | reject('equalto', '/etc/nebula-ha/gateway.json') | list + [__gateway_directory ~ '/service'] }}"
     started: false
   nebula-gateway-vrrp.service:
     started: false

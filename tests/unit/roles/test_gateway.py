@@ -30,6 +30,7 @@ def test_gateways_are_installed_only_with_an_uplink(tmp_path):
     assert set(services["off"]["stopped"]) == set(services["on"]["units"])
     assert services["on"]["units"]["nebula-gateway.service"]["started"] is False
     assert calls[-1][2]["units"]["nebula-gateway.service"] == {}
+    assert "/etc/nebula-ha/gateway.json" not in services["on"]["units"]["nebula-gateway.service"]["restart"]
     files = services["on"]["files"]
     assert "interface br0\n" in files["/etc/nebula-ha/gateway-vrrp.conf"]
     assert json.loads(files["/etc/nebula-ha/segments.json"])["senders"] == ["192.0.2.12", "192.0.2.11"]

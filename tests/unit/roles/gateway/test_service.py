@@ -94,6 +94,15 @@ def test_public_address_moves_between_vms_and_tenants_without_its_connections(ri
     assert not rig.await_election().run(f"ip netns exec nebula-gw-1 conntrack -L -d {PUBLIC} -r 10.0.0.11")
 
 
+def test_new_host_is_blocked_without_a_restart(rig, guests):
+    rig.node.run("ip address add 198.18.0.14/32 dev br0")
+    assert ask(guests["db"], "198.18.0.14")
+    path = rig.await_election().root / "run/service.json"
+    path.write_text(path.read_text().replace('"blocked": [', '"blocked": ["198.18.0.14", '))
+    wait_until(lambda: not ask(guests["db"], "198.18.0.14"))
+    assert_routed_and_separate(rig, guests)
+
+
 def test_gateway_that_has_lost_its_bridge_port_is_repaired(rig, guests):
     rig.await_election().run("ip link set ngw1o nomaster")
     assert_routed_and_separate(rig, guests)
