@@ -6,10 +6,11 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 
 from ansible_collections.nebula.ha.plugins.module_utils._inventory.errors import InvalidValueError
 from ansible_collections.nebula.ha.plugins.module_utils._network.gateway import (
+    PRIVATE_DRIVERS,
     UPLINK,
     check_overlap,
     find_subnet,
@@ -28,6 +29,19 @@ def check_gateways(cloud: Cloud) -> list[Finding]:
     if UPLINKS in cloud.unresolved:
         return []
     return list(_check(cloud.values.get(NETWORKS, {}), cloud.values.get(UPLINKS, ())))
+
+
+def check_interfaces(networks: Mapping[str, Attributes], host: str, interfaces: Collection[str]) -> Iterator[Finding]:
+    """Find the interfaces that a front-end lacks for the gateways."""
+    for name, network in networks.items():
+        if UPLINK not in network:
+            continue
+        for side in (network, networks.get(get_string(network, UPLINK), {})):
+            driver = get_string(side, "VN_MAD")
+            needed = get_string(side, "PHYDEV" if driver in PRIVATE_DRIVERS else "BRIDGE")
+            if driver and needed and needed not in interfaces:
+                problem = f"the gateway of {name} needs the interface {needed} on every front-end"
+                yield Finding(NETWORKS, "", host, problem, "create it (see one_bridge and one_interfaces)")
 
 
 def _check(networks: Mapping[str, Attributes], allowed: Sequence[str]) -> Iterator[Finding]:

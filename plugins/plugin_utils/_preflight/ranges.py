@@ -35,6 +35,7 @@ RANGES: Mapping[str, Range] = {
     "balancer_hsts_s": NON_NEGATIVE,
     "balancer_leader_wait_s": NON_NEGATIVE,
     "balancer_vrrp_id": Range(1, 255),
+    "gateway_vrrp_id": Range(1, 255),
     # VRRP 3 sends the interval as 12 bits of centiseconds (RFC 5798).
     "balancer_vrrp_interval": Range(0.01, 40.95),
     "balancer_waiting_calls": NON_NEGATIVE,

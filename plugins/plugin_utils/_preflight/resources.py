@@ -11,6 +11,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._resources.attributes im
 
 from .adoption import has_zone
 from .findings import Finding
+from .gateways import check_interfaces
 
 VARIABLE = "one_networks"
 # These drivers add PHYDEV itself to the bridge; 802.1Q adds the VLAN interface on top of it.
@@ -44,6 +45,9 @@ def check_networks(
                     findings += _check_uplink(
                         name, network, host, label, own.get(host, ""), facts.get("interfaces") or {}
                     )
+    for host, facts in found.items():
+        if "frontends" in groups.get(host, ()) and facts.get("interfaces"):
+            findings += check_interfaces(networks, host, facts["interfaces"])
     return list(dict.fromkeys(findings))
 
 

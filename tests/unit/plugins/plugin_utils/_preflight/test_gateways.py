@@ -4,6 +4,7 @@
 import pytest
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.gateways import check_gateways
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.inventory import build_cloud
+from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.resources import check_networks
 from ansible_collections.nebula.ha.plugins.plugin_utils._settings.cloud_variables import read
 
 LAN = {"VN_MAD": "fw", "BRIDGE": "br0", "AR": {"TYPE": "IP4", "IP": "192.0.2.100", "SIZE": 1}}
@@ -41,3 +42,11 @@ def test_mistake_is_named(change, phrase):
 def test_uplink_needs_an_address_for_each_gateway():
     (error,) = list_errors(team=TEAM, other={**TEAM, "VLAN_ID": 6})
     assert "lan has no free address" in error
+
+
+@pytest.mark.parametrize(("present", "missing"), [("br0 eth1", []), ("br0", ["eth1"]), ("eth1", ["br0"])])
+def test_front_end_needs_the_interfaces_of_both_sides(present, missing):
+    networks = read("one_networks", {"lan": LAN, "team": {**TEAM, "PHYDEV": "eth1"}, "other": {**LAN, "BRIDGE": "br9"}})
+    facts = {"interfaces": {name: {"addresses": []} for name in present.split()}}
+    found = check_networks(networks, {"a": facts, "b": facts}, {}, {"a": ["frontends"], "b": ["caches"]})
+    assert all(f"needs the interface {name}" in one.sentence for name, one in zip(missing, found, strict=True))
