@@ -27,6 +27,8 @@ _RARP = "0x8035"
 # The sets that collect wrong source addresses until the leader asks, with their types.
 WRONG = {"wrong_mac": "ether_addr", "wrong_ipv4": "ipv4_addr", "wrong_ipv6": "ipv6_addr"}
 _COLLECTING = "flags dynamic, timeout; timeout 90s; size 65535;"
+# A guest's own NAT, such as Docker's, leaves late segments of closed connections untranslated. Their loss is no fault.
+_ATTEMPTS = ("meta l4proto != tcp", "tcp flags syn / syn,ack")
 
 
 @dataclass(frozen=True)
@@ -127,8 +129,9 @@ def _list_rules(nic: Nic) -> list[str]:
     ipv4, ipv6 = ", ".join(["0.0.0.0", *nic.ipv4]), ", ".join(["::", *nic.ipv6])  # noqa: S104
     return [
         *link,
-        *(_collect(source, ipv4, "wrong_ipv4") for source in ("arp saddr ip", "ip saddr")),
-        f"ip6 saddr != fe80::/64 {_collect('ip6 saddr', ipv6, 'wrong_ipv6')}",
+        _collect("arp saddr ip", ipv4, "wrong_ipv4"),
+        *(f"{attempt} {_collect('ip saddr', ipv4, 'wrong_ipv4')}" for attempt in _ATTEMPTS),
+        *(f"{attempt} ip6 saddr != fe80::/64 {_collect('ip6 saddr', ipv6, 'wrong_ipv6')}" for attempt in _ATTEMPTS),
         "jump any_nic",
         f"arp saddr ip != {{ {ipv4} }} counter drop",
         f"ip saddr 0.0.0.0 {REQUEST} accept",

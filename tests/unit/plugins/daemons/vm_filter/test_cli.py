@@ -276,6 +276,14 @@ def test_wrong_address_is_reported_with_the_right_one_until_it_stops(node, monke
     assert node.sync(make_zone()) == {}
 
 
+def test_late_segment_from_behind_a_guests_nat_is_dropped_without_a_message(node):
+    node.hook("pre")
+    assert not node.passes(ipv4("172.17.0.2", protocol="tcp", flags=0x11))
+    assert node.sync(make_zone()) == {}
+    assert not node.passes(ipv4("172.17.0.2", protocol="tcp"))
+    assert "172.17.0.2" in node.sync(make_zone())["7"]
+
+
 def test_stray_ipv6_does_not_hide_a_wrong_ipv4_address(node):
     node.hook("pre", {**NIC, "IP": IP})
     node.passes(icmpv6("2001:db8::1"))
