@@ -97,20 +97,26 @@ def serve_dhcp() -> None:
 
 
 def hand_over_groups(vm: ElementTree.Element, action: str) -> None:
-    """Apply the security groups of the NICs that are about to appear, until the driver has done so or they are gone."""
+    """Apply the security groups of new NICs (`pre`) or of all (`hold`), until the driver has or they are gone."""
     devices = vm_filter.list_devices()
     early = {tap for tap in early_groups.list_taps() if find_vm(tap) == vm.findtext("ID")}
     if action == "pre":
         coming = {tap: rules for tap, rules in early_groups.read_rules(vm).items() if tap not in devices}
         early_groups.replace(early - devices, coming)
+    elif action == "hold":
+        early_groups.replace(early, early_groups.read_rules(vm))
     elif early:
         # Each of a VM's drivers runs the hook after its own NICs.
-        early_groups.replace(early & early_groups.list_finished() if action == "post" else early - devices, {})
+        early_groups.replace(early - devices if action == "clean" else early & early_groups.list_finished(), {})
 
 
 def run_hook(action: str, enabled: bool, document: str) -> None:
     """Filter a VM's NICs. While isolation is off, only keep the records current, and refuse no VM."""
     vm = ElementTree.fromstring(base64.b64decode(document))
+    if action in ("hold", "release"):
+        if enabled:
+            hand_over_groups(vm, action)
+        return
     path = vm_filter.locate_record(int(vm.findtext("ID", "")))
     before = read_state(path)
     try:
@@ -172,7 +178,7 @@ def converge(enabled: bool) -> bool:
 def main(arguments: Sequence[str]) -> int:
     """Run one action. A failure of `pre` keeps OpenNebula from starting the VM on this node."""
     parser = argparse.ArgumentParser(prog="nebula-vm-filter", description="Bind the VMs' NICs to their addresses.")
-    parser.add_argument("action", choices=("load", "unload", "sync", "pre", "post", "clean"))
+    parser.add_argument("action", choices=("load", "unload", "sync", "pre", "post", "clean", "hold", "release"))
     action = parser.parse_args(arguments).action
     # Read before locking, because a leader may die while it sends.
     document = "" if action in ("load", "unload") else sys.stdin.read()

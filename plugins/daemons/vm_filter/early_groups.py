@@ -1,7 +1,7 @@
 # Copyright: Nebula HA contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Apply a NIC's security groups from before its tap device exists until OpenNebula's driver has applied them.
+"""Apply a NIC's security groups while OpenNebula's driver has yet to apply them, or is replacing them.
 
 The driver does so only in `post`, seconds after the VM has started or arrived (6.10 and 7.4). These chains are in the
 table mangle, because the driver edits the table filter by line number.

@@ -43,6 +43,14 @@ __patches_table:
         line: . "$(dirname "$0")/nebula_tpm_state.sh" || exit
         before: ^if \[ ! -d "\$DEP_FILE_LOCATION/tpm" \]
 
+  # Security groups hold while the driver replaces a running VM's rules.
+  - name: group_updates
+    enabled: "{{ 'group_updates' | nebula.ha.works_around }}"
+    files: [remotes/vnm/nebula_group_updates.rb]
+    edits:
+      - paths: [remotes/vnm/sg_driver.rb]
+        line: require_relative 'nebula_group_updates'
+
   # restic reaches an S3 repository through the HTTP proxy.
   - name: restic_proxy
     enabled: "{{ __one_proxy | length > 0 }}"

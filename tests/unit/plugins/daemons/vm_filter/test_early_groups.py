@@ -44,6 +44,16 @@ def test_groups_hold_from_the_first_frame_until_the_driver_has_applied_them(node
     assert node.passes(icmpv6(IP6))
 
 
+def test_groups_hold_while_the_driver_replaces_a_running_vms_rules(node):
+    for action in ("hold", "release"):
+        assert node.hook(action, GUARDED, rules=WEB) == 0
+        assert (reaches(node, 80), reaches(node, 81)) == (True, False)
+    for arguments in (f"-N {TAP}-o", f"-A {TAP}-o -j DROP"):
+        subprocess.run(["ip6tables", *arguments.split()], check=True)
+    node.hook("release", GUARDED, rules=WEB)
+    assert reaches(node, 81)
+
+
 def test_migrated_vm_keeps_its_connections_and_gets_replies(node):
     arrive(node, [rule("UDP", "outbound"), rule("ICMPV6", "outbound", ICMPV6_TYPE=128)])
     assert reaches(node, 50000, flags=0x10)
