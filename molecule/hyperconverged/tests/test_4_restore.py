@@ -13,6 +13,7 @@ import pytest
 
 from lab.hosts import machines
 from lab.hosts.cgroups import groups
+from tests.support.backup.copy_host import CopyHost, erase_repository
 from tests.support.backup.sftp_server import BackupServer
 from tests.support.backup.steps import ask, back_up, edited_config, kill_when, real, restore, terminate
 from tests.support.drift.play import run
@@ -225,7 +226,7 @@ def test_restoring_an_older_database_keeps_vms_running(site: Site, inventory: Pa
         terminate(site, guest)
 
 
-def test_whole_cloud_is_restored_onto_new_hosts(
+def test_whole_cloud_is_restored_onto_new_hosts_from_the_protected_copy(
     site: Site, inventory: Path, backup_server: BackupServer, figures: list[str]
 ) -> None:
     guests = spread(site)
@@ -234,7 +235,12 @@ def test_whole_cloud_is_restored_onto_new_hosts(
     records = {guest.name: (guest.address, ask(guest, "records")) for guest in guests}
     back_up(inventory)
     users, images = names(site, "user"), names(site, "image")
+    copy = CopyHost(site.lab.folder / "copy-host")
+    copy.deploy(partial(run, "playbooks/backup_copy.yml", inventory))
+    generation = copy.pull()
+    erase_repository(site)
     machines.each(lambda host: machines.raze(host, groups()), site.lab.hosts)
+    copy.run("push", generation)
     machines.create(site.lab, inventory)
     # The new nodes need the kernel file that the lab's VMs boot.
     provide(site.lab)

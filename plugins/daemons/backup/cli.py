@@ -18,12 +18,15 @@ from ...module_utils._punctuation import end_sentence
 from ..cloud.config import CONFIG, Config
 from ..cloud.system import BackupError
 from ..cloud.zone import Zone
-from . import commands, repair, request
+from . import commands, copies, repair, request
+from .restore import files
 from .restore.control_plane import ControlPlaneRestore, read_position
 from .service import Service
 
 # A restore that a killed playbook has started may still be running.
 LOCK = Path("/run/nebula-restore.lock")
+# Single files do not wait for the restore of a VM.
+FILES_LOCK = Path("/run/nebula-restore-files.lock")
 
 
 def parse_arguments(arguments: list[str]) -> argparse.Namespace:
@@ -34,19 +37,27 @@ def parse_arguments(arguments: list[str]) -> argparse.Namespace:
     run.add_argument("--timeout", type=int, default=0, help="seconds to wait (default: until it ends)")
     run.add_argument("--request", default="", help="an ID with which a later call continues to wait (internal)")
     actions.add_parser("list", help="list the backups")
+    actions.add_parser("copies", help="show when the protected copies were last completed")
     actions.add_parser("check", help="check that the repository is usable")
     actions.add_parser("repair", help="repair the repositories that health reports as damaged").add_argument(
         "--delete", action="store_true", help="also delete the backups that remain incomplete"
     )
     vm = actions.add_parser("restore-vm", help="restore a VM as a new VM")
     vm.add_argument("vm", help="its ID or name")
+    listing = actions.add_parser("list-files", help="list a directory in a VM's backup")
+    fetch = actions.add_parser("restore-file", help="fetch a file from a VM's backup, or a directory as a tar archive")
+    for command in (listing, fetch):
+        command.add_argument("vm", help="its ID or name")
+        command.add_argument("path", help="as the guest sees it, such as /etc or C:/Users")
+        command.add_argument("--filesystem", default="", help="look only in this one, such as /dev/sdb1")
+    fetch.add_argument("target", type=Path, help="the file to create on this host")
     confirm = actions.add_parser("confirm", help="resume HA and pruning after a restore of the control plane")
     actions.add_parser("serve", help="run the service (internal)")
     actions.add_parser("position", help="show how recent the local database is (internal)")
     zone = actions.add_parser("restore-zone", help="run a step of nebula.ha.restore (internal)")
     zone.add_argument("step", choices=["plan", "prepare", "load", "finish"])
     zone.add_argument("--whole", action="store_true")
-    for command in (vm, zone):
+    for command in (vm, zone, listing, fetch):
         command.add_argument("--backup", default="", help="as listed (default: the latest)")
     for command in (vm, confirm):
         command.add_argument("--dry-run", action="store_true", help="only show what would change")
@@ -54,8 +65,8 @@ def parse_arguments(arguments: list[str]) -> argparse.Namespace:
 
 
 @contextlib.contextmanager
-def _take_turn() -> Iterator[None]:
-    with LOCK.open("w") as lock:
+def _take_turn(path: Path) -> Iterator[None]:
+    with path.open("w") as lock:
         try:
             fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except BlockingIOError:
@@ -65,8 +76,17 @@ def _take_turn() -> Iterator[None]:
 
 
 def _restore_vm(config: Config, options: argparse.Namespace) -> Iterator[str]:
-    with contextlib.nullcontext() if options.dry_run else _take_turn():
+    with contextlib.nullcontext() if options.dry_run else _take_turn(LOCK):
         yield from commands.restore_vm(config, options.vm.strip(), options.backup.strip(), options.dry_run)
+
+
+def _read_files(config: Config, options: argparse.Namespace) -> Iterator[str]:
+    wanted = files.Request(options.vm.strip(), options.backup.strip(), options.path, options.filesystem.strip())
+    with _take_turn(FILES_LOCK):
+        if options.command == "list-files":
+            yield from files.list_files(config, wanted)
+        else:
+            yield from files.fetch(config, wanted, options.target.absolute())
 
 
 def _restore_zone(config: Config, options: argparse.Namespace) -> Iterator[str]:
@@ -75,7 +95,7 @@ def _restore_zone(config: Config, options: argparse.Namespace) -> Iterator[str]:
     if options.step == "plan" and restore.is_loaded():
         yield json.dumps({"backup": restore.backup.id, "lines": []})
         return
-    with _take_turn():
+    with _take_turn(LOCK):
         if options.step == "plan":
             yield json.dumps({"backup": restore.backup.id, "lines": restore.plan()})
         elif options.step == "prepare":
@@ -93,6 +113,10 @@ def _execute(config: Config, options: argparse.Namespace) -> Iterator[str]:
         yield from request.back_up(config, options.timeout, options.request)
     elif options.command == "list":
         yield from commands.list_backups(config)
+    elif options.command == "copies":
+        yield from copies.refresh(config, Zone.of_leader(config))
+    elif options.command in ("list-files", "restore-file"):
+        yield from _read_files(config, options)
     elif options.command == "check":
         yield from commands.check(config)
     elif options.command == "repair":

@@ -14,7 +14,7 @@ from ..cloud import target
 from ..cloud.config import Config
 from ..cloud.model import Vm, number
 from ..cloud.zone import Zone
-from . import backup_job, datastore, status, upkeep, vm_backups
+from . import backup_job, copies, datastore, status, upkeep, vm_backups
 
 
 def collect(
@@ -50,6 +50,7 @@ def collect(
     lacks = ((vm, target.find_lack(latest[vm.id], records[vm.id], datastores)) for vm in vms if vm.id in latest)
     return {
         **summary,
+        "copies": copies.read_times(attributes, config.copies, now),
         "missing_tools": target.find_missing_tools(
             [path for path in target.TOOLS if latest and not os.path.exists(path)]
         ),

@@ -22,6 +22,7 @@ from ..journal import WARNING, log
 from ..json_file import write_json
 from . import datastore, pace, report, run_progress, upkeep
 from .backup_run import Run
+from .copies import Receipts
 from .interrupted import Recovery
 from .owners import protection
 from .restore.disposal import Disposal
@@ -52,7 +53,8 @@ class Service:
     def run(self) -> NoReturn:
         """Run until the process is stopped, or a loop dies of an unexpected error. systemd then restarts it."""
         steps = (self.back_up, self.publish, self.recover, self.report, Verification(self._config).poll)
-        threads = [threading.Thread(target=_repeat, args=(step,), daemon=True) for step in steps]
+        optional = [Receipts(self._config).poll] if self._config.copies else []
+        threads = [threading.Thread(target=_repeat, args=(step,), daemon=True) for step in (*steps, *optional)]
         for thread in threads:
             thread.start()
         while all(thread.is_alive() for thread in threads):

@@ -50,6 +50,8 @@ class Config:
     keep_months: int = 0
     # How many backups of their own each user may have.
     user_limit: int = 10
+    # The hosts that pull a protected copy.
+    copies: Sequence[str] = ()
 
     @classmethod
     def read(cls, path: str = CONFIG) -> Config:

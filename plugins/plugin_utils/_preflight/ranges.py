@@ -30,6 +30,8 @@ NON_NEGATIVE = Range(0)
 
 # A variable that is not listed is a PORT if its name says so, and POSITIVE otherwise.
 RANGES: Mapping[str, Range] = {
+    "backup_copy_bandwidth_mbit": NON_NEGATIVE,
+    "backup_copy_keep_months": NON_NEGATIVE,
     "backup_timeout_s": NON_NEGATIVE,
     "balancer_certificate_renew_days": NON_NEGATIVE,
     "balancer_hsts_s": NON_NEGATIVE,

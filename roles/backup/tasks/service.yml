@@ -2,7 +2,8 @@
 # Nodes send the VMs' disks themselves, so they need the drivers' programs and access to an SFTP server.
 - name: Configure access to the repository and start the backup service
   nebula.ha.service:
-    packages: "{{ ['file', 'fuse3', 'jq', 'libnbd-bin', 'python3-pyfuse3'] + (['qemu-utils', 'restic'] if __backup_frontend else []) }}"
+    packages: "{{ ['file', 'fuse3', 'jq', 'libnbd-bin', 'python3-pyfuse3'] + (__backup_service.packages if __backup_frontend else []) }}"
+    users: "{{ ['nebula-guestfs'] if __backup_frontend else [] }}"
     directories:
       /etc/nebula-ha/backup: {owner: root, group: root, mode: "0755"}
     files: >-

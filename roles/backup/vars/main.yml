@@ -7,6 +7,7 @@ __backup_frontends: "{{ 'frontends' | nebula.ha.staying }}"
 __backup_frontend: "{{ inventory_hostname in __backup_frontends }}"
 __backup_first: "{{ __backup_frontends | select('in', ansible_play_hosts) | first | default('') }}"
 __backup_sftp: "{{ 'one_backup_repository' | nebula.ha.setting is match('sftp:') }}"
+__backup_copies: "{{ groups['backup_copy_hosts'] | default([]) | sort }}"
 __backup_access: "{{ 'one_backup_repository' | nebula.ha.setting | nebula.ha.backup_access(one_backup_password) }}"
 __backup_ready: >-
   {{ ansible_play_hosts | map('extract', hostvars) | selectattr('__backup_installed.stat', 'defined')
@@ -21,6 +22,8 @@ __backup_files: >-
   '/etc/sudoers.d/nebula-ha-backup': {'content': lookup('nebula.ha.template', 'sudoers.j2'), 'mode': '0440'},
   '/etc/systemd/system/nebula-backup.service': lookup('nebula.ha.template', 'nebula-backup.service.j2')}) }}
 __backup_service:
+  # rclone reads the receipts of protected copies from S3.
+  packages: "{{ ['qemu-utils', 'restic'] + (['rclone'] if __backup_copies and not __backup_sftp else []) }}"
   files: "{{ __backup_files }}"
   secrets:
     /etc/nebula-ha/backup/config.json: "{{ lookup('nebula.ha.template', 'config.json.j2') }}"

@@ -5,7 +5,7 @@
 common_hostname: "{{ inventory_hostname }}"
 
 # The inventory hosts to list in /etc/hosts. Sorted, so that reordering the inventory does not change the file.
-common_hosts: "{{ groups['all'] | sort }}"
+common_hosts: "{{ groups['all'] | difference(groups['backup_copy_hosts'] | default([])) | sort }}"
 
 # Packages to install on every host.
 common_packages:

@@ -11,7 +11,7 @@ argument_specs:
       common_hosts:
         description: >-
           The inventory hosts to list in /etc/hosts. Sorted, so that reordering the inventory does not change the file. Defaults to all
-          hosts.
+          hosts but backup_copy_hosts.
         type: list
         elements: str
       common_packages:

@@ -16,6 +16,18 @@ restore_confirm: false
 # The backup as nebula.ha.backup lists it.
 restore_backup: latest
 
+# With restore_vm, only list this path in the VM's backup.
+restore_list: ""
+
+# With restore_vm, only fetch this file, or this directory as a tar archive.
+restore_file: ""
+
+# The new file on the controller that receives restore_file.
+restore_to: ""
+
+# The guest's file system that has the path, such as /dev/sdb1. If empty, paths are as the guest sees them.
+restore_filesystem: ""
+
 # Seconds to wait for the restored zone to become healthy.
 restore_wait_s: 180
 

@@ -25,6 +25,22 @@ argument_specs:
         description: The backup as nebula.ha.backup lists it.
         type: str
         default: latest
+      restore_list:
+        description: With O(restore_vm), only list this path in the VM's backup.
+        type: str
+        default: ""
+      restore_file:
+        description: With O(restore_vm), only fetch this file, or this directory as a tar archive.
+        type: str
+        default: ""
+      restore_to:
+        description: The new file on the controller that receives O(restore_file).
+        type: str
+        default: ""
+      restore_filesystem:
+        description: The guest's file system that has the path, such as V(/dev/sdb1). If empty, paths are as the guest sees them.
+        type: str
+        default: ""
       restore_wait_s:
         description: Seconds to wait for the restored zone to become healthy.
         type: int

@@ -14,6 +14,14 @@
   when: __restore_reachable | length == 0
   run_once: true
 
+- name: List or fetch files
+  ansible.builtin.include_tasks: files.yml
+  when: __restore_files and inventory_hostname == __restore_reachable | first
+
+- name: End the role after a request for files
+  ansible.builtin.meta: end_role
+  when: __restore_files
+
 - name: Restore the images and VMs
   nebula.ha.restore_job:
     argv: "{{ [__restore_command] + __restore_arguments }}"

@@ -36,3 +36,13 @@ __restore_arguments: >-
   + (['--dry-run'] if ansible_check_mode else []) + (['--', __restore_vm] if __restore_vm else []) }}
 __restore_reminder: >-
   HA, fencing and the pruning of backups are paused. Check the VMs and nebula.ha.health, then run: nebula.ha.restore -e restore_confirm=true
+
+__restore_files: "{{ [restore_list, restore_file, restore_to, restore_filesystem] is any }}"
+__restore_file_arguments:
+  - --backup={{ restore_backup }}
+  - --filesystem={{ restore_filesystem }}
+  - --
+  - "{{ __restore_vm }}"
+  - "{{ restore_list or restore_file }}"
+# Ansible would resolve a relative path against the collection's playbooks.
+__restore_target: "{{ [lookup('ansible.builtin.env', 'PWD'), restore_to | string | expanduser] | path_join }}"

@@ -36,12 +36,12 @@ def build_reader(source: Chain) -> Reader:
 @contextlib.contextmanager
 def open_view(files: Sequence[str]) -> Iterator[str]:
     """Yield the path of the raw file, which only this user can read. `files` are those for Chain.read."""
-    with open_views([files]) as (path,):
+    with open_views([Chain.read(files)]) as (path,):
         yield path
 
 
 @contextlib.contextmanager
-def open_views(disks: Sequence[Sequence[str]]) -> Iterator[list[str]]:
+def open_views(disks: Sequence[Chain]) -> Iterator[list[str]]:
     """Yield the paths of several disks' raw files. Views cannot be nested."""
     from ...cloud.fuse_mount import mount  # noqa: PLC0415 - the service must not hold pyfuse3 in memory
 
@@ -49,7 +49,7 @@ def open_views(disks: Sequence[Sequence[str]]) -> Iterator[list[str]]:
         reader = build_reader(source)
         return File(source.size(), 0, lambda: reader)
 
-    entries = {f"{number}.raw": build_file(Chain.read(files)) for number, files in enumerate(disks)}
+    entries = {f"{number}.raw": build_file(source) for number, source in enumerate(disks)}
     with tempfile.TemporaryDirectory(prefix="nebula-view-") as point, mount(Directory(lambda: entries), point):
         try:
             yield [f"{point}/{name}" for name in entries]

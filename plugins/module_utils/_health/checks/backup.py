@@ -11,7 +11,7 @@ import time
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
-from ..._backup.schedule import STATUS_FILE
+from ..._backup.schedule import DAY_S, STATUS_FILE
 from ..._punctuation import end_sentence
 from .. import probes
 from ..cloud_view import Checks, Problem, View
@@ -21,6 +21,7 @@ from .vms import advise_unless, defuse
 # The service touches its file every few seconds while its oned responds.
 STALE_S = 120
 RUNTIME_DIRECTORY = os.path.dirname(STATUS_FILE)
+COPY_OVERDUE_S = 2 * DAY_S
 NAMED_VMS = 10
 GIB = 2**30
 RETRY = "Fix the cause, and run nebula.ha.backup. The log is on the leader: journalctl -u nebula-backup"
@@ -60,6 +61,13 @@ KINDS = {
         "backups cannot be restored",
         "Run nebula.ha.site, or provide on {name} what is missing.",
         "Add storage, or free some before a restore.",
+    ),
+    "backup_copy_overdue": row(
+        WARNING,
+        YOU,
+        "protected copy overdue",
+        "Read the journal of nebula-backup-copy.service on the host with the copy.",
+        "For a new copy, run nebula.ha.backup_copy and wait for the first pull.",
     ),
     "restore_unconfirmed": row(
         ADVICE, YOU, "restore not confirmed", "Check the VMs, then run nebula.ha.restore -e restore_confirm=true"
@@ -116,6 +124,8 @@ def summary(view: View) -> dict[str, Any] | None:
     message = "The control plane has no backup" if age is None else f"The last backup is {format_age(age)} old"
     if status["total"]:
         message += f"; {status['total'] - len(without)} of {counted(status['total'], 'VM')} backed up"
+    copies = dict(status.get("copies", {}))
+    message += "".join(f"; the copy on {host} is {format_age(view.now - at)} old" for host, at in copies.items() if at)
     run = status.get("run")
     return {
         "sentence": f"{message}. {_describe_run(run)}" if run else f"{message}.",
@@ -125,6 +135,7 @@ def summary(view: View) -> dict[str, Any] | None:
         "without": without,
         "run": dict(run) if run else None,
         "verified": status.get("verified"),
+        "copies": copies,
     }
 
 
@@ -183,10 +194,22 @@ def _find_shortfalls(view: View, status: Mapping[str, Any]) -> Iterator[Problem]
         yield advise_unless(False, view.problem("backup_unrestorable", None, "nodes", message, 1))
 
 
+def _find_late_copies(view: View, status: Mapping[str, Any]) -> Iterator[Problem]:
+    copies = status.get("copies", {})
+    ages = {host: view.now - at for host, at in copies.items() if at}
+    if late := [f"on {host} is {format_age(age)} old" for host, age in ages.items() if age > COPY_OVERDUE_S]:
+        yield view.problem("backup_copy_overdue", None, "frontends", f"The protected copy {listed(late)}.")
+    elif new := [host for host in copies if host not in ages]:
+        # Advice, because the first pull can take days.
+        message = f"There is no complete copy of the backups on {listed(new)} yet."
+        yield advise_unless(False, view.problem("backup_copy_overdue", None, "frontends", message, 1))
+
+
 def shortfalls(view: View) -> Iterator[Problem]:
     """Report what could not be restored. That is only advice during a restore, whose playbook runs nebula.ha.site."""
     if status := _get_status(view):
-        yield from (advise_unless(not status["restored"], problem) for problem in _find_shortfalls(view, status))
+        problems = (*_find_shortfalls(view, status), *_find_late_copies(view, status))
+        yield from (advise_unless(not status["restored"], problem) for problem in problems)
 
 
 CHECKS = Checks(

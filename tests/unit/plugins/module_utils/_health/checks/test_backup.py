@@ -96,6 +96,16 @@ CASES = {
         "healthy",
         LEADER,
     ),
+    "one of two protected copies is old": Case(
+        backup_status(copies={"safe1": NOW - 3 * DAY, "safe2": NOW - DAY}),
+        {"backup_copy_overdue": [None]},
+        "degraded",
+        LEADER,
+        ["copy on safe1 is 3 days old."],
+    ),
+    "the first pull has not ended": Case(
+        backup_status(copies={"safe1": None, "safe2": NOW}), {"backup_copy_overdue": [None]}, "healthy", LEADER
+    ),
     "a restore is pending": Case(
         backup_status(restored="abcd1234"), {"restore_unconfirmed": [None]}, "healthy", LEADER, ["abcd1234"]
     ),
@@ -118,3 +128,8 @@ def test_status_page_and_metrics_show_a_runs_progress_until_it_ends(tmp_path):
     assert f"nebula_backup_run_remaining_seconds {9.0 * DAY}" in cloud.history[-1].splitlines()
     samples = [line for line in cloud.run(10, backup_status()).history[-1].splitlines() if line[0] != "#"]
     assert [line for line in samples if line.startswith("nebula_backup_run")] == ["nebula_backup_running 0.0"]
+
+
+def test_status_page_shows_the_age_of_a_protected_copy(tmp_path):
+    cloud = Timeline(tmp_path).run(10, backup_status(copies={"safe1": NOW - 5.5 * 3600}))
+    assert "the copy on safe1 is 5 hours old" in render_status(cloud.snapshot, [], graphs=False)

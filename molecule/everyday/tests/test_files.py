@@ -1,0 +1,73 @@
+"""The operator lists and fetches single files of a VM's backup."""
+
+from __future__ import annotations
+
+import json
+import shlex
+import shutil
+import tarfile
+from pathlib import Path
+
+import pytest
+
+from lab.guest import appliance
+from tests.support.backup import guest_disk
+from tests.support.everyday.storage import create_image
+from tests.support.everyday.tenant import Tenant
+from tests.support.guests.cloud import IMAGE, RUNNING, Site
+from tests.support.new_inventory import Operator
+
+# Each request boots an emulated VM.
+pytestmark = pytest.mark.slow
+HOST, TIMEOUT_S = "one1", 1800
+DISK, ARCHIVE = "root/guest-disk", "root/guest-files.tar"
+
+
+@pytest.fixture(scope="module")
+def disk(site: Site) -> bytes:
+    root = site.lab.hosts[0].root
+    if not (root / f"{DISK}.qcow2").exists():
+        shutil.copytree(appliance.built(), root / "usr/lib/modules", dirs_exist_ok=True)
+        steps = [
+            "DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends python3-guestfs libguestfs-xfs",
+            f"depmod {next(appliance.built().iterdir()).name}",
+            f"python3 -c {shlex.quote(Path(guest_disk.__file__).read_text())} /{DISK}",
+            f"qemu-img convert -c -f raw -O qcow2 /{DISK} /{DISK}.qcow2",
+            f"rm -r /{DISK} /var/tmp/.guestfs-0",
+        ]
+        site.shell(HOST, " && ".join(steps), TIMEOUT_S)
+    return (root / f"{DISK}.qcow2").read_bytes()
+
+
+@pytest.fixture(scope="module")
+def saved(site: Site, disk: bytes, tenant: Tenant, backups: None) -> int:
+    """A deleted VM, whose second disk had the file systems."""
+    image = create_image(tenant, "files", TYPE="DATABLOCK", PATH=tenant.web.upload("disk.qcow2", disk))
+    disks = [{"IMAGE_ID": tenant.find("image", IMAGE)}, {"IMAGE_ID": image}]
+    vm = tenant.create("files", DISK=disks, NEBULA_HA_BACKUP="YES")
+    vm.wait_for_state(RUNNING)
+    site.shell(HOST, "nebula-backup run", TIMEOUT_S)
+    tenant.api.call("one.vm.action", "terminate-hard", vm.id)
+    return vm.id
+
+
+def test_directory_comes_back_equal_from_all_file_systems(site: Site, saved: int) -> None:
+    site.shell(HOST, f"rm -f /{ARCHIVE}; nebula-backup restore-file {saved} /srv/ /{ARCHIVE}", TIMEOUT_S)
+    with tarfile.open(site.lab.hosts[0].root / ARCHIVE) as tar:
+        files = {f"/srv{one.name[1:]}": stream.read() for one in tar if (stream := tar.extractfile(one))}
+    assert files == guest_disk.FILES
+    assert "exists" in site.shell(HOST, f"! nebula-backup restore-file {saved} /etc /{ARCHIVE} 2>&1", TIMEOUT_S)
+
+
+def test_playbook_fetches_an_equal_file(operator: Operator, saved: int, tmp_path: Path) -> None:
+    (path, data), target = next(iter(guest_disk.FILES.items())), tmp_path / "fetched"
+    request = {"restore_vm": saved, "restore_file": path, "restore_to": str(target)}
+    operator.run("restore", f"--extra-vars={json.dumps(request)}").must_succeed()
+    assert (target.read_bytes(), target.stat().st_mode & 0o777) == (data, 0o600)
+
+
+def test_playbook_lists_a_windows_path(operator: Operator, saved: int) -> None:
+    request = {"restore_vm": saved, "restore_list": "C:\\report.DOC", "restore_filesystem": "/dev/sdb1"}
+    done = operator.run("restore", f"--extra-vars={json.dumps(request)}").must_succeed()
+    _mode, _owner, size, *_time, name = done.debug_lines[-1].split()
+    assert (name, size, list(done.changes)) == ("Report.doc", "300000", [])
