@@ -30,21 +30,29 @@ def read_usage(host: Machine) -> tuple[float, float]:
     return ticks / os.sysconf("SC_CLK_TCK"), kib / 1024
 
 
-def measure_throughput(rig: Rig, guest: Machine) -> float:
-    """Return the rate through the gateway, relative to that through the same tunnel to a guest on its host."""
+def measure_throughput(rig: Rig, guest: Machine) -> tuple[float, float]:
+    """Return two ratios of TCP rates: for the gateway alone, and for a guest's whole path to the outside.
+
+    The first compares two servers on the gateway's host, before and behind the gateway, so nothing else differs.
+    The second compares with a guest on the uplink itself, so it also counts the tunnel and the detour.
+    """
     active = rig.await_election()
-    neighbor, public = rig.add_guest(1, "10.0.0.11", active), Machine(rig.stack)
-    # Both paths cross the switch once, because a simulated switch costs CPU time too.
-    public.plug(active, "br0")
-    public.run("ip address add 198.18.0.2/16 dev eth0")
-    for server in (neighbor, public):
+    neighbor, public, direct = rig.add_guest(1, "10.0.0.11", active), Machine(rig.stack), Machine(rig.stack)
+    for machine, host, address in ((public, active, "198.18.0.2"), (direct, rig.node, "198.18.0.3")):
+        machine.plug(host, "br0")
+        machine.run(f"ip address add {address}/16 dev eth0")
+    servers = (neighbor, public, rig.outside)
+    for server in servers:
         server.run("iperf3 --server --daemon")
-    wait_until(lambda: all(":5201" in server.run("ss -ltn") for server in (neighbor, public)))
+    wait_until(lambda: all(":5201" in server.run("ss -ltn") for server in servers))
 
-    def send(address: str) -> float:
-        return float(json.loads(guest.run(f"iperf3 -J -t2 -c {address}"))["end"]["sum_received"]["bits_per_second"])
+    def send(client: Machine, address: str) -> float:
+        return float(json.loads(client.run(f"iperf3 -J -t2 -c {address}"))["end"]["sum_received"]["bits_per_second"])
 
-    return statistics.median(send("198.18.0.2") / send("10.0.0.11") for _round in range(ROUNDS))
+    return (
+        statistics.median(send(guest, "198.18.0.2") / send(guest, "10.0.0.11") for _round in range(ROUNDS)),
+        statistics.median(send(guest, OUTSIDE) / send(direct, OUTSIDE) for _round in range(ROUNDS)),
+    )
 
 
 def measure_failover(rig: Rig, guests: list[Machine]) -> float:
@@ -75,8 +83,9 @@ def main(count: int = 100) -> int:
         cpu = 100 * (after - before) / IDLE_S
         print(f"{count} idle networks: {memory:.0f} MiB in processes (target: {MEMORY_MIB:g})", flush=True)
         print(f"{count} idle networks: {cpu:.1f} % of a core (target: {CPU_PERCENT:g})", flush=True)
-        ratio = measure_throughput(rig, guests[0])
-        print(f"Throughput: {ratio:.2f} of that without a gateway (target: {THROUGHPUT_RATIO:g})", flush=True)
+        ratio, whole = measure_throughput(rig, guests[0])
+        print(f"Throughput: {ratio:.2f} of the same path without the gateway (target: {THROUGHPUT_RATIO:g})")
+        print(f"With the tunnel and the detour: {whole:.2f} of a guest on the uplink", flush=True)
         outage = max(measure_failover(rig, guests) for _round in range(ROUNDS))
         print(f"Longest of {ROUNDS} failovers: {outage:.1f} s (target: {FAILOVER_S:g})")
     return int(memory > MEMORY_MIB or cpu > CPU_PERCENT or ratio < THROUGHPUT_RATIO or outage > FAILOVER_S)
