@@ -43,11 +43,14 @@ __patches_table:
         line: . "$(dirname "$0")/nebula_tpm_state.sh" || exit
         before: ^if \[ ! -d "\$DEP_FILE_LOCATION/tpm" \]
 
-  # Security groups hold while the driver replaces a running VM's rules.
+  # Security groups hold while the driver replaces a running VM's rules, and their changes keep their order.
   - name: group_updates
     enabled: "{{ 'group_updates' | nebula.ha.works_around }}"
-    files: [remotes/vnm/nebula_group_updates.rb]
+    files: [remotes/vnm/nebula_group_updates.rb, lib/ruby/nebula_group_order.rb]
     edits:
+      - paths: [lib/mads/one_vmm_exec.rb]
+        line: require 'nebula_group_order'
+        before: ^exec_driver =
       - paths: [remotes/vnm/sg_driver.rb]
         line: require_relative 'nebula_group_updates'
 

@@ -12,7 +12,7 @@ module NebulaGroupUpdates
     def activate(*)
         return super unless File.executable?(FILTER)
 
-        # The driver releases its own lock halfway, so two updates of one VM would undo each other.
+        # The driver releases its own lock halfway, so a VM's `post` and `update_sg` would undo each other.
         File.open("/run/lock/nebula-groups-#{@vm['ID']}", 'w') do |file|
             file.flock(File::LOCK_EX)
             run_filter('hold')
