@@ -6,10 +6,11 @@ import json
 
 import pytest
 
-from tests.support.everyday.tenant import DONE, Tenant, Vm
-from tests.support.guests.cloud import POWEROFF, TEMPLATE
+from tests.support.everyday.tenant import DONE, POLL_S, Tenant, Vm
+from tests.support.guests.cloud import POWEROFF, TEMPLATE, Site
+from tests.support.zone.api import wait_for
 
-SERVICE_RUNNING = 2
+SERVICE_RUNNING, FAILED_DEPLOYING = 2, 7
 
 
 def describe_role(tenant: Tenant, name: str) -> dict[str, object]:
@@ -34,17 +35,36 @@ def wait_for_vms(tenant: Tenant, service: int, count: int) -> list[Vm]:
     return list_vms(found.findtext("TEMPLATE/BODY", ""))
 
 
+def start_service(tenant: Tenant, name: str, role: dict[str, object]) -> int:
+    template = {"name": name, "deployment": "straight", "roles": [role]}
+    number = tenant.send("POST", "service_template", template=template)["DOCUMENT"]["ID"]
+    action = {"perform": "instantiate", "params": {"merge_template": {"name": name}}}
+    return int(tenant.send("POST", f"service_template/action/{number}", action=action)["DOCUMENT"]["ID"])
+
+
 @pytest.fixture(scope="module")
 def service(tenant: Tenant) -> int:
-    template = {"name": "shop", "deployment": "straight", "roles": [describe_role(tenant, "web")]}
-    number = tenant.send("POST", "service_template", template=template)["DOCUMENT"]["ID"]
-    action = {"perform": "instantiate", "params": {"merge_template": {"name": "shop"}}}
-    return int(tenant.send("POST", f"service_template/action/{number}", action=action)["DOCUMENT"]["ID"])
+    return start_service(tenant, "shop", describe_role(tenant, "web"))
 
 
 def test_service_runs_a_vm_of_its_owner(tenant: Tenant, service: int) -> None:
     (vm,) = wait_for_vms(tenant, service, 1)
     assert (vm.run("echo up"), vm.read().findtext("UNAME")) == ("up", tenant.name)
+
+
+def test_service_is_renamed_and_shared(tenant: Tenant, service: int) -> None:
+    for perform, params in (("rename", {"name": "old shop"}), ("chmod", {"octet": "640"})):
+        tenant.send("POST", f"service/action/{service}", action={"perform": perform, "params": params})
+    found = tenant.read("document", service)
+    assert (found.findtext("NAME"), found.findtext("PERMISSIONS/GROUP_U")) == ("old shop", "1")
+
+
+def test_snapshot_of_a_role_would_report_success_and_fail(tenant: Tenant, service: int) -> None:
+    """This is why the views do not offer it."""
+    (vm,) = wait_for_vms(tenant, service, 1)
+    action = {"perform": "snapshot-create", "params": {"number": "", "period": ""}}
+    tenant.send("POST", f"service/{service}/role/web/action", action=action)
+    tenant.wait("vm", vm.id, lambda found: "ARGS" in found.findtext("TEMPLATE/SCHED_ACTION/MESSAGE", ""))
 
 
 def test_scaled_role_gets_another_vm(tenant: Tenant, service: int) -> None:
@@ -68,3 +88,16 @@ def test_deleted_service_leaves_no_vm(tenant: Tenant, service: int) -> None:
     tenant.send("DELETE", f"service/{service}")
     for guest in guests:
         Vm(tenant, guest.number).wait_for_state(DONE)
+
+
+def test_service_over_quota_is_recovered_and_then_deleted_by_force(tenant: Tenant, site: Site) -> None:
+    site.call("one.user.quota", tenant.id, "VM = [VMS = 0]")
+    number = start_service(tenant, "late", describe_role(tenant, "web"))
+    tenant.wait(
+        "document", number, lambda it: json.loads(it.findtext("TEMPLATE/BODY", ""))["state"] == FAILED_DEPLOYING
+    )
+    site.call("one.user.quota", tenant.id, "VM = [VMS = -1]")
+    tenant.send("POST", f"service/action/{number}", action={"perform": "recover"})
+    wait_for_vms(tenant, number, 1)
+    tenant.send("POST", f"service/action/{number}", action={"perform": "recover", "params": {"delete": True}})
+    assert not wait_for(tenant.api.guests, lambda left: not left, 90, POLL_S)

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from pathlib import Path
+
 import pytest
 
 from tests.support.everyday import storage
@@ -47,11 +49,12 @@ def test_clone_of_a_saved_disk_has_its_data(tenant: Tenant, vm: Vm) -> None:
     assert read_image(vm, int(clone)) == mark
 
 
-def test_disk_snapshot_is_renamed_reverted_and_deleted(tenant: Tenant, vm: Vm) -> None:
+def test_disk_snapshot_is_saved_renamed_reverted_and_deleted(tenant: Tenant, vm: Vm) -> None:
     mark = vm.write_mark()
     vm.change("POST", "disksnapshotcreate", disk=0, name="first")
     vm.write_mark()
     vm.change("POST", "disksnapshotcreate", disk=0, name="second")
+    assert read_image(vm, int(vm.change("PUT", "disksaveas", disk=0, name="saved snapshot", snapshot=0))) == mark
     vm.send("PUT", "disksnapshotrename", disk=0, snapshot=0, name="before the update")
     vm.act("poweroff-hard", POWEROFF)
     vm.change("PUT", "disksnapshotrevert", POWEROFF, disk=0, snapshot=0)
@@ -65,6 +68,13 @@ def test_uploaded_iso_is_readable_in_the_guest(tenant: Tenant, vm: Vm, site: Sit
     image = create_image(tenant, "setup", TYPE="CDROM", PATH=tenant.web.upload("setup (1).iso", storage.make_iso(site)))
     with attached(vm, describe_image(tenant, image)) as device:
         vm.expect(storage.on_cd(device, "cat text"), storage.ISO_TEXT)
+
+
+def test_image_is_downloaded_from_a_url(tenant: Tenant, vm: Vm, site: Site, tmp_path: Path) -> None:
+    (tmp_path / "data.img").write_bytes(b"downloaded".rjust(1 << 20, b"\0"))
+    with storage.serving(tmp_path, str(site.lab.gateway)) as url:
+        image = create_image(tenant, "downloaded", TYPE="DATABLOCK", PATH=f"{url}/data.img")
+    assert read_image(vm, image) == "downloaded"
 
 
 def test_persistent_image_keeps_its_snapshots(tenant: Tenant, vm: Vm) -> None:

@@ -33,6 +33,11 @@ STOPS = {
 }
 
 
+@pytest.fixture(scope="module")
+def vm(tenant: Tenant) -> Vm:
+    return tenant.start("shared", VCPU=1, VCPU_MAX=3, GRAPHICS={"TYPE": "VNC", "LISTEN": "0.0.0.0"})  # noqa: S104
+
+
 def assert_reboots(vm: Vm, boot: str) -> None:
     assert wait_for(vm.boot_id, boot.__ne__, vm.owner.api.timeout, POLL_S) != boot
 
@@ -79,10 +84,27 @@ def test_resized_vm_has_more_memory_and_cpus(vm: Vm) -> None:
     assert int(vm.run("awk '/MemTotal/ { print $2 }' /proc/meminfo")) > 96 << 10
 
 
+def test_running_vm_grows_up_to_the_maximum_of_its_template(vm: Vm) -> None:
+    capacity = {key: vm.read().findtext(f"TEMPLATE/{key}") for key in ("MEMORY", "CPU")} | {"VCPU": "3"}
+    vm.change("PUT", "resize", template=to_xml(capacity))
+    vm.expect("cat /sys/devices/system/cpu/present", "0-2")
+    vm.send("PUT", "resize", template=to_xml({**capacity, "MEMORY": 256}))
+    refused = vm.wait_for_state(RUNNING)
+    assert "RESIZE" in refused.findtext("USER_TEMPLATE/ERROR", "")
+    assert refused.findtext("TEMPLATE/MEMORY") == capacity["MEMORY"]
+
+
+def test_only_the_owner_gets_a_console_token(vm: Vm, stranger: Tenant) -> None:
+    assert vm.owner.send("GET", f"vm/{vm.id}/guacamole/vnc")
+    with pytest.raises(RefusedError):
+        stranger.send("GET", f"vm/{vm.id}/guacamole/vnc")
+
+
 @pytest.mark.parametrize(("kind", "device"), [("NIC", "eth1"), ("NIC_ALIAS", "eth0")])
-def test_attached_address_works_until_it_is_detached(vm: Vm, site: Site, kind: str, device: str) -> None:
+def test_reserved_address_works_until_it_is_detached(vm: Vm, site: Site, kind: str, device: str) -> None:
     parent = {"PARENT": "NIC0"} if kind == "NIC_ALIAS" else {}
-    vm.change("PUT", "attachnic", template=to_xml({kind: {"NETWORK": "lan", "NETWORK_UNAME": "oneadmin", **parent}}))
+    vm.owner.send("PUT", f"vn/reserve/{vm.owner.find('vn', 'lan')}", template=to_xml({"NAME": device, "SIZE": 1}))
+    vm.change("PUT", "attachnic", template=to_xml({kind: {"NETWORK": device, "NETWORK_UID": vm.owner.id, **parent}}))
     nic = vm.read().findall(f"TEMPLATE/{kind}")[-1]
     address = nic.findtext("IP")
     vm.expect(f"ip link set {device} up && ip address add {address}/32 dev {device}", "")

@@ -17,8 +17,9 @@ const REFUSED_TO_GROUP_ADMINS = {
   VM: ['migrate', 'live-migrate', 'resched', 'unresched', 'recover', 'nic-update', 'create_app_dialog'],
   'SERVICE-TEMPLATE': ['create_app_dialog'],
   'MARKETPLACE-APP': ['create_dialog'],
-  'VIRTUAL-NETWORK': ['reserve_dialog'],
-  GROUP: ['create_dialog'],
+  // A role's form sends no snapshot's name or ID.
+  SERVICE: ['create', 'revert', 'delete'].flatMap((verb) => [`snapshot-${verb}`, `disk-snapshot-${verb}`]),
+  GROUP: ['create_dialog', 'edit_admins'],
 }
 const REFUSED_TO_USERS = { ...REFUSED_TO_GROUP_ADMINS, VROUTER: ['instantiate_dialog'], everywhere: ['chown'] }
 const REFUSED = { groupadmin: REFUSED_TO_GROUP_ADMINS, user: REFUSED_TO_USERS, cloud: REFUSED_TO_USERS }

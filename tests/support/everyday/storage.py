@@ -4,7 +4,11 @@ from __future__ import annotations
 
 import base64
 import contextlib
+import functools
+import http.server
+import threading
 from collections.abc import Iterator, Mapping
+from pathlib import Path
 
 from tests.support.everyday.tenant import POLL_S, Tenant, Vm, to_xml
 from tests.support.guests.cloud import Site
@@ -22,6 +26,18 @@ def make_iso(site: Site) -> bytes:
     iso = base64.b64decode(site.shell(site.leader().name, script))
     assert iso, "xorriso wrote nothing"
     return iso
+
+
+@contextlib.contextmanager
+def serving(directory: Path, address: str) -> Iterator[str]:
+    """Serve a directory over HTTP during the block, and yield its URL."""
+    handler = functools.partial(http.server.SimpleHTTPRequestHandler, directory=str(directory))
+    with http.server.ThreadingHTTPServer((address, 0), handler) as server:
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        try:
+            yield f"http://{address}:{server.server_port}"
+        finally:
+            server.shutdown()
 
 
 def create_image(tenant: Tenant, name: str, datastore: str = "default", **attributes: object) -> int:
