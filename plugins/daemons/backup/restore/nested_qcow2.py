@@ -31,7 +31,7 @@ class _InnerLayer(Layer):
         os.close(self._file)
 
     def _read(self, offset: int, length: int) -> bytes:
-        return self._reader(offset, length).ljust(length, b"\0")
+        return bytes(self._reader(offset, length)).ljust(length, b"\0")
 
 
 def unwrap(outer: Chain) -> Chain:
