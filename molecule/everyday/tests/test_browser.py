@@ -38,8 +38,8 @@ def vm(tenant: Tenant) -> Vm:
     return Vm(tenant, tenant.find("vm", "clicked"))
 
 
-def find_backup_datastore(site: Site) -> str | None:
-    return ET.fromstring(site.call("one.datastorepool.info")).findtext("DATASTORE[TYPE='3']/ID")
+def find_backup_datastore(site: Site) -> str:
+    return ET.fromstring(site.call("one.datastorepool.info")).findtext("DATASTORE[TYPE='3']/NAME", "")
 
 
 def change_state(pages: Pages, vm: Vm, option: str, state: tuple[int, int]) -> None:
@@ -73,7 +73,7 @@ def test_tenant_uploads_an_iso(pages: Pages, tenant: Tenant, vm: Vm, site: Site,
     pages.click(named("general-IMAGE_LOCATION") + "//button[@value='upload']")
     pages.choose_file("general-UPLOAD", str(tmp_path / "setup.iso"))
     pages.next_step()
-    pages.click(named(f"datastores-{tenant.find('datastore', 'ceph')}"))
+    pages.click("//tr" + text("default"))
     pages.finish()
     with storage.attached(vm, storage.describe_image(tenant, tenant.find("image", "setup"))) as device:
         vm.expect(storage.on_cd(device, "cat text"), storage.ISO_TEXT)
@@ -108,13 +108,13 @@ def test_tenant_takes_a_snapshot_and_reverts_to_it(pages: Pages, vm: Vm) -> None
 
 @pytest.mark.usefixtures("backups")
 def test_tenant_makes_a_backup_and_restores_it(pages: Pages, tenant: Tenant, vm: Vm, site: Site) -> None:
-    if find_backup_datastore(site) is None:  # the cloud's first backup creates it
+    if not find_backup_datastore(site):  # the cloud's first backup creates it
         site.shell(site.leader().name, "nebula-backup run", 900)
     mark, earlier = vm.write_mark(), {item.text for item in vm.read().iterfind("BACKUPS/BACKUP_IDS/ID")}
     pages.open_vm(vm)
     pages.choose(button("VM actions"), "Create Backup")
     pages.next_step()
-    pages.click(named(f"datastores-{find_backup_datastore(site)}"))
+    pages.click(DIALOG + text(find_backup_datastore(site)))
     pages.finish()
     (backup,) = {item.text or "" for item in vm.wait_for_state(RUNNING).iterfind("BACKUPS/BACKUP_IDS/ID")} - earlier
     vm.write_mark()

@@ -20,7 +20,14 @@ WAIT_S = 120
 # React replaces elements, and menus and notifications cover them for a moment.
 TRANSIENT = (ElementClickInterceptedException, ElementNotInteractableException, StaleElementReferenceException)
 DIALOG = "//*[@role='dialog' or @role='alertdialog']"
+OPTION = "//*[contains(@class, 'menu-button-option')]"
 ACTIVE_STEP = "//*[contains(@class, 'MuiStepLabel-label') and contains(@class, 'Mui-active')]"
+NAVIGATE = "history.pushState({}, '', arguments[0]); dispatchEvent(new PopStateEvent('popstate', {state: {}}))"
+# Without a GPU, spinners take the CPU from the cloud.
+STOP_ANIMATIONS = """
+    document.head.appendChild(document.createElement('style')).textContent =
+        '*, ::before, ::after { animation: none !important; transition: none !important }'
+"""
 
 
 def named(name: str) -> str:
@@ -59,7 +66,8 @@ class Pages:
         return self._driver.find_element(By.XPATH, path).get_attribute("textContent") or ""
 
     def open(self, page: str) -> None:
-        self._driver.get(f"{self._url}/{page}")
+        """Go to a page through the browser's history, because the client is slow to load anew."""
+        self._driver.execute_script(NAVIGATE, f"{self._url}/{page}")
 
     def click(self, path: str) -> None:
         self._use(path, WebElement.click)
@@ -76,8 +84,16 @@ class Pages:
         self._driver.find_element(By.ID, field).send_keys(path)
 
     def choose(self, menu: str, option: str) -> None:
-        self.click(menu)
-        self.click(f"//*[contains(@class, 'menu-button-option') and not(contains(@class, 'disabled'))]{text(option)}")
+        """Click an option once it is enabled. A menu closes whenever new data arrives."""
+
+        def attempt() -> bool:
+            if found := self._list(f"{OPTION}{text(option)}[not(ancestor::*[contains(@class, 'disabled')])]"):
+                found[0].click()
+            elif not self._list(OPTION + text(option)):
+                self.click(menu)
+            return bool(found)
+
+        self._wait(attempt, f"cannot choose {option}")
 
     def _submit(self, name: str) -> None:
         self.click(named(name))
@@ -99,13 +115,17 @@ class Pages:
         self._submit("stepper-next-button")
 
     def log_in(self, user: str, password: str) -> None:
-        self.open("")
+        self._driver.get(self._url)
+        self._driver.execute_script(STOP_ANIMATIONS)
         self.fill("login-user", user)
         self.fill("login-token", password)
         self._submit("login-button")
+        self._wait(lambda: self._list(named("templates")), "the menu did not appear")
 
     def open_vm(self, vm: Vm, tab: str = "info") -> None:
-        """Load the page anew, so that its buttons match the VM's current state."""
-        self.open("vm")
-        self.click(text(vm.guest.name))
+        """Show the details of the user's only VM, with the buttons for its current state."""
+        if not self._list(named(f"tab-{tab}")):
+            self.open("vm")
+            self.click(text(vm.guest.name))
         self.click(named(f"tab-{tab}"))
+        self.click("//*[@aria-label='Refresh']")
