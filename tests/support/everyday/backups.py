@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import xml.etree.ElementTree as ET
 
-from tests.support.everyday.tenant import Vm
-from tests.support.guests.cloud import Site
+from tests.support.backup.measure import TIMEOUT_S
+from tests.support.everyday.tenant import POLL_S, Vm
+from tests.support.guests.cloud import Guest, Site
+from tests.support.zone.api import wait_for
 
 
 def back_up(site: Site, vm: Vm) -> int:
@@ -16,7 +18,7 @@ def back_up(site: Site, vm: Vm) -> int:
         vm.owner.api.call("one.vm.updateconf", vm.id, "BACKUP_CONFIG=[BACKUP_VOLATILE=YES]", 1)
     state = vm.guest.state
     vm.owner.api.call("one.vm.backup", vm.id, int(datastore), False)
-    after = vm.wait_for_state(state)
+    after = wait_for(vm.read, lambda record: Guest.read(record).state == state, TIMEOUT_S, POLL_S)
     old, new = ({int(one.text) for one in record.findall("BACKUPS/BACKUP_IDS/ID")} for record in (before, after))
     assert new - old, site.read_log(vm.guest)
     return max(new)
