@@ -112,7 +112,7 @@ class InPlaceRestore:
         store = select_datastore(disk, self._vm.datastore, self._zone.datastores())
         datastore = self._zone.read("one.datastore.info", store)
         _require_space(datastore, sum(extent.length for extent in source.extents(0)))
-        is_qcow2 = (disk.findtext("DRIVER") or disk.findtext("FORMAT", "")).lower() == "qcow2"
+        is_qcow2 = (disk.findtext("DRIVER") or disk.findtext("FORMAT") or "").lower() == "qcow2"
         # The ID only names the writer's lock.
         image = Image(-self._vm.id, name, READY, store, name, format="qcow2" if is_qcow2 else "raw")
         # A disk that has grown since keeps the size in oned's record.
