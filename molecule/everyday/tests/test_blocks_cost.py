@@ -13,7 +13,7 @@ from tests.support.backup.measure import measure_call
 from tests.support.drift.play import ROOT
 from tests.support.everyday.backups import back_up
 from tests.support.everyday.tenant import Tenant
-from tests.support.guests.cloud import IMAGE, Site
+from tests.support.guests.cloud import IMAGE, RUNNING, Site
 
 RECORDS = ROOT / "tests/output/blocks.jsonl"
 SIZES = [int(one) * MIB for one in os.environ.get("BLOCKS_MIB", "").split()]
@@ -31,7 +31,11 @@ CASES = [
 def test_backups_upload_all_new_data(
     site: Site, tenant: Tenant, figures: list[str], data: int, size: int, steps: dict[str, str]
 ) -> None:
-    vm = tenant.start(str(size // MIB), DISK={"IMAGE_ID": tenant.find("image", IMAGE), "SIZE": size // MIB})
+    vm = tenant.create(str(size // MIB), hold=True, DISK={"IMAGE_ID": tenant.find("image", IMAGE), "SIZE": size // MIB})
+    # The scheduler places no disk that is larger than the pool.
+    site.call("one.vm.deploy", vm.id, site.hosts()["one3"][0], False, -1, "")
+    vm.wait_for_state(RUNNING)
+    vm.boot_id()
     disk, repository = Disk.of(site, vm.guest), site.lab.folder / "backup-server/srv/backups"
     for step, pattern in steps.items():
         written = disk.write(pattern, data)
