@@ -6,9 +6,8 @@ import json
 
 import pytest
 
-from tests.support.everyday.tenant import DONE, POLL_S, Tenant, Vm
+from tests.support.everyday.tenant import DONE, Tenant, Vm
 from tests.support.guests.cloud import POWEROFF, TEMPLATE, Site
-from tests.support.zone.api import wait_for
 
 SERVICE_RUNNING, FAILED_DEPLOYING = 2, 7
 
@@ -90,7 +89,7 @@ def test_deleted_service_leaves_no_vm(tenant: Tenant, service: int) -> None:
         Vm(tenant, guest.number).wait_for_state(DONE)
 
 
-def test_service_over_quota_is_recovered_and_then_deleted_by_force(tenant: Tenant, site: Site) -> None:
+def test_service_over_quota_is_recovered_and_deleted(tenant: Tenant, site: Site) -> None:
     site.call("one.user.quota", tenant.id, "VM = [VMS = 0]")
     number = start_service(tenant, "late", describe_role(tenant, "web"))
     tenant.wait(
@@ -98,6 +97,7 @@ def test_service_over_quota_is_recovered_and_then_deleted_by_force(tenant: Tenan
     )
     site.call("one.user.quota", tenant.id, "VM = [VMS = -1]")
     tenant.send("POST", f"service/action/{number}", action={"perform": "recover"})
-    wait_for_vms(tenant, number, 1)
+    (vm,) = wait_for_vms(tenant, number, 1)
+    assert vm.run("echo up") == "up"
     tenant.send("POST", f"service/action/{number}", action={"perform": "recover", "params": {"delete": True}})
-    assert not wait_for(tenant.api.guests, lambda left: not left, 90, POLL_S)
+    vm.wait_for_state(DONE)

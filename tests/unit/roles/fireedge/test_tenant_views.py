@@ -74,3 +74,10 @@ def test_backups_are_not_offered_in_a_cloud_without_them() -> None:
 
 def test_error_response_is_unchanged() -> None:
     assert respond({"id": 401}) == {"id": 401}
+
+
+def test_reservations_stay_but_snapshots_of_roles_and_new_admins_go() -> None:
+    offered = {"VIRTUAL-NETWORK": "reserve_dialog", "SERVICE": "disk-snapshot-revert", "GROUP": "edit_admins"}
+    pages = [{"resource_name": page, "actions": {action: True}} for page, action in offered.items()]
+    adjusted = respond({"data": {"views": {"groupadmin": pages}}})["data"]["views"]["groupadmin"]
+    assert [name for page in adjusted for name, enabled in page["actions"].items() if enabled] == ["reserve_dialog"]
