@@ -121,7 +121,8 @@ class Vm:
 
         def new_error(vm: ET.Element) -> str | None:
             error = vm.findtext("USER_TEMPLATE/ERROR")
-            return None if error == earlier else error
+            # The spoofing filter reports an earlier test's packets here, some time after it has dropped them.
+            return None if error == earlier or "The network drops" in (error or "") else error
 
         result = self.send(method, command, **body)
         error = new_error(
