@@ -5,8 +5,9 @@ from urllib.parse import urlsplit
 
 import pytest
 
-from tests.support.everyday.gateways import GATEWAY, SECOND, Exercise, expect, publish, run
+from tests.support.everyday.gateways import GATEWAY, SECOND, Exercise, expect, publish, run, run_from_manual
 from tests.support.everyday.tenant import RefusedError, to_xml
+from tests.support.guests.cloud import RUNNING
 from tests.support.zone.api import wait_for
 
 
@@ -38,12 +39,22 @@ def test_public_addresses_count_against_the_quota(exercise, site, tenant):
         publish(exercise.application)
 
 
-def test_owner_moves_the_public_address_and_security_groups_apply_to_it(exercise):
-    alias = int(exercise.balancer.read().findtext("TEMPLATE/NIC_ALIAS/NIC_ID"))
-    exercise.balancer.change("PUT", "detachnic", nic=alias)
+def test_owner_moves_the_public_address_with_the_manuals_commands(exercise, tenant):
+    for vm, name in ((exercise.balancer, "lb"), (exercise.application, "lb2")):
+        tenant.api.call("one.vm.rename", vm.id, name)
+    run_from_manual(tenant, "nic-detach lb", exercise.public)
+    exercise.balancer.wait_for_state(RUNNING)
+    run_from_manual(tenant, "nic-attach lb2", exercise.public)
+    exercise.application.wait_for_state(RUNNING)
+    expect(exercise.public, "ip address", f"{SECOND}/")
+
+
+def test_security_groups_apply_to_the_public_address(exercise):
     vm = exercise.application
-    assert publish(vm, IP=exercise.public) == exercise.public
     group = to_xml({"NAME": "closed", "RULE": {"PROTOCOL": "ALL", "RULE_TYPE": "outbound"}})
     vm.change("PUT", "attachsg", nic=0, secgroup=vm.owner.api.call("one.secgroup.allocate", group))
     vm.change("PUT", "detachsg", nic=0, secgroup=0)
     assert not wait_for(lambda: run(exercise.public, "echo open", 5), lambda output: not output, 60, 1)
+    assert not run(exercise.public, "echo open")
+    vm.change("PUT", "attachsg", nic=0, secgroup=0)
+    expect(exercise.public, "echo open", "open")

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 from dataclasses import dataclass
+from pathlib import Path
 
 from tests.support.client.rpc import NotAnsweredError, NotReachedError, request
 from tests.support.everyday.tenant import Tenant, Vm, to_xml
@@ -11,6 +12,7 @@ from tests.support.guests.cloud import RUNNING, Site
 from tests.support.zone.api import wait_for
 
 GATEWAY, FIRST, SECOND = "10.101.0.1", "10.101.0.10", "10.101.0.11"
+MANUAL = Path(__file__).resolve().parents[3] / "docs/gateways.md"
 
 
 def run(address: str, script: str, timeout: float = 20) -> str:
@@ -30,6 +32,14 @@ def forward(address: str, script: str) -> str:
     return f"timeout 5 wget -qO- --post-data='{script}' http://{address}/cgi-bin/shell || echo unreachable"
 
 
+def run_from_manual(user: Tenant, words: str, address: str) -> None:
+    """Run the manual's command that has these words on a front-end, with `address` for its example."""
+    (command,) = (line for line in MANUAL.read_text().splitlines() if words in line)
+    login = f"export ONE_AUTH=$(mktemp); trap 'rm $ONE_AUTH' EXIT; echo {user.api.session} >$ONE_AUTH"
+    script = f"{login}; {command.replace('192.0.2.120', address)}"
+    user.api.shell(next(iter(user.api.endpoints)), script, user.api.timeout)
+
+
 def find_active(site: Site) -> str:
     states = {name: json.loads(site.shell(name, "cat /run/nebula-gateway/status.json")) for name in site.endpoints}
     (active,) = (name for name, status in states.items() if status["state"] == "MASTER")
@@ -47,10 +57,10 @@ def create_network(site: Site, owner: Tenant) -> int:
     return number
 
 
-def publish(vm: Vm, **attributes: str) -> str:
+def publish(vm: Vm) -> str:
     """Give a VM a public address, and return it once the guest responds there."""
     vm.wait_for_state(RUNNING)
-    alias = {"PARENT": "NIC0", "NETWORK_ID": vm.owner.find("vn", "lan"), "EXTERNAL": "YES", **attributes}
+    alias = {"PARENT": "NIC0", "NETWORK_ID": vm.owner.find("vn", "lan"), "EXTERNAL": "YES"}
     vm.change("PUT", "attachnic", template=to_xml({"NIC_ALIAS": alias}))
     address = vm.read().findtext("TEMPLATE/NIC_ALIAS/IP", "")
     expect(address, "ip address", f"{vm.guest.address}/")
