@@ -169,5 +169,6 @@ TABLE = (
     Workaround(50, "a VM's owner can replace the files in its directory", "7.4.0", ("patches",), "tpm_state"),
     Workaround(51, "the monitoring probes keep an idle node busy", "all", ("patches",), "idle_probes"),
     Workaround(52, "a VM is unfiltered while its security groups change", "all", ("patches",), "group_updates"),
+    Workaround(53, "a VM that was powered off is reported as running", "all", ("patches",), "missing_vms"),
 )
 NAMES = tuple(sorted(workaround.name for workaround in TABLE if workaround.name))

@@ -264,6 +264,14 @@ __patches_table:
         line: require_relative '../lib/nebula_idle_probes'
         before: ^xml_txt = STDIN\.read$
 
+  # The state probe never reports a VM that has ended as running.
+  - name: missing_vms
+    enabled: "{{ 'missing_vms' | nebula.ha.works_around }}"
+    files: [remotes/im/lib/nebula_missing_vms.rb]
+    edits:
+      - paths: [remotes/im/lib/probe_db.rb]
+        line: require_relative 'nebula_missing_vms'
+
   # A VM's load is forecast every five minutes.
   - name: forecast_cache
     enabled: "{{ 'idle_probes' | nebula.ha.works_around }}"

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The patches that keep a node's probes idle, loaded by minimal classes with OpenNebula's interface."""
+"""The patches of a node's probes, loaded by minimal classes with OpenNebula's interface."""
 
 from __future__ import annotations
 
@@ -90,3 +90,22 @@ def test_forecast_is_reused_until_it_expires(ruby, tmp_path):
 def test_forecast_is_reported_without_a_usable_cache(ruby, tmp_path):
     (tmp_path / "cache").touch()
     assert [forecast[0] for forecast in ruby(PROBE)] == ["1", "2"]
+
+
+@pytest.mark.parametrize(
+    ("state", "expected"),
+    [("", ["postponed", "1=RUNNING"]), ("'POWEROFF'", ["SYNC_STATE=yes", "1=RUNNING", "2=POWEROFF"])],
+    ids=["just missed", "confirmed"],
+)
+def test_full_report_waits_until_a_missing_vm_is_confirmed(ruby, state, expected):
+    script = f"""
+    class VirtualMachineDB
+        def initialize = @db = self
+        def execute(_sql) = puts('postponed')
+        def to_status = "SYNC_STATE=yes\n1=RUNNING\n" + vm_db_to_status(2, {state})
+        def vm_db_to_status(vm, state = 'RUNNING') = [vm, state].join('=')
+    end
+    require 'nebula_missing_vms'
+    puts VirtualMachineDB.new.to_status
+    """
+    assert ruby(script) == expected
