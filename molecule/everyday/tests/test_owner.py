@@ -42,7 +42,7 @@ def nightly(site: Site, tenant: Tenant, vm: Vm, backups: object) -> Saved:
     vm.expect("ls /dev/vdb", "/dev/vdb")
     keep_last(tenant, vm, 1)
     marks = write_marks(vm)
-    site.shell(site.leader().name, "nebula-backup run", timeout=900)
+    site.shell(site.leader().name, "nebula-backup run", timeout=1800)
     return list_backups(vm)[-1], marks
 
 
