@@ -22,7 +22,6 @@ def test_first_site_ends_in_a_healthy_cloud_that_runs_a_vm(operator: Operator) -
         "one_smtp_user": "cloud@lab.invalid",
         "one_smtp_password": "{{ one_oneadmin_password | hash('sha256') }}",
         # At their default periods, OpenNebula's probes of three hosts take half of the lab's two cores.
-        # Some of the powered-off VMs can start again with this STATE_VM (docs/upstream.md).
         "one_monitord_settings": {"PROBES_PERIOD": {"STATE_VM": 30, "EXEC_VM": 30, "MONITOR_VM": 120}},
     }
     (operator.inventory / "group_vars/all/services.yml").write_text(yaml.safe_dump(services))

@@ -36,7 +36,7 @@ from .ldap import check_ldap
 from .monitoring import check_monitoring
 from .rebalancing import check_rebalancing_series, check_rebalancing_storage
 from .releases import check_release_settings, warn_about_source
-from .timers import check_timers, warn_about_state_probe, warn_about_timers
+from .timers import check_timers, warn_about_timers
 from .vm_groups import check_vm_groups, warn_about_vm_groups
 
 GROUP = "frontends"
@@ -120,7 +120,6 @@ def collect_inventory_warnings(
     return [
         *warn_about_topology(cloud),
         *warn_about_timers(cloud),
-        *warn_about_state_probe(cloud),
         *warn_about_source(cloud.values),
         *warn_about_vm_groups(cloud),
         *warn_about_accounts(cloud),

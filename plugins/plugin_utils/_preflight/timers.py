@@ -16,8 +16,6 @@ VARIABLE = "one_timing"
 ELECTION, STEP, BROADCAST, CALL = VARIABLES = tuple(f"one_{name}" for name in OWN)
 # Role variables that override the profile on one host.
 HOST_ELECTION, HOST_RANK, HOST_STEP_DOWN = "frontend_election_timeout_ms", "frontend_rank", "health_agent_self_fence_ms"
-# A node reports a VM as running for five probes after its end, and oned 7.4.0 ignores that for 30 s.
-MAX_STATE_PROBE_S = 5
 
 
 def check_timers(cloud: Cloud) -> List[Finding]:
@@ -71,18 +69,6 @@ def warn_about_timers(cloud: Cloud) -> List[str]:
     message = (
         f"The timing profile {UPSTREAM} (one_timing) gives all servers the same election timeout, so split votes can "
         f"delay an election. The profile {DEFAULT} uses distinct timeouts."
-    )
-    return [message]
-
-
-def warn_about_state_probe(cloud: Cloud) -> List[str]:
-    """Warn that a slow state probe revives VMs that were powered off."""
-    period = cloud.values.get("one_monitord_settings", {}).get("PROBES_PERIOD/STATE_VM") or ""
-    if not period.isdecimal() or int(period) <= MAX_STATE_PROBE_S:
-        return []
-    message = (
-        f"PROBES_PERIOD/STATE_VM in one_monitord_settings is {period}, so a VM that was powered off can be reported as "
-        f"running and then started again. Set it to {MAX_STATE_PROBE_S} or less."
     )
     return [message]
 

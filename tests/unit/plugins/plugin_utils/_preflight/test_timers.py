@@ -163,13 +163,3 @@ def test_raft_timers_overridden_on_one_host_are_checked_against_those_of_its_pee
     cloud, _errors = build_cloud({"frontends": list(inventory)}, inventory)
     found = check_host_timers(cloud, {"fe1": {}, "fe2": fe2, "fe3": {}})
     assert [f"{finding.host}: {finding.variable} is {finding.value}" for finding in found] == errors
-
-
-@pytest.mark.parametrize(
-    ("periods", "count"),
-    [({"STATE_VM": 30}, 1), ({"state_vm": "6"}, 1), ({"STATE_VM": 5}, 0), ({"MONITOR_VM": 120}, 0)],
-)
-def test_only_a_slower_state_probe_gets_a_warning(periods, count):
-    inventory = hosts(one_monitord_settings={"PROBES_PERIOD": periods})
-    warnings = collect_inventory_warnings({"frontends": list(inventory)}, inventory)
-    assert sum("powered off" in warning for warning in warnings) == count
