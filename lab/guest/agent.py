@@ -19,7 +19,7 @@ def built() -> Path:
     """Return the cached directory with the files kernel and initrd, building it if necessary."""
     return image.cached(
         "agent",
-        (INIT, "agent.py"),
+        (INIT, "shell", "agent.py"),
         lambda scratch, target: image.build(scratch, target, MODULES, collect_files(scratch)),
     )
 
@@ -31,6 +31,7 @@ def collect_files(scratch: Path) -> dict[str, bytes]:
     run(["mke2fs", "-q", "-t", "ext4", scratch / "ext4", f"{image.DISK_MIB}M"])
     return {
         INIT: (image.HERE / INIT).read_bytes(),
+        "www/cgi-bin/shell": (image.HERE / "shell").read_bytes(),
         "bin/qemu-ga": agent.read_bytes(),
         "ext4.gz": gzip.compress((scratch / "ext4").read_bytes()),
         **{name: Path("/", name).read_bytes() for name in libraries},

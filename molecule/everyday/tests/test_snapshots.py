@@ -4,26 +4,46 @@ from __future__ import annotations
 
 import json
 import re
+import xml.etree.ElementTree as ET
 from datetime import datetime
 
 import pytest
 
+from lab.guest import agent
+from lab.hosts import access
 from tests.support.drift.play import ROOT
 from tests.support.everyday.snapshots import WRITER, attach_vdb, revert, take
-from tests.support.everyday.tenant import Tenant, Vm
-from tests.support.guests.cloud import POWEROFF, Site
+from tests.support.everyday.tenant import DONE, Tenant, Vm
+from tests.support.guests.cloud import CMDLINE, IMAGE, POWEROFF, Site
+from tests.support.guests.tpm import DEFINE_INDEX, READ_INDEX, UNDEFINE_INDEX, tpm_accepts
 
-DONE = (6, 0)
+FILES = "srv/guest-agent"
+WITH_AGENT_AND_FIRMWARE = f"""
+MEMORY=256
+DISK=[IMAGE={IMAGE}]
+DISK=[IMAGE={IMAGE}]
+OS=[ARCH=x86_64,MACHINE=q35,FIRMWARE=UEFI,
+    KERNEL="/{FILES}/kernel",INITRD="/{FILES}/initrd",KERNEL_CMD="{CMDLINE} rdinit=/{agent.INIT}"]
+TPM=[MODEL=tpm-crb]
+"""
 
 
 def list_in_ceph(site: Site, vm: Vm) -> list[str]:
-    return re.findall(rf"\S+@nebula_vm_{vm.id}_", site.shell(site.leader().name, "rbd ls --long one"))
+    return re.findall(rf"\S+@nebula_vm_{vm.id}_\S+", site.shell(site.leader().name, "rbd ls --long one"))
+
+
+def find_backup_datastore(site: Site) -> int:
+    """Return the ID of the datastore, which the first scheduled backup creates."""
+    path = "DATASTORE[DS_MAD='restic']/ID"
+    if ET.fromstring(site.call("one.datastorepool.info")).find(path) is None:
+        site.shell(site.leader().name, "nebula-backup run", 900)
+    return int(ET.fromstring(site.call("one.datastorepool.info")).findtext(path, ""))
 
 
 def test_snapshot_survives_changes_of_its_vm_and_goes_with_it(site: Site, tenant: Tenant) -> None:
     vm = tenant.start("changing")
     template = "NAME=data\nTYPE=DATABLOCK\nSIZE=4\nPERSISTENT=YES"
-    image = tenant.api.call("one.image.allocate", template, tenant.find("datastore", "ceph"))
+    image = tenant.api.call("one.image.allocate", template, int(vm.read().findtext("TEMPLATE/DISK/DATASTORE_ID", "")))
     tenant.wait_for_image(image)
     attach_vdb(vm, IMAGE_ID=image)
     marks = [vm.write_mark(disk) for disk in ("vda", "vdb")]
@@ -61,6 +81,48 @@ def test_snapshots_stay_within_the_quota_and_are_deleted_while_the_vm_is_off(sit
     assert not list_in_ceph(site, vm)
     vm.act("resume")
     take(vm)
+    vm.act("terminate-hard", DONE)
+
+
+@pytest.mark.usefixtures("backups")
+def test_backup_after_a_revert_holds_the_reverted_disk(site: Site, tenant: Tenant) -> None:
+    vm = tenant.start("saved")
+    datastore = find_backup_datastore(site)
+    mark, snapshot = vm.write_mark(), take(vm)
+    vm.write_mark()
+    vm.change("POST", "backup", dsId=datastore, reset=False)
+    revert(vm, snapshot)
+    assert vm.read_mark() == mark
+    vm.change("POST", "backup", dsId=datastore, reset=False)
+    latest = max(int(one.text) for one in vm.read().findall("BACKUPS/BACKUP_IDS/ID"))
+    vm.write_mark()
+    vm.act("poweroff-hard", POWEROFF)
+    tenant.send("POST", "vm/restore", id=vm.id, imageId=latest, incrementId=-1, diskId=-1)
+    assert vm.wait_for_state(POWEROFF).find("TEMPLATE/SNAPSHOT") is None
+    assert not list_in_ceph(site, vm)
+    vm.act("resume")
+    assert vm.read_mark() == mark
+    vm.act("terminate-hard", DONE)
+
+
+def test_snapshot_holds_the_frozen_file_system_and_the_firmware(site: Site, tenant: Tenant) -> None:
+    node = min(site.hosts())
+    for name in ("kernel", "initrd"):
+        access.put(site.lab, site.lab.host(node), f"{FILES}/{name}", (agent.built() / name).read_bytes())
+    # Only an administrator may name a kernel.
+    vm = Vm(tenant, site.instantiate(f"{tenant.name}-agent", WITH_AGENT_AND_FIRMWARE, node).number)
+    site.call("one.vm.chown", vm.id, tenant.id, -1)
+    vm.boot_id()
+    assert tpm_accepts(vm.guest, DEFINE_INDEX)
+    snapshot = take(vm)
+    site.shell(node, f"rbd export {max(list_in_ceph(site, vm))} - | grep -aq '{agent.UNSYNCED.decode()}'")
+    assert vm.run("echo thawed >/data/later && cat /data/later") == "thawed"
+    assert vm.run("QUERY_STRING=later /www/cgi-bin/efivar").endswith("later")
+    assert tpm_accepts(vm.guest, UNDEFINE_INDEX)
+
+    revert(vm, snapshot)
+    assert "No such file" in vm.run("/www/cgi-bin/efivar")
+    assert tpm_accepts(vm.guest, READ_INDEX)
     vm.act("terminate-hard", DONE)
 
 

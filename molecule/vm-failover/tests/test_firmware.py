@@ -5,6 +5,7 @@ import pytest
 from tests.support.guests import client, qemu, trial
 from tests.support.guests.cloud import CMDLINE, KERNEL
 from tests.support.guests.scenario import real_only
+from tests.support.guests.tpm import DEFINE_INDEX, READ_INDEX, tpm_accepts
 from tests.support.zone.api import wait_for
 
 pytestmark = [pytest.mark.soak, real_only]
@@ -15,18 +16,7 @@ OS = [ ARCH = "x86_64", MACHINE = "q35", FIRMWARE = "UEFI",
        KERNEL = "/{KERNEL}/kernel", INITRD = "/{KERNEL}/initrd", KERNEL_CMD = "{CMDLINE}" ]
 TPM = [ MODEL = "tpm-crb" ]
 """
-# TPM2_NV_DefineSpace by the owner with an empty password, and TPM2_NV_ReadPublic (TPM 2.0 Library, part 3).
-INDEX = "01500016"
-DEFINE_INDEX = (
-    f"8002 0000002d 0000012a 40000001 00000009 40000009 0000 00 0000 0000 000e {INDEX} 000b 00020002 0000 0008"
-)
-READ_INDEX = f"8001 0000000e 00000169 {INDEX}"
 BOOT_S, REQUEST_S = 240, 20
-
-
-def tpm_accepts(vm, command):
-    response = client.ask(vm.address, f"tpm?{command.replace(' ', '')}", REQUEST_S)
-    return int(response[12:20], 16) == 0
 
 
 def wait_for_boot(vm):
