@@ -7,6 +7,7 @@ security_fixes:
   - A VM's attributes cannot add markup to its libvirt domain, and ``TPM_STATE`` cannot replace its files. Only administrators may set
     ``HYPERV_OPTIONS`` and ``SPICE_OPTIONS``, or create an image from a file in ``/var/tmp`` that is not an upload.
 bugfixes:
+  - FireEdge keeps serving while it saves a VM as a template.
   - Users can attach volatile disks again.
   - Users can change the network of a template that an administrator saves from a VM.
   - A template that is shared by ``chgrp`` works without sharing its images, if only administrators can edit it.

@@ -3,7 +3,8 @@
 
 import pytest
 
-from tests.support.everyday.tenant import RefusedError
+from tests.support.everyday import storage
+from tests.support.everyday.tenant import DONE, RefusedError, to_xml
 from tests.support.guests.cloud import POWEROFF
 
 
@@ -15,21 +16,19 @@ def mark(vm):
     return written
 
 
+@pytest.fixture(scope="module")
+def more_disks(site, vm, tenant, mark):
+    """Add a CD and a volatile disk. The command waits for each copy before it turns to the next disk."""
+    path = tenant.web.upload("setup.iso", storage.make_iso(site))
+    iso = storage.create_image(tenant, "setup", TYPE="CDROM", PATH=path)
+    for disk in (storage.describe_image(tenant, iso), {"TYPE": "fs", "SIZE": 8, "FORMAT": "raw"}):
+        vm.change("PUT", "attach", until=POWEROFF, template=to_xml({"DISK": disk}))
+
+
 @pytest.mark.usefixtures("mark")
 def test_stranger_cannot_save_the_vm(vm, stranger):
-    with pytest.raises(RefusedError):
+    with pytest.raises(RefusedError, match="Not authorized"):
         stranger.send("POST", f"vm/save/{vm.id}", name=f"{stranger.name}-copy", persistent=False)
-
-
-@pytest.mark.parametrize("persistent", [False, True])
-def test_owner_gets_a_template_that_starts_with_the_vms_data(vm, tenant, mark, persistent):
-    name = f"{tenant.name}-saved-{persistent:d}"
-    vm.change("POST", "save", until=POWEROFF, name=name, persistent=persistent)
-    template = tenant.read("template", tenant.find("template", name))
-    image = tenant.wait_for_image(int(template.findtext("TEMPLATE/DISK/IMAGE_ID")))
-    assert [one.findtext("UNAME") for one in (template, image)] == [tenant.name] * 2
-    assert image.findtext("PERSISTENT") == f"{persistent:d}"
-    assert tenant.start(f"copy-{persistent:d}", name).read_mark("vda") == mark
 
 
 def test_user_chooses_the_network_of_a_template_that_an_administrator_saved_and_shared(site, vm, stranger, mark):
@@ -41,8 +40,27 @@ def test_user_chooses_the_network_of_a_template_that_an_administrator_saved_and_
     image = int(stranger.read("template", number).findtext("TEMPLATE/DISK/IMAGE_ID"))
     try:
         nic = {"NETWORK_ID": vm.read().findtext("TEMPLATE/NIC/NETWORK_ID")}
-        assert stranger.start("shared", name, NIC=[nic]).read_mark("vda") == mark
+        copy = stranger.start("shared", name, NIC=[nic])
+        assert copy.read_mark("vda") == mark
+        copy.act("terminate-hard", DONE)
     finally:
         # They are deleted with that user.
         site.call("one.template.chown", number, stranger.id, -1)
         site.call("one.image.chown", image, stranger.id, -1)
+
+
+@pytest.mark.usefixtures("more_disks")
+@pytest.mark.parametrize("persistent", [False, True])
+def test_owner_gets_a_template_that_starts_with_the_vms_data(vm, tenant, mark, persistent):
+    name = f"{tenant.name}-saved-{persistent:d}"
+    vm.change("POST", "save", until=POWEROFF, name=name, persistent=persistent)
+    template = tenant.read("template", tenant.find("template", name))
+    image = tenant.wait_for_image(int(template.findtext("TEMPLATE/DISK/IMAGE_ID")))
+    assert [one.findtext("UNAME") for one in (template, image)] == [tenant.name] * 2
+    assert image.findtext("PERSISTENT") == f"{persistent:d}"
+    copy = tenant.start(f"copy-{persistent:d}", name)
+    assert copy.read_mark("vda") == mark
+    drives = [device for device in storage.list_devices(copy) if device.startswith("sr")]
+    assert storage.ISO_TEXT in [copy.run(storage.on_cd(device, "cat text")) for device in drives]
+    assert "16384" in copy.run("cat /sys/block/?d?/size").split(), "the volatile disk is missing"
+    copy.act("terminate-hard", DONE)
