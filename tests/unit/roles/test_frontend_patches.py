@@ -216,3 +216,29 @@ def test_saved_template_keeps_only_the_wiring_of_its_source_template(tmp_path: P
     """
     nic, saved = 'NIC = [ FILTER="clean-traffic",MTU="1450",NETWORK="lan",PHYDEV="eth0" ]\n', "SAVED_TEMPLATE_ID = 5\n"
     assert ruby(script, tmp_path, [nic + saved, nic]) == [f'NIC=[FILTER="clean-traffic",NETWORK="lan"]\n{saved}', nic]
+
+
+def test_save_waits_for_a_long_copy_but_not_for_a_terminated_vm(tmp_path: Path) -> None:
+    (tmp_path / "opennebula").mkdir()
+    (tmp_path / "opennebula/template.rb").write_text("class OpenNebula::Template; end")
+    (tmp_path / "opennebula.rb").write_text("""
+        module OpenNebula
+            Error = RuntimeError
+            def self.is_error?(one) = one.is_a?(Error)
+            module VirtualMachineExt
+                def self.extend_object(vm) = vm.singleton_class.const_set(:REMOVE_VNET_ATTRS, [])
+            end
+        end
+        Vm = Struct.new(:states, :state_str) do
+            def info = self.state_str = states.shift || raise('polled too often')
+            def lcm_state_str = 'LCM_INIT'
+            def sleep(_seconds) = nil
+        end
+    """)
+    script = f"""
+        require 'json'; require '{LIBRARY}/nebula_saved_templates'
+        vms = JSON.parse($stdin.read).map {{ Vm.new(_1).extend(OpenNebula::VirtualMachineExt) }}
+        puts vms.map {{ _1.wait_state2('POWEROFF', 'LCM_INIT').to_s }}.to_json
+    """
+    states = [[*["ACTIVE"] * 5000, "POWEROFF"], ["ACTIVE", "DONE"]]
+    assert ruby(script, tmp_path, states) == ["true", "The VM was terminated."]

@@ -25,11 +25,33 @@ module NebulaSavedTemplates
     # A NIC that needs no NETWORK_ID.
     NAMES_NETWORK = /\bNETWORK_(UID=|UNAME=|MODE="auto")/i.freeze
 
-    # `onevm save` keeps only a network's name, which oned then seeks among the networks of whoever uses the template.
-    module NetworkIds
+    # `onevm save` waits for each disk's copy by an event that only the leader's host gets. Elsewhere it looks every two
+    # minutes, which is longer than a browser waits, and it never gives up on a terminated VM.
+    module Polling
+
+        PAUSE_S = 2
+
+        def wait_state2(state, lcm_state, *)
+            loop do
+                # First, because a follower may not yet know that the copy has begun.
+                sleep PAUSE_S
+                result = info
+                return result if OpenNebula.is_error?(result)
+                return true if [state_str, lcm_state_str] == [state, lcm_state]
+                return OpenNebula::Error.new('The VM was terminated.') if state_str == 'DONE'
+            end
+        end
+
+    end
+
+    # Adjusts a VM that is about to be saved.
+    module Saving
 
         def extend_object(machine)
-            super.tap { machine.singleton_class::REMOVE_VNET_ATTRS.delete('NETWORK_ID') }
+            super
+            # With only a network's name, oned would seek it among the networks of whoever uses the template.
+            machine.singleton_class::REMOVE_VNET_ATTRS.delete('NETWORK_ID')
+            machine.extend(Polling)
         end
 
     end
@@ -73,4 +95,4 @@ module NebulaSavedTemplates
 end
 
 OpenNebula::Template.prepend(NebulaSavedTemplates)
-OpenNebula::VirtualMachineExt.singleton_class.prepend(NebulaSavedTemplates::NetworkIds) if defined?(OpenNebula::VirtualMachineExt)
+OpenNebula::VirtualMachineExt.singleton_class.prepend(NebulaSavedTemplates::Saving) if defined?(OpenNebula::VirtualMachineExt)
