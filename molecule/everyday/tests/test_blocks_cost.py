@@ -8,7 +8,7 @@ import os
 
 import pytest
 
-from tests.support.backup.disks import MIB, TIB, Disk
+from tests.support.backup.disks import GIB, MIB, Disk
 from tests.support.backup.measure import measure_call
 from tests.support.drift.play import ROOT
 from tests.support.everyday.backups import back_up
@@ -17,12 +17,14 @@ from tests.support.guests.cloud import IMAGE, RUNNING, Site
 
 RECORDS = ROOT / "tests/output/blocks.jsonl"
 SIZES = [int(one) * MIB for one in os.environ.get("BLOCKS_MIB", "").split()]
+# oned refuses an owner's backup whose virtual size exceeds the free space. ROUNDS=backup measures 2 TiB.
+THIN = 32 * GIB
 CASES = [
     *(
         pytest.param(data, data + 4 * MIB, {"first": "fill", "extents": "extents"}, id=str(data // MIB))
         for data in SIZES
     ),
-    *(pytest.param(data, 2 * TIB, {"thin": "fill"}, id="thin") for data in SIZES[:1]),
+    *(pytest.param(data, THIN, {"thin": "fill"}, id="thin") for data in SIZES[:1]),
 ]
 
 
