@@ -228,16 +228,15 @@ def role_rows() -> list[str]:
 
 
 def plugin_rows(folder: str) -> list[str]:
-    """List every documented plugin in a directory with its short description."""
+    """List every public plugin in a directory with its short description."""
     rows = []
     for path in sorted((ROOT / "plugins" / folder).glob("*.py")):
         found = re.search(
             r'^DOCUMENTATION = r?"""\n(.*?)^"""', path.read_text(encoding="utf-8"), re.MULTILINE | re.DOTALL
         )
-        if found:
+        if found and "- nebula.ha.internal" not in found[1]:
             said = sentence(yaml.safe_load(found[1])["short_description"])
-            mark = " (internal)" if "- nebula.ha.internal" in found[1] else ""
-            rows.append(f"| `nebula.ha.{path.stem}` | {said}{mark} |")
+            rows.append(f"| `nebula.ha.{path.stem}` | {said} |")
     return rows
 
 
@@ -251,7 +250,7 @@ def former_table() -> str:
 
 
 def reference(text: str) -> str:
-    """Update docs/reference.md with every playbook, role, plugin and former name."""
+    """Update docs/reference.md with every playbook, role, public plugin and former name."""
     tables = {
         "Playbooks": ("Playbook", playbook_rows()),
         "Roles": ("Role", role_rows()),
