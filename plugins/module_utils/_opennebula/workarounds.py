@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The OpenNebula defects that this collection works around, and how to disable each workaround. No I/O.
 
-docs/upstream.md includes this table and describes each defect under its number.
+docs/upstream.md includes this table, and roles/patches/DEFECTS.md describes each defect under its number.
 """
 
 from __future__ import annotations

@@ -156,7 +156,7 @@ def test_roles_use_exactly_the_workarounds_that_the_workaround_table_lists() -> 
     assert {name for name, _role in queried} == set(NAMES)
 
 
-def test_manual_page_on_upstream_bugs_documents_every_workaround() -> None:
-    page = (ROOT / "docs/upstream.md").read_text(encoding="utf-8")
+def test_page_on_upstream_bugs_documents_every_workaround() -> None:
+    page = (ROOT / "roles/patches/DEFECTS.md").read_text(encoding="utf-8")
     numbers = re.findall(r"^(?:## )?(\d+)\. ", page, re.MULTILINE)
     assert [int(number) for number in numbers] == [row.number for row in TABLE]
