@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 name: hosts
 short_description: Resolve the former and absent groups in a play's host pattern
-version_added: 0.5.0
+version_added: 0.7.0
 author:
   - Nebula HA contributors (@nebula-ha)
 extends_documentation_fragment:

@@ -21,9 +21,12 @@ FORBIDDEN = {
     "a fixed wait": re.compile(r"\bansible\.builtin\.pause:(?!\s+prompt:)"),
 }
 EXEMPT = {
-    "ignore_errors: true": "tests/unit/plugins/callback/test_phases.py",  # lets a task fail on purpose
-    "except Exception": "plugins/daemons/vm_failover/background.py",  # passes the exception on to another thread
-    "a fixed wait": "roles/health/tasks/poll.yml",  # the interval of a poll that spans several tasks
+    "ignore_errors: true": ["tests/unit/plugins/callback/test_phases.py"],  # lets a task fail on purpose
+    "except Exception": [
+        "plugins/daemons/vm_failover/background.py",  # passes the exception on to another thread
+        "plugins/daemons/cloud/fuse_mount.py",  # passes it on to the reader, as an I/O error
+    ],
+    "a fixed wait": ["roles/health/tasks/poll.yml"],  # the interval of a poll that spans several tasks
 }
 
 
@@ -39,7 +42,8 @@ def test_no_file_silences_a_failure_or_uses_a_fixed_wait(construct: str) -> None
         for name in TEXT
         if name != own and (name.endswith((".py", ".yml", ".sh", ".mk", ".j2")) or "." not in name)
     ]
-    assert [name for name in code if name != EXEMPT.get(construct) and FORBIDDEN[construct].search(read(name))] == []
+    exempt = EXEMPT.get(construct, [])
+    assert [name for name in code if name not in exempt and FORBIDDEN[construct].search(read(name))] == []
 
 
 def test_no_group_vars_beside_the_playbooks() -> None:

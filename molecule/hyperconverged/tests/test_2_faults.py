@@ -8,6 +8,7 @@ import json
 import os
 import subprocess
 from collections.abc import Callable
+from functools import partial
 from pathlib import Path
 
 import pytest
@@ -24,6 +25,7 @@ from tests.support.zone.api import wait_for
 # Generous time limits, which Ceph's default timers would still exceed. make bench measures the actual times.
 STALL_S, BACK_S, API_PAUSE_S = 25.0, 150.0, 25.0
 MAIL_S, RESOLVED_S, GOSSIP_S = 90.0, 400.0, 2.0
+STATUS_S = 45.0
 HEAVY_IO_S = int(os.environ.get("HCI_HEAVY_IO_S", "600"))
 FIGURES = ROOT / "tests" / "output" / "hyperconverged.jsonl"
 
@@ -39,7 +41,9 @@ def inject_fault(site: Site, inventory: Path, auth_file: Path, tmp_path: Path, f
 
         def ask_survivor() -> None:
             if survivors:
-                statuses.append(read_status(site.lab, survivors[0].name))
+                # While the restarted VM boots, a web login may time out, which counts as no service.
+                ask = partial(read_status, site.lab, survivors[0].name)
+                statuses.append(wait_for(ask, lambda status: status["exit"] == 1, STATUS_S))
 
         outage = hyperconverged.inject_fault(site, hosts, fault, auth_file, tmp_path, ask_survivor)
         figures.append(str(outage))
