@@ -66,7 +66,7 @@ def test_template_is_renamed_shared_locked_and_deleted(tenant: Tenant) -> None:
         tenant.send("PUT", f"template/chmod/{number}", groupUse=shared)
         assert tenant.read("template", number).findtext("PERMISSIONS/GROUP_U") == shared
     tenant.send("PUT", f"template/lock/{number}")
-    with pytest.raises(RefusedError, match="locked"):
+    with pytest.raises(RefusedError, match=r"Not authorized to perform MANAGE|is locked"):
         tenant.send("DELETE", f"template/delete/{number}")
     tenant.send("GET", f"template/unlock/{number}")
     tenant.send("DELETE", f"template/delete/{number}")

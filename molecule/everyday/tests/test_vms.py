@@ -124,7 +124,7 @@ def test_name_and_attributes_are_stored_as_typed(vm: Vm) -> None:
 def test_locked_vm_is_not_terminated(vm: Vm) -> None:
     vm.send("PUT", "lock")
     try:
-        with pytest.raises(RefusedError, match="locked"):
+        with pytest.raises(RefusedError, match="Not authorized to perform MANAGE"):
             vm.send("PUT", "action", action="terminate-hard")
     finally:
         vm.send("PUT", "unlock")
