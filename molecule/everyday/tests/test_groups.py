@@ -52,7 +52,7 @@ def test_only_a_group_admin_creates_a_virtual_router(tenant: Tenant, group_admin
     template = group_admin.send("PUT", "template/allocate", template=appliance)
     number = group_admin.send("POST", "vrouter/allocate", template=router)
     try:
-        group_admin.send("PUT", f"vrouter/instantiate/{number}", templateId=template, pending=True)
+        group_admin.send("PUT", "vrouter/instantiate", id=number, templateId=template, pending=True)
         vm = Vm(group_admin, int(group_admin.read("vrouter", number).findtext("VMS/ID", "")))
         assert vm.read().findtext("TEMPLATE/NIC/VROUTER_IP")
     finally:
