@@ -187,7 +187,7 @@ def test_server_needs_a_restart_if_a_file_is_newer_than_the_oned_process(
     (frontend / "monitord.conf").touch()
     (frontend / "defaultrc").touch()
     (frontend / "one_tm.rb").touch()
-    monkeypatch.setattr(zone_member, "DISK_GUARD", (str(frontend / "one_tm.rb"),))
+    monkeypatch.setattr(zone_member, "PATCHED", (str(frontend / "*.rb"),))
     for name in ("oned.conf", "monitord.conf", "defaultrc", ".one/one_auth", ".one/one_key", "one_tm.rb"):
         os.utime(frontend / name, (time.time() - 3600, time.time() - 3600))
     os.utime(frontend / touched_file, (time.time() + seconds, time.time() + seconds))

@@ -283,7 +283,9 @@ def test_removing_marked_blocks_restores_any_text():
 
 
 def test_every_configuration_directory_of_the_roles_is_covered():
-    texts = (path.read_text() for kind in ("tasks", "vars") for path in ROLES.glob(f"*/{kind}/*.yml"))
+    # The protected copy is on a host outside the cloud, and must outlast it.
+    roles = set(ROLES.iterdir()) - {ROLES / "backup_copy"}
+    texts = (path.read_text() for role in roles for kind in ("tasks", "vars") for path in role.glob(f"{kind}/*.yml"))
     written = {name for text in texts for name in re.findall(r"(?m)^ +/((?:etc|usr)/[^\s:]+):", text)}
     covered = (*files.SEARCHED, *files.UNMARKED, *files.WITH_BLOCKS, "etc/nebula-ha", "etc/one")
     assert written
