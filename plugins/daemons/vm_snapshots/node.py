@@ -29,7 +29,7 @@ def _find_snapshot(directory: Path, vm: Element) -> store.Snapshot:
 def _find_images(vm: Element, domain: Domain) -> dict[str, Image]:
     images = {key: Image.of_disk(int(vm.findtext("ID", "")), disk) for key, disk in rules.list_disks(vm).items()}
     if {one.name for one in images.values()} != domain.list_images():
-        raise DiskError("The guest has other disks than OpenNebula lists. Power the VM off and resume it first.")
+        raise DiskError("The guest has other disks than OpenNebula lists. Power the VM off and resume it.")
     return images
 
 

@@ -19,7 +19,7 @@ _OPTIONS = {"CEPH_USER": "id", "CEPH_KEY": "keyfile", "CEPH_CONF": "conf"}
 
 
 class DiskError(Exception):
-    """An operation was refused or has failed. The VM's owner sees the message."""
+    """An operation was refused or has failed. oned shows the VM's owner the first 84 characters of the message."""
 
 
 def run(*command: str, stdin: str = "", timeout: float | None = None, allowed: int = 0) -> str:

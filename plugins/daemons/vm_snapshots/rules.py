@@ -50,10 +50,7 @@ def find_active(vm: Element) -> Element:
         raise DiskError("OpenNebula has ended the operation.")
     if len(found) > 1:
         remedy = "Repeat the revert to" if _read(found[-1], "ACTION") == "REVERT" else "Delete"
-        raise DiskError(
-            "An earlier snapshot operation was interrupted, so this one was not carried out. "
-            f"{remedy} snapshot {_read(found[-1], 'SNAPSHOT_ID')} before you use or take another."
-        )
+        raise DiskError(f"An earlier operation is unfinished. {remedy} snapshot {_read(found[-1], 'SNAPSHOT_ID')}.")
     return found[0]
 
 
@@ -77,7 +74,7 @@ def is_unchanged(before: Element, now: Element) -> bool:
 def check_disks(vm: Element) -> None:
     """Refuse a snapshot that could not be reverted as a whole."""
     if vm.findtext(f"{HISTORY}/TM_MAD") != "shared":
-        raise DiskError("A snapshot of Ceph disks needs a shared system datastore. Take disk snapshots instead.")
+        raise DiskError("Snapshots on Ceph need a shared system datastore. Take disk snapshots instead.")
     for number, disk in _list_writable(vm).items():
         if _read(disk, "SHAREABLE") == "YES":
             raise DiskError(f"Disk {number} is shared with other VMs. Detach it, or take disk snapshots instead.")
@@ -122,7 +119,5 @@ def check_quota(vm: Element, account: Element, vms: Iterable[Element]) -> None:
     for datastore, room in find_room(vm, account).items():
         if usage[datastore] > room:
             quota = f"SIZE of datastore {datastore}" if datastore else "SYSTEM_DISK_SIZE"
-            raise DiskError(
-                f"The snapshots of the {account.tag.lower()} {account.findtext('NAME')} would need {usage[datastore]} "
-                f"MiB, but the quota {quota} leaves {max(room, 0)} MiB. Delete a snapshot, or ask for a higher quota."
-            )
+            lacking = usage[datastore] - room
+            raise DiskError(f"The {account.tag.lower()}'s quota {quota} lacks {lacking} MiB. Delete a snapshot.")

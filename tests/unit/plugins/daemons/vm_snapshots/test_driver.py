@@ -15,6 +15,11 @@ from .records import CDROM, CLONE, FILE, build_vm, tag
 REVERT = {"ACTION": "REVERT", "HYPERVISOR_ID": "nebula_vm_7_0_9"}
 
 
+def shown(text):
+    """Match a message that oned does not cut: it keeps 100 characters, which begin with "SNAPSHOTCREATE: "."""
+    return rf"^(?=.{{,84}}$).*{text}"
+
+
 @pytest.fixture
 def perform(monkeypatch):
     def perform(vm, /, **answers):
@@ -51,7 +56,7 @@ def test_only_snapshots_of_ceph_disks_bypass_libvirt(perform, vm, commands):
     ],
 )
 def test_snapshot_that_could_not_be_reverted_is_refused(perform, vm, message):
-    with pytest.raises(DiskError, match=message):
+    with pytest.raises(DiskError, match=shown(message)):
         perform(vm)
 
 
@@ -62,7 +67,7 @@ def test_snapshot_that_could_not_be_reverted_is_refused(perform, vm, message):
 def test_action_that_oned_left_marked_is_not_taken_for_the_requested_one(perform, first, last, remedy):
     vm = build_vm(snapshot={"ACTION": first})
     vm.find("TEMPLATE").append(fromstring(tag("SNAPSHOT", SNAPSHOT_ID=1, ACTIVE="YES", ACTION=last)))
-    with pytest.raises(DiskError, match=remedy):
+    with pytest.raises(DiskError, match=shown(remedy)):
         perform(vm)
 
 
@@ -78,9 +83,9 @@ def test_revert_that_was_given_up_does_not_boot_the_vm(perform, now):
     [
         (1000, 0, 50, ""),
         (-2, 0, -1, ""),
-        (999, -2, 50, "need 600 MiB, but the quota SIZE of datastore 100 leaves 599"),
-        (-1, 999, 50, "leaves 599"),
-        (1000, -2, 49, "need 30 MiB, but the quota SYSTEM_DISK_SIZE leaves 29"),
+        (999, -2, 50, "quota SIZE of datastore 100 lacks 1 MiB"),
+        (-1, 999, 50, "lacks 1 MiB"),
+        (1000, -2, 49, "quota SYSTEM_DISK_SIZE lacks 1 MiB"),
     ],
 )
 def test_all_snapshots_of_an_account_count_at_full_size(perform, kind, size, default, system, message):
@@ -93,7 +98,7 @@ def test_all_snapshots_of_an_account_count_at_full_size(perform, kind, size, def
     vms = [build_vm(**owner), build_vm(ID=8, others=[1], **owner), build_vm(ID=9)]
     answers = {kind.lower(): fromstring(tag(kind, ID=4, **quotas)), "vmpool": vms}
     if message:
-        with pytest.raises(DiskError, match=message):
+        with pytest.raises(DiskError, match=shown(message)):
             perform(vms[0], **answers)
     else:
         assert perform(vms[0], **answers) == ["node create"]
