@@ -115,7 +115,7 @@ def test_snapshot_holds_the_frozen_file_system_and_the_firmware(site: Site, tena
     vm.boot_id()
     assert tpm_accepts(vm.guest, DEFINE_INDEX)
     snapshot = take(vm)
-    site.shell(node, f"rbd export {max(list_in_ceph(site, vm))} - | grep -aq '{agent.UNSYNCED.decode()}'")
+    site.shell(node, f"rbd export one/{max(list_in_ceph(site, vm))} - | grep -aq '{agent.UNSYNCED.decode()}'")
     assert vm.run("echo thawed >/data/later && cat /data/later") == "thawed"
     assert vm.run("QUERY_STRING=later /www/cgi-bin/efivar").endswith("later")
     assert tpm_accepts(vm.guest, UNDEFINE_INDEX)
