@@ -58,16 +58,24 @@ def list_files(config: Config, request: Request) -> Iterator[str]:
 
 def fetch(config: Config, request: Request, target: Path) -> Iterator[str]:
     """Write a file, or a directory as a tar archive, to a new file that only root can read."""
-    if os.path.lexists(target):
-        raise BackupError(f"{target} exists. Give the name of a new file")
+    _require_new(target)
     try:
-        with tempfile.NamedTemporaryFile(dir=target.parent, prefix=f"{target.name}.partial-") as partial:
+        with tempfile.TemporaryDirectory(dir=target.parent, prefix=f"{target.name}.partial-") as directory:
+            partial = Path(directory, target.name)
+            partial.touch(0o600)
             with _open_backup(config, request) as (title, disks):
-                _write(disks, request, Path(partial.name))
-            os.link(partial.name, target)
+                _write(disks, request, partial)
+            # A hard link would make this check needless, but exFAT and some network shares have none.
+            _require_new(target)
+            partial.rename(target)
     except OSError as error:
         raise BackupError(f"Cannot restore to {target}: {error.strerror or error}") from None
     yield f"Restored {request.path} from {title}: {target.stat().st_size} bytes."
+
+
+def _require_new(target: Path) -> None:
+    if os.path.lexists(target):
+        raise BackupError(f"{target} exists. Give the name of a new file")
 
 
 def _write(disks: Sequence[str], request: Request, target: Path) -> None:

@@ -20,6 +20,7 @@ from typing import Any
 
 LIST, FETCH = "list", "fetch"
 STDOUT = "/dev/stdout"
+FSTAB_BYTES = 2**20
 CHOOSE = "with --filesystem or restore_filesystem"
 
 
@@ -53,7 +54,7 @@ def choose_mounts(guest: Any, filesystems: Mapping[str, str], wanted: str, drive
     roots = guest.inspect_os()
     if len(roots) == 1:
         if not drive:
-            return dict(guest.inspect_get_mountpoints(roots[0]))
+            return {**guest.inspect_get_mountpoints(roots[0]), "/": roots[0]}
         if device := guest.inspect_get_drive_mappings(roots[0]).get(drive):
             return {"/": device}
     raise RuntimeError(f"Choose a file system {CHOOSE}: {_describe(filesystems)}")
@@ -70,6 +71,25 @@ def _mount(guest: Any, mounts: Mapping[str, str]) -> dict[PurePosixPath, str]:
                 raise
             errors[PurePosixPath(point)] = f"Cannot mount {point} ({error}). Choose one file system {CHOOSE}"
     return errors
+
+
+def parse_fstab(text: str) -> Iterator[PurePosixPath]:
+    """Yield the points at which a guest mounts a device or another directory at boot."""
+    entry = r"^[ \t]*(?:/|[A-Z]+=)\S*[ \t]+(/\S*)(?:[ \t]+\S+[ \t]+(\S+))?"
+    for point, options in re.findall(entry, text, re.MULTILINE):
+        if "noauto" not in options.split(","):
+            yield PurePosixPath(point.replace(r"\040", " "))
+
+
+def _find_omitted(guest: Any, mounts: Mapping[str, str]) -> dict[PurePosixPath, str]:
+    """Return errors for what libguestfs silently skips, such as bind mounts, /media/* and UUIDs that it cannot find."""
+    if not guest.is_file("/etc/fstab", followsymlinks=True):
+        return {}
+    return {
+        point: f"Cannot find what the guest mounts at {point}. Choose one file system {CHOOSE}"
+        for point in parse_fstab(guest.pread("/etc/fstab", FSTAB_BYTES, 0).decode(errors="replace"))
+        if str(point) not in mounts
+    }
 
 
 def _list(guest: Any, path: str) -> Iterator[str]:
@@ -95,6 +115,8 @@ def read(guest: Any, action: str, text: str, filesystem: str) -> None:
     found = {device: kind for device, kind in guest.list_filesystems().items() if kind not in ("swap", "unknown")}
     mounts = choose_mounts(guest, found, filesystem, drive)
     errors = _mount(guest, mounts)
+    if not filesystem:
+        errors.update(_find_omitted(guest, mounts))
     try:
         path = guest.realpath(guest.case_sensitive_path(path) if found.get(mounts["/"]) == "ntfs" else path)
     except RuntimeError as error:

@@ -34,6 +34,7 @@ def test_file_system_that_does_not_mount_fails_only_the_paths_that_need_it():
     def fetch(path):
         guest = Mock(list_filesystems=FILESYSTEMS.copy, inspect_os=lambda: ["/dev/sda1"], realpath=str)
         guest.inspect_get_mountpoints.return_value = {"/srv/data": "/dev/sdb1", "/": "/dev/sda1"}
+        guest.pread.return_value = b""
         guest.mount_ro.side_effect = [None, RuntimeError("bad superblock")]
         guest_files.read(guest, guest_files.FETCH, path, "")
         return guest.tar_out.call_args.args[0]
@@ -42,3 +43,27 @@ def test_file_system_that_does_not_mount_fails_only_the_paths_that_need_it():
     for path in ("/srv", "/srv/data"):
         with pytest.raises(RuntimeError, match="Cannot mount /srv/data"):
             fetch(path)
+
+
+@pytest.mark.parametrize("source", ["UUID=not-saved", "PARTUUID=1-02", "/bound"])
+@pytest.mark.parametrize("filesystems", [FILESYSTEMS, {"/dev/sda1": "ext4"}])
+def test_mount_that_libguestfs_skips_does_not_pass_for_an_empty_directory(source, filesystems):
+    guest = Mock(list_filesystems=filesystems.copy, inspect_os=lambda: ["/dev/sda1"], realpath=str)
+    guest.inspect_get_mountpoints.return_value = {"/boot": "/dev/sdb1"}
+    guest.pread.return_value = f"PARTUUID=1-01 / ext4 rw\n{source} /srv/data/ auto rw".encode()
+    for path in ("/srv", "/srv/data"):
+        with pytest.raises(RuntimeError, match="mounts at /srv/data"):
+            guest_files.read(guest, guest_files.FETCH, path, "")
+    guest_files.read(guest, guest_files.FETCH, "/etc", "")
+    guest_files.read(guest, guest_files.FETCH, "/srv", "/dev/sda1")
+    assert [call.args[0] for call in guest.tar_out.call_args_list] == ["/etc", "/srv"]
+
+
+def test_only_data_that_is_mounted_at_boot_counts_in_any_layout_of_fstab():
+    rng = random.Random(1)
+    lines = ["", "#/dev/vdb /old xfs rw", "/swap none swap sw", "tmpfs /tmp tmpfs rw", "/dev/sr0 /cd udf user,noauto"]
+    lines += [r"LABEL=a /a\040b xfs rw 0 2", "/dev/vdc /c/ ext4"]
+    for _ in range(100):
+        rng.shuffle(lines)
+        text = "\n".join(rng.choice(["", " "]) + one.replace(" ", rng.choice([" ", "\t", "  "])) for one in lines)
+        assert sorted(map(str, guest_files.parse_fstab(text))) == ["/a b", "/c"]
