@@ -58,9 +58,14 @@ def test_owner_gets_a_template_that_starts_with_the_vms_data(vm, tenant, mark, p
     image = tenant.wait_for_image(int(template.findtext("TEMPLATE/DISK/IMAGE_ID")))
     assert [one.findtext("UNAME") for one in (template, image)] == [tenant.name] * 2
     assert image.findtext("PERSISTENT") == f"{persistent:d}"
+    # A CD that is present at boot is on SATA, for which the guest has no driver. It reads a hot-plugged clone.
+    cd = int(template.findtext("TEMPLATE/DISK[2]/IMAGE_ID"))
+    clone = storage.describe_image(tenant, tenant.api.call("one.image.clone", cd, f"{name}-cd", -1))
+    tenant.wait_for_image(cd)
     copy = tenant.start(f"copy-{persistent:d}", name)
     assert copy.read_mark("vda") == mark
-    drives = [device for device in storage.list_devices(copy) if device.startswith("sr")]
-    assert storage.ISO_TEXT in [copy.run(storage.on_cd(device, "cat text")) for device in drives]
+    assert copy.read().findtext("TEMPLATE/DISK[TYPE='RBD_CDROM']/IMAGE_ID") == str(cd)
+    with storage.attached(copy, clone) as device:
+        copy.expect(storage.on_cd(device, "cat text"), storage.ISO_TEXT)
     assert "16384" in copy.run("cat /sys/block/?d?/size").split(), "the volatile disk is missing"
     copy.act("terminate-hard", DONE)
