@@ -20,6 +20,8 @@ TABLE = "/usr/local/lib/nebula-ha/patches/table.json"
 FRONTEND = {"lib": "/usr/lib/one", "remotes": "/var/lib/one/remotes"}
 # A leader copies its drivers to a node only when it starts to monitor it, so the copy gets the same patches.
 NODE = {"remotes": "/var/tmp/one"}  # noqa: S108 - SCRIPTS_REMOTE_DIR
+# A dedicated web host has no drivers, but runs `onevm save` with this library.
+CLIENT_LIBRARY = "lib/ruby/opennebula/"
 REMEDY = (
     "Restore a changed file from its package (on a node: `onehost sync --force`). For a new release of OpenNebula, "
     "update the collection, or add the workaround to one_workarounds_off. Then run nebula.ha.site."
@@ -156,17 +158,24 @@ def read_table(root: str = "") -> Table:
     return Table([Patch.from_dict(row) for row in stored.get("patches", ())], stored.get("node", False))
 
 
+def _edits_client(patch: Patch, draft: _Draft) -> bool:
+    names = (name for edit in patch.edits for name in edit.paths if name.startswith(CLIENT_LIBRARY))
+    return any(draft.read(path) for name in names for path in draft.locate(name))
+
+
 def plan_host(table: Table, former: Sequence[Patch] = (), root: str = "") -> Plan:
     """Plan the changes for each installation of the drivers on this host. What only `former` has is removed."""
     plan = Plan()
     own_lines = {edit.line for patch in table.patches for edit in patch.edits}
     for trees in (FRONTEND, NODE) if table.node else (FRONTEND,):
         version = _read(f"{root}{trees['remotes']}/VERSION")
-        if version is None:
-            continue
-        draft = _Draft({name: root + path for name, path in trees.items()})
-        wanted = [patch for patch in table.patches if patch.is_wanted(version.text)]
-        if unwanted := [patch for patch in (*former, *table.patches) if patch not in wanted]:
+        draft = _Draft({name: root + path for name, path in trees.items() if version or name == "lib"})
+        known = [patch for patch in (*former, *table.patches) if version or _edits_client(patch, draft)]
+        if version:
+            wanted = [patch for patch in table.patches if patch.is_wanted(version.text)]
+        else:
+            wanted = [patch for patch in table.patches if patch.enabled and patch in known]
+        if unwanted := [patch for patch in known if patch not in wanted]:
             draft.remove(unwanted, wanted)
         for patch in wanted:
             try:

@@ -9,10 +9,7 @@
 # The web interface runs `onevm save` on its own host.
 - name: Patch the CLI of a dedicated web host
   ansible.builtin.include_role:
-    name: nebula.ha.frontend
-    tasks_from: patches.yml
+    name: nebula.ha.patches
     rolespec_validate: false
-    apply:
-      tags: [configure]
   when: inventory_hostname not in groups['frontends'] | default([])
   tags: [configure]

@@ -51,6 +51,19 @@ def test_host_without_drivers_is_healthy(install, tmp_path):
     assert not (tmp_path / "var").exists()
 
 
+def test_dedicated_web_host_gets_only_the_patches_of_the_client_library(install, tmp_path):
+    library = tmp_path / "usr/lib/one/ruby/opennebula/vm.rb"
+    library.parent.mkdir(parents=True)
+    library.write_bytes(ORIGINAL)
+    client = {"name": "client", "edits": [EDIT, {**EDIT, "paths": ["lib/ruby/opennebula/vm.rb"]}]}
+    server = {"name": "server", "edits": [{**EDIT, "paths": ["lib/mads/one_tm.rb"]}]}
+    install(FIX, client, server)
+    assert library.read_bytes() == PATCHED
+    assert not install(FIX, client, server)["changed"]
+    install({**client, "enabled": False})
+    assert library.read_bytes() == ORIGINAL
+
+
 @pytest.mark.parametrize("text", ["run\n", "run\nload\n", "start\nstart\n"])
 def test_missing_or_ambiguous_anchor_fails_before_any_change(install, driver, text):
     driver.write_text(text)
