@@ -24,6 +24,8 @@ PREFIX = "nebula-ha-"
 NO_SUCH_DISK = "999999"
 # oned starts backups every MANAGER_TIMER seconds, unless other jobs have reached MAX_BACKUPS or MAX_BACKUPS_HOST.
 START_S = 1800
+# The ACTION with which oned closes a VM's history record when it begins a backup.
+BACKUP_ACTION = 50
 
 
 def name_of(mode: str, freeze: str) -> str:
@@ -48,6 +50,11 @@ def _list_ids(job: Element, collection: str) -> set[int]:
 
 def _list_members(job: Element) -> list[int]:
     return [int(vm) for vm in job.findtext("TEMPLATE/BACKUP_VMS", "").split(",") if vm]
+
+
+def _has_begun_backup(record: Element, since: int) -> bool:
+    history = record.findall("HISTORY_RECORDS/HISTORY")
+    return any(number(one, "ACTION") == BACKUP_ACTION and number(one, "ETIME") >= since for one in history)
 
 
 class Job:
@@ -101,7 +108,7 @@ class Job:
         self._update(DISK_IDS="")
         began = number(job, "LAST_BACKUP_TIME")
         saved = {image.vm for image in self._zone.images() if image.is_usable_backup and image.latest >= began}
-        tried = running | {vm for vm in _list_members(job)[:1] if self._zone.vm(vm).since >= began}
+        tried = running | {vm for vm in _list_members(job)[:1] if _has_begun_backup(self._zone.record(vm), began)}
         return sorted(failed | (tried - saved))
 
     def _read(self) -> Element:

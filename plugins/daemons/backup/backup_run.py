@@ -19,7 +19,7 @@ from ..cloud.system import BackupError
 from ..cloud.transfer import Progress
 from ..cloud.zone import Zone
 from ..journal import ERROR, WARNING, log
-from . import catalog, control_plane, datastore, pace, retention, upkeep, vm_backups
+from . import catalog, control_plane, datastore, pace, retention, upkeep, vm_backups, vm_plan
 from .access import explained_errors
 from .database import Database
 from .restic import Repository
@@ -199,7 +199,9 @@ class Run:
         self._show(f"{Step.VM.value} {vm}")
         with self._recording_failure(vms, vms.members[vm]):
             self._meter.sizes[vm] = vms.check(vm, full)
-            transfer = vms.begin(vm, full)
+            # The check can take minutes. An owner's backup that has begun since would name the job's repository.
+            if vm_plan.is_idle(self._zone.vm(vm)):
+                transfer = vms.begin(vm, full)
         if transfer and vm not in vms.background:
             self._finish_vm(vms, transfer, full)
 

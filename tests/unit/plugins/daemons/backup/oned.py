@@ -11,6 +11,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._api.model import Failur
 
 DATASTORE, MANAGER_TIMER = 100, 15
 RUNNING, MIGRATE, BACKUP = 3, 4, 69
+LIVE_MIGRATE_ACTION, BACKUP_ACTION = 2, 50
 REFUSAL = CallError("one1", "one.vm.updateconf", Failure(FailureKind.ERROR, "locked", Errno.LOCKED))
 DISK = Disk(1024, in_ceph=True, volatile=False)
 
@@ -32,6 +33,8 @@ class Guest:
     disk: Disk = DISK
     settings: dict = field(default_factory=dict)
     locked: bool = False
+    # The ACTION and ETIME of its closed history records.
+    history: list = field(default_factory=list)
 
 
 @dataclass
@@ -88,6 +91,7 @@ class Oned(Zone):
             guest.settings.update({key: job.template.get(key, "") for key in ("KEEP_LAST", "DISK_IDS")})
             guest.chain = guest.chain if guest.mode == "INCREMENT" else -1
             guest.lcm_state, guest.since = BACKUP, int(self.now)
+            guest.history.append((BACKUP_ACTION, guest.since))
             job.backing_up.add(number)
             self.events.append(number)
 
@@ -165,7 +169,11 @@ class Oned(Zone):
         guest = self.guests[vm]
         values = {**guest.settings, "MODE": guest.mode, "BACKUP_JOB_ID": guest.job}
         config = "".join(f"<{key}>{value}</{key}>" for key, value in values.items())
-        return ET.fromstring(f"<VM><BACKUPS><BACKUP_CONFIG>{config}</BACKUP_CONFIG></BACKUPS></VM>")
+        history = "".join(f"<HISTORY><ACTION>{one}</ACTION><ETIME>{at}</ETIME></HISTORY>" for one, at in guest.history)
+        return ET.fromstring(
+            f"<VM><BACKUPS><BACKUP_CONFIG>{config}</BACKUP_CONFIG></BACKUPS>"
+            f"<HISTORY_RECORDS>{history}</HISTORY_RECORDS></VM>"
+        )
 
     def vm(self, vm):
         guest = self.guests[vm]

@@ -21,7 +21,7 @@ from ansible_collections.nebula.ha.plugins.daemons.cloud.config import Config
 from ansible_collections.nebula.ha.plugins.daemons.cloud.system import MIB, BackupError
 from ansible_collections.nebula.ha.plugins.module_utils._api.client import CallError
 
-from .oned import BACKUP, DATASTORE, DISK, MANAGER_TIMER, MIGRATE, RUNNING, Guest, Oned
+from .oned import BACKUP, DATASTORE, DISK, LIVE_MIGRATE_ACTION, MANAGER_TIMER, MIGRATE, RUNNING, Guest, Oned
 from .samples import DAY, HOUR, START
 
 CONTROL, IMAGES, CLEAN = "control plane", "large images", "cleanup"
@@ -183,6 +183,35 @@ def test_vm_that_oned_refuses_is_reported_and_costs_no_chain(cloud_of):
     cloud.run(START + DAY)
     assert "vm0 (0) was not backed up: OpenNebula did not begin" in cloud.state.error
     assert [guest.chain for guest in cloud.guests.values()] == [0, 1]
+
+
+def test_operation_that_begins_while_the_job_waits_is_no_failed_backup(cloud_of):
+    def call(method, *arguments):
+        if method == "one.backupjob.backup":
+            guest.lcm_state, guest.since = MIGRATE, int(cloud.now)
+            guest.history.append((LIVE_MIGRATE_ACTION, guest.since))
+        return Cloud.call(cloud, method, *arguments)
+
+    cloud = cloud_of(guest := Guest(), incremental=True)
+    cloud.run()
+    cloud.call = call
+    cloud.run(START + DAY)
+    assert (guest.chain, "did not begin" in cloud.state.error) == (0, True)
+
+
+def test_owners_backup_that_begins_while_the_vm_is_measured_stays_out_of_the_job(cloud_of):
+    def back_up_as_owner(*_arguments):
+        guest.lcm_state, guest.since = BACKUP, int(cloud.now)
+        cloud.require_capacity.side_effect, cloud._end_backup = None, end_owners_backup
+
+    def end_owners_backup(_vm):
+        assert guest.job == -1, "the backup image would name the job's repository"
+        guest.lcm_state = RUNNING
+        del cloud._end_backup
+
+    cloud = cloud_of(guest := Guest())
+    cloud.require_capacity.side_effect = back_up_as_owner
+    assert (cloud.run(), cloud.state.error) == ([CONTROL, 0, CONTROL, CLEAN], "")
 
 
 def test_repository_outage_spares_the_other_chains_and_is_retried_after_an_hour(cloud_of):
