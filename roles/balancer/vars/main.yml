@@ -9,10 +9,11 @@ __balancer_units: >-
   {{ {'haproxy': {'reload': ['/etc/haproxy/haproxy.cfg', __balancer_lua, __balancer_certificate, __balancer_key]}}
   | combine({'keepalived': {'reload': ['/etc/keepalived/keepalived.conf'], 'started': not __balancer_is_new}}
   if balancer_virtual_ip else {}) }}
-# Whether this run installs keepalived here. Until its peer knows it, a new instance gets no advertisements and would take the virtual IP.
+# Whether this run sets up keepalived here. Until its peer knows it, a new instance gets no advertisements and would take the virtual IP.
+# A front-end may have the package for its gateways, but has no certificate until it becomes a load balancer.
 __balancer_is_new: >-
-  {{ __balancer_defers_start
-  or (balancer_virtual_ip | length > 0 and 'keepalived' not in ansible_facts['packages'] | default(['keepalived'])) }}
+  {{ __balancer_defers_start or (balancer_virtual_ip | length > 0 and 'packages' in ansible_facts
+  and not ('keepalived' in ansible_facts['packages'] and __balancer_state.exists)) }}
 # Set by the role adoption, which starts keepalived once the virtual IP is free.
 __balancer_defers_start: false
 __balancer_turns: "{{ '__balancer_service' | nebula.ha.turns(balancer_hosts) }}"

@@ -27,15 +27,17 @@ PLAY = """
 CURRENT = {"exists": True, "current": True, "key_usable": True, "key_exposed": False, "interface": "eth0"}
 
 
-def test_new_balancer_starts_keepalived_after_its_peer_reloads(tmp_path: Path) -> None:
+@pytest.mark.parametrize("gateway", [False, True])
+def test_new_balancer_starts_keepalived_after_its_peer_reloads(tmp_path: Path, gateway: bool) -> None:
     """Balancers that do not receive each other's VRRP both take the VIP, which breaks users' connections."""
     hosts = {
         "old": {"one_address": "10.0.0.1", "installed": ["haproxy", "keepalived"]},
-        "new": {"one_address": "10.0.0.2", "installed": []},
+        "new": {"one_address": "10.0.0.2", "installed": ["keepalived"] if gateway else []},
     }
     defaults = {"balancer_info": [CURRENT], "command": [{"stdout": "", "rc": 0}]}
     services = {"old": {"started": [], "reload": ["keepalived"]}, "new": {"started": ["haproxy"], "reload": []}}
     results = {name: {"service": [{"changed": True, "restart": [], **result}]} for name, result in services.items()}
+    results["new"]["balancer_info"] = [CURRENT | {"exists": not gateway}]
     cloud = {"one_version": "6.10", "one_virtual_ip": "10.0.0.9", "balancer_hosts": ["old", "new"]}
     calls = run_play(tmp_path, PLAY, hosts, {"all": defaults, **results}, "--tags=service", **cloud)
     units = {host: given["units"]["keepalived"] for host, module, given in calls if module == "service"}
