@@ -52,7 +52,9 @@ def admit(config: Config, zone: Zone, vm_id: int) -> None:
         raise BackupError(f"the backup job {vm.job} belongs to another user")
     others = ((Vm.parse(one), number(one, "UID")) for one in zone.vm_records())
     running = [uid for one, uid in others if one.is_backing_up and one.id != vm.id and one.job not in jobs]
-    if excess := admission.find_excess(record, images, running, config.user_limit):
+    # The operator's other backup datastores, such as an adopted cloud's, have only OpenNebula's quotas.
+    foreign = {key for key, one in zone.datastores().items() if not _is_own(one)}
+    if excess := admission.find_excess(record, images, running, config.user_limit, foreign):
         raise BackupError(excess)
     volatile = record.findtext(f"{settings.CONFIG}/BACKUP_VOLATILE") == "YES"
     staged = staging.measure(zone, vm, volatile, ceph=_stages_ceph(zone, record))

@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from xml.etree.ElementTree import Element
 
 from ...cloud.model import INCREMENT, Image, Vm, number
@@ -35,11 +35,20 @@ def find_conflict(record: Element, images: Sequence[Image]) -> str:
     return ""
 
 
-def find_excess(record: Element, images: Sequence[Image], running: Sequence[int], limit: int) -> str:
-    """Return which limit a tenant's backup exceeds, if any. `running` has the owners of other VMs that are in one."""
+def find_excess(
+    record: Element, images: Sequence[Image], running: Sequence[int], limit: int, exempt: Collection[int] = ()
+) -> str:
+    """Return which limit a tenant's backup exceeds, if any. `running` has the owners of other VMs that are in one.
+
+    Backups in the datastores `exempt` are neither limited nor counted.
+    """
+    if number(record, f"{CONFIG}/LAST_DATASTORE_ID") in exempt:
+        return ""
     owner, dropped = number(record, "UID"), _list_dropped(record, images)
     kept = {
-        one.id: len(one.points) for one in images if one.owner == owner and not one.is_retained and one not in dropped
+        one.id: len(one.points)
+        for one in images
+        if one.owner == owner and not one.is_retained and one not in dropped and one.datastore not in exempt
     }
     keep, chain = number(record, f"{CONFIG}/KEEP_LAST", 0), Vm.parse(record).chain
     if keep and chain in kept:

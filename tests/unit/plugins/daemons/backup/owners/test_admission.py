@@ -53,3 +53,8 @@ def test_keep_last_may_not_reach_a_scheduled_backup(settings, refused):
 )
 def test_limit_counts_the_users_own_backups_that_would_remain(settings, running, limit, refused):
     assert bool(admission.find_excess(record(**settings), IMAGES, running, limit)) == refused
+
+
+@pytest.mark.parametrize(("exempt", "refused"), [([], True), ([900], False), ([IMAGES[0].datastore], False)])
+def test_backups_in_the_operators_other_datastores_are_neither_limited_nor_counted(exempt, refused):
+    assert bool(admission.find_excess(record(LAST_DATASTORE_ID=900), IMAGES, [], 1, exempt)) == refused
