@@ -112,6 +112,7 @@ class CallbackModule(CallbackBase):
         self._total = 0
         self._number = 0
         self._skipped = 0
+        self._play: object = None
         self._phase: object = None
         self._name = ""
         self._line_open = False  # the phase's line is unterminated and nothing was printed after it
@@ -186,7 +187,9 @@ class CallbackModule(CallbackBase):
             self._print(["Check mode: nothing is changed. The output shows what a real run would change."])
 
     def v2_playbook_on_play_start(self, play: Any) -> None:
-        identity = identify_phase(play)
+        if play._uuid == self._play:
+            return  # the next batch of a serial play
+        self._play, identity = play._uuid, identify_phase(play)
         if identity == self._phase:
             self._print_messages()
             return
