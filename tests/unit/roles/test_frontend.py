@@ -114,6 +114,7 @@ def test_planned_front_end_steps_run_on_their_hosts_in_plan_order(tmp_path: Path
         ("fe3", "command", ""),
         ("fe3", "file", "absent"),
         # The new packages lack the drivers' patches.
+        ("fe3", "service", ""),
         ("fe3", "patches", ""),
         ("fe1", "zone_credentials", ""),
         ("fe3", "zone_credentials", ""),
@@ -194,7 +195,7 @@ def test_no_server_is_removed_while_another_servers_state_is_unreadable(tmp_path
     assert "zone_server" not in (tmp_path / "calls").read_text()
 
 
-def test_frontend_role_makes_only_six_module_calls_per_host_if_nothing_changes(tmp_path: Path) -> None:
+def test_frontend_role_makes_only_seven_module_calls_per_host_if_nothing_changes(tmp_path: Path) -> None:
     members = [healthy(rank, 3) for rank in range(3)]
     hosts = {member["name"]: {"one_address": f"10.0.0.{rank + 1}"} for rank, member in enumerate(members)}
     results = {"all": {}, **{member["name"]: {"zone_member": [{"member": member}]} for member in members}}
@@ -203,6 +204,7 @@ def test_frontend_role_makes_only_six_module_calls_per_host_if_nothing_changes(t
     assert [module for module, _ in own] == [
         "service",
         "stat",
+        "service",
         "patches",
         "oned_conf",
         "zone_schema",
