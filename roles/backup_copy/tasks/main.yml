@@ -11,7 +11,7 @@
     users: ["{{ __backup_copy_user }}"]
     directories: >-
       {{ {'/etc/nebula-backup-copy': {'owner': 'root', 'group': 'root', 'mode': '0755'},
-      __backup_copy_directory: {'owner': __backup_copy_user, 'group': __backup_copy_user, 'mode': '0700'} } }}
+      __backup_copy_directory: {'owner': __backup_copy_user, 'group': __backup_copy_user, 'mode': '0700'}} }}
     files: >-
       {{ lookup('nebula.ha.program', 'backup_copy', directory=__backup_copy_program,
       launchers={__backup_copy_program ~ '/__main__.py': 'cli'}) | combine(__backup_copy_files) }}
