@@ -74,7 +74,7 @@ def build_parser() -> Parser:
         help="repeat after a pause (default: 10)",
     )
     status.add_argument(
-        "--timeout", default=4, type=parse_duration, metavar="SECONDS", help="time for the checks (default: 4)"
+        "--timeout", type=parse_duration, metavar="SECONDS", help="time for the checks (default: 4, then 30 if needed)"
     )
     events = commands.add_parser("events", help="show what the cloud did lately")
     report = commands.add_parser("report", help="pack logs and settings, without secrets, for a bug report")

@@ -19,14 +19,25 @@ from .redaction import Redactor
 from .screen import format_status, make_printable
 
 CLEAR_SCREEN = "\033[H\033[2J"
-# Time limits. A report is often made of a cloud that is overloaded.
-EVENTS_S, REPORT_STATUS_S, REPORT_S = 30.0, 30.0, 300.0
+# Time limits of the checks: for those that wait for a dead host, and for busy hosts.
+QUICK_S, PATIENT_S = 4.0, 30.0
+EVENTS_S, REPORT_S = 30.0, 300.0
 
 
 def _read_status(config: Config, seconds: float) -> dict[str, Any]:
     # A busy host also needs time to start the responder.
     responses = protocol.ask_all(config, {"subject": "status", "seconds": seconds}, 2 * seconds)
     return status.evaluate(config, responses, time.time())
+
+
+def _await_status(config: Config) -> dict[str, Any]:
+    """Return a fault at once, but give a cloud that is only slow the time to prove its health."""
+    found = _read_status(config, QUICK_S)
+    if found["state"] != status.UNKNOWN:
+        return found
+    if sys.stderr.isatty():
+        print("No fault so far; waiting for the slow checks.", file=sys.stderr)
+    return _read_status(config, PATIENT_S)
 
 
 def _warn_of_missing(failures: Mapping[str, str]) -> int:
@@ -38,7 +49,7 @@ def _warn_of_missing(failures: Mapping[str, str]) -> int:
 def show_status(config: Config, options: Namespace) -> int:
     """Print the status, once or until interrupted."""
     while True:
-        found = _read_status(config, options.timeout)
+        found = _read_status(config, options.timeout) if options.timeout else _await_status(config)
         text = json.dumps(found) if options.json else format_status(config, found)
         redraws = options.watch and not options.json and sys.stdout.isatty()
         print(CLEAR_SCREEN + text if redraws else text, flush=True)
@@ -62,7 +73,7 @@ def show_events(config: Config, options: Namespace) -> int:
 
 
 def _collect_report(config: Config, seconds: float) -> tuple[dict[str, str], dict[str, str]]:
-    redactor, found = Redactor(report.read_secrets()), _read_status(config, REPORT_STATUS_S)
+    redactor, found = Redactor(report.read_secrets()), _read_status(config, PATIENT_S)
     recent = events.merge(protocol.ask_all(config, {"subject": "events", "seconds": seconds}, EVENTS_S))
     responses = protocol.ask_all(config, {"subject": "report", "seconds": seconds}, REPORT_S)
     failures = protocol.list_failures(responses)

@@ -73,6 +73,16 @@ def test_report_is_private_and_overwrites_nothing(responses, tmp_path):
 
 
 @pytest.mark.usefixtures("responses")
+@pytest.mark.parametrize(
+    ("options", "states", "exit_status"),
+    [([], {4: "unknown", 30: "healthy"}, 0), ([], {4: "degraded"}, 1), (["--timeout=4"], {4: "unknown"}, 3)],
+)
+def test_status_waits_for_slow_checks_only_without_a_fault_or_a_timeout(options, states, exit_status, monkeypatch):
+    monkeypatch.setattr(commands, "_read_status", lambda _config, seconds: {"state": states[seconds]})
+    assert cli.main(["status", "--json", *options]) == exit_status
+
+
+@pytest.mark.usefixtures("responses")
 def test_watch_prints_a_document_per_line_until_interrupted(monkeypatch, capsys):
     pauses = []
 
