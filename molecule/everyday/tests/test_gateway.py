@@ -1,6 +1,5 @@
 """Tenants publish applications from private networks."""
 
-import re
 from urllib.parse import urlsplit
 
 import pytest
@@ -20,8 +19,8 @@ def test_client_outside_reaches_the_application_and_equal_subnets_stay_separate(
     exercise.assert_served_and_separate()
 
 
-def test_vm_names_resolve_only_in_their_own_network(exercise, tenant):
-    query = f"nslookup {re.sub('[^a-z0-9]+', '-', tenant.name)}-app.vm.internal {GATEWAY}"
+def test_vm_names_resolve_only_in_their_own_network(exercise):
+    query = f"nslookup app1.vm.internal {GATEWAY}"
     expect(exercise.public, query, SECOND)
     expect(exercise.strangers_public, query, "NXDOMAIN")
 
@@ -40,11 +39,9 @@ def test_public_addresses_count_against_the_quota(exercise, site, tenant):
 
 
 def test_owner_moves_the_public_address_with_the_manuals_commands(exercise, tenant):
-    for vm, name in ((exercise.balancer, "lb"), (exercise.application, "lb2")):
-        tenant.api.call("one.vm.rename", vm.id, name)
-    run_from_manual(tenant, "nic-detach lb", exercise.public)
+    run_from_manual(tenant, "nic-detach lb", {})
     exercise.balancer.wait_for_state(RUNNING)
-    run_from_manual(tenant, "nic-attach lb2", exercise.public)
+    run_from_manual(tenant, "nic-attach lb2", {"lb2": "app1", "192.0.2.120": exercise.public})
     exercise.application.wait_for_state(RUNNING)
     expect(exercise.public, "ip address", f"{SECOND}/")
 

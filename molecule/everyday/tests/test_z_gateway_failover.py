@@ -1,11 +1,18 @@
 """The gateways' host loses power. No other file may run meanwhile."""
 
+import socket
 import time
 
-from tests.support.everyday.gateways import Exercise, find_active, run
+from tests.support.everyday.gateways import Exercise, find_active
 from tests.support.faults.injectors import kill_host
 from tests.support.gateway.bench import FAILOVER_S
 from tests.support.zone.api import wait_for
+
+
+def accepts_connections(address):
+    with socket.socket() as client:
+        client.settimeout(0.3)
+        return client.connect_ex((address, 80)) == 0
 
 
 def test_application_and_separation_survive_the_gateways_host(lab, operator, site, tenant, stranger):
@@ -16,7 +23,8 @@ def test_application_and_separation_survive_the_gateways_host(lab, operator, sit
     start = time.monotonic()
     fault.do()
     try:
-        assert wait_for(lambda: run(exercise.public, "echo up", 1), bool, 60, 0.05)
+        print(f"the power cut took {time.monotonic() - start:.1f} s")
+        assert wait_for(lambda: accepts_connections(exercise.public), bool, 60, 0.05)
         outage = time.monotonic() - start
         print(f"public address back after {outage:.1f} s")
         fault.prove()
