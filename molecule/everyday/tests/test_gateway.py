@@ -4,7 +4,7 @@ from urllib.parse import urlsplit
 
 import pytest
 
-from tests.support.everyday.gateways import GATEWAY, SECOND, Exercise, expect, publish, run, run_from_manual
+from tests.support.everyday.gateways import FIRST, GATEWAY, SECOND, Exercise, expect, publish, run, run_from_manual
 from tests.support.everyday.tenant import RefusedError, to_xml
 from tests.support.guests.cloud import RUNNING
 from tests.support.zone.api import wait_for
@@ -17,6 +17,14 @@ def exercise(site, tenant, stranger):
 
 def test_client_outside_reaches_the_application_and_equal_subnets_stay_separate(exercise):
     exercise.assert_served_and_separate()
+
+
+def test_guest_learns_of_the_gateway_by_dhcp(exercise):
+    script = """
+        printf '#!/bin/sh\\necho $1 $ip $router $dns $mtu $hostname\\n' >/run/show; chmod +x /run/show
+        udhcpc -f -q -n -t 3 -O mtu -s /run/show
+    """
+    expect(exercise.public, script, f"bound {FIRST} {GATEWAY} {GATEWAY} 1450 lb")
 
 
 def test_vm_names_resolve_only_in_their_own_network(exercise):
