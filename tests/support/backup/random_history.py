@@ -27,8 +27,9 @@ from plugins.daemons.backup.restore import chain
 from plugins.daemons.backup.restore.view import open_view
 from plugins.daemons.block_backup.cli import VIEWS
 from plugins.daemons.cloud import diff_stream
+from plugins.daemons.cloud.zone import wait_for
 
-MIB = 2**20
+MIB, TIMEOUT_S = 2**20, 600
 RESTIC = "/var/lib/one/remotes/datastore/restic/restic"
 # The views are in the test's directory, because oneadmin could not use one that root has created.
 UPLOAD = "import sys, plugins.daemons.block_backup.cli as c; c.VIEWS = sys.argv[1]; sys.exit(c.main(sys.argv[2:]))"
@@ -133,16 +134,15 @@ class History:
         (self.staging / "vm.xml").write_text("record")
         restic = [RESTIC, "--force", "--json", "--quiet", "backup", self.staging / "disk.0.0", self.staging / "vm.xml"]
         command = [sys.executable, "-c", UPLOAD, self.views, self.staging, *wrapper, *restic]
-        return subprocess.run(command, stdout=subprocess.PIPE, check=False, timeout=600)
+        return subprocess.run(command, stdout=subprocess.PIPE, check=False, timeout=TIMEOUT_S)
 
     def verify(self) -> None:
         """Restore each backup with our reader, through the raw view, and as OpenNebula's patched driver does."""
         (point := self.directory / "mount").mkdir()
         with subprocess.Popen([RESTIC, "mount", "--no-lock", point], stdout=subprocess.DEVNULL) as restic:
             try:
-                while not (point / "ids").exists():
-                    assert restic.poll() is None
-                    time.sleep(0.2)
+                wait_for(lambda: (point / "ids").exists() or restic.poll() is not None, "restic's mount", TIMEOUT_S)
+                assert restic.returncode is None
                 for snapshot, expected in self.checksums.items():
                     files = [f"{point}/ids/{snapshot}{self.views}{self.staging}/disk.0.0"]
                     source = chain.Chain.read(files)
