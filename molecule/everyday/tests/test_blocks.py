@@ -2,13 +2,11 @@
 
 from __future__ import annotations
 
-import re
-
 import pytest
 
 from tests.support.backup.disks import MIB, Disk
 from tests.support.backup.steps import restore_copy, terminate
-from tests.support.everyday.backups import back_up
+from tests.support.everyday.backups import back_up, count_read
 from tests.support.everyday.tenant import Vm
 from tests.support.guests.cloud import POWEROFF, RUNNING, Site
 
@@ -20,12 +18,6 @@ def attach(vm: Vm, target: str, image_format: str, mib: int) -> int:
     """Attach a volatile disk, and return its ID."""
     vm.owner.api.call("one.vm.attach", vm.id, f"DISK=[TYPE=fs,FORMAT={image_format},TARGET={target},SIZE={mib}]")
     return int(vm.wait_for_state(RUNNING).findtext(f"TEMPLATE/DISK[TARGET='{target}']/DISK_ID", ""))
-
-
-def count_read(site: Site, vm: Vm, disk: int) -> int:
-    """Return the bytes that the last backup has read from a disk."""
-    journal = site.shell(vm.guest.node, "journalctl --identifier=nebula-backup --output=cat")
-    return int(re.findall(rf"VM {vm.id}: read (\d+) bytes of disk {disk}", journal)[-1])
 
 
 def restore_image(site: Site, vm: Vm, backup: int, disk: int) -> Disk:

@@ -12,6 +12,7 @@ import pytest
 
 from lab.guest import appliance
 from tests.support.backup import guest_disk
+from tests.support.everyday.backups import back_up
 from tests.support.everyday.storage import create_image
 from tests.support.everyday.tenant import Tenant
 from tests.support.guests.cloud import IMAGE, RUNNING, Site
@@ -42,11 +43,11 @@ def disk(site: Site) -> bytes:
 @pytest.fixture(scope="module")
 def saved(site: Site, disk: bytes, tenant: Tenant, backups: None) -> int:
     """A deleted VM, whose second disk had the file systems."""
-    image = create_image(tenant, "files", TYPE="DATABLOCK", PATH=tenant.web.upload("disk.qcow2", disk))
+    image = create_image(tenant, "files", "ceph", TYPE="DATABLOCK", PATH=tenant.web.upload("disk.qcow2", disk))
     disks = [{"IMAGE_ID": tenant.find("image", IMAGE)}, {"IMAGE_ID": image}]
-    vm = tenant.create("files", DISK=disks, NEBULA_HA_BACKUP="YES")
+    vm = tenant.create("files", DISK=disks)
     vm.wait_for_state(RUNNING)
-    site.shell(HOST, "nebula-backup run", TIMEOUT_S)
+    back_up(site, vm)
     tenant.api.call("one.vm.action", "terminate-hard", vm.id)
     return vm.id
 
@@ -69,5 +70,5 @@ def test_playbook_fetches_an_equal_file(operator: Operator, saved: int, tmp_path
 def test_playbook_lists_a_windows_path(operator: Operator, saved: int) -> None:
     request = {"restore_vm": saved, "restore_list": "C:\\report.DOC", "restore_filesystem": "/dev/sdb1"}
     done = operator.run("restore", f"--extra-vars={json.dumps(request)}").must_succeed()
-    _mode, _owner, size, *_time, name = done.debug_lines[-1].split()
+    _mode, _owner, size, *_time, name = [*filter(None, done.debug_lines)][-1].split()
     assert (name, size, list(done.changes)) == ("Report.doc", "300000", [])

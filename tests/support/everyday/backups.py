@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import xml.etree.ElementTree as ET
 
 from tests.support.backup.measure import TIMEOUT_S
@@ -10,15 +11,33 @@ from tests.support.guests.cloud import Guest, Site
 from tests.support.zone.api import wait_for
 
 
+def find_datastore(site: Site) -> int:
+    """Return the backup datastore's ID. `site` could not create it, because the server did not know the key yet."""
+
+    def read(tag: str) -> int:
+        pool = ET.fromstring(site.call("one.datastorepool.info"))
+        return int(pool.findtext(f"DATASTORE/TEMPLATE[NEBULA_HA_PRUNES='YES']/../{tag}", 0))
+
+    if not read("ID"):
+        site.shell(site.leader().name, "nebula-backup check", site.timeout)
+    assert wait_for(lambda: read("FREE_MB"), bool, TIMEOUT_S, POLL_S), "oned has not probed the backup server"
+    return read("ID")
+
+
 def back_up(site: Site, vm: Vm) -> int:
     """Back up all disks as the VM's owner, and return the ID of the backup image."""
-    pool, before = ET.fromstring(site.call("one.datastorepool.info")), vm.read()
-    datastore = pool.findtext("DATASTORE/TEMPLATE[NEBULA_HA_PRUNES='YES']/../ID", "")
+    datastore, before = find_datastore(site), vm.read()
     if before.findtext("BACKUPS/BACKUP_CONFIG/BACKUP_VOLATILE") != "YES":
         vm.owner.api.call("one.vm.updateconf", vm.id, "BACKUP_CONFIG=[BACKUP_VOLATILE=YES]", 1)
     state = vm.guest.state
-    vm.owner.api.call("one.vm.backup", vm.id, int(datastore), False)
+    vm.owner.api.call("one.vm.backup", vm.id, datastore, False)
     after = wait_for(vm.read, lambda record: Guest.read(record).state == state, TIMEOUT_S, POLL_S)
     old, new = ({int(one.text) for one in record.findall("BACKUPS/BACKUP_IDS/ID")} for record in (before, after))
     assert new - old, site.read_log(vm.guest)
     return max(new)
+
+
+def count_read(site: Site, vm: Vm, disk: int) -> int:
+    """Return the bytes that the last backup has read from a disk."""
+    journal = site.shell(vm.guest.node, "journalctl --identifier=nebula-backup --output=cat")
+    return int(re.findall(rf"VM {vm.id}: read (\d+) bytes of disk {disk}", journal)[-1])
