@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import socket
 from collections.abc import Iterator, Mapping
+from functools import partial
 from pathlib import Path
 
 import pytest
@@ -11,6 +12,8 @@ from testinfra.host import Host as Machine
 
 from lab.guest import shell
 from lab.hosts.plan import Lab
+from tests.support.backup.copy_host import CopyHost
+from tests.support.backup.sftp_server import BackupServer
 from tests.support.everyday.settings import BACKUP_PORT, GROUP, OTHER_GROUP
 from tests.support.everyday.tenant import Tenant, Vm, temporary_tenant
 from tests.support.guests.cloud import Site, provide
@@ -42,7 +45,20 @@ def backups(request: pytest.FixtureRequest, lab: Lab) -> None:
     try:
         socket.create_connection((str(lab.gateway), BACKUP_PORT), 10).close()
     except ConnectionRefusedError:
-        request.getfixturevalue("backup_server")
+        server = BackupServer(str(lab.gateway), BACKUP_PORT, lab.folder / "backup-server")
+        if server.keys.exists():  # a restore may continue without a cloud to ask for the key
+            server.start()
+            request.addfinalizer(server.stop)
+        else:
+            request.getfixturevalue("backup_server")
+
+
+@pytest.fixture(scope="session")
+def copy(operator: Operator) -> CopyHost:
+    """The host with the protected copy."""
+    host = CopyHost(operator.lab.folder / "copy-host")
+    host.deploy(partial(operator.run, "backup_copy"))
+    return host
 
 
 @pytest.fixture(scope="module")

@@ -13,15 +13,9 @@ from tests.support.everyday.tenant import RUNNING, Tenant, Vm
 from tests.support.guests.cloud import Site
 from tests.support.new_inventory import Operator
 
+pytestmark = pytest.mark.usefixtures("backups")
 TIMEOUT_S = 1800
 FORGED = f"control-plane/snapshots/{hashlib.sha256(b'forged').hexdigest()}"
-
-
-@pytest.fixture(scope="module")
-def copy(operator: Operator, backups: None) -> CopyHost:
-    host = CopyHost(operator.lab.folder / "copy-host")
-    host.deploy(partial(operator.run, "backup_copy"))
-    return host
 
 
 def test_second_run_changes_nothing(operator: Operator, copy: CopyHost) -> None:

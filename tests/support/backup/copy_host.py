@@ -53,6 +53,10 @@ class CopyHost:
         assert done.returncode == status, done.stdout + done.stderr
         return done.stdout + done.stderr
 
+    def read_public_key(self) -> str:
+        command = [str(self._enter), "ssh-keygen", "-yf", "/etc/nebula-backup-copy/ssh_key"]
+        return subprocess.check_output(command, text=True).strip()
+
     def pull(self) -> str:
         """Return the generation's name."""
         return self.run("pull").split()[1]

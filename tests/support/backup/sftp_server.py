@@ -35,6 +35,7 @@ class BackupServer:
     def __init__(self, address: str, port: int, directory: Path) -> None:
         self._directory = directory
         self.backups = directory / "srv/backups"
+        self.keys = directory / "srv/home/.ssh/authorized_keys"
         owned = ("srv/backups", "srv/home", "srv/home/.ssh", "lib/one/datastores", "tmp")
         for name in ("srv", "lib", "lib/one", *owned):
             (directory / name).mkdir(parents=True, exist_ok=True)
@@ -73,9 +74,13 @@ class BackupServer:
         self._process.wait(TIMEOUT_S)
 
     def authorize(self, key: str) -> None:
-        keys = self._directory / "srv/home/.ssh/authorized_keys"
-        keys.write_text(f"{key}\n")
-        keys.chmod(0o644)
+        self.keys.write_text(f"{key}\n")
+        self.keys.chmod(0o644)
+
+    def erase(self) -> None:
+        """Leave what a reinstalled server has: no backups, no authorized key, and none of OpenNebula's files."""
+        emptied = [self.backups, self.keys.parent, self._directory / "lib/one/datastores", self._directory / "tmp"]
+        subprocess.run(["find", *emptied, "-mindepth", "1", "-delete"], check=True)
 
     def shell(self, script: str) -> str:
         """Run a script in the server's namespace."""

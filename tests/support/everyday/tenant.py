@@ -199,17 +199,23 @@ def delete_user(site: Site, user: int) -> None:
     site.call("one.user.delete", user)
 
 
-@contextlib.contextmanager
-def temporary_tenant(site: Site, prefix: str, group: str) -> Iterator[Tenant]:
-    """Create a member of a group for the block, after deleting the one that a killed run has left."""
+def create_tenant(site: Site, prefix: str, group: str) -> Tenant:
+    """Create a member of a group, after deleting the one that a killed run has left."""
     for name, number in list_ids(site, "user").items():
         if name.rpartition("-")[0] == prefix:
             delete_user(site, number)
     # FireEdge remembers logins by the user's name.
     name, password = f"{prefix}-{secrets.token_hex(2)}", secrets.token_hex(16)
     number = site.call("one.user.allocate", name, password, "", [list_ids(site, "group")[group]])
+    wait_for_user(site.endpoints.values(), f"{name}:{password}", 60)
+    return Tenant(dataclasses.replace(site, session=f"{name}:{password}"), number)
+
+
+@contextlib.contextmanager
+def temporary_tenant(site: Site, prefix: str, group: str) -> Iterator[Tenant]:
+    """Create a member of a group for the block."""
+    tenant = create_tenant(site, prefix, group)
     try:
-        wait_for_user(site.endpoints.values(), f"{name}:{password}", 60)
-        yield Tenant(dataclasses.replace(site, session=f"{name}:{password}"), number)
+        yield tenant
     finally:
-        delete_user(site, number)
+        delete_user(site, tenant.id)
