@@ -25,9 +25,11 @@ from ..monitoring.prober import is_due, probe_zone
 from .protocol import CONFIG
 
 CACHE = Path("/run/nebula-status")
-# Probes that are slow, or lock an account if they are repeated, with the file of their settings. They run no more often
-# than in monitoring, and continue after the response so that the next request has their result.
-CACHED = {"bmcs": bmc_access.CONFIG, "mail": ALERTMANAGER_FILE, "smart": CONFIG}
+# Probes that are slow, or lock an account if they are repeated, with the file of their settings. They continue after the
+# response, so that the next request has their result. All but the login run no more often than in monitoring.
+CACHED = {"bmcs": bmc_access.CONFIG, "mail": ALERTMANAGER_FILE, "smart": CONFIG, "login": CONFIG}
+# A successful login counts just long enough for the second request of a status that was unknown.
+LOGIN_S = 5.0
 # The share of the time limit for which a probe waits for another front-end. A zone without a leader is polled twice.
 PEER_SHARE = 0.4
 
@@ -56,7 +58,10 @@ def _is_current(name: str) -> bool:
     with contextlib.suppress(FileNotFoundError):
         if os.path.getmtime(CACHED[name]) > saved:
             return False
-    return not is_due(name, abs(time.time() - saved), json.loads(path.read_bytes()))
+    age = abs(time.time() - saved)
+    if name == "login" and age > LOGIN_S:
+        return False
+    return not is_due(name, age, json.loads(path.read_bytes()))
 
 
 def _start_refresh(name: str, probes: Probes) -> None:

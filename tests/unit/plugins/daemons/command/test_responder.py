@@ -65,6 +65,14 @@ def test_slow_bmc_is_queried_once_until_its_settings_change(probes, tmp_path):
     assert probing.probe_host(CONFIG, 60)["looks"]["bmcs"]["login"] == 2
 
 
+def test_login_serves_a_second_request_but_no_later_one(probes, tmp_path):
+    probes["login"] = lambda: {"process": os.getpid()}
+    first = probing.probe_host(CONFIG, 60)
+    assert probing.probe_host(CONFIG, 60) == first
+    os.utime(tmp_path / "login.json", (time.time() - 10,) * 2)
+    assert probing.probe_host(CONFIG, 60) != first
+
+
 def test_cached_failure_stays_a_failure(probes):
     def fail():
         raise ProbeError("no disk")
