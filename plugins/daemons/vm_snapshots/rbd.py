@@ -92,6 +92,11 @@ class Image:
         """Give the image the data and the size of a snapshot."""
         self._rbd("snap", "rollback", "--no-progress", CONCURRENCY, f"{self.name}@{name}")
 
+    def rebuild_object_map(self) -> None:
+        """Make the image's object map, if it has one, list the objects that exist."""
+        if "object-map" in json.loads(self._rbd("info", "--format=json", self.name)).get("features", ()):
+            self._rbd("object-map", "rebuild", "--no-progress", CONCURRENCY, self.name)
+
     def rename(self, name: str) -> None:
         """Rename the image within its pool."""
         self._rbd("rename", self.name, name)

@@ -61,7 +61,7 @@ class Rollback:
     size: int
     qcow2_size: int = 0
 
-    def apply(self) -> None:
+    def apply(self, interrupted: bool) -> None:
         """Roll the image back, unless its disk was detached after an interruption."""
         snapshots = self.image.list_snapshots()
         if self.snapshot not in snapshots:
@@ -70,6 +70,10 @@ class Rollback:
         for name, protected in snapshots.items():
             if name.startswith(BACKUP_BASES):
                 self.image.remove_snapshot(name, protected)
+        # librbd 18.2 rewinds that map first, and skips the objects that it lacks. A second rollback would leave those
+        # that were created after the snapshot, and the guest's next write to one would expose its data.
+        if interrupted:
+            self.image.rebuild_object_map()
         size = max(self.size, self.image.read_size())
         self.image.roll_back(self.snapshot)
         self.image.grow(size)
@@ -108,7 +112,7 @@ def commit(directory: Path, plan: Plan) -> None:
             _sync(directory / staged)
             _sync((directory / staged).parent)
         write_durably(directory / JOURNAL, json.dumps(asdict(plan)).encode())
-        _apply(directory, plan)
+        _apply(directory, plan, interrupted=False)
 
 
 def finish(directory: Path) -> None:
@@ -116,7 +120,7 @@ def finish(directory: Path) -> None:
     if is_pending(directory):
         with _locked(directory):
             if is_pending(directory):
-                _apply(directory, _read_journal(directory))
+                _apply(directory, _read_journal(directory), interrupted=True)
 
 
 def _read_journal(directory: Path) -> Plan:
@@ -126,9 +130,9 @@ def _read_journal(directory: Path) -> Plan:
     return Plan(**stored)
 
 
-def _apply(directory: Path, plan: Plan) -> None:
+def _apply(directory: Path, plan: Plan, interrupted: bool) -> None:
     for rollback in plan.rollbacks:
-        rollback.apply()
+        rollback.apply(interrupted)
     for replacement in plan.images:
         replacement.apply()
     for target, staged in plan.files.items():

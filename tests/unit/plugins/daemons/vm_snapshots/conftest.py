@@ -16,6 +16,9 @@ class Image:
     data: str
     size: int = 4
     snapshots: dict = field(default_factory=dict)
+    features: tuple = ("object-map",)
+    # Whether the object map lacks the data, which a rollback then skips.
+    unmapped: bool = False
 
 
 class Pool(dict):
@@ -32,7 +35,7 @@ class Pool(dict):
         return {name: image.data for name, image in self.items()}
 
     def run(self, *command, allowed=0, **_options):
-        words = [word for word in command[1:] if not word.startswith("--")]
+        words = [word for word in command[1:] if not word.startswith("--") and word != "object-map"]
         self.before(words)
         if words[0] == "ls":
             return "".join(f"{name.partition('/')[2]}\n" for name in self)
@@ -52,7 +55,10 @@ class Pool(dict):
             self[target] = self.pop(name)
         elif verb == "rm":
             assert not self.pop(name).snapshots
-        return json.dumps({"size": image.size})
+        elif verb == "rebuild":
+            assert "object-map" in image.features
+            image.unmapped = False
+        return json.dumps({"size": image.size, "features": image.features})
 
     def _snap(self, verb, spec):
         name, _at, snapshot = spec.partition("@")
@@ -60,8 +66,11 @@ class Pool(dict):
         if verb == "create":
             assert snapshot not in image.snapshots
             image.snapshots[snapshot] = image.data, image.size
-        elif verb == "rollback":
+        elif verb == "rollback" and not image.unmapped:
+            image.unmapped = "object-map" in image.features
+            self.before(["objects"])
             image.data, image.size = image.snapshots[snapshot]
+            image.unmapped = False
         elif verb == "rm":
             del image.snapshots[snapshot]
         return json.dumps([{"name": one, "protected": "false"} for one in image.snapshots])

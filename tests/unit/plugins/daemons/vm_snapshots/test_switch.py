@@ -40,11 +40,13 @@ def kill_at(step):
     return before
 
 
-def test_switch_killed_at_any_step_leaves_all_old_disks_or_all_new_ones(pool, tmp_path):
+@pytest.mark.parametrize("features", [("object-map",), ()])
+def test_switch_killed_at_any_step_leaves_all_old_disks_or_all_new_ones(pool, tmp_path, features):
     outcomes = set()
     for step in itertools.count():
         directory = tmp_path / str(step)
         prepare(pool, directory)
+        pool["one/one-sys-7-1"].features = features
         old, pool.before = pool.read(), kill_at(step)
         try:
             switch.commit(directory, PLAN)
