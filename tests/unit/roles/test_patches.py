@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The table of patches. With ONE_FILES, the root of unpacked OpenNebula packages, it is applied to a copy of them."""
 
+import getopt
 import json
 import os
 import re
@@ -97,3 +98,17 @@ def test_table_applies_to_opennebula_and_can_be_removed(tables, tmp_path):
     assert installer.plan_host(table, root=root) == installer.Plan()
     removal = installer.plan_host(installer.Table([], node=True), table.patches, root)
     assert {one.path: one.after for one in removal.changes} == {one.path: one.before for one in plan.changes}
+
+
+@pytest.mark.parametrize("option", ["", "-l {}", "-l{}", "-pl {}", "--local {}", "--local={}", "-l poll --loc {}"])
+def test_operators_local_actions_are_added_to_those_for_snapshots(tmp_path, option):
+    wrapper = shutil.copy(FILES / "lib/mads/nebula_vmm_exec", tmp_path)
+    (tmp_path / "one_vmm_exec").write_text('#!/bin/sh\necho "$@"\n')
+    (tmp_path / "one_vmm_exec").chmod(0o755)
+    given = f"-t 15 {option.format('save=own,reset')} kvm".split()
+    passed = subprocess.check_output(["bash", wrapper, *given], text=True).split()
+    options, rest = getopt.gnu_getopt(passed, "t:l:p", ["local="])
+    ours = [f"snapshot{action}=nebula_snapshot" for action in ("create", "revert", "delete")]
+    last = [value for name, value in options if name in ("-l", "--local")][-1]
+    assert last.split(",") == ours + (["save=own", "reset"] if option else [])
+    assert (dict(options)["-t"], rest) == ("15", ["kvm"])
