@@ -104,6 +104,15 @@ def test_all_snapshots_of_an_account_count_at_full_size(perform, kind, size, def
         assert perform(vms[0], **answers) == ["node create"]
 
 
+def test_account_whose_later_disks_fill_its_quota_can_only_revert_and_delete(perform):
+    user = fromstring(tag("USER", ID=4, DATASTORE_QUOTA=tag("DATASTORE", ID=100, SIZE=1000, SIZE_USED=1000)))
+    with pytest.raises(DiskError, match="quota SIZE"):
+        perform(build_vm(UID=4), user=user, vmpool=[])
+    for action in ("revert", "delete"):
+        vm = build_vm(UID=4, snapshot={**REVERT, "ACTION": action.upper()})
+        assert perform(vm, user=user, vmpool=[])[0] == f"node {action}"
+
+
 def test_users_text_reaches_the_node_unchanged(tmp_path, monkeypatch):
     (tmp_path / "ssh").write_text("#!/bin/sh\nexec $2\n")
     (tmp_path / "ssh").chmod(0o755)
