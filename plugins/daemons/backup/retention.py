@@ -8,6 +8,7 @@ Deleting only forgets snapshots. A prune reads all snapshots, locks the reposito
 
 from __future__ import annotations
 
+import contextlib
 import time
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
@@ -30,7 +31,9 @@ from .upkeep import PRUNING_ATTRIBUTE, Pruning
 def unlock_repositories(config: Config, backups: Iterable[Image]) -> None:
     """Remove the locks that a dead leader has left in the jobs' repositories that hold these backups."""
     for job in {image.job for image in backups} - {-1}:
-        Repository.of(config, f"{VMS}/job_{job}").unlock()
+        # An unusable repository fails its own job later, and must not stop the others.
+        with contextlib.suppress(BackupError):
+            Repository.of(config, f"{VMS}/job_{job}").unlock()
 
 
 def clean_up(
@@ -91,14 +94,15 @@ class _CleanUp:
         """Clean up, and return the errors."""
         days, snapshots = self._config.keep_days, repository.snapshots()
         own = datastore.find(self._zone, self._id)
-        try:
-            protection.protect(self._config, self._zone, own)
-        except BackupError as error:
-            return [f"Some backups are not protected from their owners, so none has expired: {error}"]
+        unreadable = protection.protect(self._config, self._zone, own)
+        for name, error in unreadable.items():
+            self._errors.append(f"Some backups in {name} are not protected from owners, and none expires: {error}")
         known, vms = self._zone.images(), self._zone.vms()
         backups = [image for image in known if image.datastore == own and image.points]
         ended = {vm: self._zone.vm(vm).ended for vm in {image.vm for image in backups} - {vm.id for vm in vms}}
-        expired = self._find_expired(backups, ended, snapshots)
+        # A backup that may be lost must not take the place of a VM's last readable one.
+        readable = [image for image in backups if upkeep.directory_of(image) not in unreadable]
+        expired = self._find_expired(readable, ended, snapshots)
         uploading = upkeep.awaits_first_upload(vms, backups)
         in_use = {CONTROL_PLANE, *map(upkeep.directory_of, backups)}
         for name in in_use - self._records.keys():
@@ -108,7 +112,7 @@ class _CleanUp:
         def find_orphans(found: Sequence[Snapshot]) -> set[str]:
             return vm_plan.find_orphans(found, known, days, self._now)
 
-        for name in sorted(self._records.keys() - {CONTROL_PLANE}):
+        for name in sorted(self._records.keys() - {CONTROL_PLANE, *unreadable}):
             own_expired = [image for image in expired if upkeep.directory_of(image) == name]
             pruned = self._clean(name, own_expired, find_orphans, uploading)
             # A repository without backups is remembered until its space is free.

@@ -16,7 +16,6 @@ from typing import NoReturn
 from ...module_utils._api.client import CallError, CredentialsError
 from ...module_utils._backup.schedule import STATUS_FILE
 from ..cloud.config import Config
-from ..cloud.system import BackupError
 from ..cloud.zone import LeadershipLostError, Zone, read_term
 from ..journal import WARNING, log
 from ..json_file import write_json
@@ -85,8 +84,10 @@ class Service:
         if (target := datastore.find(zone, repository_id)) >= 0:
             datastore.share(zone, target)
             try:
-                protection.protect(self._config, zone, target)
-            except (BackupError, CallError) as error:
+                errors = list(protection.protect(self._config, zone, target).values())
+            except CallError as failure:
+                errors = [str(failure)]
+            for error in errors:
                 log(f"Some backups stay unprotected until the next run: {error}", WARNING)
 
     def publish(self) -> None:

@@ -130,9 +130,7 @@ class VmBackups:
         self.chains: dict[int, int] = {}
         # The backups of large VMs, which run beside the others until `finish` is called.
         self.background: dict[int, Transfer] = {}
-        # An unusable repository fails its own job later, and must not stop the others.
-        with contextlib.suppress(BackupError):
-            retention.unlock_repositories(config, (one for one in zone.images() if one.datastore == self._target))
+        retention.unlock_repositories(config, (one for one in zone.images() if one.datastore == self._target))
 
     def resume(self, tick: Tick) -> None:
         """Take over the backups that an earlier run has left running, and release the VMs that need no job."""
@@ -233,8 +231,7 @@ class VmBackups:
         if self._list_snapshots(vm) <= transfer.before:
             raise BackupError("OpenNebula did not begin its backup: see /var/log/one/oned.log")
         # The run's clean-up tries again, and reports a failure.
-        with contextlib.suppress(BackupError):
-            protection.protect(self._config, self._zone, self._target)
+        protection.protect(self._config, self._zone, self._target)
 
     def _list_snapshots(self, vm: int) -> set[str]:
         return {point.snapshot for image in self._zone.images() if image.vm == vm for point in image.points}

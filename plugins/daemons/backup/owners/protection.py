@@ -13,6 +13,7 @@ import threading
 
 from ...cloud.config import Config
 from ...cloud.model import FOREVER, RETAINED, number
+from ...cloud.system import BackupError
 from ...cloud.zone import Zone
 from .. import backup_job, upkeep
 from ..restic import Repository
@@ -24,21 +25,29 @@ MANAGE = 2
 _LOCK = threading.Lock()
 
 
-def protect(config: Config, zone: Zone, datastore: int) -> None:
-    """Mark and lock the scheduled backups in a datastore, also those of an earlier release."""
+def protect(config: Config, zone: Zone, datastore: int) -> dict[str, str]:
+    """Mark and lock the scheduled backups in a datastore, also those of an earlier release.
+
+    Return the error of each unreadable repository whose backups stay unmarked.
+    """
     with _LOCK:
-        _protect(config, zone, datastore)
+        return _protect(config, zone, datastore)
 
 
-def _protect(config: Config, zone: Zone, datastore: int) -> None:
+def _protect(config: Config, zone: Zone, datastore: int) -> dict[str, str]:
     jobs = {job.id for job in backup_job.find_jobs(zone).values()}
     snapshots: dict[int, set[str]] = {}
+    errors = {}
     for image in zone.images():
         if image.datastore != datastore or not image.is_usable_backup:
             continue
         if image.job in jobs and not image.retention:
             if image.job not in snapshots:
-                snapshots[image.job] = {one.id for one in Repository.of(config, upkeep.directory_of(image)).snapshots()}
+                name = upkeep.directory_of(image)
+                try:
+                    snapshots[image.job] = {one.id for one in Repository.of(config, name).snapshots()}
+                except BackupError as error:
+                    snapshots[image.job], errors[name] = set(), str(error)
             # An owner can write a job's ID into any backup.
             if image.points[0].snapshot in snapshots[image.job]:
                 # In earlier releases, a lock kept a backup beyond the retention.
@@ -46,6 +55,7 @@ def _protect(config: Config, zone: Zone, datastore: int) -> None:
                 zone.call("one.image.lock", image.id, MANAGE, False)
         elif image.is_retained and image.locked_by != ONEADMIN:
             zone.call("one.image.lock", image.id, MANAGE, False)
+    return errors
 
 
 def is_administrator(zone: Zone, user: int) -> bool:

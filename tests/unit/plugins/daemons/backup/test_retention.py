@@ -65,7 +65,7 @@ class Site:
         return self.guests[0]
 
     def pool(self, _kind):
-        return [ET.fromstring("<BACKUPJOB><ID>1</ID><UID>0</UID><NAME>nebula-ha-full-none</NAME></BACKUPJOB>")]
+        return [ET.fromstring(f"<J><ID>{job}</ID><UID>0</UID><NAME>nebula-ha-{job}</NAME></J>") for job in (0, 1)]
 
     def change(self, image, **changes):
         self.backups = [replace(one, **changes) if one.id == image else one for one in self.backups]
@@ -142,6 +142,18 @@ def test_scheduled_backups_are_locked_and_only_they_expire(site):
         last: ("YES", 0),
         7: ("", None),
     }
+
+
+def test_unreadable_repository_stops_neither_protection_nor_expiry_in_the_others(site):
+    for days_ago in (30, 20):
+        site.back_up(days_ago)
+    old, last = site.backups
+    lost = [replace(old, id=1, job=0), replace(last, id=2, job=0, points=(Point(int(time.time()), -1, "lost"),))]
+    site.backups[:0] = lost
+    retention.unlock_repositories(CONFIG, site.backups)
+    (error,) = site.clean_up()
+    assert "vms/job_0" in error
+    assert site.backups == [*lost, replace(last, retention="YES", locked_by=0)]
 
 
 def test_prune_rewrites_data_only_beyond_the_tolerance_and_within_the_budget(site, monkeypatch):
