@@ -48,7 +48,8 @@ def _list_ids(job: Element, collection: str) -> set[int]:
     return {int(one.text or "") for one in job.findall(f"{collection}/ID")}
 
 
-def _list_members(job: Element) -> list[int]:
+def list_members(job: Element) -> list[int]:
+    """Return a job's VMs, in the order of their backups."""
     return [int(vm) for vm in job.findtext("TEMPLATE/BACKUP_VMS", "").split(",") if vm]
 
 
@@ -71,14 +72,14 @@ class Job:
 
     def keep(self, vms: Collection[int]) -> None:
         """Remove all other VMs, which ends their chains."""
-        members = _list_members(self._read())
+        members = list_members(self._read())
         if not set(members) <= set(vms):
             self._update(BACKUP_VMS=_join(vm for vm in members if vm in vms))
 
     def start(self, vm: int, **attributes: str) -> None:
         """Begin a VM's backup. `settle` must follow."""
         # If oned refuses the VM, it begins the next at once. That is the VM that has changed the least since.
-        members = [vm, *(other for other in _list_members(self._read()) if other != vm)]
+        members = [vm, *(other for other in list_members(self._read()) if other != vm)]
         self._update(BACKUP_VMS=_join(members), DISK_IDS="", EXECUTION="SEQUENTIAL", RESET="NO", **attributes)
         self._zone.call("one.backupjob.backup", self.id)
         with contextlib.suppress(BackupError):
@@ -108,7 +109,7 @@ class Job:
         self._update(DISK_IDS="")
         began = number(job, "LAST_BACKUP_TIME")
         saved = {image.vm for image in self._zone.images() if image.is_usable_backup and image.latest >= began}
-        tried = running | {vm for vm in _list_members(job)[:1] if _has_begun_backup(self._zone.record(vm), began)}
+        tried = running | {vm for vm in list_members(job)[:1] if _has_begun_backup(self._zone.record(vm), began)}
         return sorted(failed | (tried - saved))
 
     def _read(self) -> Element:

@@ -140,7 +140,6 @@ class VmBackups:
                 self.background.setdefault(vm.id, self._track(vm, own))
         busy = [transfer.job for transfer in self.background.values()]
         ended = [vm for job in self._jobs.values() if job not in busy for vm in self._settle(job, tick)]
-        protection.reclaim_vms(self._zone)
         jobs = {job.id for job in self._jobs.values()}
         settings.remember_chains(self._zone, [vm.id for vm in self._zone.vms() if vm.job in jobs and vm.chain >= 0])
         self.survey()
@@ -148,7 +147,8 @@ class VmBackups:
         settings.give_back(self._zone)
 
     def survey(self) -> list[Candidate]:
-        """Read the VMs and their backups."""
+        """Read the VMs and their backups, after freeing those that another user's job has taken."""
+        protection.reclaim_vms(self._zone)
         vms = vm_plan.select_members(self._zone.vms(), [job.id for job in self._jobs.values()], self._support)
         images = {one.id: one for one in self._zone.images() if one.is_usable_backup and one.datastore == self._target}
         # An owner's backup is no substitute, because the owner can delete it.
@@ -204,6 +204,8 @@ class VmBackups:
         transfer = self._track(member, self._jobs[name])
         imposed = {"MODE": mode, "KEEP_LAST": "0", "BACKUP_VOLATILE": "YES" if self._support.volatile else "NO"}
         settings.remember(self._zone, vm, imposed)
+        # The check since the last survey may have taken minutes.
+        protection.reclaim_vms(self._zone)
         self._jobs[name].start(vm, FS_FREEZE=freeze, DATASTORE_ID=str(self._target), **imposed)
         if self.is_parallel(member):
             self.background[vm] = transfer

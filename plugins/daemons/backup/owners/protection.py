@@ -11,10 +11,12 @@ from __future__ import annotations
 
 import threading
 
+from ....module_utils._api.client import CallError
 from ...cloud.config import Config
 from ...cloud.model import FOREVER, RETAINED, number
 from ...cloud.system import BackupError
 from ...cloud.zone import Zone
+from ...journal import WARNING, log
 from .. import backup_job, upkeep
 from ..restic import Repository
 
@@ -65,9 +67,18 @@ def is_administrator(zone: Zone, user: int) -> bool:
 
 def reclaim_vms(zone: Zone) -> None:
     """Take other users' VMs out of tenants' jobs. oned 7.4.0 lets anyone add any VM, which then misses the schedule."""
-    for job in zone.pool("backupjob"):
-        if not is_administrator(zone, user := number(job, "UID")):
-            own = {number(vm, "ID") for vm in zone.vm_records() if number(vm, "UID") == user}
+    jobs = [job for job in zone.pool("backupjob") if not is_administrator(zone, number(job, "UID"))]
+    records = zone.vm_records() if jobs else []
+    for job in jobs:
+        own = {number(vm, "ID") for vm in records if number(vm, "UID") == number(job, "UID")}
+        if own.issuperset(backup_job.list_members(job)):
+            continue
+        try:
             if job.find("LOCK") is not None:
                 zone.call("one.backupjob.unlock", number(job, "ID"))
             backup_job.Job(zone, number(job, "ID")).keep(own)
+        except CallError as error:
+            # The job's owner may have deleted or locked it meanwhile, which must not end the run.
+            if not error.refused:
+                raise
+            log(f"Cannot take other users' VMs out of the backup job {number(job, 'ID')}: {error}", WARNING)

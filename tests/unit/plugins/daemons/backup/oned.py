@@ -41,6 +41,7 @@ class Guest:
 class Job:
     template: dict
     began: int = 0
+    owner: int = 0
     outdated: set = field(default_factory=set)
     backing_up: set = field(default_factory=set)
     error: set = field(default_factory=set)
@@ -125,7 +126,7 @@ class Oned(Zone):
         job = self.jobs[number]
         lists = {"OUTDATED_VMS": job.outdated, "BACKING_UP_VMS": job.backing_up, "ERROR_VMS": job.error}
         return (
-            f"<BACKUPJOB><ID>{number}</ID><UID>0</UID><NAME>{job.template['NAME']}</NAME>"
+            f"<BACKUPJOB><ID>{number}</ID><UID>{job.owner}</UID><NAME>{job.template['NAME']}</NAME>"
             f"<LAST_BACKUP_TIME>{job.began}</LAST_BACKUP_TIME>"
             + "".join(f"<{tag}>{''.join(f'<ID>{vm}</ID>' for vm in vms)}</{tag}>" for tag, vms in lists.items())
             + f"<TEMPLATE>{''.join(f'<{key}>{value}</{key}>' for key, value in job.template.items())}</TEMPLATE>"
@@ -140,6 +141,8 @@ class Oned(Zone):
             self.jobs.append(Job({}))
             self._update(len(self.jobs) - 1, first)
             return len(self.jobs) - 1
+        if method == "one.group.info":
+            return "<GROUP/>"
         if method == "one.vm.updateconf":
             return self._configure(self.guests[first], dict(re.findall(r'(\w+) ?= ?"([^"]*)"', arguments[1])))
         if method == "one.vm.backupcancel":
@@ -174,6 +177,9 @@ class Oned(Zone):
             f"<VM><BACKUPS><BACKUP_CONFIG>{config}</BACKUP_CONFIG></BACKUPS>"
             f"<HISTORY_RECORDS>{history}</HISTORY_RECORDS></VM>"
         )
+
+    def vm_records(self):
+        return [self.record(vm) for vm in self.guests]
 
     def vm(self, vm):
         guest = self.guests[vm]

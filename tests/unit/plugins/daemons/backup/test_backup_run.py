@@ -47,7 +47,7 @@ class Cloud(Oned):
             (backup_run, "control_plane", Mock(save=self._save_control_plane)),
             (backup_run, "retention", Mock(clean_up=self._clean_up)),
             (vm_backups, "retention", Mock()),
-            (vm_backups, "protection", Mock()),
+            (vm_backups, "protection", Mock(reclaim_vms=vm_backups.protection.reclaim_vms)),
             (vm_backups, "datastore", Mock(**{"prepare.return_value": DATASTORE})),
             (staging, "measure", lambda *_arguments: staging.Size(1000, 10)),
             (staging, "require_capacity", self.require_capacity),
@@ -440,3 +440,16 @@ def test_new_request_takes_over_a_large_vm_without_waiting_for_it(ceph_cloud_of)
 def test_stalled_large_vm_is_cancelled_and_reported(ceph_cloud_of):
     cloud = ceph_cloud_of(large(float("inf")))
     assert (cloud.run().count(0), cloud.state.error) == (2, "The backup of VM vm0 (0) failed: see its log")
+
+
+def test_vms_that_a_users_job_takes_during_a_run_are_backed_up(cloud_of):
+    cloud = cloud_of(Guest(), Guest())
+    job = cloud.call("one.backupjob.allocate", 'NAME="mine"')
+    cloud.jobs[job].owner = 5
+
+    def take_free_vms(*_arguments):
+        free = ",".join(str(vm) for vm, guest in cloud.guests.items() if guest.job in (-1, job))
+        cloud.call("one.backupjob.update", job, f'BACKUP_VMS="{free}"')
+
+    cloud.on_sleep = cloud.require_capacity.side_effect = take_free_vms
+    assert (cloud.run(), cloud.state.error) == ([CONTROL, 0, 1, CONTROL, CLEAN], "")

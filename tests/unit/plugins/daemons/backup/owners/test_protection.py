@@ -7,6 +7,7 @@ import pytest
 from ansible_collections.nebula.ha.plugins.daemons.backup.owners import protection
 
 from tests.unit.plugins.daemons.backup import documents
+from tests.unit.plugins.daemons.backup.oned import REFUSAL
 
 
 @pytest.mark.parametrize(("user", "updates"), [(5, ["1"]), (2, [])])
@@ -17,3 +18,12 @@ def test_only_an_administrators_job_keeps_other_users_vms(user, updates):
     zone.vm_records.return_value = [documents.vm(1, uid=5), documents.vm(2, uid=6)]
     protection.reclaim_vms(zone)
     assert [call.args[2].split('"')[1] for call in zone.call.call_args_list] == updates
+
+
+def test_job_of_own_vms_keeps_its_lock_and_a_refusal_does_not_stop_the_rest():
+    job = "<J><ID>{0}</ID><UID>5</UID><LOCK/><TEMPLATE><BACKUP_VMS>{0}</BACKUP_VMS></TEMPLATE></J>"
+    zone = Mock(read=lambda *_: ET.Element("GROUP"), call=Mock(side_effect=REFUSAL))
+    zone.pool.return_value = [ET.fromstring(job.format(vm)) for vm in (1, 2, 3)]
+    zone.vm_records.return_value = [documents.vm(1, uid=5), documents.vm(2, uid=6), documents.vm(3, uid=6)]
+    protection.reclaim_vms(zone)
+    assert [call.args[1] for call in zone.call.call_args_list] == [2, 3]
