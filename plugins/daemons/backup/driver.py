@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import argparse
+import contextlib
 import sys
 from xml.etree.ElementTree import Element
 
@@ -39,6 +40,8 @@ def admit(config: Config, zone: Zone, vm_id: int) -> None:
     vm, jobs = Vm.parse(record), {job.id for job in backup_job.find_jobs(zone).values()}
     with as_oneadmin():
         switch.finish(directory_of(vm))
+        with contextlib.suppress(DiskError, OSError):
+            NewDisks(directory_of(vm), vm.since).discard_leftovers()
     if vm.job in jobs:
         return
     images, owner = zone.images(), number(record, "UID")
@@ -105,7 +108,7 @@ def settle(zone: Zone, vm_id: int) -> str:
         try:
             new.settle()
         except (DiskError, OSError) as error:
-            print(f"The VM's next start or restore completes the clean-up: {error}", file=sys.stderr)
+            print(f"The VM's next backup or restore completes the clean-up: {error}", file=sys.stderr)
         return NEW if new.is_committed() else OLD
 
 

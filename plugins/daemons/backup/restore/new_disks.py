@@ -77,6 +77,13 @@ class NewDisks:
             if self.is_committed():
                 store.prune(self._directory, keep=())
 
+    def discard_leftovers(self) -> None:
+        """Delete what an ended restore has staged. Ceph refuses that while a former leader has an image open."""
+        if self._read(STAGED):
+            with self._locked():
+                switch.finish(self._directory)
+                self._discard()
+
     def is_committed(self) -> bool:
         """Return whether the VM next boots from the new disks."""
         return self._read(RESTORED) == self._began or (self.has_begun() and switch.is_pending(self._directory))

@@ -1,10 +1,13 @@
 """A restore in place leaves a VM with all its old disks or all its new ones."""
 
+import contextlib
 import itertools
 import xml.etree.ElementTree as ET
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
+from ansible_collections.nebula.ha.plugins.daemons.backup import driver
 from ansible_collections.nebula.ha.plugins.daemons.backup.restore.in_place_plan import (
     select_backup,
     select_datastore,
@@ -94,6 +97,19 @@ def test_earlier_success_is_not_taken_for_that_of_a_failed_restore(tmp_path, mon
     guest = Guest(tmp_path, monkeypatch)
     guest.stage().commit()
     assert not guest.stage(began=2).is_committed()
+
+
+def test_next_backup_deletes_the_image_that_a_former_leader_kept_open(tmp_path, monkeypatch):
+    guest = Guest(tmp_path, monkeypatch)
+    guest.stage()
+    monkeypatch.setattr(driver, "as_oneadmin", contextlib.nullcontext)
+    monkeypatch.setattr(driver, "directory_of", lambda _vm: tmp_path)
+    monkeypatch.setattr(driver.protection, "is_administrator", Mock(return_value=True))
+    zone = Mock(record=vm, pool=lambda _kind: [], images=list)
+    for failure, disks in ((rbd.DiskError("image still has watchers"), {"old", "new"}), (None, {"old"})):
+        guest.pool.before = Mock(side_effect=failure)
+        driver.admit(Mock(), zone, 7)
+        assert guest.read() == disks
 
 
 def with_snapshot(disk):
