@@ -8,18 +8,25 @@ from __future__ import annotations
 import json
 import re
 import subprocess
+import time
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
-from errno import ENOENT
+from errno import ENOENT, EROFS
 from xml.etree.ElementTree import Element
 
 # A rollback sends one small request per object, by default only ten at a time.
 CONCURRENCY = "--rbd-concurrent-management-ops=64"
+# A killed client keeps an image's lock until its watch expires, by default after 30 s.
+LOCK_S, RETRY_S = 90, 2
 _OPTIONS = {"CEPH_USER": "id", "CEPH_KEY": "keyfile", "CEPH_CONF": "conf"}
 
 
 class DiskError(Exception):
     """An operation was refused or has failed. oned shows the VM's owner the first 84 characters of the message."""
+
+
+class LockedError(DiskError):
+    """Another client has an image's exclusive lock."""
 
 
 def run(*command: str, stdin: str = "", timeout: float | None = None, allowed: int = 0) -> str:
@@ -31,7 +38,8 @@ def run(*command: str, stdin: str = "", timeout: float | None = None, allowed: i
     except subprocess.TimeoutExpired:
         raise DiskError(f"{command[0]} did not finish within {timeout} s.") from None
     if done.returncode not in (0, allowed):
-        raise DiskError(done.stderr.strip() or f"{command[0]} exited with {done.returncode}.")
+        kind = LockedError if done.returncode == EROFS else DiskError
+        raise kind(done.stderr.strip() or f"{command[0]} exited with {done.returncode}.")
     return "" if done.returncode else done.stdout
 
 
@@ -89,8 +97,17 @@ class Image:
         self._rbd("snap", "rm", "--no-progress", f"{self.name}@{name}", allowed=ENOENT)
 
     def roll_back(self, name: str) -> None:
-        """Give the image the data and the size of a snapshot."""
-        self._rbd("snap", "rollback", "--no-progress", CONCURRENCY, f"{self.name}@{name}")
+        """Give the image the data and the size of a snapshot. libvirt may have killed a QEMU that was slow to end."""
+        deadline = time.monotonic() + LOCK_S
+        while True:
+            try:
+                self._rbd("snap", "rollback", "--no-progress", CONCURRENCY, f"{self.name}@{name}")
+            except LockedError:
+                if time.monotonic() >= deadline:
+                    raise
+                time.sleep(RETRY_S)
+            else:
+                return
 
     def rebuild_object_map(self) -> None:
         """Make the image's object map, if it has one, list the objects that exist."""
