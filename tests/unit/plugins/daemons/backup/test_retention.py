@@ -12,6 +12,7 @@ import pytest
 from ansible_collections.nebula.ha.plugins.daemons.backup import locks, repair, retention, upkeep, verification
 from ansible_collections.nebula.ha.plugins.daemons.backup.restic import CONTROL_PLANE, Repository
 from ansible_collections.nebula.ha.plugins.daemons.backup.upkeep import Check, Pruning
+from ansible_collections.nebula.ha.plugins.daemons.cloud import system
 from ansible_collections.nebula.ha.plugins.daemons.cloud.config import Config
 from ansible_collections.nebula.ha.plugins.daemons.cloud.model import READY, Disk, Image, Point, Vm
 from ansible_collections.nebula.ha.plugins.daemons.cloud.system import BackupError, run
@@ -240,7 +241,10 @@ def test_unreachable_repository_is_neither_damaged_nor_verified(site):
 def test_repair_completes_a_backup_whose_data_still_exists_and_deletes_the_others(
     site, monkeypatch, still_exists, damage
 ):
-    monkeypatch.setattr(repair, "RESTIC", str(debian_13.unpack("restic") / "usr/bin/restic"))  # 0.18, like OpenNebula's
+    # restic 0.18, like OpenNebula's. It also verifies here, because 0.14 keeps retrying a missing file in each check.
+    programs = debian_13.unpack("restic") / "usr/bin"
+    monkeypatch.setattr(repair, "RESTIC", str(programs / "restic"))
+    monkeypatch.setattr(system, "PATH", f"{programs}:{system.PATH}")
     data = os.urandom(100_000)
     damage(site.back_up(2, data))
     site.make_prune_due()
