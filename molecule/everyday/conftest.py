@@ -40,17 +40,18 @@ def site(operator: Operator) -> Site:
 
 
 @pytest.fixture(scope="session")
-def backups(request: pytest.FixtureRequest, lab: Lab) -> None:
+def backups(request: pytest.FixtureRequest, lab: Lab) -> Iterator[None]:
     """Run the backup server, unless another process does."""
     try:
         socket.create_connection((str(lab.gateway), BACKUP_PORT), 10).close()
     except ConnectionRefusedError:
         server = BackupServer(str(lab.gateway), BACKUP_PORT, lab.folder / "backup-server")
         if server.keys.exists():  # a restore may continue without a cloud to ask for the key
-            server.start()
-            request.addfinalizer(server.stop)
-        else:
-            request.getfixturevalue("backup_server")
+            with server:
+                yield
+            return
+        request.getfixturevalue("backup_server")
+    yield
 
 
 @pytest.fixture(scope="session")
