@@ -23,8 +23,10 @@ from .render import build_announcement, render_dns, render_rules
 from .system import NAMESPACES, entered, ip, read_links, run
 
 PREFIX = "nebula-gw-"
-# The interface group of all complete gateways' bridge ports, which one command switches.
-GROUP = 20071
+# The interface groups over which the bridge ports of complete gateways are spread. A port forwards only once Linux has
+# processed its carrier event. Of the events of one request, it processes at most 200 at once, and then 100 a second
+# (net/core/link_watch.c), so a single group would delay a failover by 40 ms for each further network.
+GROUPS = range(20071, 20071 + 64)
 # A bridge takes the lowest MAC address of its ports, and the host's must not change.
 _PORT_MAC = "fe:ff:ff:ff:ff:ff"
 _SYSCTL = {
@@ -42,7 +44,7 @@ DNS_TIMEOUT_S = 2
 
 def switch_ports(active: bool) -> None:
     """Connect or disconnect all gateways."""
-    ip(f"link set group {GROUP} {'up' if active else 'down'}")
+    ip(*(f"link set group {group} {'up' if active else 'down'}" for group in GROUPS))
 
 
 def list_existing() -> list[int]:
@@ -55,6 +57,7 @@ class Router:
 
     def __init__(self, network: int) -> None:
         self.applied: Gateway | None = None
+        self.group = GROUPS[network % len(GROUPS)]
         self._config: Config | None = None
         self._namespace = f"{PREFIX}{network}"
         self._ports = {"inside": f"ngw{network}i", "outside": f"ngw{network}o"}
@@ -76,7 +79,7 @@ class Router:
                 self._create(gateway)
                 old = replace(gateway, public={})
             self._translate(old.public, gateway, config)
-            ip(*(f"link set {port} group {GROUP}" for port in self._ports.values()))
+            ip(*(f"link set {port} group {self.group}" for port in self._ports.values()))
         except OSError:
             self.remove()
             raise
