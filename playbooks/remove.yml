@@ -165,6 +165,9 @@
   vars:
     one_leaving: "{{ groups['leaving'] }}"
   tasks:
+    - name: Update the hosts that the VM filter trusts and calls
+      ansible.builtin.import_role: {name: nebula.ha.vm_filter, rolespec_validate: false}
+
     - name: Configure the gateways and tunnels
       ansible.builtin.import_role: {name: nebula.ha.gateway, rolespec_validate: false}
 

@@ -36,7 +36,7 @@ def test_remove_playbook_reconfigures_ssh_users_before_it_deletes_the_hosts_keys
     updates = [play for play in plays if "one_leaving" in play.get("vars", {})]
     imports = [task["ansible.builtin.import_role"] for play in updates for task in play.get("tasks", [])]
     roles = [role["name"].removeprefix("nebula.ha.") for role in imports]
-    assert {"vm_failover", "vm_logs", "resources", "uploads"} <= set(roles[: roles.index("oneadmin_ssh")])
+    assert {"vm_failover", "vm_filter", "vm_logs", "resources", "uploads"} <= set(roles[: roles.index("oneadmin_ssh")])
 
 
 def test_remove_playbook_checks_health_only_after_all_removal_steps() -> None:
