@@ -23,6 +23,7 @@ from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.findings impo
     report,
 )
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.former_names import TypedNames
+from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.gateways import check_vrrp_ids
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.inventory import (
     build_cloud,
     check_inventory,
@@ -40,6 +41,7 @@ from ansible_collections.nebula.ha.plugins.plugin_utils._settings.cloud_variable
 from ansible_collections.nebula.ha.plugins.plugin_utils._settings.role_options import (
     check_role_variables,
     normalize_role_variable,
+    options,
     role_numbers,
 )
 
@@ -84,12 +86,14 @@ class ActionModule(ActionBase):
             ]
         findings += text.errors
         numbers = {name: role_numbers(name, variables["hostvars"][name]) for name in groups.get("frontends", ())}
-        findings += check_host_timers(build_cloud(groups, hosts)[0], numbers)
+        cloud = build_cloud(groups, hosts)[0]
+        findings += check_host_timers(cloud, numbers)
+        findings += check_vrrp_ids(cloud, numbers, options())
         nodes = [name for name in groups.get("nodes", ()) if name in hosts]
         staying = [name for name in nodes if name not in groups.get("leaving", ())]
         findings += bmc_settings.check_bmcs({name: self._read_bmc(name, variables) for name in staying})
         members = dict.fromkeys((*groups.get("frontends", ()), *nodes))
-        shared = build_cloud(groups, hosts)[0].has_shared_storage
+        shared = cloud.has_shared_storage
         watchdogs = {
             name: self._read_watchdog(variables["hostvars"][name], shared)
             for name in members
@@ -110,7 +114,7 @@ class ActionModule(ActionBase):
         if unknown_names:
             result["warnings"] = unknown_names
         advice = [] if findings else [*collect_inventory_warnings(groups, hosts), *watchdog.warn(watchdogs)]
-        advice += [] if findings else warn_about_isolation(build_cloud(groups, hosts)[0])
+        advice += [] if findings else warn_about_isolation(cloud)
         advice += [warning.sentence for warning in text.warnings]
         result.update(
             changed=False,

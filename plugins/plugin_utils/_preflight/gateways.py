@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Collection, Iterator, Mapping, Sequence
+from typing import Any
 
 from ansible_collections.nebula.ha.plugins.module_utils._inventory.errors import InvalidValueError
 from ansible_collections.nebula.ha.plugins.module_utils._network.gateway import (
@@ -22,6 +23,7 @@ from .cloud import Cloud
 from .findings import Finding
 
 NETWORKS, UPLINKS = "one_networks", "one_gateway_uplinks"
+OWN_ID, BALANCER_ID = "gateway_vrrp_id", "balancer_vrrp_id"
 
 
 def check_gateways(cloud: Cloud) -> list[Finding]:
@@ -29,6 +31,26 @@ def check_gateways(cloud: Cloud) -> list[Finding]:
     if UPLINKS in cloud.unresolved:
         return []
     return list(_check(cloud.values.get(NETWORKS, {}), cloud.values.get(UPLINKS, ())))
+
+
+def check_vrrp_ids(
+    cloud: Cloud, numbers: Mapping[str, Mapping[str, int]], specs: Mapping[str, Mapping[str, Any]]
+) -> Iterator[Finding]:
+    """Require one ID that the gateways have to themselves. `numbers` has the inventory's role variables, by host."""
+
+    def read(host: str, variable: str) -> int:
+        return int(numbers[host].get(variable, specs[variable]["default"]))
+
+    hosts = cloud.staying("frontends") if cloud.values.get(UPLINKS) else []
+    for host in hosts:
+        own, first = read(host, OWN_ID), read(hosts[0], OWN_ID)
+        if own != first:
+            problem = f"{hosts[0]} has {first}, so both hosts would run the gateways"
+            yield Finding(OWN_ID, str(own), host, problem, "set it once, in group_vars/all")
+        # Advertisements are unicast, so only a host with both services receives those of both.
+        elif host in cloud.staying("balancers") and own == read(host, BALANCER_ID):
+            problem = f"it equals {BALANCER_ID}, so the gateways and the virtual IP would disturb each other's election"
+            yield Finding(OWN_ID, str(own), host, problem, "write another number from 1 to 255")
 
 
 def check_interfaces(networks: Mapping[str, Attributes], host: str, interfaces: Collection[str]) -> Iterator[Finding]:

@@ -2,10 +2,11 @@
 """Preflight's checks of networks that ask for a gateway."""
 
 import pytest
-from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.gateways import check_gateways
+from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.gateways import check_gateways, check_vrrp_ids
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.inventory import build_cloud
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.resources import check_networks
 from ansible_collections.nebula.ha.plugins.plugin_utils._settings.cloud_variables import read
+from ansible_collections.nebula.ha.plugins.plugin_utils._settings.role_options import options
 
 LAN = {"VN_MAD": "fw", "BRIDGE": "br0", "AR": {"TYPE": "IP4", "IP": "192.0.2.100", "SIZE": 1}}
 RANGE = {"TYPE": "IP4", "IP": "10.0.0.10", "SIZE": 100}
@@ -42,6 +43,23 @@ def test_mistake_is_named(change, phrase):
 def test_uplink_needs_an_address_for_each_gateway():
     (error,) = list_errors(team=TEAM, other={**TEAM, "VLAN_ID": 6})
     assert "lan has no free address" in error
+
+
+@pytest.mark.parametrize(
+    ("uplinks", "first", "second", "errors"),
+    [
+        (["lan"], {}, {}, []),
+        (["lan"], {"gateway_vrrp_id": 51}, {"gateway_vrrp_id": 51}, ["equals balancer_vrrp_id"]),
+        (["lan"], {"balancer_vrrp_id": 251}, {}, ["equals balancer_vrrp_id"]),
+        (["lan"], {}, {"gateway_vrrp_id": 7}, ["a has 251"]),
+        ([], {"balancer_vrrp_id": 251}, {}, []),
+    ],
+)
+def test_gateways_need_one_vrrp_id_of_their_own(uplinks, first, second, errors):
+    hosts = {name: {"one_gateway_uplinks": uplinks} for name in "ab"}
+    cloud = build_cloud({"frontends": ["a", "b"], "balancers": ["a"]}, hosts)[0]
+    found = check_vrrp_ids(cloud, {"a": first, "b": second}, options())
+    assert all(phrase in one.sentence for phrase, one in zip(errors, found, strict=True))
 
 
 @pytest.mark.parametrize(("present", "missing"), [("br0 eth1", []), ("br0", ["eth1"]), ("eth1", ["br0"])])
