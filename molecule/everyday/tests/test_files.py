@@ -43,7 +43,7 @@ def disk(site: Site) -> bytes:
 @pytest.fixture(scope="module")
 def saved(site: Site, disk: bytes, tenant: Tenant, backups: None) -> int:
     """A deleted VM, whose second disk had the file systems."""
-    image = create_image(tenant, "files", "ceph", TYPE="DATABLOCK", PATH=tenant.web.upload("disk.qcow2", disk))
+    image = create_image(tenant, "files", TYPE="DATABLOCK", PATH=tenant.web.upload("disk.qcow2", disk))
     disks = [{"IMAGE_ID": tenant.find("image", IMAGE)}, {"IMAGE_ID": image}]
     vm = tenant.create("files", DISK=disks)
     vm.wait_for_state(RUNNING)
