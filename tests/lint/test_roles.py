@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
@@ -306,3 +307,20 @@ def test_tags_that_includes_apply_evaluate_to_strings(tmp_path: Path) -> None:
     play = {"hosts": "localhost", "gather_facts": False, "tasks": [task]}
     (tmp_path / "play.yml").write_text(yaml.safe_dump([play]))
     run(str(tmp_path / "play.yml"), Path("localhost,")).must_succeed()
+
+
+def read_static_lines(path: Path) -> Iterator[str]:
+    """Yield the lines of a task file and of its imports. A name that is an expression may be any file it quotes."""
+    for line in path.read_text(encoding="utf-8").splitlines():
+        yield line
+        for name in re.findall(r"[\w./]+(?=\.yml|')", line.partition("import_tasks:")[2]):
+            if (imported := path.parent / f"{name}.yml").exists():
+                yield from read_static_lines(imported)
+
+
+@pytest.mark.parametrize("role", ROLES, ids=lambda role: role.name)
+def test_no_role_is_imported_after_end_role(role: Path) -> None:
+    """In ansible-core 2.19, end_role skips to the next end of any role, so the host would run the tasks after it."""
+    for path in role.glob("tasks/**/*.yml"):
+        skipped = "\n".join(read_static_lines(path)).partition("meta: end_role")[2]
+        assert "builtin.import_role" not in skipped, f"{path}: use include_role"

@@ -35,8 +35,9 @@
   when: __frontend_has_ldap
 
 # Before oned.conf, which may name a patch's files. The module zone_member sees which patches need a restart of oned.
+# Not imported, because the end_role of predict.yml would skip only as far as the end of an imported role.
 - name: Patch OpenNebula
-  ansible.builtin.import_role: {name: nebula.ha.patches, rolespec_validate: false}
+  ansible.builtin.include_role: {name: nebula.ha.patches, rolespec_validate: false}
 
 # SERVER_ID is not set here. The zone assigns it, and it is written when the server joins.
 # The operator's settings are only staged. Each front-end applies them in its own restart.

@@ -212,3 +212,15 @@ def test_frontend_role_makes_only_seven_module_calls_per_host_if_nothing_changes
     ]
     assert own[0][1]["secret_files"]["/var/lib/one/.one/one_auth"]["content"] == f"oneadmin:{'a' * 32}\n"
     assert dict(own)["oned_conf"]["files"][-1] == {"path": "/etc/one/defaultrc", "variables": {"PRIORITY": 0}}
+
+
+def test_check_mode_configures_only_the_hosts_that_have_opennebula(tmp_path: Path) -> None:
+    hosts = {"fe1": {"one_address": "10.0.0.1"}, "fe2": {"one_address": "10.0.0.2"}}
+    results = {
+        "all": {},
+        "fe1": {"stat": [{"stat": {"exists": True}}], "zone_member": [{"member": healthy(0, 1)}]},
+        "fe2": {"stat": [{"stat": {"exists": False}}]},
+    }
+    calls = run_play(tmp_path, role_play("frontend"), hosts, results, "--check", frontend_zone_name="")
+    assert {"patches", "oned_conf"} <= {module for host, module, _ in calls if host == "fe1"}
+    assert [module for host, module, _ in calls if host == "fe2"] == ["stat"]
