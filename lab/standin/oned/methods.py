@@ -101,6 +101,7 @@ METHODS: dict[str, Method] = {
     "one.image.update": _write("isi", IMAGES.update),
     "one.image.chmod": _write("iiiiiiiiii", IMAGES.chmod),
     "one.image.delete": _write("i?b", vm_calls.image_delete),
+    "one.backupjobpool.info": _read("iii", lambda _request: "<BACKUPJOB_POOL></BACKUPJOB_POOL>"),
     "one.vnpool.info": _read("iii", NETWORKS.pool),
     "one.vn.allocate": _write("si", NETWORKS.allocate),
     "one.vn.update": _write("isi", NETWORKS.update),

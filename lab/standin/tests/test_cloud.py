@@ -109,3 +109,8 @@ def test_image_with_missing_file_enters_error_state(solo: Oned) -> None:
     assert made[0] is True
     wait_for("the image's error", lambda: "<STATE>5</STATE>" in solo.call("one.imagepool.info", -2, -1, -1)[1])
     assert solo.call("one.vm.allocate", 'DISK = [ IMAGE = "a" ]', False)[0] is False
+
+
+def test_pool_of_backup_jobs_is_empty(solo: Oned) -> None:
+    """The clean-up after each backup reads this pool, even in a cloud that backs up no VM."""
+    assert solo.call("one.backupjobpool.info", -2, -1, -1) == [True, "<BACKUPJOB_POOL></BACKUPJOB_POOL>", 0]
