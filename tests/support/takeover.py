@@ -50,6 +50,7 @@ class Before:
     ceph: Mapping[str, object]
     process: qemu.Process
     stopped: Guest
+    running: Guest  # after the backup, which adds a history record
 
 
 @dataclasses.dataclass

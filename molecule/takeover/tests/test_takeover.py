@@ -42,6 +42,8 @@ VAULT = "group_vars/all/vault.yml"
 LATER = "6.10.6" if FIRST_FORMAT else "7.4.1"
 # The timeout and the interval of requests to the VM.
 GUEST_TIMING_S = (TIMEOUT_S[False], HEALING_INTERVAL_S) if HYPERCONVERGED else (REQUEST_TIMEOUT_S, 1.0)
+# The real FireEdge starts a worker and a Ruby process for a request.
+WEB_TIMEOUT_S = 60
 
 # By file, the line that a variable under the earlier release's name produces on a host with all roles.
 DECLARED = {
@@ -188,7 +190,7 @@ def before(site: Site, guest: Guest, mailbox: object, backup: Backup) -> Before:
 
     def record() -> Before:
         site.shell("one1", f"head --bytes 1M /dev/urandom | runuser -u oneadmin -- dd of={CEPHFS_FILE} conv=fsync")
-        return Before(backup, describe_ceph(site), qemu.running(site, guest), stopped)
+        return Before(backup, describe_ceph(site), qemu.running(site, guest), stopped, site.running(guest.name))
 
     once(site.lab, "second-guest", lambda: site.create("stopped", node="one3"))
     stopped = once(site.lab, "stopped", lambda: site.power_off(site.running("stopped")))
@@ -322,7 +324,7 @@ def test_second_run_after_the_collection_upgrade_changes_nothing(takeover: Takeo
 
 def test_web_session_sticks_to_a_single_web_host(takeover: Takeover, cloud: Any, session: str) -> None:
     """Each chunk of an upload is a separate request, and web hosts do not share chunks."""
-    browsers = [open_browser(cloud.web, session, cloud.ca, 5) for _ in range(4)]
+    browsers = [open_browser(cloud.web, session, cloud.ca, WEB_TIMEOUT_S) for _ in range(4)]
     assert {browser.login().outcome for browser in browsers} == {"acknowledged"}
     served = [{browser.page().served_by for _ in range(4)} for browser in browsers]
     assert all(len(machines) == 1 for machines in served), served
@@ -359,8 +361,8 @@ class TestHyperconverged:
         if FROM_INIT:
             assert len(downtimes) == len(NAMES), downtimes
 
-    def test_owner_still_sees_the_vm_and_the_template(self, owner: Site, guest: Guest) -> None:
-        assert owner.running(guest.name) == guest
+    def test_owner_still_sees_the_vm_and_the_template(self, owner: Site, before: Before) -> None:
+        assert owner.running(before.running.name) == before.running
         assert TEMPLATE in users.list_ids(owner, "template")
 
     def test_collection_upgrade_does_not_restart_the_vms_qemu_process(
