@@ -7,6 +7,7 @@ import pytest
 from tests.support.backup.disks import MIB, Disk
 from tests.support.backup.steps import restore_copy, terminate
 from tests.support.everyday.backups import back_up, count_read
+from tests.support.everyday.gateways import publish
 from tests.support.everyday.tenant import Vm
 from tests.support.guests.cloud import POWEROFF, RUNNING, Site
 
@@ -35,12 +36,14 @@ def test_second_backup_of_a_volatile_disk_reads_its_changes_and_restores_whole(s
     back_up(site, vm)
     assert count_read(site, vm, number) >= written
     disk.write("extents", DATA)
+    publish(vm)
     backup = back_up(site, vm)
     assert count_read(site, vm, number) <= DATA / 10
     contents = disk.summarize()
     assert restore_image(site, vm, backup, number).summarize() == contents
     copy = restore_copy(site, vm.guest)
     assert Disk.of_held(site, copy, 1).summarize() == contents
+    assert vm.owner.read("vm", copy.number).findtext("TEMPLATE/NIC_ALIAS/PARENT") == "NIC0"
     terminate(site, copy)
 
 

@@ -35,6 +35,7 @@ DERIVED = {
     "NUMA_NODE": r"CPUS|MEMORY_NODE_ID|NODE_ID",
     "OS": r"UUID",
 }
+GENERATED_NAME = re.compile(r"NIC\d+(_ALIAS\d+)?")
 # How a disk is attached, and what defines one without an image.
 ATTACHMENT = re.compile(r"TARGET|DEV_PREFIX|CACHE|DISCARD|IO|IOTHREAD|SERIAL|VIRTIO_BLK_QUEUES|\w+_(BYTES|IOPS)_SEC\w*")
 VOLATILE = ("TYPE", "SIZE", "FORMAT", "FS")
@@ -70,11 +71,25 @@ def build(
         # oned accepts only one address, and derives the others from it.
         given = [tag for tag in ADDRESSES if nic.findtext(tag)]
         remove(nic, *given[keep_addresses:])
+    _drop_generated_names(template)
     for context in template.findall("CONTEXT"):
         _restore_context(template, context, known.values())
     if (freeze := Vm.parse(record).freeze) != "NONE":
         set_text(SubElement(template, "BACKUP_CONFIG"), "FS_FREEZE", freeze)
     return template, _replace_disks(template, restored, known)
+
+
+def _drop_generated_names(template: Element) -> None:
+    """Let oned name the NICs anew. 7.4.0 renames a given NIC0 to _NIC0, and then finds no parent for its aliases."""
+    aliases, renamed = template.findall("NIC_ALIAS"), {}
+    # oned numbers them in this order.
+    for nic_id, nic in enumerate([*template.findall("NIC"), *template.findall("PCI[TYPE='NIC']"), *aliases]):
+        if GENERATED_NAME.fullmatch(name := nic.findtext("NAME", "")):
+            remove(nic, "NAME")
+            renamed[name] = f"NIC{nic_id}"
+    for alias in aliases:
+        if parent := renamed.get(alias.findtext("PARENT", "")):
+            set_text(alias, "PARENT", parent)
 
 
 def _restore_context(template: Element, context: Element, images: Iterable[Image]) -> None:

@@ -35,6 +35,16 @@ def test_restored_nic_keeps_its_network_and_keeps_its_ip_unless_the_vm_is_a_copy
     assert children(copy) == {"NETWORK_ID": "4"}
 
 
+def test_aliases_follow_their_parents_whose_generated_names_are_left_to_oned():
+    parents = ("NIC1", "web", "NIC4", "NIC0")
+    nics = "".join(f"<NIC><NAME>{name}</NAME></NIC>" for name in parents[:3])
+    aliases = "".join(f"<NIC_ALIAS><NAME>NIC1_ALIAS5</NAME><PARENT>{name}</PARENT></NIC_ALIAS>" for name in parents)
+    record = vm(1, template=f"<PCI/><PCI><TYPE>NIC</TYPE><NAME>NIC0</NAME></PCI>{nics}{aliases}")
+    template, _notes = vm_template.build(record, {0: 5}, [], True)
+    assert [one.text for one in template.findall("*/NAME")] == ["web"]
+    assert [one.text for one in template.findall("NIC_ALIAS/PARENT")] == ["NIC0", "web", "NIC2", "NIC3"]
+
+
 def test_restored_vm_keeps_its_nic_with_network_mode_dummy():
     nic = "<NIC><NETWORK_MODE>dummy</NETWORK_MODE><BRIDGE>br1</BRIDGE><MAC>m</MAC><NIC_ID>0</NIC_ID></NIC>"
     kept, copy = (vm_template.build(vm(1, template=nic), {0: 5}, [], keep)[0].find("NIC") for keep in (True, False))
