@@ -25,7 +25,7 @@ from ..monitoring.prober import is_due, probe_zone
 from .protocol import CONFIG
 
 CACHE = Path("/run/nebula-status")
-# Probes that are slow, or lock an account if they are repeated, with the file of their settings. They continue after the
+# Probes that are slow, or lock an account if they are repeated, with the file of their settings. They outlast the
 # response, so that the next request has their result. All but the login run no more often than in monitoring.
 CACHED = {"bmcs": bmc_access.CONFIG, "mail": ALERTMANAGER_FILE, "smart": CONFIG, "login": CONFIG}
 # A successful login counts just long enough for the second request of a status that was unknown.
