@@ -58,10 +58,13 @@ def measure_throughput(rig: Rig, guest: Machine) -> tuple[float, float]:
 def measure_failover(rig: Rig, guests: list[Machine]) -> float:
     """Return the seconds from the loss of the active host until each guest has opened a connection."""
     active = rig.await_election()
+    wait_until(lambda: all(ask(guest, OUTSIDE) for guest in guests))
     start = time.monotonic()
     rig.set_link(active, "down")
     wait_until(lambda: all(ask(guest, OUTSIDE, timeout=0.2) for guest in guests))
     seconds = time.monotonic() - start
+    # The status follows the traffic. With an outdated one, the next round would cut off the wrong host.
+    wait_until(lambda: all(host.status["state"] == "MASTER" for host in rig.frontends if host is not active))
     rig.set_link(active, "up")
     return seconds
 
