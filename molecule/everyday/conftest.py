@@ -3,12 +3,10 @@
 from __future__ import annotations
 
 import socket
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator
 from functools import partial
-from pathlib import Path
 
 import pytest
-from testinfra.host import Host as Machine
 
 from lab.guest import shell
 from lab.hosts.plan import Lab
@@ -17,26 +15,15 @@ from tests.support.backup.sftp_server import BackupServer
 from tests.support.everyday.settings import BACKUP_PORT, GROUP, OTHER_GROUP
 from tests.support.everyday.tenant import Tenant, Vm, temporary_tenant
 from tests.support.guests.cloud import Site, provide
-from tests.support.new_inventory import Operator, get_source
+from tests.support.init_fixtures import inventory, operator, real_opennebula, site
+from tests.support.new_inventory import Operator
 
-
-@pytest.fixture(scope="session")
-def inventory() -> Path:
-    return Path(__file__).resolve().parents[1] / "first-install/inventory"
+__all__ = ["inventory", "operator", "real_opennebula", "site"]
 
 
 @pytest.fixture(scope="session", autouse=True)
-def operator(lab: Lab, machines: Mapping[str, Machine]) -> Operator:
-    if get_source(lab).kind == "standin":
-        pytest.skip("needs a real OpenNebula (ONE_SOURCE): the test double has neither its drivers nor FireEdge")
+def guest_files(real_opennebula: None, lab: Lab) -> None:
     provide(lab, shell.built())
-    return Operator(lab, machines)
-
-
-@pytest.fixture(scope="session")
-def site(operator: Operator) -> Site:
-    """The cloud as oneadmin."""
-    return operator.connect()
 
 
 @pytest.fixture(scope="session")

@@ -1,22 +1,5 @@
 """Fixtures of three blank hosts."""
 
-from __future__ import annotations
+from tests.support.init_fixtures import inventory, operator
 
-from collections.abc import Mapping
-from pathlib import Path
-
-import pytest
-from testinfra.host import Host as Machine
-
-from lab.hosts.plan import Lab
-from tests.support.new_inventory import Operator
-
-
-@pytest.fixture(scope="session")
-def inventory() -> Path:
-    return Path(__file__).resolve().parent / "inventory"
-
-
-@pytest.fixture(scope="session")
-def operator(lab: Lab, machines: Mapping[str, Machine]) -> Operator:
-    return Operator(lab, machines)
+__all__ = ["inventory", "operator"]
