@@ -207,6 +207,7 @@ def test_saved_template_keeps_only_the_wiring_of_its_source_template(tmp_path: P
         class OpenNebula::Template
             def info = @values = { 'TEMPLATE/NIC/FILTER' => ['clean-traffic'] }
             def retrieve_elements(path) = @values[path]
+            def [](path) = @values[path]&.first
             def update(text, _append) = text
         end
     """)
@@ -216,6 +217,27 @@ def test_saved_template_keeps_only_the_wiring_of_its_source_template(tmp_path: P
     """
     nic, saved = 'NIC = [ FILTER="clean-traffic",MTU="1450",NETWORK="lan",PHYDEV="eth0" ]\n', "SAVED_TEMPLATE_ID = 5\n"
     assert ruby(script, tmp_path, [nic + saved, nic]) == [f'NIC=[FILTER="clean-traffic",NETWORK="lan"]\n{saved}', nic]
+
+
+def test_saved_template_boots_only_from_devices_that_it_has(tmp_path: Path) -> None:
+    (tmp_path / "opennebula").mkdir()
+    (tmp_path / "opennebula.rb").write_text("module OpenNebula; def self.is_error?(_one) = false; end")
+    (tmp_path / "opennebula/template.rb").write_text("""
+        OpenNebula::Template = Struct.new(:order) do
+            def info = nil
+            def [](_path) = order
+            def template_like_str(*) = %(OS=[BOOT="#{order}",KERNEL_CMD="BOOT=nfs"])
+            def update(text, _append) = text
+        end
+    """)
+    script = f"""
+        require 'json'; require '{LIBRARY}/nebula_saved_templates'
+        puts JSON.parse($stdin.read).map {{ OpenNebula::Template.new(_1).update(_2, true) }}.to_json
+    """
+    saved = 'DISK=[IMAGE_ID=3]\nNIC=[NETWORK="lan"]\nSAVED_TEMPLATE_ID = 5\n'
+    corrected = f'OS=[BOOT="disk0",KERNEL_CMD="BOOT=nfs"]\n{saved}'
+    expected = {"disk0,disk1": corrected, "nic1,disk0": corrected, "nic0,disk0": saved, None: saved}
+    assert ruby(script, tmp_path, [[order, saved] for order in expected]) == list(expected.values())
 
 
 def test_save_waits_for_a_long_copy_but_not_for_a_terminated_vm(tmp_path: Path) -> None:

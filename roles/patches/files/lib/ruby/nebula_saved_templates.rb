@@ -78,6 +78,20 @@ module NebulaSavedTemplates
         end
     end
 
+    # The clone's boot order may name a device that the VM no longer has, such as its installer's CD. oned would accept
+    # that template, but create no VM from it.
+    def self.with_valid_boot_order(text, clone)
+        names = text.scan(ATTRIBUTE).map(&:first)
+        order = clone['TEMPLATE/OS/BOOT'].to_s.split(',')
+        valid = order.select {|device| device[/\d+/].to_i < names.count(device.upcase[/[A-Z]+/]) }
+        return text if valid == order
+
+        os = clone.template_like_str('TEMPLATE', true, 'OS').gsub(PAIR) do |pair|
+            pair.start_with?('BOOT=') ? %(BOOT="#{valid.join(',')}") : pair
+        end
+        "#{os}\n#{text}"
+    end
+
     [:allocate, :update].each do |action|
         define_method(action) do |text = nil, *options|
             if action == :update && text&.match?(/^SAVED_TEMPLATE_ID = \d+\n\z/)
@@ -85,6 +99,7 @@ module NebulaSavedTemplates
                 return result if OpenNebula.is_error?(result)
 
                 text = NebulaSavedTemplates.without_inherited(text, self)
+                text = NebulaSavedTemplates.with_valid_boot_order(text, self)
             end
             result = super(text, *options)
             refused = text && OpenNebula.is_error?(result) && result.message.include?('restricted attribute')
