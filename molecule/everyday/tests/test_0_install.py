@@ -1,4 +1,4 @@
-"""The first stage. The other files need its cloud, and run no playbook."""
+"""The first stage. The other files need its cloud."""
 
 from __future__ import annotations
 

@@ -10,15 +10,14 @@ from tests.support.guests.cloud import IMAGE, TEMPLATE
 from tests.support.new_inventory import Operator
 
 GROUP, OTHER_GROUP = "research", "sales"
+GROUPS = {name: {"NETWORKS": ["lan"], "IMAGES": [IMAGE], "TEMPLATES": [TEMPLATE]} for name in (GROUP, OTHER_GROUP)}
 BACKUP_PORT = 2222
 
 
 def write_settings(operator: Operator) -> None:
     """Declare two tenants and backups. No scheduled backup falls into the scenario."""
     settings = {
-        "one_groups": {
-            name: {"NETWORKS": ["lan"], "IMAGES": [IMAGE], "TEMPLATES": [TEMPLATE]} for name in (GROUP, OTHER_GROUP)
-        },
+        "one_groups": GROUPS,
         "one_gateway_uplinks": ["lan"],
         "one_backup_repository": f"sftp://backup@{operator.lab.gateway}:{BACKUP_PORT}//srv/backups",
         "one_backup_schedule": f"{(time.gmtime().tm_hour + 12) % 24}:00",

@@ -6,10 +6,12 @@ import base64
 import contextlib
 import functools
 import http.server
+import secrets
 import threading
 from collections.abc import Iterator, Mapping
 from pathlib import Path
 
+from lab.hosts import access
 from tests.support.everyday.tenant import POLL_S, Tenant, Vm, to_xml
 from tests.support.guests.cloud import Site
 from tests.support.zone.api import wait_for
@@ -17,13 +19,13 @@ from tests.support.zone.api import wait_for
 ISO_TEXT = "read from the ISO"
 
 
-def make_iso(site: Site) -> bytes:
-    """Build an ISO with the file `text` on a front-end, which has the program for its context CDs."""
-    script = f"""
-        directory=$(mktemp -d); echo {ISO_TEXT} >"$directory/text"
-        xorriso -as mkisofs -quiet -r "$directory" | base64; rm -r "$directory"
-    """
-    iso = base64.b64decode(site.shell(site.leader().name, script))
+def make_iso(site: Site, files: Mapping[str, bytes] | None = None, options: str = "") -> bytes:
+    """Build an ISO, by default with the file `text`, on a front-end, which has the program for its context CDs."""
+    host, directory = site.leader().name, f"var/tmp/iso-{secrets.token_hex(4)}"
+    for name, content in (files or {"text": ISO_TEXT.encode()}).items():
+        access.put(site.lab, site.lab.host(host), f"{directory}/{name}", content)
+    script = f"cd /{directory}; xorriso -as mkisofs -quiet -r {options} . | base64; rm -r /{directory}"
+    iso = base64.b64decode(site.shell(host, script))
     assert iso, "xorriso wrote nothing"
     return iso
 
