@@ -23,10 +23,10 @@ DIALOG = "//*[@role='dialog' or @role='alertdialog']"
 OPTION = "//*[contains(@class, 'menu-button-option')]"
 ACTIVE_STEP = "//*[contains(@class, 'MuiStepLabel-label') and contains(@class, 'Mui-active')]"
 NAVIGATE = "history.pushState({}, '', arguments[0]); dispatchEvent(new PopStateEvent('popstate', {state: {}}))"
-# Without a GPU, spinners take the CPU from the cloud.
+# Without a GPU, spinners take the CPU from the cloud. Animations must reach their end, because the login form fades in.
 STOP_ANIMATIONS = """
     document.head.appendChild(document.createElement('style')).textContent =
-        '*, ::before, ::after { animation: none !important; transition: none !important }'
+        '*, ::before, ::after { animation-duration: 0s !important; transition: none !important }'
 """
 
 
