@@ -130,7 +130,7 @@ one_vm_isolation: true
 #   web: {ROLE: [{NAME: app, POLICY: ANTI_AFFINED}]}
 # one_templates:
 #   small: {CPU: 1, MEMORY: 1024, DISK: {IMAGE: debian}, NIC: {NETWORK: lan}, GRAPHICS: {TYPE: VNC, LISTEN: 0.0.0.0}}
-#   installer:  # untested; boots from the ISO while the disk is empty (docs/web-interface.md)
+#   installer:  # boots from the ISO while the disk is empty (docs/web-interface.md)
 #     CPU: 1
 #     MEMORY: 2G
 #     DISK: [{IMAGE: blank}, {IMAGE: debian-iso}]
