@@ -15,3 +15,7 @@
     state: expendable
     wait: "{{ maintain_wait_s }}"
   when: __maintain_ceph
+
+- name: Check that the gateways can do without the host
+  ansible.builtin.include_tasks: gateways.yml
+  when: "'nebula-gateway' in __maintain_units"
