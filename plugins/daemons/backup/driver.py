@@ -6,7 +6,6 @@
 from __future__ import annotations
 
 import argparse
-import contextlib
 import sys
 from xml.etree.ElementTree import Element
 
@@ -40,8 +39,10 @@ def admit(config: Config, zone: Zone, vm_id: int) -> None:
     vm, jobs = Vm.parse(record), {job.id for job in backup_job.find_jobs(zone).values()}
     with as_oneadmin():
         switch.finish(directory_of(vm))
-        with contextlib.suppress(DiskError, OSError):
+        try:
             NewDisks(directory_of(vm), vm.since).discard_leftovers()
+        except (DiskError, OSError) as error:
+            print(f"An interrupted restore's disks stay until the next backup: {error}", file=sys.stderr)
     if vm.job in jobs:
         return
     images, owner = zone.images(), number(record, "UID")
