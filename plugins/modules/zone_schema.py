@@ -85,7 +85,9 @@ APPLIED_COPY = "SELECT timestamp FROM logdb WHERE log_index = NEW.log_index AND 
 KEEP_APPLIED = (
     f"SET NEW.applied = NEW.applied OR EXISTS ({APPLIED_COPY}), NEW.timestamp = IFNULL(({APPLIED_COPY}), NEW.timestamp)"
 )
-UNKNOWN_DATABASE, LOCK_WAIT_TIMEOUT, NO_SERVER = 1049, 1205, 2003
+UNKNOWN_DATABASE = 1049
+LOCK_WAIT_TIMEOUT = 1205
+NO_SERVER = 2003
 # Seconds between attempts, in which oned has the table to itself.
 PAUSE_S = 5.0
 
