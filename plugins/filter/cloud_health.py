@@ -51,6 +51,7 @@ options:
     type: list
     elements: str
     default: []
+    version_added: 0.7.0
 seealso:
   - module: nebula.ha.machine_info
   - module: nebula.ha.zone_health

@@ -101,6 +101,7 @@ ansible_facts:
     bare_metal:
       description: Whether the host is neither a VM nor a container.
       type: bool
+      version_added: 0.7.0
     virtualization_role:
       description: V(guest) in a container, else empty.
       type: str
@@ -123,6 +124,7 @@ ansible_facts:
     adopting:
       description: Whether the host has a zone that this collection did not create, or an unfinished adoption.
       type: bool
+      version_added: 0.7.0
     own_units:
       description: The systemd services of this collection that are installed, such as V(nebula-backup.service).
       type: list
@@ -167,6 +169,7 @@ facts:
       description: The host's IP addresses that expire, as those from DHCP do.
       type: list
       elements: str
+      version_added: 0.7.0
     addresses:
       description: The host's IP addresses. Null if they could not be listed.
       type: list
@@ -216,15 +219,18 @@ facts:
     members:
       description: The address of each host of the cloud, as the last run has written it to C(/etc/hosts).
       type: dict
+      version_added: 0.7.0
     missed:
       description: The hosts that were absent in a run, and have not been configured since.
       type: list
       elements: str
+      version_added: 0.7.0
     clock:
       description: >-
         Whether the host can set its clock (settable), and the NTP servers that this collection has given to chrony
         (servers, null before the first run).
       type: dict
+      version_added: 0.7.0
     deployed:
       description: Whether this collection has already been deployed on the host.
       type: bool

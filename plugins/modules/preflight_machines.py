@@ -124,24 +124,29 @@ absent:
   returned: always
   type: list
   elements: str
+  version_added: 0.7.0
 held:
   description: The absent hosts whose OSDs must not start before their firewall knows the new hosts.
   returned: always
   type: list
   elements: str
+  version_added: 0.7.0
 returned:
   description: The hosts of this run that were absent in an earlier one.
   returned: always
   type: list
   elements: str
+  version_added: 0.7.0
 postponed_release:
   description: The OpenNebula release whose installation waits for an absent front-end, if any.
   returned: always
   type: str
+  version_added: 0.7.0
 clocks_differ:
   description: Whether the clock skew exceeds the limit. That is no error while the hosts await their NTP servers.
   returned: always
   type: bool
+  version_added: 0.7.0
 advice:
   description: Warnings about hosts that work but could be improved.
   returned: always
