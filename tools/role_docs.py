@@ -47,42 +47,6 @@ LAYOUTS = {
     ROOT / "inventories" / name: ROOT / "docs" / f"layout-{name}.svg"
     for name in ("compact", "example", "hyperconverged", "study")
 }
-# For the problems whose next step is written at run time, or is one of many.
-COMPUTED_STEPS = {
-    "server_unreachable": "Check that the host is up and oned's port is reachable. "
-    "Then read its /var/log/one/oned.log, and run there: systemctl status opennebula",
-    "web_unsteady": "Follow the step that the report gives for the stage at which the login failed.",
-    "node_duplicate": "Move the VMs of the extra entry to another node, never between the entries. Then delete it "
-    "(onehost delete ID) and run nebula.ha.site.",
-    "vm_down": "Follow the step that the report gives for the VM. For details, run on the leader: "
-    "journalctl -u nebula-vm-failover",
-    "vm_unprotected": "Remove the [cause](#vm-protection). The report gives the step for each VM.",
-}
-# When each of a problem's several next steps applies, unless the steps say so themselves.
-CONDITIONS: dict[str, tuple[str, ...]] = {
-    "no_quorum": ("If servers do not respond", "If they store no writes"),
-    "no_leader": ("If none claims to lead", "If a member does", "If a server outside the zone does"),
-    "leader_unable": ("With several servers", "With one"),
-    "two_leaders": ("In different terms", "In the same term"),
-    "diverged": ("With a leader", "Without one"),
-    "record_skipped": ("A follower", "The leader", "If its database rejects a record"),
-    "held_back": ("Without quorum", "With quorum"),
-    "credentials_refused": ("If other servers accept them", "Otherwise"),
-    "server_missing": ("If it takes no part in Raft", "Otherwise"),
-    "probe_timeout": ("Most checks", "The check of names"),
-    "clock_unsynchronized": ("If chrony responds", "Otherwise"),
-    "server_down": ("Any server", "A front-end"),
-    "web_login_refused": ("On 6.10", "On 7.4"),
-    "web_down": ("On 6.10", "On 7.4"),
-    "consoles_closed": ("On 6.10", "On 7.4"),
-    "ceph_no_quorum": ("If Ceph is installed", "Otherwise"),
-    "vm_needs_cephfs": ("For a disk", "For UEFI variables"),
-    "ceph_silent": ("If the client is installed", "Otherwise"),
-    "node_unmonitored": ("If it is enabled", "Otherwise"),
-    "ha_status_unknown": ("If the HA manager is current", "Otherwise"),
-    "vms_without_backup": ("Usually", "If they wait during a round"),
-    "backup_unrestorable": ("If a tool is missing", "If space is short"),
-}
 LISTENS = {
     ports.ALL: "all addresses",
     ports.OWN: "`one_address`",
@@ -172,24 +136,14 @@ def rendered(readme: str, role: Path) -> str:
     return replaced(replaced(readme, "## Variables", table(role)), "## Ports", port_table(role))
 
 
-def next_steps(code: str) -> str:
-    """Render a problem's next steps, each with its condition. Placeholders are shown in capitals."""
-    if code in COMPUTED_STEPS:
-        return COMPUTED_STEPS[code]
-    steps = [re.sub(r"\{(\w+)\}", lambda match: match.group(1).upper(), step) for step in checks.KINDS[code].steps]
-    if code in CONDITIONS:
-        steps = [f"*{CONDITIONS[code][index]}:* {step}" for index, step in enumerate(steps)]
-    return "<br>".join(steps)
-
-
 def code_table(codes: Iterable[str], meaning: str) -> str:
     """Render a table of these problem codes."""
     rows = []
     for code in codes:
         kind = checks.KINDS[code]
         said = problems.KINDS.get(code, kind).meaning
-        rows.append(f"| `{code}` | {kind.severity.value} | {said} | {kind.repair.value} | {next_steps(code)} |")
-    return "\n".join([f"| Code | Severity | {meaning} | Repaired by | Next step |", "|---|---|---|---|---|", *rows])
+        rows.append(f"| `{code}` | {kind.severity.value} | {said} |")
+    return "\n".join([f"| Code | Severity | {meaning} |", "|---|---|---|", *rows])
 
 
 def health(text: str) -> str:
@@ -243,9 +197,8 @@ def plugin_rows(folder: str) -> list[str]:
 def former_table() -> str:
     """List every former name with the current one."""
     rows = [f"| Group `{old}` | `{new}` |" for old, new in former_names.GROUPS.items()]
-    for old, new in former_names.VARIABLES.items():
-        rows.append(f"| `{old}` | `{new}` |")
-        rows += [f"| `{old}: {was}` | `{new}: {now}` |" for was, now in former_names.CHOICES.get(old, {}).items()]
+    rows += [f"| `{old}` | `{new}` |" for old, new in former_names.VARIABLES.items() if not old.endswith("_of")]
+    rows.append("| `ROLE_of` | `ROLE_stage`. The role's `defaults/main.yml` maps the former values |")
     return "\n".join([FORMER_NAMES, "", "| Former name | Current name |", "|---|---|", *rows])
 
 
@@ -266,11 +219,10 @@ def reference(text: str) -> str:
 def upstream(text: str) -> str:
     """Update docs/upstream.md with every workaround and its switch."""
     rows = [
-        f"| {row.number} | {row.notice} | {row.releases} | {', '.join(f'`{role}`' for role in row.roles)} "
-        f"| {f'`{row.name}`' if row.name else row.switch} |"
+        f"| {row.number} | {row.notice} | {row.releases} | {f'`{row.name}`' if row.name else row.switch} |"
         for row in TABLE
     ]
-    heading = ["| | Symptom | Releases | Role with the workaround | Switch |", "|---|---|---|---|---|"]
+    heading = ["| | Symptom | Releases | Switch |", "|---|---|---|---|"]
     return replaced(text, "## Workarounds", "\n".join([*heading, *rows]))
 
 

@@ -24,8 +24,3 @@ def test_zone_health_module_documents_every_problem_code() -> None:
     source = role_docs.ZONE_HEALTH.read_text(encoding="utf-8")
     assert source == role_docs.returned(source), "plugins/modules/zone_health.py: run make docs"
     assert role_docs.returned(source.replace("two_leaders, ", "")) == source
-
-
-def test_no_documented_next_step_is_only_a_placeholder() -> None:
-    rows = role_docs.code_table(role_docs.checks.KINDS, "Meaning").splitlines()
-    assert [row for row in rows if row.split("|")[-2].isupper()] == []
