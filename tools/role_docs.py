@@ -162,12 +162,14 @@ def returned(source: str) -> str:
 
 
 def playbook_rows() -> list[str]:
-    """List every playbook with the first paragraph of its header comment."""
+    """List every playbook with the first sentence of its header comment, without the options."""
     rows = []
     for path in sorted((ROOT / "playbooks").glob("*.yml")):
         lines = path.read_text(encoding="utf-8").splitlines()[1:]
         said = takewhile(lambda line: line.startswith("# "), lines)
-        rows.append(f"| `nebula.ha.{path.stem}` | {sentence([line[2:] for line in said])} |")
+        text = re.sub(r" \(-e [^)]*\)", "", sentence([line[2:] for line in said]))
+        purpose = re.split(r"[.:;](?: |$)", text)[0]
+        rows.append(f"| [`nebula.ha.{path.stem}`](../playbooks/{path.name}) | {purpose} |")
     return rows
 
 
