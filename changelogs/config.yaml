@@ -17,12 +17,14 @@ sanitize_changelog: true
 trivial_section_name: trivial
 use_fqcn: true
 use_semantic_versioning: true
+vcs: auto
+# What an operator must know or do comes first.
 sections:
+  - [security_fixes, Security Fixes]
+  - [breaking_changes, Breaking Changes / Porting Guide]
+  - [removed_features, Removed Features (previously deprecated)]
+  - [deprecated_features, Deprecated Features]
   - [major_changes, Major Changes]
   - [minor_changes, Minor Changes]
-  - [breaking_changes, Breaking Changes / Porting Guide]
-  - [deprecated_features, Deprecated Features]
-  - [removed_features, Removed Features (previously deprecated)]
-  - [security_fixes, Security Fixes]
   - [bugfixes, Bugfixes]
   - [known_issues, Known Issues]

@@ -1,3 +1,0 @@
----
-bugfixes:
-  - A fenced node freezes a stale VM even if QEMU's main thread is blocked on lost storage.
