@@ -20,7 +20,7 @@ from .remote import ChangedError, Remote
 
 def list_tree(root: Path) -> set[str]:
     """Return the relative paths of all files below a directory."""
-    return {os.path.relpath(f"{parent}/{name}", root) for parent, _, names in os.walk(root) for name in names}
+    return {os.path.relpath(f"{parent}/{name}", root) for parent, _dirs, names in os.walk(root) for name in names}
 
 
 def _is_intact(file: Path) -> bool:

@@ -65,7 +65,7 @@ class Index:
     def parse(cls, stored: bytes) -> Index | None:
         """Return None for a damaged file, which zlib's checksum reveals."""
         try:
-            header, _, body = zlib.decompress(stored).partition(b"\n")
+            header, _newline, body = zlib.decompress(stored).partition(b"\n")
         except zlib.error:
             return None
         snapshot, identity, size, distrusted = json.loads(header)
@@ -119,8 +119,8 @@ def find_doubt(source: Source, base: Index) -> str:
 def select_sample(index: Index, chance: random.Random) -> list[int]:
     """Return some segments that count as unchanged, and at most as many that count as holes."""
     unchanged = array("q", (one for one, checksum in zip(index.segments, index.checksums) if checksum != UNREAD))
-    sample = [chance.choice(unchanged) for _ in range(0, len(unchanged), SAMPLE_RATE)]
-    anywhere = [chance.randrange(index.size) // SEGMENT for _ in sample]
+    sample = [chance.choice(unchanged) for _draw in range(0, len(unchanged), SAMPLE_RATE)]
+    anywhere = [chance.randrange(index.size) // SEGMENT for _draw in sample]
     return [*sample, *(one for one in anywhere if index.find(one) is None)]
 
 

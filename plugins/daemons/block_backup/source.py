@@ -82,7 +82,7 @@ class RbdSource:
 @contextlib.contextmanager
 def open_source(request: Mapping[str, str], on_progress: Callable[[], None]) -> Iterator[RbdSource]:
     """Open the snapshot that nebula_ceph_script.rb describes. Ceph's errors become OSError."""
-    pool_name, _, name = request["image"].partition("/")
+    pool_name, _slash, name = request["image"].partition("/")
     settings = {**SETTINGS, **({"keyfile": request["CEPH_KEY"]} if "CEPH_KEY" in request else {})}
     try:
         with contextlib.ExitStack() as stack:

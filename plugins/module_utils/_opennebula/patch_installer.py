@@ -107,7 +107,7 @@ class _Draft:
 
     def locate(self, name: str) -> Iterator[str]:
         """Yield the path for a name in the table, unless it is in a tree that only front-ends have."""
-        tree, _, relative = name.partition("/")
+        tree, _slash, relative = name.partition("/")
         if top := self.trees.get(tree):
             # A driver may be a link to another. oneadmin owns them, so safe_paths judges a link out of the tree.
             real = os.path.relpath(os.path.realpath(f"{top}/{relative}"), os.path.realpath(top))

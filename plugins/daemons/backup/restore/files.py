@@ -110,7 +110,8 @@ def _open_backup(config: Config, request: Request) -> Iterator[tuple[str, list[s
     repository = Repository.of(config, upkeep.directory_of(backup.image))
     snapshots = repository.snapshots()
     files = vm.list_disk_files(backup, snapshots)
-    nested = _find_nested(repository, next(one for one in snapshots if one.id == backup.point.snapshot))
+    (last,) = (snapshot for snapshot in snapshots if snapshot.id == backup.point.snapshot)
+    nested = _find_nested(repository, last)
     with chain.mount(repository) as root:
         saved = {disk: chain.Chain.read([f"{root}/{name}" for name in files[disk]]) for disk in sorted(files)}
         sources = [nested_qcow2.unwrap(source) if disk in nested else source for disk, source in saved.items()]

@@ -75,7 +75,7 @@ def services(view: View) -> Iterator[Problem]:
     for host in view.of("frontends"):
         state, failed = host.value("gateway", "state"), host.value("gateway", "failed")
         if failed:
-            cause = next(iter(failed.values()))
+            cause, *_others = failed.values()
             message = (
                 f"On {host.name}, the gateways of these network IDs have failed: {listed(list(failed))} ({cause})."
             )
