@@ -55,7 +55,7 @@ molecule: test-tools ## run the scenarios hyperconverged and own-kernel; SCENARI
 	@python tools/test.py $(or $(SCENARIO),molecule)
 
 .PHONY: sanity
-sanity: tools ## run ansible-test sanity on a copy of the collection
+sanity: test-tools ## run ansible-test sanity on a copy of the collection
 	@PYTHONPATH=. python tools/sanity.py
 
 .PHONY: build
