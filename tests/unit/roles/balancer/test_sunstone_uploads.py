@@ -104,7 +104,7 @@ def test_upload_larger_than_free_space_is_discarded_and_reported(host: WebHost) 
     browser = host.browser()
     assert browser.post("/upload_chunk", chunk_fields(TotalSize=str(2**60)), b"small") == (200, "")
     assert host.leftover_files() == []
-    assert "MiB free in" in browser.create_image()[1]["message"]
+    assert f"too large ({host.directory} can spare" in browser.create_image()[1]["message"]
 
 
 @pytest.mark.parametrize(
