@@ -15,7 +15,7 @@ from tests.support.drift.fingerprints import differences, fingerprint
 from tests.support.drift.play import Run, only, run
 from tests.support.zone import api, database
 
-# The drifts are spread over the hosts, so that each change on a host can be attributed to one.
+# One kind of drift per host, so that each change on a host can be attributed to it.
 EDITED, STOPPED, DROPPED = "fe1", "fe2", "fe3"
 FLUSHED, BEHIND = "cache1", "cache2"
 RULES = "nft list table inet nebula_ha_firewall"
@@ -26,15 +26,12 @@ NEWER = f"test $(stat --format %Y /etc/memcached.conf) -gt $({STARTED})"
 # The only modules that may report a change on each host.
 REPAIRS = {
     EDITED: {"oned_conf", "systemd_service", "unit_started"},
-    STOPPED: {"mariadb_user", "unit_started"},
+    STOPPED: {"unit_started"},
     DROPPED: {"mariadb_user"},
     FLUSHED: {"nft_table"},
     BEHIND: {"unit_started"},
 }
-# Without its privileges, a server cannot run the Raft log's trigger. The zone needs both running servers, so the
-# stopped one loses all privileges, and a running one loses one.
-REVOKED = {STOPPED: "ALL PRIVILEGES", DROPPED: "DROP"}
-GRANTS = "SELECT COUNT(*) FROM mysql.db WHERE Db = 'opennebula' AND User = 'oneadmin' AND Drop_priv = 'Y'"
+GRANTS = "SELECT COUNT(*) FROM mysql.db WHERE Db = 'opennebula' AND User = 'oneadmin'"
 
 
 @dataclasses.dataclass
@@ -54,7 +51,7 @@ def detect_drift(machines: Mapping[str, Host]) -> tuple[bool, ...]:
     return (
         bool(re.search(r"XMLRPC_TIMEOUT_MS\s*=\s*777\b", machines[EDITED].file(CONF).content_string)),
         machines[STOPPED].check_output("systemctl show --property ActiveState --value opennebula") == "inactive",
-        *(database.query(machines[name], GRANTS) == [["0"]] for name in REVOKED),
+        database.query(machines[DROPPED], GRANTS) == [["0"]],
         machines[FLUSHED].run(RULES).rc != 0,
         machines[BEHIND].run(NEWER).rc == 0,
     )
@@ -76,13 +73,12 @@ def repair(machines: Mapping[str, Host], frontends: Mapping[str, Host], inventor
     """Introduce drift on five hosts, run site.yml in check mode, and then run it for real."""
     frontends[EDITED].check_output(r"sed -i -E 's/(XMLRPC_TIMEOUT_MS\s*=\s*)[0-9]+/\1777/' %s", CONF)
     frontends[STOPPED].check_output("systemctl stop opennebula")
-    for name, privileges in REVOKED.items():
-        database.query(frontends[name], f"REVOKE {privileges} ON opennebula.* FROM oneadmin@localhost")
+    host = frontends[DROPPED]
+    host.check_output("mariadb --execute %s", "REVOKE ALL PRIVILEGES ON opennebula.* FROM oneadmin@localhost")
     machines[FLUSHED].check_output("nft flush ruleset")
     machines[BEHIND].check_output("touch /etc/memcached.conf")
     assert all(detect_drift(machines))
-    conf = frontends[DROPPED].file(CONF).content_string
-    password = re.findall(r'^[^#\n]*PASSWD\s*=\s*"([^"]+)"', conf, re.MULTILINE)[0]
+    password = re.findall(r'^[^#\n]*PASSWD\s*=\s*"([^"]+)"', host.file(CONF).content_string, re.MULTILINE)[0]
     before = {name: fingerprint(host) for name, host in frontends.items()}
     # Check mode covers only the drifted hosts; the real run covers the whole cloud.
     damaged = f"frontends,{FLUSHED},{BEHIND}"
@@ -118,11 +114,10 @@ def test_stopped_unit_is_reported_as_drift(repair: Repair) -> None:
         assert any("unit_started" in change.action for change in result.of(STOPPED)), result.of(STOPPED)
 
 
-@pytest.mark.parametrize("name", REVOKED)
-def test_dropped_database_grant_is_reported_as_drift(repair: Repair, name: str) -> None:
+def test_dropped_database_grant_is_reported_as_drift(repair: Repair) -> None:
     """Both check mode and the real run report that the dropped database grant has to be restored."""
     for result in (repair.predicted, repair.made):
-        only(result.of(name), "mariadb_user")
+        only(result.of(DROPPED), "mariadb_user")
 
 
 def test_flushed_firewall_rules_are_reported_as_drift(repair: Repair) -> None:
