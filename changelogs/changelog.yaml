@@ -266,12 +266,13 @@ releases:
           new backups of images. New clouds make full backups; existing ones keep
           their mode. Pruning frees space only weekly.
         - Ceph - a down OSD is rebuilt after 20 minutes, not 10. ``ceph_cluster_rebuild_delay_s``
-          replaces your ``mon_osd_down_out_interval``.
+          replaces a ``mon_osd_down_out_interval`` that was set by hand.
         - Defaults - ``one_log_retention`` is 50000 and ``one_limit_purge`` 1000.
           ``backup_timeout_s`` and ``maintain_migration_timeout_s`` are 0 (no limit).
           Migrations slow a busy guest (``one_migration_auto_converge``). A late node
           gets 10 minutes after a power cut, not 5.
         - Firewalls - in any of your own, open TCP port 2650 of all hosts to the front-ends.
+          Gateways also need VRRP and VXLAN (``docs/networking.md``).
         - Inventory - preflight refuses values of the wrong type, such as an unquoted
           ``20:21``, and LDAP or ACME settings that cannot work. An account's ``VM_QUOTA``,
           which had no effect, is enforced. ``playbook_dir`` has changed, so base
@@ -355,8 +356,8 @@ releases:
           or FireEdge. ``site`` installs guards. ``SECURITY.md`` lists each vulnerability,
           **and those that remain open**.
         - Backups - tenants could delete scheduled backups, and take other users'
-          VMs out of the schedule with a backup job. The groups of ``one_groups``
-          can no longer create such jobs. A powered-off VM's backup obeyed a qcow2
+          VMs out of the schedule with a backup job. Groups that ``site`` created
+          can no longer create such jobs; for others, see ``docs/tenants.md``. A powered-off VM's backup obeyed a qcow2
           header that the guest wrote to a raw disk.
         - 'Security groups have no effect with the driver ``bridge``, which ``init``
           used to propose. **Set** ``VN_MAD: fw`` for ``lan`` in ``one_networks``.
@@ -364,8 +365,8 @@ releases:
           (``docs/isolation.md``).'
         - 'VMs can pose as a host or as another VM until you **set** ``one_vm_isolation:
           true``, as ``init`` does. First exempt routers and the like, and afterwards
-          migrate the running VMs (``docs/isolation.md``). Security groups then also
-          hold while a VM starts or migrates.'
+          migrate the VMs that health names (``docs/isolation.md``). Security groups
+          then also hold while a VM starts or migrates.'
     fragments:
       - 0.7.0.yml
     release_date: '2027-01-01'
