@@ -51,4 +51,6 @@ class Account:
         if self.id == NO_ACCOUNT:
             self.id = self._oned.call("one.user.allocate", NAME, secrets.token_hex(32), "core", [ONEADMIN_GROUP])
         self._issued = time.monotonic()
-        self._session = f"{NAME}:{self._oned.call('one.user.login', NAME, '', TOKEN_S, ONEADMIN_GROUP)}"
+        # A token that oned generates is weak.
+        token = self._oned.call("one.user.login", NAME, secrets.token_hex(32), TOKEN_S, ONEADMIN_GROUP)
+        self._session = f"{NAME}:{token}"

@@ -8,6 +8,7 @@ A locked VM rejects all commands, even from oneadmin, in both 6.10.0.1 and 7.4.0
 
 from __future__ import annotations
 
+import secrets
 from collections.abc import Iterator
 from contextlib import contextmanager
 from xml.etree import ElementTree
@@ -70,7 +71,7 @@ def _client_of(oned: Client, user: int) -> Iterator[Client]:
     item = ElementTree.fromstring(oned.call("one.user.info", user))
     name, group = item.findtext("NAME", ""), int(item.findtext("GID", ""))
     # oned issues a token for another user only if it is restricted to one group.
-    token = oned.call("one.user.login", name, "", TOKEN_S, group)
+    token = oned.call("one.user.login", name, secrets.token_hex(32), TOKEN_S, group)
     try:
         yield Client(oned.endpoint, f"{name}:{token}", oned.timeout)
     finally:

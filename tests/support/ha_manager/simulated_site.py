@@ -195,11 +195,10 @@ class Cloud(Pools):
         return "<USER><NAME>ada</NAME><GID>1</GID></USER>"
 
     def _user_login(self, name: str, token: str, seconds: int, group: int) -> str:
-        assert group == (name == "ada") and (seconds or token), (
-            "without a token, all of the user's tokens would be revoked"
-        )
-        (self.sessions.add if seconds else self.sessions.remove)(f"{name}:token")
-        return "token"
+        assert group == (name == "ada")
+        assert len(token) == 64, "without a token, oned generates a weak one, or revokes all of the user's tokens"
+        (self.sessions.add if seconds else self.sessions.remove)(f"{name}:{token}")
+        return token
 
     def _vm_migrate(self, number: int, target: int, live: bool, *_rest: int) -> int:
         user, state = self._accept("migrate", number), self.guests[number][0]

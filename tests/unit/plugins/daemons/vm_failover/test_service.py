@@ -81,7 +81,8 @@ def test_a_locked_vm_moves_and_keeps_its_lock(site, owner, afterwards):
     site.fail_node0()
     site.poll()
     assert (site.cloud.guests[7], site.cloud.locks) == ((RUNNING, 1), {7: (2, afterwards)})
-    assert (set(site.cloud.unlocked.values()), site.cloud.sessions) == ({""}, {SESSION, f"{account.NAME}:token"})
+    assert set(site.cloud.unlocked.values()) == {""}
+    assert {session.partition(":")[0] for session in site.cloud.sessions - {SESSION}} == {account.NAME}
 
 
 def test_new_leader_locks_a_vm_again_that_was_unlocked_for_its_failover(site):
