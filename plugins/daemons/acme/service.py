@@ -15,8 +15,8 @@ from collections.abc import Sequence
 from dataclasses import asdict, replace
 from pathlib import Path
 
-from ..json_file import write_json
-from ..systemd import Systemd
+from ..lib.files import write_json
+from ..lib.systemd import Systemd
 from . import peers, pem
 from .dry_run import RETRY_S, DryRun, try_settings
 from .haproxy import Haproxy

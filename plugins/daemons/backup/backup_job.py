@@ -16,9 +16,9 @@ from xml.etree.ElementTree import Element
 
 from ...module_utils._api.client import MERGE
 from ...module_utils._api.model import template_text
-from ..cloud.model import number
-from ..cloud.system import BackupError
-from ..cloud.zone import Zone, wait_for
+from ..lib.cloud.model import number
+from ..lib.cloud.system import BackupError
+from ..lib.cloud.zone import Zone, wait_for
 
 PREFIX = "nebula-ha-"
 NO_SUCH_DISK = "999999"

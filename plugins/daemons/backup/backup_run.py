@@ -12,13 +12,13 @@ from dataclasses import replace
 
 from ...module_utils._api.client import CallError
 from ...module_utils._backup.schedule import last_start
-from ..cloud import uefi
-from ..cloud.config import Config
-from ..cloud.model import FULL, INCREMENT, Vm
-from ..cloud.system import BackupError
-from ..cloud.transfer import Progress
-from ..cloud.zone import Zone
-from ..journal import ERROR, WARNING, log
+from ..lib.cloud import uefi
+from ..lib.cloud.config import Config
+from ..lib.cloud.model import FULL, INCREMENT, Vm
+from ..lib.cloud.system import BackupError
+from ..lib.cloud.transfer import Progress
+from ..lib.cloud.zone import Zone
+from ..lib.journal import ERROR, WARNING, log
 from . import catalog, control_plane, datastore, pace, retention, upkeep, vm_backups, vm_plan
 from .access import explained_errors
 from .database import Database

@@ -14,7 +14,7 @@ from collections.abc import Iterable, Sequence
 from datetime import date
 
 from ...module_utils._backup.schedule import DAY_S
-from ..cloud.system import BackupError
+from ..lib.cloud.system import BackupError
 from .restic import Snapshot
 
 VERIFIED = "verified"

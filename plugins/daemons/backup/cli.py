@@ -15,9 +15,9 @@ from pathlib import Path
 
 from ...module_utils._api.client import CallError, CredentialsError
 from ...module_utils._punctuation import end_sentence
-from ..cloud.config import CONFIG, Config
-from ..cloud.system import BackupError
-from ..cloud.zone import Zone
+from ..lib.cloud.config import CONFIG, Config
+from ..lib.cloud.system import BackupError
+from ..lib.cloud.zone import Zone
 from . import commands, copies, repair, request
 from .restore import files
 from .restore.control_plane import ControlPlaneRestore, read_position

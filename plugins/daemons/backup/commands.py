@@ -9,11 +9,11 @@ import sys
 import time
 from collections.abc import Iterator
 
-from ..cloud.config import Config
-from ..cloud.model import DONE
-from ..cloud.system import BackupError, UnresponsiveError
-from ..cloud.transfer import Progress
-from ..cloud.zone import Zone
+from ..lib.cloud.config import Config
+from ..lib.cloud.model import DONE
+from ..lib.cloud.system import BackupError, UnresponsiveError
+from ..lib.cloud.transfer import Progress
+from ..lib.cloud.zone import Zone
 from ..vm_failover.pause import PAUSE_ATTRIBUTE
 from . import catalog, datastore
 from .access import explained_errors

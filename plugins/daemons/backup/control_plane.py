@@ -10,10 +10,10 @@ from collections.abc import Callable, Mapping, Sequence
 from functools import partial
 from xml.etree.ElementTree import Element
 
-from ..cloud.model import Image
-from ..cloud.system import BackupError, Command, run
-from ..cloud.transfer import Progress
-from ..cloud.zone import Zone
+from ..lib.cloud.model import Image
+from ..lib.cloud.system import BackupError, Command, run
+from ..lib.cloud.transfer import Progress
+from ..lib.cloud.zone import Zone
 from . import catalog, images
 from .database import Database
 from .locks import when_unlocked

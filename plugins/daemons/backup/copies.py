@@ -14,10 +14,10 @@ from urllib.parse import parse_qsl, urlencode
 from ...module_utils._backup.location import S3
 from ...module_utils._backup.schedule import DAY_S
 from ...module_utils._network.proxy import RUNNER
-from ..cloud import rclone
-from ..cloud.config import SERVER, Config
-from ..cloud.system import BackupError, Command, remote, run
-from ..cloud.zone import Zone, read_term
+from ..lib.cloud import rclone
+from ..lib.cloud.config import SERVER, Config
+from ..lib.cloud.system import BackupError, Command, remote, run
+from ..lib.cloud.zone import Zone, read_term
 from .catalog import format_time
 
 # A zone attribute, so that the times outlast the repository and the leader.

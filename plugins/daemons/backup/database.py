@@ -15,8 +15,8 @@ import pymysql
 
 from ...module_utils._api.xml_names import without_namespaces
 from ...module_utils._database.mariadb import NO_TLS, text
-from ..cloud.system import MIB, BackupError, Command, require_space
-from ..cloud.transfer import transfer
+from ..lib.cloud.system import MIB, BackupError, Command, require_space
+from ..lib.cloud.transfer import transfer
 
 # oned rebuilds these tables from what the nodes report.
 MONITORING = ("host_monitoring", "vm_monitoring")

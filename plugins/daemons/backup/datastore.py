@@ -10,11 +10,11 @@ import shlex
 from ...module_utils._api.client import MERGE, CallError
 from ...module_utils._api.model import template_text
 from ...module_utils._backup.location import S3
-from ..cloud.config import DATASTORES, SERVER, Config
-from ..cloud.model import number
-from ..cloud.system import BackupError, remote, run
-from ..cloud.zone import Zone, wait_for
-from ..journal import WARNING, log
+from ..lib.cloud.config import DATASTORES, SERVER, Config
+from ..lib.cloud.model import number
+from ..lib.cloud.system import BackupError, remote, run
+from ..lib.cloud.zone import Zone, wait_for
+from ..lib.journal import WARNING, log
 from .restic import VMS
 
 # The driver runs these programs on an SFTP server.

@@ -11,12 +11,12 @@ from xml.etree.ElementTree import Element
 
 from ...module_utils._api.client import CallError, CredentialsError
 from ...module_utils._punctuation import end_sentence
-from ..cloud.config import Config
-from ..cloud.model import INCREMENT, Image, Vm, number
-from ..cloud.system import BackupError
-from ..cloud.zone import LeadershipLostError, Zone, read_term
-from ..vm_snapshots import switch
-from ..vm_snapshots.rbd import DiskError
+from ..lib.cloud.config import Config
+from ..lib.cloud.model import INCREMENT, Image, Vm, number
+from ..lib.cloud.system import BackupError
+from ..lib.cloud.zone import LeadershipLostError, Zone, read_term
+from ..lib.disks import switch
+from ..lib.disks.rbd import DiskError
 from . import backup_job, datastore, staging, vm_backups
 from .owners import admission, protection, settings
 from .restic import Repository

@@ -14,10 +14,10 @@ from collections.abc import Collection, Iterable
 from dataclasses import dataclass
 from xml.etree.ElementTree import Element
 
-from ..cloud.ceph import is_in_ceph, list_options, rbd
-from ..cloud.model import BACKUP_ATTRIBUTE, DISABLED, HOLD, READY, USED, USED_PERSISTENT, Image, number
-from ..cloud.system import BackupError, Command, run
-from ..cloud.transfer import Report, transfer
+from ..lib.cloud.ceph import is_in_ceph, list_options, rbd
+from ..lib.cloud.model import BACKUP_ATTRIBUTE, DISABLED, HOLD, READY, USED, USED_PERSISTENT, Image, number
+from ..lib.cloud.system import BackupError, Command, run
+from ..lib.cloud.transfer import Report, transfer
 from . import image_stream
 from .locks import when_unlocked
 from .restic import Repository, Snapshot

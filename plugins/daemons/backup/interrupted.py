@@ -12,11 +12,11 @@ from pathlib import Path
 
 from ...module_utils._api.client import MERGE
 from ...module_utils._api.model import template_text
-from ..cloud.config import DATASTORES
-from ..cloud.model import Vm
-from ..cloud.system import BackupError, Command, remote, run
-from ..cloud.zone import Zone
-from ..journal import WARNING, log
+from ..lib.cloud.config import DATASTORES
+from ..lib.cloud.model import Vm
+from ..lib.cloud.system import BackupError, Command, remote, run
+from ..lib.cloud.zone import Zone
+from ..lib.journal import WARNING, log
 from . import driver
 
 # The operation codes of one.vm.recover.

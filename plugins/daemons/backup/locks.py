@@ -13,8 +13,8 @@ import time
 from collections.abc import Callable
 from typing import TypeVar
 
-from ..cloud.system import BackupError, run
-from ..journal import log
+from ..lib.cloud.system import BackupError, run
+from ..lib.journal import log
 from .restic import OPEN_S, Repository
 
 RETRY_S, TIMEOUT_S = 10.0, 6 * 3600

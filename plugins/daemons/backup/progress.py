@@ -8,9 +8,9 @@ from __future__ import annotations
 import re
 from dataclasses import dataclass
 
-from ..cloud.config import DATASTORES
-from ..cloud.model import Vm
-from ..cloud.system import BackupError, remote, run
+from ..lib.cloud.config import DATASTORES
+from ..lib.cloud.model import Vm
+from ..lib.cloud.system import BackupError, remote, run
 
 # The disks are first staged in the system datastore, and then sent to the repository.
 EXPORT, UPLOAD = "export", "upload"

@@ -14,10 +14,10 @@ import re
 from collections.abc import Collection, Iterator
 from dataclasses import replace
 
-from ..cloud.config import HOME, Config
-from ..cloud.system import BackupError
-from ..cloud.transfer import transfer
-from ..cloud.zone import Zone
+from ..lib.cloud.config import HOME, Config
+from ..lib.cloud.system import BackupError
+from ..lib.cloud.transfer import transfer
+from ..lib.cloud.zone import Zone
 from . import catalog, datastore, retention, upkeep, verification
 from .restic import CONTROL_PLANE, Repository
 

@@ -10,10 +10,10 @@ import re
 from collections.abc import Mapping
 from typing import Any
 
-from ..cloud import target
-from ..cloud.config import Config
-from ..cloud.model import Vm, number
-from ..cloud.zone import Zone
+from ..lib.cloud import target
+from ..lib.cloud.config import Config
+from ..lib.cloud.model import Vm, number
+from ..lib.cloud.zone import Zone
 from . import backup_job, copies, datastore, status, upkeep, vm_backups
 
 

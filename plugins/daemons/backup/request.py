@@ -12,9 +12,9 @@ from collections.abc import Iterator
 
 from ...module_utils._api.client import CallError
 from ...module_utils._backup.schedule import COMPLETED
-from ..cloud.config import Config
-from ..cloud.system import BackupError
-from ..cloud.zone import Zone
+from ..lib.cloud.config import Config
+from ..lib.cloud.system import BackupError
+from ..lib.cloud.zone import Zone
 from . import run_progress
 from .run_progress import PROGRESS_ATTRIBUTE
 from .state import REQUEST_ATTRIBUTE, STATE_ATTRIBUTE, State

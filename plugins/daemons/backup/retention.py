@@ -15,12 +15,12 @@ from dataclasses import replace
 
 from ...module_utils._api.client import CallError, Errno
 from ...module_utils._backup.schedule import DAY_S
-from ..cloud.config import Config
-from ..cloud.model import FOREVER, Image
-from ..cloud.system import BackupError, run
-from ..cloud.transfer import transfer
-from ..cloud.zone import Zone
-from ..journal import log
+from ..lib.cloud.config import Config
+from ..lib.cloud.model import FOREVER, Image
+from ..lib.cloud.system import BackupError, run
+from ..lib.cloud.transfer import transfer
+from ..lib.cloud.zone import Zone
+from ..lib.journal import log
 from . import backup_job, catalog, datastore, images, locks, upkeep, vm_plan
 from .owners import protection
 from .restic import CONTROL_PLANE, VMS, Repository, Snapshot

@@ -10,7 +10,7 @@ from dataclasses import asdict, dataclass, field
 from urllib.parse import parse_qsl, urlencode
 
 from ...module_utils._backup.schedule import DAY_S, open_seconds
-from ..cloud.transfer import format_duration, format_size
+from ..lib.cloud.transfer import format_duration, format_size
 from .status import RunProgress
 
 PROGRESS_ATTRIBUTE = "NEBULA_HA_BACKUP_PROGRESS"

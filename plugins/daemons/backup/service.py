@@ -15,10 +15,10 @@ from typing import NoReturn
 
 from ...module_utils._api.client import CallError, CredentialsError
 from ...module_utils._backup.schedule import STATUS_FILE
-from ..cloud.config import Config
-from ..cloud.zone import LeadershipLostError, Zone, read_term
-from ..journal import WARNING, log
-from ..json_file import write_json
+from ..lib.cloud.config import Config
+from ..lib.cloud.zone import LeadershipLostError, Zone, read_term
+from ..lib.files import write_json
+from ..lib.journal import WARNING, log
 from . import datastore, pace, report, run_progress, upkeep
 from .backup_run import Run
 from .copies import Receipts

@@ -12,10 +12,10 @@ from dataclasses import dataclass
 from xml.etree.ElementTree import Element
 
 from ...module_utils._ceph.layout import CEPHFS_TYPE
-from ..cloud.config import DATASTORES
-from ..cloud.model import WITHOUT_DATA, Vm, number
-from ..cloud.system import MAX_RESERVE_MB, MIB, BackupError, remote, run
-from ..cloud.zone import Zone
+from ..lib.cloud.config import DATASTORES
+from ..lib.cloud.model import WITHOUT_DATA, Vm, number
+from ..lib.cloud.system import MAX_RESERVE_MB, MIB, BackupError, remote, run
+from ..lib.cloud.zone import Zone
 
 CEPH_OPTIONS = {"CEPH_USER": "--id", "CEPH_CONF": "--conf", "CEPH_KEY": "--keyfile"}
 # Without the feature fast-diff, rbd queries every possible object of an image.

@@ -11,7 +11,7 @@ from dataclasses import asdict, dataclass
 from typing import Any
 
 from ...module_utils._backup.schedule import DAY_S, longest_interval
-from ..cloud.model import Image, Vm
+from ..lib.cloud.model import Image, Vm
 from . import upkeep
 from .state import RESTORED_ATTRIBUTE, STATE_ATTRIBUTE, State
 from .vm_plan import Support, find_obstacle

@@ -12,8 +12,8 @@ from typing import TypeVar
 from urllib.parse import parse_qsl, urlencode
 
 from ...module_utils._backup.schedule import DAY_S
-from ..cloud.model import Image, Vm
-from ..cloud.system import MIB
+from ..lib.cloud.model import Image, Vm
+from ..lib.cloud.system import MIB
 from .restic import VMS
 from .vm_plan import Support, select_members
 

@@ -9,11 +9,11 @@ import time
 from dataclasses import replace
 
 from ...module_utils._backup.schedule import is_open
-from ..cloud.config import Config
-from ..cloud.system import BackupError, run
-from ..cloud.transfer import transfer
-from ..cloud.zone import Zone, read_term
-from ..journal import ERROR, WARNING, log
+from ..lib.cloud.config import Config
+from ..lib.cloud.system import BackupError, run
+from ..lib.cloud.transfer import transfer
+from ..lib.cloud.zone import Zone, read_term
+from ..lib.journal import ERROR, WARNING, log
 from . import upkeep
 from .restic import Repository
 from .state import RESTORED_ATTRIBUTE

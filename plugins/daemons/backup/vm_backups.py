@@ -14,13 +14,13 @@ from pathlib import Path
 from xml.etree.ElementTree import Element
 
 from ...module_utils._api.client import CallError
-from ..cloud.ceph import is_in_ceph
-from ..cloud.config import DATASTORES, HOME, Config
-from ..cloud.model import FULL, INCREMENT, Vm
-from ..cloud.system import MIB, BackupError, remote, run
-from ..cloud.transfer import STALL_S
-from ..cloud.zone import POLL_S, Zone
-from ..journal import WARNING, log
+from ..lib.cloud.ceph import is_in_ceph
+from ..lib.cloud.config import DATASTORES, HOME, Config
+from ..lib.cloud.model import FULL, INCREMENT, Vm
+from ..lib.cloud.system import MIB, BackupError, remote, run
+from ..lib.cloud.transfer import STALL_S
+from ..lib.cloud.zone import POLL_S, Zone
+from ..lib.journal import WARNING, log
 from . import backup_job, datastore, progress, retention, staging, vm_plan
 from .backup_job import Job
 from .owners import protection, settings

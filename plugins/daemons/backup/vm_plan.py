@@ -14,7 +14,7 @@ from dataclasses import dataclass
 
 from ...module_utils._backup.schedule import DAY_S
 from ...module_utils._placement.vm_pool import POWEROFF
-from ..cloud.model import FULL, INCREMENT, Disk, Image, Vm
+from ..lib.cloud.model import FULL, INCREMENT, Disk, Image, Vm
 from .catalog import select_periodic
 from .restic import Snapshot
 

@@ -17,8 +17,8 @@ from pathlib import Path
 
 from ...module_utils._backup.location import SFTP, parse_location
 from ...module_utils._punctuation import end_sentence
-from ..cloud import rclone
-from ..cloud.system import BackupError, Command, run
+from ..lib.cloud import rclone
+from ..lib.cloud.system import BackupError, Command, run
 from .remote import ChangedError, Remote
 from .store import Store
 

@@ -8,9 +8,9 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping
 from pathlib import Path
 
-from ..cloud.rclone import RCLONE, RECEIPTS
-from ..cloud.system import MIB, BackupError, Command, run
-from ..cloud.transfer import transfer
+from ..lib.cloud.rclone import RCLONE, RECEIPTS
+from ..lib.cloud.system import MIB, BackupError, Command, run
+from ..lib.cloud.transfer import transfer
 from .rules import parse_listing
 
 # rclone's exit status for a missing directory.

@@ -12,8 +12,8 @@ import shutil
 from collections.abc import Iterable, Mapping
 from pathlib import Path
 
-from ..cloud.system import MIB, BackupError, Command, require_space, run, spare_mb
-from ..journal import WARNING, log
+from ..lib.cloud.system import MIB, BackupError, Command, require_space, run, spare_mb
+from ..lib.journal import WARNING, log
 from . import rules
 from .remote import ChangedError, Remote
 

@@ -20,7 +20,7 @@ import time
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 
-from ..cloud.file_tree import Directory, Link, Node
+from ..lib.cloud.file_tree import Directory, Link, Node
 from . import layout
 from .index import UNREAD, Index, plan
 
@@ -76,7 +76,7 @@ def rewrite_command(command: Sequence[str], links: Sequence[Path], paths: Sequen
 
 def upload(staging: Path, links: Sequence[Path], command: Sequence[str]) -> None:
     """Run restic while the disks are mounted."""
-    from ..cloud.fuse_mount import mount, unmount  # a backup of files needs no FUSE
+    from ..lib.cloud.fuse_mount import mount, unmount  # a backup of files needs no FUSE
 
     point, now_ns = f"{VIEWS}{staging}", time.time_ns()
     with contextlib.ExitStack() as stack:

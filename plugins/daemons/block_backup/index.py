@@ -14,7 +14,7 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 from typing import Protocol
 
-from ..cloud.diff_stream import SEGMENT, SEGMENTS_PER_DIRECTORY
+from ..lib.cloud.diff_stream import SEGMENT, SEGMENTS_PER_DIRECTORY
 
 # One of this many unchanged segments is compared with its checksum.
 SAMPLE_RATE = 200

@@ -15,8 +15,8 @@ import json
 from collections.abc import Callable
 from functools import partial
 
-from ..cloud.diff_stream import SEGMENT, SEGMENTS_PER_DIRECTORY
-from ..cloud.file_tree import Directory, File, Node
+from ..lib.cloud.diff_stream import SEGMENT, SEGMENTS_PER_DIRECTORY
+from ..lib.cloud.file_tree import Directory, File, Node
 from .index import Index
 
 

@@ -14,7 +14,7 @@ from typing import Any
 import rados
 import rbd
 
-from ..cloud.diff_stream import SEGMENT
+from ..lib.cloud.diff_stream import SEGMENT
 
 # OpenNebula takes a name that begins with a digit for a user's snapshot, and deletes those named one_backup_*.
 PREFIX = "nebula_backup_"

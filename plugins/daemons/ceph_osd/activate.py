@@ -14,7 +14,7 @@ from pathlib import Path
 
 from ...module_utils._ceph import devices
 from ...module_utils._ceph.client import CephError, run
-from ..journal import ERROR, log
+from ..lib.journal import ERROR, log
 
 
 def find_device(uuid: str) -> str:

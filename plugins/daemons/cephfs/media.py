@@ -15,7 +15,7 @@ import time
 from collections.abc import Collection
 
 from ...module_utils._system.domain_files import CDROM, DomainFile, list_files
-from ..journal import WARNING, log
+from ..lib.journal import WARNING, log
 
 POLL_S, RETRY_S = 1.0, 30.0
 VIRSH_TIMEOUT_S = 60.0

@@ -18,7 +18,7 @@ import threading
 from contextlib import suppress
 from typing import Any
 
-from ..journal import WARNING, log
+from ..lib.journal import WARNING, log
 from . import media
 
 POLL_S = 2.0

@@ -13,7 +13,7 @@ from argparse import Namespace
 from collections.abc import Mapping
 from typing import Any
 
-from ..monitoring.config import Config
+from ..lib.health.config import Config
 from . import events, protocol, report, status
 from .redaction import Redactor
 from .screen import format_status, make_printable

@@ -19,8 +19,8 @@ from ...module_utils._health import checks
 from ...module_utils._health.checks import bmc_access
 from ...module_utils._health.probes import ProbeError, Probes, ProbeValues, describe_timeout, run_probes
 from ...module_utils._monitoring.config import ALERTMANAGER_FILE
-from ..json_file import write_json
-from ..monitoring.config import Config
+from ..lib.files import write_json
+from ..lib.health.config import Config
 from ..monitoring.prober import is_due, probe_zone
 from .protocol import CONFIG
 

@@ -18,7 +18,7 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 from ...module_utils._health.probes import reason
-from ..monitoring.config import Config
+from ..lib.health.config import Config
 
 CONFIG = "/etc/nebula-ha/command.json"
 PORT = 2650

@@ -13,7 +13,7 @@ from collections.abc import Sequence
 from typing import Any
 
 from ...module_utils._health.probes import ProbeError, reason
-from ..monitoring.config import Config
+from ..lib.health.config import Config
 from . import events, probing, protocol, report
 
 REQUEST_BYTES = 1024

@@ -13,7 +13,7 @@ from ...module_utils._health.model import PARTS
 from ...module_utils._health.reports.grouping import group_problems
 from ...module_utils._health.reports.terminal import format_problems, format_table
 from ...module_utils._health.vm_protection import abridge
-from ..monitoring.config import Config
+from ..lib.health.config import Config
 from .status import UNKNOWN
 
 Status = Mapping[str, Any]

@@ -10,8 +10,8 @@ from dataclasses import replace
 from typing import Any
 
 from ...module_utils._health.problems import Health, Severity
-from ..monitoring import collector
-from ..monitoring.config import Config
+from ..lib.health import collector
+from ..lib.health.config import Config
 from .protocol import PORT, Responses
 
 UNKNOWN = "unknown"

@@ -23,7 +23,8 @@ from pathlib import Path
 from typing import IO, cast
 from xml.etree.ElementTree import Element, ParseError, fromstring, tostring
 
-from . import staging, workspace
+from ..lib import workspace
+from . import staging
 from .policy import BACKUP_SCHEME, Policy, RefusedError, RetainedError
 from .scratch import Scratch
 from .staging import Result

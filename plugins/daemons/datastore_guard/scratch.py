@@ -13,7 +13,7 @@ import time
 from contextlib import suppress
 from pathlib import Path
 
-from . import workspace
+from ..lib import workspace
 
 # Deleting a smaller file would gain nothing, and might break an action that frees space.
 MIN_EVICTED_BYTES = workspace.MIB

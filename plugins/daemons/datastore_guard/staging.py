@@ -22,7 +22,7 @@ from pathlib import Path
 from typing import IO, NamedTuple, cast
 from xml.etree.ElementTree import Element, SubElement
 
-from . import workspace
+from ..lib import workspace
 from .policy import RefusedError
 
 DEFAULT_DIRECTORY = "/var/tmp"  # noqa: S108 - OpenNebula's default

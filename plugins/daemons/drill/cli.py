@@ -13,10 +13,10 @@ from pathlib import Path
 from ...module_utils._api.client import CallError, CredentialsError, read_session
 from ...module_utils._opennebula.paths import ONE_AUTH
 from ...module_utils._punctuation import end_sentence
-from ..cloud.config import Config
-from ..cloud.system import BackupError
+from ..lib.cloud.config import Config
+from ..lib.cloud.guest import Guest
+from ..lib.cloud.system import BackupError
 from . import node, outage
-from .guest import Guest
 
 # The role drill writes the settings here, and creates or awaits the files that mark the phases of a fault.
 DIRECTORY = Path("/run/nebula-drill")

@@ -16,7 +16,7 @@ from xml.parsers.expat import ExpatError
 
 from ...module_utils._api.client import MERGE, SERVER_USER
 from ...module_utils._system.ping import find_unresponsive
-from ..cloud.system import BackupError
+from ..lib.cloud.system import BackupError
 
 INTERVAL_S, CALL_TIMEOUT_S = 0.2, 2.0
 # The cloud has recovered after this many consecutive writes.

@@ -18,8 +18,8 @@ from pathlib import Path
 from typing import Any
 
 from ...module_utils._network.gateway import SEGMENTS_READY
-from ..journal import WARNING, log
-from ..systemd import Systemd
+from ..lib.journal import WARNING, log
+from ..lib.systemd import Systemd
 from .model import VXLAN_PORT
 from .render import define_set
 from .system import run

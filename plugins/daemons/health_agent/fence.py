@@ -12,7 +12,7 @@ import os
 import time
 
 from ...module_utils._fencing.raft_peers import Fence, PeerState, Snapshot
-from ..journal import log
+from ..lib.journal import log
 from . import files
 from .state import AgentState
 

@@ -9,7 +9,7 @@ import time
 
 from ...module_utils._api.model import RaftStatus, ServerState
 from ...module_utils._raft.leadership import NEVER, Limits, min_free_bytes
-from ..journal import WARNING, log
+from ..lib.journal import WARNING, log
 from . import files
 from .state import AgentState, PeerStatus
 

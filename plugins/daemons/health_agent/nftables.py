@@ -15,7 +15,7 @@ import subprocess
 from collections.abc import Iterable
 from urllib.parse import urlsplit
 
-from ..journal import log
+from ..lib.journal import log
 from . import files
 
 SECONDS = 60

@@ -14,8 +14,8 @@ from typing import Any
 
 from ...module_utils._api.client import CredentialsError, read_session
 from ...module_utils._api.model import endpoint_key
-from ..journal import log
-from ..systemd import Systemd
+from ..lib.journal import log
+from ..lib.systemd import Systemd
 from . import draining
 from .commits import CommitProbe
 from .config import Config, ConfigError, parse

@@ -32,8 +32,8 @@ from ...module_utils._api.model import (
     parse_zone,
 )
 from ...module_utils._raft.log_tail import Decision, Peer, Step, decide
-from ..journal import log
-from ..systemd import Systemd
+from ..lib.journal import log
+from ..lib.systemd import Systemd
 from . import files, guard_status
 from .config import ONE_AUTH, Config, ConfigError, parse
 from .database import INDEX_LIMIT

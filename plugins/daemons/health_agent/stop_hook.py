@@ -20,7 +20,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from ...module_utils._api.client import CallError, Client, CredentialsError, read_session
 from ...module_utils._api.model import endpoint_key
-from ..journal import log
+from ..lib.journal import log
 from . import draining, files
 from .config import ONE_AUTH, Config, ConfigError, parse
 from .nftables import load

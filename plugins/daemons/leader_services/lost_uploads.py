@@ -14,7 +14,7 @@ from xml.etree import ElementTree
 
 from ...module_utils._api.client import CallError, Client, CredentialsError, read_session
 from ...module_utils._opennebula.paths import ONE_AUTH
-from ..journal import NOTICE, WARNING, log
+from ..lib.journal import NOTICE, WARNING, log
 
 # Request timeout, long enough for a large image pool.
 TIMEOUT_S = 30.0

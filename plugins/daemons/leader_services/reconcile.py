@@ -15,7 +15,7 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import NamedTuple
 
-from ..journal import ERROR, NOTICE, log
+from ..lib.journal import ERROR, NOTICE, log
 
 # The hook manager loads the list of hooks only at startup, and only on the leader.
 HOOKS = "opennebula-hem.service"

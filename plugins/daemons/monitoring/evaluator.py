@@ -8,10 +8,10 @@ from __future__ import annotations
 import json
 import time
 
-from ..journal import WARNING, log
-from ..json_file import write_json
-from .collector import Snapshot, collect, evaluate
-from .config import Config
+from ..lib.files import write_json
+from ..lib.health.collector import Snapshot, collect, evaluate
+from ..lib.health.config import Config
+from ..lib.journal import WARNING, log
 from .incidents import Tracker
 from .metrics import format_metrics
 from .status_page import render_status

@@ -18,8 +18,8 @@ from typing import Any, NamedTuple
 
 from ...module_utils._health.probes import ProbeError, reason
 from ...module_utils._monitoring.config import DIRECTORY
-from .. import events
-from .config import Config
+from ..lib import events
+from ..lib.health.config import Config
 from .evaluator import Evaluator
 from .graphs import PERIODS, query_graphs
 from .login import Logins

@@ -16,9 +16,9 @@ from typing import Any
 from ...module_utils._health.vm_protection import DOWN
 from ...module_utils._monitoring.config import LOGIN_SUBJECT
 from ...module_utils._monitoring.smtp import is_login_rejected
-from .. import events
-from ..events import Event
-from .collector import Snapshot
+from ..lib import events
+from ..lib.events import Event
+from ..lib.health.collector import Snapshot
 
 Problem = Mapping[str, Any]
 

@@ -16,7 +16,7 @@ from xml.etree import ElementTree
 
 from ...module_utils._api.client import CallError, Client
 from ...module_utils._api.model import FailureKind
-from .config import Config
+from ..lib.health.config import Config
 
 ADMINISTRATORS = "0"
 CURRENT_USER = -1

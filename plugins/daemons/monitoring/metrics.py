@@ -13,8 +13,8 @@ from ...module_utils._health.problems import listed
 from ...module_utils._health.reports.grouping import group_problems
 from ...module_utils._health.vm_protection import DOWN, PROTECTED, UNPROTECTED, abridge
 from ...module_utils._punctuation import end_sentence
-from ..events import Event
-from .collector import Snapshot
+from ..lib.events import Event
+from ..lib.health.collector import Snapshot
 from .incidents import Incident, Problem, Tracker, find_subject
 
 Sample = tuple[Mapping[str, str], float]

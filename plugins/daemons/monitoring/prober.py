@@ -27,8 +27,8 @@ from ...module_utils._health import checks
 from ...module_utils._health.probes import ProbeError, Probes, ProbeValues, run_probes
 from ...module_utils._health.zone_evaluation import DEFAULT_MAX_LAG, evaluate_zone
 from ...module_utils._monitoring.smtp import is_login_rejected
-from ..json_file import write_json
-from .config import Config
+from ..lib.files import write_json
+from ..lib.health.config import Config
 from .login import digest_session
 
 INTERVAL_S = 20.0

@@ -11,8 +11,8 @@ from html import escape
 
 from ...module_utils._health.reports.page import cloud_page, render_table
 from ...module_utils._health.vm_protection import DOWN, PROTECTED
-from ..events import Event
-from .collector import Snapshot
+from ..lib.events import Event
+from ..lib.health.collector import Snapshot
 from .graphs import PERIODS
 
 POLICY = "default-src 'none'; style-src 'unsafe-inline'; img-src data:; script-src 'self'; connect-src 'self'"

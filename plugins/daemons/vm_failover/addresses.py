@@ -20,8 +20,8 @@ from contextlib import suppress
 from dataclasses import asdict, dataclass, field, replace
 from pathlib import Path
 
-from ..journal import WARNING, log
-from . import ssh
+from ..lib import ssh
+from ..lib.journal import WARNING, log
 from .ceph import Ceph
 
 POLL_S = 300.0

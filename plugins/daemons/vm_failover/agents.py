@@ -12,8 +12,8 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager, suppress
 from enum import Enum, auto
 
-from ..journal import WARNING, log
-from . import ssh
+from ..lib import ssh
+from ..lib.journal import WARNING, log
 from .agent.files import write_durably
 from .agent.protocol import KEY_FILE, Channel, Order, ProtocolError, Report
 from .config import Config

@@ -13,7 +13,7 @@ import threading
 import traceback
 
 from ...module_utils._opennebula.paths import ONE_AUTH
-from ..journal import ERROR, log
+from ..lib.journal import ERROR, log
 from .config import CONFIG, Config
 
 # The exit status for an invalid command line, and for `reaches` without an answer.

@@ -22,7 +22,7 @@ from dataclasses import dataclass, field
 from enum import Enum
 from pathlib import Path
 
-from ..journal import NOTICE, WARNING, log
+from ..lib.journal import NOTICE, WARNING, log
 from . import addresses
 from .ceph import TIMEOUT_S, Ceph, CephError
 from .ping import find_reachable

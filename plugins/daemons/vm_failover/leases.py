@@ -17,7 +17,7 @@ from pathlib import Path
 
 from ...module_utils._api.client import CallError, Client
 from ...module_utils._api.model import ServerState
-from ..journal import WARNING, log
+from ..lib.journal import WARNING, log
 from .agent.lease import StorageLease, reset_after_feeding, reset_within
 from .agent.protocol import Order
 from .config import Config

@@ -16,7 +16,8 @@ from ...module_utils._api.client import CallError, Client, Errno
 from ...module_utils._api.vm_document import read_vm
 from ...module_utils._placement.scheduler import Guest
 from ...module_utils._placement.vm_pool import parse_network_drivers
-from . import ssh, vms
+from ..lib import ssh
+from . import vms
 from .desired import LIVE_MIGRATE
 from .networks import NetworkJob, find_unfiltered, last_record
 

@@ -12,7 +12,7 @@ from contextlib import suppress
 from dataclasses import replace
 
 from ...module_utils._api.client import CallError, Client
-from ..journal import NOTICE, WARNING, log
+from ..lib.journal import NOTICE, WARNING, log
 from . import hosts
 from .network_drivers import audit, run_job
 from .networks import NetworkJob, find_unfinished, last_record, plan_jobs

@@ -14,9 +14,9 @@ from pathlib import Path
 from ...module_utils._api.client import ENABLE, OFFLINE, Client
 from ...module_utils._api.model import HostState
 from ...module_utils._placement.scheduler import Guest, Node
-from .. import events
-from ..journal import ERROR, WARNING, log
-from . import hosts, ssh, writers
+from ..lib import events, ssh
+from ..lib.journal import ERROR, WARNING, log
+from . import hosts, writers
 from .addresses import AddressBook
 from .ceph import Ceph, CephError
 from .config import Config

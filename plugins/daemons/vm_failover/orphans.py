@@ -20,7 +20,8 @@ from ...module_utils._opennebula.driver_processes import (
     works_on_node,
 )
 from ...module_utils._placement.scheduler import Guest
-from . import background, ssh
+from ..lib import ssh
+from . import background
 from .desired import MIGRATING
 from .operations import find_site
 from .state import ClusterState

@@ -13,7 +13,7 @@ from xml.etree import ElementTree
 
 from ...module_utils._api.client import MERGE, Client
 from ...module_utils._api.model import template_text
-from . import ssh
+from ..lib import ssh
 
 # The value is the reason and the Unix time. A shutdown adds NAME=BOOT for each front-end.
 PAUSE_ATTRIBUTE = "NEBULA_HA_PAUSED"

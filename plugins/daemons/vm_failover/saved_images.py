@@ -13,7 +13,7 @@ from xml.etree import ElementTree
 
 from ...module_utils._api.client import CallError, Client
 from ...module_utils._placement.scheduler import Guest
-from ..journal import WARNING, log
+from ..lib.journal import WARNING, log
 from . import vms
 
 LOCKED = "4"

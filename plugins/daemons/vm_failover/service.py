@@ -16,8 +16,8 @@ from pathlib import Path
 
 from ...module_utils._api.client import CallError, Client, CredentialsError
 from ...module_utils._placement.scheduler import Guest, Node
-from .. import events
-from ..journal import NOTICE, WARNING, log
+from ..lib import events
+from ..lib.journal import NOTICE, WARNING, log
 from . import background, leader, locks, pause
 from .account import Account
 from .agents import Agents

@@ -14,7 +14,8 @@ from ...module_utils._api.client import CallError, Client
 from ...module_utils._api.model import FailureKind
 from ...module_utils._migration.kvmrc import DRIVER_SHUTDOWN_S, build_shutdown_command
 from ...module_utils._placement.scheduler import Guest
-from . import leader, locks, pause, ssh, vms
+from ..lib import ssh
+from . import leader, locks, pause, vms
 from .account import Account
 from .agent.protocol import Report
 from .agents import SSH_PORT, Agents, Reply, probe_port

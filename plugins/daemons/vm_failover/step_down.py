@@ -18,7 +18,7 @@ from contextlib import suppress
 from ...module_utils._api.client import CallError, Client
 from ...module_utils._api.model import ServerState
 from ...module_utils._fencing.ceph_blocklist import Blocklist
-from ..journal import WARNING, log
+from ..lib.journal import WARNING, log
 from . import leader
 from .addresses import LOCAL, AddressBook
 from .agent.protocol import CEPH

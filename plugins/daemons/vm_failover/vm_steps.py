@@ -13,8 +13,9 @@ from ...module_utils._api.client import MERGE, CallError, Client
 from ...module_utils._api.model import FailureKind, template_text
 from ...module_utils._placement.scheduler import ACTIVE, RUNNING, Guest
 from ...module_utils._placement.vm_pool import BACKING_UP
-from ..journal import ERROR, WARNING, log
-from . import background, locks, saved_images, ssh, vms
+from ..lib import ssh
+from ..lib.journal import ERROR, WARNING, log
+from . import background, locks, saved_images, vms
 from .account import Account
 from .agents import Agents
 from .desired import DESIRED_ATTRIBUTE, SHUTDOWN_POWEROFF, read_error

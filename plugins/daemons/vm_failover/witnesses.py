@@ -10,7 +10,8 @@ from collections.abc import Collection
 from concurrent.futures import Future, ThreadPoolExecutor
 from functools import partial
 
-from . import background, ssh
+from ..lib import ssh
+from . import background
 from .config import Config
 
 # An answer counts until the next one can be expected.

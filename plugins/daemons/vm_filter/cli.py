@@ -19,7 +19,7 @@ from pathlib import Path
 from xml.etree import ElementTree
 
 from ...module_utils._network import vm_filter
-from ..json_file import write_json
+from ..lib.files import write_json
 from . import dhcp, dhcp_servers, drops, early_groups
 from .commands import run, run_script
 from .nics import Nic, find_vm, merge_nics, read_nics

@@ -17,8 +17,8 @@ from xml.etree.ElementTree import Element, ParseError, fromstring
 from ...module_utils._api.client import ALL_OWNERS, MERGE, CallError, Client, CredentialsError, read_session
 from ...module_utils._api.model import template_text
 from ...module_utils._opennebula.paths import LEADER_MARKER, ONE_AUTH
-from ..journal import WARNING, log
-from ..vm_failover import ssh
+from ..lib import ssh
+from ..lib.journal import WARNING, log
 from .drops import PREFIX
 from .zone import read_zone
 

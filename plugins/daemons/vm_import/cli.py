@@ -19,9 +19,9 @@ from typing import IO, Any
 
 from ...module_utils._api.client import CallError, CredentialsError
 from ...module_utils._punctuation import end_sentence
-from ..cloud.config import Config
-from ..cloud.system import SERVICE_USER, BackupError
-from ..cloud.writer import LOCKS
+from ..lib.cloud.config import Config
+from ..lib.cloud.system import SERVICE_USER, BackupError
+from ..lib.cloud.writer import LOCKS
 from .model import FORMATS, IDE, SATA, SCRATCH_DIR, SCSI, VIRTIO, CancelledError, InputError, Request, parse_networks
 from .run import VmImport
 from .source import open_source

@@ -16,14 +16,14 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from xml.etree.ElementTree import Element
 
 from ...module_utils._api.model import template_text
-from ..cloud import target
-from ..cloud.ceph import is_in_ceph
-from ..cloud.config import Config
-from ..cloud.model import DISABLED, ERROR, READY, Image, number
-from ..cloud.system import MIB, QUICK_S, BackupError, Command, summarize
-from ..cloud.transfer import Progress, transfer
-from ..cloud.writer import BATCH, COPIED, COPYING, MONITOR_S, STREAMER, place_writer, set_stage
-from ..cloud.zone import Zone, wait_for
+from ..lib.cloud import target
+from ..lib.cloud.ceph import is_in_ceph
+from ..lib.cloud.config import Config
+from ..lib.cloud.model import DISABLED, ERROR, READY, Image, number
+from ..lib.cloud.system import MIB, QUICK_S, BackupError, Command, summarize
+from ..lib.cloud.transfer import Progress, transfer
+from ..lib.cloud.writer import BATCH, COPIED, COPYING, MONITOR_S, STREAMER, place_writer, set_stage
+from ..lib.cloud.zone import Zone, wait_for
 from .model import MARK, InputError
 from .volume import Part, Volume
 

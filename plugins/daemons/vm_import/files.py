@@ -13,7 +13,7 @@ from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 from pathlib import Path
 
-from ..cloud.system import MIB
+from ..lib.cloud.system import MIB
 from .model import InputError
 
 MAX_TEXT, MAX_MEMBERS = 16 * MIB, 1000

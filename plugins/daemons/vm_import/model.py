@@ -10,7 +10,7 @@ import re
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 
-from ..cloud.system import BackupError
+from ..lib.cloud.system import BackupError
 
 VIRTIO, SCSI, SATA, IDE = "virtio", "scsi", "sata", "ide"
 # The formats of disks by file extension.

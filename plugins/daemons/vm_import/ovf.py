@@ -14,7 +14,7 @@ from urllib.parse import unquote
 from xml.etree.ElementTree import Element, TreeBuilder
 from xml.parsers import expat
 
-from ..cloud.system import MIB
+from ..lib.cloud.system import MIB
 from . import ovf_vendors
 from .hardware import substitute_bus, substitute_nic
 from .model import (

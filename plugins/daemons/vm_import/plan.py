@@ -14,8 +14,8 @@ from xml.etree.ElementTree import Element
 
 from ...module_utils._api.model import HostState, serialize_template
 from ...module_utils._network.vm_filter import DHCP_ON, read_dhcp_mode
-from ..cloud import target
-from ..cloud.model import number
+from ..lib.cloud import target
+from ..lib.cloud.model import number
 from . import hardware
 from .model import MARK, SATA, SCSI, Guest, InputError, Nic, Request
 

@@ -16,13 +16,13 @@ from xml.etree.ElementTree import Element
 
 from ...module_utils._api.client import MERGE, CallError
 from ...module_utils._api.model import serialize_template, template_text
-from ..cloud import uefi
-from ..cloud.config import Config
-from ..cloud.model import DISABLED, DONE, HOLD, LOCKED, USED_PERSISTENT, Image, Vm, number
-from ..cloud.system import MIB, QUICK_S, BackupError, UnresponsiveError, summarize
-from ..cloud.transfer import Progress, format_size
-from ..cloud.writer import ATTEMPTS, PAUSE_S, set_stage
-from ..cloud.zone import Zone, wait_for
+from ..lib.cloud import uefi
+from ..lib.cloud.config import Config
+from ..lib.cloud.model import DISABLED, DONE, HOLD, LOCKED, USED_PERSISTENT, Image, Vm, number
+from ..lib.cloud.system import MIB, QUICK_S, BackupError, UnresponsiveError, summarize
+from ..lib.cloud.transfer import Progress, format_size
+from ..lib.cloud.writer import ATTEMPTS, PAUSE_S, set_stage
+from ..lib.cloud.zone import Zone, wait_for
 from . import disks, hardware, plan, unpack
 from .disks import Batch, DiskCopy, TakenOverError
 from .files import File

@@ -16,8 +16,8 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 from pathlib import Path, PurePosixPath
 
-from ..cloud import diff_stream
-from ..cloud.config import DATASTORES
+from ..lib.cloud import diff_stream
+from ..lib.cloud.config import DATASTORES
 from . import formats, ovf, proxmox, unpack
 from .files import Archive, Directory, File
 from .model import FORMATS, IDE, VIRTIO, DescriptionError, Disk, Guest, InputError, Nic, Request, decode_text

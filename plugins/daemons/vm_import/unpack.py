@@ -15,8 +15,8 @@ import zlib
 from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
 
-from ..cloud.system import MIB
-from ..datastore_guard.workspace import measure
+from ..lib.cloud.system import MIB
+from ..lib.workspace import measure
 from . import formats
 from .files import File
 from .model import InputError

@@ -16,8 +16,8 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 
-from ..cloud.system import BackupError, Command, run
-from ..cloud.transfer import transfer
+from ..lib.cloud.system import BackupError, Command, run
+from ..lib.cloud.transfer import transfer
 from . import formats, unpack
 from .files import Directory, File
 from .formats import FLATTEN, HEADER_SIZE, SECTOR

@@ -25,7 +25,7 @@ from collections.abc import Iterable
 from pathlib import Path
 from typing import NoReturn
 
-from ..journal import NOTICE, WARNING, log
+from ..lib.journal import NOTICE, WARNING, log
 
 Marks = dict[str, list[int]]
 

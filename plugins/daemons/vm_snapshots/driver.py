@@ -17,8 +17,8 @@ import sys
 from xml.etree.ElementTree import Element, fromstring, tostring
 
 from ...module_utils._api.client import CallError, Client, CredentialsError, read_session
+from ..lib.disks.rbd import DiskError
 from . import rules
-from .rbd import DiskError
 
 NODE_PROGRAM = "/usr/local/lib/nebula-ha/vm-snapshots/node"
 PACKAGED_SCRIPTS = "/var/tmp/one/vmm/kvm"  # noqa: S108

@@ -12,10 +12,11 @@ from contextlib import suppress
 from pathlib import Path
 from xml.etree.ElementTree import Element, fromstring
 
+from ..lib.disks import store, switch
+from ..lib.disks.rbd import DiskError, Image
 from ..vm_failover.agent.domains import STATUS_DIRECTORY, list_vms
-from . import rules, store, switch
+from . import rules
 from .domain import Domain
-from .rbd import DiskError, Image
 
 # The longest time for which a paused guest waits for Ceph.
 PAUSE_S = 20

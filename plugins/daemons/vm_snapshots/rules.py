@@ -9,8 +9,8 @@ from collections import Counter
 from collections.abc import Iterable
 from xml.etree.ElementTree import Element
 
-from .rbd import DiskError
-from .store import PREFIX
+from ..lib.disks.rbd import DiskError
+from ..lib.disks.store import PREFIX
 
 HOTPLUG_SNAPSHOT = "24"
 HISTORY = "HISTORY_RECORDS/HISTORY[last()]"

@@ -26,8 +26,8 @@ import rbd
 from plugins.daemons.backup.restore import chain
 from plugins.daemons.backup.restore.view import open_view
 from plugins.daemons.block_backup.cli import VIEWS
-from plugins.daemons.cloud import diff_stream
-from plugins.daemons.cloud.zone import wait_for
+from plugins.daemons.lib.cloud import diff_stream
+from plugins.daemons.lib.cloud.zone import wait_for
 
 MIB, TIMEOUT_S = 2**20, 600
 RESTIC = "/var/lib/one/remotes/datastore/restic/restic"

@@ -22,8 +22,8 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from statistics import median
 
+from plugins.daemons.lib.ssh import PID_DIRECTORY
 from plugins.daemons.vm_failover.agent.protocol import CEPH, PORT, SHARE, Channel, Order, ProtocolError, Report
-from plugins.daemons.vm_failover.ssh import PID_DIRECTORY
 from plugins.daemons.vm_failover.state import BLOCKLISTED
 from tests.support.doubles.oned import SESSION
 from tests.support.doubles.pools import INIT

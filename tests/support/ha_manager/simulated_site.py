@@ -12,7 +12,8 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover import account, background, monitor, ssh, witnesses
+from ansible_collections.nebula.ha.plugins.daemons.lib import ssh
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover import account, background, monitor, witnesses
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agent.protocol import SHARE, Report
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agents import Agents, Reply
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.config import Config

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Collection, Sequence
 from xml.etree.ElementTree import Element
 
-from ...cloud.model import INCREMENT, Image, Vm, number
+from ...lib.cloud.model import INCREMENT, Image, Vm, number
 from .settings import CONFIG
 
 # Each backup takes one of the 15 threads of the driver that also starts VMs after a failover.

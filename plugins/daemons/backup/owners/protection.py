@@ -12,11 +12,11 @@ from __future__ import annotations
 import threading
 
 from ....module_utils._api.client import CallError
-from ...cloud.config import Config
-from ...cloud.model import FOREVER, RETAINED, number
-from ...cloud.system import BackupError
-from ...cloud.zone import Zone
-from ...journal import WARNING, log
+from ...lib.cloud.config import Config
+from ...lib.cloud.model import FOREVER, RETAINED, number
+from ...lib.cloud.system import BackupError
+from ...lib.cloud.zone import Zone
+from ...lib.journal import WARNING, log
 from .. import backup_job, upkeep
 from ..restic import Repository
 

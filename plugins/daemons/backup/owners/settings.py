@@ -14,9 +14,9 @@ from collections.abc import Collection, Iterable, Mapping
 
 from ....module_utils._api.client import MERGE, CallError
 from ....module_utils._api.model import serialize_template
-from ...cloud.model import DONE, FULL, INCREMENT, Vm
-from ...cloud.zone import Zone
-from ...journal import WARNING, log
+from ...lib.cloud.model import DONE, FULL, INCREMENT, Vm
+from ...lib.cloud.zone import Zone
+from ...lib.journal import WARNING, log
 
 ATTRIBUTE = "NEBULA_HA_BACKUP_SETTINGS"
 CONFIG = "BACKUPS/BACKUP_CONFIG"

@@ -16,11 +16,11 @@ import time
 from collections.abc import Iterator
 from pathlib import Path
 
-from ...cloud.config import HOME, Config
-from ...cloud.model import DONE, Image, Vm
-from ...cloud.system import PATH, SERVICE_USER, BackupError, Command, remote, require_space, run, summarize
-from ...cloud.transfer import transfer
-from ...cloud.zone import Zone
+from ...lib.cloud.config import HOME, Config
+from ...lib.cloud.model import DONE, Image, Vm
+from ...lib.cloud.system import PATH, SERVICE_USER, BackupError, Command, remote, require_space, run, summarize
+from ...lib.cloud.transfer import transfer
+from ...lib.cloud.zone import Zone
 from ...vm_failover.pause import ZONE
 from .. import catalog, datastore, locks
 from ..access import explained_errors

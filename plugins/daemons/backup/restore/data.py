@@ -14,12 +14,12 @@ from xml.etree.ElementTree import Element
 
 from ....module_utils._api.client import CallError
 from ....module_utils._placement.vm_pool import PRIORITY_ATTRIBUTE, parse_priority
-from ...cloud.config import Config
-from ...cloud.model import USED_PERSISTENT, Image, Vm
-from ...cloud.system import MIB, BackupError
-from ...cloud.transfer import Progress, Report
-from ...cloud.zone import Zone
-from ...journal import log
+from ...lib.cloud.config import Config
+from ...lib.cloud.model import USED_PERSISTENT, Image, Vm
+from ...lib.cloud.system import MIB, BackupError
+from ...lib.cloud.transfer import Progress, Report
+from ...lib.cloud.zone import Zone
+from ...lib.journal import log
 from .. import catalog, upkeep
 from ..images import IMAGE, key_of
 from ..restic import Repository, Snapshot

@@ -15,10 +15,10 @@ from collections.abc import Iterable
 from xml.etree.ElementTree import Element
 
 from ....module_utils._api.client import CallError
-from ...cloud.model import DONE, READY, USED_PERSISTENT, Image, number
-from ...cloud.writer import set_stage
-from ...cloud.zone import Zone
-from ...journal import WARNING, log
+from ...lib.cloud.model import DONE, READY, USED_PERSISTENT, Image, number
+from ...lib.cloud.writer import set_stage
+from ...lib.cloud.zone import Zone
+from ...lib.journal import WARNING, log
 from ..state import RESTORED_ATTRIBUTE
 from .vm_template import DISPOSABLE_ATTRIBUTE
 

@@ -18,11 +18,11 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from ...cloud.config import Config
-from ...cloud.model import number
-from ...cloud.system import MIB, QUICK_S, BackupError, Command, require_space, run, spare_mb, start
-from ...cloud.transfer import transfer
-from ...cloud.zone import Zone, wait_for
+from ...lib.cloud.config import Config
+from ...lib.cloud.model import number
+from ...lib.cloud.system import MIB, QUICK_S, BackupError, Command, require_space, run, spare_mb, start
+from ...lib.cloud.transfer import transfer
+from ...lib.cloud.zone import Zone, wait_for
 from .. import catalog, upkeep
 from ..database import parse_body
 from ..restic import Repository, Snapshot

@@ -13,10 +13,10 @@ from pathlib import PurePosixPath
 from typing import Any
 from xml.etree.ElementTree import Element
 
-from ...cloud.ceph import is_in_ceph, rbd
-from ...cloud.model import Image
-from ...cloud.system import MIB, Command, run
-from ...cloud.transfer import Report, transfer
+from ...lib.cloud.ceph import is_in_ceph, rbd
+from ...lib.cloud.model import Image
+from ...lib.cloud.system import MIB, Command, run
+from ...lib.cloud.transfer import Report, transfer
 from ..image_stream import POSITION
 from ..images import BYTES, STREAM_FORMAT, has_data, list_files, list_rbd, shell, stream_command
 from ..restic import STREAM, Repository, Snapshot

@@ -16,14 +16,14 @@ from collections.abc import Iterator
 from pathlib import Path, PurePosixPath
 from xml.etree.ElementTree import Element
 
-from ...cloud import ceph, target, uefi
-from ...cloud.config import DATASTORES, Config
-from ...cloud.model import READY, Image, Vm, number
-from ...cloud.system import MIB, SERVICE_USER, BackupError, Command, run
-from ...cloud.transfer import transfer
-from ...cloud.writer import BATCH, build_writer
-from ...cloud.zone import Zone
-from ...vm_snapshots import rbd
+from ...lib.cloud import ceph, target, uefi
+from ...lib.cloud.config import DATASTORES, Config
+from ...lib.cloud.model import READY, Image, Vm, number
+from ...lib.cloud.system import MIB, SERVICE_USER, BackupError, Command, run
+from ...lib.cloud.transfer import transfer
+from ...lib.cloud.writer import BATCH, build_writer
+from ...lib.cloud.zone import Zone
+from ...lib.disks import rbd
 from .. import upkeep
 from ..database import parse_body
 from ..restic import Repository, Snapshot

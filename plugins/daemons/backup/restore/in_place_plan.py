@@ -8,9 +8,9 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping
 from xml.etree.ElementTree import Element
 
-from ...cloud.ceph import is_in_ceph
-from ...cloud.model import WITHOUT_DATA, Image, number
-from ...cloud.system import BackupError
+from ...lib.cloud.ceph import is_in_ceph
+from ...lib.cloud.model import WITHOUT_DATA, Image, number
+from ...lib.cloud.system import BackupError
 from .vm import Backup, list_backups
 
 # In one.vm.restore: all disks, or the last increment.

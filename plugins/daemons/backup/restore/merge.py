@@ -11,7 +11,7 @@ from collections.abc import Collection, Iterable, Mapping
 from xml.etree.ElementTree import Element
 
 from ....module_utils._database.mariadb import text
-from ...cloud.model import BACKUP_TYPE, DONE, number
+from ...lib.cloud.model import BACKUP_TYPE, DONE, number
 from ..database import Database, serialize
 from . import vm_records
 from .survey import Survey, sequence

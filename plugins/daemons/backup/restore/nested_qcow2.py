@@ -10,8 +10,8 @@ import os
 from collections.abc import Iterator
 from xml.etree.ElementTree import Element
 
-from ...cloud.diff_stream import close_layers
-from ...cloud.system import BackupError
+from ...lib.cloud.diff_stream import close_layers
+from ...lib.cloud.system import BackupError
 from .chain import Chain
 from .qcow2_map import EXTENT, SIZE, ZEROES, Layer
 from .view import build_reader

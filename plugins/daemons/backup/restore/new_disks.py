@@ -16,9 +16,9 @@ from dataclasses import asdict
 from pathlib import Path
 from xml.etree.ElementTree import Element
 
-from ...cloud.system import BackupError
+from ...lib.cloud.system import BackupError
+from ...lib.disks import rbd, store, switch
 from ...vm_failover.agent.files import write_durably
-from ...vm_snapshots import rbd, store, switch
 from .in_place_plan import is_rbd, is_set
 
 # The list of what is staged; the last restore that began; and the last that took effect, which switches with the disks.

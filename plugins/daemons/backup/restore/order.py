@@ -10,7 +10,7 @@ from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass
 from xml.etree.ElementTree import Element
 
-from ...cloud.model import Image, number
+from ...lib.cloud.model import Image, number
 
 
 @dataclass(frozen=True)

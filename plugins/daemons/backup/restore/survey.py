@@ -12,10 +12,10 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
 from xml.etree.ElementTree import Element
 
-from ...cloud.ceph import is_in_ceph
-from ...cloud.config import DATASTORES
-from ...cloud.model import WITHOUT_DATA, number
-from ...cloud.system import BackupError, remote, run
+from ...lib.cloud.ceph import is_in_ceph
+from ...lib.cloud.config import DATASTORES
+from ...lib.cloud.model import WITHOUT_DATA, number
+from ...lib.cloud.system import BackupError, remote, run
 from ..database import parse_body
 from ..images import list_rbd
 

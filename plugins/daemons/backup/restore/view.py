@@ -10,8 +10,8 @@ import contextlib
 import tempfile
 from collections.abc import Iterator, Sequence
 
-from ...cloud.diff_stream import close_layers, read_layer
-from ...cloud.file_tree import Directory, File, Reader
+from ...lib.cloud.diff_stream import close_layers, read_layer
+from ...lib.cloud.file_tree import Directory, File, Reader
 from .chain import Chain
 
 
@@ -43,7 +43,7 @@ def open_view(files: Sequence[str]) -> Iterator[str]:
 @contextlib.contextmanager
 def open_views(disks: Sequence[Chain]) -> Iterator[list[str]]:
     """Yield the paths of several disks' raw files. Views cannot be nested."""
-    from ...cloud.fuse_mount import mount  # noqa: PLC0415 - the service must not hold pyfuse3 in memory
+    from ...lib.cloud.fuse_mount import mount  # noqa: PLC0415 - the service must not hold pyfuse3 in memory
 
     def build_file(source: Chain) -> File:
         reader = build_reader(source)

@@ -17,13 +17,13 @@ from xml.etree.ElementTree import Element
 
 from ....module_utils._api.client import CallError, Errno
 from ....module_utils._backup.schedule import DAY_S
-from ...cloud import uefi
-from ...cloud.config import Config
-from ...cloud.model import DONE, HOLD, Image, Point, number
-from ...cloud.system import BackupError, run
-from ...cloud.transfer import Report
-from ...cloud.writer import set_stage
-from ...cloud.zone import Zone
+from ...lib.cloud import uefi
+from ...lib.cloud.config import Config
+from ...lib.cloud.model import DONE, HOLD, Image, Point, number
+from ...lib.cloud.system import BackupError, run
+from ...lib.cloud.transfer import Report
+from ...lib.cloud.writer import set_stage
+from ...lib.cloud.zone import Zone
 from .. import catalog, datastore
 from ..access import explained_errors
 from ..database import parse_body, serialize

@@ -17,7 +17,7 @@ from xml.etree.ElementTree import Element
 
 from ....module_utils._placement.lcm_states import Kind, look_up
 from ....module_utils._placement.vm_pool import ACTIVE, POWEROFF, RUNNING
-from ...cloud.model import DONE, number
+from ...lib.cloud.model import DONE, number
 from .survey import Survey, sequence
 from .vm_template import RECREATE_ATTRIBUTE, remove, set_text
 

@@ -14,7 +14,7 @@ import re
 from collections.abc import Iterable, Mapping
 from xml.etree.ElementTree import Element, SubElement
 
-from ...cloud.model import Image, Vm, number
+from ...lib.cloud.model import Image, Vm, number
 
 # The attribute of a restored VM: the ID of the original and the backup's name, and PENDING until it is complete.
 ORIGIN_ATTRIBUTE, PENDING = "NEBULA_HA_RESTORED_FROM", " pending"

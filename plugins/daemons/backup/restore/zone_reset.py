@@ -14,8 +14,8 @@ from xml.etree.ElementTree import Element, SubElement
 from ....module_utils._api.client import SERVER_USER, read_session
 from ....module_utils._opennebula.paths import ONE_AUTH
 from ....module_utils._raft.leadership import LEAP
-from ...cloud.config import Config
-from ...cloud.model import number
+from ...lib.cloud.config import Config
+from ...lib.cloud.model import number
 from ...vm_failover.pause import OPERATOR, PAUSE_ATTRIBUTE, ZONE
 from ..database import Database, parse_body, serialize
 from ..restic import Snapshot

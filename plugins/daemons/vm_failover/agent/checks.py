@@ -12,7 +12,7 @@ import time
 from collections.abc import Callable
 from pathlib import Path
 
-from ...journal import NOTICE, WARNING, log
+from ...lib.journal import NOTICE, WARNING, log
 from ..ceph import Ceph
 from .lease import DIRECTORY
 from .protocol import STALL_S

@@ -21,7 +21,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from xml.etree import ElementTree
 
-from ...journal import NOTICE, WARNING, log
+from ...lib.journal import NOTICE, WARNING, log
 from . import domains
 from .checks import StorageCheck
 from .protocol import CEPH, DISCONNECTED, DISK_FAULTS, ERRORS, MEDIUM, PAUSED, SHARE, STALL_S, STALLED

@@ -14,7 +14,7 @@ from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 
-from ...journal import WARNING, log
+from ...lib.journal import WARNING, log
 from .files import write_durably
 from .protocol import Report
 from .qemu_log import Outcome, Record, conclude, previous_end

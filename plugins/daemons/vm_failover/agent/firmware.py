@@ -16,7 +16,7 @@ import re
 import time
 from pathlib import Path
 
-from ...journal import WARNING, log
+from ...lib.journal import WARNING, log
 from .domains import STATUS_DIRECTORY, list_vms
 from .files import write_durably
 

@@ -21,8 +21,8 @@ from dataclasses import replace
 from functools import partial
 from pathlib import Path
 
-from ...journal import ERROR, WARNING, log
-from ...systemd import Systemd
+from ...lib.journal import ERROR, WARNING, log
+from ...lib.systemd import Systemd
 from ..config import Config
 from ..faults import STORAGE_NAMES
 from ..guard import HELD

@@ -14,7 +14,7 @@ from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 
-from ...journal import ERROR, NOTICE, log
+from ...lib.journal import ERROR, NOTICE, log
 from .device import Device
 from .files import write_durably
 from .lease import LEASE_S, WATCHDOG_S, StorageLease

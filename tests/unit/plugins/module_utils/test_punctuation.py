@@ -4,7 +4,7 @@
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.backup import cli
 from ansible_collections.nebula.ha.plugins.daemons.backup.state import State
-from ansible_collections.nebula.ha.plugins.daemons.cloud.system import BackupError
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import BackupError
 from ansible_collections.nebula.ha.plugins.module_utils._punctuation import end_sentence
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.findings import Finding
 

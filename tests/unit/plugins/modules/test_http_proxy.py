@@ -15,8 +15,8 @@ from urllib.parse import urlsplit
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.backup import restic
-from ansible_collections.nebula.ha.plugins.daemons.cloud.system import BackupError
-from ansible_collections.nebula.ha.plugins.daemons.cloud.system import run as run_command
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import BackupError
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import run as run_command
 from ansible_collections.nebula.ha.plugins.module_utils._inventory.variables import proxy_url
 from ansible_collections.nebula.ha.plugins.module_utils._network.proxy import RUNNER, Proxy
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.releases import reason_kind

@@ -8,8 +8,8 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from ansible_collections.nebula.ha.plugins.daemons.lib.health.config import Config
 from ansible_collections.nebula.ha.plugins.daemons.monitoring import prober
-from ansible_collections.nebula.ha.plugins.daemons.monitoring.config import Config
 from ansible_collections.nebula.ha.plugins.module_utils._api import client
 from ansible_collections.nebula.ha.plugins.module_utils._api.model import HostFacts, LogFacts, ServerState
 from ansible_collections.nebula.ha.plugins.module_utils._health.zone_evaluation import ZoneHealth, evaluate_zone

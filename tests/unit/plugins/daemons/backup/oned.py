@@ -4,8 +4,8 @@ import re
 import xml.etree.ElementTree as ET
 from dataclasses import dataclass, field
 
-from ansible_collections.nebula.ha.plugins.daemons.cloud.model import Disk, Image, Point, Vm
-from ansible_collections.nebula.ha.plugins.daemons.cloud.zone import Zone
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.model import Disk, Image, Point, Vm
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.zone import Zone
 from ansible_collections.nebula.ha.plugins.module_utils._api.client import CallError, Errno
 from ansible_collections.nebula.ha.plugins.module_utils._api.model import Failure, FailureKind
 

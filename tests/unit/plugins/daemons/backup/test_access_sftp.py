@@ -7,9 +7,9 @@ from types import SimpleNamespace
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.backup import commands
 from ansible_collections.nebula.ha.plugins.daemons.backup.access import explained_errors
-from ansible_collections.nebula.ha.plugins.daemons.cloud import system
-from ansible_collections.nebula.ha.plugins.daemons.cloud.config import Config
-from ansible_collections.nebula.ha.plugins.daemons.cloud.system import BackupError
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud import system
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.config import Config
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import BackupError
 
 from tests.support.backup.sftp_server import BackupServer
 from tests.support.ports import free_port

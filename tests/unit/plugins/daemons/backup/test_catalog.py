@@ -4,7 +4,7 @@ import time
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.backup import catalog
-from ansible_collections.nebula.ha.plugins.daemons.cloud.system import BackupError
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import BackupError
 
 from .samples import DAY, NOW, snapshot
 

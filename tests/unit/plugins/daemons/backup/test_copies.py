@@ -6,8 +6,8 @@ from unittest.mock import Mock
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.backup import copies
-from ansible_collections.nebula.ha.plugins.daemons.cloud.config import Config
-from ansible_collections.nebula.ha.plugins.daemons.cloud.system import BackupError
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.config import Config
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import BackupError
 
 
 @pytest.mark.parametrize("later", [BackupError("erased"), b"", b"\xff", b"-1", b"9" * 12])

@@ -11,10 +11,10 @@ from ansible_collections.nebula.ha.plugins.daemons.backup.restic import Reposito
 from ansible_collections.nebula.ha.plugins.daemons.backup.restore import report, zone_reset
 from ansible_collections.nebula.ha.plugins.daemons.backup.restore.merge import Merge
 from ansible_collections.nebula.ha.plugins.daemons.backup.restore.survey import Survey
-from ansible_collections.nebula.ha.plugins.daemons.cloud import system
-from ansible_collections.nebula.ha.plugins.daemons.cloud.config import Config
-from ansible_collections.nebula.ha.plugins.daemons.cloud.model import Vm
-from ansible_collections.nebula.ha.plugins.daemons.cloud.system import BackupError, Command, run
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud import system
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.config import Config
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.model import Vm
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import BackupError, Command, run
 
 from tests.support.doubles.mariadb import Server, needs_mariadb, reject_tls
 from tests.support.pace import TIMEOUT_S

@@ -5,7 +5,7 @@ from unittest.mock import Mock, call
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.backup import interrupted
-from ansible_collections.nebula.ha.plugins.daemons.cloud.model import Vm
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.model import Vm
 
 ABANDONED = Vm(5, "web", 3, 69, node="node1", since=1000)
 

@@ -5,7 +5,7 @@ from ansible_collections.nebula.ha.plugins.daemons.backup import request, run_pr
 from ansible_collections.nebula.ha.plugins.daemons.backup.run_progress import PROGRESS_ATTRIBUTE
 from ansible_collections.nebula.ha.plugins.daemons.backup.state import REQUEST_ATTRIBUTE, STATE_ATTRIBUTE, State
 from ansible_collections.nebula.ha.plugins.daemons.backup.status import RunProgress
-from ansible_collections.nebula.ha.plugins.daemons.cloud.system import BackupError
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import BackupError
 from hypothesis import given, settings
 from hypothesis import strategies as st
 

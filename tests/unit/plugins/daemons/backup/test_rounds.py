@@ -11,7 +11,7 @@ from ansible_collections.nebula.ha.plugins.daemons.backup import pace
 from ansible_collections.nebula.ha.plugins.daemons.backup.rounds import CHECKPOINT_S, Candidate, Round, Step
 from ansible_collections.nebula.ha.plugins.daemons.backup.state import State, is_due
 from ansible_collections.nebula.ha.plugins.daemons.block_backup.index import SAMPLE_RATE
-from ansible_collections.nebula.ha.plugins.daemons.cloud.diff_stream import SEGMENT
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.diff_stream import SEGMENT
 from ansible_collections.nebula.ha.plugins.module_utils._backup.schedule import last_start
 
 from .samples import DAY, HOUR, START

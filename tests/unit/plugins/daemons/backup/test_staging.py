@@ -6,8 +6,8 @@ from types import SimpleNamespace
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.backup import staging
-from ansible_collections.nebula.ha.plugins.daemons.cloud.model import Vm
-from ansible_collections.nebula.ha.plugins.daemons.cloud.system import BackupError
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.model import Vm
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import BackupError
 
 from .documents import FILE, RBD, vm
 from .test_driver_scripts import run_script

@@ -6,7 +6,7 @@ from dataclasses import replace
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.backup import upkeep
 from ansible_collections.nebula.ha.plugins.daemons.backup.upkeep import Check, Pruning
-from ansible_collections.nebula.ha.plugins.daemons.cloud.model import Vm
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.model import Vm
 
 from .documents import vm
 from .samples import DAY, HOUR, NOW

@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.backup import vm_plan
-from ansible_collections.nebula.ha.plugins.daemons.cloud.model import Image, Vm
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.model import Image, Vm
 
 from .documents import FILE, RBD, backup, vm
 from .samples import DAY, HOUR, NOW, SUPPORT, snapshot

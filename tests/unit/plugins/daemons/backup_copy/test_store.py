@@ -9,7 +9,7 @@ import pytest
 from ansible_collections.nebula.ha.plugins.daemons.backup_copy import cli, rules
 from ansible_collections.nebula.ha.plugins.daemons.backup_copy.remote import ChangedError, Remote
 from ansible_collections.nebula.ha.plugins.daemons.backup_copy.store import Store, list_tree
-from ansible_collections.nebula.ha.plugins.daemons.cloud.system import BackupError
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import BackupError
 
 DAY, START = 86400, 1_800_000_000
 

@@ -5,7 +5,7 @@ from dataclasses import dataclass, field
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.block_backup.index import UNREAD, Index, plan
-from ansible_collections.nebula.ha.plugins.daemons.cloud.diff_stream import SEGMENT
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.diff_stream import SEGMENT
 
 
 @dataclass

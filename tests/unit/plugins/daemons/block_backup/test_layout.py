@@ -9,8 +9,8 @@ from ansible_collections.nebula.ha.plugins.daemons.backup.restore import qcow2_m
 from ansible_collections.nebula.ha.plugins.daemons.backup.restore.chain import Chain
 from ansible_collections.nebula.ha.plugins.daemons.block_backup.index import Index
 from ansible_collections.nebula.ha.plugins.daemons.block_backup.layout import build_disk
-from ansible_collections.nebula.ha.plugins.daemons.cloud.diff_stream import CLUSTER, SEGMENT, read_extents
-from ansible_collections.nebula.ha.plugins.daemons.cloud.file_tree import File
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.diff_stream import CLUSTER, SEGMENT, read_extents
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.file_tree import File
 
 from ..backup.test_drivers import ruby
 

@@ -8,7 +8,7 @@ import time
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.command import probing, protocol, responder
-from ansible_collections.nebula.ha.plugins.daemons.monitoring.config import Config
+from ansible_collections.nebula.ha.plugins.daemons.lib.health.config import Config
 from ansible_collections.nebula.ha.plugins.module_utils._health.probes import ProbeError
 
 from tests.support.ports import free_port

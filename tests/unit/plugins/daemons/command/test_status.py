@@ -3,7 +3,7 @@
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.command import screen, status
-from ansible_collections.nebula.ha.plugins.daemons.monitoring.config import Config
+from ansible_collections.nebula.ha.plugins.daemons.lib.health.config import Config
 from ansible_collections.nebula.ha.plugins.module_utils._api.model import ServerState
 from ansible_collections.nebula.ha.plugins.module_utils._health.probes import describe_timeout
 

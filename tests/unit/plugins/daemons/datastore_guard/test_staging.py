@@ -9,7 +9,8 @@ from types import SimpleNamespace
 from xml.etree.ElementTree import fromstring
 
 import pytest
-from ansible_collections.nebula.ha.plugins.daemons.datastore_guard import scratch, staging, workspace
+from ansible_collections.nebula.ha.plugins.daemons.datastore_guard import scratch, staging
+from ansible_collections.nebula.ha.plugins.daemons.lib import workspace
 
 from tests.support.drift.play import ROOT
 from tests.support.pace import wait_until

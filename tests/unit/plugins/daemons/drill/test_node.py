@@ -6,10 +6,10 @@ import xml.etree.ElementTree as ET
 from types import SimpleNamespace
 
 import pytest
-from ansible_collections.nebula.ha.plugins.daemons.cloud import zone as zone_module
-from ansible_collections.nebula.ha.plugins.daemons.cloud.model import Vm
-from ansible_collections.nebula.ha.plugins.daemons.cloud.system import BackupError
 from ansible_collections.nebula.ha.plugins.daemons.drill import node
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud import zone as zone_module
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.model import Vm
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import BackupError
 
 from tests.unit.plugins.daemons.backup.documents import vm
 

@@ -3,8 +3,8 @@
 import itertools
 
 import pytest
-from ansible_collections.nebula.ha.plugins.daemons.cloud.system import BackupError
 from ansible_collections.nebula.ha.plugins.daemons.drill import outage
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import BackupError
 
 
 @pytest.fixture

@@ -11,9 +11,10 @@ from dataclasses import replace
 from http.client import HTTPConnection
 
 import pytest
-from ansible_collections.nebula.ha.plugins.daemons import events
-from ansible_collections.nebula.ha.plugins.daemons.json_file import write_json
-from ansible_collections.nebula.ha.plugins.daemons.monitoring import collector, exporter, prober
+from ansible_collections.nebula.ha.plugins.daemons.lib import events
+from ansible_collections.nebula.ha.plugins.daemons.lib.files import write_json
+from ansible_collections.nebula.ha.plugins.daemons.lib.health import collector
+from ansible_collections.nebula.ha.plugins.daemons.monitoring import exporter, prober
 from ansible_collections.nebula.ha.plugins.daemons.monitoring.login import digest_session, parse_authorization
 from ansible_collections.nebula.ha.plugins.filter.monitoring_config import complete_probes
 from ansible_collections.nebula.ha.plugins.module_utils._health.reports.page import cloud_page

@@ -1,7 +1,7 @@
 """A host failure and its symptoms form one incident, which hides no unrelated problems."""
 
 import pytest
-from ansible_collections.nebula.ha.plugins.daemons import events
+from ansible_collections.nebula.ha.plugins.daemons.lib import events
 from ansible_collections.nebula.ha.plugins.daemons.monitoring.evaluator import Evaluator
 from ansible_collections.nebula.ha.plugins.module_utils._health.vm_protection import VmStatus
 

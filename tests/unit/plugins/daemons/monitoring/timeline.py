@@ -5,9 +5,9 @@ from __future__ import annotations
 from dataclasses import asdict
 from pathlib import Path
 
-from ansible_collections.nebula.ha.plugins.daemons.events import Event
-from ansible_collections.nebula.ha.plugins.daemons.monitoring.collector import evaluate
-from ansible_collections.nebula.ha.plugins.daemons.monitoring.config import Config
+from ansible_collections.nebula.ha.plugins.daemons.lib.events import Event
+from ansible_collections.nebula.ha.plugins.daemons.lib.health.collector import evaluate
+from ansible_collections.nebula.ha.plugins.daemons.lib.health.config import Config
 from ansible_collections.nebula.ha.plugins.daemons.monitoring.evaluator import Evaluator
 from ansible_collections.nebula.ha.plugins.module_utils._health.vm_protection import VmStatus
 

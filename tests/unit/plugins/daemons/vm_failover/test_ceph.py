@@ -7,7 +7,8 @@ import json
 from dataclasses import dataclass, field
 
 import pytest
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover import addresses, ssh
+from ansible_collections.nebula.ha.plugins.daemons.lib import ssh
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover import addresses
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.ceph import Ceph, CephError, parse_monitors
 
 from tests.support.ha_manager import simulated_site

@@ -7,7 +7,8 @@ from dataclasses import replace
 from types import SimpleNamespace
 
 import pytest
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover import guard, leader, ssh, step_down
+from ansible_collections.nebula.ha.plugins.daemons.lib import ssh
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover import guard, leader, step_down
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agent.protocol import CEPH, SHARE, Report
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agents import Agents
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.ceph import Ceph

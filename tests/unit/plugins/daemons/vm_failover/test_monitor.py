@@ -10,7 +10,8 @@ from functools import partial
 from types import SimpleNamespace
 
 import pytest
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover import agents, monitor, ssh
+from ansible_collections.nebula.ha.plugins.daemons.lib import ssh
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover import agents, monitor
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agent import domains, service
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agent.protocol import Order
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.config import Config

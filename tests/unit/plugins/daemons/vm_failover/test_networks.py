@@ -10,7 +10,8 @@ from pathlib import Path
 from xml.etree import ElementTree
 
 import pytest
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover import commands, leader, network_drivers, ssh, status
+from ansible_collections.nebula.ha.plugins.daemons.lib import ssh
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover import commands, leader, network_drivers, status
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.desired import MIGRATING, SHUTDOWN_POWEROFF
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.networks import NetworkJob, find_unfinished, plan_jobs
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.protection import Setup, evaluate

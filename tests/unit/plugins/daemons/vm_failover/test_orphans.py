@@ -9,7 +9,8 @@ from dataclasses import replace
 from random import Random
 
 import pytest
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover import orphans, ssh
+from ansible_collections.nebula.ha.plugins.daemons.lib import ssh
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover import orphans
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.state import ClusterState
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.driver_processes import (
     COMMAND,

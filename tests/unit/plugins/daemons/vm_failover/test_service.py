@@ -4,8 +4,8 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.nebula.ha.plugins.daemons import events
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover import account, ssh, witnesses
+from ansible_collections.nebula.ha.plugins.daemons.lib import events, ssh
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover import account, witnesses
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.ceph import Ceph
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.cli import main
 

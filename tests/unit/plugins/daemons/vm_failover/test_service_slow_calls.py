@@ -10,7 +10,8 @@ from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover import background, hosts, monitor, observer, ssh
+from ansible_collections.nebula.ha.plugins.daemons.lib import ssh
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover import background, hosts, monitor, observer
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.ceph import Ceph, CephError
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.leases import Leases
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.power_fencing import PowerFence

@@ -11,7 +11,8 @@ from typing import Any
 
 import pytest
 
-from plugins.daemons.vm_failover import cli, commands, hosts, leader, pause, shutdown, ssh, vms
+from plugins.daemons.lib import ssh
+from plugins.daemons.vm_failover import cli, commands, hosts, leader, pause, shutdown, vms
 from plugins.daemons.vm_failover.agent.protocol import Report
 from plugins.daemons.vm_failover.agents import Agents, Reply
 from plugins.daemons.vm_failover.config import Config

@@ -12,7 +12,7 @@ import tarfile
 from contextlib import ExitStack, suppress
 
 import pytest
-from ansible_collections.nebula.ha.plugins.daemons.datastore_guard import workspace
+from ansible_collections.nebula.ha.plugins.daemons.lib import workspace
 from ansible_collections.nebula.ha.plugins.daemons.vm_import import formats, unpack
 from ansible_collections.nebula.ha.plugins.daemons.vm_import.model import InputError, Request
 

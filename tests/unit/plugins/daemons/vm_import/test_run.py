@@ -8,10 +8,10 @@ import xml.etree.ElementTree as ET
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.backup.restore.vm_template import set_text
-from ansible_collections.nebula.ha.plugins.daemons.cloud import writer
-from ansible_collections.nebula.ha.plugins.daemons.cloud.model import DONE, READY, USED_PERSISTENT
-from ansible_collections.nebula.ha.plugins.daemons.cloud.system import BackupError
-from ansible_collections.nebula.ha.plugins.daemons.datastore_guard import workspace
+from ansible_collections.nebula.ha.plugins.daemons.lib import workspace
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud import writer
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.model import DONE, READY, USED_PERSISTENT
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import BackupError
 from ansible_collections.nebula.ha.plugins.daemons.vm_import import disks, run, unpack
 from ansible_collections.nebula.ha.plugins.daemons.vm_import.model import MARK, Request
 from ansible_collections.nebula.ha.plugins.daemons.vm_import.source import open_source
@@ -121,7 +121,7 @@ def cloud(tmp_path, monkeypatch):
     monkeypatch.setattr(run.Zone, "of_leader", lambda *_arguments: zone)
     monkeypatch.setattr(run, "PAUSE_S", 0)
     monkeypatch.setattr(writer, "LOCKS", str(tmp_path))
-    monkeypatch.setattr("ansible_collections.nebula.ha.plugins.daemons.cloud.system.SERVICE_USER", "root")
+    monkeypatch.setattr("ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system.SERVICE_USER", "root")
     return zone
 
 

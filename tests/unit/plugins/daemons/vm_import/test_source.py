@@ -6,7 +6,7 @@ import subprocess
 import tarfile
 
 import pytest
-from ansible_collections.nebula.ha.plugins.daemons.cloud.diff_stream import read_image
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.diff_stream import read_image
 from ansible_collections.nebula.ha.plugins.daemons.vm_import.model import InputError, Request
 from ansible_collections.nebula.ha.plugins.daemons.vm_import.source import open_source
 

@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from errno import ENOENT
 
 import pytest
-from ansible_collections.nebula.ha.plugins.daemons.vm_snapshots import rbd
+from ansible_collections.nebula.ha.plugins.daemons.lib.disks import rbd
 
 
 @dataclass

@@ -7,8 +7,8 @@ from pathlib import Path
 from xml.etree.ElementTree import fromstring, tostring
 
 import pytest
+from ansible_collections.nebula.ha.plugins.daemons.lib.disks.rbd import DiskError
 from ansible_collections.nebula.ha.plugins.daemons.vm_snapshots import driver
-from ansible_collections.nebula.ha.plugins.daemons.vm_snapshots.rbd import DiskError
 
 from .records import CDROM, CLONE, FILE, build_vm, tag
 

@@ -7,8 +7,9 @@ import os
 from pathlib import Path
 
 import pytest
-from ansible_collections.nebula.ha.plugins.daemons.vm_snapshots import domain, node, store
-from ansible_collections.nebula.ha.plugins.daemons.vm_snapshots.rbd import DiskError
+from ansible_collections.nebula.ha.plugins.daemons.lib.disks import store
+from ansible_collections.nebula.ha.plugins.daemons.lib.disks.rbd import DiskError
+from ansible_collections.nebula.ha.plugins.daemons.vm_snapshots import domain, node
 
 from tests.support.zone.api import wait_for
 

@@ -5,7 +5,7 @@ from errno import EIO, EROFS
 from unittest.mock import Mock
 
 import pytest
-from ansible_collections.nebula.ha.plugins.daemons.vm_snapshots import rbd
+from ansible_collections.nebula.ha.plugins.daemons.lib.disks import rbd
 
 
 def roll_back(monkeypatch, *statuses):

@@ -6,8 +6,8 @@ from __future__ import annotations
 import itertools
 
 import pytest
-from ansible_collections.nebula.ha.plugins.daemons.vm_snapshots import switch
-from ansible_collections.nebula.ha.plugins.daemons.vm_snapshots.rbd import DiskError, Image
+from ansible_collections.nebula.ha.plugins.daemons.lib.disks import switch
+from ansible_collections.nebula.ha.plugins.daemons.lib.disks.rbd import DiskError, Image
 
 PLAN = switch.Plan(
     images=[switch.Replacement(Image("one/one-5"), "one/staged")],

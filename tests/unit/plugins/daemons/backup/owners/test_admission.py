@@ -5,7 +5,7 @@ from dataclasses import replace
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.backup.owners import admission
-from ansible_collections.nebula.ha.plugins.daemons.cloud.model import Image
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.model import Image
 
 from tests.unit.plugins.daemons.backup import documents
 

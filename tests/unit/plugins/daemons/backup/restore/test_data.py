@@ -9,9 +9,9 @@ import pytest
 from ansible_collections.nebula.ha.plugins.daemons.backup.restore import data
 from ansible_collections.nebula.ha.plugins.daemons.backup.restore.order import Item, list_needs, select_next, sort_items
 from ansible_collections.nebula.ha.plugins.daemons.backup.restore.vm import Backup
-from ansible_collections.nebula.ha.plugins.daemons.cloud.model import READY, Image, Point
-from ansible_collections.nebula.ha.plugins.daemons.cloud.system import BackupError
-from ansible_collections.nebula.ha.plugins.daemons.cloud.transfer import Progress
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.model import READY, Image, Point
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import BackupError
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.transfer import Progress
 
 CD, UNUSED = Item(False, 1, "cd", 50), Item(False, 2, "unused", 1)
 URGENT = Item(True, 1, "urgent", 900, priority=10, starts=True, needs=frozenset({1}))

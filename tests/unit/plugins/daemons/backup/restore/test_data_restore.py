@@ -8,9 +8,9 @@ from ansible_collections.nebula.ha.plugins.daemons.backup.restic import Snapshot
 from ansible_collections.nebula.ha.plugins.daemons.backup.restore import data
 from ansible_collections.nebula.ha.plugins.daemons.backup.restore.vm import list_backups
 from ansible_collections.nebula.ha.plugins.daemons.backup.restore.vm_template import set_text
-from ansible_collections.nebula.ha.plugins.daemons.cloud import system
-from ansible_collections.nebula.ha.plugins.daemons.cloud.model import ERROR, READY, USED_PERSISTENT, Image
-from ansible_collections.nebula.ha.plugins.daemons.cloud.system import BackupError
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud import system
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.model import ERROR, READY, USED_PERSISTENT, Image
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import BackupError
 
 from tests.unit.plugins.daemons.backup import documents
 from tests.unit.plugins.daemons.backup.restore.oned import CONFIG, Oned, element

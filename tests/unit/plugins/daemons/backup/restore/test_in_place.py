@@ -14,9 +14,9 @@ from ansible_collections.nebula.ha.plugins.daemons.backup.restore.in_place_plan 
     select_disks,
 )
 from ansible_collections.nebula.ha.plugins.daemons.backup.restore.new_disks import NewDisks
-from ansible_collections.nebula.ha.plugins.daemons.cloud.model import Image
-from ansible_collections.nebula.ha.plugins.daemons.cloud.system import BackupError
-from ansible_collections.nebula.ha.plugins.daemons.vm_snapshots import rbd
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.model import Image
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import BackupError
+from ansible_collections.nebula.ha.plugins.daemons.lib.disks import rbd
 
 from tests.unit.plugins.daemons.backup.documents import FILE, RBD, backup, vm
 from tests.unit.plugins.daemons.vm_snapshots.conftest import Pool

@@ -19,9 +19,9 @@ from ansible_collections.nebula.ha.plugins.daemons.backup.restore.vm import (
     select_backup,
 )
 from ansible_collections.nebula.ha.plugins.daemons.backup.restore.vm_template import set_text
-from ansible_collections.nebula.ha.plugins.daemons.cloud import system, target, uefi, writer
-from ansible_collections.nebula.ha.plugins.daemons.cloud.model import DISABLED, READY, Image
-from ansible_collections.nebula.ha.plugins.daemons.cloud.system import MIB, BackupError, Command
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud import system, target, uefi, writer
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.model import DISABLED, READY, Image
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import MIB, BackupError, Command
 
 from tests.unit.plugins.daemons.backup import documents
 from tests.unit.plugins.daemons.backup.restore.oned import CONFIG, Oned, datastore

@@ -3,7 +3,7 @@
 import xml.etree.ElementTree as ET
 
 from ansible_collections.nebula.ha.plugins.daemons.backup.restore import vm_template
-from ansible_collections.nebula.ha.plugins.daemons.cloud.model import Image
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.model import Image
 
 from tests.unit.plugins.daemons.backup.documents import RBD, vm
 

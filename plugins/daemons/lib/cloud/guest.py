@@ -10,16 +10,16 @@ import shlex
 import time
 from xml.etree.ElementTree import Element
 
-from ...module_utils._api.model import serialize_template, template_text
-from ...module_utils._placement.vm_pool import ACTIVE
-from ..backup.restore.control_plane import open_datastore
-from ..backup.restore.vm import VmRestore, list_backups
-from ..cloud.ceph import is_in_ceph, rbd
-from ..cloud.config import Config
-from ..cloud.model import BACKUP_ATTRIBUTE, DONE, ERROR, READY, Image, Vm, number
-from ..cloud.system import BackupError, Command, remote, run, summarize
-from ..cloud.target import DEFAULT_DATASTORE
-from ..cloud.zone import Zone, wait_for
+from ....module_utils._api.model import serialize_template, template_text
+from ....module_utils._placement.vm_pool import ACTIVE
+from ...backup.restore.control_plane import open_datastore
+from ...backup.restore.vm import VmRestore, list_backups
+from .ceph import is_in_ceph, rbd
+from .config import Config
+from .model import BACKUP_ATTRIBUTE, DONE, ERROR, READY, Image, Vm, number
+from .system import BackupError, Command, remote, run, summarize
+from .target import DEFAULT_DATASTORE
+from .zone import Zone, wait_for
 
 NAME = "nebula-drill"
 # Marks the drill's VMs, so that no user's VM of the same name is deleted.

@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from ...module_utils._backup.location import S3, Location
+from ....module_utils._backup.location import S3, Location
 
 # The directory in which each host with a copy leaves a file with the Unix time of its last complete pull.
 RECEIPTS = "copies"

@@ -12,10 +12,10 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field, replace
 from typing import Any
 
-from ...module_utils._health import probes
-from ...module_utils._health.checks.monitoring import is_undeliverable
-from ...module_utils._health.cloud_evaluation import best_zone, evaluate_cloud
-from ...module_utils._health.model import Host, build_host, cloud_from
+from ....module_utils._health import probes
+from ....module_utils._health.checks.monitoring import is_undeliverable
+from ....module_utils._health.cloud_evaluation import best_zone, evaluate_cloud
+from ....module_utils._health.model import Host, build_host, cloud_from
 from .. import events
 from .config import Config
 

@@ -9,7 +9,7 @@ import re
 from dataclasses import dataclass
 from xml.etree.ElementTree import Element
 
-from ...module_utils._placement.vm_pool import ACTIVE, BACKING_UP, POWEROFF, RUNNING
+from ....module_utils._placement.vm_pool import ACTIVE, BACKING_UP, POWEROFF, RUNNING
 
 # The attribute with which a VM or an image opts in or out.
 BACKUP_ATTRIBUTE = "NEBULA_HA_BACKUP"

@@ -1,8 +1,8 @@
 """A restore's datastore is chosen, and its lacks are named, by the data and not by the virtual size."""
 
 import pytest
-from ansible_collections.nebula.ha.plugins.daemons.cloud import target
-from ansible_collections.nebula.ha.plugins.daemons.cloud.model import Image
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud import target
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.model import Image
 
 from tests.unit.plugins.daemons.backup.documents import FILE, vm
 from tests.unit.plugins.daemons.backup.restore.oned import datastore

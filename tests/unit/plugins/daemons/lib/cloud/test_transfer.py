@@ -4,9 +4,9 @@ import os
 import select
 
 import pytest
-from ansible_collections.nebula.ha.plugins.daemons.cloud import transfer as module
-from ansible_collections.nebula.ha.plugins.daemons.cloud.system import BackupError, Command, UnresponsiveError
-from ansible_collections.nebula.ha.plugins.daemons.cloud.transfer import Progress, StallWatch, transfer
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud import transfer as module
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import BackupError, Command, UnresponsiveError
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.transfer import Progress, StallWatch, transfer
 
 
 def shell(script):

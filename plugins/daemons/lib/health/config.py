@@ -11,8 +11,8 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from ...module_utils._monitoring.config import ALERTMANAGER_FILE, DIRECTORY
-from ...module_utils._monitoring.settings import EXPORTER_PORT, PROMETHEUS_PORT
+from ....module_utils._monitoring.config import ALERTMANAGER_FILE, DIRECTORY
+from ....module_utils._monitoring.settings import EXPORTER_PORT, PROMETHEUS_PORT
 
 CONFIG = f"{DIRECTORY}/exporter.json"
 

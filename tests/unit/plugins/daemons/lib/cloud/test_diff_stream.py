@@ -5,7 +5,7 @@ import random
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.backup.restore.chain import Extent, split
-from ansible_collections.nebula.ha.plugins.daemons.cloud import diff_stream
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud import diff_stream
 
 
 def encode(records):

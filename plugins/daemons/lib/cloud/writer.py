@@ -10,8 +10,8 @@ from dataclasses import replace
 from pathlib import Path
 from xml.etree.ElementTree import Element
 
-from ...module_utils._api.client import MERGE
-from ...module_utils._api.model import template_text
+from ....module_utils._api.client import MERGE
+from ....module_utils._api.model import template_text
 from . import diff_stream
 from .ceph import is_in_ceph, rbd
 from .config import Config

@@ -12,8 +12,8 @@ from dataclasses import asdict, dataclass
 from pathlib import Path
 from typing import Any
 
+from .files import write_json
 from .journal import WARNING, log
-from .json_file import write_json
 
 KEPT = 200
 

@@ -11,7 +11,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from ...module_utils._backup.location import Location, parse_location
+from ....module_utils._backup.location import Location, parse_location
 
 CONFIG = "/etc/nebula-ha/backup/config.json"
 HOME = "/var/lib/one"
