@@ -19,7 +19,7 @@ from ..lib.cloud.guest import ATTRIBUTE, Guest
 from ..lib.cloud.model import number
 from ..lib.cloud.system import BackupError, Command, run
 from ..lib.cloud.zone import Zone, wait_for
-from ..vm_failover.state import FENCE_ATTRIBUTE
+from ..vm_failover.decide.state import FENCE_ATTRIBUTE
 
 HOST_MONITORED, HOST_DISABLED = 2, 4
 SSH_PORT = 22

@@ -11,7 +11,7 @@ import time
 from xml.etree import ElementTree
 
 from ...module_utils._api.client import Client
-from .state import NO_ACCOUNT
+from .decide.state import NO_ACCOUNT
 
 NAME = "nebula-ha-manager"
 ONEADMIN_GROUP = 0

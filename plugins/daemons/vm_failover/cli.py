@@ -83,7 +83,7 @@ def main(arguments: list[str]) -> int:
         return USAGE
     threading.excepthook = _exit_with_thread
     if options.command == "reaches":
-        from .monitor import responds
+        from .observe.monitor import responds
 
         try:
             return 0 if responds(options.address, config.agent_port, bool(options.hung)) else 1

@@ -12,15 +12,16 @@ from pathlib import Path
 
 from ...module_utils._api.client import CallError, Client
 from ...module_utils._placement.scheduler import ACTIVE
-from . import hosts, leader, pause, vms
-from .agents import Agents
+from . import hosts, pause
+from .act.network_drivers import run_job
+from .act.shutdown import Shutdown
 from .config import Config
-from .desired import MIGRATING, is_up
-from .monitor import responds
-from .network_drivers import run_job
-from .networks import NetworkJob, last_record
-from .shutdown import Shutdown
-from .shutdown_plan import may_run
+from .decide.desired import MIGRATING, is_up
+from .decide.networks import NetworkJob, last_record
+from .decide.shutdown_plan import may_run
+from .observe import leader, vms
+from .observe.agents import Agents
+from .observe.monitor import responds
 
 # Exit statuses: the command changed nothing because it cannot work here; a shutdown left VMs running.
 REFUSED, INCOMPLETE = 2, 3

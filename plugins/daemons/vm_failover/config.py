@@ -12,7 +12,7 @@ from pathlib import Path
 
 from .agent.protocol import PORT
 from .ceph import Ceph
-from .state import Policy
+from .decide.state import Policy
 
 CONFIG = "/etc/nebula-ha/vm-failover.json"
 RUNTIME_DIRECTORY = "/run/nebula-vm-failover"

@@ -23,9 +23,9 @@ from enum import Enum
 from pathlib import Path
 
 from ..lib.journal import NOTICE, WARNING, log
-from . import addresses
 from .ceph import TIMEOUT_S, Ceph, CephError
-from .ping import find_reachable
+from .observe import addresses
+from .observe.ping import find_reachable
 
 POLL_S = 1.0
 # The guard reacts after this fraction of the time that the leader waits before it suspects a node.

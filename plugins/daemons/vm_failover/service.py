@@ -18,27 +18,28 @@ from ...module_utils._api.client import CallError, Client, CredentialsError
 from ...module_utils._placement.scheduler import Guest, Node
 from ..lib import events
 from ..lib.journal import NOTICE, WARNING, log
-from . import background, leader, locks, pause
+from . import background, locks, pause
 from .account import Account
-from .agents import Agents
+from .act.leases import Leases
+from .act.network_steps import NetworkSteps
+from .act.node_steps import NodeSteps
+from .act.step_down import StepDown
+from .act.vm_steps import CLAIMS, VmSteps
 from .config import Config
-from .faults import describe_fault
-from .fencing import manual_fencing_hint, suspects
-from .leases import Leases
-from .monitor import Monitor, Observation
-from .network_steps import NetworkSteps
-from .node_steps import NodeSteps
-from .notes import plan_notes
-from .observer import Observer
-from .orphans import OrphanFinder
-from .restarts import RESTARTING
-from .rules import decide
-from .state import BLOCKLISTED, OFF, Action, ClusterState, Step
-from .step_down import StepDown
-from .stops import StopTracker
-from .vm_steps import CLAIMS, VmSteps
-from .witnesses import Witnesses
-from .writers import WriterChecks
+from .decide.faults import describe_fault
+from .decide.fencing import manual_fencing_hint, suspects
+from .decide.notes import plan_notes
+from .decide.restarts import RESTARTING
+from .decide.rules import decide
+from .decide.state import BLOCKLISTED, OFF, Action, ClusterState, Step
+from .decide.stops import StopTracker
+from .observe import leader
+from .observe.agents import Agents
+from .observe.monitor import Monitor, Observation
+from .observe.observer import Observer
+from .observe.orphans import OrphanFinder
+from .observe.witnesses import Witnesses
+from .observe.writers import WriterChecks
 
 POLL_S = 1.0
 MIN_PAUSE_S = 0.1

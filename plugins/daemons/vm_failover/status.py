@@ -15,15 +15,15 @@ from ...module_utils._health.vm_protection import DOWN, PROTECTED, abridge, disc
 from ...module_utils._punctuation import end_sentence
 from .account import Account
 from .agent.protocol import Report
-from .agents import SSH_PORT, Agents, Reply, probe_port
 from .config import Config
-from .desired import is_up
-from .leader import find_indispensable, is_stalled
-from .monitor import Observation
-from .observer import Observer
-from .ping import find_reachable
-from .protection import Protection, Setup, evaluate
-from .state import ClusterState
+from .decide.desired import is_up
+from .decide.protection import Protection, Setup, evaluate
+from .decide.state import ClusterState
+from .observe.agents import SSH_PORT, Agents, Reply, probe_port
+from .observe.leader import find_indispensable, is_stalled
+from .observe.monitor import Observation
+from .observe.observer import Observer
+from .observe.ping import find_reachable
 
 # A front-end that is merely busy must not count as missing from the quorum.
 PEER_TIMEOUT_S = 5.0

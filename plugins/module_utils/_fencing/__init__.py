@@ -3,5 +3,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The means of fencing: a node's BMC, Ceph's blocklist, and network rules against a Raft peer.
 
-daemons/vm_failover/fencing.py decides when a node is fenced.
+daemons/vm_failover/decide/fencing.py decides when a node is fenced.
 """

@@ -24,7 +24,7 @@ from statistics import median
 
 from plugins.daemons.lib.ssh import PID_DIRECTORY
 from plugins.daemons.vm_failover.agent.protocol import CEPH, PORT, SHARE, Channel, Order, ProtocolError, Report
-from plugins.daemons.vm_failover.state import BLOCKLISTED
+from plugins.daemons.vm_failover.decide.state import BLOCKLISTED
 from tests.support.doubles.oned import SESSION
 from tests.support.doubles.pools import INIT
 from tests.support.ha_manager.simulated_site import RUNNING, Cloud

@@ -24,11 +24,11 @@ from xml.etree import ElementTree
 from plugins.daemons.vm_failover.account import Account
 from plugins.daemons.vm_failover.agent.protocol import PORT, SHARE, Channel, Order, ProtocolError, Report
 from plugins.daemons.vm_failover.config import Config
-from plugins.daemons.vm_failover.monitor import Observation
-from plugins.daemons.vm_failover.observer import FULL_POLL_S, Observer
-from plugins.daemons.vm_failover.rules import decide
+from plugins.daemons.vm_failover.decide.rules import decide
+from plugins.daemons.vm_failover.decide.state import OFF
+from plugins.daemons.vm_failover.observe.monitor import Observation
+from plugins.daemons.vm_failover.observe.observer import FULL_POLL_S, Observer
 from plugins.daemons.vm_failover.service import BUSY_S
-from plugins.daemons.vm_failover.state import OFF
 from plugins.module_utils._api.client import Client
 from plugins.module_utils._placement.scheduler import UNKNOWN
 from tests.support.doubles.oned import SESSION, ApiDispatcher

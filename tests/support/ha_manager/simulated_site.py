@@ -13,10 +13,11 @@ from typing import Any
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.lib import ssh
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover import account, background, monitor, witnesses
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover import account, background
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agent.protocol import SHARE, Report
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agents import Agents, Reply
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.config import Config
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.observe import monitor, witnesses
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.observe.agents import Agents, Reply
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.service import HaManager
 
 from tests.support.doubles.oned import SESSION, Refused

@@ -7,8 +7,14 @@ from dataclasses import replace
 from typing import Any
 
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agent.protocol import SHARE, Report
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.rules import decide
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.state import Action, ClusterState, Decision, Policy, Step
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.rules import decide
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.state import (
+    Action,
+    ClusterState,
+    Decision,
+    Policy,
+    Step,
+)
 from ansible_collections.nebula.ha.plugins.module_utils._placement.scheduler import (
     POWEROFF,
     RUNNING,

@@ -12,16 +12,17 @@ from pathlib import Path
 from types import SimpleNamespace
 from urllib.parse import urlsplit
 
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover import leader, leases
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.act import leases
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agent import watchdog
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agent.lease import DIRECTORY, StorageLease
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agent.protocol import Report
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agent.service import RELEASE_TIMEOUT_S
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.config import Config
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.state import Policy
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.hosts import LEASE_ATTRIBUTE
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.monitor import Link, Sample
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.observe import leader
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.observe.monitor import Link, Sample
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.pause import PAUSE_ATTRIBUTE
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.state import Policy
 from ansible_collections.nebula.ha.plugins.module_utils._api.client import CallError
 from ansible_collections.nebula.ha.plugins.module_utils._api.model import ServerState
 

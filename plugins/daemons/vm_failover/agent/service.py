@@ -24,7 +24,7 @@ from pathlib import Path
 from ...lib.journal import ERROR, WARNING, log
 from ...lib.systemd import Systemd
 from ..config import Config
-from ..faults import STORAGE_NAMES
+from ..decide.faults import STORAGE_NAMES
 from ..guard import HELD
 from . import checks, disks, leftovers, protocol
 from .domains import Domains, system_is_stopping

@@ -6,12 +6,12 @@ from __future__ import annotations
 from collections.abc import Collection
 from dataclasses import replace
 
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover import state as ha
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.act.vm_steps import CLAIMS
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agent.protocol import CEPH, SHARE, Report
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.desired import FAILOVER_ATTRIBUTE
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.state import Action, ClusterState, Lease, Step
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.stops import StopTracker
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.vm_steps import CLAIMS
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide import state as ha
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.desired import FAILOVER_ATTRIBUTE
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.state import Action, ClusterState, Lease, Step
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.stops import StopTracker
 from ansible_collections.nebula.ha.plugins.module_utils._placement.scheduler import ACTIVE, POWEROFF, Guest, Node
 
 from .cloud import (

@@ -8,11 +8,11 @@ from dataclasses import replace
 from random import Random
 
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agent.protocol import Report
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.desired import DESIRED_ATTRIBUTE
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.notes import plan_notes
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.protection import Setup, evaluate
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.rules import decide
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.state import Action, ClusterState, Policy
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.desired import DESIRED_ATTRIBUTE
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.notes import plan_notes
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.protection import Setup, evaluate
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.rules import decide
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.state import Action, ClusterState, Policy
 from ansible_collections.nebula.ha.plugins.module_utils._health.vm_protection import DOWN
 
 from .cloud import (

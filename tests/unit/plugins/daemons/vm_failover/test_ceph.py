@@ -8,8 +8,8 @@ from dataclasses import dataclass, field
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.lib import ssh
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover import addresses
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.ceph import Ceph, CephError, parse_monitors
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.observe import addresses
 
 from tests.support.ha_manager import simulated_site
 from tests.support.ha_manager.simulated_site import POWEROFF, RUNNING, UNKNOWN

@@ -13,11 +13,11 @@ from pathlib import Path
 from time import sleep
 
 import pytest
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover import addresses
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover import guard as node_guard
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.ceph import Ceph, CephError
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.cli import main
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.guard import CephProbe, Guard
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.observe import addresses
 
 from tests.support.pace import TIMEOUT_S, wait_until
 from tests.support.programs import DAEMONS

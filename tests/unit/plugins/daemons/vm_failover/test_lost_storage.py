@@ -8,18 +8,20 @@ from types import SimpleNamespace
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.lib import ssh
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover import guard, leader, step_down
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover import guard
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.act import step_down
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agent.protocol import CEPH, SHARE, Report
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agents import Agents
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.ceph import Ceph
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.faults import find_isolated
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.state import (
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.faults import find_isolated
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.state import (
     BLOCKLISTED,
     BLOCKLISTING,
     OFF,
     Action,
     Lease,
 )
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.observe import leader
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.observe.agents import Agents
 from ansible_collections.nebula.ha.plugins.module_utils._api.model import ServerState
 from ansible_collections.nebula.ha.plugins.module_utils._placement.scheduler import UNKNOWN
 

@@ -11,12 +11,18 @@ from xml.etree import ElementTree
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.lib import ssh
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover import commands, leader, network_drivers, status
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.desired import MIGRATING, SHUTDOWN_POWEROFF
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.networks import NetworkJob, find_unfinished, plan_jobs
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.protection import Setup, evaluate
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.rules import decide
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.state import BLOCKLISTED, OFF, Policy
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover import commands, status
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.act import network_drivers
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.desired import MIGRATING, SHUTDOWN_POWEROFF
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.networks import (
+    NetworkJob,
+    find_unfinished,
+    plan_jobs,
+)
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.protection import Setup, evaluate
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.rules import decide
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.state import BLOCKLISTED, OFF, Policy
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.observe import leader
 from ansible_collections.nebula.ha.plugins.module_utils._api.client import Client
 
 from tests.support.ha_manager import simulated_site

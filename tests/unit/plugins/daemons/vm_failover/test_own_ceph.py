@@ -10,11 +10,12 @@ from dataclasses import replace
 from types import SimpleNamespace
 
 import pytest
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover import addresses, leader, step_down
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.act import step_down
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.ceph import Ceph, CephError
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.config import Config
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.rules import decide
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.state import BLOCKLISTED, Action, Lease
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.rules import decide
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.state import BLOCKLISTED, Action, Lease
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.observe import addresses, leader
 from ansible_collections.nebula.ha.plugins.module_utils._api.model import ServerState
 from ansible_collections.nebula.ha.plugins.module_utils._fencing.ceph_blocklist import Blocklist
 from ansible_collections.nebula.ha.plugins.module_utils._placement.scheduler import UNKNOWN

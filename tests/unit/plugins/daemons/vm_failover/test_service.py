@@ -5,9 +5,10 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.lib import events, ssh
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover import account, witnesses
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover import account
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.ceph import Ceph
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.cli import main
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.observe import witnesses
 
 from tests.support.doubles.oned import SESSION
 from tests.support.doubles.pools import INIT

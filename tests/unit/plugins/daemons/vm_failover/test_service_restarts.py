@@ -7,10 +7,11 @@ from collections import Counter
 from dataclasses import replace
 
 import pytest
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover import leader, service, vms
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover import service
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agent.protocol import Report
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agents import Agents
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.state import Policy
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.state import Policy
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.observe import leader, vms
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.observe.agents import Agents
 from ansible_collections.nebula.ha.plugins.module_utils._api.client import CallError, Client
 from ansible_collections.nebula.ha.plugins.module_utils._api.model import RaftStatus, ServerState
 

@@ -11,12 +11,13 @@ from types import SimpleNamespace
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.lib import ssh
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover import background, hosts, monitor, observer
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover import background, hosts
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.act.leases import Leases
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.act.power_fencing import PowerFence
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.act.vm_steps import VmSteps
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.ceph import Ceph, CephError
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.leases import Leases
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.power_fencing import PowerFence
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.state import Lease
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.vm_steps import VmSteps
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.state import Lease
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.observe import monitor, observer
 from ansible_collections.nebula.ha.plugins.module_utils._fencing import bmc
 
 from tests.support.doubles.pools import INIT

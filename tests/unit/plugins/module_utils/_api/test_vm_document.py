@@ -9,7 +9,7 @@ from contextlib import closing
 from dataclasses import asdict
 
 import pytest
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover import vms
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.observe import vms
 from ansible_collections.nebula.ha.plugins.module_utils._api.client import Client, Errno
 from ansible_collections.nebula.ha.plugins.module_utils._api.vm_document import LONG_HISTORY
 from ansible_collections.nebula.ha.plugins.module_utils._placement.vm_pool import parse_guests

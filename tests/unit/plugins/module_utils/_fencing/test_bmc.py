@@ -12,7 +12,7 @@ from types import SimpleNamespace
 
 import pytest
 import yaml
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.power_fencing import PowerFence
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.act.power_fencing import PowerFence
 from ansible_collections.nebula.ha.plugins.module_utils._fencing.bmc import BmcError, explain
 
 from tests.support.guests import ipmi, redfish

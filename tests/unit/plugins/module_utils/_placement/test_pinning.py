@@ -6,8 +6,8 @@ from __future__ import annotations
 from dataclasses import replace
 
 import pytest
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.protection import Setup, evaluate
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.state import OFF, Action
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.protection import Setup, evaluate
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.state import OFF, Action
 from ansible_collections.nebula.ha.plugins.module_utils._placement.scheduler import (
     BOUND,
     CAPACITY,

@@ -6,7 +6,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 import pytest
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.protection import Setup, evaluate
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.protection import Setup, evaluate
 from ansible_collections.nebula.ha.plugins.module_utils._health.vm_protection import summarize_protection
 from ansible_collections.nebula.ha.plugins.module_utils._placement.scheduler import (
     CPU_MODEL,

@@ -18,7 +18,7 @@ from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agent import chec
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agent.protocol import CEPH, SHARE, Report
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.ceph import Ceph
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.config import Config
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.state import Policy
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.state import Policy
 
 from tests.support.pace import TIMEOUT_S
 from tests.support.zone.api import wait_for

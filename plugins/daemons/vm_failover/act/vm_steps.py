@@ -1,0 +1,215 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Carry out the steps that concern one VM, after checking that its state still is what the decision assumed."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Mapping
+from functools import partial
+
+from ....module_utils._api.client import MERGE, CallError, Client
+from ....module_utils._api.model import FailureKind, template_text
+from ....module_utils._placement.scheduler import ACTIVE, RUNNING, Guest
+from ....module_utils._placement.vm_pool import BACKING_UP
+from ...lib import ssh
+from ...lib.journal import ERROR, WARNING, log
+from .. import background, locks
+from ..account import Account
+from ..decide.desired import DESIRED_ATTRIBUTE, SHUTDOWN_POWEROFF, read_error
+from ..decide.state import Action, Step
+from ..observe import vms
+from ..observe.agents import Agents
+from . import saved_images
+
+# The operation codes of one.vm.recover.
+FAILURE, SUCCESS, RETRY = 0, 1, 2
+RECOVERIES = {Action.RETRY: RETRY, Action.FAIL: FAILURE}
+# The minimum interval between two equal steps for a VM. A step that is not listed may repeat at once.
+INTERVALS_S = {
+    Action.CLAIM: 3.0,
+    Action.ABANDON: 3.0,
+    Action.RECORD_STOP: 10.0,
+    Action.STOP: 3.0,
+    Action.RESUME: 3.0,
+    Action.RETRY: 5.0,
+    Action.FAIL: 3.0,
+    Action.RESET: 10.0,
+    Action.UNPAUSE: 60.0,
+    Action.MIGRATE: 600.0,
+}
+# The same for an operation that is still in progress, and for a step that OpenNebula has rejected.
+REPEAT_S = 300.0
+REJECTED_S = 20.0
+LOGIN_RETRY_S = 3.0
+# How often OpenNebula may reject a VM's move before the VM is left on its node, and for how long it is.
+MAX_REJECTIONS = 3
+LEFT_S = 600.0
+STATE_TIMEOUT_S = 5.0
+POWEROFFS = (Action.CLAIM, Action.ABANDON, Action.RECORD_STOP, Action.STOP)
+CLAIMS = (Action.CLAIM, Action.ABANDON, Action.RESET)
+
+
+class VmSteps:
+    """Send commands to VMs."""
+
+    def __init__(self, oned: Client, account: Account, agents: Agents) -> None:
+        self._oned = oned
+        self._account = account
+        self._agents = agents
+        # The earliest time for the next step of each kind on each VM.
+        self._next: dict[tuple[Action, int, int], float] = {}
+        # The times and messages of OpenNebula's rejections, by VM.
+        self._rejections: dict[int, list[tuple[float, str]]] = {}
+        # The earliest time for the next note on each VM whose last one OpenNebula rejected.
+        self._next_note: dict[int, float] = {}
+
+    def is_due(self, step: Step, guest: Guest) -> bool:
+        """Return whether enough time has passed since the last such step."""
+        return time.monotonic() >= self._next.get(_key(step, guest), float("-inf"))
+
+    def migrated(self) -> frozenset[int]:
+        """Return the VMs that were recently live-migrated."""
+        now = time.monotonic()
+        self._next = {key: when for key, when in self._next.items() if when > now}
+        return frozenset(vm for action, vm, _state in self._next if action is Action.MIGRATE)
+
+    def refused(self) -> Mapping[int, str]:
+        """Return the VMs whose move OpenNebula keeps rejecting, with the last error."""
+        now = time.monotonic()
+        self._rejections = {vm: errors for vm, errors in self._rejections.items() if now - errors[-1][0] < LEFT_S}
+        return {vm: errors[-1][1] for vm, errors in self._rejections.items() if len(errors) >= MAX_REJECTIONS}
+
+    def note(self, guest: Guest, value: str) -> None:
+        """Write a VM's DESIRED_ATTRIBUTE. A lock stays, because one that rejects this also rejects users' commands."""
+        if time.monotonic() < self._next_note.get(guest.id, float("-inf")):
+            return
+        try:
+            self._oned.call("one.vm.update", guest.id, template_text({DESIRED_ATTRIBUTE: value}), MERGE)
+        except CallError as error:
+            if not error.refused:
+                raise
+            self._next_note[guest.id] = time.monotonic() + REPEAT_S
+            log(f"Cannot set {DESIRED_ATTRIBUTE} of {guest}: {error.failure.detail}", WARNING)
+
+    def execute(self, step: Step, guest: Guest, fenced: bool, interrupted: bool = False) -> bool:
+        """Carry out a step unless it is outdated. Return whether a command was sent."""
+        current = self._verify(step, guest, fenced)
+        if current is None:
+            return False
+        key, now = _key(step, guest), time.monotonic()
+        repeats = interrupted and step.action is not Action.FAIL
+        self._next[key] = now + (REPEAT_S if repeats else INTERVALS_S.get(step.action, 0.0))
+        if step.action is Action.FAIL and guest.state in BACKING_UP and not fenced:
+            background.spawn(partial(_abort_backup_job, step, guest), wake=False)
+        try:
+            if step.action is Action.UNPAUSE:
+                background.spawn(partial(_unpause, step, guest))
+            else:
+                with locks.unlocked(self._oned, guest.node, guest.id, current.lock):
+                    self._send(step, current)
+                    if fenced and step.action is Action.STOP:
+                        self._finish_stop(current)
+        except CallError as error:
+            if error.failure.kind is FailureKind.CREDENTIALS:
+                self._account.forget_session()
+                self._next[key] = now + LOGIN_RETRY_S
+            elif error.refused and step.action in (Action.MOVE, Action.MOVE_STOPPED):
+                self._rejections.setdefault(guest.id, []).append((now, error.failure.detail))
+            elif error.refused:
+                self._next[key] = max(self._next[key], now + REJECTED_S)
+            elif not error.unknown:
+                del self._next[key]
+            raise
+        return True
+
+    def _verify(self, step: Step, guest: Guest, fenced: bool) -> Guest | None:
+        """Return the VM if the step still applies.
+
+        A VM that is in the same phase before and after a report was in that phase when the agent wrote the report.
+        """
+        if not fenced and step.action in (*POWEROFFS, Action.MOVE, Action.RESET):
+            report = self._agents.query(step.node.name)
+            if report is None or not report.lacks(guest.id):
+                return None
+            is_stop = step.action is Action.RECORD_STOP
+            if step.action in POWEROFFS and step.action is not Action.STOP and (guest.id in report.stopped) != is_stop:
+                return None
+        current = vms.read(self._oned, guest.id)
+        # A stop that has failed meanwhile changes only the error.
+        if current is None or (vms.phase(current), read_error(current)) != (vms.phase(guest), read_error(guest)):
+            return None
+        return current
+
+    def _send(self, step: Step, guest: Guest) -> None:
+        action, target = step.action, step.target.id if step.target else -1
+        client = self._choose_client(action, guest)
+        if action in POWEROFFS:
+            client.call("one.vm.action", "poweroff-hard", guest.id)
+        elif action is Action.RESUME:
+            client.call("one.vm.action", "resume", guest.id)
+        elif action in (Action.MOVE, Action.MOVE_STOPPED, Action.MIGRATE):
+            # Enforce the capacity, and keep the datastore.
+            client.call("one.vm.migrate", guest.id, target, action is Action.MIGRATE, True, -1, 0)
+        else:
+            client.call("one.vm.recover", guest.id, RECOVERIES.get(action, SUCCESS))
+        if action is Action.RESET and self._reaches(guest, RUNNING):
+            # OpenNebula has no direct way from a failed boot to POWEROFF.
+            client.call("one.vm.action", "poweroff-hard", guest.id)
+        elif action is Action.ABANDON and self._reaches(guest, SHUTDOWN_POWEROFF):
+            client.call("one.vm.recover", guest.id, SUCCESS)
+            # The driver would wait for minutes on a connection that the reboot cuts.
+            background.spawn(partial(ssh.disconnect, step.node.name))
+        elif action is Action.FAIL and saved_images.is_saving(guest):
+            # The VM leaves its state a moment after the call.
+            self._reaches(guest, RUNNING)
+            saved_images.delete_empty(self._oned, guest)
+
+    def _finish_stop(self, guest: Guest) -> None:
+        """Declare a poweroff on a fenced node successful. Attempts are limited, because the node waits for them."""
+        if self._reaches(guest, SHUTDOWN_POWEROFF):
+            self._oned.call("one.vm.recover", guest.id, SUCCESS)
+        self._rejections.setdefault(guest.id, []).append((time.monotonic(), "its poweroff failed"))
+
+    def _choose_client(self, action: Action, guest: Guest) -> Client:
+        """Return the sender of a step. The history must name the manager only if the VM should run afterwards."""
+        if action not in (Action.CLAIM, Action.ABANDON, Action.RESUME, Action.MOVE, Action.RESET):
+            return self._oned
+        try:
+            return self._account.client()
+        except CallError as error:
+            if not error.refused or action is not Action.MOVE or guest.vm_state != ACTIVE:
+                raise
+            # OpenNebula starts such a VM by itself, so its failover need not depend on the account.
+            log(f"Moving {guest} as oneadmin, because the manager's account is unusable: {error}", WARNING)
+            return self._oned
+
+    def _reaches(self, guest: Guest, state: int) -> bool:
+        """Wait until a VM leaves its state, and return whether it is then in the given one."""
+        deadline = time.monotonic() + STATE_TIMEOUT_S
+        while (current := vms.read(self._oned, guest.id)) and current.state == guest.state:
+            if time.monotonic() >= deadline:
+                break
+            time.sleep(0.1)
+        return current is not None and (current.vm_state, current.state) == (ACTIVE, state)
+
+
+def _key(step: Step, guest: Guest) -> tuple[Action, int, int]:
+    """Identify equal steps. The retry of an interrupted operation must not delay the retry of a failed one."""
+    return step.action, guest.id, guest.state
+
+
+def _abort_backup_job(step: Step, guest: Guest) -> None:
+    """End the job that an orphaned backup has left in libvirt, which would reject the VM's next backup or migration."""
+    domain = f"one-{guest.id}"
+    has_job = f"{ssh.VIRSH} domjobinfo {domain} | grep -q 'Operation: *Backup'"
+    ssh.run(step.node.name, f"{has_job} && {ssh.VIRSH} domjobabort {domain}")
+
+
+def _unpause(step: Step, guest: Guest) -> None:
+    if not ssh.succeeds(step.node.name, f"{ssh.VIRSH} resume one-{guest.id}"):
+        log(
+            f"{guest} did not resume: check `onevm show {guest.id}`, then run onevm poweroff --hard and onevm resume",
+            ERROR,
+        )

@@ -1,0 +1,184 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Derive from a VM's history and its node's report whether the VM should run. No I/O.
+
+The manager sends commands as its own OpenNebula user. The last history record therefore shows whether a person or the
+manager powered a VM off, and a new leader needs no other memory. A resume is the exception: 6.10 and 7.4 record it
+under the VM's owner, whoever sent it. Its record remains only while the VM boots, or if the boot has failed.
+
+Where OpenNebula overwrites a record's sender, the manager's note in the VM's template takes its place.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from ....module_utils._placement.lcm_states import Kind
+from ....module_utils._placement.scheduler import ACTIVE, POWEROFF, RUNNING, UNKNOWN, Guest, HistoryRecord
+from .state import ON, ClusterState, Policy
+
+# The VM attribute that enables or disables failover.
+FAILOVER_ATTRIBUTE = "NEBULA_HA_FAILOVER"
+# The VM attribute for the manager's note: a desired state, and the number of the history record that it refers to.
+DESIRED_ATTRIBUTE = "NEBULA_HA_DESIRED"
+DUE, STOPPED = "running", "stopped"
+# The ACTION of a history record (VMActions.h of 6.10 and 7.4). MONITOR means that OpenNebula found the VM gone.
+NO_ACTION, MIGRATE, LIVE_MIGRATE, RESUME, GRACEFUL_POWEROFF, HARD_POWEROFF, MONITOR = 0, 1, 2, 11, 19, 20, 44
+# Backups, restores, resizes, and changes of disks and devices. Each overwrites the last record, and appends a copy
+# that has the earlier action but no user (DispatchManager::close_cp_history).
+EDITS = (*range(21, 27), 29, 35, 41, 46, 47, 50, 51, 58, 59, 60)
+# LCM states of the manager's own operations.
+BOOT, MIGRATING, SHUTDOWN_POWEROFF, BOOT_UNKNOWN, BOOT_POWEROFF, BOOT_FAILURE = 2, 4, 18, 19, 20, 36
+MOVING = (43, 45, 60)
+MOVE_FAILED = (44, 46, 61)
+IN_PROGRESS = (BOOT, MIGRATING, SHUTDOWN_POWEROFF, BOOT_UNKNOWN, BOOT_POWEROFF, *MOVING)
+FAILED = (BOOT_FAILURE, *MOVE_FAILED)
+# A VM that ran for this long has recovered, so its earlier failures no longer count.
+STABLE_S = 600
+
+
+def failover_enabled(guest: Guest, policy: Policy) -> bool:
+    """Return whether failover is enabled for a VM, by its own attribute or by default."""
+    setting = guest.user_template.get(FAILOVER_ATTRIBUTE, "").lower()
+    return policy.default if not setting else setting in ("yes", "true", "1", "on")
+
+
+def is_up(guest: Guest) -> bool:
+    """Return whether OpenNebula has started a VM and has not seen it end."""
+    return guest.vm_state == ACTIVE and guest.state in (RUNNING, UNKNOWN)
+
+
+def is_busy(guest: Guest) -> bool:
+    """Return whether a VM is in an operation, such as a backup, after which it is RUNNING again."""
+    return guest.vm_state == ACTIVE and guest.lcm.kind is Kind.HOT
+
+
+def is_resumed(guest: Guest) -> bool:
+    """Return whether a VM's last command is a resume that is in progress or has failed."""
+    return bool(guest.history) and guest.history[-1].action == RESUME
+
+
+def is_confirmed(guest: Guest, state: ClusterState) -> bool:
+    """Return whether a VM's node has reported it as running since its last change, and is not fenced."""
+    name = state.nodes_by_id[guest.node].name
+    runs = is_up(guest) and state.running.get(guest.id) == name and guest.id not in state.unverified
+    return runs and state.marks.get(name, ON) == ON
+
+
+def _last_command(guest: Guest) -> HistoryRecord:
+    """Return the last record that is neither a resume nor an edit, or an empty one."""
+    commands = (record for record in reversed(guest.history) if record.action != RESUME and record.action not in EDITS)
+    return next(commands, HistoryRecord(-1, -1))
+
+
+def _actions_since_note(guest: Guest, desired: str) -> list[int]:
+    """Return the actions from the noted record on, without edits; none unless the note has this desired state."""
+    word, _space, number = guest.user_template.get(DESIRED_ATTRIBUTE, "").partition(" ")
+    for index, record in enumerate(guest.history if word == desired else ()):
+        if str(record.seq) == number:
+            return [one.action for one in guest.history[index:] if one.action not in EDITS]
+    return []
+
+
+def is_managed(guest: Guest, state: ClusterState) -> bool:
+    """Return whether the manager sent the last command that changed a VM's state, apart from resumes."""
+    if _last_command(guest).user == state.account:
+        return True
+    # Only a resume that is in progress or has failed keeps its action, so any other action shows that the VM has run.
+    first, *later = _actions_since_note(guest, DUE) or [NO_ACTION]
+    return first in (MIGRATE, RESUME, GRACEFUL_POWEROFF, HARD_POWEROFF) and set(later) <= {RESUME}
+
+
+def read_error(guest: Guest) -> str:
+    """Return a VM's last error, as in "Mon Jan  5 10:00:00 2026: CANCEL: details"."""
+    return guest.user_template.get("ERROR", "")
+
+
+def failed_operation(guest: Guest) -> str:
+    """Return the driver operation that a VM's last error names."""
+    return read_error(guest).partition(": ")[2].partition(":")[0]
+
+
+def has_failed_stop(guest: Guest, state: ClusterState) -> bool:
+    """Return whether OpenNebula has dropped a user's stop of a VM that has not been seen to run since."""
+    # After a failed DEPLOY, the user has tried to resume the VM.
+    noted = _actions_since_note(guest, STOPPED) in ([NO_ACTION], [MONITOR]) and failed_operation(guest) != "DEPLOY"
+    return (noted or guest.id in state.stops) and not is_confirmed(guest, state)
+
+
+def is_waiting(guest: Guest, state: ClusterState) -> bool:
+    """Return whether a VM ran when its node was fenced, and could not move."""
+    return guest.id in state.waiting.get(state.nodes_by_id[guest.node].name, ())
+
+
+def should_run(guest: Guest, state: ClusterState) -> bool:
+    """Return whether a VM was started and nobody has stopped it. In doubt, a VM that is off stays off."""
+    if has_failed_stop(guest, state):
+        return False
+    report = state.last_reports.get(state.nodes_by_id[guest.node].name)
+    stopped = report is not None and guest.id in report.stopped
+    if is_up(guest) or is_busy(guest):
+        return not stopped or guest.id in state.unverified
+    if is_managed(guest, state):
+        return True
+    is_off = guest.vm_state == POWEROFF or guest.state == BOOT_POWEROFF or guest.lcm.kind is Kind.COLD
+    if not is_off or not guest.history or stopped:
+        return False
+    if is_waiting(guest, state):
+        return guest.history[-1].action in (MONITOR, RESUME)
+    if _last_command(guest).action != MONITOR or report is None:
+        return False
+    return guest.id in report.failed or _never_arrived(guest, state)
+
+
+def _never_arrived(guest: Guest, state: ClusterState) -> bool:
+    """Return whether the manager moved a VM to a node that was fenced before it started the VM."""
+    name = state.nodes_by_id[guest.node].name
+    moved = [(record.action, record.user) for record in guest.history[-2:-1]] == [(MIGRATE, state.account)]
+    return moved and name in state.marks and name in state.reports and state.reports[name].lacks(guest.id)
+
+
+def find_copy(guest: Guest, state: ClusterState) -> str:
+    """Return where a VM runs or may run besides its own node, as a predicate; empty if nowhere."""
+    own = state.nodes_by_id[guest.node].name
+    if state.running.get(guest.id, own) != own:
+        return f"has a copy that runs on {state.running[guest.id]}"
+    # OpenNebula reverts a live migration whose result it has not received, although the VM may have arrived.
+    if len(guest.history) > 2:
+        source, attempt, last = guest.history[-3:]
+        target = state.nodes_by_id.get(attempt.node)
+        reverted = source.action == LIVE_MIGRATE and source.node == last.node and not attempt.run_began
+        if reverted and target is not None and target.name in state.unaccounted:
+            return f"may be running on {target.name}, the target of a failed migration"
+    return ""
+
+
+def failed_restarts(guest: Guest, state: ClusterState) -> Sequence[HistoryRecord]:
+    """Return the manager's starts of a VM that failed or did not last since the VM went down, the latest first."""
+    failures = []
+    for record in reversed(guest.history):
+        if record.user != state.account and record.action not in (MONITOR, RESUME):
+            break
+        if not record.run_began or (record is guest.history[-1] and guest.state == BOOT_POWEROFF):
+            continue
+        failures.append(record)
+        lasted = (record.run_ended or state.clock) - record.run_began >= STABLE_S
+        if lasted or record.action in (MIGRATE, GRACEFUL_POWEROFF):
+            break
+        # An earlier MONITOR record may be a shutdown inside the guest.
+        if record.action == MONITOR and record is not guest.history[-1]:
+            break
+    # The oldest failure is the incident itself.
+    return failures[:-1]
+
+
+def may_restart(guest: Guest, state: ClusterState, policy: Policy) -> bool:
+    """Return whether the manager is responsible for a VM: by the settings, or because it stopped the VM itself."""
+    enabled = failover_enabled(guest, policy)
+    if (enabled and not policy.reports) or is_waiting(guest, state):
+        return True
+    if not is_managed(guest, state):
+        return False
+    # A VM that has opted out gets one start after each shutdown of the cloud, unless it opted out during a crash loop.
+    return enabled or (not is_resumed(guest) and len(failed_restarts(guest, state)) < policy.restarts)

@@ -1,0 +1,32 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Decide what to note in a VM's template, where its history would lose the desired state. No I/O."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from ....module_utils._placement.scheduler import POWEROFF, Guest
+from .desired import DESIRED_ATTRIBUTE, DUE, MONITOR, STOPPED, is_confirmed, is_managed, is_up, may_restart
+from .state import Action, ClusterState, Policy, Step
+
+
+def plan_notes(state: ClusterState, policy: Policy, steps: Sequence[Step]) -> list[tuple[Guest, str]]:
+    """Return the VMs whose DESIRED_ATTRIBUTE has to change, with its value, stops first."""
+    # A claim needs no note if the VM starts at once.
+    busy = {step.guest.id for step in steps if step.guest}
+    failing = {step.guest.id for step in steps if step.guest and step.action is Action.FAIL}
+    found = []
+    for guest in state.guests:
+        value = current = guest.user_template.get(DESIRED_ATTRIBUTE, "")
+        # OpenNebula may find the VM off right after its stop has failed.
+        if guest.id in state.stops and (is_up(guest) or guest.id in failing or guest.history[-1].action == MONITOR):
+            value = f"{STOPPED} {guest.history[-1].seq}" if may_restart(guest, state, policy) else current
+        elif guest.vm_state == POWEROFF and guest.id not in busy and is_managed(guest, state):
+            value = f"{DUE} {guest.history[-1].seq}" if may_restart(guest, state, policy) else current
+        elif current and is_confirmed(guest, state):
+            value = ""
+        if value != current:
+            found.append((guest, value))
+    return sorted(found, key=lambda note: note[0].id not in state.stops)

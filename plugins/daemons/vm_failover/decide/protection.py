@@ -1,0 +1,266 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Evaluate which VMs would survive the failure of their node, and which are down. No I/O."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, replace
+
+from ....module_utils._health.vm_protection import BMC, CEPH, DOWN, REMEDIES, WATCHDOG, VmStatus, abridge
+from ....module_utils._placement.scheduler import (
+    ACTIVE,
+    BOUND,
+    CAPACITY,
+    MOVES,
+    REQUIREMENTS,
+    Conflict,
+    Guest,
+    Node,
+    Plan,
+    find_conflicts,
+)
+from ..agent.protocol import DISK_FAULTS, MEDIUM, PAUSED, STALLED
+from .desired import FAILOVER_ATTRIBUTE, SHUTDOWN_POWEROFF, failover_enabled, should_run
+from .faults import STORAGE_NAMES, describe_fault, has_dead_disk, has_disks_on, list_outages, lost_storage
+from .fencing import suspects
+from .moves import Planner
+from .operations import find_remedy, is_in_transit
+from .restarts import RESTARTING
+from .rules import decide
+from .state import ON, ClusterState, Policy
+
+
+@dataclass(frozen=True)
+class Setup:
+    """What the inventory provides for failover, besides the policy."""
+
+    # The nodes that the manager watches.
+    nodes: frozenset[str]
+    share: bool = False
+    watchdog: bool = False
+    # Whether there is another front-end to confirm a node's failure.
+    witness: bool = True
+
+
+@dataclass(frozen=True)
+class NodeProblem:
+    """A problem of a node that responds: agent, disk, storage or watchdog. `error` is the watchdog's, if any."""
+
+    node: str
+    kind: str
+    message: str
+    error: str = ""
+
+
+@dataclass(frozen=True)
+class Protection:
+    """The VMs that should run, the broken rules of VM groups, and the problems of nodes."""
+
+    vms: Sequence[VmStatus]
+    conflicts: Sequence[Conflict]
+    nodes: Sequence[NodeProblem]
+    # The VMs with security groups that have no effect.
+    exposed: Sequence[Guest] = ()
+
+
+def evaluate(state: ClusterState, policy: Policy, setup: Setup) -> Protection:
+    """Evaluate a cluster state."""
+    down = _find_down(state, policy)
+    failed = [node.name for node in suspects(state, replace(policy, silence=0))]
+    vms = []
+    for node in state.nodes:
+        own = state.guests_by_node[node.id]
+        up = [guest for guest in own if guest.id not in down and _counts(guest, state)]
+        movable = [one for one in up if _is_managed(one, policy) and one.datastore in state.shared]
+        failure = _Failure(node, state, policy, setup, Planner(state).place(node, movable), failed)
+        vms += [_check_disks(guest, state, policy) or failure.assess(guest) for guest in up]
+        vms += [_describe_down(guest, down[guest.id], state, policy) for guest in own if guest.id in down]
+    return Protection(
+        sorted(vms, key=lambda vm: vm.id),
+        find_conflicts(state.nodes, [guest for guest in state.guests if guest.id not in down], state.groups),
+        [one for node in state.nodes if node.name in setup.nodes for one in _check_node(node, state, setup)],
+        [guest for guest in state.guests if guest.ineffective_groups],
+    )
+
+
+def _is_managed(guest: Guest, policy: Policy) -> bool:
+    return not policy.reports and failover_enabled(guest, policy)
+
+
+def _counts(guest: Guest, state: ClusterState) -> bool:
+    """Return whether a VM should run, or runs during an operation such as a migration or a snapshot."""
+    busy = guest.vm_state == ACTIVE and guest.state != SHUTDOWN_POWEROFF and guest.id in state.running
+    return busy or is_in_transit(guest) or should_run(guest, state)
+
+
+def _find_down(state: ClusterState, policy: Policy) -> dict[int, str]:
+    """Return why each VM that should run does not, or cannot work."""
+    found = {guest.id: why for guest, why in decide(state, policy).down}
+    for node in state.nodes:
+        lost, dead = lost_storage(node, state), has_dead_disk(node, state)
+        for guest in state.guests_by_node[node.id]:
+            if guest.id in found or not should_run(guest, state):
+                continue
+            fenced = state.marks.get(node.name, ON) != ON
+            if fenced and (state.has_disks_in_ceph(guest) or guest.id not in state.running):
+                found[guest.id] = f"is on {node.name}, which is fenced"
+            elif dead or has_disks_on(guest, lost, state):
+                found[guest.id] = f"is on {node.name}, which {describe_fault(node, state)}"
+    return found
+
+
+def _describe_down(guest: Guest, reason: str, state: ClusterState, policy: Policy) -> VmStatus:
+    node, managed = state.nodes_by_id[guest.node], _is_managed(guest, policy)
+    if node.name in state.isolated:
+        cause, remedy = "node_fault", f"Repair the connection of {node.name} to Ceph."
+    elif node.name in state.unresponsive:
+        cause, remedy = "node_failed", f"Bring {node.name} back."
+        if managed and state.marks.get(node.name) is None:
+            remedy += (
+                " If it is not fenced automatically, make sure that it is off, then run on a front-end: "
+                f"sudo -u oneadmin nebula-vm-failover is-off {node.name}"
+            )
+    elif describe_fault(node, state):
+        cause, remedy = "node_fault", f"Repair {node.name}, or move the VM to another node."
+    elif reason != RESTARTING and find_remedy(guest):
+        cause, remedy = "operation", find_remedy(guest)
+    elif not managed:
+        cause, remedy = "not_restarted", "Start the VM (onevm resume) once OpenNebula shows it as POWEROFF."
+    elif state.paused:
+        cause, remedy = "paused", REMEDIES["paused"]
+    else:
+        cause, remedy = "restart", "If the VM stays down, run on the leader: journalctl -u nebula-vm-failover"
+    # The manager does not have to keep a VM running that its user has stopped, or has failed to start.
+    managed = managed and (should_run(guest, state) or is_in_transit(guest))
+    return VmStatus(guest.id, guest.name, node.name, DOWN, cause, reason, remedy, managed)
+
+
+def _check_disks(guest: Guest, state: ClusterState, policy: Policy) -> VmStatus | None:
+    """Return a running VM as down if its disks do not work. The manager leaves it running: it may still serve."""
+    node = state.nodes_by_id[guest.node]
+    fault, managed = _get_disk_fault(guest, state), _is_managed(guest, policy)
+    outages = [STORAGE_NAMES[kind] for kind in list_outages(node, state) if has_disks_on(guest, [kind], state)]
+    if outages or fault == STALLED:
+        reason = f"waits for {' and '.join(outages)}, where {node.name} completes no I/O" if outages else ""
+        remedy = f"Repair the storage, or the connection of {node.name} to it. The VM then continues."
+        return VmStatus(guest.id, guest.name, node.name, DOWN, "disks", reason or DISK_FAULTS[fault], remedy, managed)
+    if node.name in state.reports and state.reports[node.name].held:
+        reason = f"is frozen until {node.name} reads from Ceph that it is no longer blocklisted"
+        remedy = f"Repair the connection of {node.name} to Ceph."
+        return VmStatus(guest.id, guest.name, node.name, DOWN, "disks", reason, remedy, managed)
+    if fault not in DISK_FAULTS or fault == MEDIUM:
+        return None
+    restart = f"power the VM off (onevm poweroff --hard {guest.id}) and start it again (onevm resume {guest.id})."
+    if fault == PAUSED:
+        remedy = f"Free space on the storage, or repair it. If the VM stays paused, {restart}"
+    else:
+        remedy = f"When the storage works, {restart}"
+    return VmStatus(guest.id, guest.name, node.name, DOWN, "disks", DISK_FAULTS[fault], remedy, managed)
+
+
+def _get_disk_fault(guest: Guest, state: ClusterState) -> str:
+    report = state.reports.get(state.nodes_by_id[guest.node].name)
+    return report.disk_faults.get(str(guest.id), "") if report and guest.id in report.running else ""
+
+
+@dataclass(frozen=True)
+class _Failure:
+    """The assumed failure of one node, with the plan for its VMs and the nodes that already await fencing."""
+
+    node: Node
+    state: ClusterState
+    policy: Policy
+    setup: Setup
+    plan: Plan
+    unfenced: Sequence[str]
+
+    def assess(self, guest: Guest) -> VmStatus:
+        """Return whether a VM would restart elsewhere, or the first obstacle."""
+        fencing = self._list_fencing(guest)
+        vm = VmStatus(guest.id, guest.name, self.node.name, managed=_is_managed(guest, self.policy), fencing=fencing)
+        # OpenNebula lists a migrating VM on its target, but it runs on its source until the migration ends.
+        source = self.state.nodes_by_id.get(guest.before) if guest.state in MOVES else None
+        if source and source.name in self.state.disabled:
+            reason = f"is still migrating from {source.name}, which is disabled and therefore never fenced"
+            return replace(vm, node=source.name).unprotected("disabled", reason)
+        obstacle = next(self._find_own_obstacles(guest), None) or next(self._find_obstacles(guest, fencing), None)
+        return vm.unprotected(*obstacle) if obstacle else vm
+
+    def _list_fencing(self, guest: Guest) -> list[str]:
+        state, name = self.state, self.node.name
+        works = {
+            BMC: name in state.bmcs,
+            WATCHDOG: self.setup.watchdog and _is_armed(name, state),
+            CEPH: state.ceph and not state.has_disks_outside_ceph(guest),
+        }
+        return [way for way, available in works.items() if available]
+
+    def _find_own_obstacles(self, guest: Guest) -> Iterator[tuple[str, str]]:
+        if guest.id in self.state.unfinished.get(self.node.name, ()):
+            yield "network", f"may lack its security groups and VLAN tags on {self.node.name}"
+        if _get_disk_fault(guest, self.state) == MEDIUM:
+            yield "medium", DISK_FAULTS[MEDIUM]
+        if not failover_enabled(guest, self.policy):
+            setting = FAILOVER_ATTRIBUTE if guest.user_template.get(FAILOVER_ATTRIBUTE) else "vm_failover_default"
+            yield "opted_out", f"has failover disabled ({setting})"
+        if self.policy.reports:
+            yield "report", "would not be restarted, because vm_failover_mode is report"
+        if guest.datastore not in self.state.shared:
+            yield "local_disks", "has local disks"
+        if self.plan.causes.get(guest) in (BOUND, REQUIREMENTS):
+            yield self.plan.causes[guest], self.plan.stays[guest]
+        if (guest.uefi or guest.tpm) and guest.system_driver == "ceph" and not self.setup.share:
+            kinds = [kind for kind, has in (("UEFI variables", guest.uefi), ("TPM state", guest.tpm)) if has]
+            yield "local_state", f"would lose its {' and '.join(kinds)}, because its directory is local to its node"
+
+    def _find_obstacles(self, guest: Guest, fencing: Sequence[str]) -> Iterator[tuple[str, str]]:
+        state, name = self.state, self.node.name
+        if name not in self.setup.nodes:
+            yield "unmanaged", f"runs on {name}, which is not in the inventory"
+        if name in state.disabled:
+            yield "disabled", f"runs on {name}, which is disabled and therefore never fenced"
+        if name not in state.reports:
+            yield "no_agent", f"runs on {name}, whose agent does not respond"
+        if not self.setup.witness:
+            yield "no_witness", "needs a second front-end to confirm the failure of its node"
+        if name in state.indispensable:
+            yield "quorum", f"runs on {name}, without which the front-ends have no quorum and cannot fence"
+        # A pause disarms the watchdogs.
+        if not fencing and not (state.paused and self.setup.watchdog):
+            ceph = "has disks outside Ceph and " if state.ceph else ""
+            yield "no_fencing", f"{ceph}runs on {name}, which has neither a BMC nor an armed watchdog"
+        if self.plan.causes.get(guest) == CAPACITY:
+            yield CAPACITY, f"would find too little spare capacity if {name} failed"
+        if guest in self.plan.stays:
+            yield self.plan.causes[guest], self.plan.stays[guest]
+        if state.paused:
+            yield "paused", "would not be restarted, because HA is paused"
+        if len(self.unfenced) >= self.policy.at_once and self.unfenced:
+            yield (
+                "at_once",
+                f"would not fail over before the fencing of {abridge(self.unfenced)} (vm_failover_max_failed_nodes)",
+            )
+
+
+def _is_armed(name: str, state: ClusterState) -> bool:
+    lease, report = state.leases.get(name), state.reports.get(name)
+    return lease is not None and not lease.revoked and not (report and report.watchdog_error)
+
+
+def _check_node(node: Node, state: ClusterState, setup: Setup) -> Iterator[NodeProblem]:
+    name, report = node.name, state.reports.get(node.name)
+    if report is None:
+        if name in state.isolated:
+            yield NodeProblem(name, "storage", f"{name} has lost Ceph, and is blocklisted until it reaches Ceph again")
+        elif name not in state.unresponsive:
+            yield NodeProblem(name, "agent", f"{name} is reachable, but its VM agent does not respond")
+        return
+    if has_dead_disk(node, state):
+        yield NodeProblem(name, "disk", f"{name} cannot write to its root disk")
+    for kind in lost_storage(node, state):
+        yield NodeProblem(name, "storage", f"{name} has lost {STORAGE_NAMES[kind]}, unlike the other nodes")
+    if setup.watchdog and not state.paused and not _is_armed(name, state):
+        why = report.watchdog_error.rstrip(".") or "the zone records no valid lease"
+        yield NodeProblem(name, "watchdog", f"The watchdog of {name} is not armed: {why}", report.watchdog_error)

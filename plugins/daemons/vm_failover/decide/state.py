@@ -1,0 +1,259 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The input and output of the HA manager's decisions."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+from enum import Enum
+from functools import cached_property
+
+from ....module_utils._placement.scheduler import Guest, Node, VmGroup
+from ..agent.protocol import Report
+
+# The host attribute for the fencing state: powered off, being blocklisted, blocklisted, or released. The state is
+# followed by the blocklisted addresses and the IDs of the VMs that wait for this node.
+FENCE_ATTRIBUTE = "NEBULA_HA_FENCED"
+OFF, BLOCKLISTING, BLOCKLISTED, ON = "off", "shuts-out", "shut-out", "on"
+# Timeout for a VM's start elsewhere. Storage may hold the failed node's locks: NFS for 90 s, GlusterFS for 40 s.
+START_TIMEOUT_S = 180
+# The default timeout for a node's boot.
+BOOT_TIMEOUT_S = 900
+# The user ID that stands for the manager's account before that exists. History records without a user have -1.
+NO_ACCOUNT = -2
+DEFAULT_SYSTEM_DATASTORE = 0
+
+
+class Action(Enum):
+    """The kinds of steps."""
+
+    # Power the node off, verify that, and mark it OFF.
+    FENCE = "fence"
+    # Revoke the node's watchdog lease, undo that, or mark the node OFF because its watchdog has expired.
+    REVOKE = "revoke"
+    RESTORE = "restore"
+    EXPIRE = "expire"
+    # Blocklist the node in Ceph and mark it BLOCKLISTED.
+    BLOCKLIST = "blocklist"
+    # Remove the node's blocklist entries and mark, before any VM has moved.
+    UNBLOCK = "unblock"
+    # Destroy the node's stale VMs, remove its blocklist entries and mark it ON.
+    CLEAR = "clear"
+    # Force an immediate monitoring probe of the host.
+    FORCE_PROBE = "force probe"
+    # Mark the node ON and power it on.
+    START = "start"
+    # Rewrite the list of VMs that wait for the node.
+    UPDATE_MARK = "update mark"
+    DELETE_MARK = "delete mark"
+    # Power off a VM that is already gone. As the manager, which then owes it a start; or as oneadmin, so it stays off.
+    CLAIM = "claim"
+    RECORD_STOP = "record stop"
+    # Claim a VM without waiting for OpenNebula's driver, because its node is shutting down and has stopped sshd.
+    ABANDON = "abandon"
+    # Power off, as oneadmin, a VM that is gone or fenced and whose user's stop has failed.
+    STOP = "stop"
+    # Start a powered-off VM on its node.
+    RESUME = "resume"
+    # Assign a VM that should run to another node. OpenNebula starts it there, unless it is powered off.
+    MOVE = "move"
+    # Assign a VM that a user stopped to another node.
+    MOVE_STOPPED = "move stopped"
+    # Repeat an operation that failed or was interrupted, or declare it successful.
+    RETRY = "retry"
+    FINISH = "finish"
+    # Declare an interrupted operation failed.
+    FAIL = "fail"
+    # Give up a failed start, and claim the VM.
+    RESET = "reset"
+    # Resume a paused VM on a working node.
+    UNPAUSE = "unpause"
+    # Live-migrate a VM to restore a rule of its group.
+    MIGRATE = "migrate"
+
+
+CEPH_ACTIONS = (Action.BLOCKLIST, Action.UNBLOCK, Action.CLEAR)
+
+
+@dataclass(frozen=True)
+class Step:
+    """An action on a node, or on the VM `guest` on that node. CLEAR destroys all VMs not in `stay`."""
+
+    action: Action
+    node: Node
+    guest: Guest | None = None
+    target: Node | None = None
+    waiting: tuple[int, ...] = ()
+    stay: tuple[int, ...] = ()
+    # BLOCKLIST then has the node's guard freeze the VMs, and leaves the node marked BLOCKLISTING.
+    freeze: bool = False
+    # For the journal.
+    message: str = ""
+
+
+@dataclass(frozen=True)
+class Policy:
+    """The failover settings from the inventory."""
+
+    # Only log what would be done.
+    reports: bool = True
+    # Seconds after which an unresponsive node is suspected.
+    silence: float = 8.0
+    # If more nodes fail at once, a network failure is assumed.
+    at_once: int = 1
+    # Whether VMs without the attribute NEBULA_HA_FAILOVER fail over.
+    default: bool = True
+    # How often a VM that keeps failing is started on one node.
+    restarts: int = 3
+    # Seconds that a node gets to boot before it is fenced again.
+    boot_timeout: float = BOOT_TIMEOUT_S
+
+
+@dataclass(frozen=True)
+class Lease:
+    """A node's watchdog lease, as the zone records it."""
+
+    name: str
+    timeout: int
+    revoked: bool = False
+    # Whether the lease has been revoked for so long that the node has been reset.
+    expired: bool = False
+
+
+@dataclass(frozen=True)
+class ClusterState:
+    """The cluster state. Nodes are identified by name and VMs by ID."""
+
+    nodes: Sequence[Node]
+    # The VMs that occupy a node, including powered-off and suspended ones.
+    guests: Sequence[Guest]
+    # Nodes that an operator disabled, which are never fenced.
+    disabled: frozenset[str] = frozenset()
+    # Disabled nodes that are offline, as when a leader fails during FORCE_PROBE.
+    offline: frozenset[str] = frozenset()
+    # The fencing state of each marked node.
+    marks: Mapping[str, str] = field(default_factory=dict)
+    waiting: Mapping[str, tuple[int, ...]] = field(default_factory=dict)
+    # The IDs of shared datastores.
+    shared: frozenset[int] = frozenset()
+    # Seconds for which each unreachable or hung node has been so.
+    unresponsive: Mapping[str, float] = field(default_factory=dict)
+    # Nodes that have responded since they were marked ON.
+    back: frozenset[str] = frozenset()
+    # VMs that have been UNKNOWN for a minute.
+    hung: frozenset[int] = frozenset()
+    # VMs whose move OpenNebula keeps rejecting, with the error.
+    refused: Mapping[int, str] = field(default_factory=dict)
+    # Unresponsive nodes that do not respond to another front-end either.
+    confirmed: frozenset[str] = frozenset()
+    # Nodes with a BMC that has not failed recently, or that cannot be fenced otherwise.
+    bmcs: frozenset[str] = frozenset()
+    # Nodes whose BMC is working on a power-off, and blocklisted nodes whose BMC is still to be tried.
+    powering_off: frozenset[str] = frozenset()
+    untried: frozenset[str] = frozenset()
+    # Whether nodes can be blocklisted in Ceph.
+    ceph: bool = False
+    # Whether the shared storage is a CephFS of the same cluster, which blocklisting therefore protects too.
+    cephfs: bool = False
+    # Unix time.
+    clock: float = 0.0
+    # Why VMs must not restart although they are down, by VM ID: another client may write to their disks.
+    blocked: Mapping[int, str] = field(default_factory=dict)
+    # The current report of each node whose agent responds, and the latest one of every node.
+    reports: Mapping[str, Report] = field(default_factory=dict)
+    last_reports: Mapping[str, Report] = field(default_factory=dict)
+    leases: Mapping[str, Lease] = field(default_factory=dict)
+    groups: Sequence[VmGroup] = ()
+    # The user ID of the manager's account.
+    account: int = NO_ACCOUNT
+    paused: bool = False
+    # Seconds for which each VM has been seen in its current state. A VM that is not listed has been so for long.
+    unchanged: Mapping[int, float] = field(default_factory=dict)
+    # VMs that changed state after their node's report was requested.
+    unverified: frozenset[int] = frozenset()
+    # VMs whose operation was in progress when this leader first read them, and has not ended soon after.
+    interrupted: frozenset[int] = frozenset()
+    # Those of them on which no driver works any more, and those of these whose QEMU lacks the hot-plugged device.
+    orphaned: frozenset[int] = frozenset()
+    unplugged: frozenset[int] = frozenset()
+    # VMs that the manager has recently tried to live-migrate.
+    migrated: frozenset[int] = frozenset()
+    # Hosts that are also front-ends, and without which the zone has no quorum.
+    indispensable: frozenset[str] = frozenset()
+    # Unresponsive nodes whose kernel still accepts connections.
+    frozen: frozenset[str] = frozenset()
+    # Nodes that count as unresponsive only because they are blocklisted for lost storage.
+    isolated: frozenset[str] = frozenset()
+    # VMs that a user has tried to stop under this leader, and that have not been seen to run since.
+    stops: frozenset[int] = frozenset()
+    # VMs that have been in their state since this leader first read them.
+    inherited: frozenset[int] = frozenset()
+    # The VMs whose firewall rules and VLAN tags are still to be applied or removed, by node.
+    unfinished: Mapping[str, frozenset[int]] = field(default_factory=dict)
+
+    @cached_property
+    def nodes_by_id(self) -> Mapping[int, Node]:
+        """The nodes by ID."""
+        return {node.id: node for node in self.nodes}
+
+    @cached_property
+    def guests_by_node(self) -> Mapping[int, Sequence[Guest]]:
+        """The VMs of every node, by node ID."""
+        found: dict[int, list[Guest]] = {node.id: [] for node in self.nodes}
+        for guest in self.guests:
+            found.setdefault(guest.node, []).append(guest)
+        return found
+
+    @cached_property
+    def running(self) -> Mapping[int, str]:
+        """The node on which each VM runs, according to the agents."""
+        return {vm: name for name, report in self.reports.items() for vm in report.running}
+
+    @cached_property
+    def unaccounted(self) -> Sequence[str]:
+        """The nodes that may run any VM: no agent reports for them, and they have not been fenced."""
+        fenced = {name for name, mark in self.marks.items() if mark != BLOCKLISTING}
+        return [node.name for node in self.nodes if node.name not in self.reports and node.name not in fenced]
+
+    def is_fenced(self, node: Node) -> bool:
+        """Return whether a node is certainly off, or cannot write to Ceph."""
+        return node.name in self.unresponsive and self.marks.get(node.name) in (OFF, BLOCKLISTED)
+
+    def has_disks_outside_ceph(self, guest: Guest) -> bool:
+        """Return whether a VM has disks to which a blocklisted node can still write."""
+        # Another datastore's directory may be a mount of its own.
+        in_cephfs = self.cephfs and guest.has_only_volatile_files and guest.datastore == DEFAULT_SYSTEM_DATASTORE
+        return guest.has_other_disks and not in_cephfs
+
+    def has_disks_in_ceph(self, guest: Guest) -> bool:
+        """Return whether a VM may have disks that it loses when its node is blocklisted."""
+        return bool(guest.images) or (self.cephfs and guest.has_other_disks and guest.datastore in self.shared)
+
+    def is_revoked(self, node: Node) -> bool:
+        """Return whether a node's watchdog lease is revoked."""
+        return node.name in self.leases and self.leases[node.name].revoked
+
+
+@dataclass(frozen=True)
+class Decision:
+    """Independent steps, messages that need an operator, and why VMs that should run do not."""
+
+    steps: tuple[Step, ...] = ()
+    messages: tuple[str, ...] = ()
+    # Each VM with the predicate of a sentence about it.
+    down: tuple[tuple[Guest, str], ...] = ()
+
+    def __add__(self, other: Decision) -> Decision:
+        return Decision(self.steps + other.steps, self.messages + other.messages, self.down + other.down)
+
+
+def perform(*steps: Step) -> Decision:
+    """Return a decision of steps."""
+    return Decision(steps)
+
+
+def notify(*messages: str) -> Decision:
+    """Return a decision of messages."""
+    return Decision(messages=messages)

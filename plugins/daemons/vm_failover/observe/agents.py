@@ -1,0 +1,115 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Connect to the node agents."""
+
+from __future__ import annotations
+
+import socket
+import time
+from collections.abc import Iterable, Iterator
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager, suppress
+from enum import Enum, auto
+
+from ...lib import ssh
+from ...lib.journal import WARNING, log
+from ..agent.files import write_durably
+from ..agent.protocol import KEY_FILE, Channel, Order, ProtocolError, Report
+from ..config import Config
+
+CONNECT_TIMEOUT_S = 2.0
+RESPONSE_TIMEOUT_S = 3.0
+KEY_RETRY_S = 10.0
+SSH_PORT = 22
+
+
+class Reply(Enum):
+    """How a TCP service that speaks first responds to a connection."""
+
+    GREETS = auto()
+    # The kernel accepts the connection, but the service sends nothing.
+    SILENT = auto()
+    REFUSED = auto()
+    UNREACHABLE = auto()
+
+
+def probe_port(address: str, port: int) -> Reply:
+    """Connect to sshd or an agent, and wait for its greeting."""
+    try:
+        connection = socket.create_connection((address, port), CONNECT_TIMEOUT_S)
+    except OSError as error:
+        return Reply.REFUSED if isinstance(error, ConnectionRefusedError) else Reply.UNREACHABLE
+    with connection:
+        connection.settimeout(RESPONSE_TIMEOUT_S)
+        try:
+            connection.recv(256)
+        except socket.timeout:
+            return Reply.SILENT
+        except OSError:
+            return Reply.REFUSED
+    return Reply.GREETS
+
+
+class Agents:
+    """This front-end's access to all agents. Their keys are kept on disk, so that a broken sshd hides no agent."""
+
+    def __init__(self, config: Config) -> None:
+        self._config = config
+        self._fetched: dict[str, float] = {}
+
+    def fetch_key(self, node: str) -> None:
+        """Read an agent's key over SSH, unless that was just tried."""
+        if time.monotonic() - self._fetched.get(node, -KEY_RETRY_S) < KEY_RETRY_S:
+            return
+        self._fetched[node] = time.monotonic()
+        done = ssh.run(node, f"cat {KEY_FILE}")
+        if done is not None and done.returncode == 0 and done.stdout.split():
+            # A login script may print before the key.
+            key = done.stdout.split()[-1].encode()
+            try:
+                if key != self._key(node):
+                    self._config.agent_keys.mkdir(mode=0o700, exist_ok=True)
+                    write_durably(self._config.agent_keys / node, key)
+            except OSError as error:
+                log(f"Cannot store the key of the agent on {node}: {error}", WARNING)
+
+    def has_key(self, node: str) -> bool:
+        """Return whether a key of the agent is stored."""
+        return bool(self._key(node))
+
+    def _key(self, node: str) -> bytes:
+        with suppress(OSError):
+            return (self._config.agent_keys / node).read_bytes()
+        return b""
+
+    @contextmanager
+    def connect(self, node: str) -> Iterator[socket.socket]:
+        """Open a TCP connection to an agent."""
+        address = self._config.addresses[node], self._config.agent_port
+        with socket.create_connection(address, CONNECT_TIMEOUT_S) as connection:
+            connection.settimeout(RESPONSE_TIMEOUT_S)
+            yield connection
+
+    def open_channel(self, node: str, connection: socket.socket) -> Channel:
+        """Wait for an agent's greeting."""
+        return Channel(connection, self._key(node))
+
+    def query(self, node: str) -> Report | None:
+        """Request a new report. Return None if the agent does not give one."""
+        for _attempt in range(2):
+            try:
+                with self.connect(node) as connection:
+                    channel = self.open_channel(node, connection)
+                    channel.send(Order())
+                    return channel.receive(Report)
+            except ProtocolError:
+                self.fetch_key(node)
+            except (OSError, KeyError):
+                break
+        return None
+
+    def query_all(self, nodes: Iterable[str]) -> dict[str, Report]:
+        """Return the reports of those agents that give one."""
+        with ThreadPoolExecutor(32) as pool:
+            return {node: report for node, report in pool.map(lambda one: (one, self.query(one)), nodes) if report}

@@ -1,0 +1,118 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Find the operations that an earlier leader began and that no driver works on any more, in the background."""
+
+from __future__ import annotations
+
+import subprocess
+import time
+from collections.abc import Sequence
+from concurrent.futures import Future, ThreadPoolExecutor
+from dataclasses import dataclass, replace
+from functools import partial
+
+from ....module_utils._opennebula.driver_processes import (
+    COMMAND,
+    Process,
+    parse_processes,
+    works_on_frontend,
+    works_on_node,
+)
+from ....module_utils._placement.scheduler import Guest
+from ...lib import ssh
+from .. import background
+from ..decide.desired import MIGRATING
+from ..decide.operations import find_site
+from ..decide.state import ClusterState
+
+# An operation is orphaned if this many checks in a row find no process, which covers the gaps between its steps.
+CHECKS = 3
+INTERVAL_S = 4.0
+WORKERS = 8
+
+
+@dataclass(frozen=True)
+class _Suspect:
+    """A VM, the node of its operation, for how long this leader has seen the operation, and whether QEMU runs."""
+
+    guest: Guest
+    node: str
+    inherited_s: float
+    runs: bool
+
+
+class OrphanFinder:
+    """Check the inherited operations. One instance serves one period of leadership."""
+
+    def __init__(self, frontends: Sequence[str]) -> None:
+        self._frontends = [f"oneadmin@{one}" for one in frontends]
+        self._check: Future[dict[int, bool]] | None = None
+        self._next_check = float("-inf")
+        # By VM: the checks in a row without a process, and whether QEMU lacked the hot-plugged device at the last.
+        self._idle: dict[int, tuple[int, bool]] = {}
+
+    def update(self, state: ClusterState) -> ClusterState:
+        """Start a check if one is due, and return the state with the results so far."""
+        suspects = [
+            _Suspect(guest, node, state.unchanged.get(guest.id, 0.0), guest.id in state.reports[node].running)
+            for guest in state.guests
+            if guest.id in state.interrupted and guest.state != MIGRATING
+            if (node := find_site(guest, state).name) in state.reports
+        ]
+        if self._check and self._check.done():
+            idle, self._check = self._check.result(), None
+            self._idle = {vm: (self._idle.get(vm, (0, False))[0] + 1, lacks) for vm, lacks in idle.items()}
+        self._idle = {one.guest.id: self._idle[one.guest.id] for one in suspects if one.guest.id in self._idle}
+        if suspects and self._check is None and time.monotonic() >= self._next_check:
+            self._next_check = time.monotonic() + INTERVAL_S
+            self._check = background.spawn(partial(_find_idle, suspects, self._frontends), wake=False)
+        orphaned = frozenset(vm for vm, (count, _lacks) in self._idle.items() if count >= CHECKS)
+        return replace(state, orphaned=orphaned, unplugged=frozenset(vm for vm in orphaned if self._idle[vm][1]))
+
+
+def _find_idle(suspects: Sequence[_Suspect], frontends: Sequence[str]) -> dict[int, bool]:
+    """Return the VMs on which no process works, and for each whether its QEMU lacks the hot-plugged device."""
+    hosts = [*frontends, *{one.node for one in suspects}]
+    with ThreadPoolExecutor(WORKERS) as pool:
+        answers = dict(zip(hosts, pool.map(lambda host: ssh.run(host, COMMAND), hosts)))
+    # A connection to a dead host fails before the timeout. A front-end that is too busy to answer may run a driver.
+    if any(answers[host] is None for host in frontends):
+        return {}
+    listings = {host: _parse_answer(done) for host, done in answers.items()}
+    own = _list_local()
+    # A front-end that SSH cannot reach has usually failed. If its driver still works, the node shows that.
+    drivers = [own, *(listings[host] for host in frontends)]
+    found = {}
+    for one in suspects:
+        vm, processes = one.guest.id, listings[one.node]
+        if not own or not processes or works_on_node(processes, vm, one.inherited_s):
+            continue
+        if not any(works_on_frontend(listing, vm, one.node) for listing in drivers):
+            lacks = _lacks_device(one)
+            found.update({} if lacks is None else {vm: lacks})
+    return found
+
+
+def _parse_answer(done: subprocess.CompletedProcess[str] | None) -> list[Process]:
+    """Return a host's processes, or none if the query has failed."""
+    return parse_processes(done.stdout) if done and not done.returncode else []
+
+
+def _list_local() -> list[Process]:
+    try:
+        done = subprocess.run(COMMAND.split(), capture_output=True, check=True, timeout=ssh.TIMEOUT_S)
+    except (OSError, subprocess.SubprocessError):
+        return []
+    return parse_processes(done.stdout.decode(errors="replace"))
+
+
+def _lacks_device(suspect: _Suspect) -> bool | None:
+    """Return whether a running VM lacks the disk or NIC that is being hot-plugged, or None if the query fails."""
+    device = suspect.guest.hotplugged.lower()
+    if not device or not suspect.runs:
+        return False
+    done = ssh.run(suspect.node, f"{ssh.VIRSH} dumpxml one-{suspect.guest.id}")
+    if done is None or done.returncode:
+        return None
+    return not any(f"{tag}='{device}'" in done.stdout for tag in ("<target dev", "<mac address"))

@@ -1,0 +1,100 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Read VMs from the zone. The pool of a large cloud is too big to read every second, so it is cached."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Collection, Iterable
+from dataclasses import dataclass, replace
+
+from ....module_utils._api.client import CallError, Client, Errno
+from ....module_utils._api.vm_document import read_vm
+from ....module_utils._placement.scheduler import Guest, parse_guests
+
+ALL_OWNERS, ALL = -2, -1
+# To update more VMs than this, reading the pool is faster.
+MANY = 100
+
+
+def read(oned: Client, number: int) -> Guest | None:
+    """Read a VM with its history. Return None if it no longer occupies a node."""
+    try:
+        return next(iter(parse_guests(read_vm(oned.call, number), stopped=True)), None)
+    except CallError as error:
+        if error.failure.errno != Errno.NO_EXISTS:
+            raise
+        return None
+
+
+def read_all(oned: Client) -> list[Guest]:
+    """Read all VMs that occupy a node. Each has its last history record only."""
+    return parse_guests(oned.call("one.vmpool.infoextended", ALL_OWNERS, ALL, ALL, ALL), stopped=True)
+
+
+def phase(guest: Guest) -> tuple[object, ...]:
+    """Return a value that changes with every command that starts, stops or moves a VM."""
+    last = [(record.seq, record.action, record.user) for record in guest.history[-1:]]
+    return guest.node, guest.vm_state, guest.state, *last
+
+
+def _run(guest: Guest) -> tuple[int, ...]:
+    """Return a value that changes whenever a VM is started or moved."""
+    return guest.node, *(record.seq for record in guest.history[-1:])
+
+
+@dataclass(frozen=True)
+class Entry:
+    """A VM, and the monotonic times at which it was first seen in its phase and with its last history record."""
+
+    guest: Guest
+    since: float
+    started: float
+    # Whether the VM has its whole history, and whether it has been in its phase since the cache was filled.
+    complete: bool
+    inherited: bool
+
+
+class VmCache:
+    """The VMs that occupy a node."""
+
+    def __init__(self, oned: Client) -> None:
+        self._oned = oned
+        self._filled = False
+        self.entries: dict[int, Entry] = {}
+
+    def read_pool(self) -> None:
+        """Update all VMs."""
+        self.entries = {guest.id: self._enter(guest, False) for guest in read_all(self._oned)}
+        self._filled = True
+
+    def update(self, numbers: Collection[int]) -> None:
+        """Update some VMs."""
+        if len(numbers) > MANY:
+            self.read_pool()
+        else:
+            self._read_singly(numbers)
+
+    def complete(self, numbers: Iterable[int]) -> None:
+        """Read the history of those VMs that lack it."""
+        self._read_singly([vm for vm in numbers if vm in self.entries and not self.entries[vm].complete])
+
+    def _read_singly(self, numbers: Iterable[int]) -> None:
+        for number in numbers:
+            if guest := read(self._oned, number):
+                self.entries[number] = self._enter(guest, True)
+            else:
+                self.entries.pop(number, None)
+
+    def _enter(self, guest: Guest, complete: bool) -> Entry:
+        known = self.entries.get(guest.id)
+        if known is None or phase(known.guest) != phase(guest):
+            now = time.monotonic()
+            started = known.started if known and _run(known.guest) == _run(guest) else now
+            return Entry(guest, now, started, complete, not self._filled)
+        if known.complete and not complete:
+            # The pool lacks the earlier history records, from which these are derived.
+            old = known.guest
+            guest = replace(guest, history=old.history, before=old.before, copies_files=old.copies_files)
+        return replace(known, guest=guest, complete=complete or known.complete)
