@@ -9,12 +9,12 @@ import sys
 import time
 from collections.abc import Iterator
 
+from ..lib.attributes import PAUSE_ATTRIBUTE
 from ..lib.cloud.config import Config
 from ..lib.cloud.model import DONE
 from ..lib.cloud.system import BackupError, UnresponsiveError
 from ..lib.cloud.transfer import Progress
 from ..lib.cloud.zone import Zone
-from ..vm_failover.pause import PAUSE_ATTRIBUTE
 from . import catalog, datastore
 from .access import explained_errors
 from .backup_run import open_repository

@@ -21,7 +21,7 @@ from ...module_utils._health.probes import ProbeError, Probes, ProbeValues, desc
 from ...module_utils._monitoring.config import ALERTMANAGER_FILE
 from ..lib.files import write_json
 from ..lib.health.config import Config
-from ..monitoring.prober import is_due, probe_zone
+from ..lib.health.probing import is_due, probe_zone
 from .protocol import CONFIG
 
 CACHE = Path("/run/nebula-status")

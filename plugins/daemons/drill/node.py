@@ -14,12 +14,12 @@ from ...module_utils._api.client import ENABLE, MERGE, CallError
 from ...module_utils._api.model import template_text
 from ...module_utils._health.vm_protection import PROTECTED
 from ...module_utils._placement.vm_pool import ACTIVE
+from ..lib.attributes import FENCE_ATTRIBUTE
 from ..lib.cloud.config import Config
 from ..lib.cloud.guest import ATTRIBUTE, Guest
 from ..lib.cloud.model import number
 from ..lib.cloud.system import BackupError, Command, run
 from ..lib.cloud.zone import Zone, wait_for
-from ..vm_failover.decide.state import FENCE_ATTRIBUTE
 
 HOST_MONITORED, HOST_DISABLED = 2, 4
 SSH_PORT = 22

@@ -20,10 +20,10 @@ from pathlib import Path
 
 from ...module_utils._api.client import CallError, CredentialsError
 from ...module_utils._network.gateway import STATUS
+from ...module_utils._system.mounts import find_nfs_servers
 from ..lib.files import write_json
 from ..lib.journal import WARNING, log
 from ..lib.systemd import Systemd
-from ..vm_filter.rules import find_nfs_servers
 from .model import Config, Gateway
 from .router import Router, list_existing, release_bridge, switch_ports
 from .system import read_links

@@ -12,6 +12,7 @@ from pathlib import Path
 
 from ...module_utils._api.client import CallError, Client
 from ...module_utils._placement.scheduler import ACTIVE
+from ..lib.attributes import OPERATOR
 from . import hosts, pause
 from .act.network_drivers import run_job
 from .act.shutdown import Shutdown
@@ -89,7 +90,7 @@ def pause_ha(config: Config, oned: Client, dry_run: bool, seconds: int | None = 
         leader.retry(config, oned, lambda: pause.set_timed_pause(oned, seconds))
         print(f"HA is now paused for {seconds} s: no node is fenced and no VM is restarted.", flush=True)
     else:
-        leader.retry(config, oned, lambda: pause.set_pause(oned, pause.OPERATOR))
+        leader.retry(config, oned, lambda: pause.set_pause(oned, OPERATOR))
         print("HA is now paused: no node is fenced and no VM is restarted.", flush=True)
     return 0 if dry_run or _await_disarming(config, oned) else 1
 

@@ -12,7 +12,8 @@ from xml.etree import ElementTree
 from ...module_utils._api.client import Client
 from ...module_utils._api.model import HostState
 from ...module_utils._placement.scheduler import Node, parse_nodes
-from .decide.state import FENCE_ATTRIBUTE, OFF, Lease
+from ..lib.attributes import FENCE_ATTRIBUTE
+from .decide.state import OFF, Lease
 
 # The node's watchdog lease: its name, the watchdog's timeout, and REVOKED if it is.
 LEASE_ATTRIBUTE = "NEBULA_HA_WATCHDOG"

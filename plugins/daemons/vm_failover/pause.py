@@ -14,14 +14,8 @@ from xml.etree import ElementTree
 from ...module_utils._api.client import MERGE, Client
 from ...module_utils._api.model import template_text
 from ..lib import ssh
+from ..lib.attributes import PAUSE_ATTRIBUTE, SHUTDOWN, TIMED, ZONE
 
-# The value is the reason and the Unix time. A shutdown adds NAME=BOOT for each front-end.
-PAUSE_ATTRIBUTE = "NEBULA_HA_PAUSED"
-# An operator's pause lasts until it is lifted. That of a shutdown ends when most front-ends have booted again.
-OPERATOR, SHUTDOWN = "operator", "shutdown"
-# A timed pause ends at its Unix time, and yields to the other two.
-TIMED = "timed"
-ZONE = 0
 # Identifies one boot of one host. Containers may share a boot ID, so the start time of init is included.
 BOOT_COMMAND = "{ uname -n; cat /proc/sys/kernel/random/boot_id; cut -d' ' -f22 /proc/1/stat; } | sha256sum | cut -c-12"
 

@@ -19,11 +19,12 @@ from pathlib import Path
 from xml.etree import ElementTree
 
 from ...module_utils._network import vm_filter
+from ...module_utils._system.mounts import find_nfs_servers
 from ..lib.files import write_json
 from . import dhcp, dhcp_servers, drops, early_groups
 from .commands import run, run_script
 from .nics import Nic, find_vm, merge_nics, read_nics
-from .rules import FAMILIES, WRONG, Config, find_nfs_servers, render, render_deletion
+from .rules import FAMILIES, WRONG, Config, render, render_deletion
 from .zone import Zone
 
 CONFIG = Path("/etc/nebula-ha/vm-filter.json")

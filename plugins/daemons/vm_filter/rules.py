@@ -8,7 +8,6 @@ The rules keep no connection state, so they hold from the first frame after a li
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from ipaddress import IPv4Network, IPv6Address, ip_network
@@ -45,11 +44,6 @@ class Config:
     def exempts(self, tap: str, nic: Nic) -> bool:
         """Return whether a NIC may send anything."""
         return find_vm(tap) in self.exempt_vms or any(name in self.exempt_networks for name in nic.network)
-
-
-def find_nfs_servers(mounts: str) -> list[str]:
-    """Return the IPv4 addresses behind the datastores' NFS mounts, which the inventory may name by DNS."""
-    return re.findall(r"(?m)^\S+ /var/lib/one\S* nfs4? \S*\baddr=([0-9.]+)(?=[, ])", mounts)
 
 
 def render_deletion() -> str:

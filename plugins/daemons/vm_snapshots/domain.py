@@ -14,7 +14,7 @@ from pathlib import Path
 from xml.etree import ElementTree
 
 from ..lib.disks.rbd import DiskError, run
-from ..vm_failover.agent.firmware import NVRAM_DIRECTORY, SWTPM_DIRECTORY, TPM_FILE
+from ..lib.libvirt import NVRAM_DIRECTORY, SWTPM_DIRECTORY, TPM_FILE
 
 VIRSH = ("virsh", "--connect", "qemu:///system")
 # OpenNebula's script that gives libvirt the TPM state from a VM's directory.

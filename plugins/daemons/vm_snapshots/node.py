@@ -14,7 +14,7 @@ from xml.etree.ElementTree import Element, fromstring
 
 from ..lib.disks import store, switch
 from ..lib.disks.rbd import DiskError, Image
-from ..vm_failover.agent.domains import STATUS_DIRECTORY, list_vms
+from ..lib.libvirt import STATUS_DIRECTORY, list_vms
 from . import rules
 from .domain import Domain
 

@@ -43,3 +43,8 @@ def find_fstab_entries(fstab: str, path: str) -> list[list[str]]:
 
 def _unescape(field: str) -> str:
     return re.sub(r"\\([0-7]{3})", lambda match: chr(int(match[1], 8)), field)
+
+
+def find_nfs_servers(mounts: str) -> list[str]:
+    """Return the IPv4 addresses behind the datastores' NFS mounts, which the inventory may name by DNS."""
+    return re.findall(r"(?m)^\S+ /var/lib/one\S* nfs4? \S*\baddr=([0-9.]+)(?=[, ])", mounts)

@@ -12,6 +12,7 @@ from pathlib import Path
 from types import SimpleNamespace
 from urllib.parse import urlsplit
 
+from ansible_collections.nebula.ha.plugins.daemons.lib.attributes import PAUSE_ATTRIBUTE
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.act import leases
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agent import watchdog
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agent.lease import DIRECTORY, StorageLease
@@ -22,7 +23,6 @@ from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.state impo
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.hosts import LEASE_ATTRIBUTE
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.observe import leader
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.observe.monitor import Link, Sample
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.pause import PAUSE_ATTRIBUTE
 from ansible_collections.nebula.ha.plugins.module_utils._api.client import CallError
 from ansible_collections.nebula.ha.plugins.module_utils._api.model import ServerState
 

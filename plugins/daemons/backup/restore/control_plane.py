@@ -16,12 +16,12 @@ import time
 from collections.abc import Iterator
 from pathlib import Path
 
+from ...lib.attributes import ZONE
 from ...lib.cloud.config import HOME, Config
 from ...lib.cloud.model import DONE, Image, Vm
 from ...lib.cloud.system import PATH, SERVICE_USER, BackupError, Command, remote, require_space, run, summarize
 from ...lib.cloud.transfer import transfer
 from ...lib.cloud.zone import Zone
-from ...vm_failover.pause import ZONE
 from .. import catalog, datastore, locks
 from ..access import explained_errors
 from ..backup_run import open_repository

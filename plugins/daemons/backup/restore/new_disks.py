@@ -18,7 +18,7 @@ from xml.etree.ElementTree import Element
 
 from ...lib.cloud.system import BackupError
 from ...lib.disks import rbd, store, switch
-from ...vm_failover.agent.files import write_durably
+from ...lib.files import write_durably
 from .in_place_plan import is_rbd, is_set
 
 # The list of what is staged; the last restore that began; and the last that took effect, which switches with the disks.

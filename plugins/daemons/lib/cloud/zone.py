@@ -16,7 +16,7 @@ from ....module_utils._api.client import ALL_OWNERS, MERGE, CallError, Client, E
 from ....module_utils._api.model import ServerState, template_text
 from ....module_utils._api.vm_document import read_vm
 from ....module_utils._opennebula.paths import LEADER_MARKER, ONE_AUTH
-from ...vm_failover.pause import ZONE
+from ..attributes import ZONE
 from .config import Config
 from .model import DONE, LOCKED, RELEASED, RETAINED_ATTRIBUTE, Image, Vm
 from .system import BackupError, summarize

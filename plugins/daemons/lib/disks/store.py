@@ -11,7 +11,7 @@ from collections.abc import Collection, Mapping
 from dataclasses import asdict, dataclass
 from pathlib import Path
 
-from ...vm_failover.agent.files import write_durably
+from ..files import write_durably
 from .rbd import Image
 
 # OpenNebula's Ceph driver takes a name that begins with a digit for that of a disk snapshot.

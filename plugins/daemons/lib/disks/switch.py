@@ -19,7 +19,7 @@ from contextlib import contextmanager
 from dataclasses import asdict, dataclass, field, replace
 from pathlib import Path
 
-from ...vm_failover.agent.files import write_durably
+from ..files import write_durably
 from .rbd import DiskError, Image
 
 JOURNAL = "disk-switch.json"

@@ -1,7 +1,7 @@
 # Copyright: Nebula HA contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The settings that the role writes, and the files that the prober and the exporter share."""
+"""The settings that the roles monitoring and cli write, and the files that the prober and the exporter share."""
 
 from __future__ import annotations
 

@@ -15,6 +15,7 @@ from ....module_utils._api.model import FailureKind
 from ....module_utils._migration.kvmrc import DRIVER_SHUTDOWN_S, build_shutdown_command
 from ....module_utils._placement.scheduler import Guest
 from ...lib import ssh
+from ...lib.attributes import SHUTDOWN
 from .. import locks, pause
 from ..account import Account
 from ..agent.protocol import Report
@@ -81,7 +82,7 @@ class Shutdown:
 
     def _pause(self) -> None:
         boots = {self._config.name: pause.read_own_boot(), **pause.read_boots(self._config.witnesses)}
-        pause.set_pause(self._oned, pause.SHUTDOWN, boots)
+        pause.set_pause(self._oned, SHUTDOWN, boots)
 
     def _poll(self) -> list[Guest]:
         # An operator's pause stays as it is, and so outlasts the shutdown.

@@ -22,6 +22,7 @@ from pathlib import Path
 from xml.etree import ElementTree
 
 from ...lib.journal import NOTICE, WARNING, log
+from ...lib.libvirt import STATUS_DIRECTORY, list_vms
 from . import domains
 from .checks import StorageCheck
 from .protocol import CEPH, DISCONNECTED, DISK_FAULTS, ERRORS, MEDIUM, PAUSED, SHARE, STALL_S, STALLED
@@ -175,8 +176,8 @@ class DiskMonitor:
 
     def _read_domains(self) -> Iterator[tuple[int, Domain]]:
         known, self._versions = self._versions, {}
-        for vm in domains.list_vms(domains.STATUS_DIRECTORY):
-            path = domains.STATUS_DIRECTORY / f"one-{vm}.xml"
+        for vm in list_vms(STATUS_DIRECTORY):
+            path = STATUS_DIRECTORY / f"one-{vm}.xml"
             with suppress(OSError, ElementTree.ParseError):
                 version = path.stat().st_mtime_ns
                 yield (

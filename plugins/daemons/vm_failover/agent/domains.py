@@ -7,20 +7,18 @@ from __future__ import annotations
 
 import json
 import os
-import re
 import subprocess
 from collections.abc import Callable, Mapping
 from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 
+from ...lib.files import write_durably
 from ...lib.journal import WARNING, log
-from .files import write_durably
+from ...lib.libvirt import STATUS_DIRECTORY, list_vms
 from .protocol import Report
 from .qemu_log import Outcome, Record, conclude, previous_end
 
-# A domain has a status file and a PID file until libvirt has logged its end.
-STATUS_DIRECTORY = Path("/run/libvirt/qemu")
 LOG_DIRECTORY = Path("/var/log/libvirt/qemu")
 LIBVIRT_PID = Path("/run/libvirtd.pid")
 # More than the log of one start, which includes QEMU's command line.
@@ -29,16 +27,6 @@ LOG_TAIL = 65536
 MAX_RECORDS = 2000
 # The position of the number of threads in /proc/PID/stat, after the name.
 _THREADS = 17
-_FILE = re.compile(r"one-(\d+)\.(?:xml|pid|log)")
-
-
-def list_vms(directory: Path) -> dict[int, Path]:
-    """Return a file of each VM in one of libvirt's directories."""
-    try:
-        names = os.listdir(directory)
-    except FileNotFoundError:
-        return {}
-    return {int(match[1]): directory / match[0] for match in map(_FILE.fullmatch, names) if match}
 
 
 def system_is_stopping() -> bool:

@@ -16,13 +16,10 @@ import re
 import time
 from pathlib import Path
 
+from ...lib.files import write_durably
 from ...lib.journal import WARNING, log
-from .domains import STATUS_DIRECTORY, list_vms
-from .files import write_durably
+from ...lib.libvirt import NVRAM_DIRECTORY, STATUS_DIRECTORY, SWTPM_DIRECTORY, TPM_FILE, list_vms
 
-SWTPM_DIRECTORY = Path("/var/lib/libvirt/swtpm")
-NVRAM_DIRECTORY = Path("/var/lib/libvirt/qemu/nvram")
-TPM_FILE = "tpm2-00.permall"
 _UUID = re.compile(r"<uuid>([0-9a-f-]+)</uuid>")
 _DIRECTORY = re.compile(r"<one:system_datastore>(?:<!\[CDATA\[)?(/[^<\]]+)")
 

@@ -14,8 +14,8 @@ import time
 from collections.abc import Iterator
 from pathlib import Path
 
-from .domains import LOG_DIRECTORY, STATUS_DIRECTORY
-from .firmware import NVRAM_DIRECTORY
+from ...lib.libvirt import NVRAM_DIRECTORY, STATUS_DIRECTORY
+from .domains import LOG_DIRECTORY
 
 INTERVAL_S = 86400.0
 KEEP_S = 90 * 86400

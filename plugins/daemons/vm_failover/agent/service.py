@@ -21,6 +21,7 @@ from dataclasses import replace
 from functools import partial
 from pathlib import Path
 
+from ...lib.files import write_durably
 from ...lib.journal import ERROR, WARNING, log
 from ...lib.systemd import Systemd
 from ..config import Config
@@ -28,7 +29,6 @@ from ..decide.faults import STORAGE_NAMES
 from ..guard import HELD
 from . import checks, disks, leftovers, protocol
 from .domains import Domains, system_is_stopping
-from .files import write_durably
 from .firmware import FirmwareCopier
 from .lease import StorageLease
 from .protocol import CEPH, SHARE, Channel, Order, ProtocolError, Report

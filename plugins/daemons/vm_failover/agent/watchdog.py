@@ -14,9 +14,9 @@ from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 
+from ...lib.files import write_durably
 from ...lib.journal import ERROR, NOTICE, log
 from .device import Device
-from .files import write_durably
 from .lease import LEASE_S, WATCHDOG_S, StorageLease
 from .protocol import Order, Report
 

@@ -13,9 +13,8 @@ from functools import cached_property
 from ....module_utils._placement.scheduler import Guest, Node, VmGroup
 from ..agent.protocol import Report
 
-# The host attribute for the fencing state: powered off, being blocklisted, blocklisted, or released. The state is
+# The fencing states in FENCE_ATTRIBUTE: powered off, being blocklisted, blocklisted, or released. The state is
 # followed by the blocklisted addresses and the IDs of the VMs that wait for this node.
-FENCE_ATTRIBUTE = "NEBULA_HA_FENCED"
 OFF, BLOCKLISTING, BLOCKLISTED, ON = "off", "shuts-out", "shut-out", "on"
 # Timeout for a VM's start elsewhere. Storage may hold the failed node's locks: NFS for 90 s, GlusterFS for 40 s.
 START_TIMEOUT_S = 180

@@ -13,8 +13,8 @@ from contextlib import contextmanager, suppress
 from enum import Enum, auto
 
 from ...lib import ssh
+from ...lib.files import write_durably
 from ...lib.journal import WARNING, log
-from ..agent.files import write_durably
 from ..agent.protocol import KEY_FILE, Channel, Order, ProtocolError, Report
 from ..config import Config
 

@@ -10,6 +10,7 @@ from types import SimpleNamespace
 from typing import Any
 
 import pytest
+from ansible_collections.nebula.ha.plugins.daemons.lib.attributes import OPERATOR
 
 from plugins.daemons.lib import ssh
 from plugins.daemons.vm_failover import cli, commands, hosts, pause
@@ -232,7 +233,7 @@ def test_timed_ha_pause_does_not_replace_another_pause(zone: Zone, earlier: str)
 def test_operators_pause_or_a_cloud_shutdown_replaces_a_timed_ha_pause(zone: Zone) -> None:
     zone.pause = "timed 99999999999"
     zone.run(commands.pause_ha)
-    assert zone.pause.startswith(pause.OPERATOR)
+    assert zone.pause.startswith(OPERATOR)
     zone.pause = "timed 99999999999"
     zone.run(commands.shut_down, 10)
     assert pause.is_shutdown(zone.pause)

@@ -42,7 +42,7 @@ class Node:
         for module in (checks, disks):
             monkeypatch.setattr(module, "time", SimpleNamespace(monotonic=lambda: self.now))
         monkeypatch.setattr(service, "CUT_OFF_S", 3600.0)
-        monkeypatch.setattr(domains, "STATUS_DIRECTORY", directory)
+        monkeypatch.setattr(disks, "STATUS_DIRECTORY", directory)
         monkeypatch.setattr(domains, "LIBVIRT_PID", directory)
         monkeypatch.setattr(checks, "MOUNT_STATISTICS", directory / "mountstats")
         monkeypatch.setattr(disks, "VIRSH", ("sh", "-c", f'cd {directory}; echo "$0" >>calls; cat output'))

@@ -11,7 +11,7 @@ from types import SimpleNamespace
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.lib import ssh
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agent import domains, service
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agent import disks, domains, service
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agent.protocol import Order
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.config import Config
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.state import Policy
@@ -53,6 +53,7 @@ class Rig:
         monkeypatch.setattr(agents, "CONNECT_TIMEOUT_S", TIMEOUT_S)
         monkeypatch.setattr(service, "IDLE_TIMEOUT_S", TIMEOUT_S)
         monkeypatch.setattr(domains, "STATUS_DIRECTORY", directory / "status")
+        monkeypatch.setattr(disks, "STATUS_DIRECTORY", directory / "status")
         monkeypatch.setattr(domains, "LOG_DIRECTORY", directory / "logs")
 
     def start(self, agent=WORKS, sshd=WORKS):

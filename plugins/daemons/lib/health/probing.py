@@ -1,0 +1,77 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The probe of the zone, and when each probe is due."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from functools import partial
+from typing import Any
+
+from ....module_utils._api.client import (
+    CredentialsError,
+    poll_again,
+    poll_zone,
+    read_session,
+)
+from ....module_utils._api.model import ExpectedServer
+from ....module_utils._health.probes import ProbeError, ProbeValues
+from ....module_utils._health.zone_evaluation import DEFAULT_MAX_LAG, evaluate_zone
+from ....module_utils._monitoring.smtp import is_login_rejected
+from .config import Config
+
+# Probes that are costly, or whose result rarely changes. After a failure they repeat in every round.
+SLOW_S = {
+    **dict.fromkeys(("blocklist", "capacity", "ceph", "cephfs", "share"), 60.0),
+    **dict.fromkeys(("certificate", "login", "names", "package", "web_interface"), 120.0),
+    **dict.fromkeys(("bonds", "raid"), 60.0),
+    **dict.fromkeys(("ceph_crashes", "clock"), 300.0),
+    "mail": 600.0,
+    "smart": 900.0,
+    # A BMC locks its account after repeated logins with a wrong password. Such errors are values, not failures.
+    "bmcs": 900.0,
+}
+# After a temporary error, the mail server is probed again before the missing heartbeat raises an alarm.
+TEMPORARY_S = 120.0
+# A mail server locks an account too, and may reset its count of failed logins only after a pause.
+REJECTED_LOGIN_S = 3600.0
+# The probe `protection` reads all VMs from oned, at no more than this average rate.
+VMS_PER_S = 20
+ZONE_TIMEOUT_S = 5.0
+
+
+def probe_zone(config: Config, timeout: float = ZONE_TIMEOUT_S) -> ProbeValues:
+    """Evaluate the zone as the module zone_health does."""
+    servers = [ExpectedServer(one["name"], one["endpoint"]) for one in config.servers]
+    session = read_own_session(config)
+    poll_all = partial(poll_zone, [one.endpoint for one in servers], session, timeout, agent_port=config.agent_port)
+    poll = poll_all()
+    health = evaluate_zone(poll.answers, servers, DEFAULT_MAX_LAG, (), poll.machines)
+    if not health.healthy or any(server.lag for server in health.servers):
+        if poll.timed_out and not health.serving:
+            poll = poll_all()
+        poll = poll_again(poll, session, timeout)
+        health = evaluate_zone(poll.answers, servers, DEFAULT_MAX_LAG, poll.earlier, poll.machines)
+    return health.as_dict()
+
+
+def read_own_session(config: Config) -> str:
+    """Return oneadmin's session on this front-end."""
+    try:
+        return read_session(config.probes["frontend"]["auth_file"])
+    except CredentialsError as error:
+        raise ProbeError(str(error)) from None
+
+
+def is_due(name: str, age: float, result: Mapping[str, Any] | None) -> bool:
+    """Return whether a probe that last ran `age` seconds ago runs in this round."""
+    failed = result is not None and result["failure"] is not None
+    if name == "protection" and result and result.get("status"):
+        return age >= len(result["status"]["vms"]) / VMS_PER_S
+    if name == "mail" and result and (failed or result.get("temporary")):
+        return age >= TEMPORARY_S
+    if name == "mail" and result and is_login_rejected(result.get("error", "")):
+        return age >= REJECTED_LOGIN_S
+    # A disk that is struggling must not get further commands in every round.
+    return (failed and name != "smart") or age >= SLOW_S.get(name, 0.0)
