@@ -77,8 +77,8 @@ CEPHFS_FILE = "/var/lib/one/datastores/users-file"
 READ_BACKUP = """
 export PYTHONPATH=$(echo /usr/local/lib/nebula-ha/backup/lib-*)
 cd / && python3 -B - <<END
-from nebula_ha.daemons.backup import catalog, database, restic
-from nebula_ha.daemons.cloud import config, system
+from nebula_ha.daemons.backup import catalog, config, database, restic
+from nebula_ha.daemons.lib.cloud import system
 settings = config.Config.read()
 repository = restic.Repository.of(settings)
 snapshots = repository.snapshots()

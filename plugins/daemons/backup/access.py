@@ -13,8 +13,8 @@ from collections.abc import Iterator
 
 from ...module_utils._backup.location import S3, S3_EXAMPLE
 from ...module_utils._network.proxy import RUNNER
-from ..lib.cloud.config import SERVER, Config
 from ..lib.cloud.system import CONNECT_S, SSH, BackupError, Command, UnresponsiveError, run
+from .config import SERVER, Config
 
 # restic shows only the status if the response to a HEAD request rejects the region.
 _WRONG_REGION = re.compile(r"400 Bad Request|301 Moved|\bregion\b|authorization header is malformed", re.IGNORECASE)

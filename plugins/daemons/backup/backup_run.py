@@ -13,7 +13,6 @@ from dataclasses import replace
 from ...module_utils._api.client import CallError
 from ...module_utils._backup.schedule import last_start
 from ..lib.cloud import uefi
-from ..lib.cloud.config import Config
 from ..lib.cloud.model import FULL, INCREMENT, Vm
 from ..lib.cloud.system import BackupError
 from ..lib.cloud.transfer import Progress
@@ -21,6 +20,7 @@ from ..lib.cloud.zone import Zone
 from ..lib.journal import ERROR, WARNING, log
 from . import catalog, control_plane, datastore, pace, retention, upkeep, vm_backups, vm_plan
 from .access import explained_errors
+from .config import Config
 from .database import Database
 from .restic import Repository
 from .rounds import Candidate, Failure, Round, Step

@@ -15,10 +15,10 @@ from pathlib import Path
 
 from ...module_utils._api.client import CallError, CredentialsError
 from ...module_utils._punctuation import end_sentence
-from ..lib.cloud.config import CONFIG, Config
 from ..lib.cloud.system import BackupError
 from ..lib.cloud.zone import Zone
 from . import commands, copies, repair, request
+from .config import CONFIG, Config
 from .restore import files
 from .restore.control_plane import ControlPlaneRestore, read_position
 from .service import Service

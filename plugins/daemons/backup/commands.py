@@ -10,7 +10,6 @@ import time
 from collections.abc import Iterator
 
 from ..lib.attributes import PAUSE_ATTRIBUTE
-from ..lib.cloud.config import Config
 from ..lib.cloud.model import DONE
 from ..lib.cloud.system import BackupError, UnresponsiveError
 from ..lib.cloud.transfer import Progress
@@ -18,6 +17,7 @@ from ..lib.cloud.zone import Zone
 from . import catalog, datastore
 from .access import explained_errors
 from .backup_run import open_repository
+from .config import Config
 from .restic import Repository
 from .restore import vm as vm_restore
 from .state import RESTORED_ATTRIBUTE, STATE_ATTRIBUTE, State

@@ -15,10 +15,10 @@ from ...module_utils._backup.location import S3
 from ...module_utils._backup.schedule import DAY_S
 from ...module_utils._network.proxy import RUNNER
 from ..lib.cloud import rclone
-from ..lib.cloud.config import SERVER, Config
 from ..lib.cloud.system import BackupError, Command, remote, run
 from ..lib.cloud.zone import Zone, read_term
 from .catalog import format_time
+from .config import SERVER, Config
 
 # A zone attribute, so that the times outlast the repository and the leader.
 COPIES_ATTRIBUTE = "NEBULA_HA_BACKUP_COPIES"

@@ -10,11 +10,12 @@ import shlex
 from ...module_utils._api.client import MERGE, CallError
 from ...module_utils._api.model import template_text
 from ...module_utils._backup.location import S3
-from ..lib.cloud.config import DATASTORES, SERVER, Config
+from ..lib.cloud.config import DATASTORES
 from ..lib.cloud.model import number
 from ..lib.cloud.system import BackupError, remote, run
 from ..lib.cloud.zone import Zone, wait_for
 from ..lib.journal import WARNING, log
+from .config import SERVER, Config
 from .restic import VMS
 
 # The driver runs these programs on an SFTP server.

@@ -11,13 +11,13 @@ from xml.etree.ElementTree import Element
 
 from ...module_utils._api.client import CallError, CredentialsError
 from ...module_utils._punctuation import end_sentence
-from ..lib.cloud.config import Config
 from ..lib.cloud.model import INCREMENT, Image, Vm, number
 from ..lib.cloud.system import BackupError
 from ..lib.cloud.zone import LeadershipLostError, Zone, read_term
 from ..lib.disks import switch
 from ..lib.disks.rbd import DiskError
 from . import backup_job, datastore, staging, vm_backups
+from .config import Config
 from .owners import admission, protection, settings
 from .restic import Repository
 from .restore import in_place_plan

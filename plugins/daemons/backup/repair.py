@@ -14,11 +14,12 @@ import re
 from collections.abc import Collection, Iterator
 from dataclasses import replace
 
-from ..lib.cloud.config import HOME, Config
+from ..lib.cloud.config import HOME
 from ..lib.cloud.system import BackupError
 from ..lib.cloud.transfer import transfer
 from ..lib.cloud.zone import Zone
 from . import catalog, datastore, retention, upkeep, verification
+from .config import Config
 from .restic import CONTROL_PLANE, Repository
 
 # Debian 12's restic has no `repair`, and OpenNebula's has.

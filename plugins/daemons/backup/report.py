@@ -11,10 +11,10 @@ from collections.abc import Mapping
 from typing import Any
 
 from ..lib.cloud import target
-from ..lib.cloud.config import Config
 from ..lib.cloud.model import Vm, number
 from ..lib.cloud.zone import Zone
 from . import backup_job, copies, datastore, status, upkeep, vm_backups
+from .config import Config
 
 
 def collect(

@@ -12,10 +12,10 @@ from collections.abc import Iterator
 
 from ...module_utils._api.client import CallError
 from ...module_utils._backup.schedule import COMPLETED
-from ..lib.cloud.config import Config
 from ..lib.cloud.system import BackupError
 from ..lib.cloud.zone import Zone
 from . import run_progress
+from .config import Config
 from .run_progress import PROGRESS_ATTRIBUTE
 from .state import REQUEST_ATTRIBUTE, STATE_ATTRIBUTE, State
 

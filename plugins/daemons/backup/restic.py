@@ -15,9 +15,9 @@ from typing import Any
 
 from ...module_utils._backup.location import S3
 from ...module_utils._network.proxy import RUNNER
-from ..lib.cloud.config import SERVER, Config
 from ..lib.cloud.system import BackupError, Command, UnresponsiveError, run
 from ..lib.cloud.transfer import Report, transfer
+from .config import SERVER, Config
 
 CONTROL_PLANE, VMS = "control-plane", "vms"
 # The length of the IDs that restic shows and OpenNebula stores.

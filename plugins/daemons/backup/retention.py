@@ -15,13 +15,13 @@ from dataclasses import replace
 
 from ...module_utils._api.client import CallError, Errno
 from ...module_utils._backup.schedule import DAY_S
-from ..lib.cloud.config import Config
 from ..lib.cloud.model import FOREVER, Image
 from ..lib.cloud.system import BackupError, run
 from ..lib.cloud.transfer import transfer
 from ..lib.cloud.zone import Zone
 from ..lib.journal import log
 from . import backup_job, catalog, datastore, images, locks, upkeep, vm_plan
+from .config import Config
 from .owners import protection
 from .restic import CONTROL_PLANE, VMS, Repository, Snapshot
 from .state import RESTORED_ATTRIBUTE

@@ -15,12 +15,12 @@ from typing import NoReturn
 
 from ...module_utils._api.client import CallError, CredentialsError
 from ...module_utils._backup.schedule import STATUS_FILE
-from ..lib.cloud.config import Config
 from ..lib.cloud.zone import LeadershipLostError, Zone, read_term
 from ..lib.files import write_json
 from ..lib.journal import WARNING, log
 from . import datastore, pace, report, run_progress, upkeep
 from .backup_run import Run
+from .config import Config
 from .copies import Receipts
 from .interrupted import Recovery
 from .owners import protection

@@ -9,12 +9,12 @@ import time
 from dataclasses import replace
 
 from ...module_utils._backup.schedule import is_open
-from ..lib.cloud.config import Config
 from ..lib.cloud.system import BackupError, run
 from ..lib.cloud.transfer import transfer
 from ..lib.cloud.zone import Zone, read_term
 from ..lib.journal import ERROR, WARNING, log
 from . import upkeep
+from .config import Config
 from .restic import Repository
 from .state import RESTORED_ATTRIBUTE
 from .upkeep import DAILY_S, HOUR_S, PRUNING_ATTRIBUTE, VERIFICATION_ATTRIBUTE, Check, Pruning

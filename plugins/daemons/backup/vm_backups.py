@@ -15,7 +15,7 @@ from xml.etree.ElementTree import Element
 
 from ...module_utils._api.client import CallError
 from ..lib.cloud.ceph import is_in_ceph
-from ..lib.cloud.config import DATASTORES, HOME, Config
+from ..lib.cloud.config import DATASTORES, HOME
 from ..lib.cloud.model import FULL, INCREMENT, Vm
 from ..lib.cloud.system import MIB, BackupError, remote, run
 from ..lib.cloud.transfer import STALL_S
@@ -23,6 +23,7 @@ from ..lib.cloud.zone import POLL_S, Zone
 from ..lib.journal import WARNING, log
 from . import backup_job, datastore, progress, retention, staging, vm_plan
 from .backup_job import Job
+from .config import Config
 from .owners import protection, settings
 from .rounds import Candidate
 

@@ -10,12 +10,10 @@ import json
 from functools import partial
 from pathlib import Path
 
-from ...module_utils._api.client import CallError, CredentialsError, read_session
+from ...module_utils._api.client import read_session
 from ...module_utils._opennebula.paths import ONE_AUTH
-from ...module_utils._punctuation import end_sentence
-from ..lib.cloud.config import Config
-from ..lib.cloud.guest import Guest
-from ..lib.cloud.system import BackupError
+from ..lib.cloud.config import ZoneConfig
+from ..lib.cloud.guest import Guest, report_step
 from . import node, outage
 
 # The role drill writes the settings here, and creates or awaits the files that mark the phases of a fault.
@@ -28,8 +26,7 @@ SETTINGS, WATCHING, INJECTED, ISOLATED = (
 def _execute(step: str, target: str) -> float | None:
     """Run a step, and return the time that it has measured."""
     settings = json.loads(SETTINGS.read_text(encoding="utf-8"))
-    # The other steps need only the front-ends, so they work without backups.
-    config = Config.read() if settings["backups"] else Config(settings["name"], settings["frontends"])
+    config = ZoneConfig(settings["name"], settings["frontends"])
     if step == "watch":
         api, session = outage.Api(**settings["api"]), read_session(ONE_AUTH)
         try:
@@ -47,8 +44,6 @@ def _execute(step: str, target: str) -> float | None:
             return node.await_failover(config, target, settings["timeout"])
         finally:
             ISOLATED.unlink(missing_ok=True)
-    if step == "restore":
-        return Guest(config).restore()
     if step == "reserve":
         node.reserve(config, target)
     elif step == "return":
@@ -67,13 +62,7 @@ def _execute(step: str, target: str) -> float | None:
 def main(arguments: list[str]) -> int:
     """Run a step."""
     parser = argparse.ArgumentParser(description="A step of nebula.ha.drill (internal).")
-    parser.add_argument("step", choices=["watch", "reserve", "place", "failover", "return", "restore", "clean"])
+    parser.add_argument("step", choices=["watch", "reserve", "place", "failover", "return", "clean"])
     parser.add_argument("node", nargs="?", default="")
     options = parser.parse_args(arguments)
-    try:
-        seconds = _execute(options.step, options.node)
-    except (BackupError, CallError, CredentialsError) as error:
-        print(json.dumps({"error": end_sentence(str(error))}))
-        return 1
-    print(json.dumps({"error": "", "seconds": seconds and round(seconds, 1)}))
-    return 0
+    return report_step(partial(_execute, options.step, options.node))

@@ -15,7 +15,7 @@ from ...module_utils._api.model import template_text
 from ...module_utils._health.vm_protection import PROTECTED
 from ...module_utils._placement.vm_pool import ACTIVE
 from ..lib.attributes import FENCE_ATTRIBUTE
-from ..lib.cloud.config import Config
+from ..lib.cloud.config import ZoneConfig
 from ..lib.cloud.guest import ATTRIBUTE, Guest
 from ..lib.cloud.model import number
 from ..lib.cloud.system import BackupError, Command, run
@@ -34,7 +34,7 @@ def _find_host(zone: Zone, name: str) -> Element:
     return zone.read("one.host.info", number(found[0], "ID"))
 
 
-def reserve(config: Config, name: str) -> None:
+def reserve(config: ZoneConfig, name: str) -> None:
     """Reserve all CPUs of a node, so that the scheduler avoids it. ATTRIBUTE keeps the old value."""
     zone = Zone.of_leader(config)
     host = _find_host(zone, name)
@@ -44,7 +44,7 @@ def reserve(config: Config, name: str) -> None:
     zone.call("one.host.update", number(host, "ID"), template_text({ATTRIBUTE: saved, "RESERVED_CPU": "100%"}), MERGE)
 
 
-def release(config: Config) -> None:
+def release(config: ZoneConfig) -> None:
     """Undo `reserve` and the evacuation's disabling, on whichever node has the attribute."""
     zone = Zone.of_leader(config)
     for listed in zone.read("one.hostpool.info"):
@@ -56,7 +56,7 @@ def release(config: Config) -> None:
             zone.call("one.host.update", number(host, "ID"), template_text(attributes), MERGE)
 
 
-def place_guest(config: Config, name: str) -> None:
+def place_guest(config: ZoneConfig, name: str) -> None:
     """Start the test VM on the evacuated node. Fail unless it is alone there and the HA manager would restart it."""
     zone = Zone.of_leader(config)
     if not (found := _find_host(zone, name)).findtext(f"TEMPLATE/{ATTRIBUTE}"):
@@ -82,7 +82,7 @@ def place_guest(config: Config, name: str) -> None:
         raise BackupError(f"{name} was not fenced, because it runs {', '.join(others)}")
 
 
-def await_failover(config: Config, name: str, timeout: float) -> float:
+def await_failover(config: ZoneConfig, name: str, timeout: float) -> float:
     """Return the time from the node's last response until the test VM runs on another node."""
     guest = Guest(config)
     vm, responded = guest.find(), [time.monotonic()]
@@ -109,7 +109,7 @@ def await_failover(config: Config, name: str, timeout: float) -> float:
     return time.monotonic() - responded[-1]
 
 
-def await_service(config: Config, name: str, timeout: float) -> None:
+def await_service(config: ZoneConfig, name: str, timeout: float) -> None:
     """Wait until a node is monitored and no longer fenced."""
 
     def serves() -> bool:

@@ -19,7 +19,7 @@ from typing import IO, Any
 
 from ...module_utils._api.client import CallError, CredentialsError
 from ...module_utils._punctuation import end_sentence
-from ..lib.cloud.config import Config
+from ..lib.cloud.config import ZoneConfig
 from ..lib.cloud.system import SERVICE_USER, BackupError
 from ..lib.cloud.writer import LOCKS
 from .model import FORMATS, IDE, SATA, SCRATCH_DIR, SCSI, VIRTIO, CancelledError, InputError, Request, parse_networks
@@ -80,7 +80,7 @@ def _take_turn(name: str) -> Iterator[None]:
 
 
 def _execute(options: argparse.Namespace) -> Iterator[str]:
-    request, config = read_request(options.request), Config(options.name, options.frontends)
+    request, config = read_request(options.request), ZoneConfig(options.name, options.frontends)
     job = VmImport(config, request, open_source(request), lambda line: _show(line, sys.stderr))
     if options.dry_run:
         yield from job.preview()

@@ -18,7 +18,7 @@ from xml.etree.ElementTree import Element
 from ...module_utils._api.model import template_text
 from ..lib.cloud import target
 from ..lib.cloud.ceph import is_in_ceph
-from ..lib.cloud.config import Config
+from ..lib.cloud.config import ZoneConfig
 from ..lib.cloud.model import DISABLED, ERROR, READY, Image, number
 from ..lib.cloud.system import MIB, QUICK_S, BackupError, Command, summarize
 from ..lib.cloud.transfer import Progress, transfer
@@ -84,7 +84,7 @@ def require_space(read_datastore: Callable[[], Element], size: int, timeout: flo
 class DiskCopy:
     """One run's copy of a VM's disks."""
 
-    def __init__(self, config: Config, key: str, report: Callable[[Progress], None]) -> None:
+    def __init__(self, config: ZoneConfig, key: str, report: Callable[[Progress], None]) -> None:
         self._config = config
         self._key = key
         self._report = report

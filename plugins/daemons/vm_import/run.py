@@ -17,7 +17,7 @@ from xml.etree.ElementTree import Element
 from ...module_utils._api.client import MERGE, CallError
 from ...module_utils._api.model import serialize_template, template_text
 from ..lib.cloud import uefi
-from ..lib.cloud.config import Config
+from ..lib.cloud.config import ZoneConfig
 from ..lib.cloud.model import DISABLED, DONE, HOLD, LOCKED, USED_PERSISTENT, Image, Vm, number
 from ..lib.cloud.system import MIB, QUICK_S, BackupError, UnresponsiveError, summarize
 from ..lib.cloud.transfer import Progress, format_size
@@ -40,7 +40,7 @@ Result = TypeVar("Result")
 class VmImport:
     """The import of one state of a source under one name."""
 
-    def __init__(self, config: Config, request: Request, source: Source, report: Callable[[str], None]) -> None:
+    def __init__(self, config: ZoneConfig, request: Request, source: Source, report: Callable[[str], None]) -> None:
         self._config = config
         self._request = request
         self._source = source
@@ -233,7 +233,7 @@ class VmImport:
             self._set_stage(vm.id, STARTING)
         return record
 
-    def _with_nodes(self) -> Config:
+    def _with_nodes(self) -> ZoneConfig:
         return replace(self._config, nodes=[one.findtext("NAME", "") for one in self._zone.read("one.hostpool.info")])
 
     def _set_stage(self, vm: int, stage: str) -> None:

@@ -11,7 +11,7 @@
 
     - name: Back up, delete and restore the test VM
       ansible.builtin.command:
-        argv: "{{ __drill_command + ['restore'] }}"
+        argv: [/usr/bin/python3, -B, "{{ __drill_program }}/restore.py"]
       register: __drill_restored
       changed_when: true
       failed_when: not __drill_restored.stdout | default('')

@@ -8,6 +8,7 @@ __drill_cleanup_s: "{{ drill_wait_s | int + drill_timeout_s | int }}"
 __drill_page: "{{ drill_report | expanduser | realpath }}"
 __drill_files: >-
   {{ lookup('nebula.ha.program', 'drill', directory=__drill_program, launchers={__drill_program ~ '/__main__.py': 'cli'})
+  | combine(lookup('nebula.ha.program', 'backup', directory=__drill_program, launchers={__drill_program ~ '/restore.py': 'drill'}))
   | combine({__drill_directory ~ '/settings.json': lookup('ansible.builtin.template', 'settings.json.j2')}) }}
 
 __drill_frontends: "{{ 'frontends' | nebula.ha.staying }}"

@@ -12,12 +12,12 @@ from __future__ import annotations
 import threading
 
 from ....module_utils._api.client import CallError
-from ...lib.cloud.config import Config
 from ...lib.cloud.model import FOREVER, RETAINED, number
 from ...lib.cloud.system import BackupError
 from ...lib.cloud.zone import Zone
 from ...lib.journal import WARNING, log
 from .. import backup_job, upkeep
+from ..config import Config
 from ..restic import Repository
 
 ONEADMIN = 0

@@ -17,10 +17,10 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import NamedTuple
 
-from ...lib.cloud.config import SERVER
 from ...lib.cloud.system import SERVICE_USER, BackupError, Command, start
 from ...lib.cloud.transfer import IDLE_BYTES, SAMPLE_S, STALL_S, StallWatch, transfer
 from ...lib.cloud.writer import STREAMER
+from ..config import SERVER
 from ..restic import Repository
 from . import qcow2_map
 

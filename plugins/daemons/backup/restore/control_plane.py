@@ -17,7 +17,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from ...lib.attributes import ZONE
-from ...lib.cloud.config import HOME, Config
+from ...lib.cloud.config import HOME
 from ...lib.cloud.model import DONE, Image, Vm
 from ...lib.cloud.system import PATH, SERVICE_USER, BackupError, Command, remote, require_space, run, summarize
 from ...lib.cloud.transfer import transfer
@@ -25,6 +25,7 @@ from ...lib.cloud.zone import Zone
 from .. import catalog, datastore, locks
 from ..access import explained_errors
 from ..backup_run import open_repository
+from ..config import Config
 from ..database import Database
 from ..restic import Repository
 from ..state import RESTORED_ATTRIBUTE

@@ -14,13 +14,13 @@ from xml.etree.ElementTree import Element
 
 from ....module_utils._api.client import CallError
 from ....module_utils._placement.vm_pool import PRIORITY_ATTRIBUTE, parse_priority
-from ...lib.cloud.config import Config
 from ...lib.cloud.model import USED_PERSISTENT, Image, Vm
 from ...lib.cloud.system import MIB, BackupError
 from ...lib.cloud.transfer import Progress, Report
 from ...lib.cloud.zone import Zone
 from ...lib.journal import log
 from .. import catalog, upkeep
+from ..config import Config
 from ..images import IMAGE, key_of
 from ..restic import Repository, Snapshot
 from .images import ImageRestore, find_missing

@@ -22,12 +22,12 @@ from ....module_utils._api.client import CallError
 from ....module_utils._api.model import template_text
 from ...lib.cloud import target
 from ...lib.cloud.ceph import is_in_ceph
-from ...lib.cloud.config import Config
 from ...lib.cloud.model import DISABLED, ERROR, READY, Image
 from ...lib.cloud.system import MIB, QUICK_S, BackupError, UnresponsiveError, summarize
 from ...lib.cloud.transfer import STALL_S, Progress, Report, transfer
 from ...lib.cloud.writer import ATTEMPTS, BATCH, COPIED, COPYING, MONITOR_S, PAUSE_S, place_writer, set_stage
 from ...lib.cloud.zone import Zone, wait_for
+from ..config import Config
 from ..restic import Repository
 from . import chain, nested_qcow2
 from .chain import Chain

@@ -18,12 +18,12 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from ...lib.cloud.config import Config
 from ...lib.cloud.model import number
 from ...lib.cloud.system import MIB, QUICK_S, BackupError, Command, require_space, run, spare_mb, start
 from ...lib.cloud.transfer import transfer
 from ...lib.cloud.zone import Zone, wait_for
 from .. import catalog, upkeep
+from ..config import Config
 from ..database import parse_body
 from ..restic import Repository, Snapshot
 from . import chain, guest_files, nested_qcow2, view, vm

@@ -17,7 +17,7 @@ from pathlib import Path, PurePosixPath
 from xml.etree.ElementTree import Element
 
 from ...lib.cloud import ceph, target, uefi
-from ...lib.cloud.config import DATASTORES, Config
+from ...lib.cloud.config import DATASTORES
 from ...lib.cloud.model import READY, Image, Vm, number
 from ...lib.cloud.system import MIB, SERVICE_USER, BackupError, Command, run
 from ...lib.cloud.transfer import transfer
@@ -25,6 +25,7 @@ from ...lib.cloud.writer import BATCH, build_writer
 from ...lib.cloud.zone import Zone
 from ...lib.disks import rbd
 from .. import upkeep
+from ..config import Config
 from ..database import parse_body
 from ..restic import Repository, Snapshot
 from . import chain

@@ -18,7 +18,6 @@ from xml.etree.ElementTree import Element
 from ....module_utils._api.client import CallError, Errno
 from ....module_utils._backup.schedule import DAY_S
 from ...lib.cloud import uefi
-from ...lib.cloud.config import Config
 from ...lib.cloud.model import DONE, HOLD, Image, Point, number
 from ...lib.cloud.system import BackupError, run
 from ...lib.cloud.transfer import Report
@@ -26,6 +25,7 @@ from ...lib.cloud.writer import set_stage
 from ...lib.cloud.zone import Zone
 from .. import catalog, datastore
 from ..access import explained_errors
+from ..config import Config
 from ..database import parse_body, serialize
 from ..restic import VMS, Repository, Snapshot
 from . import vm_template

@@ -15,8 +15,8 @@ from ....module_utils._api.client import SERVER_USER, read_session
 from ....module_utils._opennebula.paths import ONE_AUTH
 from ....module_utils._raft.leadership import LEAP
 from ...lib.attributes import OPERATOR, PAUSE_ATTRIBUTE, ZONE
-from ...lib.cloud.config import Config
 from ...lib.cloud.model import number
+from ..config import Config
 from ..database import Database, parse_body, serialize
 from ..restic import Snapshot
 from ..state import REQUEST_ATTRIBUTE, RESTORED_ATTRIBUTE, STATE_ATTRIBUTE, State

@@ -1,4 +1,4 @@
 # Copyright: Nebula HA contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Access to the zone, its hosts and its datastores, for the programs backup, vm_import and drill."""
+"""Access to the zone, its hosts and its datastores."""

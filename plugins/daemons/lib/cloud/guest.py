@@ -6,18 +6,19 @@
 from __future__ import annotations
 
 import hashlib
+import json
 import shlex
-import time
+from collections.abc import Callable
 from xml.etree.ElementTree import Element
 
+from ....module_utils._api.client import CallError, CredentialsError
 from ....module_utils._api.model import serialize_template, template_text
 from ....module_utils._placement.vm_pool import ACTIVE
-from ...backup.restore.control_plane import open_datastore
-from ...backup.restore.vm import VmRestore, list_backups
-from .ceph import is_in_ceph, rbd
-from .config import Config
+from ....module_utils._punctuation import end_sentence
+from .ceph import is_in_ceph
+from .config import ZoneConfig
 from .model import BACKUP_ATTRIBUTE, DONE, ERROR, READY, Image, Vm, number
-from .system import BackupError, Command, remote, run, summarize
+from .system import BackupError, remote, run, summarize
 from .target import DEFAULT_DATASTORE
 from .zone import Zone, wait_for
 
@@ -34,7 +35,7 @@ DELETE = 3
 class Guest:
     """Create, check and delete the VM, with its image and its backups."""
 
-    def __init__(self, config: Config) -> None:
+    def __init__(self, config: ZoneConfig) -> None:
         self._config = config
 
     @property
@@ -61,7 +62,7 @@ class Guest:
         vm = int(zone.call("one.vm.allocate", template, host is not None))
         if host is not None:
             zone.call("one.vm.deploy", vm, host, False, -1, "")
-        return self._await_running(vm)
+        return self.await_running(vm)
 
     def _create_image(self, zone: Zone, host: int | None) -> int:
         datastores = zone.datastores()
@@ -92,39 +93,13 @@ class Guest:
             run(remote(zone.frontend, f"rm -f {shlex.quote(path)}"))
         return oid
 
-    def _await_running(self, vm: int) -> Vm:
+    def await_running(self, vm: int) -> Vm:
+        """Wait until a VM runs."""
         wait_for(lambda: self._zone.vm(vm).is_running, f"the test VM to run (onevm show {vm})", TIMEOUT_S)
         return self._zone.vm(vm)
 
-    def restore(self) -> float:
-        """Back the VM up, delete it, restore it and compare its disk. Return the duration of the restore."""
-        zone = self._zone
-        target, vm = open_datastore(self._config, zone), self.find() or self.create()
-        zone.call("one.vm.backup", vm.id, target, False)
-        wait_for(lambda: not zone.vm(vm.id).is_backing_up, "the test VM's backup", TIMEOUT_S)
-        backups = list_backups(zone.images()).get(vm.id)
-        if not backups:
-            raise BackupError(f"The test VM was not backed up: see /var/log/one/{vm.id}.log on {zone.frontend}")
-        self._terminate(vm)
-        began = time.monotonic()
-        restore = VmRestore(self._config, zone, backups[-1])
-        restore.execute()
-        self._await_running(restore.result)
-        seconds = time.monotonic() - began
-        if self._read_disk(zone, restore.result) != CONTENTS:
-            raise BackupError("The restored disk differs from the original")
-        return seconds
-
-    @staticmethod
-    def _read_disk(zone: Zone, vm: int) -> bytes:
-        image = Image.parse(zone.read("one.image.info", number(zone.read("one.vm.info", vm), "TEMPLATE/DISK/IMAGE_ID")))
-        datastore = zone.datastores()[image.datastore]
-        if is_in_ceph(datastore):
-            return run(rbd(datastore, "export", "--no-progress", image.source, "-"))
-        script = 'copy=$(mktemp); trap \'rm "$copy"\' EXIT; qemu-img convert -U -O raw "$0" "$copy"; cat "$copy"'
-        return run(Command(["sh", "-ec", script, image.source], as_oneadmin=True, title="qemu-img"))
-
-    def _terminate(self, vm: Vm) -> None:
+    def terminate(self, vm: Vm) -> None:
+        """Terminate a VM in any state, and wait for its end."""
         zone = self._zone
         if vm.state == ACTIVE and not vm.is_running:
             zone.call("one.vm.recover", vm.id, DELETE)
@@ -135,7 +110,7 @@ class Guest:
     def delete(self) -> None:
         """Delete everything that this or an earlier drill has created."""
         for record in self._list_records():
-            self._terminate(Vm.parse(record))
+            self.terminate(Vm.parse(record))
         zone = self._zone
         own = [one for one in zone.pool("image") if number(one, "UID") == 0]
         backups = [image for image in map(Image.parse, own) if image.points and _is_drill(zone, image.vm)]
@@ -150,3 +125,14 @@ class Guest:
 
 def _is_drill(zone: Zone, vm: int) -> bool:
     return bool(zone.record(vm).findtext(f"USER_TEMPLATE/{ATTRIBUTE}"))
+
+
+def report_step(step: Callable[[], float | None]) -> int:
+    """Run a step of the drill, print its time or its error as JSON, and return the exit status."""
+    try:
+        seconds = step()
+    except (BackupError, CallError, CredentialsError) as error:
+        print(json.dumps({"error": end_sentence(str(error))}))
+        return 1
+    print(json.dumps({"error": "", "seconds": seconds and round(seconds, 1)}))
+    return 0

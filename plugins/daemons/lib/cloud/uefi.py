@@ -10,7 +10,7 @@ import shlex
 from xml.etree.ElementTree import Element
 
 from ..journal import WARNING, log
-from .config import DATASTORES, Config
+from .config import DATASTORES, ZoneConfig
 from .model import DONE, Vm, number
 from .system import BackupError, remote, run
 from .zone import Zone
@@ -49,7 +49,7 @@ def name_store(record: Element, vm: Vm, variables: bytes) -> str:
     return f"nvram/one-{vm.id}_VARS.{'qcow2' if variables.startswith(QCOW2_MAGIC) else 'fd'}"
 
 
-def restore_variables(config: Config, zone: Zone, record: Element, vm: Vm, variables: bytes) -> None:
+def restore_variables(config: ZoneConfig, zone: Zone, record: Element, vm: Vm, variables: bytes) -> None:
     """Write the store to each system datastore on each node, because the scheduler has yet to choose them."""
     name = name_store(record, vm, variables)
     stores = [oid for oid, one in zone.datastores().items() if number(one, "TYPE") == SYSTEM_DATASTORE]
@@ -65,7 +65,7 @@ def restore_variables(config: Config, zone: Zone, record: Element, vm: Vm, varia
         raise BackupError(f"The UEFI variables of VM {vm} were not restored: {errors[0]}")
 
 
-def remove_unused(config: Config, zone: Zone) -> None:
+def remove_unused(config: ZoneConfig, zone: Zone) -> None:
     """Remove the copies that started or terminated VMs do not use. An unreachable node keeps them until next time."""
     for node in config.nodes:
         try:

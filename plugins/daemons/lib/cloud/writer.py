@@ -14,7 +14,7 @@ from ....module_utils._api.client import MERGE
 from ....module_utils._api.model import template_text
 from . import diff_stream
 from .ceph import is_in_ceph, rbd
-from .config import Config
+from .config import ZoneConfig
 from .model import RESTORE_ATTRIBUTE, Image
 from .system import MIB, BackupError, Command, is_reachable, remote
 from .zone import Zone
@@ -50,7 +50,7 @@ def build_writer(image: Image, datastore: Element) -> Command:
     return Command(["python3", "-I", "-c", STREAMER, *arguments], as_oneadmin=True, title="Writing the image")
 
 
-def place_writer(config: Config, zone: Zone, image: Image, datastore: Element) -> Command:
+def place_writer(config: ZoneConfig, zone: Zone, image: Image, datastore: Element) -> Command:
     """Write where OpenNebula's driver does: on a host of BRIDGE_LIST, or else on the leader."""
     bridges = datastore.findtext("TEMPLATE/BRIDGE_LIST", "").split() or ["localhost"]
     writer = build_writer(image, datastore)

@@ -17,7 +17,7 @@ from ....module_utils._api.model import ServerState, template_text
 from ....module_utils._api.vm_document import read_vm
 from ....module_utils._opennebula.paths import LEADER_MARKER, ONE_AUTH
 from ..attributes import ZONE
-from .config import Config
+from .config import ZoneConfig
 from .model import DONE, LOCKED, RELEASED, RETAINED_ATTRIBUTE, Image, Vm
 from .system import BackupError, summarize
 
@@ -57,13 +57,13 @@ class LeadershipLostError(Exception):
 class Zone:
     """A connection to the oned of one front-end. With `term`, calls fail once this front-end has stopped leading."""
 
-    def __init__(self, config: Config, frontend: str = "", term: str = "") -> None:
+    def __init__(self, config: ZoneConfig, frontend: str = "", term: str = "") -> None:
         self.frontend = frontend or config.name
         self._config = config
         self._term = term
 
     @classmethod
-    def of_leader(cls, config: Config, timeout: float = 60) -> Zone:
+    def of_leader(cls, config: ZoneConfig, timeout: float = 60) -> Zone:
         """Connect to the leader, because a follower may not show a write at once."""
 
         def find() -> str:

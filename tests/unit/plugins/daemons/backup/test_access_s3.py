@@ -10,8 +10,8 @@ import pytest
 from ansible_collections.nebula.ha.plugins.daemons.backup import access, datastore, restic
 from ansible_collections.nebula.ha.plugins.daemons.backup.access import explain
 from ansible_collections.nebula.ha.plugins.daemons.backup.backup_run import open_repository
+from ansible_collections.nebula.ha.plugins.daemons.backup.config import Config
 from ansible_collections.nebula.ha.plugins.daemons.lib.cloud import system
-from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.config import Config
 from ansible_collections.nebula.ha.plugins.plugin_utils._settings.cloud_variables import read
 
 from tests.support.pace import TIMEOUT_S, growing_timeouts

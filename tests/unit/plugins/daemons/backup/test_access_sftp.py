@@ -7,8 +7,8 @@ from types import SimpleNamespace
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.backup import commands
 from ansible_collections.nebula.ha.plugins.daemons.backup.access import explained_errors
+from ansible_collections.nebula.ha.plugins.daemons.backup.config import Config
 from ansible_collections.nebula.ha.plugins.daemons.lib.cloud import system
-from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.config import Config
 from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import BackupError
 
 from tests.support.backup.sftp_server import BackupServer

@@ -14,10 +14,10 @@ from ansible_collections.nebula.ha.plugins.daemons.backup import (
     vm_backups,
     vm_plan,
 )
+from ansible_collections.nebula.ha.plugins.daemons.backup.config import Config
 from ansible_collections.nebula.ha.plugins.daemons.backup.run_progress import PROGRESS_ATTRIBUTE
 from ansible_collections.nebula.ha.plugins.daemons.backup.state import REQUEST_ATTRIBUTE, STATE_ATTRIBUTE, State
 from ansible_collections.nebula.ha.plugins.daemons.lib.cloud import zone
-from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.config import Config
 from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import MIB, BackupError
 from ansible_collections.nebula.ha.plugins.module_utils._api.client import CallError
 

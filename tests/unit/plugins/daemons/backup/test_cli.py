@@ -6,9 +6,9 @@ import json
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.backup import cli
+from ansible_collections.nebula.ha.plugins.daemons.backup.config import Config
 from ansible_collections.nebula.ha.plugins.daemons.backup.restic import Repository, Snapshot
 from ansible_collections.nebula.ha.plugins.daemons.backup.restore import control_plane
-from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.config import Config
 
 
 @pytest.fixture

@@ -6,7 +6,7 @@ from unittest.mock import Mock
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.backup import copies
-from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.config import Config
+from ansible_collections.nebula.ha.plugins.daemons.backup.config import Config
 from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import BackupError
 
 

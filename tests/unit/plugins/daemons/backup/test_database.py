@@ -6,13 +6,13 @@ from dataclasses import replace
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.backup import catalog, control_plane
+from ansible_collections.nebula.ha.plugins.daemons.backup.config import Config
 from ansible_collections.nebula.ha.plugins.daemons.backup.database import Database, serialize
 from ansible_collections.nebula.ha.plugins.daemons.backup.restic import Repository, Snapshot
 from ansible_collections.nebula.ha.plugins.daemons.backup.restore import report, zone_reset
 from ansible_collections.nebula.ha.plugins.daemons.backup.restore.merge import Merge
 from ansible_collections.nebula.ha.plugins.daemons.backup.restore.survey import Survey
 from ansible_collections.nebula.ha.plugins.daemons.lib.cloud import system
-from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.config import Config
 from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.model import Vm
 from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import BackupError, Command, run
 

@@ -4,7 +4,7 @@ import subprocess
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.backup import datastore
-from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.config import Config
+from ansible_collections.nebula.ha.plugins.daemons.backup.config import Config
 
 from tests.support.drift.play import ROOT
 

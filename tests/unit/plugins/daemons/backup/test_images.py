@@ -7,10 +7,10 @@ from xml.etree.ElementTree import fromstring
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.backup import control_plane, images
+from ansible_collections.nebula.ha.plugins.daemons.backup.config import Config
 from ansible_collections.nebula.ha.plugins.daemons.backup.restic import Repository, Snapshot
 from ansible_collections.nebula.ha.plugins.daemons.backup.restore.images import ImageRestore, find_missing
 from ansible_collections.nebula.ha.plugins.daemons.lib.cloud import system
-from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.config import Config
 from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.model import READY, USED_PERSISTENT, Image
 from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import BackupError, run
 

@@ -10,10 +10,10 @@ from unittest.mock import Mock
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.backup import locks, repair, retention, upkeep, verification
+from ansible_collections.nebula.ha.plugins.daemons.backup.config import Config
 from ansible_collections.nebula.ha.plugins.daemons.backup.restic import CONTROL_PLANE, Repository
 from ansible_collections.nebula.ha.plugins.daemons.backup.upkeep import Check, Pruning
 from ansible_collections.nebula.ha.plugins.daemons.lib.cloud import system
-from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.config import Config
 from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.model import READY, Disk, Image, Point, Vm
 from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import BackupError, run
 from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.zone import wait_for

@@ -6,8 +6,8 @@ from types import SimpleNamespace
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.backup import report, status, upkeep
+from ansible_collections.nebula.ha.plugins.daemons.backup.config import Config
 from ansible_collections.nebula.ha.plugins.daemons.backup.state import STATE_ATTRIBUTE
-from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.config import Config
 from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.model import Image, Vm
 
 from .documents import FILE, RBD, backup, vm

@@ -4,7 +4,7 @@ from unittest.mock import Mock
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.backup import commands, datastore
-from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.config import Config
+from ansible_collections.nebula.ha.plugins.daemons.backup.config import Config
 
 
 @pytest.mark.parametrize(("found", "method"), [(-1, "allocate"), (100, "update")])

@@ -4,8 +4,8 @@ import copy
 import subprocess
 import xml.etree.ElementTree as ET
 
+from ansible_collections.nebula.ha.plugins.daemons.backup.config import Config
 from ansible_collections.nebula.ha.plugins.daemons.backup.restore.vm_template import set_text
-from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.config import Config
 from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.model import DISABLED, HOLD, READY, USED_PERSISTENT
 from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.zone import Zone
 from ansible_collections.nebula.ha.plugins.module_utils._api.client import CallError, Errno
