@@ -13,7 +13,7 @@ from collections.abc import Iterator
 
 from ...module_utils._backup.location import S3, S3_EXAMPLE
 from ...module_utils._network.proxy import RUNNER
-from ..lib.cloud.system import CONNECT_S, SSH, BackupError, Command, UnresponsiveError, run
+from ..lib.cloud.system import CONNECT_S, SSH, CloudError, Command, UnresponsiveError, run
 from .config import SERVER, Config
 
 # restic shows only the status if the response to a HEAD request rejects the region.
@@ -28,14 +28,14 @@ def explained_errors(config: Config) -> Iterator[None]:
         raise UnresponsiveError(explain(config, error))
     try:
         yield
-    except BackupError as failure:
+    except CloudError as failure:
         raise type(failure)(explain(config, str(failure))) from None
 
 
 def _probe_sftp() -> str:
     try:
         run(Command([*SSH, "-o", "LogLevel=ERROR", "-s", "--", SERVER, "sftp"], as_oneadmin=True, title="SFTP"))
-    except BackupError as error:
+    except CloudError as error:
         # ssh also fails, but silently, if a working server closes the unused session without exit status 0.
         return "" if re.fullmatch(r"SFTP failed: exit status \d+", str(error)) else str(error)
     return ""

@@ -17,7 +17,7 @@ from xml.etree.ElementTree import Element
 from ...module_utils._api.client import MERGE
 from ...module_utils._api.model import template_text
 from ..lib.cloud.model import number
-from ..lib.cloud.system import BackupError
+from ..lib.cloud.system import CloudError
 from ..lib.cloud.zone import Zone, wait_for
 
 PREFIX = "nebula-ha-"
@@ -82,7 +82,7 @@ class Job:
         members = [vm, *(other for other in list_members(self._read()) if other != vm)]
         self._update(BACKUP_VMS=_join(members), DISK_IDS="", EXECUTION="SEQUENTIAL", RESET="NO", **attributes)
         self._zone.call("one.backupjob.backup", self.id)
-        with contextlib.suppress(BackupError):
+        with contextlib.suppress(CloudError):
             wait_for(lambda: vm not in _list_ids(self._read(), "OUTDATED_VMS"), "the backup job", START_S)
         self._update(DISK_IDS=NO_SUCH_DISK)
 

@@ -14,7 +14,7 @@ from ...module_utils._api.client import CallError
 from ...module_utils._backup.schedule import last_start
 from ..lib.cloud import uefi
 from ..lib.cloud.model import FULL, INCREMENT, Vm
-from ..lib.cloud.system import BackupError
+from ..lib.cloud.system import CloudError
 from ..lib.cloud.transfer import Progress
 from ..lib.cloud.zone import Zone
 from ..lib.journal import ERROR, WARNING, log
@@ -34,7 +34,7 @@ PAUSES = {Step.AWAIT_VM: 5.0, Step.AWAIT_LARGE: 10.0, Step.AWAIT_WINDOW: 30.0}
 
 
 def open_repository(config: Config, create: bool) -> tuple[Repository, str]:
-    """Return the control plane's repository and its ID. Raise BackupError if it is unusable or another cloud's."""
+    """Return the control plane's repository and its ID. Raise CloudError if it is unusable or another cloud's."""
     repository = Repository.of(config)
     with explained_errors(config):
         repository_id = repository.identify(create)
@@ -80,7 +80,7 @@ class Run:
             create = bool(self._request) or self._state.location != self._config.location_digest
             self._repository, self._repository_id = open_repository(self._config, create)
             self._repository.unlock()
-        except BackupError as error:
+        except CloudError as error:
             self._finish(control_error=str(error), control_run=0, finished=int(time.time()))
             return
         if self._round.is_control_plane_due(time.time()):
@@ -127,7 +127,7 @@ class Run:
                 on_saved=lambda moment: self._record(saved=moment, location=self._config.location_digest),
                 large_images=large_images,
             )
-        except (BackupError, CallError) as error:
+        except (CloudError, CallError) as error:
             if self._make_room(str(error)):
                 self._save_control_plane(large_images)
                 return
@@ -150,7 +150,7 @@ class Run:
         try:
             uefi.remove_unused(self._config, self._zone)
             errors = retention.clean_up(self._config, self._zone, self._repository, self._repository_id)
-        except (BackupError, CallError) as error:
+        except (CloudError, CallError) as error:
             errors = [str(error)]
         self._record_errors(Step.CLEAN_UP, errors, cleaned=self._round.cleaned)
 
@@ -163,7 +163,7 @@ class Run:
         if not upkeep.needs_room(error, records.values(), self._config.retention_days):
             return False
         self._may_make_room = False
-        with contextlib.suppress(BackupError, CallError):
+        with contextlib.suppress(CloudError, CallError):
             retention.clean_up(self._config, self._zone, self._repository, self._repository_id, make_room=True)
         return True
 
@@ -179,7 +179,7 @@ class Run:
             self._vms = VmBackups(self._config, self._zone, self._repository_id, mode, self._state.since)
             self._survey()
             self._vms.resume(self._tick)
-        except (BackupError, CallError) as error:
+        except (CloudError, CallError) as error:
             self._vms, self._obstacle = None, str(error)
             return
         self._survey()
@@ -228,7 +228,7 @@ class Run:
             # The VM's own error has the driver's whole script, which is not for an attribute that all users can read.
             error = f"The backup of VM {vm} failed: see its log"
             self._diagnose(failure.output)
-        except BackupError as refusal:
+        except CloudError as refusal:
             error = f"VM {vm} was not backed up: {refusal}"
         except CallError as refusal:
             error = f"VM {vm} was not backed up: {refusal}"
@@ -245,7 +245,7 @@ class Run:
         """End the VMs' part if the repository is gone, since every further attempt would only cost a VM its chain."""
         try:
             open_repository(self._config, create=False)
-        except BackupError as error:
+        except CloudError as error:
             self._vms, self._obstacle = None, str(error)
         else:
             self._make_room(output)
@@ -257,7 +257,7 @@ class Run:
         unknown = [one.id for one in self._round.list_pending(self._candidates) if one.id not in self._meter.sizes]
         if unknown and self._vms:
             self._meter.sizes[unknown[0]] = 0
-            with contextlib.suppress(BackupError, CallError):
+            with contextlib.suppress(CloudError, CallError):
                 self._meter.sizes[unknown[0]] = self._vms.measure(unknown[0], self._is_full(self._vms, unknown[0]))
         self._show(f"{Step.VM.value} {vm}", sent, time.monotonic() - self._vm_began)
 

@@ -14,7 +14,7 @@ from collections.abc import Iterable, Sequence
 from datetime import date
 
 from ...module_utils._backup.schedule import DAY_S
-from ..lib.cloud.system import BackupError
+from ..lib.cloud.system import CloudError
 from .restic import Snapshot
 
 VERIFIED = "verified"
@@ -41,14 +41,14 @@ def select_backup(snapshots: Sequence[Snapshot], wanted: str) -> Snapshot:
     backups = [one for one in list_backups(snapshots) if wanted.lower() in ("", "latest", one.id)]
     if not backups:
         which = f"no control-plane backup {wanted}" if list_backups(snapshots) else "no control-plane backup"
-        raise BackupError(f"The repository has {which}. List the backups with: nebula.ha.backup -e backup_list=true")
+        raise CloudError(f"The repository has {which}. List the backups with: nebula.ha.backup -e backup_list=true")
     return backups[-1]
 
 
 def require_own(snapshots: Sequence[Snapshot], cloud: str) -> None:
     """Refuse a repository with another cloud's backups, which a new, empty cloud would supersede and prune."""
     if any(snapshot.value(CLOUD) != cloud for snapshot in snapshots):
-        raise BackupError(
+        raise CloudError(
             "The repository holds the backups of another cloud. Restore that cloud with nebula.ha.restore, or "
             "give this one its own one_backup_repository"
         )

@@ -15,7 +15,7 @@ from pathlib import Path
 
 from ...module_utils._api.client import CallError, CredentialsError
 from ...module_utils._punctuation import end_sentence
-from ..lib.cloud.system import BackupError
+from ..lib.cloud.system import CloudError
 from ..lib.cloud.zone import Zone
 from . import commands, copies, repair, request
 from .config import CONFIG, Config
@@ -144,7 +144,7 @@ def main(arguments: list[str]) -> int:
     try:
         for line in _execute(config, options):
             print(line, flush=True)
-    except (BackupError, CallError, CredentialsError) as error:
+    except (CloudError, CallError, CredentialsError) as error:
         print(end_sentence(str(error)), file=sys.stderr)
         return 1
     except KeyboardInterrupt:

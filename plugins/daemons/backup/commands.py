@@ -1,7 +1,7 @@
 # Copyright: Nebula HA contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The operator's commands. Each yields lines of output, and raises BackupError if it fails."""
+"""The operator's commands. Each yields lines of output, and raises CloudError if it fails."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from collections.abc import Iterator
 
 from ..lib.attributes import PAUSE_ATTRIBUTE
 from ..lib.cloud.model import DONE
-from ..lib.cloud.system import BackupError, UnresponsiveError
+from ..lib.cloud.system import CloudError, UnresponsiveError
 from ..lib.cloud.transfer import Progress
 from ..lib.cloud.zone import Zone
 from . import catalog, datastore
@@ -32,7 +32,7 @@ def check(config: Config) -> Iterator[str]:
     state = State.parse(Zone(config).attributes().get(STATE_ATTRIBUTE, ""))
     try:
         repository_id = open_repository(config, create=False)[1]
-    except BackupError as error:
+    except CloudError as error:
         if isinstance(error, UnresponsiveError) or state.location == config.location_digest:
             raise
         repository_id = open_repository(config, create=True)[1]
@@ -54,7 +54,7 @@ def list_backups(config: Config) -> Iterator[str]:
         yield f"  {backup.id}  {catalog.format_time(backup.time)}  images: {len(backup.values(catalog.USES)) - 1}"
     try:
         zone = Zone.of_leader(config, timeout=0)
-    except BackupError:
+    except CloudError:
         yield "The VMs' backups are not listed, because the zone has no leader."
         return
     for number, own in sorted(vm_restore.read_backups(config, zone).items()):

@@ -11,7 +11,7 @@ from functools import partial
 from xml.etree.ElementTree import Element
 
 from ..lib.cloud.model import Image
-from ..lib.cloud.system import BackupError, Command, run
+from ..lib.cloud.system import CloudError, Command, run
 from ..lib.cloud.transfer import Progress
 from ..lib.cloud.zone import Zone
 from . import catalog, images
@@ -71,7 +71,7 @@ def save(
         try:
             progress = partial(report, change.image.id) if report else None
             parts[images.key_of(change.image)] = images.save(repository, change, cloud, progress)
-        except BackupError as error:
+        except CloudError as error:
             errors[change.image] = str(error)
     saved, existing = commit(), {image.id for image in zone.images()}
     failures = [f"The image {one} was not saved: {error}" for one, error in errors.items() if one.id in existing]
@@ -86,7 +86,7 @@ def _find_changes(
     for image in idle:
         try:
             changes.append(images.find_change(image, datastores[image.datastore], earlier.get(images.key_of(image))))
-        except BackupError as error:
+        except CloudError as error:
             errors[image] = str(error)
     return sorted(filter(None, changes), key=lambda change: change.size), errors
 

@@ -15,7 +15,7 @@ from ...module_utils._backup.location import S3
 from ...module_utils._backup.schedule import DAY_S
 from ...module_utils._network.proxy import RUNNER
 from ..lib.cloud import rclone
-from ..lib.cloud.system import BackupError, Command, remote, run
+from ..lib.cloud.system import CloudError, Command, remote, run
 from ..lib.cloud.zone import Zone, read_term
 from .catalog import format_time
 from .config import SERVER, Config
@@ -57,7 +57,7 @@ def refresh(config: Config, zone: Zone) -> Iterator[str]:
     for host in config.copies:
         try:
             times[host] = read_receipt(config, host) or known[host]
-        except BackupError as error:
+        except CloudError as error:
             yield f"Cannot read the receipt of {host}: {error}"
     if times != known:
         zone.set_attributes({COPIES_ATTRIBUTE: urlencode({host: at for host, at in times.items() if at})})

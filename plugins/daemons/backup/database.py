@@ -15,7 +15,7 @@ import pymysql
 
 from ...module_utils._api.xml_names import without_namespaces
 from ...module_utils._database.mariadb import NO_TLS, text
-from ..lib.cloud.system import MIB, BackupError, Command, require_space
+from ..lib.cloud.system import MIB, CloudError, Command, require_space
 from ..lib.cloud.transfer import transfer
 
 # oned rebuilds these tables from what the nodes report.
@@ -41,7 +41,7 @@ class Database:
                 cursor.execute(statement.replace("{db}", f"`{self.name}`"), values or None)
                 yield from iter(cursor.fetchone, None) if cursor.description else ()
         except pymysql.MySQLError as error:
-            raise BackupError(f"MariaDB failed on the database {self.name}: {error.args[-1]}") from None
+            raise CloudError(f"MariaDB failed on the database {self.name}: {error.args[-1]}") from None
 
     def query(self, statement: str, *values: Any) -> list[Row]:
         """Run a statement and return its rows."""
@@ -111,17 +111,17 @@ class Database:
             scratch.query("DROP DATABASE IF EXISTS {db}")
 
     def verify(self) -> None:
-        """Raise BackupError unless the database holds a zone whose objects can all be parsed."""
+        """Raise CloudError unless the database holds a zone whose objects can all be parsed."""
         tables = self.tables()
         empty = [
             name for name in ESSENTIAL if name not in tables or not self.query(f"SELECT 1 FROM {{db}}.{name} LIMIT 1")
         ]
         if empty:
-            raise BackupError(f"The saved database lacks {', '.join(empty)}")
+            raise CloudError(f"The saved database lacks {', '.join(empty)}")
         for table in self.pools():
             for row in self.stream(f"SELECT oid, body FROM {{db}}.{table}"):
                 if parse_body(row) is None:
-                    raise BackupError(f"Object {row['oid']} in the table {table} of the saved database is damaged")
+                    raise CloudError(f"Object {row['oid']} in the table {table} of the saved database is damaged")
 
     def pools(self) -> Sequence[str]:
         """Return the tables of objects that have an ID and a document."""

@@ -12,7 +12,7 @@ from ...module_utils._api.model import template_text
 from ...module_utils._backup.location import S3
 from ..lib.cloud.config import DATASTORES
 from ..lib.cloud.model import number
-from ..lib.cloud.system import BackupError, remote, run
+from ..lib.cloud.system import CloudError, remote, run
 from ..lib.cloud.zone import Zone, wait_for
 from ..lib.journal import WARNING, log
 from .config import SERVER, Config
@@ -66,16 +66,16 @@ def describe(config: Config, directory: str) -> dict[str, str]:
 
 
 def check_server(config: Config) -> None:
-    """Raise BackupError unless an SFTP server has what OpenNebula's driver needs."""
+    """Raise CloudError unless an SFTP server has what OpenNebula's driver needs."""
     if config.location.kind == S3:
         return
     script = f'for one in {" ".join(PROGRAMS)}; do command -v $one >/dev/null || echo "$one"; done'
     lacks = run(remote(SERVER, f"{script}; [ -w {DATASTORES} ] || echo {DATASTORES}; echo shell")).decode().split()
     server = f"The backup server {config.location.host}"
     if "shell" not in lacks:
-        raise BackupError(f"{server} offers no shell, which OpenNebula needs for VM backups: allow one, or use S3")
+        raise CloudError(f"{server} offers no shell, which OpenNebula needs for VM backups: allow one, or use S3")
     if lacks := [name for name in (*PROGRAMS, DATASTORES) if name in lacks]:
-        raise BackupError(
+        raise CloudError(
             f"{server} lacks {', '.join(lacks)}, which OpenNebula needs for VM backups. Run there as root: "
             f"apt install jq qemu-utils rsync; install -d -o {config.location.user} {DATASTORES}"
         )
@@ -104,7 +104,7 @@ def offer(config: Config, zone: Zone, repository_id: str) -> None:
     if config.vms and config.nodes:
         try:
             prepare(config, zone, repository_id)
-        except (BackupError, CallError) as error:
+        except (CloudError, CallError) as error:
             log(f"Owners cannot back up VMs yet: {error}", WARNING)
 
 
@@ -119,7 +119,7 @@ def _link(config: Config, datastore: int, target: str) -> None:
     link, quoted = f"{DATASTORES}/{datastore}", shlex.quote(target)
     script = f"[ -L {link} ] || {{ rmdir {link} 2>/dev/null; ln -sT {quoted} {link} 2>/dev/null; }}; readlink -f {link}"
     if run(remote(SERVER, script)).decode().split()[-1:] != [target]:
-        raise BackupError(
+        raise CloudError(
             f"{link} on {config.location.host} is used by another cloud or an earlier location. OpenNebula cannot use "
             "another path: remove that link if it is obsolete, or use another server"
         )

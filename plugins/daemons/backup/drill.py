@@ -10,7 +10,7 @@ import time
 from ..lib.cloud.ceph import is_in_ceph, rbd
 from ..lib.cloud.guest import CONTENTS, TIMEOUT_S, Guest, report_step
 from ..lib.cloud.model import Image, number
-from ..lib.cloud.system import BackupError, Command, run
+from ..lib.cloud.system import CloudError, Command, run
 from ..lib.cloud.zone import Zone, wait_for
 from .config import Config
 from .restore.control_plane import open_datastore
@@ -25,7 +25,7 @@ def restore_guest(config: Config) -> float:
     wait_for(lambda: not zone.vm(vm.id).is_backing_up, "the test VM's backup", TIMEOUT_S)
     backups = list_backups(zone.images()).get(vm.id)
     if not backups:
-        raise BackupError(f"The test VM was not backed up: see /var/log/one/{vm.id}.log on {zone.frontend}")
+        raise CloudError(f"The test VM was not backed up: see /var/log/one/{vm.id}.log on {zone.frontend}")
     guest.terminate(vm)
     began = time.monotonic()
     restore = VmRestore(config, zone, backups[-1])
@@ -33,7 +33,7 @@ def restore_guest(config: Config) -> float:
     guest.await_running(restore.result)
     seconds = time.monotonic() - began
     if _read_disk(zone, restore.result) != CONTENTS:
-        raise BackupError("The restored disk differs from the original")
+        raise CloudError("The restored disk differs from the original")
     return seconds
 
 

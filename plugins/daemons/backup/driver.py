@@ -12,7 +12,7 @@ from xml.etree.ElementTree import Element
 from ...module_utils._api.client import CallError, CredentialsError
 from ...module_utils._punctuation import end_sentence
 from ..lib.cloud.model import INCREMENT, Image, Vm, number
-from ..lib.cloud.system import BackupError
+from ..lib.cloud.system import CloudError
 from ..lib.cloud.zone import LeadershipLostError, Zone, read_term
 from ..lib.disks import switch
 from ..lib.disks.rbd import DiskError
@@ -34,7 +34,7 @@ FAILURES = {"admit": "The VM was not backed up", "restore": "The restore failed"
 
 
 def admit(config: Config, zone: Zone, vm_id: int) -> None:
-    """Raise BackupError unless the backup that oned has begun may proceed."""
+    """Raise CloudError unless the backup that oned has begun may proceed."""
     record = zone.record(vm_id)
     vm, jobs = Vm.parse(record), {job.id for job in backup_job.find_jobs(zone).values()}
     with as_oneadmin():
@@ -49,17 +49,17 @@ def admit(config: Config, zone: Zone, vm_id: int) -> None:
     # The history does not tell who has asked, because oned runs scheduled actions and jobs as oneadmin.
     user = number(zone.read("one.backupjob.info", vm.job), "UID") if vm.job >= 0 else owner
     if conflict := admission.find_conflict(record, images):
-        raise BackupError(conflict)
+        raise CloudError(conflict)
     if protection.is_administrator(zone, user):
         return
     if user != owner:
-        raise BackupError(f"the backup job {vm.job} belongs to another user")
+        raise CloudError(f"the backup job {vm.job} belongs to another user")
     others = ((Vm.parse(one), number(one, "UID")) for one in zone.vm_records())
     running = [uid for one, uid in others if one.is_backing_up and one.id != vm.id and one.job not in jobs]
     # The operator's other backup datastores, such as an adopted cloud's, have only OpenNebula's quotas.
     foreign = {key for key, one in zone.datastores().items() if not _is_own(one)}
     if excess := admission.find_excess(record, images, running, config.user_limit, foreign):
-        raise BackupError(excess)
+        raise CloudError(excess)
     volatile = record.findtext(f"{settings.CONFIG}/BACKUP_VOLATILE") == "YES"
     staged = staging.measure(zone, vm, volatile, ceph=_stages_ceph(zone, record))
     if needed_mb := staged.needed_mb(vm.chain >= 0):
@@ -84,9 +84,9 @@ def restore(config: Config, zone: Zone, vm_id: int, image_id: int, increment: in
         _require_foreign_restore(zone, vm)
         return FOREIGN
     if image.datastore != datastore.find(zone, Repository.of(config).identify()):
-        raise BackupError(f"backup {image.id} is in a former repository")
+        raise CloudError(f"backup {image.id} is in a former repository")
     if sum(one.is_restoring and (one.since, one.id) < (vm.since, vm.id) for one in zone.vms()) >= MAX_RESTORES:
-        raise BackupError("too many restores are running. Try again later")
+        raise CloudError("too many restores are running. Try again later")
     InPlaceRestore(config, zone, in_place_plan.select_backup(image, vm_id, increment)).execute(disk)
     return NEW
 
@@ -96,7 +96,7 @@ def _require_foreign_restore(zone: Zone, vm: Vm) -> None:
     request = zone.read("one.vm.info", vm.id).findall("HISTORY_RECORDS/HISTORY")[-2:][0]
     misses_disks = vm.driver != "ceph" and any(disk.in_ceph for disk in vm.disks)
     if misses_disks or not protection.is_administrator(zone, number(request, "UID")):
-        raise BackupError("it needs the cloud's backup datastore and a shared system datastore. Restore as a new VM")
+        raise CloudError("it needs the cloud's backup datastore and a shared system datastore. Restore as a new VM")
 
 
 def settle(zone: Zone, vm_id: int) -> str:
@@ -130,7 +130,7 @@ def main(arguments: list[str]) -> int:
             print(restore(config, zone, options.vm, options.image, options.increment, options.disk))
         else:
             print(settle(zone, options.vm))
-    except (BackupError, CallError, CredentialsError, DiskError, LeadershipLostError, OSError) as error:
+    except (CloudError, CallError, CredentialsError, DiskError, LeadershipLostError, OSError) as error:
         print(end_sentence(f"{FAILURES[options.step]}: {str(error) or 'the leader has changed'}"), file=sys.stderr)
         return 1
     return 0

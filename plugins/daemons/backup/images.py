@@ -16,7 +16,7 @@ from xml.etree.ElementTree import Element
 
 from ..lib.cloud.ceph import is_in_ceph, list_options, rbd
 from ..lib.cloud.model import BACKUP_ATTRIBUTE, DISABLED, HOLD, READY, USED, USED_PERSISTENT, Image, number
-from ..lib.cloud.system import BackupError, Command, run
+from ..lib.cloud.system import CloudError, Command, run
 from ..lib.cloud.transfer import Report, transfer
 from . import image_stream
 from .locks import when_unlocked
@@ -113,11 +113,11 @@ def _read_stamp(image: Image, datastore: Element) -> tuple[str, bool]:
             modified = info.get("modify_timestamp")
             reliable = bool(modified) and time.time() - time.mktime(time.strptime(modified)) > SETTLED_S
     elif datastore.findtext("DS_MAD") != "fs":
-        raise BackupError(f"only files and Ceph are supported; give it the attribute {BACKUP_ATTRIBUTE}=NO")
+        raise CloudError(f"only files and Ceph are supported; give it the attribute {BACKUP_ATTRIBUTE}=NO")
     elif files := list_files(image):
         facts = run(shell(f"find {shlex.join(files)} ! -type d -printf '%p %s %T@\\n' | sort"))
     else:
-        raise BackupError(f"{image.source} does not exist on this front-end")
+        raise CloudError(f"{image.source} does not exist on this front-end")
     return hashlib.sha256(facts).hexdigest()[:12], reliable
 
 
@@ -130,5 +130,5 @@ def save(repository: Repository, change: Change, tags: Collection[str], report: 
     pack = stream_command(datastore, "pack", *([image.source] if is_in_ceph(datastore) else list_files(image)))
     snapshot = when_unlocked(repository, lambda: repository.save_stream(pack, own, change.size, report))
     if _read_stamp(image, datastore)[0] != stamp:
-        raise BackupError("it changed while it was read")
+        raise CloudError("it changed while it was read")
     return snapshot

@@ -14,7 +14,7 @@ from ...module_utils._api.client import MERGE
 from ...module_utils._api.model import template_text
 from ..lib.cloud.config import DATASTORES
 from ..lib.cloud.model import Vm
-from ..lib.cloud.system import BackupError, Command, remote, run
+from ..lib.cloud.system import CloudError, Command, remote, run
 from ..lib.cloud.zone import Zone
 from ..lib.journal import WARNING, log
 from . import driver
@@ -74,7 +74,7 @@ class Recovery:
         """Tell oned which disks the VM has. A restore by OpenNebula's own driver is left to the operator."""
         try:
             disks = run(Command([sys.executable, "-IB", driver.LAUNCHER, "settle", str(vm.id)])).decode().strip()
-        except BackupError as error:
+        except CloudError as error:
             log(f"Cannot end the interrupted restore of VM {vm}: {error}", WARNING)
             return False
         if disks != driver.FOREIGN and self._zone.vm(vm.id) == vm:
@@ -96,7 +96,7 @@ def _clean_up(vm: Vm) -> bool:
     script = CLEAN_UP.format(pattern=f"/{vm.id}/+[b]ackup/", id=vm.id, directory=f"{DATASTORES}/{vm.datastore}/{vm.id}")
     try:
         return b"busy" not in run(remote(vm.node, "sh -s"), given=script.encode(), timeout=NODE_TIMEOUT_S)
-    except BackupError as error:
+    except CloudError as error:
         # The VM's next backup replaces the staged files.
         log(f"Cannot clean up after the backup of VM {vm}: {error}", WARNING)
         return True

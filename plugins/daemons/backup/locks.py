@@ -13,7 +13,7 @@ import time
 from collections.abc import Callable
 from typing import TypeVar
 
-from ..lib.cloud.system import BackupError, run
+from ..lib.cloud.system import CloudError, run
 from ..lib.journal import log
 from .restic import OPEN_S, Repository
 
@@ -23,7 +23,7 @@ WAITING = "Waiting for the repository's lock. To end a prune, run on the leader:
 Result = TypeVar("Result")
 
 
-def is_locked(error: BackupError) -> bool:
+def is_locked(error: CloudError) -> bool:
     """Return whether restic has failed because of another process's lock."""
     return "already locked" in str(error) or "remove stale locks" in str(error)
 
@@ -43,7 +43,7 @@ def when_unlocked(repository: Repository, action: Callable[[], Result]) -> Resul
     while True:
         try:
             return action()
-        except BackupError as error:
+        except CloudError as error:
             if not is_locked(error) or time.monotonic() > deadline:
                 raise
         if not reported:
@@ -55,5 +55,5 @@ def when_unlocked(repository: Repository, action: Callable[[], Result]) -> Resul
 
 def await_prune(repository: Repository) -> None:
     """Wait for the end of a running prune. A repository that accepts no lock cannot be pruned either."""
-    with contextlib.suppress(BackupError):
+    with contextlib.suppress(CloudError):
         when_unlocked(repository, lambda: run(repository.command("cat", "config"), timeout=OPEN_S))

@@ -10,7 +10,7 @@ from dataclasses import dataclass
 
 from ..lib.cloud.config import DATASTORES
 from ..lib.cloud.model import Vm
-from ..lib.cloud.system import BackupError, remote, run
+from ..lib.cloud.system import CloudError, remote, run
 
 # The disks are first staged in the system datastore, and then sent to the repository.
 EXPORT, UPLOAD = "export", "upload"
@@ -43,7 +43,7 @@ def read(vm: Vm) -> Sample | None:
     script = PROBE.format(directory=f"{DATASTORES}/{vm.datastore}/{vm.id}/backup")
     try:
         return parse(run(remote(vm.node, "sh -s"), given=script.encode(), timeout=NODE_TIMEOUT_S).decode("latin-1"))
-    except BackupError:
+    except CloudError:
         return None
 
 

@@ -15,7 +15,7 @@ from collections.abc import Collection, Iterator
 from dataclasses import replace
 
 from ..lib.cloud.config import HOME
-from ..lib.cloud.system import BackupError
+from ..lib.cloud.system import CloudError
 from ..lib.cloud.transfer import transfer
 from ..lib.cloud.zone import Zone
 from . import catalog, datastore, retention, upkeep, verification
@@ -81,7 +81,7 @@ def _remove(config: Config, zone: Zone, name: str, snapshots: Collection[str], d
 
 
 def repair(config: Config, zone: Zone, delete: bool) -> Iterator[str]:
-    """Repair each damaged repository. Raise BackupError with the next steps if one remains damaged."""
+    """Repair each damaged repository. Raise CloudError with the next steps if one remains damaged."""
     damaged = {name: check for name, check in upkeep.read_checks(zone.attributes()).items() if check.damaged}
     if not damaged:
         yield "Nothing to repair: no damage has been found."
@@ -99,7 +99,7 @@ def repair(config: Config, zone: Zone, delete: bool) -> Iterator[str]:
             else:
                 verification.store(zone, name, replace(check, damaged=0))
                 yield f"{name} is repaired."
-        except BackupError as error:
+        except CloudError as error:
             errors.append(f"{name} was not repaired: {error}")
     if errors:
-        raise BackupError(". ".join(dict.fromkeys(errors)))
+        raise CloudError(". ".join(dict.fromkeys(errors)))

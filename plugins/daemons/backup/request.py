@@ -12,7 +12,7 @@ from collections.abc import Iterator
 
 from ...module_utils._api.client import CallError
 from ...module_utils._backup.schedule import COMPLETED
-from ..lib.cloud.system import BackupError
+from ..lib.cloud.system import CloudError
 from ..lib.cloud.zone import Zone
 from . import run_progress
 from .config import Config
@@ -38,7 +38,7 @@ def back_up(config: Config, timeout: float, request: str = "") -> Iterator[str]:
         if text != heartbeat:
             heartbeat, alive = text, now
         if now - alive >= UNRESPONSIVE_S:
-            raise BackupError(f"The backup service has not responded for {UNRESPONSIVE_S:g} s ({JOURNAL})")
+            raise CloudError(f"The backup service has not responded for {UNRESPONSIVE_S:g} s ({JOURNAL})")
         is_late = 0 < timeout <= now - began
         if is_late or now - reported >= REPORT_S:
             reported = now
@@ -46,12 +46,12 @@ def back_up(config: Config, timeout: float, request: str = "") -> Iterator[str]:
         if is_late and request:
             return
         if is_late:
-            raise BackupError(f"Timed out after {timeout:g} s waiting for the backup, which continues ({JOURNAL})")
-        with contextlib.suppress(BackupError, CallError):
+            raise CloudError(f"Timed out after {timeout:g} s waiting for the backup, which continues ({JOURNAL})")
+        with contextlib.suppress(CloudError, CallError):
             attributes = _poll(config, own)
         time.sleep(POLL_S)
     if state.error:
-        raise BackupError(state.error)
+        raise CloudError(state.error)
     yield f"{COMPLETED} in {time.time() - state.asked:.0f} s."
 
 

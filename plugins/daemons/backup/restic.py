@@ -15,7 +15,7 @@ from typing import Any
 
 from ...module_utils._backup.location import S3
 from ...module_utils._network.proxy import RUNNER
-from ..lib.cloud.system import BackupError, Command, UnresponsiveError, run
+from ..lib.cloud.system import CloudError, Command, UnresponsiveError, run
 from ..lib.cloud.transfer import Report, transfer
 from .config import SERVER, Config
 
@@ -90,7 +90,7 @@ class Repository:
         """Return the repository's ID, which survives a move to another location."""
         try:
             return self._read_id()
-        except BackupError as error:
+        except CloudError as error:
             if not create or isinstance(error, UnresponsiveError) or "wrong password" in str(error):
                 raise
         # restic reports an unreachable repository like a missing one. It never initializes one that exists.
@@ -103,7 +103,7 @@ class Repository:
         except UnresponsiveError as error:
             # restic 0.18 also retries while it asks for the region of a bucket that `restic init` has yet to create.
             if "bucket does not exist" in str(error):
-                raise BackupError("the bucket does not exist") from None
+                raise CloudError("the bucket does not exist") from None
             raise
 
     def snapshots(self) -> list[Snapshot]:
@@ -131,5 +131,5 @@ def _tag_options(tags: Iterable[str]) -> list[str]:
 def _read_snapshot_id(output: bytes) -> str:
     found = re.search(rb'"snapshot_id":"([0-9a-f]+)"', output)
     if found is None:
-        raise BackupError("restic backup did not report a snapshot")
+        raise CloudError("restic backup did not report a snapshot")
     return found[1].decode()[:SHORT]

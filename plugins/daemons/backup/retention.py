@@ -16,7 +16,7 @@ from dataclasses import replace
 from ...module_utils._api.client import CallError, Errno
 from ...module_utils._backup.schedule import DAY_S
 from ..lib.cloud.model import FOREVER, Image
-from ..lib.cloud.system import BackupError, run
+from ..lib.cloud.system import CloudError, run
 from ..lib.cloud.transfer import transfer
 from ..lib.cloud.zone import Zone
 from ..lib.journal import log
@@ -32,7 +32,7 @@ def unlock_repositories(config: Config, backups: Iterable[Image]) -> None:
     """Remove the locks that a dead leader has left in the jobs' repositories that hold these backups."""
     for job in {image.job for image in backups} - {-1}:
         # An unusable repository fails its own job later, and must not stop the others.
-        with contextlib.suppress(BackupError):
+        with contextlib.suppress(CloudError):
             Repository.of(config, f"{VMS}/job_{job}").unlock()
 
 
@@ -159,7 +159,7 @@ class _CleanUp:
             if lowered or upkeep.is_prune_due(record, self._now, uploading=uploading, make_room=make_room):
                 return self._prune(name, repository, urgent=lowered or make_room)
             self._records[name] = replace(record, keep_s=self._keep_s)
-        except BackupError as error:
+        except CloudError as error:
             if locks.is_locked(error) and not lowered and self._now < record.due + upkeep.POSTPONE_S:
                 log(f"The clean-up of {name} is left to the next run: {error}")
             else:
@@ -171,7 +171,7 @@ class _CleanUp:
         _require_idle(repository)
         try:
             self._zone.delete_image(image)
-        except (BackupError, CallError) as error:
+        except (CloudError, CallError) as error:
             # An owner may lock a backup in order to keep it.
             if not isinstance(error, CallError) or error.failure.errno != Errno.LOCKED:
                 self._errors.append(f"An expired backup stays: {error}")
@@ -184,7 +184,7 @@ class _CleanUp:
         log(f"Pruning {name}")
         try:
             complete = prune(repository, self._config.bandwidth_kib, urgent)
-        except BackupError as error:
+        except CloudError as error:
             self._records[name] = before if locks.is_locked(error) else replace(before, due=self._now + upkeep.DAILY_S)
             raise
         if complete:
@@ -199,4 +199,4 @@ class _CleanUp:
 
 def _require_idle(repository: Repository) -> None:
     if locks.is_in_use(repository):
-        raise BackupError("the repository is already locked, as by a restore")
+        raise CloudError("the repository is already locked, as by a restore")

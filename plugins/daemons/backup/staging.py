@@ -14,7 +14,7 @@ from xml.etree.ElementTree import Element
 from ...module_utils._ceph.layout import CEPHFS_TYPE
 from ..lib.cloud.config import DATASTORES
 from ..lib.cloud.model import WITHOUT_DATA, Vm, number
-from ..lib.cloud.system import MAX_RESERVE_MB, MIB, BackupError, remote, run
+from ..lib.cloud.system import MAX_RESERVE_MB, MIB, CloudError, remote, run
 from ..lib.cloud.zone import Zone
 
 CEPH_OPTIONS = {"CEPH_USER": "--id", "CEPH_CONF": "--conf", "CEPH_KEY": "--keyfile"}
@@ -108,7 +108,7 @@ def _read_ceph_usage(node: str, datastores: Iterable[Element]) -> float | None:
 
 
 def require_capacity(zone: Zone, vm: Vm, needed_mb: int) -> None:
-    """Raise BackupError unless a VM's system datastore can stage this much."""
+    """Raise CloudError unless a VM's system datastore can stage this much."""
     path = f"{DATASTORES}/{vm.datastore}"
     script = f"findmnt -rn -o TARGET,FSTYPE -T {path}/ && stat --file-system --format='%S %b %a' {path}/"
     mount_point, kind, *blocks = run(remote(vm.node, script)).decode().split()[-5:]
@@ -121,6 +121,6 @@ def require_capacity(zone: Zone, vm: Vm, needed_mb: int) -> None:
         spare = min(spare, free * block // MIB // 2)
         remedy = ", at most half of the root file system's free space: free some, or mount a larger file system there"
     if spare < needed_mb:
-        raise BackupError(
+        raise CloudError(
             f"its staging needs {needed_mb} MiB in {path} on {vm.node}, which can spare {spare} MiB{remedy}"
         )

@@ -9,7 +9,7 @@ import time
 from dataclasses import replace
 
 from ...module_utils._backup.schedule import is_open
-from ..lib.cloud.system import BackupError, run
+from ..lib.cloud.system import CloudError, run
 from ..lib.cloud.transfer import transfer
 from ..lib.cloud.zone import Zone, read_term
 from ..lib.journal import ERROR, WARNING, log
@@ -42,14 +42,14 @@ def check_options(part: str, bandwidth_kib: int) -> list[str]:
 
 
 def find_damage(repository: Repository, part: str, bandwidth_kib: int) -> str:
-    """Check the structure and one part of the data. Return restic's findings, or raise BackupError if undecided."""
+    """Check the structure and one part of the data. Return restic's findings, or raise CloudError if undecided."""
     findings = ""
     # restic also counts a failed download as an error in the repository, so findings must repeat.
     for _attempt in range(2):
         before = list_files(repository, "index") | list_files(repository, "snapshots")
         try:
             transfer(repository.command("check", *check_options(part, bandwidth_kib)))
-        except BackupError as error:
+        except CloudError as error:
             if not any(ending in str(error) for ending in FINDINGS):
                 raise
             findings = str(error)
@@ -57,7 +57,7 @@ def find_damage(repository: Repository, part: str, bandwidth_kib: int) -> str:
             return ""
         # A prune replaces index files before it deletes data.
         if before - list_files(repository, "index") - list_files(repository, "snapshots"):
-            raise BackupError("backups were deleted during the check")
+            raise CloudError("backups were deleted during the check")
     return findings
 
 
@@ -74,7 +74,7 @@ def verify(config: Config, zone: Zone, name: str, check: Check) -> None:
     try:
         part = select_part(repository, check.count, config.bandwidth_kib)
         findings = find_damage(repository, part, config.bandwidth_kib)
-    except BackupError as error:
+    except CloudError as error:
         log(f"{name} was not verified: {error}", WARNING)
         store(zone, name, replace(check, due=int(time.time()) + HOUR_S))
         return

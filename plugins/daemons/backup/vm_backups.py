@@ -17,7 +17,7 @@ from ...module_utils._api.client import CallError
 from ..lib.cloud.ceph import is_in_ceph
 from ..lib.cloud.config import DATASTORES, HOME
 from ..lib.cloud.model import FULL, INCREMENT, Vm
-from ..lib.cloud.system import MIB, BackupError, remote, run
+from ..lib.cloud.system import MIB, CloudError, remote, run
 from ..lib.cloud.transfer import STALL_S
 from ..lib.cloud.zone import POLL_S, Zone
 from ..lib.journal import WARNING, log
@@ -43,7 +43,7 @@ SAMPLE_S, UNKNOWN_S, CANCEL_S = 30, 12 * 3600, 600
 Tick = Callable[[int, int], None]
 
 
-class TransferError(BackupError):
+class TransferError(CloudError):
     """OpenNebula has begun a VM's backup, and it has failed. `output` is what the VM's log has gained meanwhile."""
 
     output = ""
@@ -109,7 +109,7 @@ def _require_coherent_cache(vm: Vm) -> None:
     """OpenNebula writes an increment with direct I/O, and restic reads it through the cache."""
     path = f"{DATASTORES}/{vm.datastore}/{vm.id}/.cache-probe"
     if b"stale" in run(remote(vm.node, CACHE_PROBE.format(path=path))):
-        raise BackupError(
+        raise CloudError(
             f"the storage on {vm.node} returns old data after direct I/O, which would corrupt increments. If it is "
             "the cloud's CephFS, reboot that node with nebula.ha.maintain"
         )
@@ -180,7 +180,7 @@ class VmBackups:
         return staging.measure(self._zone, self.members[vm], self._support.volatile).read_mb(not full) * MIB
 
     def check(self, vm: int, full: bool) -> int:
-        """Raise BackupError unless a VM's backup can be staged now. Return the bytes that it reads at most."""
+        """Raise CloudError unless a VM's backup can be staged now. Return the bytes that it reads at most."""
         member = self.members[vm]
         size = staging.measure(self._zone, member, self._support.volatile)
         has_files = not all(disk.in_ceph for disk in self._support.disks_of(member))
@@ -217,7 +217,7 @@ class VmBackups:
         return [transfer for transfer in self.background.values() if not self._watch(transfer)]
 
     def finish(self, transfer: Transfer, tick: Tick) -> None:
-        """Wait for the end of a backup, and raise BackupError unless it has succeeded.
+        """Wait for the end of a backup, and raise CloudError unless it has succeeded.
 
         A failure ends the VM's chain, because the record of its changed blocks may be gone.
         """
@@ -232,7 +232,7 @@ class VmBackups:
             error.output = _read_log(vm, transfer.logged)[0]
             raise error
         if self._list_snapshots(vm) <= transfer.before:
-            raise BackupError("OpenNebula did not begin its backup: see /var/log/one/oned.log")
+            raise CloudError("OpenNebula did not begin its backup: see /var/log/one/oned.log")
         # The run's clean-up tries again, and reports a failure.
         protection.protect(self._config, self._zone, self._target)
 

@@ -18,7 +18,7 @@ from pathlib import Path
 from ...module_utils._backup.location import SFTP, parse_location
 from ...module_utils._punctuation import end_sentence
 from ..lib.cloud import rclone
-from ..lib.cloud.system import BackupError, Command, run
+from ..lib.cloud.system import CloudError, Command, run
 from .remote import ChangedError, Remote
 from .store import Store
 
@@ -61,7 +61,7 @@ def pull(config: Config, store: Store, remote: Remote, now: float) -> str:
     except ChangedError:
         name, damaged = store.pull(remote, now)
     if damaged:
-        raise BackupError(
+        raise CloudError(
             f"Generation {name} lacks files that are damaged or forged in the repository: {len(damaged)}, such as "
             f"{damaged[0]}. Earlier generations are not affected"
         )
@@ -88,7 +88,7 @@ def _execute(config: Config, options: argparse.Namespace) -> str:
         try:
             fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except BlockingIOError:
-            raise BackupError("A pull or push is running. To end a pull: systemctl stop nebula-backup-copy") from None
+            raise CloudError("A pull or push is running. To end a pull: systemctl stop nebula-backup-copy") from None
         if options.command == "pull":
             return pull(config, store, connect(config), time.time())
         store.push(connect(config), name := Path(options.generation.strip()).name)
@@ -107,7 +107,7 @@ def main(arguments: list[str]) -> int:
     os.umask(0o077)
     try:
         print(_execute(Config(**json.loads((SETTINGS / "config.json").read_bytes())), options))
-    except (BackupError, OSError) as error:
+    except (CloudError, OSError) as error:
         # The server chooses a part of rclone's messages.
         print("".join(filter(str.isprintable, end_sentence(str(error)))), file=sys.stderr)
         return 1

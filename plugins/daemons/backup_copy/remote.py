@@ -9,7 +9,7 @@ from collections.abc import Collection, Mapping
 from pathlib import Path
 
 from ..lib.cloud.rclone import RCLONE, RECEIPTS
-from ..lib.cloud.system import MIB, BackupError, Command, run
+from ..lib.cloud.system import MIB, CloudError, Command, run
 from ..lib.cloud.transfer import transfer
 from .rules import parse_listing
 
@@ -18,7 +18,7 @@ NOT_FOUND = 3
 LIST_S = 3600
 
 
-class ChangedError(BackupError):
+class ChangedError(CloudError):
     """Files have vanished during a pull, as in a prune."""
 
     def __init__(self) -> None:

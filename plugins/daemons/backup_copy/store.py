@@ -12,7 +12,7 @@ import shutil
 from collections.abc import Iterable, Mapping
 from pathlib import Path
 
-from ..lib.cloud.system import MIB, BackupError, Command, require_space, run, spare_mb
+from ..lib.cloud.system import MIB, CloudError, Command, require_space, run, spare_mb
 from ..lib.journal import WARNING, log
 from . import rules
 from .remote import ChangedError, Remote
@@ -64,7 +64,7 @@ class Store:
         """Store the location's state, unless it is the last generation's. Return its name, and the damaged files."""
         listed = remote.list_consistent()
         if not rules.has_backups(listed):
-            raise BackupError("The repository has no backup: it is new, or was erased. All generations stay")
+            raise CloudError("The repository has no backup: it is new, or was erased. All generations stay")
         files, rotten = self._find_stored(listed, now)
         missing = {path: size for path, size in listed.items() if path not in files}
         damaged = self._download(remote, missing)
@@ -135,11 +135,11 @@ class Store:
     def push(self, remote: Remote, name: str) -> None:
         """Write a generation to an empty location, or continue that."""
         if name not in self.generations():
-            raise BackupError(f"There is no generation {name}. List them with: nebula-backup-copy list")
+            raise CloudError(f"There is no generation {name}. List them with: nebula-backup-copy list")
         paths, present = list_tree(self.root / name), remote.list_files("**")
         continues = self._pushing.exists() and self._pushing.read_text(encoding="utf-8") == name + remote.root
         if present and not (continues and present.keys() <= paths):
-            raise BackupError(
+            raise CloudError(
                 "The repository is not empty, and its files may be forged. Move its directories control-plane and vms "
                 "away, or set another one_backup_repository and run nebula.ha.backup_copy"
             )

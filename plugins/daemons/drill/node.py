@@ -18,7 +18,7 @@ from ..lib.attributes import FENCE_ATTRIBUTE
 from ..lib.cloud.config import ZoneConfig
 from ..lib.cloud.guest import ATTRIBUTE, Guest
 from ..lib.cloud.model import number
-from ..lib.cloud.system import BackupError, Command, run
+from ..lib.cloud.system import CloudError, Command, run
 from ..lib.cloud.zone import Zone, wait_for
 
 HOST_MONITORED, HOST_DISABLED = 2, 4
@@ -30,7 +30,7 @@ SETTLE_S = 90
 def _find_host(zone: Zone, name: str) -> Element:
     found = [host for host in zone.read("one.hostpool.info") if host.findtext("NAME") == name]
     if not found:
-        raise BackupError(f"The zone has no host {name}")
+        raise CloudError(f"The zone has no host {name}")
     return zone.read("one.host.info", number(found[0], "ID"))
 
 
@@ -39,7 +39,7 @@ def reserve(config: ZoneConfig, name: str) -> None:
     zone = Zone.of_leader(config)
     host = _find_host(zone, name)
     if number(host, "STATE") != HOST_MONITORED:
-        raise BackupError(f"{name} is not in service; choose another node with drill_node")
+        raise CloudError(f"{name} is not in service; choose another node with drill_node")
     saved = host.findtext(f"TEMPLATE/{ATTRIBUTE}") or f"RESERVED_CPU={host.findtext('TEMPLATE/RESERVED_CPU', '')}"
     zone.call("one.host.update", number(host, "ID"), template_text({ATTRIBUTE: saved, "RESERVED_CPU": "100%"}), MERGE)
 
@@ -60,7 +60,7 @@ def place_guest(config: ZoneConfig, name: str) -> None:
     """Start the test VM on the evacuated node. Fail unless it is alone there and the HA manager would restart it."""
     zone = Zone.of_leader(config)
     if not (found := _find_host(zone, name)).findtext(f"TEMPLATE/{ATTRIBUTE}"):
-        raise BackupError(f"The evacuation of {name} took so long that it was returned to service. Raise drill_wait_s")
+        raise CloudError(f"The evacuation of {name} took so long that it was returned to service. Raise drill_wait_s")
     host = number(found, "ID")
     zone.call("one.host.status", host, ENABLE)
     wait_for(
@@ -76,10 +76,10 @@ def place_guest(config: ZoneConfig, name: str) -> None:
 
     try:
         wait_for(is_protected, "the HA manager", SETTLE_S)
-    except BackupError as error:
-        raise BackupError(f"The test VM is not protected: {f'it {reasons[-1]}' if reasons[-1] else error}") from None
+    except CloudError as error:
+        raise CloudError(f"The test VM is not protected: {f'it {reasons[-1]}' if reasons[-1] else error}") from None
     if others := [str(vm) for vm in zone.vms() if vm.node == name and vm.state == ACTIVE and vm.id != guest.id]:
-        raise BackupError(f"{name} was not fenced, because it runs {', '.join(others)}")
+        raise CloudError(f"{name} was not fenced, because it runs {', '.join(others)}")
 
 
 def await_failover(config: ZoneConfig, name: str, timeout: float) -> float:
@@ -87,7 +87,7 @@ def await_failover(config: ZoneConfig, name: str, timeout: float) -> float:
     guest = Guest(config)
     vm, responded = guest.find(), [time.monotonic()]
     if vm is None:
-        raise BackupError("The test VM is gone")
+        raise CloudError("The test VM is gone")
 
     def is_cut_off() -> bool:
         try:

@@ -16,7 +16,7 @@ from xml.parsers.expat import ExpatError
 
 from ...module_utils._api.client import MERGE, SERVER_USER
 from ...module_utils._system.ping import find_unresponsive
-from ..lib.cloud.system import BackupError
+from ..lib.cloud.system import CloudError
 
 INTERVAL_S, CALL_TIMEOUT_S = 0.2, 2.0
 # The cloud has recovered after this many consecutive writes.
@@ -66,13 +66,13 @@ def measure(
 ) -> float:
     """Return the longest time between two acknowledged writes, until writes are steady while the fault lasts."""
     if not any(write() for _attempt in range(STEADY)):
-        raise BackupError(f"{subject} is unavailable even without a fault")
+        raise CloudError(f"{subject} is unavailable even without a fault")
     announce()
     last, longest, steady = time.monotonic(), 0.0, 0
     deadline = last + timeout
     while steady < STEADY:
         if time.monotonic() >= deadline:
-            raise BackupError(f"{subject} did not recover within {timeout:g} s")
+            raise CloudError(f"{subject} did not recover within {timeout:g} s")
         injected = is_injected()
         if write():
             longest, last = max(longest, time.monotonic() - last), time.monotonic()

@@ -20,7 +20,7 @@ from typing import IO, Any
 from ...module_utils._api.client import CallError, CredentialsError
 from ...module_utils._punctuation import end_sentence
 from ..lib.cloud.config import ZoneConfig
-from ..lib.cloud.system import SERVICE_USER, BackupError
+from ..lib.cloud.system import SERVICE_USER, CloudError
 from ..lib.cloud.writer import LOCKS
 from .model import FORMATS, IDE, SATA, SCRATCH_DIR, SCSI, VIRTIO, CancelledError, InputError, Request, parse_networks
 from .run import VmImport
@@ -102,7 +102,7 @@ def main(arguments: list[str]) -> int:
     try:
         for line in _execute(options):
             _show(line, sys.stdout)
-    except (BackupError, CallError, CancelledError, CredentialsError, OSError) as error:
+    except (CloudError, CallError, CancelledError, CredentialsError, OSError) as error:
         _show(end_sentence(str(error)), sys.stderr)
         return 1
     return 0

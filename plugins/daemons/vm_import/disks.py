@@ -20,7 +20,7 @@ from ..lib.cloud import target
 from ..lib.cloud.ceph import is_in_ceph
 from ..lib.cloud.config import ZoneConfig
 from ..lib.cloud.model import DISABLED, ERROR, READY, Image, number
-from ..lib.cloud.system import MIB, QUICK_S, BackupError, Command, summarize
+from ..lib.cloud.system import MIB, QUICK_S, CloudError, Command, summarize
 from ..lib.cloud.transfer import Progress, transfer
 from ..lib.cloud.writer import BATCH, COPIED, COPYING, MONITOR_S, STREAMER, place_writer, set_stage
 from ..lib.cloud.zone import Zone, wait_for
@@ -32,7 +32,7 @@ Ranges = Sequence[tuple[int, int]]
 Batch = tuple[Part, Ranges, int]
 
 
-class TakenOverError(BackupError):
+class TakenOverError(CloudError):
     """Another run writes the images, so they must stay."""
 
 
@@ -72,7 +72,7 @@ def find_position(image: Image | None) -> int | None:
 
 def require_space(read_datastore: Callable[[], Element], size: int, timeout: float = 0) -> None:
     """Stop before the datastore is full, which would halt the VMs that use it."""
-    with contextlib.suppress(BackupError):
+    with contextlib.suppress(CloudError):
         wait_for(lambda: not target.find_missing_space(read_datastore(), size // MIB), "free space", timeout)
     if lack := target.find_missing_space(read_datastore(), size // MIB):
         raise InputError(

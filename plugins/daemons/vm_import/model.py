@@ -10,7 +10,7 @@ import re
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 
-from ..lib.cloud.system import BackupError
+from ..lib.cloud.system import CloudError
 
 VIRTIO, SCSI, SATA, IDE = "virtio", "scsi", "sata", "ide"
 # The formats of disks by file extension.
@@ -20,7 +20,7 @@ MARK = "NEBULA_HA_IMPORT"
 SCRATCH_DIR = "/var/tmp"  # noqa: S108 - the files have random names
 
 
-class InputError(BackupError):
+class InputError(CloudError):
     """The source or the request cannot be imported, and another attempt would not change that."""
 
 
@@ -29,7 +29,7 @@ class DescriptionError(InputError):
 
 
 class CancelledError(Exception):
-    """The unit is being stopped. This is no BackupError, which a step might handle."""
+    """The unit is being stopped. This is no CloudError, which a step might handle."""
 
 
 class Windows(enum.Enum):

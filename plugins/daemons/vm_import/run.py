@@ -19,7 +19,7 @@ from ...module_utils._api.model import serialize_template, template_text
 from ..lib.cloud import uefi
 from ..lib.cloud.config import ZoneConfig
 from ..lib.cloud.model import DISABLED, DONE, HOLD, LOCKED, USED_PERSISTENT, Image, Vm, number
-from ..lib.cloud.system import MIB, QUICK_S, BackupError, UnresponsiveError, summarize
+from ..lib.cloud.system import MIB, QUICK_S, CloudError, UnresponsiveError, summarize
 from ..lib.cloud.transfer import Progress, format_size
 from ..lib.cloud.writer import ATTEMPTS, PAUSE_S, set_stage
 from ..lib.cloud.zone import Zone, wait_for
@@ -90,8 +90,8 @@ class VmImport:
                 record = self._retry(self._create)
         except TakenOverError:
             raise
-        except (BackupError, CallError, CancelledError, OSError) as error:
-            raise BackupError(self._roll_back(str(error))) from None
+        except (CloudError, CallError, CancelledError, OSError) as error:
+            raise CloudError(self._roll_back(str(error))) from None
         self._retry(partial(self._start, number(record, "ID")))
         yield f"VM {Vm.parse(record)} was imported."
         yield from lines
@@ -133,7 +133,7 @@ class VmImport:
             before = self._copy.done
             try:
                 return step()
-            except (BackupError, CallError) as error:
+            except (CloudError, CallError) as error:
                 failures = failures + 1 if self._copy.done == before else 1
                 refused = isinstance(error, CallError) and error.refused
                 if (
@@ -254,7 +254,7 @@ class VmImport:
             error = record.findtext("USER_TEMPLATE/ERROR")
             if error or time.monotonic() >= deadline:
                 cause = summarize(error or record.findtext("USER_TEMPLATE/SCHED_MESSAGE") or "no node has started it")
-                raise BackupError(f"The VM is imported, but does not run: {cause}. See: onevm show {vm}")
+                raise CloudError(f"The VM is imported, but does not run: {cause}. See: onevm show {vm}")
             time.sleep(1)
         if self._source.variables:
             uefi.remove_unused(self._with_nodes(), self._zone)
@@ -265,7 +265,7 @@ class VmImport:
             self._retry(lambda: self._remove(lambda key: key == self._key), REMOVAL_ATTEMPTS)
             if self._find_vm() is not None:
                 return f"The VM exists, and the next run completes its import. {cause}"
-        except (BackupError, CallError) as error:
+        except (CloudError, CallError) as error:
             return f"The import failed, and the next run continues it, because it was not removed ({error}). {cause}"
         return f"Nothing was imported. {cause}"
 

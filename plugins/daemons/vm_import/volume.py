@@ -16,7 +16,7 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 
-from ..lib.cloud.system import BackupError, Command, run
+from ..lib.cloud.system import CloudError, Command, run
 from ..lib.cloud.transfer import transfer
 from . import formats, unpack
 from .files import Directory, File
@@ -74,7 +74,7 @@ class Part:
         """Raise InputError if the image is damaged. QEMU would read the missing end of a file as zeroes."""
         try:
             transfer(replace(_qemu_img(self, "check"), statuses=USABLE))
-        except BackupError as error:
+        except CloudError as error:
             raise InputError(f"{self.file.name} is damaged or incomplete. Copy it again. {error}") from None
 
 
@@ -102,7 +102,7 @@ def _open_part(file: File, image_format: str) -> Part:
     part = Part(file, image_format)
     try:
         return replace(part, size=int(json.loads(run(_qemu_img(part, "info")))["virtual-size"]))
-    except BackupError as error:
+    except CloudError as error:
         cause = str(error).rpartition(": ")[2].rstrip(".")
         raise InputError(f"{file.name} cannot be opened as {image_format}: {cause}. Copy it again") from None
 

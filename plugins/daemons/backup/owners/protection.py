@@ -13,7 +13,7 @@ import threading
 
 from ....module_utils._api.client import CallError
 from ...lib.cloud.model import FOREVER, RETAINED, number
-from ...lib.cloud.system import BackupError
+from ...lib.cloud.system import CloudError
 from ...lib.cloud.zone import Zone
 from ...lib.journal import WARNING, log
 from .. import backup_job, upkeep
@@ -48,7 +48,7 @@ def _protect(config: Config, zone: Zone, datastore: int) -> dict[str, str]:
                 name = upkeep.directory_of(image)
                 try:
                     snapshots[image.job] = {one.id for one in Repository.of(config, name).snapshots()}
-                except BackupError as error:
+                except CloudError as error:
                     snapshots[image.job], errors[name] = set(), str(error)
             # An owner can write a job's ID into any backup.
             if image.points[0].snapshot in snapshots[image.job]:

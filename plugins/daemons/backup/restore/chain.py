@@ -17,7 +17,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import NamedTuple
 
-from ...lib.cloud.system import SERVICE_USER, BackupError, Command, start
+from ...lib.cloud.system import SERVICE_USER, CloudError, Command, start
 from ...lib.cloud.transfer import IDLE_BYTES, SAMPLE_S, STALL_S, StallWatch, transfer
 from ...lib.cloud.writer import STREAMER
 from ..config import SERVER
@@ -55,7 +55,7 @@ def mount(repository: Repository) -> Iterator[str]:
     with contextlib.ExitStack() as stack:
         try:
             directory = stack.enter_context(_mount(repository))
-        except BackupError:
+        except CloudError:
             directory = stack.enter_context(_mount(repository, "--no-lock"))
         yield directory
 
@@ -70,7 +70,7 @@ def _mount(repository: Repository, *options: str) -> Iterator[str]:
             try:
                 while not _is_mounted(stage.process.pid, point):
                     if not running.wait(POLL_S):
-                        raise BackupError(f"restic mount failed: {stage.read_errors()}")
+                        raise CloudError(f"restic mount failed: {stage.read_errors()}")
                     if time.monotonic() > deadline:
                         raise running.unresponsive(stage, f"timed out after {STALL_S:g} s")
                 threading.Thread(target=_end_if_stalled, args=(stage.process,), daemon=True).start()

@@ -19,7 +19,7 @@ from pathlib import Path
 from ...lib.attributes import ZONE
 from ...lib.cloud.config import HOME
 from ...lib.cloud.model import DONE, Image, Vm
-from ...lib.cloud.system import PATH, SERVICE_USER, BackupError, Command, remote, require_space, run, summarize
+from ...lib.cloud.system import PATH, SERVICE_USER, CloudError, Command, remote, require_space, run, summarize
 from ...lib.cloud.transfer import transfer
 from ...lib.cloud.zone import Zone
 from .. import catalog, datastore, locks
@@ -55,7 +55,7 @@ done
 def read_position(config: Config) -> dict[str, object]:
     """Tell how well this front-end is suited to prepare a restore, and whether its zone is an unconfirmed restore."""
     database, applied, restored = Database(config.socket, config.database), -1, ""
-    with contextlib.suppress(BackupError):
+    with contextlib.suppress(CloudError):
         if database.identify():
             (row,) = database.query("SELECT MAX(log_index) AS last FROM {db}.logdb WHERE applied = 1")
             zone = database.documents("zone_pool").get(ZONE)
@@ -163,7 +163,7 @@ class ControlPlaneRestore:
         if not (cloud := database.identify()):
             return None
         if database.schema_version() != restored.schema_version():
-            raise BackupError(
+            raise CloudError(
                 f"The backup is from OpenNebula {restored.schema_version()}, but the cloud's database is from "
                 f"{database.schema_version()}. Restore it with the release that made it"
             )
@@ -172,7 +172,7 @@ class ControlPlaneRestore:
         own = [str(Vm.parse(vm)) for vm in database.documents("vm_pool", LIVING).values()]
         own += [str(image) for image in map(Image.parse, database.documents("image_pool").values()) if image.source]
         if own:
-            raise BackupError(
+            raise CloudError(
                 "The backup is from another cloud, whose disks could have the same names as this one's. Delete this "
                 f"cloud's VMs and images first: {', '.join(own[: report.SHOWN])}"
             )
@@ -190,7 +190,7 @@ def _is_readable(database: Database) -> bool:
     try:
         for table in ("vm_pool", "history", "pool_control", *database.pools()):
             database.query(f"SELECT COUNT(*) FROM {{db}}.{table}")
-    except BackupError:
+    except CloudError:
         return False
     return True
 
@@ -218,5 +218,5 @@ def _recount(restored: Database) -> list[str]:
     with contextlib.suppress(FileNotFoundError):
         shutil.chown(FSCK_LOG, SERVICE_USER, SERVICE_USER)
     if "Total errors found" not in output:
-        raise BackupError(f"onedb fsck failed: {explain_fsck(output)}")
+        raise CloudError(f"onedb fsck failed: {explain_fsck(output)}")
     return [line for line in output.splitlines() if line.startswith("[UNREPAIRED]")]

@@ -15,7 +15,7 @@ from xml.etree.ElementTree import Element
 from ....module_utils._api.client import CallError
 from ....module_utils._placement.vm_pool import PRIORITY_ATTRIBUTE, parse_priority
 from ...lib.cloud.model import USED_PERSISTENT, Image, Vm
-from ...lib.cloud.system import MIB, BackupError
+from ...lib.cloud.system import MIB, CloudError
 from ...lib.cloud.transfer import Progress, Report
 from ...lib.cloud.zone import Zone
 from ...lib.journal import log
@@ -37,7 +37,7 @@ Action = Callable[[Report], str]
 
 
 def execute(actions: Mapping[Item, Action], report: Callable[[str], None] = log) -> Iterator[str]:
-    """Run the actions in order, and yield their messages. Raise BackupError at the end if any has failed."""
+    """Run the actions in order, and yield their messages. Raise CloudError at the end if any has failed."""
     waiting, began = sort_items(actions), time.monotonic()
     errors: list[str] = []
     running: dict[Item, Progress] = {}
@@ -60,13 +60,13 @@ def execute(actions: Mapping[Item, Action], report: Callable[[str], None] = log)
                 count, last = count + 1, running.pop(item)
                 if error := future.exception():
                     moved += last.done
-                    cause = error if isinstance(error, (BackupError, CallError)) else repr(error)
+                    cause = error if isinstance(error, (CloudError, CallError)) else repr(error)
                     errors.append(f"{item.title} was not restored: {cause}")
                 else:
                     moved += max(last.total, last.done)
                     yield future.result()
     if errors:
-        raise BackupError(f"{len(errors)} of {len(actions)} failed; the next run retries them. {'. '.join(errors)}")
+        raise CloudError(f"{len(errors)} of {len(actions)} failed; the next run retries them. {'. '.join(errors)}")
 
 
 def choose_backups(lost: Mapping[int, Element], backups: Mapping[int, list[Backup]]) -> dict[int, Backup]:
@@ -87,7 +87,7 @@ def drop_deleted(config: Config, backups: list[Backup]) -> list[Backup]:
         return backups
     try:
         stored = {one.id for one in Repository.of(config, upkeep.directory_of(backups[-1].image)).snapshots()}
-    except BackupError:
+    except CloudError:
         # The VM's restore reports this, and stops no other.
         return backups
     return [one for one in backups if one.image.job >= 0 or one.point.snapshot in stored] or backups
@@ -98,7 +98,7 @@ def _delete(zone: Zone, image: Image) -> bool:
     try:
         # The Ceph driver fails if the data is missing.
         zone.delete_image(image, force=True)
-    except (BackupError, CallError):
+    except (CloudError, CallError):
         return False
     return True
 

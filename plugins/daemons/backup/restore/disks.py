@@ -23,7 +23,7 @@ from ....module_utils._api.model import template_text
 from ...lib.cloud import target
 from ...lib.cloud.ceph import is_in_ceph
 from ...lib.cloud.model import DISABLED, ERROR, READY, Image
-from ...lib.cloud.system import MIB, QUICK_S, BackupError, UnresponsiveError, summarize
+from ...lib.cloud.system import MIB, QUICK_S, CloudError, UnresponsiveError, summarize
 from ...lib.cloud.transfer import STALL_S, Progress, Report, transfer
 from ...lib.cloud.writer import ATTEMPTS, BATCH, COPIED, COPYING, MONITOR_S, PAUSE_S, place_writer, set_stage
 from ...lib.cloud.zone import Zone, wait_for
@@ -35,7 +35,7 @@ from .chain import Chain
 Result = TypeVar("Result")
 
 
-class PermanentError(BackupError):
+class PermanentError(CloudError):
     """Another attempt would fail in the same way, or do harm."""
 
 
@@ -66,10 +66,10 @@ class DiskRestore:
     def execute(self, disks: Mapping[int, SavedDisk]) -> dict[int, int]:
         """Return the complete image of each disk."""
         if lack := target.find_missing_tools([path for path in target.TOOLS if not Path(path).exists()]):
-            raise BackupError(f"The disks cannot be restored: {lack}. Run nebula.ha.site")
+            raise CloudError(f"The disks cannot be restored: {lack}. Run nebula.ha.site")
         try:
             return self.retry(lambda: self._restore(disks))
-        except BackupError as error:
+        except CloudError as error:
             if not self._claimed:
                 raise
             numbers = ",".join(map(str, sorted(self._claimed)))
@@ -83,7 +83,7 @@ class DiskRestore:
             before = self._done
             try:
                 return step()
-            except (BackupError, CallError) as error:
+            except (CloudError, CallError) as error:
                 failures = failures + 1 if self._done == before else 1
                 refused = isinstance(error, CallError) and error.refused
                 if refused or isinstance(error, (PermanentError, UnresponsiveError)) or failures >= ATTEMPTS:
@@ -96,7 +96,7 @@ class DiskRestore:
     def _is_repository_up(self) -> bool:
         try:
             return bool(self._repository.identify())
-        except BackupError:
+        except CloudError:
             time.sleep(PAUSE_S)
             return False
 
@@ -185,7 +185,7 @@ class DiskRestore:
         def find_lack() -> str:
             return target.find_missing_space(self.zone.read("one.datastore.info", image.datastore), size // MIB)
 
-        with contextlib.suppress(BackupError):
+        with contextlib.suppress(CloudError):
             wait_for(lambda: not find_lack(), "free space", MONITOR_S)
             return
         raise PermanentError(f"The image {image} cannot be restored: {find_lack() or 'its datastore was full'}")

@@ -19,7 +19,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from ...lib.cloud.model import number
-from ...lib.cloud.system import MIB, QUICK_S, BackupError, Command, require_space, run, spare_mb, start
+from ...lib.cloud.system import MIB, QUICK_S, CloudError, Command, require_space, run, spare_mb, start
 from ...lib.cloud.transfer import transfer
 from ...lib.cloud.zone import Zone, wait_for
 from .. import catalog, upkeep
@@ -69,13 +69,13 @@ def fetch(config: Config, request: Request, target: Path) -> Iterator[str]:
             _require_new(target)
             partial.rename(target)
     except OSError as error:
-        raise BackupError(f"Cannot restore to {target}: {error.strerror or error}") from None
+        raise CloudError(f"Cannot restore to {target}: {error.strerror or error}") from None
     yield f"Restored {request.path} from {title}: {target.stat().st_size} bytes."
 
 
 def _require_new(target: Path) -> None:
     if os.path.lexists(target):
-        raise BackupError(f"{target} exists. Give the name of a new file")
+        raise CloudError(f"{target} exists. Give the name of a new file")
 
 
 def _write(disks: Sequence[str], request: Request, target: Path) -> None:
@@ -93,17 +93,17 @@ def _write(disks: Sequence[str], request: Request, target: Path) -> None:
     ]
     try:
         read_disks(disks, guest_files.FETCH, request, Command(writer, title="Writing the file"))
-    except BackupError:
+    except CloudError:
         if target.stat().st_size < spare * MIB:
             raise
-        raise BackupError(f"{request.path} exceeds the {spare} MiB that {target.parent} can spare") from None
+        raise CloudError(f"{request.path} exceeds the {spare} MiB that {target.parent} can spare") from None
 
 
 @contextlib.contextmanager
 def _open_backup(config: Config, request: Request) -> Iterator[tuple[str, list[str]]]:
     """Yield a backup's description, and its disks as raw files."""
     if importlib.util.find_spec("guestfs") is None:
-        raise BackupError("Reading files needs libguestfs. Run: apt install --no-install-recommends python3-guestfs")
+        raise CloudError("Reading files needs libguestfs. Run: apt install --no-install-recommends python3-guestfs")
     zone = Zone.of_leader(config)
     backups = vm.read_backups(config, zone)
     backup = vm.select_backup(backups[vm.find_vm(zone, backups, request.vm)], request.backup)
@@ -124,7 +124,7 @@ def _find_nested(repository: Repository, snapshot: Snapshot) -> set[int]:
     paths = [path for path in snapshot.paths if Path(path).name == vm.RECORD]
     text = run(repository.command("dump", "--no-lock", snapshot.id, paths[0])) if paths else b""
     if (record := parse_body({"body": base64.b64decode(text)})) is None:
-        raise BackupError("The backup lacks the VM's record. Choose another")
+        raise CloudError("The backup lacks the VM's record. Choose another")
     return {number(disk, "DISK_ID") for disk in record.findall("TEMPLATE/DISK") if nested_qcow2.is_nested(disk)}
 
 

@@ -19,7 +19,7 @@ from xml.etree.ElementTree import Element
 from ...lib.cloud import ceph, target, uefi
 from ...lib.cloud.config import DATASTORES
 from ...lib.cloud.model import READY, Image, Vm, number
-from ...lib.cloud.system import MIB, SERVICE_USER, BackupError, Command, run
+from ...lib.cloud.system import MIB, SERVICE_USER, CloudError, Command, run
 from ...lib.cloud.transfer import transfer
 from ...lib.cloud.writer import BATCH, build_writer
 from ...lib.cloud.zone import Zone
@@ -77,7 +77,7 @@ class InPlaceRestore:
         (last,) = (snapshot for snapshot in snapshots if snapshot.id == self._backup.point.snapshot)
         saved = parse_body({"body": base64.b64decode(self._read(last, RECORD))})
         if saved is None or number(saved, "ID") != self._vm.id:
-            raise BackupError(f"backup {self._backup.name} lacks the VM's record. Choose another")
+            raise CloudError(f"backup {self._backup.name} lacks the VM's record. Choose another")
         disks = select_disks(self._record, saved, files, wanted)
         firmware = self._read_firmware(last) if wanted in (DEFAULT, 0) else {}
         with as_oneadmin():
@@ -127,12 +127,12 @@ class InPlaceRestore:
         """Stop once the VM has left this restore, as by `onevm recover`, because it may be running again."""
         vm = self._zone.vm(self._vm.id)
         if not vm.is_restoring or vm.since != self._vm.since:
-            raise BackupError("it has left the state RESTORE")
+            raise CloudError("it has left the state RESTORE")
 
 
 def _require_space(datastore: Element, size: int) -> None:
     if lack := target.find_missing_space(datastore, size // MIB):
-        raise BackupError(lack)
+        raise CloudError(lack)
 
 
 def _build_creator(image: Image, datastore: Element, size: int) -> Command:

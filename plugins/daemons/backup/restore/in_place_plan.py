@@ -10,7 +10,7 @@ from xml.etree.ElementTree import Element
 
 from ...lib.cloud.ceph import is_in_ceph
 from ...lib.cloud.model import WITHOUT_DATA, Image, number
-from ...lib.cloud.system import BackupError
+from ...lib.cloud.system import CloudError
 from .vm import Backup, list_backups
 
 # In one.vm.restore: all disks, or the last increment.
@@ -30,10 +30,10 @@ def is_rbd(disk: Element) -> bool:
 def select_backup(image: Image, vm: int, increment: int) -> Backup:
     """Return the requested state of a VM."""
     if image.vm != vm:
-        raise BackupError(f"backup {image.id} is of another VM")
+        raise CloudError(f"backup {image.id} is of another VM")
     found = [one for one in list_backups([image]).get(vm, []) if increment in (DEFAULT, one.point.increment)]
     if not found:
-        raise BackupError(f"backup {image.id} is being deleted, or lacks that increment")
+        raise CloudError(f"backup {image.id} is being deleted, or lacks that increment")
     return max(found, key=lambda one: one.point.increment)
 
 
@@ -45,7 +45,7 @@ def select_datastore(disk: Element, system: int, datastores: Mapping[int, Elemen
     pools = {oid: one.findtext("TEMPLATE/POOL_NAME") or "one" for oid, one in datastores.items() if is_in_ceph(one)}
     same = [oid for oid, pool in pools.items() if pool == (disk.findtext("POOL_NAME") or "one")]
     if own not in pools and not same:
-        raise BackupError(f"no image datastore uses the pool of disk {number(disk, 'DISK_ID')}. Restore as a new VM")
+        raise CloudError(f"no image datastore uses the pool of disk {number(disk, 'DISK_ID')}. Restore as a new VM")
     return own if own in pools else same[0]
 
 
@@ -59,20 +59,20 @@ def select_disks(record: Element, saved_record: Element, saved: Collection[int],
     now, then = _list_writable(record), _list_writable(saved_record)
     chosen = [key for key in then if key in saved and wanted in (DEFAULT, key)]
     if not chosen:
-        raise BackupError("the backup does not contain that disk")
+        raise CloudError("the backup does not contain that disk")
     with_snapshots = {number(one, "DISK_ID") for one in record.findall("SNAPSHOTS[SNAPSHOT]")}
     for key in chosen:
         # oned gives a detached disk's ID to the next one.
         if key not in now or not _is_same_disk(now[key], then[key]):
-            raise BackupError(f"disk {key} was detached after the backup. Restore single disks, or restore as a new VM")
+            raise CloudError(f"disk {key} was detached after the backup. Restore single disks, or restore as a new VM")
         if is_set(now[key], "SHAREABLE") or now[key].findtext("DISK_TYPE", "FILE").upper() not in ("FILE", "RBD"):
-            raise BackupError(f"disk {key} is shareable, or neither a file nor in Ceph. Restore as a new VM")
+            raise CloudError(f"disk {key} is shareable, or neither a file nor in Ceph. Restore as a new VM")
     # After a restore, oned forgets all snapshots but those of persistent disks, whichever disks were replaced.
     for key, disk in now.items():
         if key in with_snapshots and is_set(disk, "PERSISTENT") == (key in chosen):
-            raise BackupError(f"disk {key} has snapshots. Delete them first")
+            raise CloudError(f"disk {key} has snapshots. Delete them first")
         if key not in chosen and not is_rbd(disk) and record.find("TEMPLATE/SNAPSHOT") is not None:
-            raise BackupError(f"disk {key} would keep the VM's snapshots. Delete them first")
+            raise CloudError(f"disk {key} would keep the VM's snapshots. Delete them first")
     return {key: now[key] for key in chosen}
 
 

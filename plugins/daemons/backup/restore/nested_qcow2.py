@@ -11,7 +11,7 @@ from collections.abc import Iterator
 from xml.etree.ElementTree import Element
 
 from ...lib.cloud.diff_stream import close_layers
-from ...lib.cloud.system import BackupError
+from ...lib.cloud.system import CloudError
 from .chain import Chain
 from .qcow2_map import EXTENT, SIZE, ZEROES, Layer
 from .view import build_reader
@@ -41,7 +41,7 @@ def unwrap(outer: Chain) -> Chain:
         for part in _map(outer):
             layout += part
     except OSError as error:
-        raise BackupError(f"Reading the backup failed: {error}") from None
+        raise CloudError(f"Reading the backup failed: {error}") from None
     finally:
         close_layers()
     return Chain(outer.files, bytes(layout))

@@ -16,7 +16,7 @@ from dataclasses import asdict
 from pathlib import Path
 from xml.etree.ElementTree import Element
 
-from ...lib.cloud.system import BackupError
+from ...lib.cloud.system import CloudError
 from ...lib.disks import rbd, store, switch
 from ...lib.files import write_durably
 from .in_place_plan import is_rbd, is_set
@@ -128,7 +128,7 @@ class NewDisks:
 
     def _require_current(self) -> None:
         if not self.has_begun() or not self._read(STAGED):
-            raise BackupError("another front-end has ended the restore")
+            raise CloudError("another front-end has ended the restore")
 
     def _read(self, name: str) -> str:
         try:

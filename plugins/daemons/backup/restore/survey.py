@@ -15,7 +15,7 @@ from xml.etree.ElementTree import Element
 from ...lib.cloud.ceph import is_in_ceph
 from ...lib.cloud.config import DATASTORES
 from ...lib.cloud.model import WITHOUT_DATA, number
-from ...lib.cloud.system import BackupError, remote, run
+from ...lib.cloud.system import CloudError, remote, run
 from ..database import parse_body
 from ..images import list_rbd
 
@@ -73,7 +73,7 @@ class Survey:
             if domain := _DOMAIN.fullmatch(line):
                 vm = int(domain["vm"])
                 if vm in self.running:
-                    raise BackupError(
+                    raise CloudError(
                         f"VM {vm} is on both {self.running[vm][0]} and {node}. Wait until its migration ends"
                     )
                 self.running[vm] = node, domain["uuid"]
@@ -108,8 +108,8 @@ def take_survey(nodes: Sequence[str], datastores: Mapping[int, Element]) -> Surv
     def query(node: str) -> str:
         try:
             return run(remote(node, "sh -s"), given=SCRIPT.encode()).decode()
-        except BackupError as error:
-            raise BackupError(
+        except CloudError as error:
+            raise CloudError(
                 f"The VMs on {node} are unknown: {error}. Repair it, or power it off and remove it from the inventory"
             ) from None
 

@@ -19,7 +19,7 @@ from ....module_utils._api.client import CallError, Errno
 from ....module_utils._backup.schedule import DAY_S
 from ...lib.cloud import uefi
 from ...lib.cloud.model import DONE, HOLD, Image, Point, number
-from ...lib.cloud.system import BackupError, run
+from ...lib.cloud.system import CloudError, run
 from ...lib.cloud.transfer import Report
 from ...lib.cloud.writer import set_stage
 from ...lib.cloud.zone import Zone
@@ -75,11 +75,11 @@ def find_vm(zone: Zone, candidates: Iterable[int], wanted: str) -> int:
     vms = [zone.vm(vm) for vm in candidates if not wanted.isdecimal() or vm == int(wanted)]
     matches = [vm for vm in vms if wanted.isdecimal() or vm.name == wanted]
     if not matches:
-        raise BackupError(
+        raise CloudError(
             f"There is no backup of a VM {wanted}. List the backups with: nebula.ha.backup -e backup_list=true"
         )
     if len(matches) > 1:
-        raise BackupError(f"Several VMs with backups have that name: {', '.join(map(str, matches))}. Give the ID")
+        raise CloudError(f"Several VMs with backups have that name: {', '.join(map(str, matches))}. Give the ID")
     return matches[0].id
 
 
@@ -95,7 +95,7 @@ def select_backup(backups: Sequence[Backup], wanted: str) -> Backup:
         return select_latest(backups)
     matches = [backup for backup in backups if backup.name == wanted]
     if not matches:
-        raise BackupError(f"The VM has no backup {wanted}. Choose one of {', '.join(one.name for one in backups)}")
+        raise CloudError(f"The VM has no backup {wanted}. Choose one of {', '.join(one.name for one in backups)}")
     return matches[-1]
 
 
@@ -105,11 +105,11 @@ def list_disk_files(backup: Backup, snapshots: Iterable[Snapshot]) -> dict[int, 
     for point in sorted(backup.image.points, key=lambda one: one.increment):
         if point.increment <= backup.point.increment:
             if point.snapshot not in paths:
-                raise BackupError(f"Backup {backup.name} is no longer complete in the repository. Choose another")
+                raise CloudError(f"Backup {backup.name} is no longer complete in the repository. Choose another")
             names = ((PurePosixPath(path).name.split("."), point.snapshot + path) for path in paths[point.snapshot])
             layers.append({int(name[1]): path for name, path in names if name[0] == "disk" and name[1].isdecimal()})
     if partial := [disk for disk in layers[-1] if any(disk not in layer for layer in layers)]:
-        raise BackupError(f"Backup {backup.name} has only some increments of disk {partial[0]}. Choose another")
+        raise CloudError(f"Backup {backup.name} has only some increments of disk {partial[0]}. Choose another")
     return {disk: [layer[disk] for layer in layers] for disk in layers[-1]}
 
 
@@ -162,7 +162,7 @@ class VmRestore:
 
         record = parse_body({"body": base64.b64decode(read(RECORD))})
         if record is None:
-            raise BackupError(f"Backup {self._backup.name} lacks the VM's record. Choose another")
+            raise CloudError(f"Backup {self._backup.name} lacks the VM's record. Choose another")
         tpm_state, variables = base64.b64encode(read(TPM_STATE)).decode(), read(UEFI_VARIABLES)
         if self.result < 0:
             saved = {

@@ -18,7 +18,7 @@ from ....module_utils._punctuation import end_sentence
 from .ceph import is_in_ceph
 from .config import ZoneConfig
 from .model import BACKUP_ATTRIBUTE, DONE, ERROR, READY, Image, Vm, number
-from .system import BackupError, remote, run, summarize
+from .system import CloudError, remote, run, summarize
 from .target import DEFAULT_DATASTORE
 from .zone import Zone, wait_for
 
@@ -85,7 +85,7 @@ class Guest:
             def is_ready() -> bool:
                 image = Image.parse(zone.read("one.image.info", oid))
                 if image.state == ERROR:
-                    raise BackupError(f"The test image was not created: {summarize(image.error)}")
+                    raise CloudError(f"The test image was not created: {summarize(image.error)}")
                 return image.state == READY
 
             wait_for(is_ready, "the test image", TIMEOUT_S)
@@ -131,7 +131,7 @@ def report_step(step: Callable[[], float | None]) -> int:
     """Run a step of the drill, print its time or its error as JSON, and return the exit status."""
     try:
         seconds = step()
-    except (BackupError, CallError, CredentialsError) as error:
+    except (CloudError, CallError, CredentialsError) as error:
         print(json.dumps({"error": end_sentence(str(error))}))
         return 1
     print(json.dumps({"error": "", "seconds": seconds and round(seconds, 1)}))

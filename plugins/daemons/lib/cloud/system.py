@@ -29,11 +29,11 @@ TAIL = 2**16
 MAX_RESERVE_MB = 10240
 
 
-class BackupError(Exception):
+class CloudError(Exception):
     """An operation failed. The message is written for the operator."""
 
 
-class UnresponsiveError(BackupError):
+class UnresponsiveError(CloudError):
     """A command timed out, or a server cannot be reached. Repeating it at once would only cost time."""
 
 
@@ -55,7 +55,7 @@ def remote(host: str, script: str) -> Command:
 
 
 def run(*pipeline: Command, timeout: float = QUICK_S, given: bytes = b"") -> bytes:
-    """Run commands as a pipeline and return the output. Raise BackupError unless all succeed.
+    """Run commands as a pipeline and return the output. Raise CloudError unless all succeed.
 
     For commands whose duration depends on the amount of data, see transfer.py.
     """
@@ -110,14 +110,14 @@ class Pipeline:
         return _read_tail(self.output)
 
     def result(self) -> bytes:
-        """Return the output of the ended commands. Raise BackupError unless all have succeeded."""
+        """Return the output of the ended commands. Raise CloudError unless all have succeeded."""
         failures = [
             f"{stage.title} failed: {stage.read_errors() or f'exit status {stage.process.returncode}'}"
             for stage in reversed(self.stages)
             if stage.process.returncode not in stage.command.statuses
         ]
         if failures:
-            raise BackupError("; ".join(failures))
+            raise CloudError("; ".join(failures))
         self.output.seek(0)
         return self.output.read()
 
@@ -157,7 +157,7 @@ def _start(command: Command, stdin: Any, stdout: Any, stderr: Any) -> subprocess
             command.arguments, stdin=stdin, stdout=stdout, stderr=stderr, env=environment, cwd="/", **identity
         )
     except OSError as error:
-        raise BackupError(f"Cannot run {command.arguments[0]}: {error.strerror}") from None
+        raise CloudError(f"Cannot run {command.arguments[0]}: {error.strerror}") from None
 
 
 def summarize(output: str) -> str:
@@ -172,7 +172,7 @@ def is_reachable(host: str) -> bool:
     """Return whether oneadmin can log in on a host."""
     try:
         run(remote(host, "true"))
-    except BackupError:
+    except CloudError:
         return False
     return True
 
@@ -186,8 +186,8 @@ def spare_mb(host: str, path: str) -> int:
 
 
 def require_space(host: str, path: str, needed_mb: int, purpose: str) -> None:
-    """Raise BackupError unless a directory has room for temporary data."""
+    """Raise CloudError unless a directory has room for temporary data."""
     spare = spare_mb(host, path)
     if spare < needed_mb:
         where = f"{path} on {host}" if host else path
-        raise BackupError(f"{purpose} needs {needed_mb} MiB in {where}, which can spare {max(spare, 0)} MiB")
+        raise CloudError(f"{purpose} needs {needed_mb} MiB in {where}, which can spare {max(spare, 0)} MiB")

@@ -12,7 +12,7 @@ from xml.etree.ElementTree import Element
 from ..journal import WARNING, log
 from .config import DATASTORES, ZoneConfig
 from .model import DONE, Vm, number
-from .system import BackupError, remote, run
+from .system import CloudError, remote, run
 from .zone import Zone
 
 SYSTEM_DATASTORE = 1
@@ -59,10 +59,10 @@ def restore_variables(config: ZoneConfig, zone: Zone, record: Element, vm: Vm, v
             for store in stores:
                 script = shlex.join(["sh", "-c", SCRIPT, "sh", f"{DATASTORES}/{store}/{vm.id}", name])
                 run(remote(node, script), given=variables)
-        except BackupError as error:
+        except CloudError as error:
             errors.append(str(error))
     if errors and len(errors) == len(config.nodes):
-        raise BackupError(f"The UEFI variables of VM {vm} were not restored: {errors[0]}")
+        raise CloudError(f"The UEFI variables of VM {vm} were not restored: {errors[0]}")
 
 
 def remove_unused(config: ZoneConfig, zone: Zone) -> None:
@@ -74,5 +74,5 @@ def remove_unused(config: ZoneConfig, zone: Zone) -> None:
                 vm = zone.vm(int(oid))
                 if vm.state == DONE or (vm.state, vm.lcm_state) in SETTLED:
                     run(remote(node, shlex.join(["sh", "-c", REMOVE, "sh", f"{DATASTORES}/{store}/{oid}"])))
-        except BackupError as error:
+        except CloudError as error:
             log(f"Unused copies of restored UEFI variables may stay on {node}: {error}", WARNING)

@@ -16,7 +16,7 @@ from . import diff_stream
 from .ceph import is_in_ceph, rbd
 from .config import ZoneConfig
 from .model import RESTORE_ATTRIBUTE, Image
-from .system import MIB, BackupError, Command, is_reachable, remote
+from .system import MIB, CloudError, Command, is_reachable, remote
 from .zone import Zone
 
 # The stages of an image. COPYING is followed by the position and by the run that writes.
@@ -59,4 +59,4 @@ def place_writer(config: ZoneConfig, zone: Zone, image: Image, datastore: Elemen
             return writer
         if is_reachable(host):
             return replace(remote(host, f"exec {shlex.join(writer.arguments)}"), title=f"{writer.title} on {host}")
-    raise BackupError(f"No host that writes to the datastore {datastore.findtext('NAME')} is reachable")
+    raise CloudError(f"No host that writes to the datastore {datastore.findtext('NAME')} is reachable")

@@ -19,7 +19,7 @@ from ....module_utils._opennebula.paths import LEADER_MARKER, ONE_AUTH
 from ..attributes import ZONE
 from .config import ZoneConfig
 from .model import DONE, LOCKED, RELEASED, RETAINED_ATTRIBUTE, Image, Vm
-from .system import BackupError, summarize
+from .system import CloudError, summarize
 
 # The state filter of one.vmpool.infoextended for all VMs that are not DONE.
 NOT_DONE = -1
@@ -45,7 +45,7 @@ def wait_for(probe: Callable[[], Result | None], what: str, timeout: float) -> R
     deadline = time.monotonic() + timeout
     while not (result := probe()):
         if time.monotonic() >= deadline:
-            raise BackupError(f"Timed out after {timeout:g} s waiting for {what}")
+            raise CloudError(f"Timed out after {timeout:g} s waiting for {what}")
         time.sleep(POLL_S)
     return result
 
@@ -129,7 +129,7 @@ class Zone:
         def is_gone() -> bool:
             left = [one for one in self.images() if one.id == image.id]
             if left and left[0].error != image.error:
-                raise BackupError(f"{image} was not deleted: {summarize(left[0].error)}")
+                raise CloudError(f"{image} was not deleted: {summarize(left[0].error)}")
             return not left
 
         if image.is_retained:

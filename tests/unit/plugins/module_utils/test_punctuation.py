@@ -4,7 +4,7 @@
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.backup import cli
 from ansible_collections.nebula.ha.plugins.daemons.backup.state import State
-from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import BackupError
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import CloudError
 from ansible_collections.nebula.ha.plugins.module_utils._punctuation import end_sentence
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.findings import Finding
 
@@ -46,7 +46,7 @@ def test_period_is_appended_to_a_message_that_ends_in_prose(text):
 
 def test_nebula_backup_prints_the_ssh_key_without_a_trailing_period(monkeypatch, capsys):
     def reject(_config):
-        raise BackupError(KEY)
+        raise CloudError(KEY)
 
     monkeypatch.setattr(cli.Config, "read", lambda: None)
     monkeypatch.setattr(cli.commands, "check", reject)

@@ -15,7 +15,7 @@ from urllib.parse import urlsplit
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.backup import restic
-from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import BackupError
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import CloudError
 from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import run as run_command
 from ansible_collections.nebula.ha.plugins.module_utils._inventory.variables import proxy_url
 from ansible_collections.nebula.ha.plugins.module_utils._network.proxy import RUNNER, Proxy
@@ -230,7 +230,7 @@ def test_backup_service_reaches_s3_through_the_proxy(configure, root, proxy, mon
     credentials = {"RESTIC_PASSWORD": "a", "AWS_ACCESS_KEY_ID": "a", "AWS_SECRET_ACCESS_KEY": "b"}
     repository = restic.Repository("s3:http://s3.test/bucket", credentials, as_oneadmin=False)
     for seconds in growing_timeouts(1):
-        with pytest.raises(BackupError):
+        with pytest.raises(CloudError):
             run_command(repository.command("cat", "config", "--no-lock", "--no-cache"), timeout=seconds)
         if proxy.requests:
             break

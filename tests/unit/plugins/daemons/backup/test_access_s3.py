@@ -70,7 +70,7 @@ def server(monkeypatch):
 
 def test_s3_region_is_discovered_from_the_server_by_default(server):
     config = replace(server.config, s3_region=read("one_backup_s3_region", None))
-    with pytest.raises(system.BackupError, match="does not exist"):
+    with pytest.raises(system.CloudError, match="does not exist"):
         open_repository(config, create=False)
     assert server.regions == {REGION}
     # OpenNebula's backup driver assumes the S3 region us-east-1 only if the region attribute is missing.
@@ -81,7 +81,7 @@ def list_open_errors(config, create, monkeypatch):
     """Yield the errors of attempts with growing timeouts: restic 0.14 fails at once, but 0.18 retries until stopped."""
     for seconds in growing_timeouts(10):
         monkeypatch.setattr(restic, "OPEN_S", seconds)
-        with pytest.raises(system.BackupError) as caught:
+        with pytest.raises(system.CloudError) as caught:
             open_repository(config, create=create)
         yield str(caught.value)
 
@@ -123,7 +123,7 @@ def test_s3_server_is_reached_through_the_proxy_without_a_direct_connection(serv
     for module in (access, restic):
         monkeypatch.setattr(module, "RUNNER", str(runner))
     monkeypatch.setattr(socket, "create_connection", lambda *_arguments: pytest.fail("connected directly"))
-    with pytest.raises(system.BackupError, match="does not exist"):
+    with pytest.raises(system.CloudError, match="does not exist"):
         open_repository(replace(CONFIG, repository="s3:http://storage.invalid/backups"), create=False)
     assert server.regions == {REGION}
 

@@ -9,7 +9,7 @@ from ansible_collections.nebula.ha.plugins.daemons.backup import commands
 from ansible_collections.nebula.ha.plugins.daemons.backup.access import explained_errors
 from ansible_collections.nebula.ha.plugins.daemons.backup.config import Config
 from ansible_collections.nebula.ha.plugins.daemons.lib.cloud import system
-from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import BackupError
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import CloudError
 
 from tests.support.backup.sftp_server import BackupServer
 from tests.support.ports import free_port
@@ -42,8 +42,8 @@ def server(request, tmp_path, monkeypatch):
 
 
 def fail_to_open():
-    with pytest.raises(BackupError) as caught, explained_errors(CONFIG):
-        raise BackupError(RESTIC_ERROR)
+    with pytest.raises(CloudError) as caught, explained_errors(CONFIG):
+        raise CloudError(RESTIC_ERROR)
     return str(caught.value)
 
 
@@ -54,7 +54,7 @@ def test_rejected_ssh_key_error_shows_the_key_and_the_authorized_keys_path(serve
 def test_unreachable_sftp_server_is_contacted_once_and_reported_once(server, tmp_path, monkeypatch):
     server.stop()
     monkeypatch.setattr(commands, "Zone", lambda _config: SimpleNamespace(attributes=dict))
-    with pytest.raises(BackupError) as caught:
+    with pytest.raises(CloudError) as caught:
         list(commands.check(CONFIG))
     assert str(caught.value).count("Connection refused") == 1
     assert (tmp_path / "calls").read_text() == "ssh\n"

@@ -18,7 +18,7 @@ from ansible_collections.nebula.ha.plugins.daemons.backup.config import Config
 from ansible_collections.nebula.ha.plugins.daemons.backup.run_progress import PROGRESS_ATTRIBUTE
 from ansible_collections.nebula.ha.plugins.daemons.backup.state import REQUEST_ATTRIBUTE, STATE_ATTRIBUTE, State
 from ansible_collections.nebula.ha.plugins.daemons.lib.cloud import zone
-from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import MIB, BackupError
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import MIB, CloudError
 from ansible_collections.nebula.ha.plugins.module_utils._api.client import CallError
 
 from .oned import BACKUP, DATASTORE, DISK, LIVE_MIGRATE_ACTION, MANAGER_TIMER, MIGRATE, RUNNING, Guest, Oned
@@ -102,7 +102,7 @@ def test_new_cloud_makes_full_backups_between_two_saves_of_the_control_plane(clo
     assert (cloud.run(START + 2 * HOUR), cloud.state.error) == ([], "")
 
 
-@pytest.mark.parametrize("failure", [None, BackupError("no shell")])
+@pytest.mark.parametrize("failure", [None, CloudError("no shell")])
 def test_run_without_vms_offers_the_datastore_but_does_not_need_it(cloud_of, monkeypatch, failure):
     monkeypatch.setattr(backup_run.datastore, "prepare", prepare := Mock(side_effect=failure))
     monkeypatch.setattr(backup_run, "uefi", Mock())
@@ -114,7 +114,7 @@ def test_weekly_backups_are_not_taken_for_a_lowered_retention(cloud_of):
     cloud = cloud_of(keep_weeks=8)
     cloud.template[REQUEST_ATTRIBUTE] = "now"
     cloud.template[upkeep.PRUNING_ATTRIBUTE] = upkeep.serialize({"vms/job_1": upkeep.Pruning(0, 70 * DAY)}, "id")
-    backup_run.control_plane.save = Mock(side_effect=BackupError("Connection reset"))
+    backup_run.control_plane.save = Mock(side_effect=CloudError("Connection reset"))
     assert "room" not in cloud.run()
 
 
@@ -159,7 +159,7 @@ def test_chains_of_the_same_age_are_renewed_on_different_nights(cloud_of):
 def test_failures_stop_no_other_vm_and_only_a_failed_transfer_ends_a_chain(cloud_of):
     def require_capacity(_zone, vm, _needed_mb):
         if vm.id == 1:
-            raise BackupError("its staging needs more")
+            raise CloudError("its staging needs more")
 
     cloud = cloud_of(Guest(), Guest(), Guest(), Guest(), incremental=True)
     cloud.run()
@@ -218,7 +218,7 @@ def test_repository_outage_spares_the_other_chains_and_is_retried_after_an_hour(
     cloud = cloud_of(Guest(), Guest(), incremental=True)
     cloud.run()
     cloud.guests[0].failures = 1
-    cloud.open_repository.side_effect = [(Mock(), "id"), BackupError("No route to host"), (Mock(), "id")]
+    cloud.open_repository.side_effect = [(Mock(), "id"), CloudError("No route to host"), (Mock(), "id")]
     assert (1 in cloud.run(START + DAY), cloud.state.error) == (False, "No route to host")
     assert (cloud.run(cloud.now + HOUR), cloud.state.error) == ([1, CONTROL, 0, CONTROL], "")
 

@@ -4,7 +4,7 @@ import time
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.backup import catalog
-from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import BackupError
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import CloudError
 
 from .samples import DAY, NOW, snapshot
 
@@ -25,13 +25,13 @@ def test_only_old_restic_snapshots_that_no_retained_backup_uses_expire():
 def test_an_unverified_backup_is_never_restored():
     snapshots = [snapshot("good", 2, "verified"), snapshot("unchecked", 1)]
     assert catalog.select_backup(snapshots, "latest").id == "good"
-    with pytest.raises(BackupError, match="no control-plane backup unchecked"):
+    with pytest.raises(CloudError, match="no control-plane backup unchecked"):
         catalog.select_backup(snapshots, "unchecked")
 
 
 def test_backup_repository_of_another_cloud_is_refused():
     catalog.require_own([snapshot("one", 1)], "a")
-    with pytest.raises(BackupError, match="another cloud"):
+    with pytest.raises(CloudError, match="another cloud"):
         catalog.require_own([snapshot("one", 1)], "b")
 
 

@@ -7,10 +7,10 @@ from unittest.mock import Mock
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.backup import copies
 from ansible_collections.nebula.ha.plugins.daemons.backup.config import Config
-from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import BackupError
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import CloudError
 
 
-@pytest.mark.parametrize("later", [BackupError("erased"), b"", b"\xff", b"-1", b"9" * 12])
+@pytest.mark.parametrize("later", [CloudError("erased"), b"", b"\xff", b"-1", b"9" * 12])
 def test_time_of_a_copy_outlasts_its_receipt(monkeypatch, later):
     stored, config = {}, Config("fe1", {}, repository="sftp:backup@nas.invalid:/srv", copies=["safe1"])
     zone = SimpleNamespace(attributes=stored.copy, set_attributes=stored.update)

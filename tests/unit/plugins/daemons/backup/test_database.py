@@ -14,7 +14,7 @@ from ansible_collections.nebula.ha.plugins.daemons.backup.restore.merge import M
 from ansible_collections.nebula.ha.plugins.daemons.backup.restore.survey import Survey
 from ansible_collections.nebula.ha.plugins.daemons.lib.cloud import system
 from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.model import Vm
-from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import BackupError, Command, run
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import CloudError, Command, run
 
 from tests.support.doubles.mariadb import Server, needs_mariadb, reject_tls
 from tests.support.pace import TIMEOUT_S
@@ -115,7 +115,7 @@ def test_backup_is_listed_only_if_its_dump_can_be_read_back(saved, repository):
     add(saved, "user", 5, "Jörg 😀", "<TEMPLATE><APP:TIER>x</APP:TIER></TEMPLATE>")
     control_plane.save_database(saved, repository, ["cloud=a"])
     add(saved, "user", 6, "damaged", "<TEMPLATE>")
-    with pytest.raises(BackupError, match="Object 6 in the table user_pool"):
+    with pytest.raises(CloudError, match="Object 6 in the table user_pool"):
         control_plane.save_database(saved, repository, ["cloud=a"])
     (backup,) = catalog.list_backups(repository.snapshots())
     with saved.scratch_copy("copy", repository.stream(backup.id), 1) as copy:
@@ -137,14 +137,14 @@ def test_a_database_is_dumped_although_an_option_file_requires_tls(saved, tmp_pa
 
 
 def test_scratch_database_is_refused_without_enough_disk_space(saved):
-    with pytest.raises(BackupError, match="can spare"), saved.scratch_copy("copy", Command(["true"]), 10**9):
+    with pytest.raises(CloudError, match="can spare"), saved.scratch_copy("copy", Command(["true"]), 10**9):
         pass
 
 
 def test_pipeline_fails_if_any_of_its_commands_fails():
-    with pytest.raises(BackupError, match="sh failed: disk error"):
+    with pytest.raises(CloudError, match="sh failed: disk error"):
         run(Command(["sh", "-c", "echo half; echo disk error >&2; exit 1"]), Command(["cat"]))
-    with pytest.raises(BackupError, match="false failed"):
+    with pytest.raises(CloudError, match="false failed"):
         run(Command(["yes"]), Command(["false"]), timeout=TIMEOUT_S)
 
 
@@ -203,7 +203,7 @@ def test_whole_cloud_restore_marks_vms_without_disks_for_recreation(saved, curre
 
 def test_restore_is_aborted_if_a_vm_runs_on_two_nodes():
     survey = observe({1: "node1"})
-    with pytest.raises(BackupError, match="both node1 and node2"):
+    with pytest.raises(CloudError, match="both node1 and node2"):
         survey.add_node("node2", f"domain {'0' * 36} one-1")
 
 

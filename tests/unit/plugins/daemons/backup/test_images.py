@@ -12,7 +12,7 @@ from ansible_collections.nebula.ha.plugins.daemons.backup.restic import Reposito
 from ansible_collections.nebula.ha.plugins.daemons.backup.restore.images import ImageRestore, find_missing
 from ansible_collections.nebula.ha.plugins.daemons.lib.cloud import system
 from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.model import READY, USED_PERSISTENT, Image
-from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import BackupError, run
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import CloudError, run
 
 FILES = fromstring("<DATASTORE><DS_MAD>fs</DS_MAD></DATASTORE>")
 
@@ -119,6 +119,6 @@ def test_images_in_the_current_and_the_earlier_format_are_restored(tmp_path):
     assert images.find_change(image, FILES, current) is None
     assert sorted(path.name for path in tmp_path.glob("disk*")) == ["disk", "disk.snap"]
     disk.unlink()
-    with pytest.raises(BackupError, match="restic dump failed"):
+    with pytest.raises(CloudError, match="restic dump failed"):
         ImageRestore(repository, image, FILES, replace(current, id="0badbeef")).execute()
     assert not disk.exists()

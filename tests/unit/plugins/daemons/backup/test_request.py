@@ -5,7 +5,7 @@ from ansible_collections.nebula.ha.plugins.daemons.backup import request, run_pr
 from ansible_collections.nebula.ha.plugins.daemons.backup.run_progress import PROGRESS_ATTRIBUTE
 from ansible_collections.nebula.ha.plugins.daemons.backup.state import REQUEST_ATTRIBUTE, STATE_ATTRIBUTE, State
 from ansible_collections.nebula.ha.plugins.daemons.backup.status import RunProgress
-from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import BackupError
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import CloudError
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
@@ -50,14 +50,14 @@ def test_named_request_is_made_once_however_often_its_sender_returns(zone):
 
 
 def test_timeout_is_an_error_without_a_named_request(zone):
-    with pytest.raises(BackupError, match="Timed out after 600 s"):
+    with pytest.raises(CloudError, match="Timed out after 600 s"):
         list(request.back_up(None, 600))
     assert zone.template[REQUEST_ATTRIBUTE]
 
 
 def test_dead_service_is_reported(zone):
     zone.on_sleep = lambda: None
-    with pytest.raises(BackupError, match="has not responded"):
+    with pytest.raises(CloudError, match="has not responded"):
         list(request.back_up(None, 0))
 
 

@@ -15,7 +15,7 @@ from ansible_collections.nebula.ha.plugins.daemons.backup.restic import CONTROL_
 from ansible_collections.nebula.ha.plugins.daemons.backup.upkeep import Check, Pruning
 from ansible_collections.nebula.ha.plugins.daemons.lib.cloud import system
 from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.model import READY, Disk, Image, Point, Vm
-from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import BackupError, run
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import CloudError, run
 from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.zone import wait_for
 
 from tests.support import debian_13
@@ -190,7 +190,7 @@ def test_nothing_is_deleted_while_a_reader_holds_a_lock(site):
     with subprocess.Popen(command.arguments, env=environment, stdout=subprocess.PIPE) as reader:
         wait_for(lambda: os.read(reader.stdout.fileno(), 1), "the dump", 60)
         assert (site.clean_up(), len(site.backups), old.exists()) == ([], 2, True)
-        with pytest.raises(BackupError) as caught:
+        with pytest.raises(CloudError) as caught:
             retention.prune(site.job, 0, urgent=False)
         assert locks.is_locked(caught.value)
         reader.communicate()
@@ -198,7 +198,7 @@ def test_nothing_is_deleted_while_a_reader_holds_a_lock(site):
 
 
 def test_restore_waits_until_a_prune_has_released_its_lock(site, monkeypatch):
-    locked = BackupError("restic cat failed: repository is already locked exclusively by PID 7 on one2")
+    locked = CloudError("restic cat failed: repository is already locked exclusively by PID 7 on one2")
     attempts = Mock(side_effect=[locked, locked, b"{}"])
     monkeypatch.setattr(locks, "run", attempts)
     monkeypatch.setattr(locks, "RETRY_S", 0)
@@ -250,7 +250,7 @@ def test_repair_completes_a_backup_whose_data_still_exists_and_deletes_the_other
     site.make_prune_due()
     assert site.verify().damaged
     lines = []
-    with pytest.raises(BackupError, match="repair --delete"):
+    with pytest.raises(CloudError, match="repair --delete"):
         lines.extend(repair.repair(CONFIG, site, delete=False))
     assert lines == [f"Incomplete: the backup {site.backups[0].id} of VM web (1)"]
     site.back_up(1, data if still_exists else None)

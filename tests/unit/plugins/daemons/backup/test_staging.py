@@ -7,7 +7,7 @@ from types import SimpleNamespace
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.backup import staging
 from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.model import Vm
-from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import BackupError
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import CloudError
 
 from .documents import FILE, RBD, vm
 from .test_driver_scripts import run_script
@@ -80,7 +80,7 @@ def test_staging_is_refused_where_it_would_do_harm(monkeypatch, mount, disk, nee
     zone = SimpleNamespace(datastores=lambda: {1: ET.fromstring("<D><DS_MAD>ceph</DS_MAD><TEMPLATE/></D>")})
     arguments = zone, Vm.parse(vm(1, disks=[disk])), needed_mb
     if error:
-        with pytest.raises(BackupError, match=error):
+        with pytest.raises(CloudError, match=error):
             staging.require_capacity(*arguments)
     else:
         assert staging.require_capacity(*arguments) is None

@@ -9,7 +9,7 @@ import pytest
 from ansible_collections.nebula.ha.plugins.daemons.backup_copy import cli, rules
 from ansible_collections.nebula.ha.plugins.daemons.backup_copy.remote import ChangedError, Remote
 from ansible_collections.nebula.ha.plugins.daemons.backup_copy.store import Store, list_tree
-from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import BackupError
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import CloudError
 
 DAY, START = 86400, 1_800_000_000
 
@@ -81,7 +81,7 @@ def test_copy_of_an_idle_or_erased_repository_does_not_age(site):
     site.pull(0)
     site.pull(1)
     shutil.rmtree(site.source)
-    with pytest.raises(BackupError, match="erased"):
+    with pytest.raises(CloudError, match="erased"):
         site.pull(999)
     assert site.contents() == [site.original]
 
@@ -97,14 +97,14 @@ def test_overwritten_and_forged_files_change_no_generation(site):
     assert first == site.original
     assert {Path(path).name for path in first if second[path] != first[path]} == {"config"}
     assert list(cli.describe(site.store))[-1].split()[1:] == ["51", "50", "0"]
-    with pytest.raises(BackupError, match="not empty"):
+    with pytest.raises(CloudError, match="not empty"):
         site.store.push(site.remote, site.store.generations()[0])
 
 
 def test_damaged_file_is_left_out_and_gets_no_receipt_until_it_is_repaired(site):
     data = site.pack.read_bytes()
     site.pack.write_bytes(b"other")
-    with pytest.raises(BackupError, match=f"-incomplete lacks.*{site.pack.name}"):
+    with pytest.raises(CloudError, match=f"-incomplete lacks.*{site.pack.name}"):
         site.pull(0)
     assert not (site.source / "copies").exists()
     site.pack.write_bytes(data)
@@ -117,7 +117,7 @@ def test_flood_is_refused_before_its_download(site):
     with site.add("data/00", "flood").open("wb") as file:
         file.truncate(2 * shutil.disk_usage(site.source).free)
     site.remote.download = None
-    with pytest.raises(BackupError, match="can spare"):
+    with pytest.raises(CloudError, match="can spare"):
         site.pull(1)
     assert site.contents() == [site.original]
 
@@ -156,12 +156,12 @@ def test_prune_during_the_listing_makes_no_generation(site):
 def test_interrupted_push_leaves_no_usable_repository_and_continues(site):
     def upload(paths, source):
         Directory.upload(site.remote, paths, source)
-        raise BackupError("connection lost")
+        raise CloudError("connection lost")
 
     site.pull(0)
     shutil.rmtree(site.source)
     site.remote.upload = upload
-    with pytest.raises(BackupError, match="lost"):
+    with pytest.raises(CloudError, match="lost"):
         site.store.push(site.remote, *site.store.generations())
     assert not list(site.source.rglob("config"))
     del site.remote.upload

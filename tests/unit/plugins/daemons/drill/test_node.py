@@ -9,7 +9,7 @@ import pytest
 from ansible_collections.nebula.ha.plugins.daemons.drill import node
 from ansible_collections.nebula.ha.plugins.daemons.lib.cloud import zone as zone_module
 from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.model import Vm
-from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import BackupError
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import CloudError
 
 from tests.unit.plugins.daemons.backup.documents import vm
 
@@ -74,7 +74,7 @@ def test_operators_cpu_reservation_is_restored_after_a_repeated_drill(cloud):
 
 def test_node_disabled_by_an_operator_stays_disabled_after_a_drill(cloud):
     cloud.state = node.HOST_DISABLED
-    with pytest.raises(BackupError, match="not in service"):
+    with pytest.raises(CloudError, match="not in service"):
         node.reserve(None, "node1")
     node.release(None)
     assert (cloud.state, cloud.attributes) == (node.HOST_DISABLED, {"RESERVED_CPU": "50"})
@@ -85,19 +85,19 @@ def test_drill_does_not_fence_a_node_that_runs_a_vm_other_than_its_test_vm(cloud
     cloud.guests += [vm(1, "node2"), vm(2, state=(8, 0))]
     node.place_guest(None, "node1")
     cloud.guests.append(vm(3))
-    with pytest.raises(BackupError, match=r"it runs vm3 \(3\)$"):
+    with pytest.raises(CloudError, match=r"it runs vm3 \(3\)$"):
         node.place_guest(None, "node1")
 
 
 def test_drill_does_not_fence_a_node_with_an_unprotected_vm(cloud):
     node.reserve(None, "node1")
     cloud.protection.update(state="unprotected", reason="has no BMC")
-    with pytest.raises(BackupError, match="not protected: it has no BMC"):
+    with pytest.raises(CloudError, match="not protected: it has no BMC"):
         node.place_guest(None, "node1")
 
 
 def test_drill_does_not_fence_a_node_that_was_already_returned_to_service(cloud):
-    with pytest.raises(BackupError, match="returned to service"):
+    with pytest.raises(CloudError, match="returned to service"):
         node.place_guest(None, "node1")
 
 
@@ -109,6 +109,6 @@ def test_the_failover_is_timed_from_the_nodes_last_response(cloud, monkeypatch, 
         return SimpleNamespace(close=lambda: None)
 
     monkeypatch.setattr(node, "socket", SimpleNamespace(create_connection=connect))
-    never_cut = pytest.raises(BackupError, match="the fault on node1")
+    never_cut = pytest.raises(CloudError, match="the fault on node1")
     with never_cut if cut_at > node.SETTLE_S else contextlib.nullcontext():
         assert node.await_failover(None, "node1", 60) == 35

@@ -4,7 +4,7 @@ import itertools
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.drill import outage
-from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import BackupError
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import CloudError
 
 
 @pytest.fixture
@@ -32,5 +32,5 @@ def test_outage_is_the_longest_gap_even_if_the_fault_takes_effect_late(clock):
 
 def test_flapping_service_does_not_count_as_recovered(clock):
     flaps = itertools.cycle([False] * 9 + [True])
-    with pytest.raises(BackupError, match="did not recover within 60 s"):
+    with pytest.raises(CloudError, match="did not recover within 60 s"):
         measure(clock, lambda _now: next(flaps))

@@ -11,7 +11,7 @@ from ansible_collections.nebula.ha.plugins.daemons.backup.restore.vm_template im
 from ansible_collections.nebula.ha.plugins.daemons.lib import workspace
 from ansible_collections.nebula.ha.plugins.daemons.lib.cloud import writer
 from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.model import DONE, READY, USED_PERSISTENT
-from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import BackupError
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import CloudError
 from ansible_collections.nebula.ha.plugins.daemons.vm_import import disks, run, unpack
 from ansible_collections.nebula.ha.plugins.daemons.vm_import.model import MARK, Request
 from ansible_collections.nebula.ha.plugins.daemons.vm_import.source import open_source
@@ -173,7 +173,7 @@ def test_lost_response_to_the_allocation_creates_no_second_vm(cloud):
 
 def test_import_that_fails_at_its_last_step_leaves_nothing_behind(cloud):
     cloud.faults["vm.chown"] = CallError("one1", "one.vm.chown", Failure(FailureKind.ERROR, "refused"))
-    with pytest.raises(BackupError, match=r"Nothing was imported.*refused"):
+    with pytest.raises(CloudError, match=r"Nothing was imported.*refused"):
         cloud.run()
     assert (cloud.vm_records(), cloud.image_pool, len(cloud.network.find("AR_POOL"))) == ([], {}, 0)
 
@@ -189,7 +189,7 @@ def test_images_of_an_earlier_state_of_the_source_are_replaced(cloud):
 
 def test_data_that_does_not_fit_is_refused_before_an_image_is_created(cloud):
     set_text(cloud.stores[1], "FREE_MB", 0)
-    with pytest.raises(BackupError, match="does not fit"):
+    with pytest.raises(CloudError, match="does not fit"):
         cloud.run()
     assert cloud.last_image == 49
 
@@ -207,7 +207,7 @@ def test_data_that_does_not_fit_is_refused_before_an_image_is_created(cloud):
 )
 def test_vm_that_no_node_can_run_is_refused_before_an_image_is_created(cloud, path, value, message, dry):
     cloud.node.find(path).text = value
-    with pytest.raises(BackupError, match=message):
+    with pytest.raises(CloudError, match=message):
         cloud.run(dry)
     assert cloud.last_image == 49
 

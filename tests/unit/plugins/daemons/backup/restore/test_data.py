@@ -10,7 +10,7 @@ from ansible_collections.nebula.ha.plugins.daemons.backup.restore import data
 from ansible_collections.nebula.ha.plugins.daemons.backup.restore.order import Item, list_needs, select_next, sort_items
 from ansible_collections.nebula.ha.plugins.daemons.backup.restore.vm import Backup
 from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.model import READY, Image, Point
-from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import BackupError
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import CloudError
 from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.transfer import Progress
 
 CD, UNUSED = Item(False, 1, "cd", 50), Item(False, 2, "unused", 1)
@@ -68,7 +68,7 @@ def test_failed_and_slow_items_stop_no_other_and_all_failures_are_reported_last(
         return "small"
 
     def fail(_report):
-        raise BackupError("the pack is damaged")
+        raise CloudError("the pack is damaged")
 
     def observe(line):
         lines.append(line)
@@ -77,7 +77,7 @@ def test_failed_and_slow_items_stop_no_other_and_all_failures_are_reported_last(
 
     actions = {item: lambda _report, item=item: item.title for item in ITEMS}
     actions.update({SMALL: restore_slowly, CD: fail, OFF: lambda _report: {}["bug"]})
-    with pytest.raises(BackupError) as caught:
+    with pytest.raises(CloudError) as caught:
         messages.extend(data.execute(actions, observe))
     assert (sorted(messages[:-1]), messages[-1]) == (["large", "unused", "urgent"], "small")
     assert "cd was not restored: the pack is damaged" in str(caught.value)

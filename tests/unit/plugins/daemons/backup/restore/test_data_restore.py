@@ -10,7 +10,7 @@ from ansible_collections.nebula.ha.plugins.daemons.backup.restore.vm import list
 from ansible_collections.nebula.ha.plugins.daemons.backup.restore.vm_template import set_text
 from ansible_collections.nebula.ha.plugins.daemons.lib.cloud import system
 from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.model import ERROR, READY, USED_PERSISTENT, Image
-from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import BackupError
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import CloudError
 
 from tests.unit.plugins.daemons.backup import documents
 from tests.unit.plugins.daemons.backup.restore.oned import CONFIG, Oned, element
@@ -48,7 +48,7 @@ class Cloud(Oned):
     def open_image(self, _repository, image, _datastore, _snapshot):
         def execute(_report):
             if image.id in self.damaged:
-                raise BackupError("the pack is damaged")
+                raise CloudError("the pack is damaged")
             Path(image.source).touch()
             self.copied.append(image.id)
 
@@ -99,7 +99,7 @@ def test_failed_image_holds_only_the_vm_that_needs_it_and_is_retried(cloud):
     cloud.add_vm(7, CD)
     cloud.add_vm(8)
     cloud.damaged = {1}
-    with pytest.raises(BackupError, match=r"1 of 3 failed.*i1 \(1\) was not restored: the pack is damaged"):
+    with pytest.raises(CloudError, match=r"1 of 3 failed.*i1 \(1\) was not restored: the pack is damaged"):
         cloud.restore(7, 8)
     assert cloud.started == {7: False, 8: True}
     assert "VM vm7 (7) needs the missing image i1 (1). VM 7 was restored." in cloud.lines

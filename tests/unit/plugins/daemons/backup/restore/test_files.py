@@ -6,7 +6,7 @@ from unittest.mock import Mock
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.backup.restore import files
-from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import BackupError
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import CloudError
 
 
 def fetch(monkeypatch, target, write):
@@ -23,6 +23,6 @@ def test_target_needs_no_hard_links(monkeypatch, tmp_path):
 
 
 def test_file_that_appears_meanwhile_stays(monkeypatch, tmp_path):
-    with pytest.raises(BackupError, match="exists"):
+    with pytest.raises(CloudError, match="exists"):
         fetch(monkeypatch, tmp_path / "a", lambda _partial: (tmp_path / "a").write_text("other"))
     assert [file.read_text() for file in tmp_path.iterdir()] == ["other"]

@@ -15,7 +15,7 @@ from ansible_collections.nebula.ha.plugins.daemons.backup.restore.in_place_plan 
 )
 from ansible_collections.nebula.ha.plugins.daemons.backup.restore.new_disks import NewDisks
 from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.model import Image
-from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import BackupError
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import CloudError
 from ansible_collections.nebula.ha.plugins.daemons.lib.disks import rbd
 
 from tests.unit.plugins.daemons.backup.documents import FILE, RBD, backup, vm
@@ -88,7 +88,7 @@ def test_former_leader_cannot_switch_the_disks(tmp_path, monkeypatch, take_over)
     guest = Guest(tmp_path, monkeypatch)
     stale = guest.stage()
     take_over(tmp_path)
-    with pytest.raises(BackupError, match="another front-end"):
+    with pytest.raises(CloudError, match="another front-end"):
         stale.commit()
     assert (guest.read(), list(tmp_path.rglob(".restoring-*"))) == ({"old"}, [])
 
@@ -131,7 +131,7 @@ def with_snapshot(disk):
     ],
 )
 def test_harmful_restore_is_refused(record, wanted, message):
-    with pytest.raises(BackupError, match=message):
+    with pytest.raises(CloudError, match=message):
         select_disks(record, vm(7, disks=DISKS), range(4), wanted)
 
 
@@ -146,7 +146,7 @@ def test_only_the_requested_disks_of_the_backup_are_replaced(record, wanted, rep
 def test_backup_must_be_of_the_same_vm():
     image = Image.parse(backup(9, 7, 100, 200))
     assert [select_backup(image, 7, increment).name for increment in (-1, 0)] == ["9.1", "9.0"]
-    with pytest.raises(BackupError, match="another VM"):
+    with pytest.raises(CloudError, match="another VM"):
         select_backup(image, 8, -1)
 
 

@@ -21,7 +21,7 @@ from ansible_collections.nebula.ha.plugins.daemons.backup.restore.vm import (
 from ansible_collections.nebula.ha.plugins.daemons.backup.restore.vm_template import set_text
 from ansible_collections.nebula.ha.plugins.daemons.lib.cloud import system, target, uefi, writer
 from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.model import DISABLED, READY, Image
-from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import MIB, BackupError, Command
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import MIB, CloudError, Command
 
 from tests.unit.plugins.daemons.backup import documents
 from tests.unit.plugins.daemons.backup.restore.oned import CONFIG, Oned, datastore
@@ -66,7 +66,7 @@ class Cloud:
     def fail_from(self, first, last=1000):
         def fail():
             if first <= self.batches <= last:
-                raise BackupError("Input/output error")
+                raise CloudError("Input/output error")
 
         self.before_batch = fail
 
@@ -167,7 +167,7 @@ def test_earlier_increment_of_a_persistent_disk_is_restored_through_a_bridge_hos
 
 def test_interrupted_restore_leaves_a_disabled_image_and_resumes(cloud):
     cloud.fail_from(3)
-    with pytest.raises(BackupError, match=r"Input/output error.*oneimage delete 50"):
+    with pytest.raises(CloudError, match=r"Input/output error.*oneimage delete 50"):
         cloud.restore()
     assert (cloud.only_image().state, cloud.only_image().wanted, list(cloud.oned.vm_pool)) == (DISABLED, False, [7])
     cloud.batches, cloud.before_batch = 0, lambda: None
@@ -185,7 +185,7 @@ def test_transient_read_error_is_retried(cloud):
 
 def test_incomplete_image_that_was_enabled_is_replaced(cloud):
     cloud.before_batch = lambda: set_text(cloud.oned.image_pool[50], "STATE", READY)
-    with pytest.raises(BackupError, match="was enabled"):
+    with pytest.raises(CloudError, match="was enabled"):
         cloud.restore()
     cloud.before_batch = lambda: None
     cloud.restore()
@@ -195,14 +195,14 @@ def test_incomplete_image_that_was_enabled_is_replaced(cloud):
 
 def test_restore_stops_when_another_run_takes_the_image_over(cloud):
     cloud.before_batch = lambda: writer.set_stage(cloud.oned, 50, writer.COPYING, 0, "other")
-    with pytest.raises(BackupError, match=r"taken it over$"):
+    with pytest.raises(CloudError, match=r"taken it over$"):
         cloud.restore()
     assert (cloud.batches, cloud.only_image().restore) == (1, ("copying", "0", "other"))
 
 
 def test_data_that_would_use_the_reserve_of_the_datastore_is_not_written(cloud):
     cloud.oned.stores[1] = datastore(1, free=203)
-    with pytest.raises(BackupError, match="needs 4 MiB in the datastore ds1, which can spare 3 MiB"):
+    with pytest.raises(CloudError, match="needs 4 MiB in the datastore ds1, which can spare 3 MiB"):
         cloud.restore()
     assert cloud.batches == 0
 
@@ -242,5 +242,5 @@ def test_vm_returns_to_an_owner_without_image_quota_whose_group_is_gone(cloud, m
 def test_chain_without_its_base_is_refused(base, error):
     image = Image.parse(documents.backup(9, 7, 100, 200))
     snapshots = [*(Snapshot("s9-0", 0, (), paths) for paths in base), Snapshot("s9-1", 0, (), ("/disk.0.1",))]
-    with pytest.raises(BackupError, match=error):
+    with pytest.raises(CloudError, match=error):
         list_disk_files(Backup(image, image.points[1]), snapshots)

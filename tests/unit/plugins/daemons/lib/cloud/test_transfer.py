@@ -5,7 +5,7 @@ import select
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.lib.cloud import transfer as module
-from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import BackupError, Command, UnresponsiveError
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import CloudError, Command, UnresponsiveError
 from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.transfer import Progress, StallWatch, transfer
 
 
@@ -55,5 +55,5 @@ def test_stalled_command_is_killed_with_its_children(tmp_path):
 
 
 def test_failed_producer_fails_the_pipeline():
-    with pytest.raises(BackupError, match="The script failed: broken"):
+    with pytest.raises(CloudError, match="The script failed: broken"):
         transfer(shell("echo broken >&2; exit 1"), Command(["cat"]))
