@@ -103,6 +103,17 @@
       vars:
         remove_stage: virtual_ip
 
+- name: Update the hosts that the API gates trust
+  hosts: frontends:!leaving
+  become: true
+  gather_facts: false
+  any_errors_fatal: true
+  vars:
+    one_leaving: "{{ groups['leaving'] }}"
+  tasks:
+    - name: Configure the API gate
+      ansible.builtin.import_role: {name: nebula.ha.api_gate, rolespec_validate: false}
+
 - name: Update the load balancer backends
   hosts: balancers:!leaving
   become: true

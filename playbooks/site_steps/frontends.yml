@@ -11,6 +11,17 @@
 - name: Prepare the adopted front-ends
   import_playbook: ../adoption_steps/prepare.yml
 
+# Before anything that sends requests to them, also in a run of only those parts.
+- name: Set up the API gates
+  hosts: frontends
+  become: true
+  gather_facts: false
+  any_errors_fatal: true
+  tags: [web, balancers]
+  tasks:
+    - name: Configure the API gate
+      ansible.builtin.import_role: {name: nebula.ha.api_gate, rolespec_validate: false}
+
 - name: Set up the loopback proxies
   hosts: "{{ 'one_web_hosts,frontends' | nebula.ha.hosts }}"
   become: true

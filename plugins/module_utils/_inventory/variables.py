@@ -388,6 +388,16 @@ def proxy_exceptions(value: Any) -> List[str]:
     return list(dict.fromkeys(found))
 
 
+def server_accounts(value: Any) -> Mapping[str, List[str]]:
+    """Read the networks from which each account may act for other users."""
+    if not isinstance(value, Mapping):
+        raise InvalidValueError("it does not map accounts to addresses", "write it like {billing: [192.0.2.201]}")
+    found = {text(name): [] if empty(sources) else ip_networks(sources) for name, sources in value.items()}
+    if any(source.endswith("/0") for sources in found.values() for source in sources):
+        raise InvalidValueError("it would let every user act for others", "list only the portal's own addresses")
+    return found
+
+
 def ip_networks(value: Any) -> List[str]:
     """Read IP addresses and networks."""
     found = texts(value)
@@ -462,6 +472,7 @@ BY_NAME: Mapping[str, Reader] = {
     "one_interfaces": nested,
     "one_ldap": nested,
     "one_vm_isolation": boolean,
+    "one_server_accounts": server_accounts,
     "one_gateway_blocked": ip_networks,
     "one_service_name": host_name,
     "one_acme_directory": http_url,

@@ -170,5 +170,12 @@ TABLE = (
     Workaround(51, "the monitoring probes keep an idle node busy", "all", ("patches",), "idle_probes"),
     Workaround(52, "a VM is unfiltered while its security groups change", "all", ("patches",), "group_updates"),
     Workaround(53, "a VM that was powered off is reported as running", "all", ("patches",), "missing_vms"),
+    Workaround(
+        54,
+        "any user can act as an administrator, and forge attributes",
+        "all",
+        ("api_gate", "balancer", "loopback_proxy", "leader_services"),
+        "api_gate",
+    ),
 )
 NAMES = tuple(sorted(workaround.name for workaround in TABLE if workaround.name))

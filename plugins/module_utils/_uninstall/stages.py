@@ -22,7 +22,7 @@ LATE = ("nebula-cephfs.service", "nebula-firewall.service")
 # What oned needs to use its database again, and its logs.
 WITH_DATABASE = (
     *(f"{HOME}/{name}" for name in (".one", "config", "one.db", "remotes", "vms")),
-    *("etc/one", "var/log/one", files.ONED_DROP_IN),
+    *("etc/one", "var/log/one", "var/log/nebula-api-gate", files.ONED_DROP_IN),
 )
 DUMPS = ("var/backups/nebula-ha", "var/lib/nebula-backup")
 # What an adoption has saved of the former cloud. adoption_directory may be a subdirectory.

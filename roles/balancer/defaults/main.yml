@@ -60,7 +60,7 @@ balancer_api_servers: "{{ 'frontends' | nebula.ha.staying }}"
 # Hosts that serve the status page at /status/.
 balancer_status_servers: "{{ 'frontends' | nebula.ha.staying if __one_exporters else [] }}"
 
-# Port of oned on the front-ends.
+# Port of oned on the front-ends, if the API gate is off.
 balancer_api_server_port: "{{ 'one_rpc_port' | nebula.ha.setting }}"
 
 # Port of OneFlow on the front-ends.

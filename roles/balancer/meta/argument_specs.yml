@@ -76,7 +76,7 @@ argument_specs:
         type: list
         elements: str
       balancer_api_server_port:
-        description: Port of oned on the front-ends. Defaults to C(one_rpc_port).
+        description: Port of oned on the front-ends, if the API gate is off. Defaults to C(one_rpc_port).
         type: int
       balancer_flow_server_port:
         description: Port of OneFlow on the front-ends.

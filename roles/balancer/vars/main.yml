@@ -33,6 +33,8 @@ __balancer_keepalived_files:
 
 # The cloud's web interface, which selects a file in templates/web.
 __balancer_web: "{{ 'web' | nebula.ha.of_series }}"
+# The API gates' port for users, or 0 if requests go around them.
+__balancer_api_gate_port: "{{ 2651 if 'api_gate' | nebula.ha.works_around else 0 }}"
 __balancer_socket: /run/haproxy/admin.sock
 
 __balancer_san: >-

@@ -1,4 +1,12 @@
 ---
+# For playbooks that list the roles of a release without the gate.
+- name: Install the API gate
+  ansible.builtin.include_role:
+    name: nebula.ha.api_gate
+    rolespec_validate: false
+  when: __api_gate_service is undefined
+  tags: "{{ 'install configure service' | nebula.ha.step_tags }}"
+
 - name: Install and configure the leader's services
   nebula.ha.service:
     packages: "{{ leader_services_packages }}"
@@ -10,6 +18,7 @@
       /etc/one/oneflow-server.conf:
         settings:
           host: "{{ leader_services_address }}"
+          one_xmlrpc: "{{ __leader_services_oned | replace('SERVICE', 'oneflow') }}"
       /etc/one/onegate-server.conf:
         settings: "{{ __leader_services_gate }}"
     units: "{{ __leader_services_unit_states }}"

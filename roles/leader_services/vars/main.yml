@@ -47,9 +47,15 @@ __leader_services_files: >-
 # The ports of the HTTP services, by package name, which is also the unit name.
 __leader_services_http: "{{ 'leader_services' | nebula.ha.of_series | selectattr('port') | items2dict('package', 'port') }}"
 
+# oned's URL for OneFlow and OneGate. The path tells the API gate which of them calls.
+__leader_services_oned: >-
+  {{ 'http://' ~ leader_services_address ~ ':2652/SERVICE/RPC2' if 'api_gate' | nebula.ha.works_around
+  else 'http://localhost:' ~ 'one_rpc_port' | nebula.ha.setting ~ '/RPC2' }}
+
 # OneGate's settings. OneFlow runs on the same host, but no longer listens on the loopback address.
 __leader_services_gate: >-
   {{ {'gate_address' | nebula.ha.of_series: leader_services_address,
+  'one_xmlrpc': __leader_services_oned | replace('SERVICE', 'onegate'),
   'oneflow_server': 'http://' ~ leader_services_address ~ ':' ~ __leader_services_http['opennebula-flow']} }}
 
 # Only nebula-leader-services starts and stops the leader's services. On a follower, a condition in their units prevents any other start,

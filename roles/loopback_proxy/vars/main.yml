@@ -4,6 +4,8 @@ __loopback_proxy_web: "{{ inventory_hostname in loopback_proxy_web_servers }}"
 __loopback_proxy_local_oned: "{{ inventory_hostname in loopback_proxy_frontends and inventory_hostname in loopback_proxy_balancers }}"
 __loopback_proxy_wanted: "{{ __loopback_proxy_web or __loopback_proxy_local_oned }}"
 __loopback_proxy_users_to_leader: "{{ 'one_ldap' | nebula.ha.setting | length > 0 or 'one_groups' | nebula.ha.setting | length > 0 }}"
+# The API gates' port for services, or 0 if requests go around them.
+__loopback_proxy_api_gate_port: "{{ 2652 if 'api_gate' | nebula.ha.works_around else 0 }}"
 # The front-ends, starting with this host if it is one.
 __loopback_proxy_nearest: >-
   {{ loopback_proxy_frontends | select('equalto', inventory_hostname) | list

@@ -16,9 +16,14 @@ argument_specs:
         type: str
         default: Rules of nebula.ha
       nft_table_rules:
-        description: Rules of the table's only chain, an input chain that accepts by default.
+        description: Rules of the table's only chain, which accepts by default.
         type: str
         required: true
+      nft_table_hook:
+        description: Hook of the chain. C(input) filters packets, and C(prerouting) translates their destination.
+        type: str
+        choices: [input, prerouting]
+        default: input
       nft_table_priority:
         description: Priority of the chain, in nft syntax.
         type: str

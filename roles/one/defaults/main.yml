@@ -175,6 +175,9 @@ one_health_port: 2640
 # API need not be listed.
 one_trusted_sources: []
 
+# Accounts that act for other users, such as a billing portal's, each with the addresses or networks (CIDR) from which it may do so.
+one_server_accounts: {}
+
 # true lets each VM send only with its leased addresses, from its next start or migration. false removes the filter. If empty, the nodes
 # stay as they are, and preflight advises a choice.
 one_vm_isolation: ""

@@ -253,6 +253,12 @@ argument_specs:
         type: list
         elements: str
         default: []
+      one_server_accounts:
+        description: >-
+          Accounts that act for other users, such as a billing portal's, each with the addresses or networks (CIDR) from which it may
+          do so.
+        type: dict
+        default: {}
       one_vm_isolation:
         description: >-
           C(true) lets each VM send only with its leased addresses, from its next start or migration. C(false) removes the filter. If

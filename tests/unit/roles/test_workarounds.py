@@ -33,7 +33,7 @@ OFF: dict[str, Any] = {
     "fe3": ["return_guard", "oned_stop", "sunstone_routes", "logs", "qemu_parallel", "datastore_guard"],
 }
 OFF["fe3"] += ["restricted_attributes", "disk_guard", "log_access", "fireedge_commands", "showback"]
-OFF["fe3"] += ["purge_index", "scan_indexes", "keep_applied"]
+OFF["fe3"] += ["purge_index", "scan_indexes", "keep_applied", "api_gate"]
 
 # test_patches.py tests the workarounds that are only rows in the table of patches.
 IN_PLAY = set(NAMES) - {row.name for row in TABLE if row.roles == ("patches",) or "backup" in row.roles}
@@ -49,6 +49,12 @@ class HostConfig:
         self.stopped: set[str] = set()
         self.tables = {given["name"] for module, given in calls if module == "nft_table"}
         self.schema = dict(calls)["zone_schema"]
+        self.oned_urls = [
+            given["settings"][path]["settings"]["one_xmlrpc"]
+            for path in ("/etc/one/oneflow-server.conf", "/etc/one/onegate-server.conf")
+            for _module, given in calls
+            if path in given.get("settings", ())
+        ]
         self.drivers = [
             section["values"]["ARGUMENTS"]
             for module, given in calls
@@ -111,6 +117,7 @@ class HostConfig:
                 "calculate --start" in self.text("service.d/nebula-showback.conf"),
                 "Persistent=false" in self.text("timer.d/nebula-showback.conf"),
             ),
+            "api_gate": ("nebula_ha_api_redirect" in self.tables, *(":2652/" in url for url in self.oned_urls)),
             "logs": ("nebula-logs.timer" in self.running, "nebula-logs.timer" not in self.stopped),
         }
         assert set(found) == IN_PLAY

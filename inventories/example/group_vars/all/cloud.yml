@@ -52,6 +52,9 @@ one_virtual_ip: 192.0.2.10
 # Other clients that the firewall admits to all internal ports, such as a monitoring server (example).
 # one_trusted_sources: [192.0.2.200, 198.51.100.0/24]
 
+# Server accounts, which act for other users, and the addresses from which they may (example).
+# one_server_accounts: {billing: [192.0.2.201]}
+
 # An HTTP proxy for packages, image downloads, backups and alerts, and what is reached without it (examples).
 # one_http_proxy: http://proxy.example.org:3128
 # one_no_proxy: [example.org, 10.0.0.0/8]

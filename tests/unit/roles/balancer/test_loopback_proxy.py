@@ -21,7 +21,9 @@ NAMES = ["fe1", "fe2", "fe3"]
 class Web:
     """A web host and its loopback proxy."""
 
-    def __init__(self, directory: Path, name: str, zone: Zone, users_to_leader: bool = False) -> None:
+    def __init__(
+        self, directory: Path, name: str, zone: Zone, users_to_leader: bool = False, gate_port: int = 0
+    ) -> None:
         self.zone = zone
         self.ports = {"oned": free_port(), "flow": free_port(), "own": free_port()}
         self.admin = directory / "admin.sock"
@@ -40,6 +42,7 @@ class Web:
             "loopback_proxy_health_port": zone.ports["agent"],
             "loopback_proxy_memcached_port": free_port(),
             "__loopback_proxy_web": True,
+            "__loopback_proxy_api_gate_port": gate_port,
             "__loopback_proxy_local_oned": False,
             "__loopback_proxy_users_to_leader": users_to_leader,
             "__loopback_proxy_nearest": [other for other in NAMES if other == name]

@@ -38,6 +38,7 @@ def proxy(directory: Path, name: str, port: int, peers: int, caches: list[Cache]
         "loopback_proxy_memcached_port": first,
         "loopback_proxy_peers_port": peers,
         "__loopback_proxy_web": True,
+        "__loopback_proxy_api_gate_port": 0,
         "__loopback_proxy_local_oned": False,
         "__loopback_proxy_users_to_leader": False,
         "__loopback_proxy_nearest": [],

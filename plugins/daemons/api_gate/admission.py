@@ -1,0 +1,175 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Apply the rules, and ask oned for the facts that they need. Most calls need none."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import ipaddress
+import math
+import secrets
+import time
+from collections.abc import Mapping, Sequence
+from pathlib import Path
+from typing import Any, NamedTuple
+from xml.etree import ElementTree
+
+from ...module_utils._api.xml_names import without_namespaces
+from . import rules
+from .accounts import ADMIN_GROUP, SERVICE_ACCOUNT, Directory, ServerSession, read_groups
+from .calls import AUTHENTICATION, Call, Refusal
+from .throttle import Throttle
+from .upstream import NotForwarded, Upstream
+
+SELF, OWN, ALL = -1, -3, -1
+# A delayed attempt occupies one of the load balancer's connections.
+MAX_DELAYED = 16
+ADMISSION_AGE_S, STATUS_AGE_S = 10.0, 60.0
+MAX_PAUSE_S, STATUS_WAIT_S = 5.0, 1.0
+
+
+class Client(NamedTuple):
+    """Where a request comes from."""
+
+    address: str
+    via: str
+    # Whether one of the cloud's services made the credentials, rather than pass on what a client sent.
+    is_service: bool
+
+    @property
+    def is_oneflow(self) -> bool:
+        """Whether OneFlow calls. Its clients' credentials have passed the gate before."""
+        return self.is_service and self.via == "oneflow"
+
+
+class Caller(NamedTuple):
+    """An admitted session. oned has yet to authenticate it."""
+
+    user: str
+    session: str
+    group: int | None = None
+
+
+class Admission:
+    """The gate's decisions, and what it remembers for them."""
+
+    def __init__(self, oned: Upstream, auth_file: Path, declared: Mapping[str, Sequence[str]]) -> None:
+        self._oned, self._auth_file = oned, auth_file
+        self._declared = {
+            name: [ipaddress.ip_network(source, strict=False) for source in declared[name]] for name in declared
+        }
+        self._throttle = Throttle()
+        self._delayed = asyncio.Semaphore(MAX_DELAYED)
+        self._lookups = asyncio.Semaphore(MAX_DELAYED)
+        self._directory, self._read_at, self._next_reading = Directory(), -math.inf, 0.0
+        self._reading = asyncio.Lock()
+        self._refresh: asyncio.Task[None] | None = None
+
+    async def admit_session(self, client: Client, session: str) -> Caller:
+        """Return the session to forward, or raise Refusal."""
+        name, colon, secret = session.partition(":")
+        # oned accepts a server account only with a second colon, but a password may have one too.
+        if ":" in secret and self._may_use(client, name):
+            return await self._admit_server(session)
+        if not client.is_oneflow:
+            await self._wait_for_turn(client, name, secret)
+        if ":" in secret and await self._may_be_server(name):
+            raise Refusal(
+                "A server account works only from its addresses in one_server_accounts. "
+                "With a colon in your password, spell your user name exactly.",
+                AUTHENTICATION,
+            )
+        return Caller(name if colon else "", session)
+
+    async def admit_call(self, caller: Caller, call: Call) -> Call:
+        """Return the call to forward, or raise Refusal."""
+        if call.string(0) != caller.session:
+            call = call.with_string(0, caller.session)
+        call = rules.check_login_token(rules.check_text(call), lambda: secrets.token_hex(32))
+        if (refusal := rules.find_privilege(call)) and not await self._is_administrator(caller):
+            raise refusal
+        if call.method in rules.BACKUP_JOB_TEMPLATES and not await self._is_administrator(caller):
+            pool = await self._oned.read("one.vmpool.info", caller.session, OWN, ALL, ALL, ALL)
+            own = {vm.findtext("ID", "") for vm in ElementTree.fromstring(without_namespaces(pool))}
+            return rules.check_backup_job(call, own)
+        return call
+
+    def count_failure(self, client: Client, session: str) -> None:
+        """Count a failed login for the alert. A service's expired token is no guess."""
+        name, colon, secret = session.partition(":")
+        if colon and not (client.is_service and name == SERVICE_ACCOUNT):
+            self._throttle.add_failure(client.address, name, secret, time.monotonic())
+
+    async def summarize(self) -> dict[str, Any]:
+        """Return what health reports, with the last known accounts if oned is slow."""
+        if self._refresh is None or self._refresh.done():
+            self._refresh = asyncio.create_task(self._refresh_directory())
+            await asyncio.wait([self._refresh], timeout=STATUS_WAIT_S)
+        undeclared = sorted(self._directory.servers - {SERVICE_ACCOUNT, *self._declared})
+        return {**self._throttle.summarize(time.monotonic()), "undeclared_server_accounts": undeclared}
+
+    def _may_use(self, client: Client, account: str) -> bool:
+        if (client.is_service and account == SERVICE_ACCOUNT) or (client.is_oneflow and account in self._declared):
+            return True
+        networks = self._declared.get(account, []) if client.address else []
+        return any(ipaddress.ip_address(client.address) in network for network in networks)
+
+    async def _admit_server(self, session: str) -> Caller:
+        """Ignore a group that is not the user's. A refusal would strand a service whose owner has changed groups."""
+        server = ServerSession.parse(session)
+        if server.group is not None and server.group in await self._read_groups(server.without_group()):
+            return Caller(server.user, session, server.group)
+        return Caller(server.user, server.without_group())
+
+    async def _wait_for_turn(self, client: Client, name: str, secret: str) -> None:
+        delay = self._throttle.reserve(client.address, name, secret, time.monotonic())
+        if delay is None or (delay and self._delayed.locked()):
+            message = "Too many wrong passwords for this user came from your address. Try again in a few seconds."
+            raise Refusal(message, AUTHENTICATION)
+        if delay:
+            async with self._delayed:
+                await asyncio.sleep(delay)
+
+    async def _read_groups(self, session: str) -> frozenset[int]:
+        return read_groups(await self._oned.read("one.user.info", session, SELF), session.partition(":")[2])
+
+    async def _is_administrator(self, caller: Caller) -> bool:
+        return caller.group in (None, ADMIN_GROUP) and ADMIN_GROUP in await self._read_groups(caller.session)
+
+    async def _may_be_server(self, name: str) -> bool:
+        if name == SERVICE_ACCOUNT:
+            return True
+        if name in self._directory.ordinary or name in self._directory.servers:
+            await self._read_directory(ADMISSION_AGE_S)
+        elif self._lookups.locked():
+            raise Refusal("Too many unknown users are logging in. Try again in a few seconds.", AUTHENTICATION)
+        else:
+            async with self._lookups:
+                await self._read_directory(0.0)
+        return self._directory.may_be_server(name)
+
+    async def _read_directory(self, max_age: float) -> None:
+        """Read the accounts unless they are recent enough. Concurrent callers share one reading."""
+        oldest = time.monotonic() - max_age
+        if self._read_at >= oldest:
+            return
+        async with self._reading:
+            if self._read_at >= oldest:
+                return
+            await asyncio.sleep(self._next_reading - time.monotonic())
+            started = time.monotonic()
+            try:
+                pool = await self._oned.read("one.userpool.info", self._auth_file.read_text("utf-8").strip())
+                self._directory = await asyncio.to_thread(Directory.parse, pool)
+            except (OSError, Refusal, ElementTree.ParseError):
+                raise Refusal("The password cannot be checked, because the API gate cannot read the users.") from None
+            finally:
+                # Anyone can cause a reading, so a large pool gets pauses.
+                self._next_reading = time.monotonic() + min(4 * (time.monotonic() - started), MAX_PAUSE_S)
+            self._read_at = started
+
+    async def _refresh_directory(self) -> None:
+        with contextlib.suppress(NotForwarded, Refusal):
+            await self._read_directory(STATUS_AGE_S)

@@ -1,0 +1,199 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The gate's HTTP handlers: identify the client, admit its request, relay the response, and record the result."""
+
+from __future__ import annotations
+
+import asyncio
+import ipaddress
+from collections.abc import Awaitable, Callable, Collection
+from dataclasses import dataclass
+
+import aiohttp
+from aiohttp import web
+
+from . import calls, oneflow
+from .admission import Admission, Client
+from .audit import MIB, AuditLog, Entry
+from .calls import Refusal
+from .upstream import ERRORS, NotForwarded, Upstream
+
+MAX_REQUEST_BYTES = 4 * MIB
+BODY_TIMEOUT_S = 60
+CHUNK_BYTES = 64 * 1024
+
+
+@dataclass
+class Exchange:
+    """A request on its way through the gate."""
+
+    request: web.Request
+    client: Client
+    entry: Entry
+    session: str = ""
+
+
+@dataclass
+class Proxy:
+    """The handlers of one port."""
+
+    oned: Upstream
+    flow: Upstream
+    admission: Admission
+    log: AuditLog
+    hosts: Collection[str]
+    running: set[asyncio.Task[web.StreamResponse]]
+    for_services: bool
+
+    def build(self) -> web.Application:
+        """Return the port's application."""
+        application = web.Application(client_max_size=MAX_REQUEST_BYTES + 1)
+        application.router.add_route("*", "/{path:.*}", self._route)
+        application.on_response_prepare.append(_close_connection)
+        return application
+
+    async def _route(self, request: web.Request) -> web.StreamResponse:
+        if self.for_services and request.remote not in self.hosts:
+            return web.Response(status=403, text="This port is for the cloud's own services.\n")
+        if request.path == "/alive":
+            return web.Response()
+        if request.path == "/status" and self.for_services:
+            return web.json_response({**await self.admission.summarize(), "audit_error": self.log.error})
+        is_call = request.path.endswith("/RPC2")
+        if is_call and request.method != "POST":
+            return web.Response(status=405, headers={"Allow": "POST"})
+        client = self._identify(request, is_call)
+        exchange = Exchange(request, client, Entry(client.address, client.via))
+        task = asyncio.create_task(self._serve(exchange, self._pass_call if is_call else self._pass_to_flow))
+        self.running.add(task)
+        task.add_done_callback(self.running.discard)
+        # aiohttp 3.8 cancels the handler of a client that disconnects, whose change must still be recorded.
+        return await asyncio.shield(task)
+
+    def _identify(self, request: web.Request, is_call: bool) -> Client:
+        if self.for_services and request.path in ("/oneflow/RPC2", "/onegate/RPC2"):
+            return Client("", request.path.split("/")[1], is_service=True)
+        address = request.remote or ""
+        if address in self.hosts and (forwarded := request.headers.get("X-Forwarded-For")):
+            try:
+                address = str(ipaddress.ip_address(forwarded.removeprefix("::ffff:")))
+            except ValueError:
+                address = ""
+        if self.for_services:
+            return Client(address, "web", is_service="X-Nebula-Typed" not in request.headers)
+        return Client(address, "api" if is_call else "oneflow", is_service=False)
+
+    async def _serve(
+        self, exchange: Exchange, forward: Callable[[Exchange], Awaitable[web.StreamResponse]]
+    ) -> web.StreamResponse:
+        try:
+            return await forward(exchange)
+        except NotForwarded as error:
+            text = f"The request was not forwarded, because {error}. Retry in a moment.\n"
+            return web.Response(status=503, text=text, headers={"Retry-After": "1", "X-Reached": "nobody"})
+        except ERRORS:
+            self._record(exchange)
+            return web.Response(status=502, text="The response was lost. Check whether the action was applied.\n")
+
+    async def _pass_call(self, exchange: Exchange) -> web.StreamResponse:
+        entry, method = exchange.entry, ""
+        try:
+            call = calls.decode(await _read_body(exchange.request))
+            method, exchange.session = call.method, call.string(0)
+            entry.add_call(call)
+            caller = await self.admission.admit_session(exchange.client, exchange.session)
+            entry.user = caller.user
+            call = await self.admission.admit_call(caller, call)
+        except Refusal as refusal:
+            self._record_refusal(exchange, refusal)
+            return web.Response(body=calls.encode_refusal(method, refusal), content_type="text/xml", charset="utf-8")
+        async with self.oned.send("POST", "/RPC2", {"Content-Type": "text/xml"}, calls.encode(call)) as response:
+            start = await _read_start(response)
+            if not (entry.is_read and calls.has_succeeded(start)):
+                entry.add_result(calls.read_result(start))
+                self._record(exchange)
+            return await _relay(exchange.request, response, start)
+
+    async def _pass_to_flow(self, exchange: Exchange) -> web.StreamResponse:
+        request, entry = exchange.request, exchange.entry
+        exchange.session = oneflow.read_session(request.headers.get("Authorization", ""))
+        oneflow.describe(entry, request.method, request.path)
+        try:
+            body = await _read_body(request)
+            caller = await self.admission.admit_session(exchange.client, exchange.session)
+            entry.user = caller.user
+            oneflow.check_body(entry, body)
+        except Refusal as refusal:
+            self._record_refusal(exchange, refusal)
+            return web.Response(status=oneflow.status_of(refusal), text=str(refusal))
+        # As JSON, because Sinatra would consume a form.
+        headers = {"Content-Type": "application/json", **oneflow.write_session(caller.session)}
+        async with self.flow.send(request.method, "/" + request.path_qs.lstrip("/"), headers, body) as response:
+            start = await _read_start(response)
+            # Health checks send no credentials.
+            if caller.session:
+                entry.add_result(oneflow.read_result(response.status, start))
+                self._record(exchange)
+            return await _relay(request, response, start)
+
+    def _record_refusal(self, exchange: Exchange, refusal: Refusal) -> None:
+        entry = exchange.entry
+        name, colon, _secret = exchange.session.partition(":")
+        entry.user = entry.user or (name if colon else "")
+        entry.result, entry.message = "refused", str(refusal)
+        if refusal.code == calls.AUTHENTICATION:
+            entry.add_result(calls.Result(False, code=refusal.code))
+        self._record(exchange)
+
+    def _record(self, exchange: Exchange) -> None:
+        if exchange.entry.result == "login_failed":
+            if exchange.client.is_oneflow:
+                return
+            self.admission.count_failure(exchange.client, exchange.session)
+        self.log.write(exchange.entry)
+
+
+async def _close_connection(_request: web.Request, response: web.StreamResponse) -> None:
+    """Leave no idle connection, on which a request could meet a restart."""
+    response.force_close()
+    response.headers["Connection"] = "close"
+
+
+async def _read_body(request: web.Request) -> bytes:
+    too_large = Refusal(f"The request is larger than {MAX_REQUEST_BYTES // MIB} MiB.")
+    if (request.content_length or 0) > MAX_REQUEST_BYTES:
+        raise too_large
+    try:
+        return await (request.read() if request.content.is_eof() else asyncio.wait_for(request.read(), BODY_TIMEOUT_S))
+    except web.HTTPRequestEntityTooLarge:
+        raise too_large from None
+    except (asyncio.TimeoutError, OSError, web.RequestPayloadError):
+        raise Refusal("The request is incomplete.") from None
+
+
+async def _read_start(response: aiohttp.ClientResponse) -> bytes:
+    try:
+        return await response.content.readexactly(CHUNK_BYTES)
+    except asyncio.IncompleteReadError as short:
+        return short.partial
+
+
+async def _relay(request: web.Request, response: aiohttp.ClientResponse, start: bytes) -> web.StreamResponse:
+    """Pass a response on, with only one chunk in memory."""
+    headers = {"Content-Type": response.headers.get("Content-Type", "text/plain")}
+    # The load balancers send a request again after a 503.
+    status = 502 if response.status == 503 else response.status
+    if response.content.at_eof():
+        return web.Response(status=status, body=start, headers=headers)
+    relayed = web.StreamResponse(status=status, headers=headers)
+    relayed.content_length = response.content_length
+    try:
+        await relayed.prepare(request)
+        while start:
+            await relayed.write(start)
+            start = await response.content.read(CHUNK_BYTES)
+    except ERRORS:
+        if request.transport:
+            request.transport.abort()
+    return relayed

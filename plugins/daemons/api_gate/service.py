@@ -1,0 +1,81 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The API gate's process. systemd holds its sockets, so new connections wait while it restarts."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+import signal
+import socket
+import time
+from pathlib import Path
+from typing import Any
+
+from aiohttp import web
+
+from ..lib.systemd import Systemd
+from .admission import Admission
+from .audit import AuditLog
+from .proxy import Proxy
+from .upstream import Upstream
+
+# systemd passes the sockets in the order of the socket unit.
+PUBLIC_FD, SERVICE_FD = 3, 4
+BACKLOG = 1024
+WATCHDOG_INTERVAL_S = 2.0
+LONG_CALLS_S, LAST_CALLS_S, POLL_S = 45.0, 15.0, 0.05
+
+
+async def serve(config: dict[str, Any], public: socket.socket, services: socket.socket, stop: asyncio.Event) -> None:
+    """Serve both ports until `stop` is set, and then finish the accepted requests."""
+    oned, flow = Upstream("oned", config["oned"], only_post=True), Upstream("OneFlow", config["oneflow"])
+    admission = Admission(oned, Path(config["auth_file"]), config["server_accounts"])
+    log = AuditLog(Path(config["log_directory"]))
+    running: set[asyncio.Task[web.StreamResponse]] = set()
+    runners = []
+    for listener in (public, services):
+        proxy = Proxy(oned, flow, admission, log, frozenset(config["hosts"]), running, listener is services)
+        runners.append(web.AppRunner(proxy.build(), access_log=None, auto_decompress=False))
+        await runners[-1].setup()
+        await web.SockSite(runners[-1], listener, backlog=BACKLOG).start()
+    await stop.wait()
+
+    # Keep accepting during a long call, because the next process starts only after this one.
+    if running:
+        await asyncio.wait(running, timeout=LONG_CALLS_S)
+    # OneFlow cannot finish a request without calls of its own.
+    flow.is_draining = True
+    if running:
+        await asyncio.wait(running, timeout=LAST_CALLS_S)
+    for listener in (public, services):
+        asyncio.get_running_loop().remove_reader(listener)
+    # aiohttp's own shutdown would close the connections whose request it has not read yet.
+    deadline = time.monotonic() + LAST_CALLS_S
+    idle_polls = 0
+    while idle_polls < 3 and time.monotonic() < deadline:
+        await asyncio.sleep(POLL_S)
+        is_busy = running or any(runner.server and runner.server.connections for runner in runners)
+        idle_polls = 0 if is_busy else idle_polls + 1
+    await oned.close()
+    await flow.close()
+
+
+async def _run(config: dict[str, Any]) -> None:
+    stop, systemd = asyncio.Event(), Systemd()
+    asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, stop.set)
+    serving = asyncio.create_task(
+        serve(config, socket.socket(fileno=PUBLIC_FD), socket.socket(fileno=SERVICE_FD), stop)
+    )
+    await asyncio.wait([serving], timeout=POLL_S)
+    while not serving.done():
+        systemd.notify("READY=1", "WATCHDOG=1")
+        await asyncio.wait([serving], timeout=WATCHDOG_INTERVAL_S)
+    serving.result()
+
+
+def main(arguments: list[str]) -> int:
+    """Run the gate with the configuration file in the first argument."""
+    asyncio.run(_run(json.loads(Path(arguments[0]).read_text(encoding="utf-8"))))
+    return 0

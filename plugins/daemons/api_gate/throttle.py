@@ -1,0 +1,83 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Slow down and count the guessing of passwords. No I/O.
+
+Each pair of client address and user has its own budget, so guesses never affect another pair. Only a password that the
+pair has not sent before uses it up: a script with an outdated password slows nobody. Once the budget is spent, the
+right password waits like any other, or its speed would reveal it.
+"""
+
+from __future__ import annotations
+
+import re
+import unicodedata
+from collections import Counter, OrderedDict, deque
+from dataclasses import dataclass, field
+from typing import Any
+from urllib.parse import unquote
+
+FREE_ATTEMPTS = 5
+INTERVAL_S = 3.0
+MAX_DELAY_S = 10.0
+MAX_PAIRS = 10_000
+REMEMBERED = 8
+WINDOW_S = 600.0
+ALERT_COUNT = 20
+# A generated login token cannot be guessed.
+_TOKEN = re.compile(r"[0-9a-f]{64}")
+
+
+def fold(name: str) -> str:
+    """Return what the spellings of a name that a database or a directory accepts have in common."""
+    letters = unicodedata.normalize("NFKD", unquote(name[:256]).rpartition("\\")[2].partition("@")[0]).casefold()
+    return "".join(letter for letter in letters if letter.isalnum() or letter in "._-")
+
+
+@dataclass
+class _Budget:
+    full_at: float = 0.0
+    seen: list[int] = field(default_factory=list)
+
+
+class Throttle:
+    """The budgets of recent clients. It keeps passwords only as Python's hashes, which have a random key."""
+
+    def __init__(self) -> None:
+        self._budgets: OrderedDict[tuple[str, str], _Budget] = OrderedDict()
+        self._failures: deque[tuple[float, str, str, int]] = deque(maxlen=MAX_PAIRS)
+
+    def reserve(self, address: str, user: str, password: str, now: float) -> float | None:
+        """Return the seconds that an attempt must wait, or None if too many wait already."""
+        if _TOKEN.fullmatch(password):
+            return 0.0
+        pair = (address, fold(user))
+        budget = self._budgets[pair] = self._budgets.pop(pair, _Budget())
+        if len(self._budgets) > MAX_PAIRS:
+            self._budgets.popitem(last=False)
+        delay = max(0.0, budget.full_at - now - (FREE_ATTEMPTS - 1) * INTERVAL_S)
+        if delay > MAX_DELAY_S:
+            return None
+        if hash(password) not in budget.seen:
+            budget.seen = [hash(password), *budget.seen][:REMEMBERED]
+            budget.full_at = max(budget.full_at, now) + INTERVAL_S
+        return delay
+
+    def add_failure(self, address: str, user: str, password: str, now: float) -> None:
+        """Count a failed login."""
+        self._failures.append((now, address, user[:128], hash(password)))
+
+    def summarize(self, now: float) -> dict[str, Any]:
+        """Return the number of recent failures, and the addresses that sent many different credentials."""
+        recent = [failure[1:] for failure in self._failures if now - failure[0] < WINDOW_S]
+        attempts = [failure[:2] for failure in dict.fromkeys(recent)]
+        users = dict(pair for pair, _count in reversed(Counter(attempts).most_common()))
+        busiest = Counter(address for address, _user in attempts).most_common(5)
+        return {
+            "failed_logins": len(recent),
+            "guessing": [
+                {"address": address, "user": users[address], "count": count}
+                for address, count in busiest
+                if count >= ALERT_COUNT
+            ],
+        }

@@ -1,0 +1,4 @@
+---
+- nebula-api-gate.socket
+- nebula-api-gate
+- nebula-api-redirect

@@ -1,0 +1,139 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Who may do what, by each way into a running gate."""
+
+from __future__ import annotations
+
+import re
+import time
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+
+from tests.support.zone.api import wait_for
+
+TYPED = {"service": True, "headers": {"X-Nebula-Typed": "1"}}
+SERVER_NAMES = ["serveradmin", "ServerAdmin", "sérveradmin", "serveradmin\x7f", "billing", "forgotten", "FORGOTTEN"]
+
+
+@pytest.mark.parametrize("name", SERVER_NAMES)
+@pytest.mark.parametrize("way", [{}, {"path": "/oneflow/RPC2"}, TYPED])
+def test_client_cannot_present_a_server_account(gate, oned, name, way):
+    success, message, code, *_ = gate.call("one.acl.info", f"{name}:alice:token", **way)
+    assert (success, code, oned.received) == (False, 256, [])
+    assert "one_server_accounts" in message
+
+
+@pytest.mark.parametrize("name", SERVER_NAMES)
+def test_client_of_oneflow_cannot_present_a_server_account(gate, oned, name):
+    assert gate.flow("GET", "/service", f"{name}:alice:token")[0] == 401
+    assert oned.received == []
+
+
+def test_new_server_account_is_refused_at_once(gate, oned):
+    assert gate.call("one.acl.info", "new:alice:token")[0]
+    oned.users["new"] = ("server_cipher", [100])
+    assert not gate.call("one.acl.info", "new:alice:token")[0]
+
+
+@pytest.mark.parametrize("name", ["alice", "Alice", "zoé", "first-directory-login"])
+def test_password_may_contain_colons(gate, oned, name):
+    assert gate.call("one.acl.info", f"{name}:a:0:]]><&")[0]
+    assert oned.received == [("one.acl.info", f"{name}:a:0:]]><&")]
+
+
+def test_declared_account_works_only_from_its_addresses(gate, oned):
+    assert gate.call("one.acl.info", "billing:alice:token", client="192.0.2.202")[0]
+    assert gate.call("one.acl.info", "billing:alice:token", service=True, path="/oneflow/RPC2")[0]
+    assert not gate.call("one.acl.info", "billing:alice:token", client="192.0.2.204")[0]
+    assert not gate.call("one.acl.info", "billing:alice:token", service=True)[0]
+    assert not gate.call("one.acl.info", "serveradmin:alice:token", client="192.0.2.202")[0]
+
+
+def test_only_cloud_hosts_name_a_client_or_use_the_services_port(gate, oned):
+    assert not gate.call("one.acl.info", "billing:alice:token", client="192.0.2.202", source="127.0.0.9")[0]
+    assert gate.call("one.acl.info", "serveradmin:alice:token", service=True, source="127.0.0.9") == 403
+
+
+@pytest.mark.parametrize(("asked", "granted"), [("", ""), ("-1:", ""), ("101:", "101:"), ("0:", ""), ("102:", "")])
+def test_service_acts_only_in_the_users_own_groups(gate, oned, asked, granted):
+    assert gate.call("one.acl.info", f"serveradmin:alice:{asked}token", service=True, path="/oneflow/RPC2")[0]
+    assert oned.received == [("one.acl.info", f"serveradmin:alice:{granted}token")]
+
+
+@pytest.mark.parametrize("group", ["+0", " 0", "-0", "101:0"])
+def test_group_must_be_a_plain_number(gate, oned, group):
+    assert not gate.call("one.acl.info", f"serveradmin:alice:{group}:token", service=True)[0]
+
+
+@pytest.mark.parametrize(
+    ("method", "arguments"),
+    [
+        ("one.user.allocate", ("bob", "secret", "server_cipher", [100])),
+        ("one.user.chauth", (5, "serverless", "")),
+        ("one.user.chauth", (5, " server_x509", "")),
+        ("one.system.sql", ("UPDATE vm_pool SET body = '<![CDATA[]]>'", False)),
+        ("one.vm.updatenic", (7, 0, "NIC=[NAME=a]", 0)),
+        ("one.vm.updatenic", (7, 0, "NIC=[NAME=a]")),
+        ("one.backupjob.allocate", ('NAME=a\nbackup_vms="7,9"',)),
+        ("one.backupjob.update", (1, "<T><xml:BACKUP_VMS>9</xml:BACKUP_VMS></T>", 1)),
+    ],
+)
+def test_call_needs_an_administrator(gate, oned, method, arguments):
+    for session in ("alice:right", "oneadmin:scoped", "serveradmin:alice:token", "serveradmin:oneadmin:100:token"):
+        assert gate.call(method, session, *arguments, service=True)[2] == 512
+    assert gate.call(method, "oneadmin:right", *arguments)[0]
+    assert oned.received == [(method, "oneadmin:right", *arguments)]
+
+
+@pytest.mark.parametrize(
+    ("method", "arguments"),
+    [
+        ("one.user.allocate", ("bob", "<secret", "", [100])),
+        ("one.user.chauth", (5, "ldap", "")),
+        ("one.vm.updatenic", (7, 0, "NIC=[NAME=a]", 1)),
+        ("one.backupjob.allocate", ("<T><BACKUP_VMS>7, 8</BACKUP_VMS></T>",)),
+        ("one.user.login", ("alice", "my-token", 60, -1)),
+        ("one.user.login", ("alice", "", 0, -1)),
+    ],
+)
+def test_users_call_passes_unchanged(gate, oned, method, arguments):
+    assert gate.call(method, "alice:right", *arguments)[0]
+    assert oned.received == [(method, "alice:right", *arguments)]
+
+
+def test_gate_generates_login_tokens_and_refuses_markup_in_them(gate, oned):
+    assert not gate.call("one.user.login", "alice:right", "alice", "a<b", 60, -1)[0]
+    for _ in range(2):
+        gate.call("one.user.login", "alice:right", "alice", "", -1, -1)
+    first, second = (call[3] for call in oned.received)
+    assert re.fullmatch("[0-9a-f]{64}", first) and first != second
+
+
+def test_unstorable_text_is_refused_by_every_way(gate, oned):
+    for way in ({}, {"service": True}, {"service": True, "path": "/onegate/RPC2"}):
+        assert "NOTE contains" in gate.call("one.vm.update", "alice:right", 7, 'NOTE="a\n]]>"', 1, **way)[1]
+    status, message = gate.flow("POST", "/service_template", "alice:right", rb'{"roles": [{"note": "]]\u003e"}]}')
+    assert (status, message[:13], oned.received) == (400, b"note contains", [])
+
+
+def test_guesses_are_slowed_and_reported_but_lock_nobody_out(gate, oned):
+    def guess(number):
+        if number % 2:
+            return gate.flow("GET", "/service", f"alice:wrong{number}", client="192.0.2.66")[1].decode()
+        return gate.call("one.acl.info", f"alice:wrong{number}", client="192.0.2.66")[1]
+
+    started = time.monotonic()
+    with ThreadPoolExecutor(10) as pool:
+        answers = pool.map(guess, range(60))
+        assert gate.call("one.acl.info", "alice:right", client="192.0.2.67")[0]
+        assert gate.call("one.acl.info", "oneadmin:right", client="192.0.2.66")[0]
+        assert gate.call("one.acl.info", "serveradmin:alice:token", client="192.0.2.66", service=True)[0]
+        checked = sum("Too many" not in answer for answer in answers)
+    assert 5 < checked <= 5 + (time.monotonic() - started) / 3
+    assert gate.call("one.acl.info", "alice:right", client="192.0.2.66")[0]
+    assert gate.read_status()["guessing"] == [{"address": "192.0.2.66", "user": "alice", "count": 60}]
+
+
+def test_status_names_the_undeclared_server_accounts(gate, oned):
+    found = wait_for(lambda: gate.read_status()["undeclared_server_accounts"], bool, 30)
+    assert set(found) - {"new"} == {"forgotten"}
