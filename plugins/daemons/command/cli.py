@@ -6,17 +6,23 @@
 from __future__ import annotations
 
 import argparse
+import contextlib
 import os
 import re
 import signal
 import sys
+import time
 from collections.abc import Sequence
+from datetime import date, datetime, timedelta
 from typing import NamedTuple, NoReturn
 
 # The exit status if the command cannot run. argparse's 2 would mean that the cloud is down.
 FAILED = 3
 UNIT_S = {"": 1, "s": 1, "m": 60, "min": 60, "h": 3600, "d": 86400, "w": 604800}
+UNIT_S |= {word + end: UNIT_S[word[0]] for word in ("second", "minute", "hour", "day", "week") for end in ("", "s")}
 MAX_S = 3650 * 86400
+MAX_ENTRIES = 10000
+RESULTS = ("ok", "failed", "refused", "login_failed", "unknown")
 
 
 class Program(NamedTuple):
@@ -56,6 +62,31 @@ def parse_duration(text: str) -> float:
     return seconds
 
 
+def parse_time(text: str) -> float:
+    """Convert an age, or a date or time of day, to a Unix time. Without an offset, it is local."""
+    typed, today = text.strip().lower(), date.today()
+    with contextlib.suppress(argparse.ArgumentTypeError):
+        return time.time() - parse_duration(typed.removesuffix("ago"))
+    typed = re.sub(r"(?<!\S)(?=\d:)", "0", typed)
+    typed = re.sub(r"^(?=\d\d:)", "today ", typed)
+    typed = typed.replace("today", str(today)).replace("yesterday", str(today - timedelta(days=1)))
+    with contextlib.suppress(ValueError, OverflowError):
+        return datetime.fromisoformat(re.sub(r" ?(z|utc)$", "+00:00", typed)).timestamp()
+    raise argparse.ArgumentTypeError(f"{text!r} is not a time such as 2h, yesterday, 14:30 or '2027-01-31 14:30'")
+
+
+def _parse_vm(text: str) -> int:
+    if not text.isdecimal():
+        raise argparse.ArgumentTypeError(f"{text!r} is not the ID of a VM. The log has no names")
+    return int(text)
+
+
+def _parse_limit(text: str) -> int:
+    if not text.isdecimal() or not 1 <= int(text) <= MAX_ENTRIES:
+        raise argparse.ArgumentTypeError(f"{text!r} is not a number from 1 to {MAX_ENTRIES}")
+    return int(text)
+
+
 def build_parser() -> Parser:
     """Describe the command line. The shell's completion reads the help text."""
     parser = Parser("nebula-ha", description="See what the cloud is doing. Run this as root on any front-end.")
@@ -77,9 +108,16 @@ def build_parser() -> Parser:
         "--timeout", type=parse_duration, metavar="SECONDS", help="time for the checks (default: 4, then 30 if needed)"
     )
     events = commands.add_parser("events", help="show what the cloud did lately")
+    audit = commands.add_parser("audit", help="show who did what: changes, refusals and failed logins")
+    audit.add_argument("--user", metavar="NAME", help="only this user's calls")
+    audit.add_argument("--vm", type=_parse_vm, metavar="ID", help="only calls on this VM")
+    audit.add_argument("--result", choices=RESULTS, metavar="RESULT", help=f"one of {', '.join(RESULTS)}")
+    audit.add_argument("--since", default=0, type=parse_time, metavar="TIME", help="such as 2h, today or 2027-01-31")
+    audit.add_argument("--until", type=parse_time, metavar="TIME", help="the end of the period (default: now)")
+    audit.add_argument("--limit", default=100, type=_parse_limit, metavar="N", help="entries to show (default: 100)")
     report = commands.add_parser("report", help="pack logs and settings, without secrets, for a bug report")
     report.add_argument("--output", metavar="FILE", help="a new .tar.gz file (default: in the current directory)")
-    for command in (status, events):
+    for command in (status, events, audit):
         command.add_argument("--json", action="store_true", help="print JSON")
     for command in (events, report):
         command.add_argument(

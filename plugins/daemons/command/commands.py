@@ -1,7 +1,7 @@
 # Copyright: Nebula HA contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The subcommands status, events and report. Each returns its exit status."""
+"""The subcommands status, events, audit and report. Each returns its exit status."""
 
 from __future__ import annotations
 
@@ -11,17 +11,18 @@ import sys
 import time
 from argparse import Namespace
 from collections.abc import Mapping
+from dataclasses import replace
 from typing import Any
 
 from ..lib.health.config import Config
-from . import events, protocol, report, status
+from . import audit, events, protocol, report, status
 from .redaction import Redactor
 from .screen import format_status, make_printable
 
 CLEAR_SCREEN = "\033[H\033[2J"
 # Time limits of the checks: for those that wait for a dead host, and for busy hosts.
 QUICK_S, PATIENT_S = 4.0, 30.0
-EVENTS_S, REPORT_S = 30.0, 300.0
+EVENTS_S, AUDIT_S, REPORT_S = 30.0, 30.0, 300.0
 
 
 def _read_status(config: Config, seconds: float) -> dict[str, Any]:
@@ -72,6 +73,25 @@ def show_events(config: Config, options: Namespace) -> int:
     return _warn_of_missing(failures)
 
 
+def show_audit(config: Config, options: Namespace) -> int:
+    """Print the newest matching entries of all front-ends' audit logs."""
+    if options.until is not None and options.until < options.since:
+        raise ValueError("--until is earlier than --since")
+    query = {name: getattr(options, name) for name in audit.Query._fields}
+    frontends = replace(config, hosts={name: config.hosts[name] for name in config.frontends})
+    responses = protocol.ask_all(frontends, {"subject": "audit", "seconds": AUDIT_S, "query": query}, AUDIT_S)
+    found, failures = audit.merge(responses), protocol.list_failures(responses)
+    shown, truncated = found[: options.limit], len(found) > options.limit
+    if options.json:
+        print(json.dumps({"entries": shown, "missing": failures, "truncated": truncated}))
+    else:
+        lines = audit.format_entries(shown) if shown else ["No entries were found."]
+        print("\n".join(map(make_printable, lines)), flush=True)
+    if truncated:
+        print(f"The list is cut after the newest {options.limit}. Use --limit, --until or a filter.", file=sys.stderr)
+    return _warn_of_missing(failures)
+
+
 def _collect_report(config: Config, seconds: float) -> tuple[dict[str, str], dict[str, str]]:
     redactor, found = Redactor(report.read_secrets()), _read_status(config, PATIENT_S)
     recent = events.merge(protocol.ask_all(config, {"subject": "events", "seconds": seconds}, EVENTS_S))
@@ -103,5 +123,5 @@ def write_report(config: Config, options: Namespace) -> int:
 
 def run(options: Namespace) -> int:
     """Run the selected subcommand."""
-    command = {"status": show_status, "events": show_events, "report": write_report}[options.command]
-    return command(Config.read(protocol.CONFIG), options)
+    commands = {"status": show_status, "events": show_events, "audit": show_audit, "report": write_report}
+    return commands[options.command](Config.read(protocol.CONFIG), options)

@@ -34,7 +34,7 @@ SECRET_FILES = {
     "var/lib/one/.one/*_key": r".+",
     "etc/one/oned.conf": r'(?m)^[^#\n]*PASSWD\s*=\s*"(.+?)"',
 }
-UNITS = ("nebula-*", "opennebula*", "haproxy", "keepalived", "mariadb", "memcached", "libvirtd")
+UNITS = ("nebula-*", "nebula-api-gate", "opennebula*", "haproxy", "keepalived", "mariadb", "memcached", "libvirtd")
 COMMANDS = {
     "kernel": ("uname", "-a"),
     "load": ("cat", "/proc/loadavg", "/proc/meminfo"),

@@ -14,14 +14,14 @@ from typing import Any
 
 from ...module_utils._health.probes import ProbeError, reason
 from ..lib.health.config import Config
-from . import events, probing, protocol, report
+from . import audit, events, probing, protocol, report
 
-REQUEST_BYTES = 1024
+REQUEST_BYTES = 4096
 TRANSFER_S = 30.0
 
 
 def respond(config: Config, line: bytes) -> dict[str, Any]:
-    """Return the response to a request, which consists of a subject and a number of seconds."""
+    """Answer a request, which has a subject, a number of seconds and, for audit, a query."""
     try:
         request = json.loads(line)
         subject, seconds = request["subject"], float(request["seconds"])
@@ -29,6 +29,8 @@ def respond(config: Config, line: bytes) -> dict[str, Any]:
             return probing.probe_host(config, seconds)
         if subject == "events":
             return events.read_journal(seconds)
+        if subject == "audit":
+            return audit.read_logs(audit.Query(**request["query"]))
         if subject == "report":
             return {"files": report.collect(seconds)}
     except (OSError, ProbeError, ValueError, KeyError, TypeError) as error:

@@ -79,9 +79,17 @@ groups:
         annotations: *problem
 
       - alert: NebulaAdvice
-        expr: max by (cloud, host, code, subject, severity) (last_over_time(nebula:problem{severity="advice"}[1s]))
+        expr: max by (cloud, host, code, subject, severity) (last_over_time(nebula:problem{severity="advice",code!="password_guessing"}[1s]))
         for: 1h
         keep_firing_for: 30m
+        annotations: *problem
+
+      # Only advice to health, so that it fails no playbook, but it cannot wait for an hour.
+      - alert: NebulaPasswordGuessing
+        expr: max by (cloud, host, code, subject) (last_over_time(nebula:problem{code="password_guessing"}[1s]))
+        keep_firing_for: 30m
+        labels:
+          severity: warning
         annotations: *problem
 
       # The delay lets NebulaHostFailed take over the restarts of a failover.

@@ -16,6 +16,7 @@ from typing import Any
 from ..probes import Probes, confirm_timeout
 from . import (
     acme,
+    api_gate,
     backup,
     balancer,
     bmc_access,
@@ -47,6 +48,7 @@ CHECKS = (
     host.CHECKS,
     hardware.CHECKS,
     clock.CHECKS,
+    api_gate.CHECKS,
     balancer.CHECKS,
     certificate.CHECKS,
     acme.CHECKS,

@@ -49,7 +49,8 @@ KINDS = {
         "marked down by the load balancers",
         "Check how {name} responds to HAProxy's health check for {backends}.",
         "On {name}: systemctl status nebula-health-agent opennebula",
-        after=("machine_unreachable", "web_down", "server_unreachable"),
+        "Check that the load balancers can reach the API gate on {name}, on TCP port 2635.",
+        after=("machine_unreachable", "web_down", "server_unreachable", "api_gate_down"),
     ),
     "server_drained": row(
         WARNING,
@@ -62,7 +63,7 @@ KINDS = {
 # The inventory group behind each HAProxy backend.
 BACKENDS = {
     **dict.fromkeys(("web", "uploads", "consoles"), "sunstones"),
-    **dict.fromkeys(("api", "api_read", "flow", "gate"), "frontends"),
+    **dict.fromkeys(("api", "api_read", "api_gates", "flow", "gate"), "frontends"),
 }
 # Leader-only backends. Exactly one server should be up, and the others are expected to be down.
 LEADER_BACKENDS = ("api", "flow", "gate")
@@ -182,7 +183,7 @@ def servers_down(view: View) -> Iterator[Problem]:
             view.by_name.get(name),
             part if part in BACKENDS.values() else None,
             f"{name} is {'drained' if drained else 'down'} in {backends}, {source}{check}.",
-            1 if part == "frontends" and not drained else 0,
+            0 if drained or part != "frontends" else 2 if backends == "api_gates" else 1,
             name=name,
             backends=backends,
         )

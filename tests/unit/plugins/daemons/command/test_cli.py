@@ -101,6 +101,8 @@ def test_watch_prints_a_document_per_line_until_interrupted(monkeypatch, capsys)
     [
         (cli.main, [], "vm", "vm-failover vm-filter"),
         (cli.main, ["status"], "--", "--help --watch --timeout --json"),
+        (cli.main, [], "a", "audit"),
+        (cli.main, ["audit"], "--", "--help --user --vm --result --since --until --limit --json"),
         (parse_arguments, [], "restore-v", "restore-vm"),
         (parse_arguments, [], "restore-z", ""),
     ],

@@ -22,6 +22,7 @@ def test_stored_secrets_are_hidden_in_every_file(monkeypatch, tmp_path):
         "etc/nebula-ha/backup/ssh_key": "hush7",
         "etc/nebula-ha/broken.json": '{"boards": "hush8',
         "var/log/one/oned.log": log,
+        "var/log/nebula-api-gate/changes.jsonl": "hush9",
     }.items():
         (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
         (tmp_path / name).write_text(text)
@@ -30,6 +31,7 @@ def test_stored_secrets_are_hidden_in_every_file(monkeypatch, tmp_path):
     files = report.collect(60)
     assert "hush" not in json.dumps(files)
     assert files["var/log/one/oned.log"].endswith(" today\n")
+    assert "journal/nebula-api-gate.txt" in files
     assert files["etc/one/oned.conf"].startswith("PORT = 2633\n")
     assert json.loads(files["etc/nebula-ha/backup/config.json"])["keep_days"] == 7
 

@@ -106,6 +106,13 @@ def test_certificate_alert_fires_a_month_before_expiry(cloud, expect, days, aler
     expect(convert(cloud.history * 370), {3500: [], 3650: alert * alerted})
 
 
+def test_password_guessing_raises_one_warning_at_once(cloud, expect):
+    guessing = probe_returns("fe1", "api_gate", guessing=[{"address": "192.0.2.7", "user": "alice", "count": 20}])
+    firing = {10: [], 50: ['{alertname="NebulaPasswordGuessing",alertstate="firing",severity="warning"}']}
+    query = 'count by (alertname, alertstate, severity) (ALERTS{code="password_guessing"})'
+    expect(convert(cloud.run(20).run(60, guessing).history), firing, query=query)
+
+
 def test_each_vm_that_stays_down_fires_its_own_alert(cloud, expect):
     first, second = (VmStatus(one, "db", "node1", "down", "restart", "keeps failing", "Fix it.") for one in (1, 2))
     series = convert(cloud.run(200, vms(first)).run(200, vms(first, second)).history)

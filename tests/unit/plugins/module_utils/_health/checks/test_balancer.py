@@ -42,6 +42,13 @@ def vip_on(*names: str) -> Injection:
 
 
 CASES = {
+    "a load balancer cannot reach a running API gate": Case(
+        haproxy_servers("lb1", server("api_gates", "fe1"), server("api_gates", "fe2", "down")),
+        {"server_down": ["fe2"]},
+        "degraded",
+        ("fe2", "degraded", "marked down"),
+        ["port 2635"],
+    ),
     "no fault": Case(all_of(), {}, "healthy", ("lb1", "healthy", "active, 7 of 7 up")),
     "no balancer holds the VIP": Case(
         vip_on(),
