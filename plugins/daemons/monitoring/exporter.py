@@ -22,7 +22,7 @@ from ..lib import events
 from ..lib.health.config import Config
 from .evaluator import Evaluator
 from .graphs import PERIODS, query_graphs
-from .login import Logins
+from .login import Logins, find_client
 
 # The slowest round of probes takes about 30 s.
 STALE_S = 120.0
@@ -58,11 +58,12 @@ class Exporter(ThreadingHTTPServer):
         self._logins = Logins(config)
         self.evaluator = Evaluator(config)
 
-    def respond(self, path: str, authorization: str) -> Response:
+    def respond(self, path: str, authorization: str, peer: str, forwarded_for: str) -> Response:
         """Return the response for a path. Only those below STATUS are reachable through the load balancers."""
         if path == STATUS.rstrip("/"):
             return Response("", status=HTTPStatus.MOVED_PERMANENTLY, headers=[("Location", STATUS)])
-        if path.startswith(STATUS) and not self._logins.accepts(authorization):
+        client = find_client(self._config, peer, forwarded_for)
+        if path.startswith(STATUS) and not self._logins.accepts(authorization, client):
             challenge = ("WWW-Authenticate", 'Basic realm="Cloud status", charset="UTF-8"')
             message = "Log in as oneadmin, or as another member of its group."
             return Response(message, status=HTTPStatus.UNAUTHORIZED, headers=[challenge])
@@ -108,7 +109,9 @@ class Handler(BaseHTTPRequestHandler):
 
     def do_GET(self) -> None:
         """Send the exporter's response."""
-        response = self.server.respond(self.path.partition("?")[0], self.headers.get("Authorization", ""))
+        authorization, forwarded_for = self.headers.get("Authorization", ""), self.headers.get("X-Forwarded-For", "")
+        path = self.path.partition("?")[0]
+        response = self.server.respond(path, authorization, self.client_address[0], forwarded_for)
         body = response.body.encode("utf-8", "replace")
         self.send_response(response.status)
         for name, value in (

@@ -6,22 +6,27 @@
 from __future__ import annotations
 
 import base64
+import contextlib
 import hashlib
 import hmac
+import ipaddress
 import json
 import os
 import threading
 import time
 from xml.etree import ElementTree
 
-from ...module_utils._api.client import CallError, Client
-from ...module_utils._api.model import FailureKind
+from ...module_utils._api.client import CallError, Client, Errno, endpoint_url
 from ..lib.health.config import Config
 
 ADMINISTRATORS = "0"
 CURRENT_USER = -1
 ITERATIONS = 100_000
-TIMEOUT_S = 2.0
+# The API gate's public port. It may delay a login for 10 s.
+GATE_PORT = 2635
+CONNECT_S, TIMEOUT_S = 2.0, 12.0
+# How many different wrong passwords of one address are compared with oneadmin's hash within GUESS_S.
+LOCAL_GUESSES, GUESS_S = 5, 300.0
 # For this long, a valid login is not verified again.
 VALID_S = 60.0
 
@@ -41,44 +46,75 @@ def parse_authorization(header: str) -> str:
     return session if scheme.lower() == "basic" and ":" in session and session.isprintable() else ""
 
 
+def find_client(config: Config, peer: str, forwarded_for: str) -> str:
+    """Return the client's address. Only a load balancer may name another than its own."""
+    balancers = [host["address"] for host in config.hosts.values() if "balancers" in host["groups"]]
+    if peer in (*balancers, config.probes["settings"].get("floating_address")):
+        with contextlib.suppress(ValueError):
+            return str(ipaddress.ip_address(forwarded_for.partition("%")[0]))
+    return peer
+
+
 class Logins:
-    """Verify logins. oneadmin's needs no oned, because the page matters most while the zone is down."""
+    """Verify logins. oneadmin's needs no oned, because the page matters most while the zone is down.
+
+    Whatever is not accepted here goes to an API gate, which slows and records wrong passwords.
+    """
 
     def __init__(self, config: Config) -> None:
         self._config = config
         self._key = os.urandom(32)
-        self._valid: dict[bytes, float] = {}
-        # One verification at a time, so that guessing passwords can occupy neither the host nor oned.
-        self._lock = threading.Lock()
+        # By address and user, the fingerprint of the last valid login, and its expiry.
+        self._valid: dict[tuple[str, str], tuple[bytes, float]] = {}
+        # The expiry of each wrong password for oneadmin, by address, fingerprint and the stored hash's salt.
+        self._wrong: dict[tuple[str, bytes, str], float] = {}
+        # One hash at a time, so that guessing cannot occupy the host.
+        self._hashing = threading.Lock()
 
-    def accepts(self, header: str) -> bool:
-        """Return whether an Authorization header is that of a member of the group oneadmin."""
+    def accepts(self, header: str, address: str) -> bool:
+        """Return whether a client's Authorization header is that of a member of the group oneadmin."""
         session = parse_authorization(header)
         if not session:
             return False
-        key = hmac.digest(self._key, session.encode(), "sha256")
-        if self._valid.get(key, 0.0) > time.monotonic():
+        client = address, session.partition(":")[0]
+        fingerprint = hmac.digest(self._key, session.encode(), "sha256")
+        known, expiry = self._valid.get(client, (b"", 0.0))
+        if known == fingerprint and expiry > time.monotonic():
             return True
-        with self._lock:
-            if not self._is_oneadmin(session) and not self._is_administrator(session):
-                return False
-            now = time.monotonic()
-            self._valid = {**{one: end for one, end in self._valid.items() if end > now}, key: now + VALID_S}
+        # Otherwise this cache would test any number of guesses.
+        self._valid.pop(client, None)
+        if not self._is_oneadmin(session, fingerprint, address) and not self._is_administrator(session, address):
+            return False
+        now = time.monotonic()
+        current = {one: login for one, login in self._valid.copy().items() if login[1] > now}
+        self._valid = {**current, client: (fingerprint, now + VALID_S)}
         return True
 
-    def _is_oneadmin(self, session: str) -> bool:
+    def _is_oneadmin(self, session: str, fingerprint: bytes, address: str) -> bool:
         try:
             stored = json.loads(self._config.login.read_text(encoding="utf-8"))
         except FileNotFoundError:
             return False
-        return hmac.compare_digest(digest_session(session, stored["salt"]), stored["digest"])
+        if session.partition(":")[0] != stored.get("user", "oneadmin"):
+            return False
+        guess = address, fingerprint, stored["salt"]
+        with self._hashing:
+            now = time.monotonic()
+            self._wrong = {one: expiry for one, expiry in self._wrong.items() if expiry > now}
+            if guess in self._wrong or sum(one[0] == address for one in self._wrong) >= LOCAL_GUESSES:
+                return False
+            if hmac.compare_digest(digest_session(session, stored["salt"]), stored["digest"]):
+                return True
+            self._wrong[guess] = now + GUESS_S
+        return False
 
-    def _is_administrator(self, session: str) -> bool:
-        for server in sorted(self._config.servers, key=lambda server: server["name"] != self._config.name):
+    def _is_administrator(self, session: str, address: str) -> bool:
+        for name in sorted(self._config.frontends, key=lambda name: name != self._config.name):
+            gate = endpoint_url(self._config.hosts[name]["address"], GATE_PORT)
             try:
-                user = Client(server["endpoint"], session, TIMEOUT_S).call("one.user.info", CURRENT_USER, False)
+                user = Client(gate, session, TIMEOUT_S, CONNECT_S, address).call("one.user.info", CURRENT_USER, False)
             except CallError as error:
-                if error.failure.kind is FailureKind.CREDENTIALS:
+                if error.failure.errno in (Errno.AUTHENTICATION, Errno.AUTHORIZATION):
                     return False
             else:
                 return ADMINISTRATORS in (group.text for group in ElementTree.fromstring(user).findall("GROUPS/ID"))

@@ -86,7 +86,8 @@ class Prober:
         with contextlib.suppress(ProbeError):
             if (session := read_own_session(self._config)) != self._session:
                 salt = os.urandom(16).hex()
-                write_json(self._config.login, {"salt": salt, "digest": digest_session(session, salt)})
+                login = {"user": session.partition(":")[0], "salt": salt, "digest": digest_session(session, salt)}
+                write_json(self._config.login, login)
                 self._session = session
 
 

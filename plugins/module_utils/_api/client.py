@@ -173,9 +173,13 @@ class Client:
     """XML-RPC client for one endpoint and one session.
 
     `connect` is a separate timeout in seconds for the TCP handshake, which the remote kernel completes without oned.
+    `forwarded_for` tells an API gate the IP address of the client for which the calls are made.
     """
 
-    def __init__(self, endpoint: str, session: str, timeout: float, connect: float | None = None) -> None:
+    def __init__(
+        self, endpoint: str, session: str, timeout: float, connect: float | None = None, forwarded_for: str = ""
+    ) -> None:
+        self._headers = f"X-Forwarded-For: {forwarded_for}\r\n".encode() if forwarded_for else b""
         self.endpoint = endpoint
         self.timeout = timeout
         self.connect = timeout if connect is None else min(connect, timeout)
@@ -198,7 +202,7 @@ class Client:
                     sock = ssl.create_default_context().wrap_socket(sock, server_hostname=host)
                 limit = max(self.timeout, 0.001)
                 sock.settimeout(limit)
-                sock.sendall(b"%sContent-Length: %d\r\n\r\n%s" % (head, len(body), body))
+                sock.sendall(b"%sContent-Length: %d\r\n\r\n%s" % (head + self._headers, len(body), body))
                 response = read_response(lambda: receive_chunk(sock))
             finally:
                 sock.close()
