@@ -9,7 +9,6 @@ import contextlib
 import heapq
 import json
 import os
-import re
 import time
 from collections.abc import Iterator, Sequence
 from itertools import islice
@@ -53,10 +52,9 @@ class Query(NamedTuple):
         )
 
     def list_fragments(self) -> list[bytes]:
-        """Return bytes that every matching line contains, however its JSON is escaped."""
+        """Return bytes that every matching line contains, escaped as the gate writes them."""
         values = (self.user, self.result, None if self.vm is None else f"vm {self.vm}")
-        quoted = ('"' + re.sub(r"[^\w .@-]", "\n", value, flags=re.ASCII) + '"' for value in values if value)
-        return [part.encode() for text in quoted for part in text.split("\n")]
+        return [json.dumps(value).encode() for value in values if value is not None]
 
 
 def parse_line(line: bytes) -> Entry | None:

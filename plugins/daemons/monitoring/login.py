@@ -23,7 +23,7 @@ ADMINISTRATORS = "0"
 CURRENT_USER = -1
 ITERATIONS = 100_000
 # The API gate's public port. It may delay a login for 10 s.
-GATE_PORT = 2635
+GATE_PORT = 2651
 CONNECT_S, TIMEOUT_S = 2.0, 12.0
 # How many different wrong passwords of one address are compared with oneadmin's hash within GUESS_S.
 LOCAL_GUESSES, GUESS_S = 5, 300.0

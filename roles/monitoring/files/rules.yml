@@ -79,7 +79,8 @@ groups:
         annotations: *problem
 
       - alert: NebulaAdvice
-        expr: max by (cloud, host, code, subject, severity) (last_over_time(nebula:problem{severity="advice",code!="password_guessing"}[1s]))
+        expr: >-
+          max by (cloud, host, code, subject, severity) (last_over_time(nebula:problem{severity="advice",code!="password_guessing"}[1s]))
         for: 1h
         keep_firing_for: 30m
         annotations: *problem

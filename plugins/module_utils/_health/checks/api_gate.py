@@ -16,7 +16,7 @@ from ..cloud_view import Checks, Problem, View
 from ..problems import ADVICE, RUN, WARNING, YOU, row
 from ..vm_protection import abridge
 
-PORT = 2636
+PORT = 2652
 UNIT = "/etc/systemd/system/nebula-api-gate.socket"
 NAME_LENGTH = 64
 
@@ -26,7 +26,7 @@ KINDS = {
         RUN,
         "API gate unresponsive",
         "On {name}, read `journalctl -u nebula-api-gate` and run: "
-        "systemctl restart nebula-api-gate.socket nebula-api-gate.service",
+        "systemctl restart nebula-api-gate.socket nebula-api-gate",
     ),
     "audit_log_failed": row(
         WARNING,

@@ -49,7 +49,7 @@ KINDS = {
         "marked down by the load balancers",
         "Check how {name} responds to HAProxy's health check for {backends}.",
         "On {name}: systemctl status nebula-health-agent opennebula",
-        "Check that the load balancers can reach the API gate on {name}, on TCP port 2635.",
+        "Check that the load balancers can reach the API gate on {name}, on TCP port 2651.",
         after=("machine_unreachable", "web_down", "server_unreachable", "api_gate_down"),
     ),
     "server_drained": row(

@@ -17,8 +17,8 @@ def entry(at, **changes):
     return {"time": at, **ENTRY, "result": "ok", "message": "", **changes}
 
 
-def write(path, *entries, **options):
-    path.write_text("".join(json.dumps(one, **options) + "\n" for one in entries))
+def write(path, *entries):
+    path.write_text("".join(json.dumps(one) + "\n" for one in entries))
 
 
 @pytest.fixture
@@ -98,7 +98,7 @@ def test_search_equals_a_plain_filter_despite_damaged_lines(seed, tmp_path, monk
         for at in range(200)
     ]
     for at, one in enumerate(entries):
-        line = json.dumps(one, ensure_ascii=bool(seed % 2)).encode()
+        line = json.dumps(one).encode()
         damage = rng.choice([b"", line[: rng.randrange(len(line))], rng.randbytes(9), b"[]", b"{}", bytes(3000)])
         with (tmp_path / (rng.choice(audit.LOGS) + audit.ROTATIONS[9 - at // 20])).open("ab") as file:
             file.write(b"\n" * bool(file.tell()) + line + b"\n" + damage)

@@ -47,7 +47,7 @@ CASES = {
         {"server_down": ["fe2"]},
         "degraded",
         ("fe2", "degraded", "marked down"),
-        ["port 2635"],
+        ["port 2651"],
     ),
     "no fault": Case(all_of(), {}, "healthy", ("lb1", "healthy", "active, 7 of 7 up")),
     "no balancer holds the VIP": Case(
