@@ -80,6 +80,8 @@ from ansible_collections.nebula.ha.plugins.module_utils._system.text_file import
 
 UNIT = "opennebula"
 LOGS = ("oned.log", "monitor.log")
+EXITS = "oned exits during its start."
+DRIVER_TIMEOUT = "Driver initialization time out"
 
 
 def edit_files(module: AnsibleModule, edit: Callable[[str], str]) -> None:
@@ -109,7 +111,7 @@ def start(module: AnsibleModule) -> str:
         # systemd resets its count of restarts at some point after a manual start.
         first = min(first, unit, key=lambda state: int(state.get("NRestarts") or 0))
         if systemd.crashed(first, unit):
-            return "oned exits during its start."
+            return EXITS
         if time.monotonic() >= deadline:
             return f"oned has not started after {module.params['wait']} s. {unit.get('StatusText', '')}".strip()
         time.sleep(systemd.PAUSE)
@@ -146,6 +148,19 @@ def run(module: AnsibleModule) -> None:
     if not problem:
         module.exit_json(changed=bool(settings), settings=settings)
     errors = describe_errors(module, since, known)
+    timed_out = any(
+        DRIVER_TIMEOUT in line and line not in known[path]
+        for path, lines in read_log_errors(module).items()
+        for line in lines
+    )
+    if timed_out:
+        problem = "A driver of oned did not start in time."
+    advice = (
+        "Correct or remove the new ones."
+        if problem == EXITS
+        else "The new ones may be valid, because a busy host also causes such a timeout. Check the host's load, "
+        "and run the playbook again. Change them only if this also happens on an idle host."
+    )
     # The files come first, so that systemd's next attempt succeeds even if this module is killed.
     edit_files(module, staging.roll_back)
     systemd.run_systemctl(module, "stop", UNIT)
@@ -153,7 +168,7 @@ def run(module: AnsibleModule) -> None:
     outcome = (
         f"The earlier values do not help, so the cause lies elsewhere: {remaining}"
         if remaining
-        else "oned runs with the earlier values again. Correct or remove the new ones."
+        else f"oned runs with the earlier values again. {advice}"
     )
     module.fail_json(changed=True, msg=f"The change of {settings} was rolled back: {problem} {outcome}{errors}\n")
 

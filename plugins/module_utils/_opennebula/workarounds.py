@@ -177,5 +177,8 @@ TABLE = (
         ("api_gate", "balancer", "loopback_proxy", "leader_services"),
         "api_gate",
     ),
+    Workaround(
+        55, "a slow or failed start of oned deposes the leader repeatedly", "6.10.5, 7.4.0", ("frontend",), "oned_start"
+    ),
 )
 NAMES = tuple(sorted(workaround.name for workaround in TABLE if workaround.name))

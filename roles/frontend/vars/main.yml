@@ -65,6 +65,12 @@ __frontend_guard_files: >-
 __frontend_patcher: /usr/local/lib/nebula-ha/patches/restore
 __frontend_patcher_files: >-
   {{ lookup('nebula.ha.program', 'patches', directory=__frontend_patcher | dirname, launchers={__frontend_patcher: 'restore'}) }}
+__frontend_supervisor: /usr/local/lib/nebula-ha/oned-start/supervise
+__frontend_supervisor_files: >-
+  {{ lookup('nebula.ha.program', 'oned_start', directory=__frontend_supervisor | dirname, launchers={__frontend_supervisor: 'supervisor'})
+  | combine({'/etc/systemd/system/nebula-oned-start.service': lookup('nebula.ha.template', 'nebula-oned-start.service.j2')}) }}
+# oned starts a dozen drivers, one after another.
+__frontend_start_timeout_s: 300
 
 __frontend_has_ldap: "{{ 'one_ldap' | nebula.ha.setting | length > 0 }}"
 __frontend_had_ldap: "{{ __frontend_ldap_state.stat.exists | default(false) }}"

@@ -30,10 +30,10 @@ def test_rollback_on_a_follower_ends_the_run_before_the_leader_restarts(tmp_path
     (driver,) = (file for file in files if file["path"] == "/etc/one/vmm_exec/vmm_exec_kvm.conf")
     assert driver["overrides"] == {"DISK/IO": "1"}
     assert [(host, given) for host, module, given in calls if module in ("oned_trial", "unit_started")] == [
-        ("fe2", {"state": "started"}),
-        ("fe2", {"state": "finished", "problem": ""}),
-        ("fe3", {"state": "started"}),
-        ("fe3", {"state": "finished", "problem": "fe3 lags."}),
+        ("fe2", {"state": "started", "wait": 300}),
+        ("fe2", {"state": "finished", "wait": 300, "problem": ""}),
+        ("fe3", {"state": "started", "wait": 300}),
+        ("fe3", {"state": "finished", "wait": 300, "problem": "fe3 lags."}),
     ]
     gates = [given["missing"] for host, module, given in calls if (host, module) == ("fe3", "zone_health")]
     assert gates == [[endpoint(0), endpoint(1)]]

@@ -19,6 +19,7 @@
     - name: Start oned in solo mode on the first front-end
       nebula.ha.unit_started:
         name: opennebula
+        wait: "{{ __frontend_start_timeout_s }}"
 
     - name: Add the front-ends to the new zone
       nebula.ha.zone_server:

@@ -25,5 +25,6 @@
 - name: Enable oned at boot
   nebula.ha.unit_started:
     name: opennebula
+    wait: "{{ __frontend_start_timeout_s }}"
     enabled: true
   when: inventory_hostname in step.enable

@@ -25,6 +25,7 @@
 - name: Start and enable oned as the zone's only server
   nebula.ha.unit_started:
     name: opennebula
+    wait: "{{ __frontend_start_timeout_s }}"
     enabled: true
 
 - name: Wait until the zone has a leader

@@ -13,6 +13,7 @@
 - name: Start and enable oned
   nebula.ha.unit_started:
     name: opennebula
+    wait: "{{ __frontend_start_timeout_s }}"
     enabled: true
 
 - name: Wait until the started servers form a healthy zone

@@ -27,6 +27,9 @@ def conf(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
             return 0, "Unknown LOG_SYSTEM.\nPASSWD=hidden\n", ""
         if command[1] == "start":
             unit.update(ActiveState="activating" if '= "wrong"' in path.read_text() else "active", NRestarts=0)
+            if '= "syslog"' in path.read_text():
+                unit["ActiveState"] = "activating"
+                (tmp_path / "oned.log").write_text("[Z0][MKP][E]: Driver initialization time out\n")
         elif command[1] == "stop":
             unit["ActiveState"] = "inactive"
         elif unit["ActiveState"] == "activating":
@@ -63,6 +66,15 @@ def test_setting_with_which_oned_does_not_start_is_rolled_back(run: Run, conf: P
     message = trial(run, conf, "started")["msg"]
     assert message.startswith("The change of LOG/SYSTEM in one_oned_settings was rolled back: oned exits")
     assert "runs with the earlier values" in message and "Unknown LOG_SYSTEM" in message and "hidden" not in message
+    assert "Correct or remove" in message
+    assert conf.read_text() == TEXT
+
+
+@pytest.mark.parametrize(("value", "wait"), [("syslog", 120), ("wrong", 0)], ids=["driver", "oned"])
+def test_setting_is_not_blamed_for_a_timeout(run: Run, conf: Path, value: str, wait: int) -> None:
+    stage(run, conf, {"LOG/SYSTEM": value})
+    message = trial(run, conf, "started", wait=wait)["msg"]
+    assert "may be valid" in message and "Correct or remove" not in message
     assert conf.read_text() == TEXT
 
 

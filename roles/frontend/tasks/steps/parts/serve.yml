@@ -3,6 +3,7 @@
 - name: Start and enable oned on the joining front-end
   nebula.ha.unit_started:
     name: opennebula
+    wait: "{{ __frontend_start_timeout_s }}"
     enabled: true
 
 - name: Reset replication to the joining front-end

@@ -18,6 +18,7 @@
 - name: Start oned with its new settings
   nebula.ha.unit_started:
     name: opennebula
+    wait: "{{ __frontend_start_timeout_s }}"
   when: inventory_hostname not in step.staged
 
 - name: Try the operator's staged settings

@@ -1,0 +1,96 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""nebula-oned-start.service, which runs as root from just before oned until it listens: `supervise PORT...`"""
+
+from __future__ import annotations
+
+import os
+import pwd
+import re
+import signal
+import subprocess
+import time
+from collections.abc import Mapping, Sequence
+
+from ..lib.journal import log
+from ..lib.systemd import Systemd
+from . import votes
+from .drivers import Waiter, find_monitord, send_signal
+
+LOG = "/var/log/one/oned.log"
+POLL_S = 0.5
+RENEW_S = 5.0
+# Time for a failed oned to print its reason and exit by itself.
+EXIT_S = 2.0
+# After one of these lines oned never listens, but its shutdown can wait forever for its own election.
+FAILURE = re.compile(
+    rb"(?m)^[^\[\n]*\[Z\d+\]\[\w+\]\[[EI]\]: "
+    rb"(Unable to start driver|Could not load driver|Cannot open server socket|Cannot bind to|All modules finalized)"
+)
+
+
+class StartLog:
+    """The part of oned's log that this start has written."""
+
+    def __init__(self, path: str) -> None:
+        self._path = path
+        self._offset = os.path.getsize(path) if os.path.exists(path) else 0
+
+    def shows_failure(self) -> bool:
+        """Return whether oned has given up."""
+        try:
+            with open(self._path, "rb") as handle:
+                if os.fstat(handle.fileno()).st_size < self._offset:
+                    self._offset = 0
+                handle.seek(self._offset)
+                return FAILURE.search(handle.read()) is not None
+        except OSError:
+            return False
+
+
+def read_unit() -> dict[str, str]:
+    """Return the state of oned's unit."""
+    command = ["systemctl", "show", "--property=SubState,MainPID,ControlGroup", "opennebula.service"]
+    return dict(line.split("=", 1) for line in subprocess.check_output(command, text=True).splitlines())
+
+
+def is_starting(unit: Mapping[str, str]) -> bool:
+    """Return whether oned has yet to listen. One whose start was canceled asks for votes until it is killed."""
+    return unit["SubState"] in ("start-pre", "start", "stop-sigterm", "stop-sigkill")
+
+
+def supervise(ports: Sequence[int], uid: int) -> None:
+    """Return when oned listens or has exited, or on SIGTERM if the caller has blocked it."""
+    start_log = StartLog(LOG)
+    waiters: dict[int, Waiter] = {}
+    renew_at, kill_at = 0.0, float("inf")
+    try:
+        while is_starting(unit := read_unit()):
+            now = time.monotonic()
+            if now >= renew_at:
+                votes.hold(ports, uid, unit["ControlGroup"])
+                renew_at = now + RENEW_S
+                Systemd().notify("READY=1")
+            if oned := int(unit["MainPID"]):
+                for pid in (oned, *find_monitord(oned)):
+                    waiters.setdefault(pid, Waiter(pid)).update()
+                if now >= kill_at:
+                    log(f"Killing oned, because its start has failed. See {LOG}.")
+                    send_signal(oned, signal.SIGKILL)
+                elif start_log.shows_failure():
+                    kill_at = min(kill_at, now + EXIT_S)
+            if signal.sigtimedwait([signal.SIGTERM], POLL_S):
+                return
+    finally:
+        for waiter in waiters.values():
+            waiter.resume()
+        votes.release()
+
+
+def main(arguments: Sequence[str]) -> int:
+    """Supervise the start that is in progress."""
+    signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM])
+    supervise([int(port) for port in arguments], pwd.getpwnam("oneadmin").pw_uid)
+    Systemd().notify("READY=1")
+    return 0
