@@ -24,6 +24,8 @@ from dataclasses import dataclass, replace
 from errno import EBUSY, ENOENT
 from xml.etree import ElementTree
 
+from ...module_utils._system.ssh_command import ssh_command
+
 # The exit status that tells the driver's script to continue.
 IS_FILE = 100
 # Set while the driver's script formats a disk for this program.
@@ -54,7 +56,7 @@ def run(*command: str, allowed: tuple[int, ...] = ()) -> subprocess.CompletedPro
 
 def run_on(host: str, *command: str) -> str:
     """Run a command on a node, and return its output."""
-    return run("ssh", host, shlex.join(command)).stdout
+    return run(*ssh_command(host, shlex.join(command))).stdout
 
 
 @dataclass(frozen=True)

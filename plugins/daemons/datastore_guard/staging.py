@@ -22,6 +22,7 @@ from pathlib import Path
 from typing import IO, NamedTuple, cast
 from xml.etree.ElementTree import Element, SubElement
 
+from ...module_utils._system.ssh_command import ssh_command
 from ..lib import workspace
 from .policy import RefusedError
 
@@ -30,7 +31,7 @@ REMOTES = "/var/lib/one/remotes"
 UPLOADS = f"{DEFAULT_DIRECTORY}/sunstone"
 BASE_PATH, STAGING_DIR, BRIDGE_LIST = "BASE_PATH", "TEMPLATE/STAGING_DIR", "TEMPLATE/BRIDGE_LIST"
 CEPH_OPTIONS = {"CEPH_USER": "--id", "CEPH_CONF": "--conf", "CEPH_KEY": "--keyfile"}
-SSH = ("ssh", "-oBatchMode=yes", "-oConnectTimeout=60", "-oServerAliveInterval=30", "-oControlPath=none", "--")
+SSH = ssh_command("--", connect_s=60, alive_s=30, shared=False)
 HEARTBEAT_S = 10.0
 COMMAND_NOT_FOUND = 127
 # Read at startup, because an update deletes this version's files before oned restarts.

@@ -10,8 +10,10 @@ import subprocess
 from collections.abc import Collection
 from contextlib import suppress
 
-SSH = ("ssh", "-F", "/dev/null", "-o", "BatchMode=yes", "-o", "StrictHostKeyChecking=yes", "-o", "ConnectTimeout=3")
-CLOSE = ("ssh", "-O", "exit")
+from ...module_utils._system.ssh_command import ssh_command
+
+SSH = ssh_command(connect_s=3, strict=True, configured=False)
+CLOSE = ssh_command("-O", "exit")
 VIRSH = "virsh --quiet --connect qemu:///system"
 TIMEOUT_S = 10.0
 # Timeout for destroying VMs, which is slow if only libvirt can end their processes.

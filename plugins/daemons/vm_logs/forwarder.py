@@ -25,6 +25,7 @@ from collections.abc import Iterable
 from pathlib import Path
 from typing import NoReturn
 
+from ...module_utils._system.ssh_command import ssh_command
 from ..lib.journal import NOTICE, WARNING, log
 
 Marks = dict[str, list[int]]
@@ -37,10 +38,7 @@ MAX_CHARACTERS = 2**20
 # Seconds between directory scans, and before retrying a web host after a failure.
 SCAN_S = 3
 RETRY_S = 15
-SSH = [
-    *("ssh", "-F", "/dev/null", "-o", "BatchMode=yes", "-o", "StrictHostKeyChecking=yes"),
-    *("-o", "ConnectTimeout=5", "-o", "ServerAliveInterval=5", "-o", "ServerAliveCountMax=3"),
-]
+SSH = ssh_command(connect_s=5, alive_s=5, strict=True, configured=False)
 
 
 def entries(text: str) -> list[str]:

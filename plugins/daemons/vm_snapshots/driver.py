@@ -17,6 +17,7 @@ import sys
 from xml.etree.ElementTree import Element, fromstring, tostring
 
 from ...module_utils._api.client import CallError, Client, CredentialsError, read_session
+from ...module_utils._system.ssh_command import ssh_command
 from ..lib.disks.rbd import DiskError
 from . import rules
 
@@ -38,7 +39,7 @@ def run_on(host: str, command: list[str], stdin: str) -> str:
     """Return the output of a command on a node. The HA manager recognizes a driver's work by the shell `bash -s`."""
     end = secrets.token_hex(16)
     script = f"{shlex.join(command)} <<'{end}'\n{stdin}\n{end}\n"
-    ssh = ["ssh", host, "bash -s"]
+    ssh = ssh_command(host, "bash -s")
     return subprocess.run(ssh, input=script, stdout=subprocess.PIPE, encoding="utf-8", check=True).stdout
 
 

@@ -18,6 +18,7 @@ import threading
 from typing import Any, Dict, Iterator, List, Mapping
 
 from .._opennebula.oned_conf import ConfError, parse
+from .._system.ssh_command import ssh_command as build_ssh
 from .mariadb import NO_TLS
 
 
@@ -87,8 +88,8 @@ def ssh_command(params: Mapping[str, Any], program: str, find: Any) -> List[str]
     """
     name, arguments = program.split(" ", 1)
     command = f"cat | {name} --defaults-extra-file=/dev/stdin {' '.join(NO_TLS)} {arguments}"
-    ssh = [find("ssh"), "-o", "BatchMode=yes", "-o", "StrictHostKeyChecking=yes", "-o", "ConnectTimeout=10"]
-    ssh += ["-o", "ServerAliveInterval=5", "-l", params["user"], "--", params["source"], command]
+    ssh = list(build_ssh(connect_s=10, alive_s=5, strict=True, program=find("ssh")))
+    ssh += ["-l", params["user"], "--", params["source"], command]
     return [find("runuser"), "-u", params["user"], "--", *ssh] if os.geteuid() == 0 else ssh
 
 

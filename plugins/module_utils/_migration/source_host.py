@@ -10,9 +10,10 @@ import pwd
 import subprocess
 from typing import Any
 
+from .._system.ssh_command import ssh_command
 from .progress import Job, parse_job
 
-SSH = ("ssh", "-F", "/dev/null", "-o", "BatchMode=yes", "-o", "StrictHostKeyChecking=yes", "-o", "ConnectTimeout=10")
+SSH = ssh_command(connect_s=10, strict=True, configured=False)
 SSH_FAILED = 255
 REJECTED = ("Permission denied", "Host key verification failed")
 VIRSH = "env LC_ALL=C virsh --connect qemu:///system"

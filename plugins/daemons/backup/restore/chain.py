@@ -17,6 +17,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import NamedTuple
 
+from ....module_utils._system.ssh_command import ssh_command
 from ...lib.cloud.system import SERVICE_USER, CloudError, Command, start
 from ...lib.cloud.transfer import IDLE_BYTES, SAMPLE_S, STALL_S, StallWatch, transfer
 from ...lib.cloud.writer import STREAMER
@@ -25,7 +26,8 @@ from ..restic import Repository
 from . import qcow2_map
 
 # restic runs as root, who reads the mount. oneadmin has the SSH key and knows the server's.
-SFTP = f"setpriv --reuid={SERVICE_USER} --regid={SERVICE_USER} --clear-groups ssh {SERVER} -s sftp"
+AS_ONEADMIN = ("setpriv", f"--reuid={SERVICE_USER}", f"--regid={SERVICE_USER}", "--clear-groups")
+SFTP = " ".join([*AS_ONEADMIN, *ssh_command(SERVER, "-s", "sftp")])
 # The mount is in a namespace of its own and restic ends with this program, so a killed restore leaves neither.
 ISOLATED = ("setpriv", "--pdeathsig=INT", "unshare", "--mount", "--propagation=slave", "--uts")
 # oneadmin's `restic unlock` would remove the lock of a process on the same host that it cannot signal.

@@ -16,10 +16,12 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import IO, Any
 
+from ....module_utils._system.ssh_command import ssh_command
+
 SERVICE_USER = "oneadmin"
 PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 CONNECT_S = 10
-SSH = ("ssh", "-o", "BatchMode=yes", "-o", f"ConnectTimeout={CONNECT_S}", "-o", "ControlPath=none")
+SSH = ssh_command(connect_s=CONNECT_S, shared=False)
 # The timeout of commands that move no data.
 QUICK_S = 600
 MIB = 2**20
