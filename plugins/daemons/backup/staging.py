@@ -12,12 +12,12 @@ from dataclasses import dataclass
 from xml.etree.ElementTree import Element
 
 from ...module_utils._ceph.layout import CEPHFS_TYPE
+from ...module_utils._ceph.rbd_command import rbd_command, read_access
 from ..lib.cloud.config import DATASTORES
 from ..lib.cloud.model import WITHOUT_DATA, Vm, number
 from ..lib.cloud.system import MAX_RESERVE_MB, MIB, CloudError, remote, run
 from ..lib.cloud.zone import Zone
 
-CEPH_OPTIONS = {"CEPH_USER": "--id", "CEPH_CONF": "--conf", "CEPH_KEY": "--keyfile"}
 # Without the feature fast-diff, rbd queries every possible object of an image.
 MEASURE_S = 3600
 # These add up the extents that `rbd diff` and `qemu-img map` print as JSON, without holding them in memory.
@@ -63,7 +63,7 @@ def write_script(record: Element, directory: str, volatile: bool, ceph: bool = T
             if not ceph:
                 continue
             image = _name_image(disk, number(record, "ID"))
-            diff = shlex.join(["rbd", *_list_options(disk), "diff", "--whole-object", "--format=json", image])
+            diff = shlex.join(rbd_command(read_access(disk.findtext), "diff", "--whole-object", "--format=json", image))
             lines.append(f"all=$({diff} | {SUM_RBD}); new=$all")
             if increment >= 0:
                 lines.append(f"new=$({diff} --from-snap=one_backup_{increment} | {SUM_RBD}) || new=$all")
@@ -84,10 +84,6 @@ def _name_image(disk: Element, vm: int) -> str:
     return disk.findtext("SOURCE", "") + (suffix if disk.findtext("CLONE") == "YES" else "")
 
 
-def _list_options(template: Element) -> list[str]:
-    return [f"{option}={value}" for name, option in CEPH_OPTIONS.items() if (value := template.findtext(name))]
-
-
 def compute_spare_mb(total_mb: int, free_mb: int, ceph_used: float | None = None) -> int:
     """Return how much of a file system staging may use. `ceph_used` is the used share of the Ceph that stores it."""
     spare = free_mb - max(min(total_mb // 10, MAX_RESERVE_MB), free_mb // 10)
@@ -102,7 +98,7 @@ def _read_ceph_usage(node: str, datastores: Iterable[Element]) -> float | None:
     """Return the used share of Ceph's raw capacity, or None if no datastore gives access to Ceph."""
     for datastore in datastores:
         if datastore.findtext("DS_MAD") == "ceph" and (template := datastore.find("TEMPLATE")) is not None:
-            command = shlex.join(["ceph", *_list_options(template), "df", "--format=json"])
+            command = shlex.join(rbd_command(read_access(template.findtext), "df", "--format=json", program="ceph"))
             return float(json.loads(run(remote(node, command)))["stats"]["total_used_raw_ratio"])
     return None
 

@@ -24,6 +24,7 @@ from dataclasses import dataclass, replace
 from errno import EBUSY, ENOENT
 from xml.etree import ElementTree
 
+from ...module_utils._ceph.rbd_command import access_options, qemu_url, rbd_command
 from ...module_utils._system.ssh_command import ssh_command
 
 # The exit status that tells the driver's script to continue.
@@ -71,11 +72,11 @@ class Image:
     @property
     def url(self) -> str:
         """The image's name for qemu-img."""
-        return f"rbd:{self.name}:id={self.user}:conf={self.conf}"
+        return qemu_url(access_options(self.user, conf=self.conf), self.name)
 
     def rbd(self, *words: str, allowed: tuple[int, ...] = ()) -> subprocess.CompletedProcess[str]:
         """Run rbd on this front-end."""
-        return run("rbd", "--conf", self.conf, "--id", self.user, *words, allowed=allowed)
+        return run(*rbd_command(access_options(self.user, conf=self.conf), *words), allowed=allowed)
 
     def create(self, script: str, size: str, disk_format: str, ids: list[str]) -> None:
         """Have the driver's script make the disk as a sparse file on the node, and copy that into a new image."""

@@ -22,6 +22,7 @@ from pathlib import Path
 from typing import IO, NamedTuple, cast
 from xml.etree.ElementTree import Element, SubElement
 
+from ...module_utils._ceph.rbd_command import read_access
 from ...module_utils._system.ssh_command import ssh_command
 from ..lib import workspace
 from .policy import RefusedError
@@ -30,7 +31,6 @@ DEFAULT_DIRECTORY = "/var/tmp"  # noqa: S108 - OpenNebula's default
 REMOTES = "/var/lib/one/remotes"
 UPLOADS = f"{DEFAULT_DIRECTORY}/sunstone"
 BASE_PATH, STAGING_DIR, BRIDGE_LIST = "BASE_PATH", "TEMPLATE/STAGING_DIR", "TEMPLATE/BRIDGE_LIST"
-CEPH_OPTIONS = {"CEPH_USER": "--id", "CEPH_CONF": "--conf", "CEPH_KEY": "--keyfile"}
 SSH = ssh_command("--", connect_s=60, alive_s=30, shared=False)
 HEARTBEAT_S = 10.0
 COMMAND_NOT_FOUND = 127
@@ -109,9 +109,7 @@ def _plan(request: Element, image: str, attribute: str) -> tuple[str, list[str]]
         return parent, [sys.executable, "-I", "-c", PROGRAM, json.dumps([parent, True, []])]
     parent, rbd = _read_setting(request, "STAGING_DIR") or DEFAULT_DIRECTORY, []
     if _read(request, "DS_MAD") == "ceph":
-        rbd = [
-            f"{flag}={value}" for name, flag in CEPH_OPTIONS.items() if (value := _read(request, f"TEMPLATE/{name}"))
-        ]
+        rbd = read_access(lambda path: _read(request, path), "TEMPLATE/")
         rbd.append(f"{_read_setting(request, 'POOL_NAME')}/one-{image}")
     # Also for localhost, where the program then outlives a killed oned, as the driver's commands do.
     command = shlex.join(["python3", "-I", "-c", PROGRAM, json.dumps([parent, False, rbd])])

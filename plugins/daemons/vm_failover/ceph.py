@@ -15,6 +15,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
+from ...module_utils._ceph.rbd_command import access_options, rbd_command
 from ...module_utils._fencing.ceph_blocklist import LIST_COMMAND, Blocklist
 
 TIMEOUT_S = 15.0
@@ -86,7 +87,7 @@ class Ceph:
         return json.loads(self._run("rbd", *arguments, image, "--format", "json", accepted=(0, NO_SUCH_IMAGE)) or "{}")
 
     def _run(self, program: str, *arguments: str, timeout: float = TIMEOUT_S, accepted: tuple[int, ...] = (0,)) -> str:
-        command = [program, "--conf", self.conf, "--id", self.user, *arguments]
+        command = rbd_command(access_options(self.user, conf=self.conf), *arguments, program=program)
         try:
             done = subprocess.run(command, capture_output=True, text=True, check=False, timeout=timeout)
         except subprocess.TimeoutExpired:

@@ -7,9 +7,8 @@ from __future__ import annotations
 
 from xml.etree.ElementTree import Element
 
+from ....module_utils._ceph.rbd_command import rbd_command, read_access
 from .system import Command
-
-RBD_OPTIONS = {"CEPH_USER": "--id", "CEPH_CONF": "--conf", "CEPH_KEY": "--keyfile"}
 
 
 def is_in_ceph(datastore: Element) -> bool:
@@ -19,10 +18,9 @@ def is_in_ceph(datastore: Element) -> bool:
 
 def rbd(datastore: Element, *arguments: str) -> Command:
     """Return an rbd command with a datastore's credentials."""
-    return Command(["rbd", *list_options(datastore), *arguments], as_oneadmin=True, title=f"rbd {arguments[0]}")
+    return Command(rbd_command(list_options(datastore), *arguments), as_oneadmin=True, title=f"rbd {arguments[0]}")
 
 
 def list_options(datastore: Element) -> list[str]:
     """Return the options of rbd that name a datastore's credentials."""
-    values = {option: datastore.findtext(f"TEMPLATE/{name}") for name, option in RBD_OPTIONS.items()}
-    return [f"{option}={value}" for option, value in values.items() if value]
+    return read_access(datastore.findtext, "TEMPLATE/")

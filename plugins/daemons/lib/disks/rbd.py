@@ -14,11 +14,12 @@ from dataclasses import dataclass, replace
 from errno import ENOENT, EROFS
 from xml.etree.ElementTree import Element
 
+from ....module_utils._ceph.rbd_command import qemu_url, rbd_command, read_access
+
 # A rollback sends one small request per object, by default only ten at a time.
 CONCURRENCY = "--rbd-concurrent-management-ops=64"
 # A killed client keeps an image's lock until its watch expires, by default after 30 s.
 LOCK_S, RETRY_S = 90, 2
-_OPTIONS = {"CEPH_USER": "id", "CEPH_KEY": "keyfile", "CEPH_CONF": "conf"}
 
 
 class DiskError(Exception):
@@ -57,10 +58,10 @@ class Image:
         name = source or f"{disk.findtext('POOL_NAME') or 'one'}/one-sys"
         if not source or disk.findtext("CLONE") == "YES":
             name += f"-{vm}-{disk.findtext('DISK_ID')}"
-        return cls(name, [f"--{option}={value}" for key, option in _OPTIONS.items() if (value := disk.findtext(key))])
+        return cls(name, read_access(disk.findtext))
 
     def _rbd(self, *words: str, timeout: float | None = None, allowed: int = 0) -> str:
-        return run("rbd", *self.options, *words, timeout=timeout, allowed=allowed)
+        return run(*rbd_command(self.options, *words), timeout=timeout, allowed=allowed)
 
     def exists(self) -> bool:
         """Return whether the image exists."""
@@ -77,7 +78,7 @@ class Image:
 
     def grow_qcow2(self, size: int) -> None:
         """Enlarge the qcow2 disk that the image holds."""
-        url = ":".join(["rbd", self.name, *(option.lstrip("-") for option in self.options)])
+        url = qemu_url(self.options, self.name)
         if json.loads(run("qemu-img", "info", "--output=json", "-f", "qcow2", url))["virtual-size"] < size:
             run("qemu-img", "resize", "-f", "qcow2", url, str(size))
 

@@ -21,7 +21,7 @@ PROGRAMS = {
         qemu-img create -q -f "$(echo "$2" | sed s/swap/raw/)" "${3#*:}" "$1M"
         [ "$2" != swap ] || printf SWAPSPACE2 | dd of="${3#*:}" conv=notrunc""",
     "rbd": """
-        shift 4; echo "$*" >>rbd.log
+        shift 2; echo "$*" >>rbd.log
         for image; do :; done
         case "$1 $2" in
         create*) [ ! -e "$image" ] && truncate --size "${2#--size=}M" "$image" ;;

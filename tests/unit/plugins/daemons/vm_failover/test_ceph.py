@@ -190,7 +190,7 @@ def test_missing_rbd_image_has_no_writers_and_other_rbd_errors_are_raised(tmp_pa
     monkeypatch.setenv("PATH", str(tmp_path))
     ceph = Ceph("/c", "one", "one")
     assert ceph.watchers("one/missing") == ceph.lockers("one/missing") == set()
-    with pytest.raises(CephError, match="--conf /c --id one status one/1 --format json"):
+    with pytest.raises(CephError, match="--id=one --conf=/c status one/1 --format json"):
         ceph.watchers("one/1")
 
 
