@@ -76,6 +76,7 @@ from base64 import b64decode
 from pathlib import Path
 
 from ansible.module_utils.basic import AnsibleModule
+from ansible_collections.nebula.ha.plugins.module_utils._system.atomic_file import Sync, write_atomically
 
 # haproxy -c loads the certificate without binding the socket.
 CONFIGURATION = """\
@@ -130,9 +131,7 @@ def keep_pair(module: AnsibleModule, path: Path, key_path: Path, target: Path) -
     if not find_rejection(module, content, key):
         target.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
         # HAProxy loads every file in the target's directory, so the draft lies beside it.
-        draft = target.parent.with_suffix(".tmp")
-        write_file(draft, content)
-        draft.replace(target)
+        write_atomically(target, content, mode=0o600, sync=Sync.CONTENT, draft=target.parent.with_suffix(".tmp"))
 
 
 def main() -> None:

@@ -5,12 +5,12 @@
 
 from __future__ import annotations
 
-import os
 import re
 import ssl
 from functools import lru_cache
 from pathlib import Path
 
+from ...module_utils._system.atomic_file import Sync, write_atomically
 from .rules import Certificate
 from .system import AcmeError, run
 
@@ -39,8 +39,4 @@ def load(path: Path) -> Certificate | None:
 
 def save(path: Path, text: str, draft: Path) -> None:
     """Replace a private file atomically. HAProxy loads every file in its directory, so `draft` lies elsewhere."""
-    with open(os.open(draft, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600), "w", encoding="utf-8") as handle:
-        handle.write(text)
-        handle.flush()
-        os.fsync(handle.fileno())
-    draft.replace(path)
+    write_atomically(path, text.encode(), mode=0o600, sync=Sync.CONTENT, draft=draft)

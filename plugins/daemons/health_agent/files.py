@@ -7,13 +7,12 @@ from __future__ import annotations
 
 import os
 
+from ...module_utils._system.atomic_file import write_atomically
+
 
 def write(path: str, text: str) -> None:
     """Write a file atomically."""
-    new = f"{path}.new"
-    with open(new, "w", encoding="utf-8") as handle:
-        handle.write(f"{text}\n")
-    os.replace(new, path)
+    write_atomically(path, f"{text}\n".encode())
 
 
 def remove(path: str) -> None:

@@ -15,6 +15,7 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import NamedTuple
 
+from ...module_utils._system.atomic_file import write_atomically
 from ..lib.journal import ERROR, NOTICE, log
 
 # The hook manager loads the list of hooks only at startup, and only on the leader.
@@ -89,13 +90,6 @@ def read(path: str) -> str | None:
         return None
 
 
-def write(path: str, text: str) -> None:
-    """Write a file atomically."""
-    new = Path(f"{path}.new")
-    new.write_text(f"{text}\n", encoding="utf-8")
-    new.replace(path)
-
-
 def systemctl(*arguments: str) -> str:
     """Run systemctl and return its output."""
     command = ["systemctl", *arguments]
@@ -123,7 +117,7 @@ def reconcile(term: str | None, memory: str) -> list[str]:
         why = "this server is not the leader" if term is None else f"this server is the leader in term {term}"
         log(f"{planned.verb} {planned.unit}: {why}", NOTICE)
     if term is not None and term != started_term and not errors.keys() & set(EACH_TERM):
-        write(memory, term)
+        write_atomically(memory, f"{term}\n".encode())
     return list(errors.values())
 
 

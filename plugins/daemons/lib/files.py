@@ -6,27 +6,16 @@
 from __future__ import annotations
 
 import json
-import os
 from pathlib import Path
+
+from ...module_utils._system.atomic_file import Sync, write_atomically
 
 
 def write_json(path: Path, document: object) -> None:
     """Replace a file atomically."""
-    new = path.with_suffix(".new")
-    new.write_text(json.dumps(document), encoding="utf-8")
-    new.replace(path)
+    write_atomically(path, json.dumps(document).encode(), draft=path.with_suffix(".new"))
 
 
 def write_durably(path: Path, content: bytes) -> None:
     """Replace a private file atomically, and return once it is on disk."""
-    draft = path.with_name(f"{path.name}.new")
-    with open(os.open(draft, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600), "wb") as handle:
-        handle.write(content)
-        handle.flush()
-        os.fsync(handle.fileno())
-    draft.replace(path)
-    directory = os.open(path.parent, os.O_RDONLY | os.O_DIRECTORY)
-    try:
-        os.fsync(directory)
-    finally:
-        os.close(directory)
+    write_atomically(path, content, mode=0o600, sync=Sync.CONTENT_AND_NAME)

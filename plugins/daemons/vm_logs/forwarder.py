@@ -25,6 +25,7 @@ from collections.abc import Iterable
 from pathlib import Path
 from typing import NoReturn
 
+from ...module_utils._system.atomic_file import write_atomically
 from ...module_utils._system.ssh_command import ssh_command
 from ..lib.journal import NOTICE, WARNING, log
 
@@ -89,9 +90,7 @@ def read(path: Path) -> str:
 
 def write(path: Path, text: str) -> None:
     """Write a file atomically."""
-    new = path.with_name(f".{path.name}.new")
-    new.write_text(text, encoding="utf-8", errors="surrogateescape")
-    new.replace(path)
+    write_atomically(path, text.encode(errors="surrogateescape"), draft=path.with_name(f".{path.name}.new"))
 
 
 def scan(directory: Path) -> Marks:

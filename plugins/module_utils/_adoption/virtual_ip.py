@@ -15,6 +15,7 @@ import os
 from typing import Any, List, Sequence, Tuple
 
 from .._network.packet_filter import OWN_TABLE_PREFIX
+from .._system.atomic_file import write_atomically
 from .._system.systemd import unit_state
 from .._system.text_file import read_or_empty
 from .original import MARKER
@@ -35,10 +36,7 @@ def suspend_hook(path: str) -> bool:
     with contextlib.suppress(FileNotFoundError):
         os.unlink(path + ORIGINAL)
     os.link(path, path + ORIGINAL)
-    with open(path + ".new", "w", encoding="utf-8") as handle:
-        handle.write(SUSPENDED)
-    os.chmod(path + ".new", 0o755)  # noqa: S103 - oneadmin runs it
-    os.rename(path + ".new", path)
+    write_atomically(path, SUSPENDED.encode(), mode=0o755)
     return True
 
 

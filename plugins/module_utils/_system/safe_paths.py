@@ -15,6 +15,8 @@ import time
 from contextlib import contextmanager, suppress
 from typing import Iterator, NamedTuple, Optional, Tuple
 
+from .atomic_file import write_atomically
+
 DIRECTORY_MODE = 0o755
 # The kernel's limit for one path.
 MAX_LINKS = 40
@@ -89,18 +91,8 @@ def open_directory(path: str, create: Optional[int] = None) -> Iterator[int]:
         os.close(descriptor)
 
 
-@contextmanager
-def _replacement(path: str) -> Iterator[Tuple[int, str]]:
-    """Provide the directory of a path and an unused name in it, which is then renamed to the path."""
-    temporary = f".nebula-ha-{os.urandom(8).hex()}"
-    with open_directory(os.path.dirname(path), DIRECTORY_MODE) as directory:
-        try:
-            yield directory, temporary
-            os.rename(temporary, os.path.basename(path), src_dir_fd=directory, dst_dir_fd=directory)
-        except OSError:
-            with suppress(OSError):
-                os.unlink(temporary, dir_fd=directory)
-            raise
+def _name_draft() -> str:
+    return f".nebula-ha-{os.urandom(8).hex()}"
 
 
 def read_status(path: str) -> Optional[os.stat_result]:
@@ -136,22 +128,30 @@ def read_linked_file(path: str) -> bytes:
 
 def replace_file(path: str, data: bytes, access: Access, modified_ns: Optional[int] = None) -> None:
     """Replace a file atomically. Nobody else can open the new one before it has its final owner and mode."""
-    with _replacement(path) as (directory, name):
-        descriptor = os.open(name, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600, dir_fd=directory)
-        with open(descriptor, "wb") as handle:
-            handle.write(data)
-            handle.flush()
-            os.fchown(descriptor, access.uid, access.gid)
-            os.fchmod(descriptor, access.mode)
+    with open_directory(os.path.dirname(path), DIRECTORY_MODE) as directory:
+        write_atomically(
+            os.path.basename(path),
+            data,
+            mode=access.mode,
+            owner=(access.uid, access.gid),
             # The kernel's own timestamps lag by up to a tick, so they could precede the start of a unit.
-            now = time.time_ns()
-            os.utime(descriptor, ns=(now, now if modified_ns is None else modified_ns))
+            modified_ns=time.time_ns() if modified_ns is None else modified_ns,
+            draft=_name_draft(),
+            dir_fd=directory,
+        )
 
 
 def replace_link(path: str, target: str) -> None:
     """Replace a file or symbolic link atomically by a link to the target."""
-    with _replacement(path) as (directory, name):
-        os.symlink(target, name, dir_fd=directory)
+    draft = _name_draft()
+    with open_directory(os.path.dirname(path), DIRECTORY_MODE) as directory:
+        os.symlink(target, draft, dir_fd=directory)
+        try:
+            os.rename(draft, os.path.basename(path), src_dir_fd=directory, dst_dir_fd=directory)
+        except OSError:
+            with suppress(OSError):
+                os.unlink(draft, dir_fd=directory)
+            raise
 
 
 def remove_file(path: str) -> None:

@@ -15,6 +15,8 @@ import hashlib
 import os
 from collections.abc import Callable
 
+from .atomic_file import Sync, write_atomically
+
 PATH = "usr/sbin/policy-rc.d"
 SAVED_SUFFIX = ".nebula-ha-saved"
 VARIABLE = "NEBULA_HA_POLICY_RC_D"
@@ -63,7 +65,7 @@ def _keep_edits(root: str, warn: Callable[[str], None]) -> None:
 def install(root: str, warn: Callable[[str], None]) -> None:
     """Put the temporary policy in place, and keep the administrator's beside it. Safe to interrupt at any point."""
     path = os.path.join(root, PATH)
-    saved, new = path + SAVED_SUFFIX, f"{path}.new"
+    saved = path + SAVED_SUFFIX
     if is_installed(root):
         _keep_edits(root, warn)
     elif os.path.lexists(path):
@@ -73,12 +75,7 @@ def install(root: str, warn: Callable[[str], None]) -> None:
     elif os.path.lexists(saved):
         # The administrator has deleted the policy since an interrupted run, so the saved one must not return.
         os.replace(saved, f"{saved}.old")
-    with open(new, "w", encoding="utf-8") as policy:
-        policy.write(SCRIPT)
-        policy.flush()
-        os.fchmod(policy.fileno(), 0o755)
-        os.fsync(policy.fileno())
-    os.replace(new, path)
+    write_atomically(path, SCRIPT.encode(), mode=0o755, sync=Sync.CONTENT)
 
 
 def remove(root: str, warn: Callable[[str], None]) -> None:

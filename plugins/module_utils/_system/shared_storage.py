@@ -15,6 +15,8 @@ import stat
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 
+from .atomic_file import Sync, write_atomically
+
 SENTINEL = ".nebula-share"
 # Datastores, and what file systems and NAS appliances create by themselves, such as @eaDir and #recycle.
 EXPECTED = re.compile(r"[0-9]+|lost\+found|[.@#].*")
@@ -168,9 +170,4 @@ def _read_permissions(path: Path) -> tuple[int, int]:
 
 
 def _write_sentinel(path: Path, cloud: str) -> None:
-    temporary = path.with_name(f"{path.name}.new")
-    with open(temporary, "wb") as handle:
-        handle.write(f"{cloud}\n".encode())
-        handle.flush()
-        os.fsync(handle.fileno())
-    temporary.replace(path)
+    write_atomically(path, f"{cloud}\n".encode(), sync=Sync.CONTENT)

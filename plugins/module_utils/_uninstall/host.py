@@ -5,13 +5,13 @@
 
 from __future__ import annotations
 
-import os
 import re
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
+from .._system.atomic_file import Sync, write_atomically
 from .._system.facts import read
 from .._system.mounts import Mount, parse_mounts
 from . import files
@@ -93,14 +93,8 @@ class Host:
         before = path.read_bytes().decode(errors="surrogateescape")
         if change(before) != before and self.act(f"Edit {path}"):
             new, status = path.with_name(f".{path.name}.uninstall"), path.stat()
-            new.unlink(missing_ok=True)
-            with open(os.open(new, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "wb") as handle:
-                handle.write(change(before).encode(errors="surrogateescape"))
-                handle.flush()
-                os.fchown(handle.fileno(), status.st_uid, status.st_gid)
-                os.fchmod(handle.fileno(), status.st_mode)
-                os.fsync(handle.fileno())
-            new.replace(path)
+            content, owner = change(before).encode(errors="surrogateescape"), (status.st_uid, status.st_gid)
+            write_atomically(path, content, mode=status.st_mode, owner=owner, sync=Sync.CONTENT, draft=new)
 
     def list_packages(self) -> dict[str, str]:
         """Return the abbreviated state of each package that is installed, or that has left its configuration."""

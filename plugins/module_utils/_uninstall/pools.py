@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from contextlib import suppress
 
+from .._system.atomic_file import write_atomically
 from .._system.systemd import expand_patterns, unit_states
 from . import files
 from .host import Host
@@ -34,9 +35,7 @@ def record(host: Host) -> None:
     """Save the list of pools while the monitors run, for a later run that erases them."""
     listed, path = _query(host) if has_monitor(host) else None, host.root / RECORD
     if listed is not None and (not path.exists() or listed != host.read(RECORD)) and host.act(f"Write /{RECORD}"):
-        new = path.with_suffix(".new")
-        new.write_text(listed, encoding="utf-8")
-        new.replace(path)
+        write_atomically(path, listed.encode(), draft=path.with_suffix(".new"))
 
 
 def list_others(host: Host, pool: str) -> list[str] | None:

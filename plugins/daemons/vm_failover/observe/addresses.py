@@ -21,6 +21,7 @@ from dataclasses import asdict, dataclass, field, replace
 from pathlib import Path
 
 from ...lib import ssh
+from ...lib.files import write_json
 from ...lib.journal import WARNING, log
 from ..ceph import Ceph
 
@@ -146,9 +147,7 @@ class AddressBook:
                 time.sleep(RETRY_S)
 
     def _save(self) -> None:
-        draft = self._path.with_suffix(".new")
         try:
-            draft.write_text(json.dumps({name: asdict(one) for name, one in self._known.items()}), encoding="utf-8")
-            draft.replace(self._path)
+            write_json(self._path, {name: asdict(one) for name, one in self._known.items()})
         except OSError as error:
             log(f"Cannot store the hosts' addresses: {error}", WARNING)
