@@ -18,8 +18,9 @@ from ...module_utils._api.client import CallError, Client, CredentialsError
 from ...module_utils._placement.scheduler import Guest, Node
 from ..lib import events
 from ..lib.journal import NOTICE, WARNING, log
-from . import background, locks, pause
+from . import background, pause
 from .account import Account
+from .act import locks
 from .act.leases import Leases
 from .act.network_steps import NetworkSteps
 from .act.node_steps import NodeSteps

@@ -16,7 +16,7 @@ from ....module_utils._migration.kvmrc import DRIVER_SHUTDOWN_S, build_shutdown_
 from ....module_utils._placement.scheduler import Guest
 from ...lib import ssh
 from ...lib.attributes import SHUTDOWN
-from .. import locks, pause
+from .. import pause
 from ..account import Account
 from ..agent.protocol import Report
 from ..config import Config
@@ -25,6 +25,7 @@ from ..decide.state import BLOCKLISTED, OFF
 from ..hosts import HostPool
 from ..observe import leader, vms
 from ..observe.agents import SSH_PORT, Agents, Reply, probe_port
+from . import locks
 
 POLL_S = 1.0
 # The time for hard poweroffs, after the time limit. It starts again whenever a VM is gone, because oned's driver

@@ -15,13 +15,13 @@ from ....module_utils._placement.scheduler import ACTIVE, RUNNING, Guest
 from ....module_utils._placement.vm_pool import BACKING_UP
 from ...lib import ssh
 from ...lib.journal import ERROR, WARNING, log
-from .. import background, locks
+from .. import background
 from ..account import Account
 from ..decide.desired import DESIRED_ATTRIBUTE, SHUTDOWN_POWEROFF, read_error
 from ..decide.state import Action, Step
 from ..observe import vms
 from ..observe.agents import Agents
-from . import saved_images
+from . import locks, saved_images
 
 # The operation codes of one.vm.recover.
 FAILURE, SUCCESS, RETRY = 0, 1, 2

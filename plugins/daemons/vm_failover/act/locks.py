@@ -13,8 +13,8 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from xml.etree import ElementTree
 
-from ...module_utils._api.client import CallError, Client
-from ...module_utils._placement.scheduler import Lock
+from ....module_utils._api.client import CallError, Client
+from ....module_utils._placement.scheduler import Lock
 
 # The host attribute that records a released lock (VM, level and owner), so that a new leader can restore it.
 UNLOCKED_ATTRIBUTE = "NEBULA_HA_UNLOCKED"
