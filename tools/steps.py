@@ -82,6 +82,7 @@ LINT = [
     background("yamllint", ["yamllint", "--strict", "."]),
     background("ruff", ["ruff", "check", "."]),
     background("mypy", ["mypy"]),
+    background("imports", ["lint-imports", "--no-cache"]),
     background("ansible-lint", ["ansible-lint", "--nocolor", "--parseable"]),
     background("changelog", ["antsibull-changelog", "lint"]),
     background("build", python("tools/build.py")),

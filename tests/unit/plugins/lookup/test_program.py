@@ -24,20 +24,17 @@ ENTRIES = {
     "leader_services": ["reconcile", "lost_uploads"],
     "vm_logs": ["forwarder"],
 }
-# Add the daemons that have no role of the same name.
-ALL_ENTRIES = {
-    **ENTRIES,
-    "command": ["cli", "responder"],
-    "ceph_osd": ["activate"],
-    "cephfs": ["supervisor", "volatile"],
-}
+PROGRAMS = sorted({path.parent.name for path in PLUGINS.glob("daemons/*/__init__.py")} - {"lib"})
 
 
-@pytest.mark.parametrize("name", ALL_ENTRIES)
+@pytest.mark.parametrize("name", PROGRAMS)
 def test_installed_program_imports_without_the_collection(name: str, tmp_path: Path) -> None:
-    files = program_files(name, str(tmp_path), {f"{tmp_path}/{module}": module for module in ALL_ENTRIES[name]})
+    paths = list((PLUGINS / "daemons" / name).glob("[a-z]*.py"))
+    launchers = {f"{tmp_path}/{path.stem}": path.stem for path in paths if "\ndef main(" in path.read_text()}
+    files = program_files(name, str(tmp_path), launchers)
     write(files)
-    modules = [f"nebula_ha.daemons.{name}.{path.stem}" for path in (PLUGINS / "daemons" / name).glob("[a-z]*.py")]
+    # Ceph's bindings exist only on hosts.
+    modules = [f"nebula_ha.daemons.{name}.{path.stem}" for path in paths if "\nimport rados" not in path.read_text()]
     library = Path(next(iter(files))).parents[1]
     code = f"import sys; sys.path.insert(0, '{library}'); import {', '.join(modules)}"
     done = subprocess.run([sys.executable, "-IBc", code], capture_output=True, text=True, check=False)
