@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+import functools
 import hashlib
-import hmac
 import secrets
+import subprocess
 import time
 from collections.abc import Callable
 from dataclasses import dataclass, replace
@@ -335,15 +336,22 @@ def _token() -> Template:
     return [("TOKEN_PASSWORD", secrets.token_hex(32))]
 
 
+@functools.lru_cache
+def _decrypt(token: str, password: str) -> str:
+    key = password[:32].encode().hex()
+    command = ["/usr/bin/openssl", "enc", "-d", "-aes-256-cbc", "-a", "-A", "-K", key, "-iv", key[:32]]
+    done = subprocess.run(command, input=token.encode(), capture_output=True, check=False)
+    return "" if done.returncode else done.stdout.decode(errors="replace")
+
+
 def _signed_for(store: Store, server: User, text: str) -> Caller | None:
     """Verify a web service's token, and return the user on whose behalf it calls.
 
-    The token is NAME:EXPIRY.SIGNATURE, signed with the service's password. The real services encrypt EXPIRY.
+    The text is NAME:TOKEN. The token is SERVICE:NAME:EXPIRY, encrypted with the service's password.
     """
     name, _, token = text.partition(":")
-    end, _, signature = token.partition(".")
-    good = hmac.new(server.password.encode(), f"{name}:{end}".encode(), "sha256").hexdigest()
-    if not secrets.compare_digest(good.encode(), signature.encode()) or int(end) < time.time():
+    account, _, end = _decrypt(token, server.password).rpartition(":")
+    if account != f"{server.name}:{name}" or int(end) < time.time():
         return None
     found = [User.read(text) for text in store.bodies("user_pool", f"name = {quote(name)}")]
     return Caller(found[0].oid, found[0].gid, found[0].name, found[0].group) if found else None

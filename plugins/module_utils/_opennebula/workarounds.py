@@ -180,5 +180,7 @@ TABLE = (
     Workaround(
         55, "a slow or failed start of oned deposes the leader repeatedly", "6.10.5, 7.4.0", ("frontend",), "oned_start"
     ),
+    Workaround(56, "a console can show another VM", "7.4.0", ("fireedge",), "fireedge_consoles"),
+    Workaround(57, "each request of the web interface starts a process", "7.4.0", ("fireedge",), "fireedge_workers"),
 )
 NAMES = tuple(sorted(workaround.name for workaround in TABLE if workaround.name))

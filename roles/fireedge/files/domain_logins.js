@@ -7,9 +7,7 @@
 
 const http = require('node:http')
 const { buffer } = require('node:stream/consumers')
-
-// FireEdge's child processes must not load this file.
-delete process.env.NODE_OPTIONS
+const { relay } = require('./common.js')
 
 const LOGIN = /^\/fireedge\/api\/auth\/?(\?|$)/
 const MAX_BYTES = 8192
@@ -32,18 +30,11 @@ const moveDomain = (body) => {
   return user && fields.token && JSON.stringify({ ...fields, user, token: `nebula-ha-domain/${domain}/${fields.token}` })
 }
 
-const send = ({ socket, method, url, headers }, body) =>
-  new Promise((resolve, reject) => {
-    const options = {
-      host: socket.localAddress,
-      port: socket.localPort,
-      method,
-      path: url,
-      headers: { ...headers, [AS_TYPED]: 'yes', 'content-length': Buffer.byteLength(body), connection: 'close' },
-      agent: false,
-    }
-    http.request(options, resolve).on('error', reject).end(body)
-  })
+const send = (request, body) => {
+  const headers = { ...request.headers, [AS_TYPED]: 'yes', 'content-length': Buffer.byteLength(body), connection: 'close' }
+
+  return relay(request, { method: request.method, path: request.url, headers }, body)
+}
 
 const logIn = async (request, response) => {
   const body = await buffer(request)

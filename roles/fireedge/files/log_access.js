@@ -5,13 +5,10 @@
 'use strict'
 
 const http = require('http')
-
-// FireEdge's child processes must not load this file.
-delete process.env.NODE_OPTIONS
+const { readVm } = require('./common.js')
 
 // Express ignores the case, decodes the ID, and can take a backslash for a slash.
 const LOG = /[\\/]vm[\\/]+([^\\/]*)[\\/]+logs/i
-const TIMEOUT_MS = 30000
 
 const refuse = (response, status) => {
   response.writeHead(status, { 'Content-Type': 'application/json' })
@@ -19,23 +16,11 @@ const refuse = (response, status) => {
 }
 
 // Resolves to 200 if the user may see the VM, and otherwise to the status of the refusal.
-const authorize = async ({ socket, headers }, id) => {
-  const answer = await new Promise((resolve, reject) => {
-    const options = {
-      host: socket.localAddress,
-      port: socket.localPort,
-      path: `/fireedge/api/vm/info/${id}`,
-      headers: Object.fromEntries(Object.entries(headers).filter(([name]) => ['authorization', 'cookie'].includes(name))),
-      agent: false,
-      signal: AbortSignal.timeout(TIMEOUT_MS),
-    }
-    http.get(options, resolve).on('error', reject)
-  })
-  let body = ''
-  for await (const chunk of answer.setEncoding('utf8')) body += chunk
-  if (answer.statusCode === 401) return 401
+const authorize = async (request, id) => {
+  const { status, vm } = await readVm(request, id)
+  if (status === 401) return 401
 
-  return answer.statusCode === 200 && String(JSON.parse(body).data?.VM?.ID) === id ? 200 : 403
+  return String(vm?.ID) === id ? 200 : 403
 }
 
 const { emit } = http.Server.prototype

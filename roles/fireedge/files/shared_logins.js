@@ -7,9 +7,9 @@
 'use strict'
 
 const { execFileSync } = require('node:child_process')
-const { createCipheriv, createDecipheriv, createHash, hkdfSync, randomBytes } = require('node:crypto')
-const { readFileSync } = require('node:fs')
+const { createHash, randomBytes } = require('node:crypto')
 const net = require('node:net')
+const { deriveKey, log, seal, unseal } = require('./common.js')
 
 // The tested package versions. Other releases may store sessions differently.
 const TESTED = /^7\.4\.0-/
@@ -98,22 +98,6 @@ const request = (cache, command, payload = '') =>
     socket.write(Buffer.concat([Buffer.from(`${command}\r\n`), Buffer.from(payload), Buffer.from(payload && '\r\n')]))
   })
 
-/** Encrypts the sessions with the key that all web hosts share. */
-const encrypt = (key, logins) => {
-  const nonce = randomBytes(12)
-  const cipher = createCipheriv('aes-256-gcm', key, nonce)
-  return Buffer.concat([nonce, cipher.update(JSON.stringify(logins)), cipher.final(), cipher.getAuthTag()])
-}
-
-const decrypt = (key, data) => {
-  try {
-    const cipher = createDecipheriv('aes-256-gcm', key, data.subarray(0, 12)).setAuthTag(data.subarray(-16))
-    return JSON.parse(Buffer.concat([cipher.update(data.subarray(12, -16)), cipher.final()]))
-  } catch {
-    return [] // missing, or not encrypted with this key: the item will be overwritten
-  }
-}
-
 /** Reads the cache if it has changed, and writes the changes that it lacks. */
 const synchronize = async (cache, key, item) => {
   const { words } = await request(cache, `mg ${item} f`)
@@ -121,14 +105,15 @@ const synchronize = async (cache, key, item) => {
   for (;;) {
     const found = await request(cache, `mg ${item} v f c`)
     const [, , flags, cas] = found.words
-    const remote = decrypt(key, found.data)
+    // An item that is missing, or not sealed with this key, will be overwritten.
+    const remote = unseal(key, found.data) ?? []
     merge(remote)
     cachedCounts = new Map(remote.map(([token, , , count]) => [token, count]))
     cachedVersion = flags
     unsent = isCacheOutdated()
     if (!unsent) return
     const logins = [...tokenStates].filter(([, login]) => isPublished(login))
-    const encrypted = encrypt(key, logins.map(([token, { user, expires, count }]) => [token, user, expires, count]))
+    const encrypted = seal(key, logins.map(([token, { user, expires, count }]) => [token, user, expires, count]))
     // Compare-and-swap fails if another host wrote first. The version is random, so that it differs between two caches.
     const condition = cas ? `C${cas.slice(1)}` : 'ME'
     const response = await request(cache, `ms ${item} ${encrypted.length} F${randomBytes(4).readUInt32BE()} ${condition}`, encrypted)
@@ -136,14 +121,9 @@ const synchronize = async (cache, key, item) => {
   }
 }
 
-const log = (text) => console.log(`${new Date().toISOString()} nebula.ha.fireedge: ${text}`)
-
 const startSharing = () => {
   const [host, port] = process.env.FIREEDGE_CACHE.split(':')
-  const directory = process.env.ONE_LOCATION ? `${process.env.ONE_LOCATION}/var` : '/var/lib/one'
-  const secret = readFileSync(`${directory}/.one/fireedge_key`)
-  if (!secret.length) throw new Error('fireedge_key is empty')
-  const key = Buffer.from(hkdfSync('sha256', secret, '', 'logins', 32))
+  const key = deriveKey('logins')
   // Clouds that share a cache have different keys, and therefore different items.
   const item = `fireedge-${createHash('sha256').update(key).digest('hex')}`
   let shared = true
@@ -176,8 +156,6 @@ const installedVersion = () => {
   }
 }
 
-// FireEdge's child processes must not load this file.
-delete process.env.NODE_OPTIONS
 try {
   const found = installedVersion()
   if (!TESTED.test(found)) throw new Error(`FireEdge ${found} is untested`)

@@ -5,16 +5,13 @@
 // and spawn for a console's SSH tunnel.
 'use strict'
 
-const { AsyncLocalStorage } = require('node:async_hooks')
 const childProcess = require('node:child_process')
 const fs = require('node:fs')
 const http = require('node:http')
 const os = require('node:os')
 const path = require('node:path')
 const { promisify } = require('node:util')
-
-// FireEdge's child processes must not load this file.
-delete process.env.NODE_OPTIONS
+const { current } = require('./common.js')
 
 // The options that FireEdge passes. Any other comes from a user's text.
 const OPTIONS = new Map([
@@ -24,7 +21,6 @@ const OPTIONS = new Map([
 const DOWNLOAD = /^DRV_ACTION=[\w+/=]*; (\S+) ((?:https?|s3):\/\/[\w.~:/?#@&=+,%[\]-]+) -$/
 const TUNNEL = /^ssh -N -L \d+:[\w.]+:\d+ \w[\w.:-]* & echo \$!$/
 
-const current = new AsyncLocalStorage()
 const { execFile, spawn, spawnSync } = childProcess
 
 const refuse = (message) => ({ status: 1, stdout: Buffer.alloc(0), stderr: Buffer.from(message) })
@@ -35,7 +31,8 @@ const runAs = async ({ user, password }, command, words, options) => {
   try {
     const file = path.join(directory, 'one_auth')
     fs.writeFileSync(file, `${user}:${password}`, { mode: 0o600 })
-    const running = promisify(execFile)(command, words, { ...options, env: { ...process.env, ONE_AUTH: file } })
+    const client = { RUBYOPT: `${process.env.RUBYOPT ?? ''} -r${__dirname}/client_address.rb`, NEBULA_CLIENT_ADDRESS: current.getStore().address }
+    const running = promisify(execFile)(command, words, { ...options, env: { ...process.env, ...client, ONE_AUTH: file } })
     running.child.stdin?.end()
 
     return await running
@@ -95,16 +92,4 @@ childProcess.spawn = (command, words, ...rest) => {
   if (command === 'bash' && !TUNNEL.test(words[1])) throw new Error("The console's address or port is invalid.")
 
   return spawn(command, words, ...rest)
-}
-
-const { emit } = http.Server.prototype
-http.Server.prototype.emit = function (event, ...values) {
-  if (event !== 'request') return emit.call(this, event, ...values)
-
-  const [request, response] = values
-  // The request's events come from the socket, which other users' requests share.
-  const emitEvent = request.emit.bind(request)
-  request.emit = (...details) => current.run({ request, response }, emitEvent, ...details)
-
-  return current.run({ request, response }, () => emit.call(this, event, ...values))
 }

@@ -29,7 +29,7 @@
     packages: "{{ fireedge_packages }}"
     # Otherwise the packages would start oned on a host that is not a front-end, and FireEdge before it is configured.
     policy_rc_d: 101
-    files: "{{ __fireedge_files }}"
+    files: "{{ __fireedge_script_files | combine(__fireedge_files) }}"
     settings:
       /etc/one/fireedge-server.conf:
         settings: "{{ __fireedge_settings }}"

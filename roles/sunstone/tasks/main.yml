@@ -34,7 +34,7 @@
       /etc/one/sunstone-server.conf:
         settings: "{{ __sunstone_settings | combine(__sunstone_consoles if sunstone_console_port | string | length > 0 else {}) }}"
         items:
-          routes: [nebula_uploads, nebula_consoles, nebula_checks]
+          routes: [nebula_uploads, nebula_consoles, nebula_checks, nebula_calls]
     units:
       opennebula-sunstone:
         restart: "{{ __sunstone_startup_files }}"

@@ -19,6 +19,7 @@ __sunstone_files:
   /usr/lib/one/sunstone/routes/nebula_consoles.rb: >
     {{ lookup('ansible.builtin.file', 'nebula_consoles.rb') if 'sunstone_routes' | nebula.ha.works_around else '# one_workarounds_off' }}
   /usr/lib/one/sunstone/routes/nebula_checks.rb: "{{ lookup('ansible.builtin.file', 'nebula_checks.rb') }}\n"
+  /usr/lib/one/sunstone/routes/nebula_calls.rb: "{{ lookup('ansible.builtin.file', 'nebula_calls.rb') }}\n"
   /etc/tmpfiles.d/nebula-uploads.conf: "{{ lookup('nebula.ha.template', 'nebula-uploads.conf.j2') }}"
 
 __sunstone_settings:
@@ -27,6 +28,8 @@ __sunstone_settings:
   oneflow_server: "{{ sunstone_oneflow }}"
   host: "{{ sunstone_address }}"
   port: "{{ sunstone_port | int }}"
+  # For nebula_calls.rb.
+  nebula_balancers: "{{ 'balancers' | nebula.ha.staying | map('nebula.ha.host_address', hostvars) | join(',') }}"
   # memcache-dalli fails with the library of Debian 12.
   sessions: memcache
   memcache_host: "{{ sunstone_memcached_address }}"

@@ -60,6 +60,11 @@ def test_fireedge_listens_on_the_sunstone_port_and_uses_the_loopback_proxy(calls
     assert f"\nd {UPLOADS} 0700 oneadmin oneadmin 1d\n" in service["files"]["/etc/tmpfiles.d/nebula-uploads.conf"]
 
 
+def test_only_front_ends_tunnel_consoles_through_ssh(calls: list[Call]) -> None:
+    for host, value in (("fe2", "true"), ("web1", "false")):
+        assert f"\nEnvironment=FIREEDGE_SSH={value}\n" in select_calls(calls, host, "service")[0]["files"][UNIT]
+
+
 def test_oned_is_stopped_on_web_only_hosts(calls: list[Call]) -> None:
     """Web hosts need OpenNebula's main package, which also installs oned and its units."""
     stopped = {host: select_calls(calls, host, "service")[0]["stopped"] for host in ("fe2", "web1")}

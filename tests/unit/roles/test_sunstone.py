@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The role's Ruby files for Sunstone: request logging with Rack's own logger, and free space during uploads."""
+"""The role's Ruby files for Sunstone: API calls, request logging, and free space during uploads."""
 
 from __future__ import annotations
 
@@ -38,6 +38,47 @@ free = (0...8).to_a.product(written.keys).map do |number, user|
 end
 puts free.min, written
 """
+
+# Sunstone 6.10 keeps an XML-RPC client in `@server`. The API's response is the two headers that it received.
+CALLS_SCRIPT = r"""
+require 'net/http'
+require 'rack'
+API = TCPServer.new('127.0.0.1', 0)
+Thread.new do
+  while (peer = API.accept)
+    peer.write("HTTP/1.0 200 OK\r\n\r\n", peer.gets("\r\n\r\n").scan(/^X-.*(?=\r)/).sort.join(', '))
+    peer.close
+  end
+end
+module OpenNebula
+  class Client
+    def initialize(_secret, endpoint, *) = @server = Struct.new(:http_header_extra, :port).new({}, endpoint)
+    def call = Net::HTTP.new('127.0.0.1', @server.port, nil).get('/', @server.http_header_extra).body
+  end
+end
+CloudAuth = Class.new { def client(user) = OpenNebula::Client.new(user, 'another endpoint') }
+module Sinatra
+  Application = Rack::Builder.new
+end
+$conf = { one_xmlrpc: API.addr[1], nebula_balancers: '192.0.2.1,192.0.2.2' }
+load ARGV[0]
+Sinatra::Application.run(->(env) { env['client'].call })
+own, typed = CloudAuth.new.client('alice'), OpenNebula::Client.new('alice:password')
+[[typed, '192.0.2.2', '192.0.2.7'], [own, '192.0.2.2', '192.0.2.8'], [own, '192.0.2.9', '192.0.2.7'],
+ [own, '192.0.2.1', 'text'], [own, '192.0.2.2', nil]].each do |values|
+  puts Sinatra::Application.call(%w[client REMOTE_ADDR HTTP_X_FORWARDED_FOR].zip(values).to_h)
+end
+puts typed.call
+"""
+
+
+def test_calls_name_the_client_and_whether_it_typed_the_credentials() -> None:
+    command = ["ruby", "-e", CALLS_SCRIPT, str(ROLES / "sunstone/files/nebula_calls.rb")]
+    assert subprocess.check_output(command, text=True).splitlines() == [
+        "X-Forwarded-For: 192.0.2.7, X-Nebula-Typed: 1",
+        *(f"X-Forwarded-For: 192.0.2.{number}" for number in (8, 9, 1, 2)),
+        "X-Nebula-Typed: 1",
+    ]
 
 
 def test_concurrent_uploads_leave_space_for_the_database(tmp_path: Path) -> None:

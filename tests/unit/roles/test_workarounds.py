@@ -34,6 +34,7 @@ OFF: dict[str, Any] = {
 }
 OFF["fe3"] += ["restricted_attributes", "disk_guard", "log_access", "fireedge_commands", "showback"]
 OFF["fe3"] += ["purge_index", "scan_indexes", "keep_applied", "api_gate", "oned_start"]
+OFF["fe3"] += ["fireedge_consoles", "fireedge_workers"]
 
 # test_patches.py tests the workarounds that are only rows in the table of patches.
 IN_PLAY = set(NAMES) - {row.name for row in TABLE if row.roles == ("patches",) or "backup" in row.roles}
@@ -113,6 +114,8 @@ class HostConfig:
             "restricted_attributes": ("NEBULA_HA_PRIORITY" in self.restricted, "NIC/PHYDEV" in self.restricted),
             "log_access": ("/log_access.js" in self.text("fireedge.service.d/nebula-ha.conf"),),
             "fireedge_commands": ("/user_commands.js" in self.text("fireedge.service.d/nebula-ha.conf"),),
+            "fireedge_consoles": ("/consoles.js" in self.text("fireedge.service.d/nebula-ha.conf"),),
+            "fireedge_workers": ("/worker_pool.js" in self.text("fireedge.service.d/nebula-ha.conf"),),
             "disk_guard": (self.patches["disk_guard"], "TEMPLATE_ID" in self.restricted),
             "showback": (
                 "calculate --start" in self.text("service.d/nebula-showback.conf"),

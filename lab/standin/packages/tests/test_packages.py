@@ -26,6 +26,8 @@ OURS = (
     re.compile(r"/usr/share/doc(/opennebula[^/]*(/README\.stand-in)?)?"),
     re.compile(r"/etc/default(/opennebula-standin)?"),
     re.compile(r"/lib/systemd/system/opennebula\.service\.d(/standin\.conf)?"),
+    # The recording omits FireEdge's libraries.
+    re.compile(r"/usr/lib/one/fireedge/node_modules(/.*)?"),
     # On the recorded host, /lib is a symlink (merged /usr). dpkg follows it if a package ships a directory.
     re.compile(r"/lib"),
 )

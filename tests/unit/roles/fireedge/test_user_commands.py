@@ -46,6 +46,7 @@ CASES = {
     "slow command": ({"user": "alice", "run": ["onevm", "read"]}, "written"),
     "command during a slow one": ({"user": "bob", "run": ["onevm", "write"]}, 200),
     "failure": ({"user": "bob", "run": ["onevm", "fail"]}, "500 over quota"),
+    "client's address": ({"user": "bob", "run": ["onevm", "header"]}, "127.0.0.1"),
     "save": ({"user": "alice", "run": SAVE}, "alice:token save 7 my copy"),
     "persistent": ({"user": "bob", "run": SAVE, "persistent": True}, "bob:token save 7 my copy --persistent"),
     "no session": ({"run": SAVE}, "500 onevm cannot be run with your credentials."),
@@ -69,6 +70,7 @@ def answers(tmp_path_factory):
     client = f"""case $1 in
         read) timeout 30 cat {programs}/pipe ;;
         write) timeout 30 sh -c 'echo written >{programs}/pipe' ;;
+        header) ruby -e 'require "net/http"; puts Net::HTTP::Post.new("/")["X-Forwarded-For"]' ;;
         fail) echo over quota >&2; exit 1 ;;
         *) echo "$(cat "$ONE_AUTH" -)" "$@" ;;
     esac"""

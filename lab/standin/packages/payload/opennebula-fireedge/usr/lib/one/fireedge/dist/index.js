@@ -2,10 +2,11 @@
 // lab/standin/packages/README.md in its repository lists what is implemented and what is not.
 "use strict";
 
-const { createHash, createHmac, randomBytes, timingSafeEqual } = require("crypto");
+const { createCipheriv, createHash, randomBytes } = require("crypto");
 const fs = require("fs");
 const http = require("http");
 const https = require("https");
+const jwtSimple = require("jwt-simple");
 const net = require("net");
 const path = require("path");
 const { createInterface } = require("readline");
@@ -135,15 +136,14 @@ const findZones = async (rpc, session) => {
 
 const now = () => Date.now() / 1000;
 
-// serveradmin acts for others with a token that it signs; the real one encrypts it.
+// serveradmin acts for others with a token that it encrypts.
 const signed = (admin, user, end) => {
   const [name, password] = admin.trim().split(":");
   const secret = createHash("sha256").update(password).digest("hex");
+  const cipher = createCipheriv("aes-256-cbc", secret.slice(0, 32), secret.slice(0, 16));
+  const token = cipher.update(`${name}:${user}:${end}`, "utf8", "base64") + cipher.final("base64");
 
-  return {
-    account: `${name}:${user}`,
-    token: `${end}.${createHmac("sha256", secret).update(`${user}:${end}`).digest("hex")}`,
-  };
+  return { account: `${name}:${user}`, token, expires: end };
 };
 
 const remove = (token) => {
@@ -163,29 +163,15 @@ const begin = (admin, user, remember) => {
   const known = [...(global.sessionStore[fresh.account]?.tokens ?? [])];
   known.filter(({ expires }) => expires <= now()).forEach(({ token }) => remove(token));
   const [best] = known.filter(({ expires }) => expires > reused).sort((one, other) => other.expires - one.expires);
-  const { token, expires } = best ?? { token: fresh.token, expires: parseInt(fresh.token) };
+  const { token, expires } = best ?? fresh;
   const { tokens } = (global.sessionStore[fresh.account] ??= { tokens: [] });
   global.tokenIndex[token] = { user: fresh.account, pos: tokens.push({ token, expires }) - 1 };
 
   return { account: fresh.account, token, expires };
 };
 
-const base64 = (item) => Buffer.from(JSON.stringify(item)).toString("base64url");
-const sign = (text) => createHmac("sha256", key).update(text).digest("base64url");
-
-// Returns the parts of a token that this key signed.
-const opened = (text) => {
-  const [head, payload, signature] = text.split(".");
-  if (!timingSafeEqual(Buffer.from(signature), Buffer.from(sign(`${head}.${payload}`)))) throw new Refused("forged");
-
-  return JSON.parse(Buffer.from(payload, "base64url"));
-};
-
-const jwt = (payload) => {
-  const text = `${base64({ typ: "JWT", alg: "HS256" })}.${base64(payload)}`;
-
-  return `${text}.${sign(text)}`;
-};
+const jwt = (payload) => jwtSimple.encode(payload, key);
+const opened = (text) => jwtSimple.decode(text, key);
 
 // Returns a cookie's contents, if this key signed it.
 const claims = (request) => {
