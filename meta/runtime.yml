@@ -12,6 +12,7 @@ action_groups:
     - leader_operations
     - rebalancing
     - resources
+    - server_password
     - zone_health
     - zone_info
     - zone_log

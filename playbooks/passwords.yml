@@ -1,6 +1,6 @@
 ---
-# Rotates the oneadmin and database passwords while the cloud keeps running, and stores them in the vault. The next run completes an
-# interrupted one.
+# Rotates the oneadmin and database passwords while the cloud keeps running, and stores them in the vault. serveradmin's password changes
+# with oneadmin's. The next run completes an interrupted one.
 #
 # All hosts must be reachable first: replacing a lost host needs site.yml, which refuses to run while the vault holds old passwords.
 - name: Check front-ends and web hosts
@@ -84,6 +84,19 @@
       vars:
         passwords_stage: new
 
+# Afterwards, because oneadmin's old password could read the new key.
+- name: Rotate serveradmin's password
+  hosts: "{{ 'frontends,one_web_hosts' | nebula.ha.hosts }}"
+  become: true
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Replace the password of OpenNebula's services
+      ansible.builtin.import_role: {name: nebula.ha.passwords, tasks_from: serveradmin.yml, rolespec_validate: false}
+      vars:
+        __passwords_rotates: true
+      when: secrets_names is undefined or 'one_oneadmin_password' in secrets_names
+
 - name: Delete old passwords from the vault
   hosts: localhost
   connection: local
@@ -99,3 +112,4 @@
   vars:
     health_attempts: "{{ health_looks }}"  # so that -e works with either name
     health_looks: 3
+    health_settle_s: 180

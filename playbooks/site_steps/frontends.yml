@@ -60,6 +60,17 @@
     - name: Configure the health agent
       ansible.builtin.import_role: {name: nebula.ha.health_agent, rolespec_validate: false}
 
+# Before the plays that wait for its services, which cannot log in after an interrupted replacement.
+- name: Secure serveradmin's password
+  hosts: "{{ 'frontends,one_web_hosts' | nebula.ha.hosts }}"
+  become: true
+  gather_facts: false
+  tasks:
+    - name: Replace a weak or rejected password
+      ansible.builtin.import_role: {name: nebula.ha.passwords, tasks_from: serveradmin.yml, rolespec_validate: false}
+      when: "'configure' not in ansible_skip_tags"
+      tags: [service]
+
 - name: Set up OneFlow and OneGate
   hosts: frontends
   become: true

@@ -368,6 +368,8 @@ def main() -> None:
     # Omit one_auth: a human-chosen password could be guessed from its digest, and it is compared with the inventory
     # anyway.
     credentials.pop(".one/one_auth", None)
+    # FireEdge derives its key at each start, so a front-end without FireEdge may have an earlier one.
+    credentials.pop(".one/fireedge_key", None)
     module.exit_json(
         changed=False,
         member={

@@ -571,7 +571,7 @@ def user_passwd(request: Request) -> Scalar:
         raise Refused(ACTION, "Invalid password, it cannot be empty")
     if bad := [char for char in password if char in " \t\n\v\f\r"]:
         raise Refused(ACTION, f"Invalid password, character '{bad[0]}' is not allowed")
-    user = replace(user, password=digest(password), tokens=())
+    user = replace(user, password=digest(password) if user.driver == "core" else password, tokens=())
     request.node.write(sql_update("user_pool", user.oid, user.name, user.render()))
     request.node.sessions.end(user.oid)
     return user.oid

@@ -135,6 +135,8 @@ def _make(request: Request, name: str, prefix: str, wanted: Template, hold: bool
             own.append((key, {**value, "PORT": str(FIRST_VNC_PORT + oid)}))
         elif key == "CONTEXT" and isinstance(value, dict):
             own.append((key, {**value, "DISK_ID": str(len(disks))}))
+            if value.get("TOKEN", "").upper() == "YES":
+                own.append(("CREATED_BY", str(request.caller.uid)))
         elif key == "VMGROUP" and isinstance(value, dict):
             own.append((key, _membership(request, value)))
         elif key in _OWN:

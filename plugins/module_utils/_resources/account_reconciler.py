@@ -10,7 +10,8 @@ from dataclasses import replace
 from functools import partial
 from typing import Callable, Dict, Mapping, Set, Tuple
 
-from .._api.client import Client
+from .._api.client import MERGE, Client
+from .._api.token_passwords import new_token_password
 from .._api.writer import ChangeError, Module, retry_read
 from .access_plan import DEFAULT_VDC_ID, complete_groups, list_unconfined, plan_access, plan_group
 from .account_plan import Catalog, Plan, Problem, Step, hash_password, plan_admins, plan_quotas, plan_user
@@ -170,8 +171,19 @@ class AccountReconciler:
             return
         self._reported.add((title, step))
         apply_change(self.module, self.client, f"one.{step.method}", title, step.arguments, verify)
+        if step.method == "user.allocate" and not self.module.check_mode:
+            self._replace_token_password(title, step.subject)
         self.report.add_diff(title, step.before, step.after)
         if step.method.endswith(".allocate"):
             self.report.made.append(title)
         elif title not in self.report.made + self.report.updated:
             self.report.updated.append(title)
+
+    def _replace_token_password(self, title: str, name: str) -> None:
+        """Replace the weak value that oned has given a new user, before any VM depends on it."""
+        user = self.zone.users[name]
+
+        def verify() -> str:
+            return "keeps its TOKEN_PASSWORD" if self._refresh().users[name].attributes == user.attributes else ""
+
+        apply_change(self.module, self.client, "one.user.update", title, (user.id, new_token_password(), MERGE), verify)

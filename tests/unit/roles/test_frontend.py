@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import copy
 import re
+import subprocess
 from dataclasses import fields
 from pathlib import Path
 from typing import Any
@@ -224,3 +225,15 @@ def test_check_mode_configures_only_the_hosts_that_have_opennebula(tmp_path: Pat
     calls = run_play(tmp_path, role_play("frontend"), hosts, results, "--check", frontend_zone_name="")
     assert {"patches", "oned_conf"} <= {module for host, module, _ in calls if host == "fe1"}
     assert [module for host, module, _ in calls if host == "fe2"] == ["stat"]
+
+
+def test_new_zone_gets_a_random_key_before_oned_first_starts(tmp_path: Path) -> None:
+    tasks = yaml.safe_load(FILES["bootstrap"].read_text())
+    first = next(task for task in tasks if "block" in task)["block"][0]["ansible.builtin.shell"]
+    assert first["creates"] == "/var/lib/one/.one/one_key"
+    command = first["cmd"].replace("/var/lib/one/.one", str(tmp_path))
+    key, seen = tmp_path / "one_key", set()
+    for _zone in range(2):
+        subprocess.run(["sh", "-c", command], check=True)
+        seen.add(key.read_text().strip())
+    assert ([len(text) for text in seen], key.stat().st_mode & 0o777) == ([64, 64], 0o600)

@@ -16,6 +16,15 @@
 - name: Create the zone on the first front-end
   when: step.solo and inventory_hostname == step.seed
   block:
+    # oned would generate a weak one. An existing key stays, because data may be encrypted with it.
+    - name: Generate the zone's encryption key
+      ansible.builtin.shell:
+        cmd: >-
+          umask 077 && cd /var/lib/one/.one && key=$(mktemp --suffix='~' one_key.XXXXXX)
+          && python3 -I -c 'import secrets; print(secrets.token_hex(32))' >"$key"
+          && chown --no-dereference --reference=. "$key" && sync "$key" && mv "$key" one_key
+        creates: /var/lib/one/.one/one_key
+
     - name: Start oned in solo mode on the first front-end
       nebula.ha.unit_started:
         name: opennebula

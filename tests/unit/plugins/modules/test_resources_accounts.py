@@ -188,3 +188,9 @@ def test_new_group_leaves_the_default_vdc_before_its_first_user_if_a_follower_la
     zone._vdcpool_info = lambda: next(late, None) or current()
     assert not declare(**TENANT)["failed"]
     assert "vdc.delgroup" not in zone.calls[zone.calls.index("user.allocate") :]
+
+
+def test_only_a_new_user_gets_a_token_password(converge, zone):
+    zone.pools["user"].append(Record("olga", gid=USERS, groups={USERS}))
+    converge(groups={"red": {}}, users={**ALICE, "olga": {"EMAIL": "olga@example.org"}})
+    assert [user.name for user in zone.pools["user"] if "TOKEN_PASSWORD" in str(user)] == ["alice"]

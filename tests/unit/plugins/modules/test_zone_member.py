@@ -197,6 +197,7 @@ def test_server_needs_a_restart_if_a_file_is_newer_than_the_oned_process(
 
 def test_credentials_are_reported_by_digest_mode_and_owner_except_the_password(run: Run, frontend: Path) -> None:
     (frontend / ".one" / "one_key").chmod(0o600)
+    (frontend / ".one" / "fireedge_key").write_text("derived")
     before = run_module(run, frontend)["credentials"]
     assert list(before) == [".one/one_key"]
     digest, mode, owner = before[".one/one_key"].split()
