@@ -10,6 +10,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from ansible.errors import AnsibleActionFail
+from ansible.module_utils.parsing.convert_bool import boolean
 from ansible.plugins.action import ActionBase
 from ansible_collections.nebula.ha.plugins.module_utils._api.connection import inventory_address
 from ansible_collections.nebula.ha.plugins.module_utils._ceph.layout import CEPHFS_SOURCE
@@ -44,6 +45,7 @@ from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.releases impo
     select_release,
 )
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.resources import check_networks
+from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.vm_networks import check_vm_networks
 from ansible_collections.nebula.ha.plugins.plugin_utils._settings.cloud_variables import read
 
 
@@ -103,9 +105,12 @@ class ActionModule(ActionBase):
         future = host_network.foresee(found, args["plans"])
         findings += host_network.check_plans(args["plans"])
         findings += host_network.check_dedicated_addresses(future, settings.dedicated, settings.parts)
-        findings += check_networks(
-            self._value(variables, "one_networks", {}), future, settings.addresses, settings.parts, settings.dedicated
-        )
+        networks = self._value(variables, "one_networks", {})
+        findings += check_networks(networks, future, settings.addresses, settings.parts, settings.dedicated)
+        # The new hosts of a restore have no zone yet, but the inventory's networks were in use.
+        restoring = boolean(variables.get("restore_cloud", False), strict=False)
+        network_faults, network_advice = check_vm_networks(networks, future, settings, restoring)
+        findings += network_faults
         findings += check_rebalancing_series(self._value(variables, "one_rebalance", ""), settings.version)
         leaving = self._value(variables, "one_leaving", ())
         staying = (name for name in found if settings.in_group(name, "frontends") and name not in leaving)
@@ -125,7 +130,7 @@ class ActionModule(ActionBase):
         advice = (
             [] if findings else [*collect_host_warnings(found, settings), *choice.advice, *ceph_advice, *local_data]
         )
-        advice += [] if findings else host_network.warn_about_leases(found, settings.addresses)
+        advice += [] if findings else [*host_network.warn_about_leases(found, settings.addresses), *network_advice]
         skew = check_clocks(found, limits.clock_tolerance)
         if findings:
             # A wrong clock can cause other errors, such as a repository that is not valid yet.

@@ -367,6 +367,7 @@ def main() -> None:
                 "addresses": [strip_prefix(address) for address in link.addresses + link.leased],
                 "master": link.master or None,
                 "parent": link.parent or None,
+                "mtu": link.mtu,
             }
             for name, link in plan.links.items()
         }

@@ -175,8 +175,12 @@ facts:
       type: list
       elements: str
     interfaces:
-      description: Interfaces by name, with their C(addresses), their bridge or bond (C(master)) and VLAN C(parent).
+      description: Interfaces by name, with C(addresses), C(mtu), their bridge or bond (C(master)) and VLAN C(parent).
       type: dict
+    networks:
+      description: The virtual networks in the local database. Null if they cannot be read.
+      type: list
+      elements: dict
     hardware:
       description: The host's MAC addresses. Null if they could not be listed.
       type: list
@@ -248,12 +252,14 @@ import socket
 import struct
 import time
 from typing import Any, Dict, List, Optional
+from xml.etree.ElementTree import ParseError
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.nebula.ha.plugins.module_utils._adoption.original import MARKER as ADOPTION_MARKER
 from ansible_collections.nebula.ha.plugins.module_utils._api.model import DocumentError, parse_zone
 from ansible_collections.nebula.ha.plugins.module_utils._database.mariadb import NO_TLS
 from ansible_collections.nebula.ha.plugins.module_utils._network.packet_filter import foreign_filters
+from ansible_collections.nebula.ha.plugins.module_utils._network.vm_networks import describe_interfaces, parse_networks
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.installation import (
     DATASTORES,
     find_hook_address,
@@ -475,18 +481,31 @@ def compare_passwords(wanted: Optional[str], used: Optional[str]) -> Optional[bo
     return None if not wanted or used is None else wanted == used
 
 
-def zone_servers(module: AnsibleModule) -> Optional[List[Dict[str, str]]]:
-    """Return the zone's servers from the local MariaDB, or None if they cannot be read."""
+def query_database(module: AnsibleModule, statement: str) -> Optional[str]:
+    """Return the output of a query to the local MariaDB, or None if it fails."""
     program = module.get_bin_path("mariadb")
     if program is None:
         return None
-    query = ["--batch", "--raw", "--skip-column-names", "--execute", "SELECT body FROM zone_pool WHERE oid = 0"]
+    query = ["--default-character-set=utf8mb4", "--batch", "--raw", "--skip-column-names", "--execute", statement]
     code, out, _err = module.run_command([program, *NO_TLS, *query, module.params["database"]])
+    return out if code == 0 else None
+
+
+def zone_servers(module: AnsibleModule) -> Optional[List[Dict[str, str]]]:
+    """Return the zone's servers, or None if they cannot be read."""
+    out = query_database(module, "SELECT body FROM zone_pool WHERE oid = 0")
     try:
-        return (
-            [{"name": item.name, "endpoint": item.endpoint} for item in parse_zone(out).servers] if code == 0 else None
-        )
+        return [{"name": item.name, "endpoint": item.endpoint} for item in parse_zone(out).servers] if out else None
     except DocumentError:
+        return None
+
+
+def zone_networks(module: AnsibleModule) -> Optional[List[Dict[str, Any]]]:
+    """Return the zone's virtual networks, or None if they cannot be read."""
+    out = query_database(module, "SELECT body FROM network_pool")
+    try:
+        return None if out is None else [one.summarize() for one in parse_networks(f"<POOL>{out}</POOL>").values()]
+    except (ParseError, ValueError):
         return None
 
 
@@ -548,10 +567,8 @@ def main() -> None:
         "free_mb": {path: free for path, free in free_space.items() if free is not None},
         "addresses": None if found is None else [address for link in found for address in addresses(link)],
         "leased": [info["local"] for link in found or [] for info in link.get("addr_info", []) if info.get("dynamic")],
-        "interfaces": {
-            link["ifname"]: {"addresses": addresses(link), "master": link.get("master"), "parent": link.get("link")}
-            for link in found or []
-        },
+        "interfaces": describe_interfaces(found or []),
+        "networks": zone_networks(module) if database["populated"] else None,
         "hardware": None if found is None else [link["address"] for link in found if link.get("address")],
         "floating_answers": probe_arp(interface, virtual_ip) if virtual_ip and interface else None,
         "share": gather_storage_facts(params["share"]),

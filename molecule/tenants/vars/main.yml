@@ -36,8 +36,8 @@ one_networks:
     BRIDGE: br0
     SECURITY_GROUPS: [web]
     AR: {TYPE: IP4, IP: "{{ lab_subnet | ansible.utils.nthhost(170) }}", SIZE: 20}
-  research: {VN_MAD: vxlan, PHYDEV: br0, VLAN_ID: 101, MTU: 1450, AR: {TYPE: IP4, IP: 198.51.100.10, SIZE: 10}}
-  sales: {VN_MAD: vxlan, PHYDEV: br0, VLAN_ID: 102, MTU: 1450, AR: {TYPE: IP4, IP: 198.51.100.20, SIZE: 10}}
+  research: {VN_MAD: vxlan, PHYDEV: br0, VLAN_ID: 101, MTU: 1450, GUEST_MTU: 1450, AR: {TYPE: IP4, IP: 198.51.100.10, SIZE: 10}}
+  sales: {VN_MAD: vxlan, PHYDEV: br0, VLAN_ID: 102, MTU: 1450, GUEST_MTU: 1450, AR: {TYPE: IP4, IP: 198.51.100.20, SIZE: 10}}
 one_images:
   blank: {TYPE: DATABLOCK, SIZE: 4, FORMAT: raw, DEV_PREFIX: vd}
   research: {TYPE: DATABLOCK, SIZE: 4, FORMAT: raw, UNAME: alice, GNAME: research}

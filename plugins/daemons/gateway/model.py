@@ -10,8 +10,6 @@ from dataclasses import dataclass, field
 from typing import Any
 
 DOMAIN = "vm.internal"
-# Linux's default, which OpenNebula's driver keeps.
-VXLAN_PORT = 8472
 
 
 @dataclass(frozen=True)
@@ -25,6 +23,8 @@ class Config:
     blocked: list[str]
     service_address: str
     open_ports: list[int]
+    # The addresses of the hosts, the virtual IP and the storage, which no gateway takes.
+    addresses: list[str] = field(default_factory=list)
 
 
 @dataclass(frozen=True)
@@ -71,6 +71,7 @@ class Gateway:
     # Private addresses by public address, and host names by private address.
     public: dict[str, str] = field(default_factory=dict)
     names: dict[str, str] = field(default_factory=dict)
+    domains: list[str] = field(default_factory=lambda: [DOMAIN])
 
     @property
     def sides(self) -> dict[str, Side]:

@@ -9,7 +9,7 @@ A network's owner can edit its attributes, so only parsed values enter a gateway
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 from ipaddress import IPv4Address, IPv4Interface
 
@@ -17,16 +17,27 @@ from ...module_utils._api.client import MERGE
 from ...module_utils._api.model import template_text
 from ...module_utils._inventory.errors import InvalidValueError
 from ...module_utils._network.gateway import (
+    LAST_GATEWAY,
     PRIVATE_DRIVERS,
     UPLINK,
-    UPLINK_DRIVERS,
+    check_joinable,
     check_overlap,
     find_subnet,
     locate_gateway,
 )
 from ...module_utils._network.vm_filter import to_host_name
+from ...module_utils._network.vm_network_checks import OWN_BRIDGE, find_flaws
+from ...module_utils._network.vm_networks import (
+    Hosts,
+    Network,
+    inherit,
+    propose_mtu,
+    read_domains,
+    read_span,
+    select_ipv4,
+)
 from .model import DOMAIN, Gateway, Segment, Side
-from .pools import Lease, Network, count_free, select_ipv4
+from .pools import Lease
 
 # Tells a network's owner the gateway's outside address, or why there is no gateway.
 REPORT = "UPLINK_STATUS"
@@ -43,6 +54,9 @@ class Plan:
     gateways: list[Gateway] = field(default_factory=list)
     rejected: list[str] = field(default_factory=list)
     calls: list[tuple[str, tuple[object, ...]]] = field(default_factory=list)
+    # By network: the status that the active host reports unless the gateway has failed, and the one in the zone.
+    reports: dict[int, str] = field(default_factory=dict)
+    reported: dict[int, str] = field(default_factory=dict)
 
 
 def list_private(networks: Mapping[int, Network]) -> dict[int, Network]:
@@ -50,7 +64,7 @@ def list_private(networks: Mapping[int, Network]) -> dict[int, Network]:
     return {number: one for number, one in sorted(networks.items()) if UPLINK in one.attributes and one.root == number}
 
 
-def build_plan(networks: Mapping[int, Network], leases: Sequence[Lease], uplinks: Sequence[str]) -> Plan:
+def build_plan(networks: Mapping[int, Network], leases: Sequence[Lease], uplinks: Sequence[str], hosts: Hosts) -> Plan:
     """Compare the networks with their reservations. `uplinks` has the names or IDs that the operator allows."""
     plan, private = Plan(), list_private(networks)
     allowed = [
@@ -64,13 +78,17 @@ def build_plan(networks: Mapping[int, Network], leases: Sequence[Lease], uplinks
         for one in networks.values()
         if re.fullmatch(rf"{_RESERVATION}\d+", one.name) and one.owner == _ONEADMIN and one.root != one.id
     }
+    flaws = find_flaws(networks.values(), hosts)
     for network in private.values():
         reservation = reserved.pop(f"{_RESERVATION}{network.id}", None)
         try:
-            changes = _plan_network(plan, network, _find_uplink(network, allowed), reservation, leases)
+            changes = _plan_network(plan, network, _find_uplink(network, allowed), reservation, leases, hosts)
         except InvalidValueError as error:
             plan.rejected.append(f"The network {network.name} (ID {network.id}) has no gateway: {error}.")
             changes = {REPORT: f"No gateway: {error}"}
+        if network.id in plan.reports:
+            plan.reports[network.id] += "".join(f". Warning: {flaw}" for flaw in flaws[network.id])
+            plan.reported[network.id] = network.attributes.get(REPORT, "")
         if not changes.items() <= network.attributes.items():
             plan.calls.append(("one.vn.update", (network.id, template_text(changes), MERGE)))
     plan.calls += [("one.vn.delete", (one.id,)) for one in reserved.values()]
@@ -93,62 +111,93 @@ def _find_uplink(network: Network, allowed: Sequence[Network]) -> Network:
 
 
 def _plan_network(
-    plan: Plan, network: Network, uplink: Network, reservation: Network | None, leases: Sequence[Lease]
+    plan: Plan, network: Network, uplink: Network, reservation: Network | None, leases: Sequence[Lease], hosts: Hosts
 ) -> dict[str, str]:
     """Add a network's gateway to the plan, or the next call towards it. Return the attributes that it should get."""
-    address = locate_gateway(network.attributes, network.ranges)
-    inside, outside = _read_segment(network), _read_segment(uplink)
-    for one in uplink.ranges:
-        check_overlap(address.network, find_subnet({**uplink.attributes, **one}))
-    changes = _list_missing(network, address)
-    if reservation is None:
-        request = {"NAME": f"{_RESERVATION}{network.id}", "SIZE": "1", "AR_ID": _find_free_range(uplink)}
-        plan.calls.append(("one.vn.reserve", (uplink.id, template_text(request))))
+    inside, outside = _plan_inside(network, uplink, hosts), _read_segment(uplink)
+    taken = {*hosts.owners, *(router for one in uplink.settings for router in select_ipv4(one.get("GATEWAY", "")))}
+    missing = _list_missing(network, IPv4Interface(inside.address), hosts)
+    changes = {**missing, LAST_GATEWAY: inside.ip}
+    own = reservation.ranges[0] if reservation and reservation.root == uplink.id and reservation.ranges else None
+    if own is None or own["IP"] in taken:
+        if reservation:
+            plan.calls.append(("one.vn.delete", (reservation.id,)))
+        else:
+            request = {"NAME": f"{_RESERVATION}{network.id}", "SIZE": "1", **_find_free_address(uplink, taken)}
+            plan.calls.append(("one.vn.reserve", (uplink.id, template_text(request))))
+            uplink.held.append(request["IP"])
+        plan.reports[network.id] = f"No gateway: it has no usable address of {uplink.name} yet"
         return changes
-    if reservation.root != uplink.id or not reservation.ranges:
-        plan.calls.append(("one.vn.delete", (reservation.id,)))
-        return changes
-    own = reservation.ranges[0]
     # A reservation keeps the attributes that its parent had at the time.
     source = next((one for one in uplink.ranges if one["AR_ID"] == own.get("PARENT_NETWORK_AR_ID")), own)
-    attributes = {**uplink.attributes, **source}
+    attributes = inherit(uplink.attributes, source)
+    subnet, domains = find_subnet(attributes), read_domains(inherit(network.attributes, network.ranges[0]))
+    public = {
+        one.address: one.parent.address
+        for one in leases
+        if one.network == uplink.id and one.parent and one.parent.network == network.id
+    }
     plan.gateways.append(
         Gateway(
             network.id,
-            Side(inside, _derive_mac(str(address.ip)), str(address)),
-            Side(outside, own["MAC"], f"{own['IP']}/{find_subnet(attributes).prefixlen}"),
+            inside,
+            Side(outside, own["MAC"], f"{own['IP']}/{subnet.prefixlen}"),
             router=next(iter(select_ipv4(attributes.get("GATEWAY", ""))), ""),
             resolvers=select_ipv4(attributes.get("DNS", "")),
-            public={
-                one.address: one.parent.address
-                for one in leases
-                if one.network == uplink.id and one.parent and one.parent.network == network.id
-            },
+            public={address: private for address, private in public.items() if address not in taken},
             names={one.address: to_host_name(one.vm_name) for one in leases if one.network == network.id},
+            domains=[DOMAIN] if DOMAIN in domains else [DOMAIN, *domains[:1]],
         )
     )
-    return {**changes, REPORT: f"NAT to {own['IP']}"}
+    # Owners create their VMs when they see this, so the guests' settings come first.
+    if not missing:
+        plan.reports[network.id] = f"NAT to {own['IP']}" + "".join(
+            f". Warning: {address} belongs to a host or router, so it is not published; attach another address"
+            for address in sorted(taken.intersection(public))
+        )
+    return changes
 
 
-def _find_free_range(uplink: Network) -> str:
+def _plan_inside(network: Network, uplink: Network, hosts: Hosts) -> Side:
+    address, segment = locate_gateway(network.attributes, network.ranges), _read_segment(network)
+    if segment.bridge in (segment.device, uplink.attributes["BRIDGE"]):
+        raise InvalidValueError(f"BRIDGE {segment.bridge} is also its PHYDEV or its uplink's bridge", OWN_BRIDGE)
+    if segment.driver != "vxlan" and str(address.ip) in hosts.addresses:
+        raise InvalidValueError(f"GATEWAY {address.ip} is a host's address", "choose an unused one")
+    for one in uplink.ranges:
+        check_overlap(address.network, find_subnet(inherit(uplink.attributes, one)))
+    return Side(segment, _derive_mac(str(address.ip)), str(address))
+
+
+def _find_free_address(uplink: Network, taken: Collection[str]) -> dict[str, str]:
+    used = {*taken, *uplink.leases, *uplink.held}
     for one in uplink.ranges:
         # An imported VM's range is for that VM, and oned reserves nothing from a shared one.
-        if count_free(one) > 0 and "NEBULA_HA_IMPORT" not in one and one.get("SHARED", "").upper() != "YES":
-            return one["AR_ID"]
+        if "NEBULA_HA_IMPORT" in one or one.get("SHARED", "").upper() == "YES":
+            continue
+        subnet = find_subnet(inherit(uplink.attributes, one))
+        edges = (subnet.network_address, subnet.broadcast_address) if subnet.num_addresses > 2 else ()
+        for address in map(IPv4Address, read_span(one)):
+            if str(address) not in used and address not in edges:
+                return {"AR_ID": one["AR_ID"], "IP": str(address)}
     raise InvalidValueError(f"the uplink {uplink.name} has no free address", "add an address range to it")
 
 
-def _list_missing(network: Network, address: IPv4Interface) -> dict[str, str]:
+def _list_missing(network: Network, address: IPv4Interface, hosts: Hosts) -> dict[str, str]:
     """Return the attributes that guests need in order to use the gateway, unless the network has its own."""
+    given, own = network.attributes, str(address.ip)
     defaults = {
-        "GATEWAY": str(address.ip),
+        "GATEWAY": own,
         "NETWORK_MASK": str(address.netmask),
-        "DNS": str(address.ip),
+        "DNS": own,
         "SEARCH_DOMAIN": DOMAIN,
-        "GUEST_MTU": network.attributes.get("MTU", "1450" if network.attributes["VN_MAD"] == "vxlan" else "1500"),
+        "GUEST_MTU": str(min([propose_mtu(given), *hosts.list_capacities(given).values()])),
         "DHCP": "YES",
     }
-    return {key: value for key, value in defaults.items() if key not in network.attributes}
+    missing = {key: value for key, value in defaults.items() if key not in given}
+    if given.get("DNS") == given.get(LAST_GATEWAY) != own:
+        missing["DNS"] = own
+    return missing
 
 
 def _derive_mac(address: str) -> str:
@@ -160,8 +209,7 @@ def _read_segment(network: Network) -> Segment:
     """Describe the interfaces that OpenNebula's driver creates for a network (vlan.rb and vxlan.rb of 7.4.0)."""
     given = network.attributes
     driver = given["VN_MAD"]
-    if driver not in UPLINK_DRIVERS or given.get("VXLAN_MODE", "").lower() == "evpn" or "CVLANS" in given:
-        raise InvalidValueError(f"gateways cannot join {network.name}", "use a Linux bridge without EVPN or QinQ")
+    check_joinable(network.name, given)
     segment = Segment(driver, given["BRIDGE"])
     if driver in PRIVATE_DRIVERS:
         try:

@@ -12,7 +12,8 @@ from ipaddress import IPv4Interface, IPv4Network, ip_network
 from pathlib import Path
 
 from ...module_utils._network.arp import ARP
-from .model import DOMAIN, VXLAN_PORT, Config, Gateway
+from ...module_utils._network.vm_networks import VXLAN_PORT
+from .model import DOMAIN, Config, Gateway
 
 # Providers' metadata services answer there with the host's data.
 _LINK_LOCAL = "169.254.0.0/16"
@@ -88,7 +89,11 @@ def render_dns(gateway: Gateway, directory: Path) -> dict[str, str]:
             *("no-hosts", "no-resolv", "domain-needed", "pid-file", f"local=/{DOMAIN}/"),
             *(f"addn-hosts={directory}/hosts", f"servers-file={directory}/servers"),
         ],
-        "hosts": [f"{address} {name}.{DOMAIN} {name}" for address, name in gateway.names.items() if name],
+        "hosts": [
+            " ".join([address, *(f"{name}.{one}" for one in gateway.domains), name])
+            for address, name in gateway.names.items()
+            if name
+        ],
         "servers": [f"server={address}" for address in gateway.resolvers],
     }
     return {name: "".join(f"{line}\n" for line in lines) for name, lines in files.items()}

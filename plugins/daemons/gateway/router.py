@@ -20,7 +20,7 @@ from typing import Any
 from ...module_utils._network.gateway import STATUS
 from .model import Config, Gateway, Segment
 from .render import build_announcement, render_dns, render_rules
-from .system import NAMESPACES, entered, ip, read_links, run
+from .system import NAMESPACES, entered, ip, read_hosts, read_links, run
 
 PREFIX = "nebula-gw-"
 # The interface groups over which the bridge ports of complete gateways are spread. A port forwards only once Linux has
@@ -74,9 +74,12 @@ class Router:
         """Create or update the gateway. It is disconnected when new, and removed after an error."""
         old = self.applied
         try:
+            # A saved plan may be older than a host.
+            if taken := {gateway.outside.ip, *gateway.public}.intersection(config.addresses):
+                raise OSError(f"{min(taken)} is a host's address")
             if old is None or (old.sides, old.router) != (gateway.sides, gateway.router):
                 self.remove()
-                self._create(gateway)
+                self._create(gateway, config)
                 old = replace(gateway, public={})
             self._translate(old.public, gateway, config)
             ip(*(f"link set {port} group {self.group}" for port in self._ports.values()))
@@ -86,11 +89,11 @@ class Router:
         self.applied, self._config = gateway, config
         self._configure_dns(gateway, "reload-or-restart")
 
-    def _create(self, gateway: Gateway) -> None:
+    def _create(self, gateway: Gateway, config: Config) -> None:
         ip(f"netns add {self._namespace}")
         setup = ["link set lo up"]
         for name, side in gateway.sides.items():
-            port, mtu = self._ports[name], _prepare_bridge(side.segment)
+            port, mtu = self._ports[name], _prepare_bridge(side.segment, config)
             ip(
                 f"link add {port} address {_PORT_MAC} mtu {mtu} master {side.segment.bridge} type veth "
                 f"peer name {name} address {side.mac} mtu {mtu} netns {self._namespace}"
@@ -174,7 +177,7 @@ def release_bridge(segment: Segment) -> None:
         ip(f"link delete {segment.port}", f"link delete {segment.bridge}")
 
 
-def _prepare_bridge(segment: Segment) -> int:
+def _prepare_bridge(segment: Segment, config: Config) -> int:
     """Create a network's interfaces unless a VM has done so, and return the bridge's MTU."""
     bridge, port = segment.bridge, segment.port
     if not read_links("dev", needed := segment.device or bridge):
@@ -186,6 +189,8 @@ def _prepare_bridge(segment: Segment) -> int:
         if not read_links("dev", bridge):
             ip(f"link add name {bridge} arp off type bridge")
             _disable_ipv6(bridge)
+        elif read_hosts(config.addresses).list_bridge_users(segment.driver, bridge, port):
+            raise OSError(f"BRIDGE {bridge} carries the host's own network; set it to an unused name")
         kind = f"link {segment.device} type vlan id {segment.vlan}"
         if segment.driver == "vxlan":
             kind = f"type vxlan id {segment.vlan} group {segment.group} ttl 16 dev {segment.device} dstport 0"

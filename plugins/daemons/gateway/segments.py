@@ -18,9 +18,9 @@ from pathlib import Path
 from typing import Any
 
 from ...module_utils._network.gateway import SEGMENTS_READY
+from ...module_utils._network.vm_networks import VXLAN_PORT
 from ..lib.journal import WARNING, log
 from ..lib.systemd import Systemd
-from .model import VXLAN_PORT
 from .render import define_set
 from .system import run
 

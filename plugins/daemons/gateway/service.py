@@ -69,6 +69,7 @@ class Service:
                 due = time.monotonic() + CHECK_S
             self._write_status()
             self._systemd.notify("READY=1", "WATCHDOG=1")
+            zone.report(self._state, self._failed)
             failover.join(POLL_S)
 
     def _reload(self) -> bool:
@@ -83,7 +84,7 @@ class Service:
         """Read the zone, and return whether the gateways must change."""
         try:
             plan, self._error = zone.poll(), ""
-        except (CallError, CredentialsError) as error:
+        except (CallError, CredentialsError, OSError) as error:
             plan, self._error = None, str(error)
         if plan is None:
             return False
@@ -178,7 +179,7 @@ def _read_config() -> Config:
     """Return the settings, with the NFS servers that are mounted at present among the blocked addresses."""
     config = Config(**json.loads(CONFIG.read_bytes()))
     storage = find_nfs_servers(Path("/proc/mounts").read_text(encoding="utf-8", errors="replace"))
-    return replace(config, blocked=[*config.blocked, *storage])
+    return replace(config, blocked=[*config.blocked, *storage], addresses=[*config.addresses, *storage])
 
 
 def _read_saved() -> list[Gateway] | None:

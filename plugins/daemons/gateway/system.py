@@ -9,10 +9,12 @@ import ctypes
 import json
 import os
 import subprocess
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
+
+from ...module_utils._network.vm_networks import Hosts, describe_interfaces
 
 NAMESPACES = Path("/run/netns")
 TIMEOUT_S = 60
@@ -42,6 +44,12 @@ def read_links(*selection: str) -> dict[str, dict[str, Any]]:
     """Return the selected interfaces by name."""
     links = json.loads(run("ip", "-json", "link", "show", *selection, harmless="does not exist") or "[]")
     return {link["ifname"]: link for link in links if link}
+
+
+def read_hosts(addresses: Iterable[str]) -> Hosts:
+    """Return the cloud's addresses with this host's interfaces. Tenants read the names in their network's status."""
+    interfaces = describe_interfaces(json.loads(run("ip", "-json", "address")))
+    return Hosts(dict.fromkeys(addresses, "the cloud"), {"a front-end": interfaces})
 
 
 @contextmanager

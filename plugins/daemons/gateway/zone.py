@@ -6,14 +6,17 @@
 from __future__ import annotations
 
 import time
+from collections.abc import Mapping
 from contextlib import suppress
 
-from ...module_utils._api.client import CallError, Client, read_session
-from ...module_utils._api.model import ServerState
+from ...module_utils._api.client import MERGE, CallError, Client, read_session
+from ...module_utils._api.model import ServerState, template_text
+from ...module_utils._network.vm_networks import parse_networks
 from ...module_utils._opennebula.paths import ONE_AUTH
 from .model import Config
-from .plan import Plan, build_plan, list_private
-from .pools import parse_leases, parse_networks
+from .plan import REPORT, Plan, build_plan, list_private
+from .pools import parse_leases
+from .system import read_hosts
 
 TIMEOUT_S, CONNECT_S = 20, 1
 # Renaming a VM changes no network, so the VMs are read this often in any case.
@@ -29,9 +32,14 @@ class Zone:
         self._commits: list[int] = []
         self._pools: list[str] = []
         self._due = 0.0
+        # The leader and its plan, if the last poll has succeeded.
+        self._client: Client | None = None
+        self._last = Plan()
+        self._failures: dict[int, str] = {}
 
     def poll(self) -> Plan | None:
         """Return a new plan, or None if nothing has changed or the zone has no leader."""
+        self._client = None
         if (found := self._find_leader()) is None:
             return None
         client, commit = found
@@ -39,11 +47,34 @@ class Zone:
             self._commits, self._pools = [], []
         # Each state is read twice, because oned applies a record after its commit, and stores a lease before its NIC.
         if self._commits == [commit, commit]:
+            self._client = client
             return None
         pool = client.pool(str, "one.vnpool.info")
         plan = None if self._pools == [pool, pool] else self._plan(client, pool)
         self._commits, self._pools = [*(self._commits[-1:] or [commit]), commit], [*(self._pools[-1:] or [pool]), pool]
+        self._client, self._last = client, plan or self._last
         return plan
+
+    def report(self, state: str, failed: Mapping[int, str]) -> None:
+        """Tell the networks' owners what works, given keepalived's state and the errors of this host's gateways.
+
+        The active host does so. A host outside the election cannot know whether there is one, so it reports each of
+        its failures once, which an active host then corrects.
+        """
+        plan, deadline = self._last, time.monotonic() + TIMEOUT_S
+        self._failures = {number: text for number, text in self._failures.items() if number in failed}
+        for number, planned in plan.reports.items():
+            text = f"No gateway: {failed[number]}" if number in failed else planned
+            alone = state == "FAULT" and number in failed and self._failures.get(number) != text
+            if self._client and (state == "MASTER" or alone) and text != plan.reported[number]:
+                try:
+                    self._client.call("one.vn.update", number, template_text({REPORT: text}), MERGE)
+                except CallError as error:
+                    if not error.failure.kind.answered:
+                        return
+                plan.reported[number] = self._failures[number] = text
+            if time.monotonic() > deadline:
+                return
 
     def _find_leader(self) -> tuple[Client, int] | None:
         session = read_session(ONE_AUTH)
@@ -62,7 +93,7 @@ class Zone:
         private = list_private(networks)
         vms = {str(vm) for one in networks.values() if one.root in private for vm in one.leases.values()}
         leases = parse_leases(client.call("one.vmpool.infoset", ",".join(sorted(vms)), True), networks) if vms else ()
-        plan = build_plan(networks, list(leases), self._config.uplinks)
+        plan = build_plan(networks, list(leases), self._config.uplinks, read_hosts(self._config.addresses))
         for method, arguments in plan.calls if self._leader == self._config.endpoints[0] else ():
             try:
                 client.call(method, *arguments)

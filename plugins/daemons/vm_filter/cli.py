@@ -19,6 +19,7 @@ from pathlib import Path
 from xml.etree import ElementTree
 
 from ...module_utils._network import vm_filter
+from ...module_utils._network.vm_networks import Hosts, describe_interfaces
 from ...module_utils._system.mounts import find_nfs_servers
 from ..lib.files import write_json
 from . import dhcp, dhcp_servers, drops, early_groups
@@ -90,7 +91,8 @@ def serve_dhcp() -> None:
     """Serve the VMs' leases. A failure stops no VM: health reports it, and the leader's next call tries again."""
     failure = vm_filter.STATE / vm_filter.DHCP_FAILURE
     try:
-        dhcp_servers.serve(plan(read_zone())[2])
+        node = Hosts(interfaces={"": describe_interfaces(json.loads(run("ip", "-json", "link")))})
+        dhcp_servers.serve(list(dhcp.adapt(plan(read_zone())[2], node)))
     except OSError as error:
         failure.write_text(str(error))
     else:

@@ -10,13 +10,23 @@ One dnsmasq serves all networks. Further ones start only for NICs that share an 
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from ipaddress import IPv4Address, IPv4Network
 
+from ...module_utils._network.gateway import find_subnet
 from ...module_utils._network.vm_filter import TABLE, to_host_name
+from ...module_utils._network.vm_networks import (
+    ETHERNET_MTU,
+    Hosts,
+    inherit,
+    read_domains,
+    read_number,
+    read_routes,
+    read_span,
+    select_ipv4,
+)
 from .nics import Nic, find_vm
 from .zone import Zone
 
@@ -24,10 +34,10 @@ SERVER, SERVER_MAC, SERVER_LINK = "169.254.67.67", "fe:00:a9:fe:43:43", "dhcp"
 REQUEST = "udp sport 68 udp dport 67"
 # The fields giaddr and chaddr of RFC 2131, counted in bits from the UDP header.
 _RELAY, _CLIENT = "@th,256,32", "@th,288,48"
-_ETHERNET_MTU, _MTUS = 1500, range(68, 2**16)
+_MTUS = range(68, 2**16)
+_ON_LINK = str(IPv4Address(0))
 # An option has at most 255 bytes, and dnsmasq does not start with a longer one.
-_MAX_ADDRESSES, _MAX_SEARCH = 8, 200
-_DOMAIN = re.compile(r"([a-z0-9][a-z0-9-]{0,62}\.)*[a-z][a-z0-9-]{0,62}")
+_MAX_ADDRESSES, _MAX_ROUTES = 8, 20
 _PREAMBLE = (
     *("port=0", f"interface={SERVER_LINK}", "no-hosts", "no-resolv", "no-ping", "leasefile-ro", "dhcp-authoritative"),
     *("dhcp-ignore=tag:!known", "dhcp-ignore-clid", "dhcp-ignore-names", "dhcp-lease-max=65536"),
@@ -52,16 +62,28 @@ def list_leases(zone: Zone, nics: Mapping[str, Nic]) -> Iterator[Lease]:
     """Yield each NIC's first address in its network. For a range of the type ETHER, that is an alias's."""
     for tap, nic in sorted(nics.items()):
         ranges = zone.ranges.get(nic.network[0], ())
-        matches = [(address, one) for address in nic.ipv4 for one in ranges if _contains(one, address)]
-        for address, settings in matches[:1]:
+        matches = [
+            (address, one) for address in nic.ipv4 for one in ranges if int(IPv4Address(address)) in read_span(one)
+        ]
+        for address, inherited in matches[:1]:
+            settings = inherit(inherited, nic.settings.get(address, {}))
             yield Lease(tap, nic.mac, address, to_host_name(zone.host_names.get(find_vm(tap), "")), settings)
 
 
-def _contains(settings: Mapping[str, str], address: str) -> bool:
-    try:
-        return 0 <= int(IPv4Address(address)) - int(IPv4Address(settings["IP"])) < int(settings["SIZE"])
-    except (KeyError, ValueError):
-        return False
+def adapt(leases: Sequence[Lease], node: Hosts) -> Iterator[Lease]:
+    """Limit each MTU to what the node carries. DHCP has no metric, so only a VM's preferred NICs get a router."""
+    metrics: dict[str, list[int]] = {}
+    for lease in leases:
+        if select_ipv4(lease.settings.get("GATEWAY", "")) and lease.settings.get("METHOD") != "skip":
+            metrics.setdefault(find_vm(lease.tap), []).append(read_number(lease.settings, "METRIC"))
+    for lease in leases:
+        settings = dict(lease.settings)
+        if any(other < read_number(settings, "METRIC") for other in metrics.get(find_vm(lease.tap), ())):
+            settings.pop("GATEWAY", None)
+        for limit in node.list_capacities(settings).values():
+            if limit < (_read_mtu(settings) or ETHERNET_MTU):
+                settings["GUEST_MTU"] = str(limit)
+        yield replace(lease, settings=settings)
 
 
 def distribute(leases: Iterable[Lease]) -> list[list[Lease]]:
@@ -92,36 +114,39 @@ def render_config(leases: Iterable[Lease]) -> str:
 def _read_options(lease: Lease) -> dict[str, list[str]]:
     """Leave out malformed values, because tenants edit their networks. An empty option suppresses dnsmasq's default."""
     settings = lease.settings
-    # The default of OpenNebula's context packages.
-    subnet = IPv4Network(f"{lease.address}/24", strict=False)
+    subnet = find_subnet({"IP": lease.address})
     with suppress(ValueError):
-        subnet = IPv4Network(f"{lease.address}/{settings.get('NETWORK_MASK', '').lstrip('/')}", strict=False)
+        subnet = find_subnet({**settings, "IP": lease.address})
     options = {
         "option:netmask": [str(subnet.netmask)],
         # dnsmasq has no public names for the broadcast address and the host name.
         "28": [str(subnet.broadcast_address)],
-        "option:router": _read_addresses(settings.get("GATEWAY", "")),
-        "option:dns-server": _read_addresses(settings.get("DNS", "")),
+        "option:router": select_ipv4(settings.get("GATEWAY", ""))[:_MAX_ADDRESSES],
+        "option:dns-server": select_ipv4(settings.get("DNS", ""))[:_MAX_ADDRESSES],
     }
     if lease.host_name:
         options["12"] = [f'"{lease.host_name}"']
-    words = (word.rstrip(".") for word in settings.get("SEARCH_DOMAIN", "").lower().replace(",", " ").split())
-    domains = list(filter(_DOMAIN.fullmatch, words))
-    if 0 < sum(len(domain) + 2 for domain in domains) <= _MAX_SEARCH:
+    if domains := read_domains(settings):
         options.update({"option:domain-name": domains[:1], "option:domain-search": domains})
-    with suppress(ValueError):
-        # MTU is the bridge's. Its jumbo frames are not passed on, because the gateway may not take them.
-        if (mtu := int(settings.get("GUEST_MTU") or min(int(settings.get("MTU", "")), _ETHERNET_MTU))) in _MTUS:
-            options["option:mtu"] = [str(mtu)]
+    if (mtu := _read_mtu(settings)) in _MTUS:
+        options["option:mtu"] = [str(mtu)]
+    if routes := _list_routes(settings, subnet, options["option:router"][:1]):
+        options["option:classless-static-route"] = routes
     return options
 
 
-def _read_addresses(text: str) -> list[str]:
-    found = []
-    for word in text.replace(",", " ").split():
-        with suppress(ValueError):
-            found.append(str(IPv4Address(word)))
-    return found[:_MAX_ADDRESSES]
+def _read_mtu(settings: Mapping[str, str]) -> int:
+    """MTU is the bridge's. Its jumbo frames are not passed on, because the gateway may not take them."""
+    return read_number(settings, "GUEST_MTU") or min(read_number(settings, "MTU"), ETHERNET_MTU)
+
+
+def _list_routes(settings: Mapping[str, str], subnet: IPv4Network, routers: Sequence[str]) -> list[str]:
+    """A client that gets routes ignores the option router (RFC 3442), so they include the default route."""
+    routes = {f"{one}/32": _ON_LINK for one in routers if IPv4Address(one) not in subnet}
+    routes.update(list(read_routes(settings.get("ROUTES", "")).items())[:_MAX_ROUTES])
+    if routes and routers:
+        routes.setdefault("0.0.0.0/0", routers[0])
+    return [word for route in routes.items() for word in route]
 
 
 def name_link(server: int) -> str:

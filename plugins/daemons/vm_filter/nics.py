@@ -15,6 +15,7 @@ from ipaddress import IPv4Address, IPv6Address
 from xml.etree.ElementTree import Element
 
 from ...module_utils._network.vm_filter import DRIVERS
+from ...module_utils._network.vm_networks import GUEST_SETTINGS
 
 _LINK_LOCAL = 0xFE80 << 112
 _INTERFACE_ID = 2**64 - 1
@@ -30,6 +31,8 @@ class Nic:
     leased: bool = True
     ipv4: list[str] = field(default_factory=list)
     ipv6: list[str] = field(default_factory=list)
+    # The attributes of the NIC or alias with each IPv4 address. They affect only what DHCP tells this guest.
+    settings: dict[str, dict[str, str]] = field(default_factory=dict)
 
     @property
     def detached(self) -> bool:
@@ -92,6 +95,9 @@ def _read_nic(nic: Element, aliases: list[Element]) -> Nic:
         leased=bool(_is_floating_only(nic) or _text(nic, "IP") or _list_ipv6(nic)),
         ipv4=[str(IPv4Address(_text(one, "IP"))) for one in leases if _text(one, "IP")],
         ipv6=[str(IPv6Address(one)) for one in (_LINK_LOCAL | _derive_interface_id(mac), *_list_ipv6(*leases))],
+        settings={
+            _text(one, "IP"): {key: _text(one, key) for key in GUEST_SETTINGS if _text(one, key)} for one in leases
+        },
     )
 
 

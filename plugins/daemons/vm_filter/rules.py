@@ -13,12 +13,11 @@ from dataclasses import dataclass, field
 from ipaddress import IPv4Network, IPv6Address, ip_network
 
 from ...module_utils._network.vm_filter import TABLE
+from ...module_utils._network.vm_networks import VXLAN_PORT
 from .dhcp import REQUEST, Lease, match_client
 from .nics import Nic, find_vm
 
 FAMILIES = ("bridge", "inet")
-# Linux's default, which OpenNebula's driver keeps.
-VXLAN_PORT = 8472
 # rpcbind, NFS, Ceph and GlusterFS.
 _STORAGE_PORTS = "111, 2049, 3300, 6789, 6800-7568, 24007-24008, 49152-60999"
 # QEMU announces a migrated VM with RARP.

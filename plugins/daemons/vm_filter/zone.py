@@ -15,9 +15,10 @@ from typing import Any
 from xml.etree.ElementTree import Element
 
 from ...module_utils._network.vm_filter import DHCP_ON, DHCP_SITE, read_dhcp_mode, to_host_name
+from ...module_utils._network.vm_networks import GUEST_SETTINGS, WIRING, inherit, read_strings
 from .nics import Nic, find_vm
 
-_SETTINGS = ("IP", "SIZE", "NETWORK_MASK", "GATEWAY", "DNS", "SEARCH_DOMAIN", "GUEST_MTU", "MTU")
+_SETTINGS = ("IP", "SIZE", *WIRING, *GUEST_SETTINGS)
 _ADDRESSES = ("IP", "IP6", "IP6_GLOBAL", "IP6_ULA", "IP6_LINK")
 
 
@@ -89,8 +90,8 @@ def read_zone(
 
 
 def _read_settings(addresses: Element, network: Element) -> dict[str, str]:
-    values = {key: addresses.findtext(key) or network.findtext(f"TEMPLATE/{key}") for key in _SETTINGS}
-    return {key: value.strip() for key, value in values.items() if value}
+    values = inherit(read_strings(network, "TEMPLATE/*"), read_strings(addresses))
+    return {key: values[key] for key in _SETTINGS if key in values}
 
 
 def _list_floating(router: Element, network: Element) -> list[str]:

@@ -145,6 +145,13 @@ def texts(value: Any) -> List[str]:
     return [found for element in value if not empty(element) for found in texts(text(element))]
 
 
+def names(value: Any) -> List[str]:
+    """Read names that may have spaces, if they are the items of a list."""
+    if isinstance(value, (list, tuple)):
+        return [trim(name) for item in value if not empty(item) for name in re.split("[,;]", text(item)) if trim(name)]
+    return texts(value)
+
+
 def address(value: Any) -> str:
     """Read an IP address, removing the brackets used in URLs."""
     found = text(value)
@@ -473,6 +480,7 @@ BY_NAME: Mapping[str, Reader] = {
     "one_ldap": nested,
     "one_vm_isolation": boolean,
     "one_server_accounts": server_accounts,
+    "one_gateway_uplinks": names,
     "one_gateway_blocked": ip_networks,
     "one_service_name": host_name,
     "one_acme_directory": http_url,

@@ -12,6 +12,8 @@ from pathlib import Path
 from .._inventory.errors import InvalidValueError
 
 UPLINK = "UPLINK"
+# The gateway's inside address as the service last saw it, so that DNS can follow a new GATEWAY.
+LAST_GATEWAY = "NEBULA_HA_GATEWAY"
 # The drivers that give a network a segment of its own.
 PRIVATE_DRIVERS = ("vxlan", "802.1Q")
 UPLINK_DRIVERS = ("bridge", "fw", "dummy", *PRIVATE_DRIVERS)
@@ -29,7 +31,7 @@ def find_subnet(attributes: Strings) -> IPv4Network:
     """Return the subnet of an address range, given its attributes on top of its network's."""
     mask = attributes.get("NETWORK_MASK", _DEFAULT_MASK)
     try:
-        return IPv4Network(f"{attributes['IP']}/{mask}", strict=False)
+        return IPv4Network(f"{attributes['IP']}/{mask.lstrip('/')}", strict=False)
     except ValueError:
         raise InvalidValueError(f"NETWORK_MASK {mask!r} is invalid", f"write it like {_DEFAULT_MASK}") from None
 
@@ -68,3 +70,10 @@ def check_overlap(private: IPv4Network, uplink: IPv4Network) -> None:
     """Raise InvalidValueError if a gateway could not tell its two sides apart."""
     if private.overlaps(uplink):
         raise InvalidValueError(f"its subnet {private} overlaps the uplink's, {uplink}", "choose other addresses")
+
+
+def check_joinable(name: str, network: Strings) -> None:
+    """Raise InvalidValueError if the gateways cannot build a network's interfaces."""
+    evpn = network.get("VXLAN_MODE", "").lower() == "evpn"
+    if network.get("VN_MAD") not in UPLINK_DRIVERS or evpn or "CVLANS" in network:
+        raise InvalidValueError(f"gateways cannot join {name}", "use a Linux bridge without EVPN or QinQ")

@@ -70,7 +70,8 @@ def _check(networks: Mapping[str, Attributes], allowed: Sequence[str]) -> Iterat
     uplinks = {name: get_string(network, UPLINK) for name, network in networks.items() if UPLINK in network}
     for name, uplink in uplinks.items():
         if uplink not in allowed:
-            yield Finding(NETWORKS, "", None, f"{name} has {UPLINK} {uplink}, which {UPLINKS} lacks", "add it there")
+            fix = f"add it there as an item of a list, as in [{uplink}]"
+            yield Finding(NETWORKS, "", None, f"{name} has {UPLINK} {uplink}, which {UPLINKS} lacks", fix)
         if not _is_complete(networks[name]):
             continue
         try:

@@ -5,8 +5,9 @@
 
 from __future__ import annotations
 
-from typing import Any, Iterator, List, Mapping, Optional, Sequence, Set
+from typing import Any, Iterator, List, Mapping, Optional, Sequence
 
+from ansible_collections.nebula.ha.plugins.module_utils._network.vm_networks import Interfaces, find_carriers
 from ansible_collections.nebula.ha.plugins.module_utils._resources.attributes import Attributes, get_string, get_vectors
 
 from .adoption import has_zone
@@ -16,8 +17,6 @@ from .gateways import check_interfaces
 VARIABLE = "one_networks"
 # These drivers add PHYDEV itself to the bridge; 802.1Q adds the VLAN interface on top of it.
 _UNTAGGED = ("bridge", "fw", "ovswitch", "elastic", "nodeport")
-
-Interfaces = Mapping[str, Mapping[str, Any]]
 
 
 def check_networks(
@@ -54,7 +53,7 @@ def check_networks(
 def _check_uplink(
     name: str, network: Attributes, host: str, label: str, address: str, interfaces: Interfaces
 ) -> Iterator[Finding]:
-    carriers = _find_carriers(address, interfaces)
+    carriers = find_carriers([address], interfaces)
     # An address range can override these attributes of its network.
     for override in get_vectors(network, "AR") or [{}]:
         driver, device, vlan, bridge = (
@@ -73,14 +72,3 @@ def _check_uplink(
                 "create the bridge first, with the address on it (see one_bridge and one_interfaces), then declare "
                 "VN_MAD: fw and that BRIDGE without PHYDEV, or use another interface or VLAN",
             )
-
-
-def _find_carriers(address: str, interfaces: Interfaces) -> Set[str]:
-    """Return the interface that has the address and all below it: bridge ports, bond members and VLAN parents."""
-    carriers: Set[str] = set()
-    layer = {name for name, interface in interfaces.items() if address in interface["addresses"]}
-    while layer:
-        carriers |= layer
-        parents = {interfaces[name].get("parent") for name in layer}
-        layer = {name for name, item in interfaces.items() if name in parents or item.get("master") in layer} - carriers
-    return carriers

@@ -18,6 +18,7 @@ from xmlrpc.server import SimpleXMLRPCServer
 
 import jinja2
 from ansible_collections.nebula.ha.plugins.daemons.gateway.system import entered
+from ansible_collections.nebula.ha.plugins.module_utils._resources.template_syntax import parse_template
 
 from tests.support.zone.api import wait_for
 
@@ -111,11 +112,18 @@ class Rig:
             values = {**dict.fromkeys(zeros, 0), "STATE": 3 if self.has_leader else 1, "COMMIT": self.commit}
             return f"<RAFT>{''.join(f'<{key}>{value}</{key}>' for key, value in values.items())}</RAFT>"
 
+        def update(_session: str, number: int, text: str, _merge: int) -> list[object]:
+            (network,) = (one for one in self.networks if one["ID"] == number)
+            network["TEMPLATE"].update({key: value for key, (value,) in parse_template(text).items()})
+            self.commit += 1
+            return [True, number, 0]
+
         with entered(self.outside.net):
             server = self.stack.enter_context(SimpleXMLRPCServer((OUTSIDE, 2633), logRequests=False))
         server.register_function(lambda *_: [True, read_status(), 0], "one.zone.raftstatus")
         server.register_function(lambda *_: [True, to_pool("VNET", self.networks), 0], "one.vnpool.info")
         server.register_function(lambda *_: [True, to_pool("VM", self.vms), 0], "one.vmpool.infoset")
+        server.register_function(update, "one.vn.update")
         threading.Thread(target=server.serve_forever, daemon=True).start()
         self.stack.callback(server.shutdown)
 
@@ -136,6 +144,7 @@ class Rig:
             "endpoints": [f"http://{one}:2633/RPC2" for one in (address, OUTSIDE)],
             "uplinks": ["lan"],
             "blocked": [*FRONTENDS, NODE, VIRTUAL_IP],
+            "addresses": [*FRONTENDS, NODE, VIRTUAL_IP],
             "service_address": VIRTUAL_IP,
             "open_ports": [5030],
         }

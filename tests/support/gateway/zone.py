@@ -10,6 +10,15 @@ from tests.support.everyday.tenant import to_xml
 
 Document = dict[str, Any]
 OUTSIDE = "198.18.0.1"
+# What the leader adds to a private network.
+COMPLETE = {
+    "GATEWAY": "10.0.0.1",
+    "DNS": "10.0.0.1",
+    "NETWORK_MASK": "255.255.255.0",
+    "SEARCH_DOMAIN": "vm.internal",
+    "GUEST_MTU": "1450",
+    "DHCP": "YES",
+}
 
 
 def to_pool(tag: str, items: list[Document]) -> str:

@@ -11,7 +11,10 @@ PLAY = """
   gather_facts: false
   roles: [nebula.ha.gateway]
 """
-HOSTS = {"on": {"one_address": "192.0.2.12", "one_gateway_uplinks": "lan"}, "off": {"one_address": "192.0.2.11"}}
+HOSTS = {
+    "on": {"one_address": "192.0.2.12", "one_gateway_uplinks": "lan"},
+    "off": {"one_address": "192.0.2.11", "one_interfaces": {"eth1": {"addresses": ["203.0.113.11/24"]}}},
+}
 
 
 def test_gateways_are_installed_only_with_an_uplink(tmp_path):
@@ -37,6 +40,7 @@ def test_gateways_are_installed_only_with_an_uplink(tmp_path):
     assert json.loads(files["/etc/nebula-ha/gateway.json"]) == {
         "endpoints": ["http://192.0.2.12:2633/RPC2", "http://192.0.2.11:2633/RPC2"],
         "uplinks": ["lan"],
+        "addresses": ["192.0.2.10", "192.0.2.11", "192.0.2.12", "192.0.2.61", "203.0.113.11"],
         "blocked": ["10.9.0.0/16", "192.0.2.10", "192.0.2.11", "192.0.2.12", "192.0.2.61"],
         "service_address": "192.0.2.10",
         "open_ports": [443, 2633, 2643, 2474, 5030],

@@ -121,7 +121,7 @@ one_vm_isolation: true
 # --- Networks, images, VM groups and templates (examples) ---
 # Attributes have OpenNebula's names. Resources are created and updated, never deleted.
 # one_networks:
-#   lan: {VN_MAD: fw, BRIDGE: br0, AR: {TYPE: IP4, IP: 192.0.2.100, SIZE: 50}, GATEWAY: 192.0.2.1, PERMISSIONS: '644'}
+#   lan: {VN_MAD: fw, BRIDGE: br0, AR: {TYPE: IP4, IP: 192.0.2.100, SIZE: 50}, GATEWAY: 192.0.2.1, DNS: 192.0.2.1, PERMISSIONS: '644'}
 # one_images:
 #   debian: {PATH: 'https://images.example.org/debian-13-generic-amd64.qcow2'}
 #   blank: {TYPE: DATABLOCK, SIZE: 64G, FORMAT: raw, DEV_PREFIX: vd}

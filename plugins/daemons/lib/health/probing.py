@@ -24,7 +24,7 @@ from .config import Config
 # Probes that are costly, or whose result rarely changes. After a failure they repeat in every round.
 SLOW_S = {
     **dict.fromkeys(("blocklist", "capacity", "ceph", "cephfs", "share"), 60.0),
-    **dict.fromkeys(("certificate", "login", "names", "package", "web_interface"), 120.0),
+    **dict.fromkeys(("certificate", "login", "names", "networks", "package", "web_interface"), 120.0),
     **dict.fromkeys(("bonds", "raid"), 60.0),
     **dict.fromkeys(("ceph_crashes", "clock"), 300.0),
     "mail": 600.0,

@@ -9,6 +9,7 @@ import json
 from collections.abc import Iterator
 from dataclasses import replace
 
+from ..._network.vm_networks import describe_interfaces
 from ..._system.membership import read_missed
 from .. import probes
 from ..cloud_view import Checks, Problem, View
@@ -57,8 +58,9 @@ INCONCLUSIVE = {
 
 
 def probe_addresses(_options: probes.Options) -> probes.ProbeValues:
-    """List the IP addresses of the host's interfaces."""
-    return {"addresses": interface_addresses(probes.output("ip", "-json", "address", "show"))}
+    """List the host's interfaces and their IP addresses."""
+    text = probes.output("ip", "-json", "address", "show")
+    return {"addresses": interface_addresses(text), "interfaces": describe_interfaces(json.loads(text))}
 
 
 def interface_addresses(text: str) -> list[str]:

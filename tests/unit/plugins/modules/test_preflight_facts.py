@@ -250,7 +250,7 @@ def test_interfaces_are_listed_and_the_vip_is_probed_on_the_one_with_the_hosts_a
     facts = gather(address="192.0.2.11")
     assert facts["addresses"] == ["127.0.0.1", "192.0.2.11", "192.0.2.100"]
     assert facts["interfaces"]["eth1"]["addresses"] == ["192.0.2.11", "192.0.2.100"]
-    assert facts["interfaces"]["tun0"] == {"addresses": [], "master": "br0", "parent": "eth1"}
+    assert facts["interfaces"]["tun0"] == {"addresses": [], "master": "br0", "parent": "eth1", "mtu": None}
     assert facts["hardware"] == ["00:00:00:00:00:00", "52:54:00:00:00:01"]
     assert facts["floating_answers"] is None
     options = {"floating_address": "192.0.2.10"}

@@ -9,9 +9,9 @@ from contextlib import ExitStack
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.gateway.system import entered
 
-from tests.support.gateway.rig import NODE, PROGRAMS, VIRTUAL_IP, Rig, wait_until
+from tests.support.gateway.rig import FRONTENDS, NODE, PROGRAMS, VIRTUAL_IP, Rig, wait_until
 from tests.support.gateway.traffic import ask, resolve, serve
-from tests.support.gateway.zone import OUTSIDE, build_lan, build_private, build_reservation, build_vm
+from tests.support.gateway.zone import COMPLETE, OUTSIDE, build_lan, build_private, build_reservation, build_vm
 
 pytestmark = [
     pytest.mark.skipif(os.geteuid() != 0 or not all(map(shutil.which, PROGRAMS)), reason=f"needs root and {PROGRAMS}"),
@@ -21,7 +21,8 @@ GUESTS = {"web": (1, "10.0.0.10"), "db": (1, "10.0.0.11"), "other": (2, "10.0.0.
 
 
 def describe_zone(holder):
-    networks = [build_lan({5: list(GUESTS).index(holder)}), build_private(1, {0: 0, 1: 1}), build_private(2, {0: 2})]
+    team = build_private(1, {0: 0, 1: 1}, **COMPLETE | {"SEARCH_DOMAIN": "example.org"})
+    networks = [build_lan({5: list(GUESTS).index(holder)}), team, build_private(2, {0: 2})]
     vms = [build_vm(number, name, *GUESTS[name], *[PUBLIC] * (name == holder)) for number, name in enumerate(GUESTS)]
     return [*networks, build_reservation(1), build_reservation(2)], vms
 
@@ -73,6 +74,7 @@ def test_names_resolve_only_in_their_network_and_other_names_are_forwarded(rig, 
     rig.outside.run("dnsmasq -C /dev/null --no-resolv --address=/example.org/192.0.2.7")
     names = ("db", "db.vm.internal", "other", "example.org")
     assert [resolve(guests["web"], "10.0.0.1", name) for name in names] == ["10.0.0.11", "10.0.0.11", "", "192.0.2.7"]
+    assert resolve(guests["web"], "10.0.0.1", "db.example.org") == "10.0.0.11"
     assert not resolve(guests["other"], "198.18.2.1", "db")
 
 
@@ -105,6 +107,36 @@ def test_new_host_is_blocked_without_a_restart(rig, guests):
 
 def test_gateway_that_has_lost_its_bridge_port_is_repaired(rig, guests):
     rig.await_election().run("ip link set ngw1o nomaster")
+    assert_routed_and_separate(rig, guests)
+
+
+def await_status(network, text):
+    wait_until(lambda: network["TEMPLATE"].get("UPLINK_STATUS", "").startswith(text))
+
+
+def test_status_reports_a_failure_on_all_hosts_and_its_end(rig, guests):
+    lan, team = rig.networks[:2]
+    for bridge, status in (("br9", "No gateway: the host has no interface br9"), ("br0", "NAT to 198.18.2.1")):
+        lan["BRIDGE"] = bridge
+        rig.commit += 1
+        await_status(team, status)
+    rig.await_election()
+    assert_routed_and_separate(rig, guests)
+
+
+def test_no_tunnel_joins_a_bridge_of_the_host(rig, guests):
+    for host in rig.frontends:
+        host.run(f"ip link add br1 arp off type bridge; ip address add {FRONTENDS[rig.frontends.index(host)]} dev br1")
+    network = {**build_private(3, {}, **COMPLETE), "BRIDGE": "br1"}
+    rig.networks += [network, build_reservation(3)]
+    rig.commit += 1
+    await_status(network, "No gateway: BRIDGE br1 carries the host's own network")
+    assert not any(host.run("ip link show master br1") for host in rig.frontends)
+    del rig.networks[-2:]
+    rig.commit += 1
+    for host in rig.frontends:
+        wait_until(lambda host=host: len(host.status["networks"]) == 2)
+        host.run("ip link delete br1")
     assert_routed_and_separate(rig, guests)
 
 

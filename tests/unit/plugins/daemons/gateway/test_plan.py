@@ -6,22 +6,31 @@ from pathlib import Path
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.gateway.plan import build_plan
-from ansible_collections.nebula.ha.plugins.daemons.gateway.pools import parse_leases, parse_networks
+from ansible_collections.nebula.ha.plugins.daemons.gateway.pools import parse_leases
 from ansible_collections.nebula.ha.plugins.daemons.gateway.render import render_dns
+from ansible_collections.nebula.ha.plugins.module_utils._network.vm_networks import Hosts, parse_networks
 from ansible_collections.nebula.ha.plugins.module_utils._resources.template_syntax import parse_template
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from tests.support.gateway.zone import build_lan, build_private, build_range, build_reservation, build_vm, to_pool
+from tests.support.gateway.zone import (
+    COMPLETE,
+    build_lan,
+    build_private,
+    build_range,
+    build_reservation,
+    build_vm,
+    to_pool,
+)
 
 LAN, TEAM, RESERVED = build_lan({5: 7}), build_private(1, {0: 7}), build_reservation(1)
 PRIVATE, PUBLIC = "10.0.0.10", "198.18.1.5"
 TEXT = st.text('aZ019.-/ \n#=,;"\\<é²', max_size=70) | st.ip_addresses().map(str) | st.integers().map(str)
 
 
-def plan(*documents, vms=()):
+def plan(*documents, vms=(), hosts=None):
     networks = parse_networks(to_pool("VNET", list(documents)))
-    return build_plan(networks, list(parse_leases(to_pool("VM", list(vms)), networks)), ["lan"])
+    return build_plan(networks, list(parse_leases(to_pool("VM", list(vms)), networks)), ["lan"], hosts or Hosts())
 
 
 def list_calls(found):
@@ -50,6 +59,7 @@ def test_address_is_released_with_the_network_but_not_for_a_typing_error():
         ([LAN, TEAM, build_private(2, {}, UPLINK="team1")], "not a network in one_gateway_uplinks; use lan"),
         ([LAN, {**TEAM, "PHYDEV": "enp129s0f1np1x"}], "not a valid interface name"),
         ([LAN, {**TEAM, "AR_POOL": build_range("198.18.9.9", 5, {})}], "overlaps"),
+        ([LAN, {**TEAM, "PHYDEV": "eth1", "BRIDGE": "br0"}], "remove BRIDGE"),
     ],
 )
 def test_operator_and_owner_learn_why_a_network_has_no_gateway(networks, phrase):
@@ -71,9 +81,79 @@ def test_reservation_uses_the_gateway_of_its_parent():
 
 
 @settings(max_examples=60)
-@given(st.sampled_from(["GATEWAY", "NETWORK_MASK", "MTU", "VXLAN_MC", "UPLINK"]), TEXT)
+@given(
+    st.sampled_from(
+        ["GATEWAY", "NETWORK_MASK", "MTU", "VXLAN_MC", "UPLINK", "DNS", "GUEST_MTU", "ROUTES", "SEARCH_DOMAIN"]
+    ),
+    TEXT,
+)
 def test_no_text_of_a_user_affects_another_network_or_leaves_its_line(key, text):
     other = build_private(2, {}, **{key: text})
     gateway = plan(LAN, TEAM, RESERVED, other, build_reservation(2), vms=[build_vm(7, text, 1, PRIVATE)]).gateways[0]
     assert gateway.id == 1
     assert re.fullmatch(r"(10\.0\.0\.10 ([a-z0-9-]{1,63})\.vm\.internal \2\n)?", render_dns(gateway, Path())["hosts"])
+
+
+def list_written(found, method="one.vn.update"):
+    texts = (arguments[1] for name, arguments in found.calls if name == method)
+    return [{key: value for key, (value,) in parse_template(text).items()} for text in texts]
+
+
+def test_each_gateway_reserves_an_address_that_no_host_router_or_vm_has():
+    lan = {**LAN, "AR_POOL": build_range("198.18.0.0", 9, {3: 7})}
+    found = plan(lan, TEAM, build_private(2, {}), hosts=Hosts({"198.18.0.2": "one1"}))
+    assert [one["IP"] for one in list_written(found, "one.vn.reserve")] == ["198.18.0.4", "198.18.0.5"]
+
+
+@pytest.mark.parametrize("address", ["198.18.0.1", "198.18.0.2"])
+def test_reserved_address_of_a_router_or_host_is_given_back(address):
+    found = plan(LAN, TEAM, {**RESERVED, "AR_POOL": build_range(address, 1, {})}, hosts=Hosts({"198.18.0.2": "one1"}))
+    assert (found.gateways, list_calls(found)[0]) == ([], ("one.vn.delete", 1001))
+    assert found.reports[1].startswith("No gateway")
+
+
+def test_address_of_a_host_is_not_published():
+    team, vm = build_private(1, {0: 7}, **COMPLETE), build_vm(7, "web", 1, PRIVATE, PUBLIC)
+    found = plan(LAN, team, RESERVED, vms=[vm], hosts=Hosts({PUBLIC: "one1"}))
+    assert not found.gateways[0].public
+    assert f"{PUBLIC} belongs to a host" in found.reports[1]
+
+
+def test_gateway_in_a_vlan_takes_no_address_of_a_host():
+    hosts = Hosts({"10.0.0.1": "one1"})
+    assert "a host's address" in plan(LAN, {**TEAM, "VN_MAD": "802.1Q"}, RESERVED, hosts=hosts).rejected[0]
+    assert plan(LAN, TEAM, RESERVED, hosts=hosts).gateways
+
+
+@pytest.mark.parametrize(
+    ("below", "mtu", "guest"), [(1400, "", "1350"), (1500, "1500", "1450"), (9000, "8000", "8000")]
+)
+def test_guests_get_an_mtu_that_the_tunnel_carries(below, mtu, guest):
+    hosts = Hosts({}, {"one1": {"br0": {"addresses": [], "mtu": below}}})
+    assert list_written(plan(LAN, build_private(1, {}, MTU=mtu), RESERVED, hosts=hosts))[0]["GUEST_MTU"] == guest
+
+
+@pytest.mark.parametrize(("own", "expected"), [({}, "10.0.0.254"), ({"DNS": PRIVATE}, None)])
+def test_only_the_services_own_dns_follows_the_gateway(own, expected):
+    moved = {**list_written(plan(LAN, TEAM, RESERVED))[0], "GATEWAY": "10.0.0.254", **own}
+    assert list_written(plan(LAN, build_private(1, {}, **moved), RESERVED))[0].get("DNS") == expected
+
+
+@pytest.mark.parametrize(
+    ("uplink", "own", "phrase"),
+    [
+        ({"DNS": ""}, {}, "lan has no DNS"),
+        ({"GATEWAY": ""}, {}, "lan has no GATEWAY"),
+        ({}, {"GATEWAY": "10.0.0.254"}, "set DNS to 10.0.0.254"),
+        ({}, {"IP_LINK_CONF": "dstport=4789"}, "port 4789"),
+    ],
+)
+def test_gateway_keeps_running_and_its_status_names_the_flaw(uplink, own, phrase):
+    lan = {**LAN, "TEMPLATE": LAN["TEMPLATE"] | uplink}
+    found = plan(lan, build_private(1, {}, **COMPLETE | own), RESERVED)
+    assert found.gateways
+    assert re.fullmatch(f"NAT to 198.18.2.1. Warning: .*{phrase}.*", found.reports[1])
+
+
+def test_nat_is_not_reported_before_the_guests_settings_are_written():
+    assert not plan(LAN, TEAM, RESERVED).reports

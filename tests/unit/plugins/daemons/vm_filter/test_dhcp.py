@@ -19,6 +19,7 @@ from .node import ALIAS, IP, LEASED, MAC, MARK, NIC, OTHER, OTHER_MAC, TAP, ipv4
 pytestmark = pytest.mark.skipif(not all(map(shutil.which, ("dnsmasq", "ethtool"))), reason="needs dnsmasq and ethtool")
 DISCOVER, OFFER, REQUEST, ACK, NAK = b"\1", b"\2", b"\3", b"\5", b"\6"
 MASK, ROUTER, DNS, NAME, DOMAIN, MTU, BROADCAST, WANTED, TYPE, SERVER = 1, 3, 6, 12, 15, 26, 28, 50, 53, 54
+ROUTES = 121
 NONE, COOKIE = "0.0.0.0", b"c\x82Sc"  # noqa: S104
 SETTINGS = {"GATEWAY": "192.0.2.1", "DNS": "192.0.2.2 2001:db8::2, 192.0.2.3", "SEARCH_DOMAIN": "Example.org"}
 LAN = network(DHCP="yes", NETWORK_MASK="255.255.254.0", GUEST_MTU=1450, **SETTINGS)
@@ -51,7 +52,12 @@ def pack(*addresses):
 
 def message(kind=DISCOVER, mac=MAC, own=NONE, options=(), flags=0):
     header = struct.pack("!4BIHH16s208s", 1, 1, 6, 0, 7, 0, flags, pack(own), pack_mac(mac))
-    given = {TYPE: kind, 55: bytes([MASK, ROUTER, DNS, NAME, DOMAIN, MTU, BROADCAST]), NAME: MARK, **dict(options)}
+    given = {
+        TYPE: kind,
+        55: bytes([MASK, ROUTER, DNS, NAME, DOMAIN, MTU, BROADCAST, ROUTES]),
+        NAME: MARK,
+        **dict(options),
+    }
     data = header + COOKIE + b"".join(bytes([code, len(value)]) + value for code, value in given.items()) + b"\xff"
     return ipv4(own, "255.255.255.255" if own == NONE else dhcp.SERVER, 67, source_port=68, data=data, mac=mac)
 
@@ -142,6 +148,52 @@ def test_imported_mac_gets_the_address_of_its_alias(node):
     assert ask(node, message(mac=imported["MAC"]))[0] == OTHER
 
 
+@pytest.mark.usefixtures("servers")
+def test_nic_precedes_its_range_which_precedes_the_network(node):
+    lan = network(DHCP="YES", **SETTINGS)
+    lan["AR_POOL"]["AR"] |= {"GATEWAY": "192.0.2.9", "DNS": "192.0.2.53"}
+    node.sync(make_zone(lan))
+    boot(node, {**LEASED, "GATEWAY": "192.0.2.254", "DNS": ""})
+    options = ask(node, message())[1]
+    assert (options[ROUTER], options[DNS], options[DOMAIN]) == (pack("192.0.2.254"), pack("192.0.2.53"), b"example.org")
+    assert not options.keys() & {ROUTES, MTU}
+
+
+@pytest.mark.usefixtures("servers")
+@pytest.mark.parametrize(
+    ("settings", "route"),
+    [
+        ({"ROUTES": "10.20.0.0/16 via 192.0.2.2, nonsense"}, bytes([16, 10, 20]) + pack("192.0.2.2")),
+        ({"NETWORK_MASK": "255.255.255.255"}, bytes([32]) + pack("192.0.2.1", NONE)),
+    ],
+    ids=["declared", "to a router outside the subnet"],
+)
+def test_routes_come_with_the_default_route(node, settings, route):
+    node.sync(make_zone(network(DHCP="YES", **SETTINGS, **settings)))
+    boot(node)
+    assert ask(node, message())[1][ROUTES] == route + bytes(1) + pack("192.0.2.1")
+
+
+@pytest.mark.usefixtures("servers")
+def test_only_the_nic_with_the_lowest_metric_gets_a_router(node):
+    node.sync(make_zone(LAN, network(4, "10.0.0.5", DHCP="YES", GATEWAY="10.0.0.1", METRIC=200)))
+    second = {**NIC, "NIC_ID": 1, "TARGET": "one-7-1", "NETWORK_ID": 4, "MAC": OTHER_MAC, "IP": "10.0.0.5"}
+    node.plug("one-7-1")
+    boot(node, [LEASED, second])
+    assert ROUTER in ask(node, message())[1]
+    assert ROUTER not in ask(node, message(mac=OTHER_MAC), "one-7-1")[1]
+    boot(node, second)
+    assert ROUTER in ask(node, message(mac=OTHER_MAC), "one-7-1")[1]
+
+
+@pytest.mark.usefixtures("servers")
+@pytest.mark.parametrize(("given", "mtu"), [({}, 1450), ({"MTU": 1500}, 1450), ({"GUEST_MTU": 1300}, 1300)])
+def test_lease_has_an_mtu_that_the_tunnel_carries(node, given, mtu):
+    node.sync(make_zone(network(DHCP="YES", VN_MAD="vxlan", PHYDEV="br0", **given)))
+    boot(node)
+    assert ask(node, message())[1][MTU] == struct.pack("!H", mtu)
+
+
 def test_failure_stops_no_vm_and_is_reported_until_the_leaders_next_call(node, servers, monkeypatch):
     node.sync(make_zone(LAN))
     with monkeypatch.context() as broken:
@@ -157,10 +209,11 @@ def test_no_tenants_text_breaks_the_shared_server():
     words = ["\nlog-dhcp\n", ",", " ", '"', "#", ".", "-", "a" * 63, "a ", "9", "10.0.0.1 ", "é", "/", "0", "de:ad"]
     leases = []
     for number in range(500):
-        keys = (*SETTINGS, "NETWORK_MASK", "MTU", "GUEST_MTU", "NAME")
+        keys = (*SETTINGS, "NETWORK_MASK", "MTU", "GUEST_MTU", "ROUTES", "NAME")
         texts = {key: "".join(chance.choices(words, k=chance.randrange(4))) * chance.choice((1, 60)) for key in keys}
         address = str(ip_address(chance.getrandbits(32)))
         leases.append(dhcp.Lease(f"one-{number}-0", MAC, address, vm_filter.to_host_name(texts["NAME"]), texts))
-    config = dhcp.render_config(leases)
+    many = ",".join(f"198.151.100.{number}/32 via 192.168.100.200" for number in range(100, 200))
+    config = dhcp.render_config([*leases, dhcp.Lease(TAP, MAC, IP, "", {"ROUTES": many, "GATEWAY": "203.0.113.1"})])
     assert "\nlog-dhcp" not in config
     subprocess.run(["dnsmasq", "--test", "--conf-file=-"], input=config, text=True, check=True)

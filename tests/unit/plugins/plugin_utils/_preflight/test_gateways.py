@@ -68,3 +68,10 @@ def test_front_end_needs_the_interfaces_of_both_sides(present, missing):
     facts = {"interfaces": {name: {"addresses": []} for name in present.split()}}
     found = check_networks(networks, {"a": facts, "b": facts}, {}, {"a": ["frontends"], "b": ["caches"]})
     assert all(f"needs the interface {name}" in one.sentence for name, one in zip(missing, found, strict=True))
+
+
+@pytest.mark.parametrize(
+    ("typed", "names"), [(["VM Network", 7], ["VM Network", "7"]), ("lan, a b", ["lan", "a", "b"])]
+)
+def test_item_of_the_uplinks_is_one_name(typed, names):
+    assert read("one_gateway_uplinks", typed) == names

@@ -1,0 +1,216 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Find what does not fit between a VM network, the hosts and the other networks. No I/O."""
+
+from __future__ import annotations
+
+import re
+from collections import defaultdict
+from collections.abc import Collection, Iterator
+from contextlib import suppress
+from dataclasses import dataclass
+from ipaddress import IPv4Address, IPv4Network
+from itertools import permutations
+
+from .._inventory.errors import InvalidValueError
+from .gateway import LAST_GATEWAY, UPLINK, UPLINK_DRIVERS, Strings, check_joinable, find_subnet, locate_gateway
+from .vm_networks import (
+    ETHERNET_MTU,
+    VXLAN_PORT,
+    Hosts,
+    Network,
+    name_port,
+    propose_mtu,
+    read_number,
+    read_routes,
+    read_span,
+    select_ipv4,
+)
+
+_MAX_NAME = 15
+# An existing network keeps its bridge when the attribute is removed.
+OWN_BRIDGE = "remove BRIDGE or, if the network exists, set it to an unused name"
+
+
+@dataclass(frozen=True)
+class Flaw:
+    """A network's problem. Preflight refuses to create one that has a `rule`; the others may be intended."""
+
+    problem: str
+    fix: str
+    rule: str = ""
+
+    def __str__(self) -> str:
+        return f"{self.problem}; {self.fix}"
+
+
+def find_flaws(networks: Collection[Network], hosts: Hosts) -> dict[int, list[Flaw]]:
+    """Return the flaws of each network by its ID."""
+    flaws = {one.id: list(_check_ranges(one, hosts)) for one in networks}
+    roots = [one for one in networks if one.root == one.id and one.attributes.get("VN_MAD")]
+    # Of equal names, only oneadmin's can be an uplink by its name.
+    named = {key: one for one in sorted(roots, key=lambda one: -one.owner) for key in (one.name, str(one.id))}
+    for network in roots:
+        for one in network.settings:
+            flaws[network.id] += [*_check_wiring(one, hosts), *_check_mtu(one, hosts)]
+            flaws[network.id] += [*_check_subnet(one, network), *_check_guest_settings(one)]
+        if UPLINK in network.attributes:
+            flaws[network.id] += _check_gateway(network, named.get(network.attributes[UPLINK]))
+    for number, flaw in _check_segments(roots):
+        flaws[number].append(flaw)
+    return {number: list(dict.fromkeys(found)) for number, found in flaws.items()}
+
+
+def _check_ranges(network: Network, hosts: Hosts) -> Iterator[Flaw]:
+    for one in filter(read_span, network.settings):
+        # A VM may be the router, and no host is part of a VXLAN.
+        routers = {router: "GATEWAY" for router in select_ipv4(one.get("GATEWAY", "")) if router not in network.leases}
+        owners, span = {} if one.get("VN_MAD") == "vxlan" else hosts.owners, read_span(one)
+        taken = {
+            address: owner
+            for address, owner in {**routers, **owners}.items()
+            if int(IPv4Address(address)) in span and address not in network.held
+        }
+        if taken:
+            names = ", ".join(f"{address} ({taken[address]})" for address in sorted(taken, key=IPv4Address))
+            rule = "address" if taken.keys() & owners.keys() else ""
+            yield Flaw(f"the range that starts at {one['IP']} includes {names}", _advise_on_range(network), rule)
+
+
+def _advise_on_range(network: Network) -> str:
+    hold = f" if it is new, or else detach any NIC with such an address and run onevnet hold {network.id} ADDRESS"
+    return f"change the range's IP or SIZE{hold if network.id >= 0 else ''}"
+
+
+def _check_wiring(settings: Strings, hosts: Hosts) -> Iterator[Flaw]:
+    driver, bridge, port = settings["VN_MAD"], settings.get("BRIDGE", ""), name_port(settings)
+    shorter = "use a PHYDEV with a shorter name, such as a bond from one_interfaces, or a shorter VLAN_ID"
+    for name, fix in ((port, shorter), (bridge, "shorten BRIDGE")):
+        if len(name) > _MAX_NAME and driver in UPLINK_DRIVERS:
+            yield Flaw(f"the interface name {name} exceeds {_MAX_NAME} characters", fix, "name")
+    if port and (users := hosts.list_bridge_users(driver, bridge, port)):
+        problem = f"BRIDGE {bridge} joins {port} to the own network of {', '.join(users)}"
+        left = any(hosts.interfaces[host].get(port, {}).get("master") == bridge for host in users)
+        yield Flaw(problem, OWN_BRIDGE + (f", and run there: ip link delete {port}" if left else ""), "bridge")
+    given = re.search(r"\bdstport\s*=\s*(\d+)", settings.get("IP_LINK_CONF", ""))
+    if driver == "vxlan" and given and given[1] not in ("0", str(VXLAN_PORT)):
+        problem = f"its tunnels use port {given[1]}, but the gateways and the rules that guard tunnels use {VXLAN_PORT}"
+        yield Flaw(problem, f"set dstport={VXLAN_PORT} in IP_LINK_CONF", "port" if UPLINK in settings else "")
+
+
+def _check_mtu(settings: Strings, hosts: Hosts) -> Iterator[Flaw]:
+    capacities = hosts.list_capacities(settings)
+    if not capacities or settings["VN_MAD"] not in UPLINK_DRIVERS:
+        return
+    host = min(capacities, key=capacities.__getitem__)
+    limit, mtu, given = capacities[host], read_number(settings, "MTU"), read_number(settings, "GUEST_MTU")
+    guest = given or (min(propose_mtu(settings), max(capacities.values())) if UPLINK in settings else ETHERNET_MTU)
+    tagged = bool(name_port(settings))
+    # Linux lowers a tunnel's MTU to what fits, but refuses to create such a VLAN.
+    needed = max(guest, mtu or ETHERNET_MTU) if settings["VN_MAD"] == "802.1Q" else guest
+    carried = min(limit, mtu or ETHERNET_MTU) if tagged else limit
+    if needed > carried:
+        problem = f"it carries packets of only {carried} bytes on {host}, not {needed}, so large transfers fail"
+        fix = f"set {'MTU and ' if tagged else ''}GUEST_MTU to {min(limit, needed, mtu or needed)}"
+        yield Flaw(problem, fix, "mtu" if tagged and max(given, mtu) > limit else "")
+
+
+def _check_subnet(settings: Strings, network: Network) -> Iterator[Flaw]:
+    if not (span := read_span(settings)):
+        return
+    try:
+        subnet = find_subnet(settings)
+    except InvalidValueError as error:
+        yield Flaw(error.problem, error.fix)
+        return
+    meant = subnet
+    if "/" in settings.get("NETWORK_ADDRESS", "") and "NETWORK_MASK" not in settings:
+        with suppress(ValueError):
+            meant = IPv4Network(settings["NETWORK_ADDRESS"], strict=False)
+    if meant.netmask != subnet.netmask:
+        yield Flaw("guests ignore the prefix of NETWORK_ADDRESS", f"set NETWORK_MASK to {meant.netmask}", "mask")
+    elif "." not in settings.get("NETWORK_MASK", "."):
+        yield Flaw("not every guest takes a prefix length as its mask", f"set NETWORK_MASK to {subnet.netmask}")
+    # Providers route single addresses through a gateway outside of them.
+    elif subnet.num_addresses > 2:
+        for router in select_ipv4(settings.get("GATEWAY", "")):
+            if IPv4Address(router) not in subnet:
+                yield Flaw(f"GATEWAY {router} is outside the guests' subnet {subnet}", "correct it or NETWORK_MASK")
+        for edge in (subnet.network_address, subnet.broadcast_address):
+            if int(edge) in span and str(edge) not in network.held:
+                problem = f"a VM can get {edge}, which is unusable in the subnet {subnet}"
+                yield Flaw(problem, f"correct NETWORK_MASK, or {_advise_on_range(network)}")
+
+
+def _check_guest_settings(settings: Strings) -> Iterator[Flaw]:
+    entries = (entry for entry in settings.get("ROUTES", "").split(",") if entry.strip() and ":" not in entry)
+    if not all(map(read_routes, entries)):
+        yield Flaw("ROUTES has an invalid entry", "write entries like 10.20.0.0/16 via 192.0.2.2, with commas between")
+    if any(IPv4Address(one).is_loopback for one in select_ipv4(settings.get("DNS", ""))):
+        yield Flaw("DNS has a loopback address, which is the guest itself", "name a server that guests can reach")
+
+
+def _check_gateway(network: Network, uplink: Network | None) -> Iterator[Flaw]:
+    try:
+        for side in filter(None, (network, uplink)):
+            check_joinable(side.name, side.attributes)
+        address = locate_gateway(network.attributes, network.ranges)
+    except InvalidValueError as error:
+        yield Flaw(error.problem, error.fix, "gateway")
+        return
+    own = {str(address.ip), network.attributes.get(LAST_GATEWAY)}
+    servers = select_ipv4(network.attributes.get("DNS", str(address.ip)))
+    for server in (IPv4Address(one) for one in servers if one not in own and network.attributes["VN_MAD"] == "vxlan"):
+        if server in address.network and not any(int(server) in read_span(one) for one in network.ranges):
+            yield Flaw(f"DNS {server} is neither the gateway nor a VM's address", f"set DNS to {address.ip}")
+    if uplink:
+        yield from _check_uplink(uplink, resolves=not own.isdisjoint(servers))
+
+
+def _check_uplink(uplink: Network, resolves: bool) -> Iterator[Flaw]:
+    if not name_port(uplink.attributes) and uplink.attributes.get("BRIDGE", "") in ("", f"onebr{uplink.id}"):
+        problem = f"the bridge of its uplink {uplink.name} exists only where a VM uses it"
+        yield Flaw(problem, f"give {uplink.name} a BRIDGE that every front-end has (see one_interfaces)", "uplink")
+    for one in filter(read_span, uplink.settings):
+        for key, effect in (("GATEWAY", "VMs reach only its subnet"), ("DNS", "no outside name resolves")):
+            if not select_ipv4(one.get(key, "")) and (resolves or key != "DNS"):
+                problem = f"its uplink {uplink.name} has no {key}, so {effect}"
+                yield Flaw(problem, f"set {key} of {uplink.name} to an IPv4 address")
+
+
+def _check_segments(networks: Collection[Network]) -> Iterator[tuple[int, Flaw]]:
+    """Compare the networks that have a bridge or a VLAN in common. A VXLAN's ID counts on all interfaces."""
+    members: dict[tuple[str, str], list[tuple[Network, Strings]]] = defaultdict(list)
+    for network in networks:
+        for one in network.settings:
+            if name_port(one) and "VLAN_ID" in one:
+                scope = "" if one["VN_MAD"] == "vxlan" else name_port(one)
+                members[f"VLAN_ID {one['VLAN_ID']}", scope].append((network, one))
+            if one["VN_MAD"] in UPLINK_DRIVERS and "BRIDGE" in one and (name_port(one) or read_span(one)):
+                members[f"BRIDGE {one['BRIDGE']}", ""].append((network, one))
+    seen = set()
+    for (common, _scope), group in members.items():
+        for (network, own), (other, theirs) in permutations(group, 2):
+            pair = network.id, other.id
+            if network is not other and pair not in seen and (flaw := _compare(own, theirs, other.name, common)):
+                seen.add(pair)
+                yield network.id, flaw
+
+
+def _compare(own: Strings, theirs: Strings, name: str, common: str) -> Flaw | None:
+    first, second = read_span(own), read_span(theirs)
+    overlap = max(first.start, second.start) < min(first.stop, second.stop)
+    if name_port(own):
+        same = name_port(own) == name_port(theirs) and own.get("BRIDGE") == theirs.get("BRIDGE")
+        # Sites divide the addresses of one VLAN among several networks.
+        intended = same and own["VN_MAD"] == "802.1Q" and not overlap and UPLINK not in {*own, *theirs}
+        fix = OWN_BRIDGE
+        if own.get("VLAN_ID") == theirs.get("VLAN_ID") is not None:
+            fix = "give it another VLAN_ID and, if the network exists, an unused name as BRIDGE"
+        problem = f"it shares one segment with {name} ({common}), so it is not private"
+        return Flaw(problem, fix, "" if intended else f"segment of {name}")
+    if overlap and own.get("VLAN_ID") == theirs.get("VLAN_ID") and own.get("SHARED", "").upper() != "YES":
+        problem = f"the range that starts at {own['IP']} overlaps one of {name} on {common}, so VMs get equal addresses"
+        return Flaw(problem, "give each network its own addresses", f"range of {name}")
+    return None
