@@ -1,7 +1,7 @@
 ---
 # Makes a backup of the VMs and the control plane now, and lists all backups. -e backup_list=true only lists them.
 - name: Back up the cloud
-  hosts: frontends
+  hosts: "{{ 'frontends' | nebula.ha.hosts }}"
   become: true
   gather_facts: false
   roles:

@@ -1,7 +1,7 @@
 ---
 # Sets up the hosts of the group backup_copy_hosts, which pull a copy of the backups that nobody in the cloud can change.
 - name: Check the inventory
-  hosts: localhost
+  hosts: "{{ 'localhost' | nebula.ha.hosts }}"
   gather_facts: false
   tasks:
     - name: Require a host for the copy

@@ -1,7 +1,7 @@
 ---
 # Makes a VM from an OVA, a disk file or a Proxmox VE guest on a front-end (-e import_vm_source=PATH). --check shows the plan.
 - name: Import a VM
-  hosts: frontends
+  hosts: "{{ 'frontends' | nebula.ha.hosts }}"
   become: true
   gather_facts: false
   tasks:

@@ -2,7 +2,7 @@
 # Reads the hosts of -i ADDRESS,ADDRESS,ADDRESS and writes an inventory with its vault, after asking for confirmation
 # (-e init_confirm=true skips that). Changes no host and overwrites nothing.
 - name: Check the command line
-  hosts: localhost
+  hosts: "{{ 'localhost' | nebula.ha.hosts }}"
   connection: local
   become: false
   gather_facts: false

@@ -4,7 +4,7 @@
 #
 # The first play adds the hosts to the group `maintained`. --limit excludes localhost, so that play may run for any host.
 - name: Select the hosts to maintain
-  hosts: localhost,all
+  hosts: "{{ 'localhost,all' | nebula.ha.hosts }}"
   connection: local
   run_once: true
   gather_facts: false

@@ -1,7 +1,7 @@
 ---
 # Pauses VM high availability for the whole cloud, for example during work on the switches: -e pause_ha=true. -e pause_ha=false resumes it.
 - name: Pause or resume VM high availability
-  hosts: frontends
+  hosts: "{{ 'frontends' | nebula.ha.hosts }}"
   become: true
   gather_facts: false
   tasks:

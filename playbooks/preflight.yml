@@ -1,7 +1,7 @@
 ---
 # Validates the inventory and the hosts, and reports all errors at once, each with a fix. Changes nothing; nebula.ha.site runs it first.
 - name: Check the inventory
-  hosts: localhost
+  hosts: "{{ 'localhost' | nebula.ha.hosts }}"
   connection: local
   gather_facts: false
   tasks:

@@ -3,7 +3,7 @@
 #
 # The first play adds the hosts to the group `leaving`.
 - name: Validate and confirm the removal
-  hosts: localhost
+  hosts: "{{ 'localhost' | nebula.ha.hosts }}"
   connection: local
   gather_facts: false
   tasks:

@@ -3,7 +3,7 @@
 # new hosts (-e restore_cloud=true). --check shows what would be lost. -e restore_confirm=true resumes HA afterwards.
 # With restore_vm, -e restore_list=PATH lists files, and -e restore_file=PATH -e restore_to=NEW_FILE fetches one.
 - name: Check the request
-  hosts: frontends
+  hosts: "{{ 'frontends' | nebula.ha.hosts }}"
   gather_facts: false
   any_errors_fatal: true
   roles:

@@ -1,7 +1,7 @@
 ---
 # Generates the passwords and CA of a new cloud in an encrypted vault in the inventory. Adds missing secrets and never overwrites any.
 - name: Generate the cloud's secrets
-  hosts: localhost
+  hosts: "{{ 'localhost' | nebula.ha.hosts }}"
   connection: local
   gather_facts: false
   roles:

@@ -1,7 +1,7 @@
 ---
 # Sends a test alert from each front-end, and fails unless the mail server and the webhook accept it.
 - name: Send test alerts
-  hosts: frontends
+  hosts: "{{ 'frontends' | nebula.ha.hosts }}"
   become: true
   gather_facts: false
   roles:

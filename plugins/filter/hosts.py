@@ -16,10 +16,13 @@ extends_documentation_fragment:
 description:
   - Adds each group's former name, and drops the groups that the inventory lacks, about which Ansible would warn.
   - A first play could not do this, because a task cannot create an empty group and C(--list-hosts) runs no task.
+  - Fails if Ansible has cut an argument of C(-e) at a space, or altered it at a backslash. Every playbook's first play
+    uses this filter, because C(--limit), tags or C(--start-at-task) could skip a task.
 options:
   _input:
     description:
-      - Group names, separated by commas. C(cloud) stands for all groups of the collection. A leading C(!) excludes.
+      - Group names or C(localhost), separated by commas. C(cloud) stands for all groups of the collection.
+      - A leading C(!) excludes.
     type: str
     required: true
 """
@@ -39,8 +42,11 @@ _value:
 from collections.abc import Callable, Collection
 from typing import Any
 
+from ansible import context as command_line
+from ansible.errors import AnsibleFilterError
 from ansible_collections.nebula.ha.plugins.module_utils._inventory.former_names import GROUPS as CURRENT_NAME
 from ansible_collections.nebula.ha.plugins.module_utils._network.ports import GROUPS
+from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.arguments import check_arguments
 from jinja2 import pass_context
 
 
@@ -60,7 +66,9 @@ def resolve_pattern(pattern: str, existing: Collection[str]) -> str:
 @pass_context
 def hosts(context: Any, pattern: str) -> str:
     """Resolve a pattern against the inventory of this run."""
-    return resolve_pattern(pattern, list(context["groups"]))
+    if errors := list(check_arguments(command_line.CLIARGS.get("extra_vars") or ())):
+        raise AnsibleFilterError(" ".join(["Nothing was done.", *errors]))
+    return resolve_pattern(pattern, [*context["groups"], "localhost"])
 
 
 class FilterModule:

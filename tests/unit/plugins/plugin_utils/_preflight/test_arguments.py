@@ -1,0 +1,35 @@
+# SPDX-License-Identifier: Apache-2.0
+"""No playbook acts on an argument that Ansible has damaged."""
+
+from pathlib import Path
+
+import pytest
+import yaml
+from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.arguments import check_arguments
+
+from tests.support.drift.play import ROOT, run
+
+
+@pytest.mark.parametrize("value", ["/srv/secret 2026", r"C:\temp\secret.xlsx", r"'D:\xdata\secret'", "a=b secret"])
+def test_damaged_argument_is_refused_without_its_value(value):
+    (error,) = check_arguments(["restore_vm=web", f"restore_file={value}"])
+    assert """-e '{"restore_file": "VALUE"}'""" in error
+    assert "secret" not in error
+
+
+def test_whole_arguments_pass():
+    given = ["", "a=1 b=2 ", "a='b c'", "a={{ b }}", r"a=C:\Users\\temp", "@my file.yml", r'{"a": "C:\\temp 2\n"}']
+    assert not list(check_arguments(given))
+
+
+@pytest.mark.parametrize("path", sorted(ROOT.glob("playbooks/*.yml")), ids=lambda path: path.stem)
+def test_first_play_checks_the_arguments(path):
+    while target := (play := yaml.safe_load(path.read_text())[0]).get("import_playbook"):
+        path = path.parent / target if target.endswith(".yml") else ROOT / f"playbooks/{target.split('.')[-1]}.yml"
+    assert "nebula.ha.hosts" in play["hosts"]
+
+
+def test_playbook_stops_before_its_first_task():
+    done = run("nebula.ha.restore", Path("localhost,"), "-e", "restore_vm=web 2")
+    assert done.returncode
+    assert "dropped words of -e restore_vm" in done.stderr
