@@ -30,15 +30,22 @@ def add_resources(proposal: Proposal, hosts: Sequence[Host], request: Request, u
         given.get(name, proposal.settings.get(name, Setting({})).value) for name in ("one_networks", "one_images")
     )
     if networks and images:
-        template = {
-            "CPU": 1,
-            "MEMORY": 1024,
-            "DISK": {"IMAGE": next(iter(images))},
-            "NIC": {"NETWORK": next(iter(networks))},
-            "GRAPHICS": {"TYPE": "VNC", "LISTEN": "0.0.0.0"},  # noqa: S104 - the node's console port
-            "CONTEXT": {"NETWORK": True, "SSH_PUBLIC_KEY": request.public_key or "$USER[SSH_PUBLIC_KEY]"},
-        }
+        template = propose_template(next(iter(images)), next(iter(networks)), request.public_key)
         proposal.settings["one_templates"] = Setting({"small": template}, "A first VM. It accepts this SSH key.")
+
+
+def propose_template(image: str, network: str, public_key: str) -> dict[str, Any]:
+    """Return the template of a first VM."""
+    return {
+        "CPU": 1,
+        # one_vm of community.general 13.5.0 fails on a VM without it.
+        "VCPU": 1,
+        "MEMORY": 1024,
+        "DISK": {"IMAGE": image},
+        "NIC": {"NETWORK": network},
+        "GRAPHICS": {"TYPE": "VNC", "LISTEN": "0.0.0.0"},  # noqa: S104 - the node's console port
+        "CONTEXT": {"NETWORK": True, "SSH_PUBLIC_KEY": public_key or "$USER[SSH_PUBLIC_KEY]"},
+    }
 
 
 def _add_bridge(proposal: Proposal, bridge: str, given: Mapping[str, Any]) -> str:
