@@ -16,8 +16,32 @@ from ...module_utils._network.proxy import RUNNER
 from ..lib.cloud.system import CONNECT_S, SSH, CloudError, Command, UnresponsiveError, run
 from .config import SERVER, Config
 
-# restic shows only the status if the response to a HEAD request rejects the region.
-_WRONG_REGION = re.compile(r"400 Bad Request|301 Moved|\bregion\b|authorization header is malformed", re.IGNORECASE)
+NEEDS_SHELL = (
+    "The user {user} needs a full shell that prints nothing at login. Run on {host} as root: "
+    "usermod --shell /bin/bash {user}. If the server allows none, use S3"
+)
+# The first pattern that matches an error gives its remedy.
+_SFTP_REMEDIES = {
+    # restic takes what nologin or a profile prints for the length of a packet.
+    "packet too long": NEEDS_SHELL,
+    "subsystem request failed": "Enable SFTP on {host}",
+    "SSH_FX_PERMISSION_DENIED|mkdir.*(permission denied|does not exist)": (
+        "Check that {user} may write to this path, and that SFTP shows it where the shell does"
+    ),
+}
+_S3_REMEDIES = {
+    "x509: .*unknown authority": (
+        "On every front-end, node and host of backup_copy_hosts, save the certificate of the server or of its CA as "
+        "/usr/local/share/ca-certificates/backup.crt, and run update-ca-certificates"
+    ),
+    "x509: ": "The server needs a current certificate with {host} among its subject alternative names",
+    "HTTP response to HTTPS": "This port has no TLS: enable it, or begin one_backup_repository with s3:http://",
+    "API port": "This is the port of the server's console: use that of its S3 API",
+    # restic shows only the status if the response to a HEAD request rejects the region.
+    r"400 Bad Request|301 Moved|\bregion\b|authorization header is malformed": (
+        "Check that the endpoint and one_backup_s3_region are those of the bucket's region"
+    ),
+}
 
 
 @contextlib.contextmanager
@@ -59,15 +83,14 @@ def explain(config: Config, error: str) -> str:
     location, message = config.location, f"Cannot open {config.repository}: {error}"
     if "wrong password" in error:
         return f"one_backup_password is not the password of {config.repository}"
-    if location.kind != S3:
-        if "Permission denied (" not in error:
-            return message
+    if location.kind != S3 and "Permission denied (" in error:
         return (
             f"{location.host} rejects the SSH key that is derived from one_backup_password. Check that "
             f"password, or add this line to ~{location.user}/.ssh/authorized_keys there: {config.public_key}"
         )
-    if _WRONG_REGION.search(error):
-        return f"{message}. Check that the endpoint and one_backup_s3_region are those of the bucket's region"
-    if re.search(r"\.s3[.-]", location.host):
+    for pattern, remedy in (_S3_REMEDIES if location.kind == S3 else _SFTP_REMEDIES).items():
+        if re.search(pattern, error, re.IGNORECASE):
+            return f"{message}. {remedy.format(user=location.user, host=location.host)}"
+    if location.kind == S3 and re.search(r"\.s3[.-]", location.host):
         return f"{message}. If the host name includes the bucket, {S3_EXAMPLE}"
     return message

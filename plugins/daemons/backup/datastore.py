@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import shlex
+from dataclasses import replace
 
 from ...module_utils._api.client import MERGE, CallError
 from ...module_utils._api.model import template_text
@@ -15,6 +16,7 @@ from ..lib.cloud.model import number
 from ..lib.cloud.system import CloudError, remote, run
 from ..lib.cloud.zone import Zone, wait_for
 from ..lib.journal import WARNING, log
+from .access import NEEDS_SHELL
 from .config import SERVER, Config
 from .restic import VMS
 
@@ -70,10 +72,13 @@ def check_server(config: Config) -> None:
     if config.location.kind == S3:
         return
     script = f'for one in {" ".join(PROGRAMS)}; do command -v $one >/dev/null || echo "$one"; done'
-    lacks = run(remote(SERVER, f"{script}; [ -w {DATASTORES} ] || echo {DATASTORES}; echo shell")).decode().split()
+    command = remote(SERVER, f"{script}; [ -w {DATASTORES} ] || echo {DATASTORES}; echo shell-$((6 * 7))")
+    # A restricted shell may reject the script with any status but ssh's own, and may quote it.
+    lacks = run(replace(command, statuses=range(255))).decode(errors="replace").split()
     server = f"The backup server {config.location.host}"
-    if "shell" not in lacks:
-        raise CloudError(f"{server} offers no shell, which OpenNebula needs for VM backups: allow one, or use S3")
+    if "shell-42" not in lacks:
+        remedy = NEEDS_SHELL.format(user=config.location.user, host=config.location.host)
+        raise CloudError(f"{server} offers no shell, which OpenNebula needs for VM backups. {remedy}")
     if lacks := [name for name in (*PROGRAMS, DATASTORES) if name in lacks]:
         raise CloudError(
             f"{server} lacks {', '.join(lacks)}, which OpenNebula needs for VM backups. Run there as root: "

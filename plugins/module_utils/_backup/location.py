@@ -19,7 +19,7 @@ _USER = r"(?:(?P<user>\w[\w.-]*)@)?"
 _PORT = r"(?::(?P<port>\d{1,5}))?"
 # The path follows the first slash, so an absolute one begins with a second, as in restic.
 _SFTP_URL = re.compile(rf"(?i:sftp)://{_USER}{_HOST}{_PORT}/(?P<path>.*)", re.ASCII)
-_SFTP_SHORT = re.compile(rf"(?:(?i:sftp):)?{_USER}{_HOST}:(?!//)(?P<path>.*)", re.ASCII)
+_SFTP_SHORT = re.compile(rf"(?:(?i:sftp):)?{_USER}{_HOST}:(?(user)|(?!//))(?P<path>.*)", re.ASCII)
 _S3_URL = re.compile(rf"(?i:s3):(?://)?(?:(?P<scheme>https?)://)?{_HOST}{_PORT}(?:/(?P<path>.*))?", re.ASCII)
 _LIKE_PORT = re.compile(r"\d+(?:[:/]|$)")
 _REGION = r"[a-z]{2}(?:-[a-z]+)+-\d+"

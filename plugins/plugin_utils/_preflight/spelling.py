@@ -32,6 +32,26 @@ WORD_SYNONYMS = {
     "sender": "from",
     "ssl": "tls",
     "vip": "virtual_ip",
+    "daily": "days",
+    "weekly": "weeks",
+    "monthly": "months",
+}
+# A value must not move to a variable with another of these endings.
+UNITS = {
+    "s",
+    "ms",
+    "seconds",
+    "minutes",
+    "hours",
+    "hourly",
+    "days",
+    "weeks",
+    "months",
+    "last",
+    "kb",
+    "mb",
+    "gb",
+    "mbit",
 }
 
 
@@ -64,6 +84,10 @@ def warn_about_variables(names: Iterable[str], known: Iterable[str]) -> List[str
         if meant in RENAMED:
             meant = f"{RENAMED[meant]} (formerly {meant})"
         hint = f"did you mean {meant}?" if meant else "see roles/one/README.md for the valid names."
+        if re.fullmatch("backup_(keep|retention)_year(s|ly)?", wanted):
+            hint = "write the years as months, such as one_backup_keep_months: 84 for 7 years."
+        elif len(UNITS & {one.rpartition("_")[2] for one in (wanted, *near)}) > 1:
+            hint += " It has another unit, so convert the value."
         found.append(f"Unknown variable {name}; {hint}")
     return found
 

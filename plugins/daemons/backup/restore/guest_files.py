@@ -21,6 +21,8 @@ from typing import Any
 LIST, FETCH = "list", "fetch"
 STDOUT = "/dev/stdout"
 FSTAB_BYTES = 2**20
+# Those whose source need not look like SERVER:PATH or //SERVER/SHARE.
+REMOTE_TYPES = ("9p", "virtiofs", "ceph", "fuse.ceph", "fuse.s3fs")
 CHOOSE = "with --filesystem or restore_filesystem"
 
 
@@ -73,23 +75,32 @@ def _mount(guest: Any, mounts: Mapping[str, str]) -> dict[PurePosixPath, str]:
     return errors
 
 
-def parse_fstab(text: str) -> Iterator[PurePosixPath]:
-    """Yield the points at which a guest mounts a device or another directory at boot."""
-    entry = r"^[ \t]*(?:/|[A-Z]+=)\S*[ \t]+(/\S*)(?:[ \t]+\S+[ \t]+(\S+))?"
-    for point, options in re.findall(entry, text, re.MULTILINE):
-        if "noauto" not in options.split(","):
-            yield PurePosixPath(point.replace(r"\040", " "))
+def parse_fstab(text: str) -> dict[PurePosixPath, bool]:
+    """Return the points at which a guest mounts data by itself, and whether that is on another server."""
+    points = {}
+    for line in text.splitlines():
+        source, point, kind, options, *_rest = *line.split(), "", "", "", ""
+        local = re.match(r"/(?!/)|[A-Z]+=", source)
+        remote = not local and bool(re.search("^//|:", source) or kind in REMOTE_TYPES)
+        automatic = "noauto" not in options.split(",") or "x-systemd.automount" in options.split(",")
+        if (local or remote) and automatic and point.startswith("/") and not source.startswith("#"):
+            points[PurePosixPath(point.replace(r"\040", " "))] = remote
+    return points
 
 
 def _find_omitted(guest: Any, mounts: Mapping[str, str]) -> dict[PurePosixPath, str]:
     """Return errors for what libguestfs silently skips, such as bind mounts, /media/* and UUIDs that it cannot find."""
     if not guest.is_file("/etc/fstab", followsymlinks=True):
         return {}
-    return {
-        point: f"Cannot find what the guest mounts at {point}. Choose one file system {CHOOSE}"
-        for point in parse_fstab(guest.pread("/etc/fstab", FSTAB_BYTES, 0).decode(errors="replace"))
-        if str(point) not in mounts
-    }
+    errors = {}
+    for point, remote in parse_fstab(guest.pread("/etc/fstab", FSTAB_BYTES, 0).decode(errors="replace")).items():
+        if remote:
+            errors[point] = (
+                f"{point} is on another server, and not in the backup. For the rest, choose a file system {CHOOSE}"
+            )
+        elif str(point) not in mounts:
+            errors[point] = f"Cannot find what the guest mounts at {point}. Choose one file system {CHOOSE}"
+    return errors
 
 
 def _list(guest: Any, path: str) -> Iterator[str]:

@@ -2,6 +2,8 @@
 
 import re
 import socket
+import ssl
+import subprocess
 import threading
 from dataclasses import replace
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
@@ -131,3 +133,20 @@ def test_s3_server_is_reached_through_the_proxy_without_a_direct_connection(serv
 def test_s3_error_shows_the_url_format_if_the_host_name_may_contain_the_bucket():
     config = replace(CONFIG, repository="s3:https://backups.s3.example.org/nebula")
     assert explain(config, "The specified key does not exist").endswith("s3:https://ENDPOINT/BUCKET/PREFIX")
+
+
+def test_port_without_tls_is_named(server, monkeypatch):
+    config = replace(CONFIG, repository=server.config.repository.replace("http:", "https:"))
+    server.RequestHandlerClass = lambda client, *_rest: (client.recv(65536), client.sendall(b"HTTP/1.1 400 \r\n\r\n"))
+    assert any("s3:http://" in error for error in list_open_errors(config, False, monkeypatch))
+
+
+@pytest.mark.parametrize(("name", "remedy"), [("IP:127.0.0.1", "every front-end, node"), ("DNS:s3", "127.0.0.1 among")])
+def test_rejected_certificate_gets_a_remedy(server, monkeypatch, tmp_path, name, remedy):
+    request = "openssl req -x509 -newkey ed25519 -nodes -keyout key -out crt -subj /CN=s3 -addext"
+    subprocess.run([*request.split(), f"subjectAltName={name}"], cwd=tmp_path, check=True)
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(tmp_path / "crt", tmp_path / "key")
+    server.RequestHandlerClass = lambda client, *rest: EmptyBucket(context.wrap_socket(client, True), *rest)
+    config = replace(CONFIG, repository=server.config.repository.replace("http:", "https:"))
+    assert any(remedy in error for error in list_open_errors(config, False, monkeypatch))

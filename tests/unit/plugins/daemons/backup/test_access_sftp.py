@@ -2,11 +2,13 @@
 
 import os
 import subprocess
+from dataclasses import replace
 from types import SimpleNamespace
 
 import pytest
-from ansible_collections.nebula.ha.plugins.daemons.backup import commands
+from ansible_collections.nebula.ha.plugins.daemons.backup import commands, datastore
 from ansible_collections.nebula.ha.plugins.daemons.backup.access import explained_errors
+from ansible_collections.nebula.ha.plugins.daemons.backup.backup_run import open_repository
 from ansible_collections.nebula.ha.plugins.daemons.backup.config import Config
 from ansible_collections.nebula.ha.plugins.daemons.lib.cloud import system
 from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import CloudError
@@ -73,3 +75,44 @@ def test_missing_ssh_exit_status_is_not_reported_as_an_sftp_error(tmp_path, monk
     monkeypatch.setattr(system, "PATH", str(tmp_path))
     monkeypatch.setattr(system, "SERVICE_USER", "root")
     assert fail_to_open() == f"Cannot open {CONFIG.repository}: {RESTIC_ERROR}"
+
+
+@pytest.fixture
+def answer_with(tmp_path, monkeypatch):
+    """Put a local command in place of the server."""
+
+    def install(script):
+        (tmp_path / "ssh").write_text(f"#!/bin/sh\n{script}\n")
+        (tmp_path / "ssh").chmod(0o700)
+
+    monkeypatch.setattr(system, "PATH", f"{tmp_path}:{system.PATH}")
+    monkeypatch.setattr(system, "SERVICE_USER", "root")
+    return install
+
+
+@pytest.mark.parametrize(
+    ("script", "remedy"),
+    [
+        ("/usr/sbin/nologin; cat >/dev/null; exit 1", "full shell.*use S3"),
+        ("echo subsystem request failed on channel 0 >&2; exit 255", "Enable SFTP on nas"),
+    ],
+)
+def test_server_that_does_not_speak_sftp_gets_a_remedy(answer_with, script, remedy):
+    answer_with(script)
+    with pytest.raises(CloudError, match=remedy):
+        open_repository(replace(CONFIG, password="password"), create=False)
+
+
+@pytest.mark.parametrize(
+    ("script", "error"),
+    [
+        ("exec /usr/sbin/nologin", "full shell.*use S3"),
+        ('echo "Unknown command: $*"; exit 8', "full shell.*use S3"),
+        ("echo Connection refused >&2; exit 255", "Connection refused$"),
+        ('for last; do :; done; PATH=/nowhere exec /bin/sh -c "$last"', "lacks bash, jq"),
+    ],
+)
+def test_restricted_shell_is_told_from_other_failures(answer_with, script, error):
+    answer_with(script)
+    with pytest.raises(CloudError, match=error):
+        datastore.check_server(CONFIG)

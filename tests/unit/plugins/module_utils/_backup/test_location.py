@@ -35,3 +35,8 @@ def test_virtual_hosted_s3_url_is_converted_to_path_style(endpoint, bucket, pref
 )
 def test_s3_host_name_of_an_unknown_provider_is_not_rewritten(host):
     assert read(REPOSITORY, f"s3://{host}/backups") == f"s3:https://{host}/backups"
+
+
+@pytest.mark.parametrize("prefix", ["sftp:", "sftp://", ""])
+def test_sftp_path_may_begin_with_two_slashes(prefix):
+    assert read(REPOSITORY, f"{prefix}admin@nas://volume1/backup") == "sftp:admin@nas:/volume1/backup"

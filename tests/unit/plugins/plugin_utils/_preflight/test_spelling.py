@@ -38,3 +38,17 @@ def test_group_named_with_a_synonym_gets_a_warning_with_the_expected_name(name: 
     assert name in message and f"did you mean {suggestion}?" in message
     assert warn_about_groups({"frontends": ["a"], name: ["b"], suggestion: ["b"]}) == []
     assert warn_about_groups({"frontends": ["a"], name: []}) == []
+
+
+@pytest.mark.parametrize(
+    ("name", "ending"),
+    [
+        ("one_backup_keep_years", "one_backup_keep_months: 84 for 7 years."),
+        ("one_backup_keep_yearly", "one_backup_keep_months: 84 for 7 years."),
+        ("one_backup_keep_weekly", "one_backup_keep_weeks?"),
+        ("one_backup_keep_last", "convert the value."),
+        ("one_backup_bandwidth_mb", "convert the value."),
+    ],
+)
+def test_suggestion_does_not_change_the_unit_silently(name, ending):
+    assert warn_about_variables([name], SETTINGS)[0].endswith(ending)

@@ -67,3 +67,18 @@ def test_only_data_that_is_mounted_at_boot_counts_in_any_layout_of_fstab():
         rng.shuffle(lines)
         text = "\n".join(rng.choice(["", " "]) + one.replace(" ", rng.choice([" ", "\t", "  "])) for one in lines)
         assert sorted(map(str, guest_files.parse_fstab(text))) == ["/a b", "/c"]
+
+
+@pytest.mark.parametrize(
+    "entry",
+    ["nas:/www {} nfs defaults,_netdev 0 0", "//nas/www {} cifs noauto,x-systemd.automount", "www {} virtiofs"],
+)
+def test_directory_on_another_server_is_not_reported_as_restored(entry):
+    guest = Mock(list_filesystems=lambda: {"/dev/sda1": "ext4"}, realpath=str)
+    guest.pread.return_value = f"UUID=1 / ext4\n{entry.format('/var/www')}\n#{entry.format('/etc')}".encode()
+    for path in ("/var", "/var/www"):
+        with pytest.raises(RuntimeError, match="/var/www is on another server, and not in the backup"):
+            guest_files.read(guest, guest_files.FETCH, path, "")
+    guest_files.read(guest, guest_files.FETCH, "/etc", "")
+    guest_files.read(guest, guest_files.FETCH, "/var", "/dev/sda1")
+    assert guest.tar_out.call_count == 2
