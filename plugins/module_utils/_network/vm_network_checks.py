@@ -147,6 +147,9 @@ def _check_guest_settings(settings: Strings) -> Iterator[Flaw]:
     entries = (entry for entry in settings.get("ROUTES", "").split(",") if entry.strip() and ":" not in entry)
     if not all(map(read_routes, entries)):
         yield Flaw("ROUTES has an invalid entry", "write entries like 10.20.0.0/16 via 192.0.2.2, with commas between")
+    for key in ("DNS", "SEARCH_DOMAIN"):
+        if re.search("[,;]", settings.get(key, "")):
+            yield Flaw(f"cloud-init splits {key} only at spaces", "write spaces between its entries")
     if any(IPv4Address(one).is_loopback for one in select_ipv4(settings.get("DNS", ""))):
         yield Flaw("DNS has a loopback address, which is the guest itself", "name a server that guests can reach")
 

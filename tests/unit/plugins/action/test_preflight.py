@@ -215,7 +215,8 @@ def test_errors_of_all_hosts_are_reported(play: Play) -> None:
     hosts = create_hosts(play.directory, fe2="10")
     (play.directory / "fe3/run/systemd/system").rmdir()
     hosts["fe1"]["one_address"] = "192.0.2.11"
-    play.inventory(hosts, one_subnet="192.0.2.0/24", **SECRETS)
+    lan = {"VN_MAD": "fw", "BRIDGE": "br0", "AR": {"TYPE": "IP4", "IP": "192.0.2.11", "SIZE": 1}}
+    play.inventory(hosts, one_subnet="192.0.2.0/24", one_networks={"lan": lan}, **SECRETS)
     code, _text, found = play.run("frontends", FACTS, CHECK_HOSTS)
     assert code != 0
     findings = found["fe1"]["faults"]
@@ -223,6 +224,7 @@ def test_errors_of_all_hosts_are_reported(play: Play) -> None:
         ("one_address", "fe1"),
         ("system", "fe2"),
         ("init", "fe3"),
+        ("one_networks", None),
     ]
 
 

@@ -84,7 +84,12 @@ def test_facts_describe_a_manually_installed_zone(run: Run, root: Path, monkeypa
     assert nebula["database"] == {"BACKEND": "mysql", "USER": "one", "DB_NAME": "opennebula"}
     assert nebula["servers"] == [{"name": "frontend1", "endpoint": "http://x/RPC2"}]
     assert run_module(run, root, database="other")["opennebula"]["populated"] is True
+    network = "<VNET><ID>3</ID><TEMPLATE><MTU>1400</MTU><TOKEN>secret</TOKEN></TEMPLATE></VNET>"
+    write_file(root, "bin/mariadb", f"#!/bin/sh\ncase $* in *network_pool*) echo '{network}'; esac\n")
+    (found,) = run_module(run, root)["networks"]
+    assert (found["id"], found["attributes"]["MTU"], "secret" in str(found)) == (3, "1400", False)
     write_file(root, "bin/mariadb", "#!/bin/sh\nexit 1\n")
+    assert run_module(run, root)["networks"] is None
     assert run_module(run, root)["opennebula"]["servers"] is None
 
 

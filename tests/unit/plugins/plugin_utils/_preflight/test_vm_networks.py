@@ -127,6 +127,15 @@ def test_addresses_on_hold_and_a_vm_as_the_router_are_right():
     assert check(declare(lan=lan), **store(declare(lan=stored))) == ("", "")
 
 
+@pytest.mark.parametrize(
+    ("typed", "phrase"), [({"NETWORK_MASK": 24}, "255.255.255.0"), ({"DNS": "192.0.2.1,192.0.2.2"}, "spaces")]
+)
+def test_value_that_only_the_inventory_converts_is_named_in_the_zone(typed, phrase):
+    cloud = store(declare(lan=typed))
+    assert phrase in check({"lan": {"DHCP": True}}, **cloud)[1]
+    assert check(declare(lan=typed), **cloud) == ("", "")
+
+
 def test_written_mtu_that_the_hosts_do_not_carry_is_named():
     declared = declare(lan={"GUEST_MTU": 1400})
     assert check(declared, 1400) == ("", "")
