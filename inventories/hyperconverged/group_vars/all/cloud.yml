@@ -16,6 +16,7 @@ one_images:
 one_templates:
   small:
     CPU: 1
+    VCPU: 1
     MEMORY: 1024
     DISK: {IMAGE: debian}
     NIC: {NETWORK: lan}
