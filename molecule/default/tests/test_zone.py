@@ -210,8 +210,8 @@ def test_etc_one_differs_between_front_ends_only_in_per_host_values(
     }
     theirs = {
         **web[series.web],
-        "oneflow-server.conf": r"(?m)^(:host: ).*",
-        "onegate-server.conf": r"(?m)^( *:(?:host|bind|oneflow_server): ).*",
+        "oneflow-server.conf": r"(?m)^(:(?:host|one_xmlrpc): ).*",
+        "onegate-server.conf": r"(?m)^( *:(?:host|bind|one_xmlrpc|oneflow_server): ).*",
         "monitord.conf": r"(MONITOR_ADDRESS *= *).*",
     }
     own_files = " ".join(f"! -path './{name}'" for name in ("oned.conf*", *theirs))
