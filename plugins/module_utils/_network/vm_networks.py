@@ -26,7 +26,7 @@ WIRING = ("VN_MAD", "BRIDGE", "PHYDEV", "VLAN_ID")
 GUEST_SETTINGS = ("NETWORK_MASK", "GATEWAY", "DNS", "SEARCH_DOMAIN", "GUEST_MTU", "MTU", "METRIC", "METHOD", "ROUTES")
 _CHECKED = (
     *(*WIRING, *GUEST_SETTINGS, UPLINK, LAST_GATEWAY),
-    *("IP", "SIZE", "SHARED", "NETWORK_ADDRESS", "IP_LINK_CONF", "VXLAN_MODE", "CVLANS"),
+    *("IP", "SIZE", "SHARED", "NETWORK_ADDRESS", "IP_LINK_CONF", "VXLAN_MODE", "CVLANS", "NEBULA_HA_OWNER"),
 )
 # PoolObjectSQL::VM, which a lease's owner has above the 32 bits of its ID.
 _VM, _ID_MASK = 1 << 36, (1 << 32) - 1
@@ -51,6 +51,7 @@ class Network:
     # The VM that leases each address on the network's own segment; the addresses on hold, reserved or of a router.
     leases: dict[str, int] = field(default_factory=dict)
     held: list[str] = field(default_factory=list)
+    owner_name: str = ""
 
     @property
     def ranges(self) -> list[dict[str, str]]:
@@ -177,7 +178,7 @@ def _parse_network(item: Element) -> Network:
                 network.held.append(address)
             elif one in local:
                 network.leases[address] = owner & _ID_MASK
-    return network
+    return replace(network, owner_name=own.get("UNAME", ""))
 
 
 def read_strings(item: Element, path: str = "*") -> dict[str, str]:

@@ -13,6 +13,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._network.gateway import 
 from ansible_collections.nebula.ha.plugins.module_utils._network.vm_network_checks import find_flaws
 from ansible_collections.nebula.ha.plugins.module_utils._network.vm_networks import Hosts, Network, inherit
 from ansible_collections.nebula.ha.plugins.module_utils._resources.attributes import Attributes, get_string, get_vectors
+from ansible_collections.nebula.ha.plugins.module_utils._resources.ownership import DECLARED_OWNER, ONEADMIN
 
 from .adoption import has_zone
 from .findings import Finding
@@ -62,8 +63,13 @@ def _foresee(declared: Mapping[str, Attributes], stored: Sequence[Network]) -> I
         attributes = {key: get_string(given, key) for key in given}
         # oned names the bridge once, when it creates the network.
         bridge = {"BRIDGE": f"onebr.{attributes['VLAN_ID']}"} if attributes.get("VLAN_ID") else {}
-        namesakes = (one for one in stored if one.name == name)
-        old = min(namesakes, key=lambda one: one.owner, default=Network(number, number, name, 0, bridge, []))
+        # Like select_declared, which ignores other users' networks.
+        namesakes = [one for one in stored if one.name == name]
+        own = [one for one in namesakes if one.owner == ONEADMIN or one.owner_name == attributes.get("UNAME")]
+        if not own and any(one.attributes.get(DECLARED_OWNER) == one.owner_name for one in namesakes):
+            # UNAME has changed. The role resources creates nothing, and explains the transfer.
+            continue
+        old = max(own, key=lambda one: one.owner, default=Network(number, number, name, 0, bridge, []))
         others, ranges = list(old.all_ranges), []
         for one in get_vectors(given, "AR"):
             same = [index for index, other in enumerate(others) if other.get("IP") == one.get("IP")]
