@@ -8,7 +8,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Iterator
 
-from ansible.parsing.splitter import parse_kv
+from ansible.parsing.splitter import parse_kv, split_args
 
 # The escape sequences that ansible-core 2.19 turns into other characters in KEY=VALUE, even within quotes.
 _ESCAPE = re.compile(r"\\([abfnrtv]|x[0-9a-fA-F]{2}|u[0-9a-fA-F]{4})")
@@ -19,10 +19,15 @@ def check_arguments(arguments: Iterable[str]) -> Iterator[str]:
     for argument in arguments:
         if argument.startswith(("@", "{", "[")):
             continue
-        found = parse_kv(argument)
-        name = next((key for key in found if key != "_raw_params"), "NAME")
-        example = f"""Write it as JSON: -e '{{"{name}": "VALUE"}}'"""
-        if "_raw_params" in found:
-            yield f"Ansible has dropped words of -e {name}=..., where a space ends a value. {example}."
-        elif _ESCAPE.search(argument.replace("\\\\", "")):
-            yield f"Ansible has taken a backslash in -e {name}=... as an escape. {example}, with doubled backslashes."
+        name = "NAME"
+        for word in split_args(argument):
+            found = parse_kv(word)
+            name = next((key for key in found if key != "_raw_params"), name)
+            example = f"""Write it as JSON: -e '{{"{name}": "VALUE"}}'"""
+            if found.get("_raw_params", "").strip():
+                yield f"Ansible has dropped words of -e {name}=..., where a space ends a value. {example}."
+                break
+            if _ESCAPE.search(word.replace("\\\\", "")):
+                problem = f"Ansible has taken a backslash in -e {name}=... as an escape"
+                yield f"{problem}. {example}, with doubled backslashes."
+                break

@@ -17,6 +17,12 @@ def test_damaged_argument_is_refused_without_its_value(value):
     assert "secret" not in error
 
 
+@pytest.mark.parametrize("argument", ["a=1 vm=web 2", "a='x y'  vm=web 2 3 b=1", r"a=1 vm=C:\temp b=1"])
+def test_damaged_variable_is_named_among_several(argument):
+    (error,) = check_arguments([argument])
+    assert "-e vm=" in error
+
+
 def test_whole_arguments_pass():
     given = ["", "a=1 b=2 ", "a='b c'", "a={{ b }}", r"a=C:\Users\\temp", "@my file.yml", r'{"a": "C:\\temp 2\n"}']
     assert not list(check_arguments(given))
