@@ -206,7 +206,7 @@ one_timezone: Etc/UTC
 
 # --- Backups (docs/backup.md) ---
 # A restic repository outside the cloud. The playbook secrets adds one_backup_password to the vault.
-# one_backup_repository: sftp:backup@nas.example.org:/srv/cloud
+# one_backup_repository: sftp:cloudbackup@nas.example.org:/srv/cloud
 # one_backup_schedule: ["02:00"]
 # one_backup_keep_days: 14
 # one_backup_keep_weeks: 0

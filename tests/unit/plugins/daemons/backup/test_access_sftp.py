@@ -1,8 +1,10 @@
 """Errors of an SFTP repository name their cause, with the real OpenSSH as client and server."""
 
 import os
+import re
 import subprocess
 from dataclasses import replace
+from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
@@ -116,3 +118,10 @@ def test_restricted_shell_is_told_from_other_failures(answer_with, script, error
     answer_with(script)
     with pytest.raises(CloudError, match=error):
         datastore.check_server(CONFIG)
+
+
+def test_manual_creates_the_account_of_its_examples():
+    manual = (Path(__file__).resolve().parents[5] / "docs/backup.md").read_text()
+    (user,) = set(re.findall(r"sftp:/*(\w+)@", manual))
+    assert user != "backup"
+    assert f"useradd --create-home --shell /bin/bash {user}\n" in manual
