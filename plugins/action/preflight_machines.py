@@ -109,7 +109,8 @@ class ActionModule(ActionBase):
         findings += check_networks(networks, future, settings.addresses, settings.parts, settings.dedicated)
         # The new hosts of a restore have no zone yet, but the inventory's networks were in use.
         restoring = boolean(variables.get("restore_cloud", False), strict=False)
-        network_faults, network_advice = check_vm_networks(networks, future, settings, restoring)
+        placed = {name: str(variables["hostvars"][name].get("kvm_node_cluster") or "") for name in settings.parts}
+        network_faults, network_advice = check_vm_networks(networks, future, settings, restoring, placed)
         findings += network_faults
         findings += check_rebalancing_series(self._value(variables, "one_rebalance", ""), settings.version)
         leaving = self._value(variables, "one_leaving", ())

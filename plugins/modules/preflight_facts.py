@@ -181,6 +181,10 @@ facts:
       description: The virtual networks in the local database. Null if they cannot be read.
       type: list
       elements: dict
+    clusters:
+      description: The C(id) and C(name) of each cluster in the local database, once for each C(host).
+      type: list
+      elements: dict
     hardware:
       description: The host's MAC addresses. Null if they could not be listed.
       type: list
@@ -509,6 +513,14 @@ def zone_networks(module: AnsibleModule) -> Optional[List[Dict[str, Any]]]:
         return None
 
 
+def zone_clusters(module: AnsibleModule) -> List[Dict[str, str]]:
+    """Return the zone's clusters with their hosts, as far as they can be read."""
+    statement = "SELECT c.oid, c.name, IFNULL(h.name, '') FROM cluster_pool c LEFT JOIN host_pool h ON h.cid = c.oid"
+    keys, lines = ("id", "name", "host"), (query_database(module, statement) or "").splitlines()
+    rows = (line.split("\t") for line in lines)
+    return [dict(zip(keys, row)) for row in rows if len(row) == len(keys)]
+
+
 def is_standin(source: str) -> bool:
     """Return whether a local package directory contains the lab's test double."""
     if not source.startswith("/"):
@@ -569,6 +581,7 @@ def main() -> None:
         "leased": [info["local"] for link in found or [] for info in link.get("addr_info", []) if info.get("dynamic")],
         "interfaces": describe_interfaces(found or []),
         "networks": zone_networks(module) if database["populated"] else None,
+        "clusters": zone_clusters(module) if database["populated"] else [],
         "hardware": None if found is None else [link["address"] for link in found if link.get("address")],
         "floating_answers": probe_arp(interface, virtual_ip) if virtual_ip and interface else None,
         "share": gather_storage_facts(params["share"]),

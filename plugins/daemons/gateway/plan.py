@@ -41,6 +41,7 @@ from .pools import Lease
 
 # Tells a network's owner the gateway's outside address, or why there is no gateway.
 REPORT = "UPLINK_STATUS"
+_MAX_REPORT = 1000
 # A gateway's outside address is a reservation of oneadmin's. Its name is unique, so no retry takes a second address.
 _RESERVATION = "nebula-gateway-"
 _ONEADMIN = 0
@@ -78,16 +79,17 @@ def build_plan(networks: Mapping[int, Network], leases: Sequence[Lease], uplinks
         for one in networks.values()
         if re.fullmatch(rf"{_RESERVATION}\d+", one.name) and one.owner == _ONEADMIN and one.root != one.id
     }
-    flaws = find_flaws(networks.values(), hosts)
+    flaws = find_flaws(networks.values(), hosts, for_tenants=True)
     for network in private.values():
         reservation = reserved.pop(f"{_RESERVATION}{network.id}", None)
         try:
             changes = _plan_network(plan, network, _find_uplink(network, allowed), reservation, leases, hosts)
         except InvalidValueError as error:
             plan.rejected.append(f"The network {network.name} (ID {network.id}) has no gateway: {error}.")
-            changes = {REPORT: f"No gateway: {error}"}
+            changes = {REPORT: shorten_report(f"No gateway: {error}")}
         if network.id in plan.reports:
-            plan.reports[network.id] += "".join(f". Warning: {flaw}" for flaw in flaws[network.id])
+            warnings = "".join(f". Warning: {flaw}" for flaw in flaws[network.id])
+            plan.reports[network.id] = shorten_report(plan.reports[network.id] + warnings)
             plan.reported[network.id] = network.attributes.get(REPORT, "")
         if not changes.items() <= network.attributes.items():
             plan.calls.append(("one.vn.update", (network.id, template_text(changes), MERGE)))
@@ -98,12 +100,17 @@ def build_plan(networks: Mapping[int, Network], leases: Sequence[Lease], uplinks
     return plan
 
 
+def shorten_report(text: str) -> str:
+    """Limit a status, which may quote the owner's attributes."""
+    return text if len(text) <= _MAX_REPORT else f"{text[: _MAX_REPORT - 3]}..."
+
+
 def _find_uplink(network: Network, allowed: Sequence[Network]) -> Network:
     wanted = network.attributes[UPLINK]
     for one in allowed:
         if wanted in (one.name, str(one.id)):
             return one
-    names = " or ".join(one.name for one in allowed)
+    names = " or ".join(one.name if one.owner == _ONEADMIN else str(one.id) for one in allowed)
     raise InvalidValueError(
         f"{UPLINK} {wanted!r} is not a network in one_gateway_uplinks",
         f"use {names}" if names else "list it there, by ID unless oneadmin owns it",

@@ -11,10 +11,10 @@ from contextlib import suppress
 
 from ...module_utils._api.client import MERGE, CallError, Client, read_session
 from ...module_utils._api.model import ServerState, template_text
-from ...module_utils._network.vm_networks import parse_networks
+from ...module_utils._network.vm_networks import note_deviations, parse_networks
 from ...module_utils._opennebula.paths import ONE_AUTH
 from .model import Config
-from .plan import REPORT, Plan, build_plan, list_private
+from .plan import REPORT, Plan, build_plan, list_private, shorten_report
 from .pools import parse_leases
 from .system import read_hosts
 
@@ -64,7 +64,7 @@ class Zone:
         plan, deadline = self._last, time.monotonic() + TIMEOUT_S
         self._failures = {number: text for number, text in self._failures.items() if number in failed}
         for number, planned in plan.reports.items():
-            text = f"No gateway: {failed[number]}" if number in failed else planned
+            text = shorten_report(f"No gateway: {failed[number]}") if number in failed else planned
             alone = state == "FAULT" and number in failed and self._failures.get(number) != text
             if self._client and (state == "MASTER" or alone) and text != plan.reported[number]:
                 try:
@@ -92,7 +92,9 @@ class Zone:
         networks = parse_networks(pool)
         private = list_private(networks)
         vms = {str(vm) for one in networks.values() if one.root in private for vm in one.leases.values()}
-        leases = parse_leases(client.call("one.vmpool.infoset", ",".join(sorted(vms)), True), networks) if vms else ()
+        vm_pool = client.call("one.vmpool.infoset", ",".join(sorted(vms)), True) if vms else "<VM_POOL/>"
+        note_deviations(private, vm_pool)
+        leases = parse_leases(vm_pool, networks)
         plan = build_plan(networks, list(leases), self._config.uplinks, read_hosts(self._config.addresses))
         for method, arguments in plan.calls if self._leader == self._config.endpoints[0] else ():
             try:

@@ -9,7 +9,7 @@ Tenants edit their networks and NICs, so any attribute may be malformed.
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Mapping
+from collections.abc import Collection, Iterable, Mapping
 from contextlib import suppress
 from dataclasses import asdict, dataclass, field, replace
 from functools import cached_property
@@ -22,6 +22,7 @@ from .gateway import LAST_GATEWAY, PRIVATE_DRIVERS, UPLINK, Strings
 ETHERNET_MTU, VXLAN_OVERHEAD = 1500, 50
 # Linux's default, which OpenNebula's driver keeps.
 VXLAN_PORT = 8472
+DEFAULT_CLUSTER, NO_CLUSTER = "0", "-1"
 WIRING = ("VN_MAD", "BRIDGE", "PHYDEV", "VLAN_ID")
 GUEST_SETTINGS = ("NETWORK_MASK", "GATEWAY", "DNS", "SEARCH_DOMAIN", "GUEST_MTU", "MTU", "METRIC", "METHOD", "ROUTES")
 _CHECKED = (
@@ -52,6 +53,10 @@ class Network:
     leases: dict[str, int] = field(default_factory=dict)
     held: list[str] = field(default_factory=list)
     owner_name: str = ""
+    # oned creates a network in the default cluster.
+    clusters: list[str] = field(default_factory=lambda: [DEFAULT_CLUSTER])
+    # The VMs whose NIC has another GATEWAY or DNS than its range. See note_deviations.
+    deviating: list[int] = field(default_factory=list)
 
     @property
     def ranges(self) -> list[dict[str, str]]:
@@ -62,7 +67,7 @@ class Network:
             if read_span(one) and all(one[key] == self.attributes.get(key) for key in WIRING if key in one)
         ]
 
-    @property
+    @cached_property
     def settings(self) -> list[dict[str, str]]:
         """The attributes that apply in each range."""
         return [inherit(self.attributes, one) for one in self.all_ranges or [{}]]
@@ -83,6 +88,14 @@ class Hosts:
 
     addresses: Strings = field(default_factory=dict)
     interfaces: Mapping[str, Interfaces] = field(default_factory=dict)
+    # Each host's cluster ID, or NO_CLUSTER if it is no node. A host that is not listed may carry any network.
+    clusters: Strings = field(default_factory=dict)
+    frontends: Collection[str] = ()
+
+    def carries(self, host: str, network: Network) -> bool:
+        """Return whether a network's VMs or its gateway can run on a host."""
+        gateway = UPLINK in network.attributes and host in self.frontends
+        return gateway or host not in self.clusters or self.clusters[host] in network.clusters
 
     @cached_property
     def owners(self) -> dict[str, str]:
@@ -178,7 +191,26 @@ def _parse_network(item: Element) -> Network:
                 network.held.append(address)
             elif one in local:
                 network.leases[address] = owner & _ID_MASK
-    return replace(network, owner_name=own.get("UNAME", ""))
+    clusters = [one.text or "" for one in item.findall("CLUSTERS/ID")]
+    return replace(network, owner_name=own.get("UNAME", ""), clusters=clusters or network.clusters)
+
+
+def note_deviations(networks: Mapping[int, Network], vm_pool: str) -> None:
+    """Fill `deviating` from an extended VM pool.
+
+    oned 7.4.0 copies GATEWAY and DNS into a new NIC and never updates them. Nothing tells a copy from a user's choice.
+    """
+    ranges = {number: [(read_span(one), one) for one in network.settings] for number, network in networks.items()}
+    for vm in fromstring(vm_pool).findall("VM"):
+        number = int(vm.findtext("ID", ""))
+        for nic in map(read_strings, (*vm.findall("TEMPLATE/NIC"), *vm.findall("TEMPLATE/NIC_ALIAS"))):
+            network = networks.get(read_number(nic, "NETWORK_ID"))
+            if network and network.leases.get(nic.get("IP", "")) == number and nic.get("EXTERNAL") != "YES":
+                address = int(IPv4Address(nic["IP"]))
+                own = next((one for span, one in ranges[network.id] if address in span), {})
+                keys = {"GATEWAY", "DNS"} & own.keys() & nic.keys()
+                if any(select_ipv4(nic[key]) != select_ipv4(own[key]) for key in keys):
+                    network.deviating.append(number)
 
 
 def read_strings(item: Element, path: str = "*") -> dict[str, str]:

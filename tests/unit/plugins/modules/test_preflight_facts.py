@@ -88,6 +88,8 @@ def test_facts_describe_a_manually_installed_zone(run: Run, root: Path, monkeypa
     write_file(root, "bin/mariadb", f"#!/bin/sh\ncase $* in *network_pool*) echo '{network}'; esac\n")
     (found,) = run_module(run, root)["networks"]
     assert (found["id"], found["attributes"]["MTU"], "secret" in str(found)) == (3, "1400", False)
+    write_file(root, "bin/mariadb", "#!/bin/sh\ncase $* in *cluster_pool*) echo '100\track 2\tnode1'; esac\n")
+    assert run_module(run, root)["clusters"] == [{"id": "100", "name": "rack 2", "host": "node1"}]
     write_file(root, "bin/mariadb", "#!/bin/sh\nexit 1\n")
     assert run_module(run, root)["networks"] is None
     assert run_module(run, root)["opennebula"]["servers"] is None

@@ -3,8 +3,10 @@
 
 import re
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
+from ansible_collections.nebula.ha.plugins.daemons.gateway import zone
 from ansible_collections.nebula.ha.plugins.daemons.gateway.plan import build_plan
 from ansible_collections.nebula.ha.plugins.daemons.gateway.pools import parse_leases
 from ansible_collections.nebula.ha.plugins.daemons.gateway.render import render_dns
@@ -157,3 +159,30 @@ def test_gateway_keeps_running_and_its_status_names_the_flaw(uplink, own, phrase
 
 def test_nat_is_not_reported_before_the_guests_settings_are_written():
     assert not plan(LAN, TEAM, RESERVED).reports
+
+
+def test_status_names_no_other_tenants_network():
+    status = plan(LAN, build_private(1, {}, **COMPLETE), RESERVED, {**build_private(2, {}), "VLAN_ID": 1}).reports[1]
+    assert "with another network" in status
+    assert "team2" not in status
+
+
+def test_status_is_bounded():
+    servers = " ".join(f"10.0.0.{one}" for one in range(150, 250))
+    assert len(plan(LAN, build_private(1, {}, **COMPLETE | {"DNS": servers}), RESERVED).reports[1]) == 1000
+    status = list_written(plan(LAN, build_private(1, {}, UPLINK=servers)))[0]
+    assert len(status["UPLINK_STATUS"]) == 1000
+    assert not plan(LAN, build_private(1, {}, UPLINK=servers, **status)).calls
+
+
+@pytest.mark.parametrize(("address", "named"), [("10.0.0.1", False), ("10.0.0.254", True)])
+def test_status_names_the_vms_that_a_moved_gateway_leaves_behind(monkeypatch, address, named):
+    vm, team = build_vm(7, "web", 1, PRIVATE), build_private(1, {0: 7}, **COMPLETE | {"GATEWAY": address})
+    vm["TEMPLATE"]["NIC"]["GATEWAY"] = "10.0.0.1"
+    client = SimpleNamespace(
+        pool=lambda *_: to_pool("VNET", [LAN, team, RESERVED]), call=lambda *_: to_pool("VM", [vm])
+    )
+    monkeypatch.setattr(zone, "read_hosts", lambda _addresses: Hosts())
+    monkeypatch.setattr(zone.Zone, "_find_leader", lambda _self: (client, 1))
+    found = zone.Zone(SimpleNamespace(endpoints=[""], uplinks=["lan"], addresses=[])).poll()
+    assert ("have their own: 7;" in found.reports[1]) == named

@@ -2,6 +2,9 @@
 """Declared networks against the hosts, each other and the zone's. Each piece of advice is followed."""
 
 import re
+import sys
+from dataclasses import replace
+from itertools import count
 from pathlib import Path
 
 import pytest
@@ -46,6 +49,7 @@ REFUSED = [
     ("team", {"GUEST_MTU": 1500}, "set MTU and GUEST_MTU to 1450", SMALL),
     ("other", TEAM, "with team (VLAN_ID 101), so it is not private", {"VLAN_ID": 102}),
     ("other", {**VLAN, "VLAN_ID": 101}, "with team (BRIDGE onebr.101)", {"VLAN_ID": 102}),
+    ("other", {**VLAN, "VLAN_ID": 101}, "set BRIDGE to an unused name", {"BRIDGE": "other"}),
     ("other", {**VLAN, "PHYDEV": "enp129s0f0np0"}, "exceeds 15", {"PHYDEV": "bond0"}),
     ("other", {**VLAN, "MTU": 9000}, "GUEST_MTU to 1500", {"MTU": 1500, "GUEST_MTU": 1500}),
     ("other", {**LAN, **span("192.0.2.149", 5)}, "overlaps one of lan", span("192.0.2.150", 5)),
@@ -74,6 +78,7 @@ def store(networks):
             "ID": number,
             "NAME": name,
             "TEMPLATE": one,
+            "CLUSTERS": {"ID": one.get("CLUSTER", 0)},
             "AR_POOL": {"AR": one["AR"]},
             "BRIDGE": f"onebr.{one['VLAN_ID']}" if "VLAN_ID" in one else f"onebr{number}",
             **{key: one[key] for key in WIRING if key in one},
@@ -165,6 +170,85 @@ def test_examples_of_the_manual_work_together(page):
             for key, network in yaml.safe_load(block).get("one_networks", {}).items():
                 declared.setdefault(key, {}).update(network)
     assert check(declared) == ("", "")
+
+
+@pytest.mark.parametrize(("wiring", "size", "flaws"), [(LAN, 1, 0), (LAN, 2, 1), (VLAN, 1, 1), (VLAN, 2, 1)])
+def test_networks_on_one_segment_take_linear_work_and_get_one_flaw_each(wiring, size, flaws):
+    def count_calls(total):
+        stored = store({f"n{one}": wiring | span(f"192.0.2.{10 + one}", size) for one in range(total)})
+        calls = count()
+        sys.setprofile(lambda *_: next(calls))
+        try:
+            found = find_flaws([Network(**one) for one in stored["networks"]], Hosts())
+        finally:
+            sys.setprofile(None)
+        assert set(map(len, found.values())) == {flaws}
+        return next(calls)
+
+    assert count_calls(100) < 5.5 * count_calls(20)
+
+
+def test_only_the_overlapping_parts_of_a_divided_vlan_are_refused():
+    parts = {"wide": VLAN, "apart": VLAN | span("10.30.0.30", 5)}
+    assert check(parts)[0] == ""
+    errors = check(parts | {"first": VLAN | span("10.30.0.11", 1), "last": VLAN | span("10.30.0.29", 1)})[0]
+    assert re.findall(r"(\w+): it shares", errors) == ["wide", "first", "last"]
+
+
+@pytest.mark.parametrize(
+    "edit",
+    [{"GATEWAY": "10.101.0.20"}, {"VXLAN_MODE": "evpn"}, {"NETWORK_MASK": "255.255.255.240"}, span("10.101.0.240", 50)],
+)
+def test_undeclared_attribute_only_warns(edit):
+    errors, warnings = check(declare(), **store(declare(team={"UPLINK": None, **edit})))
+    assert (errors, "team" in warnings) == ("", True)
+    assert check(declare(team=edit), **store(declare()))[0]
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "refused"),
+    [
+        (span("192.0.2.5", 6), span("192.0.2.5", 7), True),
+        (span("192.0.2.5", 7), span("192.0.2.5", 20), False),
+        (span("192.0.2.90", 11), span("192.0.2.90", 12), True),
+        (span("192.0.2.149", 2), span("192.0.2.149", 9), False),
+        (VLAN | {"BRIDGE": "b", "MTU": 1600}, VLAN | {"BRIDGE": "b", "MTU": 9000}, True),
+    ],
+)
+def test_existing_flaw_may_not_grow(old, new, refused):
+    assert bool(check(declare(other=LAN | new), **store(declare(other=LAN | old)))[0]) == refused
+
+
+def test_mtu_counts_on_the_nodes_of_the_networks_clusters():
+    def run(stored, **placed):
+        found = {
+            host: {"interfaces": {"eth1": {"addresses": [], "mtu": mtu}}} for host, mtu in (("a", 1500), ("b", 9000))
+        }
+        rows = [{"id": "0", "name": "default", "host": "a"}, {"id": "100", "name": "fast", "host": "b"}]
+        found["a"] |= {"clusters": rows, **store(stored)}
+        cloud = replace(SETTINGS, parts={**SETTINGS.parts, "b": ["nodes"]})
+        return check_vm_networks(read("one_networks", {"big": VLAN | {"MTU": 9000}}), found, cloud, placed=placed)
+
+    assert run({"big": VLAN | {"CLUSTER": 100}}) == ([], [])
+    assert run({"big": VLAN | {"CLUSTER": 100}}, a="fast")[0]
+    assert run({"big": VLAN})[0]
+    assert "move the network" in run({})[1][0]
+
+
+@pytest.mark.parametrize(("network", "below"), [(VLAN, 9000), (TEAM, 9050)])
+def test_advice_to_raise_the_hosts_mtu_works(network, below):
+    advice = f"{network['PHYDEV']} on the hosts and switches to {below} and set the network's MTU to 9000"
+    assert advice in check({"lan": LAN, "big": network | {"GUEST_MTU": 9000}})[0]
+    assert check({"lan": LAN, "big": network | {"GUEST_MTU": 9000, "MTU": 9000}}, below) == ("", "")
+
+
+@pytest.mark.parametrize("driver", ["802.1Q", "vxlan"])
+def test_separate_clusters_may_use_one_vlan_id_on_different_interfaces(driver):
+    new = VLAN | SMALL | {"VN_MAD": driver}
+    old = new | {"PHYDEV": "eth2", "CLUSTER": 100}
+    assert check({"new": new}, **store({"old": old})) == ("", "")
+    for shared in ({"CLUSTER": 0}, {"PHYDEV": "eth1"}, {"UPLINK": "lan"}):
+        assert "not private" in check({"new": new}, **store({"old": old | shared}))[0]
 
 
 TEXT = st.text("019./, via²", max_size=12) | st.ip_addresses().map(str) | st.integers().map(str)
