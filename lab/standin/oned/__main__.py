@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import argparse
+import fcntl
 import functools
 import os
 import secrets
@@ -92,13 +93,12 @@ def bootstrap_database(store: Store, paths: Paths, configuration: conf.Conf) -> 
 
 
 def take_lock(path: Path) -> None:
+    """Lock the file until this process exits. Like oned's, it stays empty, although the unit names it as PIDFile."""
     path.parent.mkdir(parents=True, exist_ok=True)
-    if path.exists():
-        pid = path.read_text().strip()
-        command = Path(f"/proc/{pid}/cmdline")
-        if pid.isdigit() and int(pid) != os.getpid() and command.exists() and b"oned" in command.read_bytes():
-            raise StartError(f"{path} says that oned runs already (process {pid}): stop it first")
-    path.write_text(f"{os.getpid()}\n")
+    try:
+        fcntl.flock(os.open(path, os.O_CREAT | os.O_TRUNC | os.O_WRONLY, 0o640), fcntl.LOCK_EX | fcntl.LOCK_NB)
+    except BlockingIOError:
+        raise StartError(f"{path} says that oned runs already: stop it first") from None
 
 
 def notify(state: str) -> None:
