@@ -10,6 +10,7 @@
     python tools/bench.py backup          VM backups beside plain rbd export and restic; needs ONE_SOURCE
     python tools/bench.py blocks          a backup of changed blocks beside the VM's first; needs ONE_SOURCE
     python tools/bench.py snapshot        a guest's pause for a snapshot on Ceph; needs ONE_SOURCE
+    python tools/bench.py gate            calls through the API gate beside direct ones; needs ONE_SOURCE
     python tools/bench.py aged            the slowest write in a new cloud and after three years; needs ONE_SOURCE
     python tools/bench.py scale           the HA manager with 50 nodes and 2,000 VMs; needs no lab
     python tools/bench.py failover        a simulated node with 30 VMs and a dead BMC fails and returns; needs no lab
@@ -57,6 +58,7 @@ STEPS = {
     "aged": "aged",
     "blocks": "everyday",
     "snapshot": "everyday",
+    "gate": "everyday-soak",
 }
 # The timing profile that molecule deploys comes first, because each further profile costs a run of site.yml.
 PROFILES = "default:10,fast:10,upstream:3"
@@ -73,6 +75,8 @@ BACKUP_TIME_RATIO, BACKUP_EXTRA_S, BACKUP_UPLOAD_RATIO, BACKUP_MEMORY_RATIO = 1.
 BACKUP_READ_SHARE, BACKUP_TIME_SHARE, BACKUP_TIMED_BYTES = 0.1, 0.2, 2 * 2**30
 # The target for the seconds that three years of data add to the slowest write.
 AGED_EXTRA_S = 1.0
+# The targets for the API gate, beside direct calls.
+GATE_EXTRA_MS, GATE_THROUGHPUT, GATE_MIB = 5, 0.8, 60
 # The target for a guest's pause during a snapshot, whatever the size of its disks.
 SNAPSHOT_PAUSE_S = 2.0
 MIB = 2**20
@@ -307,6 +311,18 @@ def snapshot() -> bool:
     return passed and all(max(one["pauses"]) <= SNAPSHOT_PAUSE_S for one in records)
 
 
+def gate() -> bool:
+    """Measure the API gate. Return whether all tests passed and all targets were met."""
+    selection = "-k 'test_0_install or test_api_gate_cost'"
+    passed, (record,) = trials("gate", {"PYTEST_ADDOPTS": selection})
+    peak = record.pop("peak_mib")
+    rows = [["CALL", "EXTRA MS", "THROUGHPUT"], ["target", str(GATE_EXTRA_MS), str(GATE_THROUGHPUT)]]
+    rows += [[kind, str(one["extra_ms"]), str(one["throughput"])] for kind, one in record.items()]
+    print("\nThe API gate", *aligned(rows), f"Peak memory: {peak} MiB (target: {GATE_MIB})", sep="\n")
+    fast = all(one["extra_ms"] <= GATE_EXTRA_MS and one["throughput"] >= GATE_THROUGHPUT for one in record.values())
+    return passed and fast and bool(peak <= GATE_MIB)
+
+
 def simulate(module: str) -> int:
     """Measure the HA manager in a network namespace, where it may ping and can reach nothing but its mocks."""
     script = 'ip link set lo up && echo 0 0 >/proc/sys/net/ipv4/ping_group_range && exec "$0" -m "$1"'
@@ -373,7 +389,7 @@ def suite() -> bool:
 
 def main(arguments: Sequence[str]) -> int:
     """Run the selected benchmark."""
-    for benchmark in (gateway, suite, planned, hyperconverged, backup, blocks, snapshot, aged):
+    for benchmark in (gateway, suite, planned, hyperconverged, backup, blocks, snapshot, aged, gate):
         if list(arguments) == [benchmark.__name__]:
             return 0 if benchmark() else 1
     if list(arguments) in (["scale"], ["failover"]):

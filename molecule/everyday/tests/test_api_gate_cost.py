@@ -1,0 +1,56 @@
+"""The measurements of `make bench ROUNDS=gate`: calls through the leader's gate beside direct ones."""
+
+from __future__ import annotations
+
+import json
+import statistics
+import time
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+
+from tests.support.client.rpc import call
+from tests.support.drift.play import ROOT
+
+RECORDS = ROOT / "tests/output/gate.jsonl"
+DIRECT, GATE = 2633, 2651
+DOCUMENT_TYPE = 4201
+PEAK_KIB = "awk '/VmHWM/ {print $2}' /proc/$(systemctl show --value -p MainPID nebula-api-gate)/status"
+
+
+@pytest.mark.soak
+def test_gate_adds_little_time_and_memory(site, figures):
+    leader = site.leader()
+
+    def send(port, method, *arguments):
+        answer = call(f"http://{leader.address}:{port}/RPC2", method, (site.session, *arguments), 120)
+        assert answer.outcome == "acknowledged", answer.reason
+        return answer.payload
+
+    def time_calls(port, arguments, clients, count):
+        with ThreadPoolExecutor(clients) as pool:
+            started = time.monotonic()
+            list(pool.map(lambda _: send(port, *arguments), range(count)))
+            return time.monotonic() - started
+
+    def compare(*arguments):
+        single = [[time_calls(port, arguments, 1, 1) for port in (DIRECT, GATE)] for _ in range(200)]
+        busy = [[time_calls(port, arguments, 20, 200) for port in (DIRECT, GATE)] for _ in range(7)]
+        return {
+            "extra_ms": round(1000 * statistics.median(gate - direct for direct, gate in single), 1),
+            "throughput": round(statistics.median(direct / gate for direct, gate in busy), 2),
+        }
+
+    documents = [send(GATE, "one.document.allocate", "A=1", DOCUMENT_TYPE)]
+    try:
+        record = {"read": compare("one.hostpool.info"), "write": compare("one.document.update", documents[0], "A=2", 0)}
+        documents += (send(DIRECT, "one.document.allocate", f"A={'x' * 500_000}", DOCUMENT_TYPE) for _ in range(100))
+        assert len(send(GATE, "one.documentpool.info", -2, -1, -1, DOCUMENT_TYPE)) > 50_000_000
+    finally:
+        for number in documents:
+            site.call("one.document.delete", number)
+    record["peak_mib"] = int(site.shell(leader.name, PEAK_KIB)) // 1024
+    RECORDS.write_text(f"{json.dumps(record)}\n")
+    figures.append(f"API gate: {record}")
+    assert record["read"]["extra_ms"] < 50
+    assert record["peak_mib"] < 90
