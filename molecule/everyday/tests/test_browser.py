@@ -15,6 +15,13 @@ from tests.support.everyday import storage
 from tests.support.everyday.pages import DIALOG, Pages, button, named, text
 from tests.support.everyday.tenant import Tenant, Vm
 from tests.support.guests.cloud import POWEROFF, RUNNING, TEMPLATE, Site
+from tests.support.zone.api import wait_for
+
+# Whether a canvas of a screen's width has a pixel that is not black.
+HAS_PICTURE = """
+    return [...document.querySelectorAll('canvas')].some((canvas) => canvas.width >= 640 && canvas.height > 0 &&
+        canvas.getContext('2d').getImageData(0, 0, canvas.width, canvas.height).data.some((on, at) => on && at % 4 < 3))
+"""
 
 
 @pytest.fixture(scope="module")
@@ -126,3 +133,11 @@ def test_tenant_makes_a_backup_and_restores_it(pages: Pages, tenant: Tenant, vm:
     vm.wait_for_state(POWEROFF)
     change_state(pages, vm, "Resume", RUNNING)
     assert vm.read_mark() == mark
+
+
+def test_tenant_sees_the_guests_screen(pages: Pages, browser: Visitor, tenant: Tenant) -> None:
+    """The lab's template has no screen. This VM shows its firmware's messages."""
+    vm = Vm(tenant, tenant.api.call("one.vm.allocate", "CPU=0.1\nMEMORY=32\nGRAPHICS=[TYPE=VNC,LISTEN=0.0.0.0]"))
+    vm.wait_for_state(RUNNING)
+    browser.driver.get(f"{tenant.url}/fireedge/sunstone/guacamole/{vm.id}/vnc")
+    assert wait_for(lambda: browser.driver.execute_script(HAS_PICTURE), bool, 120, 1)
