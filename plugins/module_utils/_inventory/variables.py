@@ -397,9 +397,14 @@ def proxy_exceptions(value: Any) -> List[str]:
 
 def server_accounts(value: Any) -> Mapping[str, List[str]]:
     """Read the networks from which each account may act for other users."""
+    # The error quotes no value, which may be the account's password.
+    error = InvalidValueError("it does not map accounts to IP addresses", "write it like {billing: [192.0.2.201]}")
     if not isinstance(value, Mapping):
-        raise InvalidValueError("it does not map accounts to addresses", "write it like {billing: [192.0.2.201]}")
-    found = {text(name): [] if empty(sources) else ip_networks(sources) for name, sources in value.items()}
+        raise error
+    try:
+        found = {text(name): [] if empty(sources) else ip_networks(sources) for name, sources in value.items()}
+    except InvalidValueError:
+        raise error from None
     if any(source.endswith("/0") for sources in found.values() for source in sources):
         raise InvalidValueError("it would let every user act for others", "list only the portal's own addresses")
     return found

@@ -94,7 +94,7 @@ def test_inventory_values_are_normalized(variable: str, raw: Any, normalized: An
         (
             "one_workarounds_off",
             ["parting", "partin"],
-            "no workaround named partin; choose from backup_ids, ",
+            "no workaround named partin; choose from api_gate, backup_ids, ",
         ),
         ("one_zone_name", ["a"], "a single value"),
         ("one_datastore_source", "a\nb", "one line"),
