@@ -46,7 +46,7 @@ from ansible import context as command_line
 from ansible.errors import AnsibleFilterError
 from ansible_collections.nebula.ha.plugins.module_utils._inventory.former_names import GROUPS as CURRENT_NAME
 from ansible_collections.nebula.ha.plugins.module_utils._network.ports import GROUPS
-from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.arguments import check_arguments
+from ansible_collections.nebula.ha.plugins.plugin_utils._settings.arguments import check_arguments
 from jinja2 import pass_context
 
 

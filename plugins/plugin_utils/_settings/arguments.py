@@ -23,11 +23,11 @@ def check_arguments(arguments: Iterable[str]) -> Iterator[str]:
         for word in split_args(argument):
             found = parse_kv(word)
             name = next((key for key in found if key != "_raw_params"), name)
-            example = f"""Write it as JSON: -e '{{"{name}": "VALUE"}}'"""
+            example = f"""Write it as JSON: `-e '{{"{name}": "VALUE"}}'`"""
             if found.get("_raw_params", "").strip():
-                yield f"Ansible has dropped words of -e {name}=..., where a space ends a value. {example}."
+                yield f"Ansible has dropped words of `-e {name}=...`, where a space ends a value. {example}."
                 break
             if _ESCAPE.search(word.replace("\\\\", "")):
-                problem = f"Ansible has taken a backslash in -e {name}=... as an escape"
+                problem = f"Ansible has taken a backslash in `-e {name}=...` as an escape"
                 yield f"{problem}. {example}, with doubled backslashes."
                 break

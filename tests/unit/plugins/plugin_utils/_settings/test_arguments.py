@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 import yaml
-from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.arguments import check_arguments
+from ansible_collections.nebula.ha.plugins.plugin_utils._settings.arguments import check_arguments
 
 from tests.support.drift.play import ROOT, run
 
@@ -38,4 +38,4 @@ def test_first_play_checks_the_arguments(path):
 def test_playbook_stops_before_its_first_task():
     done = run("nebula.ha.restore", Path("localhost,"), "-e", "restore_vm=web 2")
     assert done.returncode
-    assert "dropped words of -e restore_vm" in done.stderr
+    assert "dropped words of `-e restore_vm" in done.stderr
