@@ -11,7 +11,7 @@ import subprocess
 import threading
 import time
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from dataclasses import replace
 from pathlib import Path
 from urllib.parse import urlsplit
@@ -111,6 +111,7 @@ class Server:
         self._write_term = -1
         self._stopping = False
         self._hook: threading.Thread | None = None
+        self._heartbeat: Replicate | None = None
         self._refused: dict[int, str] = {}
         self._workers: dict[tuple[int, str], Worker] = {}
         self._endpoints = self._read_zone().endpoints()
@@ -146,6 +147,7 @@ class Server:
         if self.quirks.purged_log:
             threading.Thread(target=self._purge, name="purge", daemon=True).start()
         threading.Thread(target=self._tick, name="timer", daemon=True).start()
+        threading.Thread(target=self._keep_heartbeats, name="heartbeats", daemon=True).start()
         threading.Thread(target=self._apply, name="apply", daemon=True).start()
 
     def stop(self) -> None:
@@ -265,6 +267,7 @@ class Server:
             elif isinstance(action, VoteRequest):
                 self._worker(-1, "votes", 0).put(lambda ask=action: self._request_vote(ask))  # type: ignore[misc]
             elif action.message.heartbeat:
+                self._heartbeat = action.message
                 # While a heartbeat to a peer is pending, no second one is sent.
                 self._worker(action.peer, "heartbeats", 1).put(lambda send=action: self._send(send))  # type: ignore[misc]
             else:
@@ -312,24 +315,41 @@ class Server:
         else:
             self._event(lambda now: core.vote_answered(now, ask, answer))
 
+    def _send_message(self, peer: int, message: Replicate) -> Response:
+        return self._call_peer(
+            peer,
+            "one.zone.replicate",
+            (
+                message.leader,
+                wire.I8(message.commit),
+                message.term,
+                wire.I8(message.index),
+                message.record_term,
+                wire.I8(message.prev_index),
+                message.prev_term,
+                wire.I8(-1),
+                message.sql,
+            ),
+        )
+
+    def _keep_heartbeats(self) -> None:
+        """Send a leader's heartbeats while a database call holds the lock. The real oned's need no database."""
+        core = self._core
+        while not self._stopping:
+            time.sleep(core.timers.broadcast / 2)
+            if self._cv.acquire(timeout=core.timers.broadcast / 2):
+                self._cv.release()
+                continue
+            heartbeat = self._heartbeat
+            if heartbeat and core.state is State.LEADER:
+                for peer in core.peers:
+                    with suppress(CallError):
+                        self._send_message(peer, heartbeat)
+
     def _send(self, send: Send) -> None:
-        core, message = self._core, send.message
+        core = self._core
         try:
-            answer = self._call_peer(
-                send.peer,
-                "one.zone.replicate",
-                (
-                    message.leader,
-                    wire.I8(message.commit),
-                    message.term,
-                    wire.I8(message.index),
-                    message.record_term,
-                    wire.I8(message.prev_index),
-                    message.prev_term,
-                    wire.I8(-1),
-                    message.sql,
-                ),
-            )
+            answer = self._send_message(send.peer, send.message)
         except CallError as failed:
             error = str(failed)
             self._event(lambda now: core.replicate_failed(now, send, error))

@@ -448,3 +448,16 @@ def test_version_output_identifies_the_test_double() -> None:
     command = [sys.executable, "-m", "lab.standin.oned", "-v"]
     done = subprocess.run(command, check=True, capture_output=True, text=True, cwd=Path(__file__).parents[3])
     assert "test double" in done.stdout
+
+
+def test_leader_keeps_its_followers_while_its_database_hangs(trio: list[Oned], maria: Database) -> None:
+    leader = wait_for("a leader", lambda: leader_of(trio))
+    term = leader.raft()["TERM"]
+    writer = threading.Thread(target=document, args=(leader, "held"))
+    with maria.connect(leader.name) as session:
+        session.cursor().execute("LOCK TABLES logdb READ")
+        writer.start()
+        writer.join(2 * trio[1].timers[0] / 1000)
+        assert writer.is_alive()
+        assert [server.raft()["TERM"] for server in trio if server is not leader] == [term, term]
+    writer.join()

@@ -26,7 +26,7 @@ from tests.support.client.evaluation import (
 )
 from tests.support.drift.play import ROOT
 from tests.support.faults import drill, evaluation
-from tests.support.faults.drill import ABORTS, CUT, FROZEN, HUNG, KILLED, STOPPED, Drill, Trial
+from tests.support.faults.drill import ABORTS, CUT, DATABASE, FROZEN, HUNG, KILLED, STOPPED, Drill, Trial
 from tests.support.faults.site import Site, term
 from tests.support.zone.raft import leader
 
@@ -35,6 +35,10 @@ CASES = drill.chosen()
 RECORDS = ROOT / "tests" / "output" / "drill.jsonl"
 # The longest allowed write outage in seconds with the timing profile `fast`, by fault.
 FAST = {KILLED: 3.5, STOPPED: 3.5, CUT: 5.0, FROZEN: 5.0, HUNG: 5.0, ABORTS: 5.0}
+# The same for a fault of the database, with the profiles `fast` and `default`.
+HANDOVER_LIMIT = 20.0
+# The agent's next test write begins within a second, and times out after another.
+DATABASE_PROBE_S = 2.0
 # Extra seconds allowed with few trials: the lab server may be busy, or the first candidate may lack the last record.
 TOLERANCE_S, READ_TOLERANCE_S = 10.0, 4.0
 # The allowed median time without a successful write in make bench, in election timeouts.
@@ -178,7 +182,10 @@ def test_fault_of_the_leader_makes_another_server_the_leader(result: Trial) -> N
 def test_writes_resume_within_the_time_limit_after_a_leader_failure(result: Trial) -> None:
     """A leader failure causes a single write outage, and no second one when the failed server returns."""
     case = result.case
-    limits = {"fast": FAST[case.fault] + tolerance(case), "default": FAST[case.fault] + SLOWER + TOLERANCE_S}
+    if case.fault in DATABASE:
+        limits = dict.fromkeys(("fast", "default"), HANDOVER_LIMIT + tolerance(case))
+    else:
+        limits = {"fast": FAST[case.fault] + tolerance(case), "default": FAST[case.fault] + SLOWER + TOLERANCE_S}
     limit = limits.get(case.profile, OTHER_PROFILE_LIMIT)
     service = measure_service(result.calls, "write", result.fault)
     found = pause(result)
@@ -190,6 +197,8 @@ def test_writes_resume_within_the_time_limit_after_a_leader_failure(result: Tria
 
 def test_long_timeout_client_loses_only_calls_in_flight_on_the_failed_leader(result: Trial) -> None:
     """Calls that were not on the failed leader wait for the next one. A graceful stop loses no call."""
+    if result.case.fault in DATABASE:
+        pytest.skip("a handover takes longer than this client waits")
     planned = result.case.fault == STOPPED
     assert find_avoidable_failures(result.patient, None if planned else result.fault) == []
 
@@ -243,14 +252,14 @@ def test_health_agents_report_every_raft_record_that_a_server_skipped(result: Tr
 
 def test_frozen_leader_skips_no_raft_record_when_it_rejoins(result: Trial) -> None:
     """The frozen leader receives the new records after its oned has restarted, and so has the same data."""
-    if result.case.fault != FROZEN:
-        pytest.skip("only for a frozen leader")
+    if result.case.fault not in (FROZEN, *DATABASE):
+        pytest.skip("only for a frozen leader or a failed database")
     assert not any(result.unapplied.values()), result.unapplied
 
 
 def test_failed_leader_gets_no_traffic(result: Trial) -> None:
     """After 2 s the failed leader's agent denies leadership, HAProxy marks it down, and it serves no write."""
-    since = result.fault.hit + NO_TRAFFIC_AFTER
+    since = result.fault.hit + NO_TRAFFIC_AFTER + (DATABASE_PROBE_S if result.case.fault in DATABASE else 0)
     samples = [sample for sample in result.balanced if sample.at >= since]
     assert len(samples) > 50
     for way in ("api", "flow", "gate"):
@@ -259,7 +268,7 @@ def test_failed_leader_gets_no_traffic(result: Trial) -> None:
         assert evaluation.taken(samples, server) == []
     answered = [call for call in result.calls if call.kind == "write" and call.outcome == "acknowledged"]
     assert [call for call in answered if call.served_by == result.victim and call.sent >= since] == []
-    if result.case.fault in (KILLED, STOPPED, CUT, HUNG):
+    if result.case.fault in (KILLED, STOPPED, CUT, HUNG, *DATABASE):
         reported = [sample.value for sample in result.agent if since <= sample.at <= result.healed]
         assert len(reported) > 20
         # After a graceful stop of oned, the agent returns 404 for a while.

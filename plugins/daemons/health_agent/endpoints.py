@@ -142,6 +142,9 @@ class Endpoints:
         return [self.own_response(), *(peer.answer for peer in self._agent.peers)]
 
     def _status(self, now: float) -> Response:
+        if now > self._agent.kill_deadline:
+            # The peers fence a leader that reports no status.
+            return _json(503, {"reason": "oned cannot serve, and systemd has not killed it"})
         age = max(now - self._agent.own_polled, 0.0)
         return _json(200, status_dict(AgentStatus(self._agent.own.name, age, self.own_response(), self.host_facts())))
 

@@ -79,7 +79,7 @@ class HealthAgent:
             database,
             Loop("disk", DiskProbe(agent), lambda _now: every.disk),
             Loop("commits", CommitProbe(agent, session), lambda _now: every.database),
-            Loop("handover", Handover(agent), lambda _now: every.disk),
+            Loop("handover", Handover(agent, self._endpoints.host_facts), lambda _now: every.database / 2),
             Loop("quorum", QuorumProbe(agent, session, database.trigger), lambda _now: every.peers),
         ]
         self._fence = FenceProbe(agent)

@@ -3,6 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The start guard, which opennebula.service runs as root before oned: `python3 -I -B <directory> guard CONFIG`
 
+It first waits until the database accepts writes.
+
 If the Raft log is fully applied, oned starts immediately and no peer is contacted. Otherwise the unapplied records are
 compared with the peers' logs (`_raft/log_tail.py`), and uncommitted ones are removed while oned is stopped. If the
 guard itself fails, it logs the reason and oned starts anyway.
@@ -48,6 +50,8 @@ DATABASE_SECONDS = 30.0
 FRESH = 2.0
 # The time by which the guard repeatedly extends systemd's start timeout while it waits.
 EXTENSION_US = 30_000_000
+# Seconds to wait for MariaDB to close the sessions of a killed oned, whose last statements it may not have read yet.
+SESSION_SECONDS = 5.0
 STARTUP_ERRORS = (CR.CR_CONNECTION_ERROR, CR.CR_CONN_HOST_ERROR)
 
 
@@ -90,6 +94,23 @@ class LocalLog:
             if not terms or terms[-1][1] != int(term):
                 terms.append((int(index), int(term)))
         return LogFacts(applied, int(rows[-1][0]), applied, terms=tuple(terms))
+
+    def find_obstacle(self, count_idle: bool) -> str:
+        """Return why oned could not write to the log, or why the log may still change; otherwise an empty string."""
+        # root is exempt from read_only, so the test write does not show it.
+        if self._query("SELECT @@read_only")[0][0] not in (0, "OFF"):
+            return "it is read-only"
+        try:
+            self._query("SET STATEMENT lock_wait_timeout = 1 FOR DELETE FROM {zone}.logdb WHERE FALSE")
+        except pymysql.MySQLError as error:
+            if error.args[0] == ER.LOCK_WAIT_TIMEOUT:
+                return "it is locked"
+            if error.args[0] not in (ER.BAD_DB_ERROR, ER.NO_SUCH_TABLE):
+                raise
+        for schema, user, sql in self._query("SELECT db, user, LEFT(info, 40) FROM information_schema.processlist"):
+            if schema == self._config.zone_schema and ("INTO logdb" in str(sql) or (count_idle and user != "root")):
+                return "sessions of the previous oned may still write"
+        return ""
 
     def servers(self) -> tuple[ZoneServer, ...]:
         """Return the servers listed in the zone document."""
@@ -176,6 +197,7 @@ class Guard:
     def run(self) -> None:
         """Return when oned may start."""
         own = self._database()
+        self._wait_until_writable(own)
         facts = own.facts()
         if facts is None or facts.newest <= facts.applied or solo(self._config.oned_conf):
             return
@@ -199,6 +221,13 @@ class Guard:
                     return
                 self._execute(decision, own)
                 facts = own.facts()
+
+    def _wait_until_writable(self, own: LocalLog) -> None:
+        deadline = time.monotonic() + SESSION_SECONDS
+        while obstacle := own.find_obstacle(time.monotonic() < deadline):
+            self._report(f"Waiting for the database: {obstacle}.")
+            self._systemd.notify(f"EXTEND_TIMEOUT_USEC={EXTENSION_US}")
+            time.sleep(PAUSE)
 
     def _execute(self, decision: Decision, own: LocalLog) -> None:
         if decision.step is Step.REMOVE:

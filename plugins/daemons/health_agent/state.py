@@ -94,6 +94,8 @@ class AgentState:
         self.oned_draining = self.draining = False
         # The start IDs of deposed leaders whose oned must stop.
         self.overtaken: tuple[str, ...] = ()
+        # The time by which systemd should have killed an oned that cannot serve.
+        self.kill_deadline = float("inf")
         self.peers = [
             PeerStatus(Observation(peer.name, peer.endpoint), ServerResponse(peer.endpoint)) for peer in config.peers
         ]

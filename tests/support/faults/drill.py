@@ -29,6 +29,8 @@ from tests.support.faults.injectors import (
     freeze_unit,
     kill_host,
     kill_unit,
+    lock_database,
+    make_database_read_only,
     stop_unit,
 )
 from tests.support.faults.site import Site, term
@@ -43,7 +45,8 @@ FROZEN = "machine frozen"
 # Two faults beyond the four basic ones: a freeze of oned alone, and a power cut during mass client aborts.
 HUNG = "oned frozen"
 ABORTS = "machine killed under aborts"
-FAULTS = (FROZEN, CUT, STOPPED, KILLED, ABORTS)
+DATABASE = DB_LOCKED, DB_FROZEN, DB_READ_ONLY = "database locked", "database frozen", "database read-only"
+FAULTS = (FROZEN, CUT, STOPPED, KILLED, *DATABASE, ABORTS)
 
 ONED = "opennebula"
 LOG = "/var/log/one/oned.log"
@@ -55,6 +58,8 @@ HEALTHY_WITHIN = 90.0
 # Seconds that each oned must have run before a fault. A newly started one does not request votes yet, so its election
 # timeout would not determine the outage.
 WARMED_UP = 18.0
+# The same before a database fault: a server hands over again only after it has served for a minute.
+SERVED = 70.0
 SERVICES_WITHIN = 15.0
 MIN_FAULT_S = 8.0  # minimum seconds before the fault is undone
 FOLLOWS_WITHIN = 30.0
@@ -165,7 +170,7 @@ class Trial:
     @property
     def reached(self) -> list[str]:
         """The hosts that stayed reachable throughout, which excludes a partitioned, frozen or powered-off one."""
-        return [*self.survivors, *([self.victim] if self.case.fault in (KILLED, STOPPED, HUNG) else [])]
+        return [*self.survivors, *([self.victim] if self.case.fault in (KILLED, STOPPED, HUNG, *DATABASE) else [])]
 
     @property
     def timer(self) -> float:
@@ -198,6 +203,9 @@ class Drill:
             CUT: lambda: cut_link(host),
             FROZEN: lambda: freeze_host(host),
             HUNG: lambda: freeze_unit(machine, ONED),
+            DB_LOCKED: lambda: lock_database(machine),
+            DB_FROZEN: lambda: freeze_unit(machine, "mariadb"),
+            DB_READ_ONLY: lambda: make_database_read_only(machine),
             ABORTS: lambda: kill_host(self._site.lab, host),
         }
         return injectors[fault]()
@@ -350,8 +358,9 @@ class Drill:
     def _observe_before(self, case: Case) -> Before:
         site = self._site
         assert site.wrong(HEALTHY_WITHIN) == [], "the zone was not healthy before the fault"
-        ages = api.wait_for(self._ages, lambda found: min(found.values()) > WARMED_UP, 2 * WARMED_UP)
-        assert min(ages.values()) > WARMED_UP, ages
+        least = SERVED if case.fault in DATABASE else WARMED_UP
+        ages = api.wait_for(self._ages, lambda found: min(found.values()) > least, 2 * least)
+        assert min(ages.values()) > least, ages
         servers = site.servers()
         leading = leader(servers)
         assert leading, servers

@@ -128,3 +128,35 @@ def stop_unit(machine: Machine, unit: str, wait: bool = True) -> Injector:
         prove,
         lambda: machine.check_output("systemctl start %s", unit),
     )
+
+
+def lock_database(machine: Machine) -> Injector:
+    """Hold MariaDB's global read lock, as backup tools do, for at most five minutes."""
+    find = "SELECT id FROM information_schema.processlist WHERE info = 'DO SLEEP(300)'"
+
+    def holder() -> str:
+        return str(machine.check_output("mariadb -BNe %s", find))
+
+    def inject() -> None:
+        machine.check_output("systemd-run --collect mariadb -e %s", "FLUSH TABLES WITH READ LOCK; DO SLEEP(300)")
+        assert wait_for(holder, bool, STOPS_WITHIN)
+
+    return Injector(
+        inject,
+        lambda: f"session {int(holder())} holds the lock",
+        lambda: machine.check_output("mariadb -e %s", f"KILL {holder()}"),
+    )
+
+
+def make_database_read_only(machine: Machine) -> Injector:
+    """Make MariaDB refuse the writes of all users but root."""
+
+    def prove() -> str:
+        assert machine.check_output("mariadb -BNe 'SELECT @@read_only'") == "1"
+        return "MariaDB is read-only"
+
+    return Injector(
+        lambda: machine.check_output("mariadb -e 'SET GLOBAL read_only = 1'"),
+        prove,
+        lambda: machine.check_output("mariadb -e 'SET GLOBAL read_only = 0'"),
+    )

@@ -376,3 +376,37 @@ def wait_until_leader_is_known(agents: list[Agent], leader: str) -> None:
 def fenced(agent: Agent) -> list[str]:
     """Return the peers that this agent has asked root to block from its oned."""
     return agent.fence.read_text().split() if agent.fence.exists() else []
+
+
+@pytest.mark.parametrize(
+    ("fault", "cause"), [("FLUSH TABLES WITH READ LOCK", "locked"), ("SET GLOBAL read_only = 1", "read-only")]
+)
+def test_oned_starts_only_when_its_database_accepts_writes(
+    directory: Path, databases: list[Database], fault: str, cause: str
+) -> None:
+    with zone(directory, databases, size=1) as (one,), one.database.connect() as session:
+        write_log(one, [4, 5, 5], applied=3)
+        session.cursor().execute(fault)
+        try:
+            guard = Guard(one)
+            wait_for("the guard", lambda: any(cause in line for line in guard.read_notifications()))
+            assert_holds(lambda: guard.process.poll() is None, 1.0)
+        finally:
+            session.cursor().execute("UNLOCK TABLES")
+            session.cursor().execute("SET GLOBAL read_only = 0")
+        guard.wait_for_output()
+
+
+def test_leader_with_a_locked_database_is_fenced_if_it_cannot_be_killed(
+    directory: Path, databases: list[Database]
+) -> None:
+    with zone(directory, [databases[0], databases[1], databases[1]]) as agents:
+        one, two, three = agents
+        wait_until_leader_is_known(agents, "one1")
+        with one.database.connect() as session:
+            session.cursor().execute("FLUSH TABLES WITH READ LOCK")
+            wait_for("the stop marker", one.outlived.exists, 15 + WAIT_TIMEOUT_S)
+            wait_for("the fences", lambda: fenced(two) == fenced(three) == ["one1"], 10 + WAIT_TIMEOUT_S)
+            one.set_start_id("second")
+            wait_for("the fences to be lifted", lambda: fenced(two) == fenced(three) == [])
+        assert not any(agent.outlived.exists() for agent in agents)

@@ -1,0 +1,106 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A server that cannot serve makes way, but only for a quorum that can do better."""
+
+from dataclasses import replace
+
+import pytest
+from ansible_collections.nebula.ha.plugins.module_utils._api.model import (
+    DatabaseState,
+    Failure,
+    FailureKind,
+    HostFacts,
+    LogFacts,
+    RaftStatus,
+    ServerState,
+)
+from ansible_collections.nebula.ha.plugins.module_utils._raft.handover import HandoverRule
+from ansible_collections.nebula.ha.plugins.module_utils._raft.leadership import Limits, Observation
+
+MIB = 2**20
+LEADER = RaftStatus(0, ServerState.LEADER, 5, 0, 9000, 9000, 5, -1)
+FOLLOWER = replace(LEADER, state=ServerState.FOLLOWER)
+WELL = HostFacts(disk_free=9000 * MIB, disk_total=20000 * MIB)
+FULL = replace(WELL, disk_free=MIB)
+HUNG = replace(WELL, database=DatabaseState.DEAD)
+READ_ONLY = replace(WELL, database=DatabaseState.REFUSES_WRITES, database_detail="with the --read-only option")
+TIMEOUT = Failure(FailureKind.TIMEOUT, "")
+
+
+class Server:
+    def __init__(self):
+        self.rule, self.now = HandoverRule(Limits()), 0
+        self.run(1)
+
+    def run(self, seconds, host=WELL, own=LEADER, failure=None, peer=FOLLOWER, peer_host=WELL, age=0):
+        """Poll every second, and return after how many oned was to be killed."""
+        kills = []
+        for second in range(1, seconds + 1):
+            self.now += 1
+            peers = [(Observation("b", "b", FOLLOWER, self.now), WELL)]
+            peers.append((Observation("c", "c", peer, self.now - age), peer_host))
+            if self.rule.update(Observation("a", "a", own, self.now, failure), host, peers, 2, self.now):
+                kills.append(second)
+        return kills
+
+
+@pytest.mark.parametrize(
+    "fault",
+    [
+        {"host": FULL},
+        {"host": HUNG},
+        {"host": READ_ONLY},
+        {"failure": TIMEOUT},
+        {"host": HUNG, "own": None, "failure": TIMEOUT},
+        {"host": HUNG, "peer": replace(FOLLOWER, log_index=8999)},
+    ],
+)
+def test_leader_hands_over_after_a_lasting_fault_but_not_after_short_ones(fault):
+    server = Server()
+    assert server.run(9, **fault) + server.run(1) + server.run(9, **fault) + server.run(1) == []
+    assert server.run(60, **fault) == [10]
+
+
+@pytest.mark.parametrize(
+    "situation",
+    [
+        {"own": FOLLOWER, "peer": LEADER, "failure": TIMEOUT},
+        {"host": replace(WELL, disk_free=None)},
+        {"host": WELL, "failure": Failure(FailureKind.CREDENTIALS, "")},
+        {"failure": Failure(FailureKind.REFUSED, "")},
+        {"peer_host": None},
+        {"age": 30},
+        {"peer_host": replace(WELL, disk_free=200 * MIB)},
+        {"peer_host": HUNG},
+        {"peer_host": replace(WELL, log=LogFacts(0, 9000, 9000, (7,), 1))},
+        {"peer": replace(FOLLOWER, log_index=10)},
+        {"peer": replace(FOLLOWER, term=4)},
+        {"host": READ_ONLY, "own": FOLLOWER, "peer": LEADER, "peer_host": READ_ONLY},
+    ],
+)
+def test_oned_keeps_running_unless_a_restart_helps(situation):
+    assert Server().run(60, **{"host": FULL, **situation}) == []
+
+
+def test_leader_may_be_the_last_to_recover_from_a_shared_stall():
+    server = Server()
+    assert server.run(120, HUNG, peer_host=HUNG) + server.run(8, HUNG) + server.run(60) == []
+
+
+def test_time_for_which_the_agent_was_stalled_does_not_count():
+    server = Server()
+    server.now += 60
+    assert server.run(8, HUNG) == []
+
+
+def test_handovers_become_rarer_until_the_server_has_served_as_the_leader():
+    server = Server()
+    assert server.run(2200, HUNG) == [10, 310, 910, 2110]
+    assert server.run(100, own=FOLLOWER, peer=LEADER) + server.run(30) + server.run(20, HUNG) == []
+    assert server.run(60) + server.run(20, HUNG) == [10]
+
+
+@pytest.mark.parametrize(("host", "after"), [(HUNG, 10), (READ_ONLY, 1)])
+def test_follower_restarts_once_for_each_failure_of_its_database(host, after):
+    server = Server()
+    for _ in range(2):
+        assert server.run(900, host, FOLLOWER, peer=LEADER) + server.run(1, WELL, FOLLOWER, peer=LEADER) == [after]
