@@ -92,3 +92,8 @@ class Config:
     def fenced_nodes(self) -> Path:
         """The directory in which a file names each fenced node, for oneadmin's SSH configuration."""
         return Path(self.waits).with_name("fenced")
+
+    @property
+    def alive(self) -> Path:
+        """The file that the manager touches whenever it makes progress."""
+        return Path(self.waits).with_name("alive")

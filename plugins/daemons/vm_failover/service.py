@@ -14,7 +14,7 @@ from functools import partial
 from itertools import groupby
 from pathlib import Path
 
-from ...module_utils._api.client import CallError, Client, CredentialsError
+from ...module_utils._api.client import CallError, CredentialsError
 from ...module_utils._placement.scheduler import Guest, Node
 from ..lib import events
 from ..lib.journal import NOTICE, WARNING, log
@@ -41,6 +41,7 @@ from .observe.observer import Observer
 from .observe.orphans import OrphanFinder
 from .observe.witnesses import Witnesses
 from .observe.writers import WriterChecks
+from .progress import Progress, ReportingClient
 
 POLL_S = 1.0
 MIN_PAUSE_S = 0.1
@@ -67,7 +68,8 @@ class HaManager:
     def __init__(self, config: Config, read_session: Callable[[], str]) -> None:
         self._config = config
         self._read_session = read_session
-        self._oned = Client(config.endpoint, read_session(), CALL_TIMEOUT_S)
+        self._progress = Progress(config.alive)
+        self._oned = ReportingClient(config.endpoint, read_session(), CALL_TIMEOUT_S, self._progress)
         self._agents = Agents(config)
         self._monitor = Monitor(config, self._agents)
         self._leases = Leases(config, self._oned, self._monitor)
@@ -123,6 +125,7 @@ class HaManager:
 
     def poll(self) -> None:
         """Observe once and carry out the resulting steps, if this front-end leads."""
+        self._progress.report()
         term = self._read_term() or ""
         if term != self._term:
             self._term = term
@@ -243,10 +246,13 @@ class HaManager:
         calls = [self._prepare(step, state) for step in batch]
         if len(calls) > 1:
             futures = [background.spawn(call, wake=False) for call in calls]
-            wait(futures)
+            # Each of a move's calls has a timeout.
+            while wait(futures, POLL_S).not_done:
+                self._progress.report()
             calls = [future.result for future in futures]
         outage = None
         for step, call in zip(batch, calls):
+            self._progress.report()
             try:
                 if call() and step.guest:
                     self._report(step, step.guest)

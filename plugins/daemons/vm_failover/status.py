@@ -11,7 +11,15 @@ from concurrent.futures import ThreadPoolExecutor, wait
 from dataclasses import asdict, replace
 
 from ...module_utils._api.client import Client
-from ...module_utils._health.vm_protection import DOWN, PROTECTED, abridge, discount_zone, summarize_protection
+from ...module_utils._health.manager_progress import is_hung
+from ...module_utils._health.vm_protection import (
+    DOWN,
+    PROTECTED,
+    abridge,
+    discount_manager,
+    discount_zone,
+    summarize_protection,
+)
 from ...module_utils._punctuation import end_sentence
 from .account import Account
 from .agent.protocol import Report
@@ -40,6 +48,8 @@ def show(config: Config, oned: Client, as_json: bool, peer_timeout: float = PEER
     found = evaluate(state, config.policy, setup)
     if stalled.result():
         found = replace(found, vms=discount_zone(found.vms))
+    if config.leads.exists() and is_hung(config.alive):
+        found = replace(found, vms=discount_manager(found.vms))
     mode = "report" if config.policy.reports else "act"
     if as_json:
         print(json.dumps(as_dict(found, mode, state.paused)))

@@ -15,7 +15,7 @@ from typing import Any
 
 from ..._opennebula.paths import LEADER_MARKER
 from ..._punctuation import end_sentence
-from .. import probes
+from .. import manager_progress, probes
 from ..cloud_view import Checks, Problem, View
 from ..problems import ADVICE, RUN, WARNING, YOU, row
 from ..vm_protection import (
@@ -24,6 +24,7 @@ from ..vm_protection import (
     REMEDIES,
     VmStatus,
     discount_bmcs,
+    discount_manager,
     discount_zone,
     find_critical_nodes,
     summarize_protection,
@@ -97,7 +98,10 @@ NODE_CODES = {
 def probe_manager(options: probes.Options) -> probes.ProbeValues | None:
     """Read the state of the manager's service. The mode is the inventory's, because `ignore` leaves no trace."""
     mode = read_mode(options)
-    return None if mode == "ignore" else {"mode": mode, "state": probes.units([UNIT]).get(UNIT, "unknown")}
+    if mode == "ignore":
+        return None
+    hung = manager_progress.is_hung(manager_progress.MARKER)
+    return {"mode": mode, "state": "hung" if hung else probes.units([UNIT]).get(UNIT, "unknown")}
 
 
 def probe_protection(options: probes.Options) -> probes.ProbeValues | None:
@@ -173,8 +177,8 @@ def guests(view: View) -> Iterator[Problem]:
     if status["paused"]:
         yield view.problem("ha_paused", None, "nodes", "HA is paused: no node is fenced and no VM is restarted.")
     for vm in _list_vms(view, status):
-        # The zone's own check reports a stall once, instead of for each VM.
-        if vm.state != PROTECTED and vm.cause != "zone":
+        # Other checks report these causes once, instead of for each VM.
+        if vm.state != PROTECTED and vm.cause not in ("zone", "manager"):
             code = "vm_down" if vm.state == DOWN else "vm_unprotected"
             problem = view.problem(code, None, "nodes", f"VM {vm} {vm.predicate}", remedy=vm.remedy)
             yield advise_unless(vm.managed, replace(problem, vm=str(vm)))
@@ -190,6 +194,8 @@ def protection(view: View) -> dict[str, Any] | None:
     vms = _list_vms(view, status)
     if view.zone is not None and not view.zone["serving"]:
         vms = discount_zone(vms)
+    if view.by_name[view.leader or ""].value("ha_manager", "state") not in (None, "active"):
+        vms = discount_manager(vms)
     return {
         "sentence": summarize_protection(vms),
         "mode": status["mode"],

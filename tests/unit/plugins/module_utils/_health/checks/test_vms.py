@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import json
+import os
 from dataclasses import asdict, replace
 
 import pytest
@@ -137,3 +138,15 @@ def test_no_vm_is_protected_while_the_zone_commits_no_writes():
     scenario.responses = [replace(one, zone=replace(one.zone, enabled=False)) for one in scenario.responses]
     protection = report(status(WEB), scenario)["protection"]
     assert (protection["protected"], protection["vms"][0]["cause"]) == (0, "zone")
+
+
+@pytest.mark.parametrize(("host", "protected"), [("fe1", 0), ("fe2", 1)])
+def test_no_vm_is_protected_while_the_leaders_manager_hangs(host, protected, tmp_path, monkeypatch):
+    marker, options = tmp_path / "alive", {"vm_failover_mode": "act"}
+    monkeypatch.setattr(vms.manager_progress, "MARKER", marker)
+    monkeypatch.setattr(vms.probes, "units", lambda names: dict.fromkeys(names, "active"))
+    marker.touch()
+    assert vms.probe_manager(options)["state"] == "active"
+    os.utime(marker, (0, marker.stat().st_mtime - 31))
+    found = report(all_of(status(WEB), probe_returns(host, "ha_manager", **vms.probe_manager(options))))
+    assert (found["codes"], found["protection"]["protected"]) == (["ha_manager_down"], protected)
