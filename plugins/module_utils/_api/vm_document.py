@@ -23,6 +23,11 @@ ANY_STATE = -2
 LONG_HISTORY = 50
 # The copy of the VM is the last element of a record.
 _QUERY = "SELECT SUBSTRING_INDEX(body, '<VM>', 1) AS body FROM history WHERE vid = {:d} AND seq > {:d} ORDER BY seq"
+# `onedb purge-history` renumbers the records, so only its time identifies one.
+_SINCE = (
+    "SELECT body FROM history WHERE vid = {0:d} "
+    "AND seq >= (SELECT MAX(seq) FROM history WHERE vid = {0:d} AND stime = {1:d}) ORDER BY seq"
+)
 _END = b"</HISTORY>"
 
 
@@ -39,6 +44,12 @@ def read_vm(call: Callable[..., Any], vm: int) -> str:
                 return ElementTree.tostring(item, encoding="unicode")
     document: str = call("one.vm.info", vm, False)
     return document
+
+
+def read_history(call: Callable[..., Any], vm: int, began: int) -> list[ElementTree.Element]:
+    """Return the records with their copies of the VM, from the one that began at a time; none if that is gone."""
+    result = ElementTree.fromstring(call("one.system.sqlquery", _SINCE.format(vm, began)))
+    return [ElementTree.fromstring(base64.b64decode(one.text or "")) for one in result.findall("RESULT/ROW/body64")]
 
 
 def _read_records(call: Callable[..., Any], vm: int, after: int) -> list[ElementTree.Element]:

@@ -16,6 +16,7 @@ from collections.abc import Iterator
 from pathlib import Path, PurePosixPath
 from xml.etree.ElementTree import Element
 
+from ....module_utils._api.vm_document import read_history
 from ...lib.cloud import ceph, target, uefi
 from ...lib.cloud.config import DATASTORES
 from ...lib.cloud.model import READY, Image, Vm, number
@@ -30,7 +31,7 @@ from ..database import parse_body
 from ..restic import Repository, Snapshot
 from . import chain
 from .chain import Chain
-from .in_place_plan import DEFAULT, select_datastore, select_disks
+from .in_place_plan import DEFAULT, require_same_disks, select_datastore, select_disks
 from .nested_qcow2 import is_nested
 from .new_disks import NewDisks
 from .vm import RECORD, TPM_STATE, UEFI_VARIABLES, Backup, list_disk_files
@@ -79,6 +80,7 @@ class InPlaceRestore:
         if saved is None or number(saved, "ID") != self._vm.id:
             raise CloudError(f"backup {self._backup.name} lacks the VM's record. Choose another")
         disks = select_disks(self._record, saved, files, wanted)
+        require_same_disks(disks, saved, read_history(self._zone.call, self._vm.id, Vm.parse(saved).since))
         firmware = self._read_firmware(last) if wanted in (DEFAULT, 0) else {}
         with as_oneadmin():
             names = new.prepare(self._vm.id, disks, firmware)

@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Mapping, Sequence
 from xml.etree.ElementTree import Element
 
 from ...lib.cloud.ceph import is_in_ceph
@@ -62,8 +62,7 @@ def select_disks(record: Element, saved_record: Element, saved: Collection[int],
         raise CloudError("the backup does not contain that disk")
     with_snapshots = {number(one, "DISK_ID") for one in record.findall("SNAPSHOTS[SNAPSHOT]")}
     for key in chosen:
-        # oned gives a detached disk's ID to the next one.
-        if key not in now or not _is_same_disk(now[key], then[key]):
+        if key not in now or not _is_alike(now[key], then[key]):
             raise CloudError(f"disk {key} was detached after the backup. Restore single disks, or restore as a new VM")
         if is_set(now[key], "SHAREABLE") or now[key].findtext("DISK_TYPE", "FILE").upper() not in ("FILE", "RBD"):
             raise CloudError(f"disk {key} is shareable, or neither a file nor in Ceph. Restore as a new VM")
@@ -76,5 +75,22 @@ def select_disks(record: Element, saved_record: Element, saved: Collection[int],
     return {key: now[key] for key in chosen}
 
 
-def _is_same_disk(now: Element, then: Element) -> bool:
+def _is_alike(now: Element, then: Element) -> bool:
     return number(now, "IMAGE_ID") == number(then, "IMAGE_ID") and number(now, "SIZE") >= number(then, "SIZE")
+
+
+def require_same_disks(disks: Mapping[int, Element], saved_record: Element, history: Sequence[Element]) -> None:
+    """Refuse a disk that has not been attached ever since the backup. `history` has the records from then on.
+
+    oned 7.4.0 gives a new disk the ID after the highest in use, which may be that of a detached one. It first closes a
+    history record with a copy of the VM that lacks this ID (VirtualMachine::set_up_attach_disk).
+    """
+    copies, then = [one for record in history for one in record.findall("VM")], _list_writable(saved_record)
+    for key, disk in disks.items():
+        if is_set(disk, "PERSISTENT") and is_set(then[key], "PERSISTENT"):
+            continue
+        if any(key not in _list_writable(one) for one in copies):
+            raise CloudError(f"disk {key} was replaced. Restore as a new VM, or restore the other disks one by one")
+        # The context's ID stays in use, so no lower one is given again.
+        if not 0 < len(copies) == len(history) and key > number(saved_record, "TEMPLATE/CONTEXT/DISK_ID"):
+            raise CloudError(f"disk {key} may differ. Restore as a new VM, because this VM's history is incomplete")
