@@ -8,6 +8,7 @@ from __future__ import annotations
 import os
 import subprocess
 import sys
+import syslog
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 from pathlib import Path
@@ -24,7 +25,12 @@ RUN_DIRECTORY = Path("/run/one")
 # The time for a guest to flush its caches. libvirt would wait forever.
 HOLD_S = 60
 _AGENT = "devices/channel/target[@name='org.qemu.guest_agent.0'][@state='connected']"
-_UNDO = 'cat; for attempt in 1 2 3; do "$@" && exit; sleep 1; done; exit 1'
+# Windows ends a freeze after 10 s. The first thaw then fails, and the next prints "Thawed 0 filesystem(s)".
+_EXPIRED = 3
+_UNDO = (
+    'cat; for attempt in 1 2 3; do output=$("$@") && '
+    f'case $output in *" 0 "*) exit {_EXPIRED} ;; *) exit 0 ;; esac; sleep 1; done; exit 1'
+)
 
 
 class Domain:
@@ -57,7 +63,7 @@ class Domain:
         return found
 
     @contextmanager
-    def paused(self) -> Iterator[None]:
+    def paused(self, freeze: bool = True) -> Iterator[None]:
         """Stop all writes for the block. A freeze alone would leave those to raw devices and to the firmware."""
         if self._name not in run(*VIRSH, "list", "--name", "--state-running").split():
             raise DiskError("The guest is paused, possibly by a storage error. Try again when it runs.")
@@ -66,11 +72,16 @@ class Domain:
             marker.touch()
             stack.callback(marker.unlink, missing_ok=True)
             has_agent = self._xml.find(_AGENT) is not None
-            if not (has_agent and stack.enter_context(self._held("domfsfreeze", "domfsthaw"))):
-                sys.stderr.write("INFO: No agent has frozen the guest, so the snapshot is crash-consistent.\n")
+            if freeze and not (has_agent and stack.enter_context(self._held("domfsfreeze", "domfsthaw"))):
+                self._warn("No agent has frozen the guest")
             if not stack.enter_context(self._held("suspend", "resume")):
                 raise DiskError("libvirt cannot pause the guest. Try again later.")
             yield
+
+    def _warn(self, cause: str) -> None:
+        message = f"{cause}, so the saved disks are only crash-consistent."
+        sys.stderr.write(f"INFO: {message}\n")
+        syslog.syslog(syslog.LOG_WARNING, f"{self._name}: {message}")
 
     @contextmanager
     def _held(self, command: str, undo: str) -> Iterator[bool]:
@@ -83,11 +94,14 @@ class Domain:
         os.close(reader)
         held = False
         try:
-            held = _succeeds(_spawn([*VIRSH, command, self._name], subprocess.DEVNULL, writer), command)
+            held = _wait(_spawn([*VIRSH, command, self._name], subprocess.DEVNULL, writer)) == 0
             yield held
         finally:
             os.close(writer)
-            if held and not _succeeds(guard, undo):
+            status = _wait(guard) if held else 0
+            if status == _EXPIRED:
+                self._warn("The guest's freeze has expired")
+            elif status != 0:
                 raise DiskError(f"The guest does not continue. Run on its node: virsh {undo} {self._name}")
 
     def destroy(self) -> None:
@@ -105,8 +119,8 @@ def _spawn(command: list[str], stdin: int, stdout: int) -> subprocess.Popen[byte
     return subprocess.Popen(command, stdin=stdin, stdout=stdout, stderr=subprocess.DEVNULL, start_new_session=True)
 
 
-def _succeeds(process: subprocess.Popen[bytes], command: str) -> bool:
+def _wait(process: subprocess.Popen[bytes]) -> int | None:
     try:
-        return process.wait(HOLD_S) == 0
+        return process.wait(HOLD_S)
     except subprocess.TimeoutExpired:
-        raise DiskError(f"The guest did not complete {command} within {HOLD_S} s. Check its agent.") from None
+        return None

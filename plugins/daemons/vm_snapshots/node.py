@@ -5,15 +5,17 @@
 
 from __future__ import annotations
 
+import shlex
 import shutil
 import sys
+import syslog
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from pathlib import Path
 from xml.etree.ElementTree import Element, fromstring
 
 from ..lib.disks import store, switch
-from ..lib.disks.rbd import DiskError, Image
+from ..lib.disks.rbd import DiskError, Image, run
 from ..lib.libvirt import STATUS_DIRECTORY, list_vms
 from . import rules
 from .domain import Domain
@@ -68,6 +70,13 @@ def create(directory: Path, vm: Element) -> str:
             snapshot.remove()
         raise
     return snapshot.path.name
+
+
+def capture(directory: Path, commands: list[str], freeze: bool) -> None:
+    """Run the commands that take a backup's snapshots, all within one pause."""
+    syslog.openlog("nebula-backup")
+    with Domain.read(int(directory.name)).paused(freeze), ThreadPoolExecutor(len(commands)) as pool:
+        list(pool.map(lambda command: run(*shlex.split(command), timeout=PAUSE_S), commands))
 
 
 def _plan_rollbacks(snapshot: store.Snapshot, vm: Element, domain: Domain) -> list[switch.Rollback]:
@@ -127,6 +136,8 @@ def main(arguments: list[str]) -> int:
     try:
         if action == "finish":
             finish(path)
+        elif action in ("pause", "freeze"):
+            capture(path, arguments[2:], freeze=action == "freeze")
         elif action == "boot":
             Domain(sys.stdin.read()).boot(path)
         elif on_disk := {"mvds": release, "snap_revert": permit_disk_revert}.get(action):

@@ -133,7 +133,7 @@ TABLE = (
     ),
     Workaround(31, "the owner of a backup can run commands as oneadmin", "7.4.0", ("patches",), "backup_ids"),
     Workaround(32, "deleting a backup locks and rewrites its repository", "7.4.0", ("patches",), "restic_prune"),
-    Workaround(33, "`FS_FREEZE` has no effect on Ceph disks", "7.4.0", ("patches",), "ceph_freeze"),
+    Workaround(33, "Ceph disks are saved at different instants, and unfrozen", "7.4.0", ("patches",), "ceph_freeze"),
     Workaround(34, "a guest decides in which format its raw disk is backed up", "7.4.0", ("patches",), "file_export"),
     Workaround(35, "a backup lacks the VM's UEFI variables", "7.4.0", ("patches",), "uefi_backup"),
     Workaround(

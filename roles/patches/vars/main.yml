@@ -189,7 +189,7 @@ __patches_table:
       - paths: [remotes/tm/lib/ceph.rb]
         line: require_relative 'nebula_ceph_script'
 
-  # FS_FREEZE applies to Ceph disks.
+  # Ceph disks are saved at one instant, and FS_FREEZE applies to them.
   - name: ceph_freeze
     enabled: "{{ __one_backups and 'ceph_freeze' | nebula.ha.works_around }}"
     since: "7.4"

@@ -14,54 +14,57 @@ def run_script(directory, script, **programs):
         (directory / name).write_text(f"#!/bin/sh\n{body}\n")
         (directory / name).chmod(0o755)
     environment = {"PATH": f"{directory}:{os.environ['PATH']}"}
-    given = f"set -e -o pipefail; exec 7>&1\n{script}"
+    given = f"set -e -o pipefail\n{script}"
     return subprocess.run(["bash", "-s"], input=given, env=environment, capture_output=True, text=True, check=False)
 
 
-def snapshot_frozen(directory, mode, snapshot, virsh="true", limit_s=60):
-    script = ruby(f"""
-        module TransferManager; module Ceph; class VM; def virsh = 'virsh'; end; end; end
-        require 'nebula_ceph_freeze'
-        NebulaCephFreeze::LIMIT_S = {limit_s}
-        record = '<VM><BACKUPS><BACKUP_CONFIG><FS_FREEZE>{mode}</FS_FREEZE></BACKUP_CONFIG></BACKUPS></VM>'
-        print TransferManager::Ceph::VM.new.fsfreeze(record, 'one-1').join("\\n{snapshot}\\n"), "\\necho export"
-    """)
-    done = run_script(directory, script, virsh=f'echo "$1" >&7; {virsh}', logger="true", sleep="true")
-    return list(dict.fromkeys(done.stdout.split()))
-
-
 @pytest.mark.parametrize(
-    ("mode", "snapshot", "virsh", "steps"),
+    ("mode", "disks", "live", "steps"),
     [
-        ("AGENT", "echo snapshot", "true", ["domfsfreeze", "snapshot", "domfsthaw", "export"]),
-        ("SUSPEND", "echo snapshot", "true", ["suspend", "snapshot", "resume", "export"]),
-        ("NONE", "echo snapshot", "true", ["snapshot", "export"]),
-        ("AGENT", "false", "true", ["domfsfreeze", "domfsthaw"]),
-        ("AGENT", "kill -9 $$", "true", ["domfsfreeze", "domfsthaw"]),
-        ("AGENT", "echo snapshot", "[ $1 = domfsfreeze ]", ["domfsfreeze", "snapshot", "domfsthaw"]),
+        ("NONE", "0 1", "true", "rm 0,rm 1,pause,create 0,create 1,resume,protect 0,protect 1"),
+        ("AGENT", "1", "true", "rm 1,freeze,create 1,resume,protect 1"),
+        ("SUSPEND", "1", "true", "rm 1,pause,create 1,resume,protect 1"),
+        ("NONE", "1", "true", "rm 1,create 1,protect 1"),
+        ("AGENT", "0 1", "false", "rm 0,create 0,protect 0,rm 1,create 1,protect 1"),
     ],
-    ids=["agent", "suspend", "none", "snapshot fails", "script is killed", "thaw fails"],
 )
-def test_guest_is_frozen_for_its_ceph_snapshots_and_always_thawed(tmp_path, mode, snapshot, virsh, steps):
-    assert snapshot_frozen(tmp_path, mode, snapshot, virsh) == steps
+def test_only_the_ceph_snapshots_are_taken_within_the_pause(tmp_path, mode, disks, live, steps):
+    script = ruby(f"""
+        Disk = Struct.new(:id) do
+            def backup_cmds = {{ :snapshot => %w[rm create protect].map {{ "rbd snap #{{_1}} #{{id}}\\n" }}.join }}
+        end
+        class Base
+            def initialize
+                @xml = '<VM><BACKUPS><BACKUP_CONFIG><FS_FREEZE>{mode}</FS_FREEZE></BACKUP_CONFIG></BACKUPS></VM>'
+                @vm_dir, @disks = '7', [Disk.new('0'), nil, Disk.new('1')]
+            end
+            def fsfreeze = ['', '']
+            def backup_disks_sh(options)
+                own = @disks.compact.filter_map {{ _1.backup_cmds[:snapshot] if options[:disks].include?(_1.id) }}
+                fsfreeze.insert(1, own).join("\\n")
+            end
+        end
+        module TransferManager; class Action; end; module Ceph; class VM < Base; end; end; end
+        require 'nebula_ceph_freeze'
+        NebulaCephFreeze::PROGRAM = 'node'
+        print TransferManager::Ceph::VM.new.backup_disks_sh(:disks => %w[{disks}], :live => {live})
+    """)
+    node = "echo $1; shift 2; for command; do $command; done; echo resume"
+    assert run_script(tmp_path, script, rbd="echo $2 $3", node=node).stdout.splitlines() == steps.split(",")
 
 
-def test_guest_without_an_agent_is_backed_up(tmp_path):
-    assert {"snapshot", "export"} <= set(snapshot_frozen(tmp_path, "AGENT", "echo snapshot", "false"))
-
-
-def test_guest_whose_freeze_hangs_is_backed_up_and_thawed_afterwards(tmp_path):
-    hang = f"timeout 20 sh -c 'until [ -e {tmp_path}/saved ]; do /bin/sleep 0.05; done'; touch {tmp_path}/frozen"
-    virsh = f"if [ $1 = domfsfreeze ]; then {hang}; echo frozen >&7; else rm {tmp_path}/frozen; fi"
-    steps = snapshot_frozen(tmp_path, "AGENT", f"echo snapshot; touch {tmp_path}/saved", virsh, limit_s=0.1)
-    assert steps.index("snapshot") < steps.index("frozen")
-    assert not (tmp_path / "frozen").exists()
-
-
-def test_guest_is_thawed_while_its_snapshot_hangs(tmp_path):
-    hang = f"timeout 60 sh -c 'until [ -e {tmp_path}/domfsthaw ]; do /bin/sleep 0.05; done'; echo snapshot"
-    steps = snapshot_frozen(tmp_path, "AGENT", hang, f"touch {tmp_path}/$1", limit_s=0.1)
-    assert steps.index("domfsthaw") < steps.index("snapshot")
+def test_warning_of_a_successful_backup_reaches_the_vms_log(tmp_path):
+    code = ruby(f"""
+        module TransferManager; module Ceph; class VM; end; end; end
+        class Action
+            def vm = Struct.new(:id).new(7)
+            def ssh(options = {{}}) = Struct.new(:code, :stderr).new(0, options[:cmds])
+        end
+        require 'nebula_ceph_freeze'
+        NebulaCephFreeze::Warnings::LOGS = '{tmp_path}'
+        print Action.prepend(NebulaCephFreeze::Warnings).new.ssh(:cmds => "+ trace\\nINFO: Expired.\\n").code
+    """)
+    assert (code, (tmp_path / "7.log").read_text()[24:]) == ("0", " [Z0][VMM][W]: Expired.\n")
 
 
 @pytest.mark.parametrize(

@@ -93,13 +93,45 @@ def test_failed_snapshot_releases_the_guest_and_leaves_nothing(pool):
     assert not store.list_snapshots(VM)
 
 
-def test_freeze_that_succeeds_after_the_timeout_is_thawed(monkeypatch):
-    monkeypatch.setattr(domain, "HOLD_S", 0.05)
+def test_freeze_that_hangs_is_reported_and_thawed_once_it_succeeds(monkeypatch, capsys):
+    wait = domain._wait
+
+    def wait_briefly_for_the_freeze(process):
+        monkeypatch.setattr(domain, "HOLD_S", 0.05 if "domfsfreeze" in process.args else 60)
+        return wait(process)
+
+    monkeypatch.setattr(domain, "_wait", wait_briefly_for_the_freeze)
     os.mkfifo("domfsfreeze")
-    with pytest.raises(DiskError, match="did not complete domfsfreeze"):
-        node.create(VM, build_vm())
+    node.create(VM, build_vm())
     Path("domfsfreeze").write_text(":")
-    assert wait_for(read_log, lambda log: len(log) == 2, 30, 0.02) == ["domfsfreeze", "domfsthaw"]
+    assert "No agent has frozen" in capsys.readouterr().err
+    assert wait_for(read_log, lambda log: len(log) == 4, 30, 0.02) == ["suspend", "resume", "domfsfreeze", "domfsthaw"]
+
+
+@pytest.mark.parametrize(
+    ("command", "script", "warning"),
+    [
+        ("domfsfreeze", "exit 1", "INFO: No agent has frozen the guest"),
+        ("domfsthaw", "mkdir once && exit 1; echo Thawed 0 filesystems", "INFO: The guest's freeze has expired"),
+        ("domfsthaw", "echo Thawed 10 filesystems", ""),
+    ],
+)
+def test_backup_reports_a_freeze_that_has_failed_or_expired(capsys, command, script, warning):
+    Path(command).write_text(script)
+    assert node.main(["freeze", "7", "true"]) == 0
+    assert capsys.readouterr().err.partition(",")[0] == warning
+
+
+def test_backup_takes_its_snapshots_together_within_one_pause():
+    os.mkfifo("meeting")
+    assert node.main(["pause", "7", "sh -c 'echo both >meeting'", "sh -c 'cat meeting >>log'"]) == 0
+    assert read_log() == ["suspend", "both", "resume"]
+
+
+@pytest.mark.parametrize("command", ["false", "sleep 60"])
+def test_backup_whose_snapshot_fails_or_hangs_releases_the_guest(monkeypatch, command):
+    monkeypatch.setattr(node, "PAUSE_S", 0.2)
+    assert (node.main(["freeze", "7", command]), read_log()) == (1, HELD_AND_RELEASED)
 
 
 def test_interrupted_revert_is_completed_with_the_firmware_unless_the_guest_runs(pool):

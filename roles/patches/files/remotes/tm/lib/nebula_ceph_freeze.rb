@@ -1,61 +1,69 @@
 # frozen_string_literal: true
 
 # Written by nebula.ha.backup (docs/upstream.md, defect 33).
-# OpenNebula ignores FS_FREEZE for Ceph disks, because it looks for the attribute in a string.
+# OpenNebula takes the snapshots of Ceph disks one after another while the guest writes, and ignores FS_FREEZE.
+# This passes those commands to the program for VM snapshots, which runs them within one pause.
 require 'rexml/document'
+require 'shellwords'
 
 module NebulaCephFreeze
 
-    # virsh's commands, by FS_FREEZE.
-    COMMANDS = { 'AGENT' => ['domfsfreeze', 'domfsthaw'], 'SUSPEND' => ['suspend', 'resume'] }.freeze
-    # The backup waits this long for a guest to freeze, and the guest this long for Ceph's snapshots.
-    LIMIT_S = 60
+    PROGRAM = '/usr/local/lib/nebula-ha/vm-snapshots/node'
 
-    # Return the shell code for before and after the snapshots. A separate process thaws the guest when its input
-    # closes, which also happens if the script fails or is killed. A guest that cannot be frozen is still backed up.
-    # libvirt waits forever for a guest's agent. That request keeps the input open, so a late freeze is thawed too.
-    def fsfreeze(record, domain, mode = nil)
-        mode ||= REXML::Document.new(record.to_s).text('VM/BACKUPS/BACKUP_CONFIG/FS_FREEZE')
-        freeze, thaw = COMMANDS[mode.to_s.upcase]
-        return ['', ''] unless freeze
+    module Disk
 
-        log = "logger -t nebula-backup -- VM #{File.basename(@vm_dir.to_s)}:"
-        [<<~BEFORE, <<~AFTER]
-            exec 8> >(
-                exec >/dev/null 2>&1 9>&-
-                set +e
-                trap '' HUP INT TERM
-                read -r -t #{LIMIT_S}
-                if [ $? -gt 128 ]; then
-                    #{virsh} #{thaw} #{domain} && thawed=yes
-                    #{log} thawed after #{LIMIT_S} s, so the backup may be only crash-consistent
-                    read -r
-                fi
-                for attempt in 1 2 3 4 5; do
-                    #{virsh} #{thaw} #{domain} && exit
-                    sleep 1
-                done
-                [ -n "$thawed" ]
-            )
-            thawer=$!
-            frozen=$(
-                read -r -t #{LIMIT_S} < <(exec 2>/dev/null 9>&-; #{virsh} #{freeze} #{domain} >/dev/null && echo yes) || true
-                echo "$REPLY"
-            )
-            if [ -n "$frozen" ]; then
-                #{log} frozen for its backup || true
-            else
-                #{log} cannot be frozen, so the backup is only crash-consistent || true
-            fi
-        BEFORE
-            exec 8>&-
-            if [ -n "$frozen" ] && ! wait $thawer; then
-                echo 'The guest cannot be thawed: run virsh #{thaw} #{domain} on its node' >&2
-                exit 1
-            fi
-        AFTER
+        # The script before the pause, the command within it, and the script after it. Files have only the command.
+        attr_reader :steps
+
+        def backup_cmds(*)
+            commands = super
+            script = commands[:snapshot]
+            @steps = script.lines.one? ? ['', script, ''] : script.partition(/^.* snap create .*\n/)
+            commands.merge(:snapshot => '')
+        end
+
+    end
+
+    # OpenNebula discards the output of a driver that succeeds, so this writes its warnings to the VM's log.
+    module Warnings
+
+        LOGS = '/var/log/one'
+
+        def ssh(*)
+            super.tap do |result|
+                result.stderr.to_s.b.scan(/^INFO: (.*)/) do |(message)|
+                    File.write("#{LOGS}/#{vm.id}.log", "#{Time.now.ctime} [Z0][VMM][W]: #{message}\n", :mode => 'a')
+                rescue SystemCallError
+                    next # The node's journal has it too.
+                end
+            end
+        end
+
+    end
+
+    def backup_disks_sh(options)
+        config = REXML::Document.new(@xml).elements['VM/BACKUPS/BACKUP_CONFIG']
+        @mode = config.text('FS_FREEZE').to_s.upcase
+        # A single snapshot is atomic. A datastore's bridge cannot reach the guest.
+        is_needed = options[:disks].size > 1 || ['AGENT', 'SUSPEND'].include?(@mode)
+        @pauses = is_needed && options[:live] && config.text('LAST_BRIDGE').to_s.empty?
+        if @pauses
+            @disks.compact.each {|disk| disk.extend(Disk) }
+            TransferManager::Action.prepend(Warnings)
+        end
+        super
+    end
+
+    # The driver calls this after it has collected the disks' commands.
+    def fsfreeze(*)
+        return super unless @pauses
+
+        before, held, after = @disks.compact.filter_map(&:steps).transpose
+        command = [PROGRAM, @mode == 'AGENT' ? 'freeze' : 'pause', @vm_dir, *held.map(&:strip)]
+        ["#{before.join}#{command.shelljoin} </dev/null", after.join]
     end
 
 end
 
-TransferManager::Ceph::VM.prepend(NebulaCephFreeze)
+# Unlike a prepended module, this always runs after nebula_ceph_script.rb has added the disks in files.
+TransferManager::Ceph::VM.include(NebulaCephFreeze)
