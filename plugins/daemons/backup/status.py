@@ -83,13 +83,17 @@ def summarize(
 
     def describe(vm: Vm) -> dict[str, Any]:
         saved, reason = latest.get(vm.id), find_obstacle(vm, support)
-        # A VM that is undeployed, stopped or suspended does not change, so its backup does not age.
-        until = vm.stopped if saved and not vm.is_on_node else now
-        overdue = until - max(saved or 0, vm.created, state.since or now) > limit
+        overdue = now - max(saved or 0, vm.created, state.since or now) > limit
         # The first round may take many intervals, and a VM that was just started has not had its turn.
         queued = (saved is None and progress is not None) or now - vm.since < limit
         waiting = vm.job in other_jobs or (queued and not reason and not _has_failed(vm, state.vms_error))
         return {"id": vm.id, "name": vm.name, "saved": saved, "overdue": overdue, "reason": reason, "waiting": waiting}
+
+    def lacks_backup(vm: Vm) -> bool:
+        if vm.id not in latest:
+            return True
+        # The backup of an undeployed, stopped or suspended VM does not age, but it must have the last writes.
+        return bool(describe(vm)["overdue"]) if vm.is_on_node else latest[vm.id] < vm.at_rest_since
 
     return {
         "at": now,
@@ -98,7 +102,7 @@ def summarize(
         "error": state.error,
         "restored": attributes.get(RESTORED_ATTRIBUTE, ""),
         "total": len(wanted),
-        "without": [entry for entry in map(describe, wanted) if entry["overdue"] or entry["saved"] is None],
+        "without": [describe(vm) for vm in wanted if lacks_backup(vm)],
         "run": asdict(progress) if progress else None,
         "too_slow": asdict(pace) if pace and pace.is_too_slow else None,
         "verified": min((check.passed for check in checks.values() if check.count), default=None),

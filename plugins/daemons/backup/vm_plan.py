@@ -54,7 +54,7 @@ def find_obstacle(vm: Vm, support: Support) -> str:
         return "has disks both in Ceph and in files, and the workaround ceph_export is not in place"
     if True in in_ceph and vm.driver != "ceph" and not support.ceph_on_files:
         return "has disks in Ceph, and the workaround ceph_backup is not in place"
-    return "" if vm.is_on_node else "is not running or powered off"
+    return "" if vm.is_on_node else "is not running or powered off: resume it for one backup"
 
 
 def select_members(vms: Iterable[Vm], jobs: Collection[int], support: Support) -> list[Vm]:

@@ -77,7 +77,7 @@ class Vm:
     mode: str = ""
     freeze: str = "NONE"
     ended: int = 0
-    # When it stopped running. 0 while it runs or is suspended.
+    # When it stopped running. 0 while it runs.
     stopped: int = 0
 
     @classmethod
@@ -114,6 +114,11 @@ class Vm:
     def is_on_node(self) -> bool:
         """Whether the VM is in a state from which OpenNebula can back it up, now or soon."""
         return self.state in (ACTIVE, POWEROFF) and bool(self.node)
+
+    @property
+    def at_rest_since(self) -> int:
+        """The first second in which the disks of a VM that does not run were as they are now."""
+        return max(self.since, self.stopped) + 1
 
     @property
     def is_running(self) -> bool:

@@ -17,11 +17,21 @@ from .samples import DAY, DONE, HOUR, NOW, SUPPORT
 def test_backup_status_lists_vms_without_a_recent_backup():
     vms = [*map(Vm.parse, (vm(1), vm(2), vm(3, state=(9, 0)), vm(4, disks=[RBD, FILE])))]
     vms.append(replace(Vm.parse(vm(5)), created=NOW - HOUR))
-    images = map(Image.parse, (backup(1, 1, NOW - 9 * DAY, NOW - DAY), backup(2, 2, NOW - 3 * DAY), backup(3, 3, 9)))
+    images = map(Image.parse, (backup(1, 1, NOW - 9 * DAY, NOW - DAY), backup(2, 2, NOW - 3 * DAY), backup(3, 3, 10)))
     found = status.summarize({STATE_ATTRIBUTE: DONE.serialize()}, vms, images, SUPPORT, ["02:00"], NOW)
     assert [(one["id"], one["overdue"]) for one in found["without"]] == [(2, True), (4, True), (5, False)]
     assert not found["overdue"]
     assert status.summarize({STATE_ATTRIBUTE: DONE.serialize()}, [], [], SUPPORT, ["02:00"], NOW + 2 * DAY)["overdue"]
+
+
+@pytest.mark.parametrize("state", [4, 5, 9], ids=["stopped", "suspended", "undeployed"])
+def test_vm_that_ran_after_its_last_backup_does_not_count_as_backed_up(state):
+    vms, images = [replace(Vm.parse(vm(1)), state=state, stopped=NOW)], [Image.parse(backup(1, 1, NOW - 60))]
+    for now, overdue in ((NOW, False), (NOW + 3 * DAY, True)):
+        (found,) = status.summarize({STATE_ATTRIBUTE: DONE.serialize()}, vms, images, SUPPORT, ["02:00"], now)[
+            "without"
+        ]
+        assert found["overdue"] == overdue
 
 
 RUN = status.RunProgress(NOW - 5 * DAY, "saving VM vm2 (2)")
@@ -38,7 +48,7 @@ RUN = status.RunProgress(NOW - 5 * DAY, "saving VM vm2 (2)")
         ({"has_filesystem": True}, None, {"progress": RUN}, "late"),
         ({"since": NOW - HOUR}, 30, {}, "waiting"),
         ({"since": NOW - HOUR}, 30, {"error": "The backup server lacks jq"}, "late"),
-        ({"state": 9, "stopped": NOW - 4 * DAY}, 5, {}, "current"),
+        ({"state": 9, "stopped": NOW - 6 * DAY}, 5, {}, "current"),
         ({"state": 9, "stopped": NOW - DAY}, 5, {}, "late"),
         ({"job": 4}, 5, {"other_jobs": {4}}, "waiting"),
         ({"wanted": False}, None, {}, "current"),
