@@ -18,6 +18,7 @@ from . import catalog, datastore
 from .access import explained_errors
 from .backup_run import open_repository
 from .config import Config
+from .images import IMAGE
 from .restic import Repository
 from .restore import vm as vm_restore
 from .state import RESTORED_ATTRIBUTE, STATE_ATTRIBUTE, State
@@ -51,7 +52,8 @@ def list_backups(config: Config) -> Iterator[str]:
     backups = catalog.list_backups(snapshots)
     yield "Control plane:" if backups else "The control plane has no backup."
     for backup in backups:
-        yield f"  {backup.id}  {catalog.format_time(backup.time)}  images: {len(backup.values(catalog.USES)) - 1}"
+        count = sum(bool(part.value(IMAGE)) for part in catalog.list_parts(backup, snapshots))
+        yield f"  {backup.id}  {catalog.format_time(backup.time)}  images: {count}"
     try:
         zone = Zone.of_leader(config, timeout=0)
     except CloudError:

@@ -1,7 +1,7 @@
 # Copyright: Nebula HA contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Back up the database, the configuration, the keys and the images. Nothing is staged on a disk."""
+"""Back up the database, the configuration, the keys, the images and the stopped VMs."""
 
 from __future__ import annotations
 
@@ -18,6 +18,7 @@ from . import catalog, images
 from .database import Database
 from .locks import when_unlocked
 from .restic import Repository, Snapshot
+from .stopped_vms import StoppedVms
 
 # Relative to the root directory.
 FILES = ("etc/one", "etc/nebula-ha", "var/lib/one/.one", "var/lib/one/remotes")
@@ -38,14 +39,11 @@ def save(
 ) -> tuple[int, list[str], bool]:
     """Make a backup and verify it. Return its database's time, each failed image's error, and whether images wait.
 
-    Large images follow a backup without them, whose time `on_saved` gets. The next run continues from that backup.
+    Large images and stopped VMs follow a backup without them, whose time `on_saved` gets. The next run continues there.
     """
     cloud = [f"{catalog.CLOUD}={database.identify()}"]
-    earlier = {
-        part.value(images.IMAGE): part
-        for backup in catalog.list_backups(snapshots)[-1:]
-        for part in catalog.list_parts(backup, snapshots)
-    }
+    last = [part for backup in catalog.list_backups(snapshots)[-1:] for part in catalog.list_parts(backup, snapshots)]
+    earlier, stopped = {part.value(images.IMAGE): part for part in last}, StoppedVms(zone, repository, last)
     parts = {key: part.id for key, part in earlier.items()}
     idle = images.select_idle(zone.images(), zone.vm_records())
     idle_ids = {image.id for image in idle}
@@ -55,8 +53,17 @@ def save(
         files = when_unlocked(repository, lambda: repository.save_stream(archive, [*cloud, catalog.FILES]))
         # This call fails on a former leader, whose database may be behind.
         keys = [images.key_of(image) for image in zone.images() if image.wanted or image.id in idle_ids]
-        used = [*(parts[key] for key in keys if key in parts), files]
-        return save_database(database, repository, [*cloud, *(f"{catalog.USES}={part}" for part in used)])
+        used = [*(parts[key] for key in keys if key in parts), *(one.snapshot for one in stopped.kept.values()), files]
+        saved = save_database(database, repository, [*cloud, *(f"{catalog.USES}={part}" for part in used)])
+        stopped.publish()
+        return saved
+
+    def commit_if_due() -> None:
+        nonlocal due
+        if time.monotonic() >= due:
+            saved, due = commit(), time.monotonic() + INTERVAL_S
+            if on_saved:
+                on_saved(saved)
 
     changes, errors = _find_changes(idle, zone.datastores(), earlier)
     size, due = 0, time.monotonic()
@@ -64,18 +71,21 @@ def save(
         size += change.size
         if size > SMALL_IMAGES and not large_images:
             break
-        if size > SMALL_IMAGES and time.monotonic() >= due:
-            saved, due = commit(), time.monotonic() + INTERVAL_S
-            if on_saved:
-                on_saved(saved)
+        if size > SMALL_IMAGES:
+            commit_if_due()
         try:
             progress = partial(report, change.image.id) if report else None
             parts[images.key_of(change.image)] = images.save(repository, change, cloud, progress)
         except CloudError as error:
             errors[change.image] = str(error)
+    failures = []
+    for vm in stopped.due if large_images else ():
+        if vm is not stopped.due[0]:
+            commit_if_due()
+        failures += stopped.save(vm, cloud)
     saved, existing = commit(), {image.id for image in zone.images()}
-    failures = [f"The image {one} was not saved: {error}" for one, error in errors.items() if one.id in existing]
-    return saved, failures, size > SMALL_IMAGES and not large_images
+    failures += [f"The image {one} was not saved: {error}" for one, error in errors.items() if one.id in existing]
+    return saved, failures, (size > SMALL_IMAGES or bool(stopped.due)) and not large_images
 
 
 def _find_changes(

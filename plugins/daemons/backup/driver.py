@@ -11,7 +11,7 @@ from xml.etree.ElementTree import Element
 
 from ...module_utils._api.client import CallError, CredentialsError
 from ...module_utils._punctuation import end_sentence
-from ..lib.cloud.model import INCREMENT, Image, Vm, number
+from ..lib.cloud.model import INCREMENT, SHARED_DRIVERS, Image, Vm, number
 from ..lib.cloud.system import CloudError
 from ..lib.cloud.zone import LeadershipLostError, Zone, read_term
 from ..lib.disks import switch
@@ -27,7 +27,6 @@ from .restore.new_disks import NewDisks
 LAUNCHER = "/usr/local/lib/nebula-ha/backup/driver.py"
 # What `restore` and `settle` print: the restore is OpenNebula's own, or which disks the VM has.
 FOREIGN, NEW, OLD = "foreign", "new", "old"
-SHARED_DRIVERS = ("shared", "qcow2")
 # Each restore takes one of the 15 threads of the driver that a failover also needs.
 MAX_RESTORES = 5
 FAILURES = {"admit": "The VM was not backed up", "restore": "The restore failed", "settle": "The clean-up failed"}

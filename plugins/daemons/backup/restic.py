@@ -115,6 +115,10 @@ class Repository:
         backup = self.command("backup", "--json", "--stdin", f"--stdin-filename={STREAM}", *_tag_options(tags))
         return _read_snapshot_id(transfer(producer, backup, total=total, report=report))
 
+    def save_files(self, paths: Iterable[str], tags: Iterable[str], report: Report) -> str:
+        """Save files and return the snapshot's ID."""
+        return _read_snapshot_id(transfer(self.command("backup", "--json", *_tag_options(tags), *paths), report=report))
+
     def stream(self, snapshot: str) -> Command:
         """Return the command that prints what save_stream has saved."""
         return self.command("dump", "--no-lock", snapshot, f"/{STREAM}")

@@ -15,7 +15,7 @@ from ...module_utils._ceph.layout import CEPHFS_TYPE
 from ...module_utils._ceph.rbd_command import rbd_command, read_access
 from ..lib.cloud.config import DATASTORES
 from ..lib.cloud.model import WITHOUT_DATA, Vm, number
-from ..lib.cloud.system import MAX_RESERVE_MB, MIB, CloudError, remote, run
+from ..lib.cloud.system import MAX_RESERVE_MB, MIB, CloudError, Command, remote, run
 from ..lib.cloud.zone import Zone
 
 # Without the feature fast-diff, rbd queries every possible object of an image.
@@ -44,10 +44,15 @@ class Size:
         return int(self.read_mb(increment) * (1 + MARGIN)) + MARGIN_MB
 
 
+def _on(node: str, script: str) -> Command:
+    """Without a node, the script runs on this front-end."""
+    return remote(node, script) if node else Command(["sh", "-c", script], as_oneadmin=True, title="Measuring")
+
+
 def measure(zone: Zone, vm: Vm, volatile: bool, ceph: bool = True) -> Size:
     """Ask a VM's node how much data its disks hold. `volatile` and `ceph` tell whether such disks count."""
     script = write_script(zone.read("one.vm.info", vm.id), f"{DATASTORES}/{vm.datastore}/{vm.id}", volatile, ceph)
-    output = run(remote(vm.node, "bash -s"), given=script.encode(), timeout=MEASURE_S)
+    output = run(_on(vm.node, "bash -s"), given=script.encode(), timeout=MEASURE_S)
     return Size(*(-(-int(size) // MIB) for size in output.split()[-2:]))
 
 
@@ -99,7 +104,7 @@ def _read_ceph_usage(node: str, datastores: Iterable[Element]) -> float | None:
     for datastore in datastores:
         if datastore.findtext("DS_MAD") == "ceph" and (template := datastore.find("TEMPLATE")) is not None:
             command = shlex.join(rbd_command(read_access(template.findtext), "df", "--format=json", program="ceph"))
-            return float(json.loads(run(remote(node, command)))["stats"]["total_used_raw_ratio"])
+            return float(json.loads(run(_on(node, command)))["stats"]["total_used_raw_ratio"])
     return None
 
 
@@ -107,7 +112,7 @@ def require_capacity(zone: Zone, vm: Vm, needed_mb: int) -> None:
     """Raise CloudError unless a VM's system datastore can stage this much."""
     path = f"{DATASTORES}/{vm.datastore}"
     script = f"findmnt -rn -o TARGET,FSTYPE -T {path}/ && stat --file-system --format='%S %b %a' {path}/"
-    mount_point, kind, *blocks = run(remote(vm.node, script)).decode().split()[-5:]
+    mount_point, kind, *blocks = run(_on(vm.node, script)).decode().split()[-5:]
     block, total, free = map(int, blocks)
     ceph_used = _read_ceph_usage(vm.node, zone.datastores().values()) if kind == CEPHFS_TYPE else None
     spare = compute_spare_mb(total * block // MIB, free * block // MIB, ceph_used)
@@ -117,6 +122,5 @@ def require_capacity(zone: Zone, vm: Vm, needed_mb: int) -> None:
         spare = min(spare, free * block // MIB // 2)
         remedy = ", at most half of the root file system's free space: free some, or mount a larger file system there"
     if spare < needed_mb:
-        raise CloudError(
-            f"its staging needs {needed_mb} MiB in {path} on {vm.node}, which can spare {spare} MiB{remedy}"
-        )
+        place = f"{path} on {vm.node or 'the leader'}"
+        raise CloudError(f"its staging needs {needed_mb} MiB in {place}, which can spare {spare} MiB{remedy}")

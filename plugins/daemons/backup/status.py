@@ -12,7 +12,7 @@ from typing import Any
 
 from ...module_utils._backup.schedule import DAY_S, longest_interval
 from ..lib.cloud.model import Image, Vm
-from . import upkeep
+from . import stopped_vms, upkeep
 from .state import RESTORED_ATTRIBUTE, STATE_ATTRIBUTE, State
 from .vm_plan import Support, find_obstacle
 
@@ -78,6 +78,7 @@ def summarize(
     """
     state, limit = State.parse(attributes.get(STATE_ATTRIBUTE, "")), INTERVALS * longest_interval(schedule)
     latest = {vm: image.latest for vm, image in find_latest(images).items()}
+    latest.update({vm: max(at, latest.get(vm, 0)) for vm, at in stopped_vms.read_times(attributes).items()})
     wanted = [vm for vm in vms if vm.wanted and vm.disks and vm.node]
     checks = upkeep.read_checks(attributes)
 
@@ -87,6 +88,8 @@ def summarize(
         # The first round may take many intervals, and a VM that was just started has not had its turn.
         queued = (saved is None and progress is not None) or now - vm.since < limit
         waiting = vm.job in other_jobs or (queued and not reason and not _has_failed(vm, state.vms_error))
+        if vm.is_stopped_on_share and not _has_failed(vm, state.control_error):
+            reason, waiting = "", True
         return {"id": vm.id, "name": vm.name, "saved": saved, "overdue": overdue, "reason": reason, "waiting": waiting}
 
     def lacks_backup(vm: Vm) -> bool:

@@ -14,7 +14,7 @@ from urllib.parse import parse_qsl, urlencode
 from ...module_utils._backup.schedule import DAY_S
 from ..lib.cloud.model import Image, Vm
 from ..lib.cloud.system import MIB
-from .restic import VMS
+from .restic import CONTROL_PLANE, VMS
 from .vm_plan import Support, select_members
 
 # Two zone attributes, because pruning and verification run in different threads.
@@ -92,7 +92,9 @@ def read_checks(attributes: Mapping[str, str]) -> dict[str, Check]:
 
 
 def directory_of(image: Image) -> str:
-    """Return the repository in which OpenNebula's driver stores a backup."""
+    """Return the repository with a backup. That of a stopped VM has no image in OpenNebula."""
+    if image.id < 0:
+        return CONTROL_PLANE
     return f"{VMS}/job_{image.job}" if image.job >= 0 else f"{VMS}/{image.vm}"
 
 

@@ -14,7 +14,7 @@ ceph_key: "{{ 'one_ceph_key' | nebula.ha.setting }}"
 ceph_packages:
   - ceph-common
 
-# Additional packages for nodes, which add RBD support to QEMU.
+# Packages that add RBD support to QEMU, for nodes and for front-ends with backups.
 ceph_node_packages:
   - qemu-block-extra
 

@@ -22,7 +22,7 @@ argument_specs:
         elements: str
         default: [ceph-common]
       ceph_node_packages:
-        description: Additional packages for nodes, which add RBD support to QEMU.
+        description: Packages that add RBD support to QEMU, for nodes and for front-ends with backups.
         type: list
         elements: str
         default: [qemu-block-extra]

@@ -1,7 +1,7 @@
 ---
 - name: Install the Ceph client and write its keyring
   nebula.ha.service:
-    packages: "{{ ceph_packages + (ceph_node_packages if __ceph_is_node else []) }}"
+    packages: "{{ ceph_packages + (ceph_node_packages if __ceph_is_node or __one_backups else []) }}"
     files: >-
       {{ {__one_ceph_conf: lookup('nebula.ha.template', 'nebula-ha.conf.j2'),
       '/etc/tmpfiles.d/nebula-staging.conf': lookup('nebula.ha.template', 'nebula-staging.conf.j2')} }}

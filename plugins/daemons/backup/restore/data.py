@@ -120,7 +120,7 @@ class DataRestore:
         zone = Zone.of_leader(self._config)
         yield from self._add_images(zone, parts, bool(lost))
         if lost:
-            yield from self._add_vms(zone, lost, starts)
+            yield from self._add_vms(zone, parts, lost, starts)
         yield from execute(self._actions)
 
     def _add_images(self, zone: Zone, parts: Collection[Snapshot], vms_lost: bool) -> Iterator[str]:
@@ -144,8 +144,10 @@ class DataRestore:
         when = f" as of {catalog.format_time(snapshot.time)}. {IN_USE}" if image.persistent else "."
         return f"The image {image} was restored{when}"
 
-    def _add_vms(self, zone: Zone, lost: Mapping[int, Element], starts: Collection[int]) -> Iterator[str]:
-        listed = read_backups(self._config, zone)
+    def _add_vms(
+        self, zone: Zone, parts: Collection[Snapshot], lost: Mapping[int, Element], starts: Collection[int]
+    ) -> Iterator[str]:
+        listed = read_backups(self._config, zone, parts)
         backups = choose_backups(lost, {vm: drop_deleted(self._config, own) for vm, own in listed.items()})
         for vm, record in sorted(lost.items()):
             title = f"VM {Vm.parse(record)}"

@@ -23,11 +23,11 @@ from ...lib.cloud.system import CloudError, run
 from ...lib.cloud.transfer import Report
 from ...lib.cloud.writer import set_stage
 from ...lib.cloud.zone import Zone
-from .. import catalog, datastore
+from .. import catalog, datastore, stopped_vms, upkeep
 from ..access import explained_errors
 from ..config import Config
 from ..database import parse_body, serialize
-from ..restic import VMS, Repository, Snapshot
+from ..restic import Repository, Snapshot
 from . import vm_template
 from .disks import DiskRestore, SavedDisk
 from .disposal import OF_VM
@@ -50,7 +50,7 @@ class Backup:
     @property
     def name(self) -> str:
         """The name under which the backup is listed."""
-        return f"{self.image.id}.{max(self.point.increment, 0)}"
+        return self.image.name if self.image.id < 0 else f"{self.image.id}.{max(self.point.increment, 0)}"
 
 
 def list_backups(images: Iterable[Image]) -> dict[int, list[Backup]]:
@@ -62,12 +62,16 @@ def list_backups(images: Iterable[Image]) -> dict[int, list[Backup]]:
     return found
 
 
-def read_backups(config: Config, zone: Zone) -> dict[int, list[Backup]]:
-    """Return the VMs' backups in the configured repository."""
+def read_backups(config: Config, zone: Zone, parts: Iterable[Snapshot] | None = None) -> dict[int, list[Backup]]:
+    """Return the VMs' backups in the configured repository. `parts` limits those of stopped VMs."""
     with explained_errors(config):
         repository_id = Repository.of(config).identify()
+        if parts is None:
+            found = Repository.of(config).snapshots()
+            parts = {part for backup in catalog.list_backups(found) for part in catalog.list_parts(backup, found)}
     own = datastore.find(zone, repository_id)
-    return list_backups(image for image in zone.images() if image.datastore == own)
+    images = [image for image in zone.images() if image.datastore == own]
+    return list_backups([*images, *stopped_vms.list_images(zone, parts)])
 
 
 def find_vm(zone: Zone, candidates: Iterable[int], wanted: str) -> int:
@@ -149,8 +153,7 @@ class VmRestore:
 
     def execute(self, start: bool = True, report: Report | None = None) -> str:
         """Restore the VM, and return a message."""
-        image = self._backup.image
-        repository = Repository.of(self._config, f"{VMS}/{f'job_{image.job}' if image.job >= 0 else image.vm}")
+        repository = Repository.of(self._config, upkeep.directory_of(self._backup.image))
         restore = DiskRestore(self._config, self._zone, repository, report)
         snapshots = restore.retry(repository.snapshots)
         files = list_disk_files(self._backup, snapshots)

@@ -9,7 +9,7 @@ import re
 from dataclasses import dataclass
 from xml.etree.ElementTree import Element
 
-from ....module_utils._placement.vm_pool import ACTIVE, BACKING_UP, POWEROFF, RUNNING
+from ....module_utils._placement.vm_pool import ACTIVE, BACKING_UP, POWEROFF, RUNNING, SUSPENDED
 
 # The attribute with which a VM or an image opts in or out.
 BACKUP_ATTRIBUTE = "NEBULA_HA_BACKUP"
@@ -23,12 +23,13 @@ RETAINED, FOREVER, RELEASED = "YES", "FOREVER", "NO"
 FULL, INCREMENT = "FULL", "INCREMENT"
 MODES = {"full": FULL, "increment": INCREMENT, "incremental": INCREMENT}
 # A VM's STATE.
-HOLD, DONE = 2, 6
+HOLD, STOPPED, DONE, UNDEPLOYED = 2, 4, 6, 9
 # A VM's LCM_STATE.
 RESTORING = 71
 # An image's TYPE and STATE.
 BACKUP_TYPE = 6
 READY, USED, DISABLED, LOCKED, ERROR, USED_PERSISTENT = 1, 2, 3, 4, 5, 8
+SHARED_DRIVERS = ("shared", "qcow2")
 WITHOUT_DATA = ("SWAP", "CDROM", "RBD_CDROM", "FILESYSTEM")
 
 
@@ -114,6 +115,11 @@ class Vm:
     def is_on_node(self) -> bool:
         """Whether the VM is in a state from which OpenNebula can back it up, now or soon."""
         return self.state in (ACTIVE, POWEROFF) and bool(self.node)
+
+    @property
+    def is_stopped_on_share(self) -> bool:
+        """Whether the VM is undeployed, stopped or suspended, and the front-ends can read its directory."""
+        return self.state in (UNDEPLOYED, STOPPED, SUSPENDED) and self.driver in SHARED_DRIVERS
 
     @property
     def at_rest_since(self) -> int:

@@ -56,6 +56,7 @@ class Cloud:
     def back_up(self, **options):
         self.events = []
         zone = SimpleNamespace(images=lambda: self.pool, vm_records=lambda: self.records, datastores=lambda: {1: FILES})
+        zone.vms, zone.attributes = list, dict
         database = SimpleNamespace(identify=str)
         _saved, errors, self.deferred = control_plane.save(zone, database, self, list(self.stored), **options)
         return errors
