@@ -1,0 +1,81 @@
+"""Backups of a VM that writes to two disks, has one replaced, and is undeployed. The tests continue each other."""
+
+from __future__ import annotations
+
+import re
+
+import pytest
+
+from tests.support.everyday.backups import back_up
+from tests.support.everyday.snapshots import WRITER, attach_vdb
+from tests.support.everyday.tenant import POLL_S, POWEROFF, RUNNING, UNDEPLOYED, Tenant, Vm
+from tests.support.guests.cloud import Site
+from tests.support.status import read_status
+from tests.support.zone.api import wait_for
+
+DISKS = ("vda", "vdb")
+
+
+def restore(vm: Vm, image: int) -> str:
+    """Restore all disks in place, boot, and return the error that the restore has left."""
+    vm.act("poweroff-hard", POWEROFF)
+    vm.owner.api.call("one.vm.restore", vm.id, image, -1, -1)
+    error = vm.wait_for_state(POWEROFF).findtext("USER_TEMPLATE/ERROR", "")
+    vm.act("resume")
+    return error
+
+
+@pytest.fixture(scope="module")
+def image(site: Site, vm: Vm, backups: object) -> int:
+    """A backup during which the guest has written a counter to both disks in turn."""
+    attach_vdb(vm, TYPE="fs", SIZE=8, FORMAT="raw")
+    vm.run(WRITER)
+    return back_up(site, vm)
+
+
+def test_disks_are_saved_at_one_instant(vm: Vm, image: int) -> None:
+    later = int(vm.read_mark("vdb"))
+    assert "transfer" not in restore(vm, image)
+    first, second = (int(vm.read_mark(disk)) for disk in DISKS)
+    assert second < later, "the guest wrote on after the snapshots, and the restore has undone that"
+    assert first - second in (0, 1)
+
+
+def test_restore_spares_a_disk_that_has_inherited_an_id(site: Site, vm: Vm, image: int) -> None:
+    path = "TEMPLATE/DISK[TARGET='vdb']/DISK_ID"
+    disk = vm.read().findtext(path, "")
+    vm.owner.api.call("one.vm.detach", vm.id, int(disk))
+    assert vm.wait_for_state(RUNNING).find(path) is None
+    vm.expect("test -e /sys/block/vdb || echo gone", "gone")
+    attach_vdb(vm, TYPE="fs", SIZE=16, FORMAT="raw")
+    assert vm.read().findtext(path) == disk
+    marks = [vm.write_mark(one) for one in DISKS]
+    assert "transfer" in restore(vm, image)
+    assert [vm.read_mark(one) for one in DISKS] == marks
+    log = site.shell(site.leader().name, f"cat /var/log/one/{vm.id}.log")
+    assert f"disk {disk} was replaced. Restore as a new VM" in log
+
+
+@pytest.mark.usefixtures("image")
+def test_last_writes_of_an_undeployed_vm_are_saved(site: Site, tenant: Tenant, vm: Vm) -> None:
+    marks, leader = [vm.write_mark(disk) for disk in DISKS], site.leader().name
+    vm.act("undeploy-hard", UNDEPLOYED)
+    before = vm.guest
+    try:
+        site.shell(leader, "nebula-backup run", timeout=1800)
+    except AssertionError as error:
+        # The run rightly reports the VMs that other files keep busy.
+        if not re.search(r"exited with 1: (The backup of )?VM ", str(error)) or f"({vm.id})" in str(error):
+            raise
+    assert (vm.guest.state, vm.guest.records) == (UNDEPLOYED, before.records)
+
+    def counts_as_saved() -> bool:
+        found = read_status(site.lab, leader).get("backups")
+        return bool(found) and vm.id not in [one["id"] for one in found["without"]]
+
+    is_reported = wait_for(counts_as_saved, bool, 120, POLL_S)
+    site.shell(leader, f"nebula-backup restore-vm {vm.id}", timeout=900)
+    restored = Vm(tenant, site.guests()[f"{before.name}-restored"].number)
+    restored.act("release")
+    assert [restored.read_mark(disk) for disk in DISKS] == marks
+    assert is_reported
