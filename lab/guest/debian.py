@@ -31,7 +31,16 @@ def built() -> Path:
 
 
 def build(scratch: Path, directory: Path) -> None:
-    apt, root, disk = machine_apt(SUITE), scratch / "root", scratch / "system.raw"
+    root = install(scratch, PACKAGES, MODULES, {**FILES, "usr/local/bin/serve": (HERE / "debian-serve").read_text()})
+    (root / "usr/local/bin/serve").chmod(0o755)
+    disk = make_system_disk(root, SYSTEM_MIB)
+    for name in ("system.vmdk", "system.qcow2"):
+        convert(disk, directory / name)
+
+
+def install(scratch: Path, packages: str, modules: str, files: dict[str, str]) -> Path:
+    """Return a root directory with these packages and files, and these kernel modules in its initramfs."""
+    apt, root = machine_apt(SUITE), scratch / "root"
     (scratch / "sources.list").write_text("".join(f"{line}\n" for line in apt.sources))
     scratch.chmod(0o755)  # apt downloads as an unprivileged user
     settings = '"$1"/etc/initramfs-tools/conf.d'
@@ -39,8 +48,8 @@ def build(scratch: Path, directory: Path) -> None:
         *(f"--aptopt={line}" for line in apt.options),
         *(f"--dpkgopt=path-exclude=/usr/share/{name}/*" for name in ("doc", "locale", "man")),
         f"--setup-hook=mkdir -p {settings} && echo MODULES=list > {settings}/lab",
-        f"--setup-hook=printf '%s\\n' {MODULES} > {settings}/../modules",
-        f"--include={PACKAGES}",
+        f"--setup-hook=printf '%s\\n' {modules} > {settings}/../modules",
+        f"--include={packages}",
     ]
     command = [
         "mmdebstrap",
@@ -52,25 +61,28 @@ def build(scratch: Path, directory: Path) -> None:
         f"{scratch}/sources.list",
     ]
     run(command, env={**os.environ, "DEBIAN_FRONTEND": "noninteractive", "LC_ALL": "C"})
-    for name, text in FILES.items():
-        (root / name).parent.mkdir(exist_ok=True)
+    for name, text in files.items():
+        (root / name).parent.mkdir(parents=True, exist_ok=True)
         (root / name).write_text(text)
-    (root / "usr/local/bin/serve").write_text((HERE / "debian-serve").read_text())
-    (root / "usr/local/bin/serve").chmod(0o755)
+    return root
+
+
+def make_system_disk(root: Path, size_mib: int) -> Path:
+    """Write a bootable raw disk beside the root directory."""
+    disk = root.with_name("system.raw")
     modules = ("biosdisk", "part_msdos", "ext2", "linux", "normal")
     image = ("grub-mkimage", "--format=i386-pc", "--prefix=(,msdos1)/boot/grub", "--output=/boot/grub/core.img")
     run(["chroot", root, *image, *modules])
-    disk.write_bytes(render_boot_sectors(root))
+    disk.write_bytes(render_boot_sectors(root, size_mib))
     layout = ("-t", "ext4", "-E", f"offset={MIB},nodiscard", "-L", "system")
-    run(["mke2fs", "-qF", *layout, "-d", root, disk, f"{SYSTEM_MIB}M"])
-    for name in ("system.vmdk", "system.qcow2"):
-        convert(disk, directory / name)
+    run(["mke2fs", "-qF", *layout, "-d", root, disk, f"{size_mib}M"])
+    return disk
 
 
-def render_boot_sectors(root: Path) -> bytes:
+def render_boot_sectors(root: Path, size_mib: int) -> bytes:
     """Return an MBR with one partition, followed by GRUB's core. grub-install would need a mounted block device."""
     code = (root / "usr/lib/grub/i386-pc/boot.img").read_bytes()[:440]
-    partition = struct.pack("<B3xB3xII", 0x80, 0x83, MIB // 512, SYSTEM_MIB * MIB // 512)
+    partition = struct.pack("<B3xB3xII", 0x80, 0x83, MIB // 512, size_mib * MIB // 512)
     return (code + bytes(6) + partition).ljust(510, b"\0") + b"\x55\xaa" + (root / "boot/grub/core.img").read_bytes()
 
 
