@@ -1,4 +1,4 @@
-"""Faults of a follower, a balancer or a cache, while a client writes, reads and stays logged in through the VIP.
+"""Faults of a follower, a balancer, a cache or an API gate, while a client writes, reads and stays logged in.
 
 The leader's faults run earlier, in `tests`.
 """
@@ -37,9 +37,10 @@ BALANCER_FROZEN = "the active balancer is frozen"
 HAPROXY = "HAProxy of the active balancer is killed"
 KEEPALIVED = "keepalived of the active balancer is killed"
 CACHE = "the cache that holds the session is stopped"
-FAULTS = (FOLLOWER, FROZEN, BALANCER, BALANCER_FROZEN, HAPROXY, KEEPALIVED, CACHE)
+GATE = "the leader's API gate is killed"
+FAULTS = (FOLLOWER, FROZEN, BALANCER, BALANCER_FROZEN, HAPROXY, KEEPALIVED, CACHE, GATE)
 # The faults that always run, one for each kind of host. The other faults are variants of these.
-ONCE = (FOLLOWER, BALANCER, CACHE)
+ONCE = (FOLLOWER, BALANCER, CACHE, GATE)
 AT_BALANCER = (BALANCER, BALANCER_FROZEN, HAPROXY, KEEPALIVED)
 HEALS_WITHIN = 90.0
 # Seconds to observe after the fault. A call that was forwarded to a dead server may hang for ten seconds.
@@ -79,6 +80,8 @@ class FaultSite(Site):
 
     def strike(self, name: str, leading: str) -> tuple[str, Injector]:
         """Prepare the fault. Return the name of its target, and the fault."""
+        if name == GATE:
+            return leading, kill_unit(self.machines[leading], "nebula-api-gate")
         if name == CACHE:
             victim = self.cache_in_use()
             return victim, stop_unit(self.machines[victim], "memcached")

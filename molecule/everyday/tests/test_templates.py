@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+import shlex
+from urllib.parse import urlencode, urlsplit
+
 import pytest
 
 from lab.guest import shell
@@ -10,6 +13,7 @@ from tests.support.everyday.tenant import RefusedError, Tenant, Vm, to_xml
 from tests.support.guests.cloud import CMDLINE, IMAGE, TEMPLATE
 from tests.support.tenants.users import list_ids
 
+CRLF = "\r\n"
 READ_GREETING = on_cd("sr0", '. ./context.sh; echo "$GREETING"')
 
 
@@ -29,7 +33,7 @@ def vm(tenant: Tenant) -> Vm:
         "OS": {**files, "KERNEL_CMD": CMDLINE, "MACHINE": "pc"},
         "DISK": {"IMAGE": IMAGE, "IMAGE_UNAME": "oneadmin", "SIZE": 12},
         "NIC": {"NETWORK": "lan", "NETWORK_UNAME": "oneadmin"},
-        "CONTEXT": {"NETWORK": "YES", "GREETING": "hello"},
+        "CONTEXT": {"NETWORK": "YES", "TOKEN": "YES", "GREETING": "hello"},
     }
     tenant.send("PUT", "template/allocate", template=to_xml(template))
     return tenant.start("own", "own")
@@ -38,6 +42,23 @@ def vm(tenant: Tenant) -> Vm:
 def test_vm_has_the_disk_size_and_context_of_its_template(vm: Vm) -> None:
     assert vm.run("blockdev --getsize64 /dev/vda") == str(12 << 20)
     vm.expect(READ_GREETING, "hello")
+
+
+def test_guest_reports_through_onegate_only_what_can_be_stored(vm: Vm, site) -> None:
+    token = vm.run(on_cd("sr0", "cat token.txt"))
+
+    def report(body: str) -> str:
+        address = urlsplit(site.api).hostname
+        lines = ["PUT /vm HTTP/1.0", f"Host: {address}", f"X-ONEGATE-TOKEN: {token}", f"X-ONEGATE-VMID: {vm.id}"]
+        form = urlencode({"data": body})
+        lines += ["Content-Type: application/x-www-form-urlencoded", f"Content-Length: {len(form)}", "", form]
+        # With -e, nc keeps the connection open for the response.
+        script = f"printf %s {shlex.quote(CRLF.join(lines))}; cat >/run/response"
+        return vm.run(f"nc {address} 5030 -e sh -c {shlex.quote(script)}; cat /run/response")
+
+    assert "200 OK" in report('NOTE="a < b & c"')
+    assert "NOTE contains" in report('NOTE="a\n]]>"')
+    assert vm.read().findtext("USER_TEMPLATE/NOTE") == "a < b & c"
 
 
 def test_updated_configuration_reaches_the_running_guest(vm: Vm) -> None:
