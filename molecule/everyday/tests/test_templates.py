@@ -57,8 +57,11 @@ def test_guest_reports_through_onegate_only_what_can_be_stored(vm: Vm, site) -> 
         return vm.run(f"nc {address} 5030 -e sh -c {shlex.quote(script)}; cat /run/response")
 
     assert "200 OK" in report('NOTE="a < b & c"')
-    assert "NOTE contains" in report('NOTE="a\n]]>"')
+    for body in ('NOTE="a\n]]>"', "<TEMPLATE><NOTE>a&#93;&#93;></NOTE></TEMPLATE>"):
+        assert " 500 " in report(body)
     assert vm.read().findtext("USER_TEMPLATE/NOTE") == "a < b & c"
+    # OneGate 7.4.0 passes no error's text on to a guest.
+    assert "NOTE contains" in site.shell("one1", f"nebula-ha audit --json --vm {vm.id}", 120)
 
 
 def test_updated_configuration_reaches_the_running_guest(vm: Vm) -> None:

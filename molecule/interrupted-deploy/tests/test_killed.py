@@ -11,6 +11,7 @@ from testinfra.host import Host as Machine
 
 from lab.hosts.plan import Lab
 from tests.support.client.evaluation import compare_writes
+from tests.support.client.rpc import call
 from tests.support.interrupt.kill_points import JOIN, Trial, plan_default_trials, plan_random_trials
 from tests.support.interrupt.trial import Outcome, Stage, conduct
 from tests.support.zone import database
@@ -85,3 +86,11 @@ def test_no_acknowledged_write_is_lost(outcome: Outcome, figures: list[str]) -> 
 def test_no_database_dump_is_left_behind(outcome: Outcome) -> None:
     """No database dump may remain on a host, because a dump contains the zone's credentials."""
     assert not any(outcome.copies.values()), outcome.copies
+
+
+@pytest.mark.usefixtures("outcome")
+def test_users_pass_the_api_gate_without_load_balancers(lab: Lab, session: str) -> None:
+    for host in lab.hosts:
+        url = f"http://{host.address}:2633/RPC2"
+        assert call(url, "one.document.allocate", (session, "NOTE=a", 4201), 30).outcome == "acknowledged"
+        assert "NOTE contains" in call(url, "one.document.allocate", (session, 'NOTE="]]>"', 4201), 30).reason

@@ -38,6 +38,7 @@ NTP = ["ntp1.example.org", "ntp2.example.org"]
             ["ntp1.example.org prefer minpoll 4", NTP[1]],
         ),
         ("one_trusted_sources", "192.0.2.200; 198.51.100.0/24", ["192.0.2.200", "198.51.100.0/24"]),
+        ("one_server_accounts", {"billing": "192.0.2.201", "idle": None}, {"billing": ["192.0.2.201"], "idle": []}),
         ("one_leaving", "node3", ["node3"]),
         ("one_ceph_monitors", "192.0.2.71, mon2:3300;mon3", ["192.0.2.71", "mon2:3300", "mon3"]),
         ("one_workarounds_off", "parting", ["parting"]),
@@ -156,3 +157,10 @@ def test_any_disk_input_gives_single_devices_or_is_rejected(raw: Any) -> None:
     for variable, prefix in (("one_ceph_disks", ""), ("one_ceph_wipe", "[^:/]+:")):
         found = read(variable, raw)
         assert isinstance(found, InvalidSetting) or all(re.fullmatch(rf"{prefix}/dev/[^*\s]+", one) for one in found)
+
+
+@pytest.mark.parametrize("raw", ["billing:s3cret", {"billing": "s3cret"}, {"billing": ["0.0.0.0/0"]}])
+def test_server_account_needs_addresses_and_its_error_quotes_no_password(raw):
+    found = read("one_server_accounts", raw)
+    assert isinstance(found, InvalidSetting)
+    assert "s3cret" not in found.fault.sentence
