@@ -14,7 +14,7 @@ _SENSITIVE = re.compile(
     r"\w*_(password(_before)?|token|secret)|(\w+_)?(ca|ceph)_key|one_http_proxy|one_ldap"
     r"|one_(oned|monitord|kvm)_settings"
     r"|vm_failover_(bmc|board)s?|(one|resources)_(networks|images|templates|users)|one_alert_webhook|one_heartbeat_url"
-    r"|one_acme_dns_credentials"
+    r"|one_acme_dns_credentials|one_server_accounts"
 )
 # Secrets inside otherwise harmless values. The first group of each pattern is kept.
 _EMBEDDED = (
