@@ -267,6 +267,7 @@ class DatabaseProbe:
     def _write(self) -> tuple[DatabaseState, str]:
         try:
             self._insert()
+            self._lock_log()
         except pymysql.MySQLError as error:
             code, detail = _parse_error(error)
             self._connection.close()
@@ -287,6 +288,15 @@ class DatabaseProbe:
                 raise
             self._query(f"CREATE TABLE IF NOT EXISTS {table} (id TINYINT PRIMARY KEY, taken DATETIME(3)) ENGINE=InnoDB")
             self._query(f"REPLACE INTO {table} (id, taken) VALUES (1, NOW(3))")
+
+    def _lock_log(self) -> None:
+        """Wait for the table lock that oned's writes need. A default mariadb-dump locks only the zone's tables."""
+        try:
+            self._query("SELECT log_index FROM {log} WHERE FALSE FOR UPDATE")
+        except pymysql.MySQLError as error:
+            # The table or its grant is missing while the database is created or replaced.
+            if _parse_error(error)[0] in CONNECTION_ERRORS:
+                raise
 
     def _read_log(self, polled: float) -> None:
         raft = self._agent.own.raft

@@ -248,3 +248,20 @@ def test_abandoned_query_does_not_keep_running(databases: list[Database], log: L
         connection.query("SELECT BENCHMARK(10000000000, MD5('x'))")
     running = "SELECT 1 FROM information_schema.processlist WHERE info LIKE 'SELECT BENCHMARK%'"
     wait_until("the end of the query", lambda: not log.sql(running), 30)
+
+
+def test_table_lock_of_a_dump_is_a_fault_but_row_locks_are_not(log: Log, databases: list[Database]) -> None:
+    log.sql("CREATE USER reader@localhost")
+    log.sql(f"GRANT CREATE, INSERT, DELETE ON {log.name}.probe TO reader@localhost")
+    log.sql(f"GRANT SELECT (applied, log_index, term) ON {log.name}.logdb TO reader@localhost")
+    database = {"socket": str(databases[0].socket), "user": "reader", "schema": log.name, "zone_schema": log.name}
+    agent = AgentState(parse(settings(database=database), "/auth"), 0.0)
+    probe = agent_database.DatabaseProbe(agent)
+    log.records(1, 9)
+    log.sql("START TRANSACTION WITH CONSISTENT SNAPSHOT")
+    log.sql("DELETE FROM logdb")
+    wait_until("a test write", lambda: probe() or not agent.database.fault)
+    log.sql("LOCK TABLES logdb READ LOCAL")
+    probe()
+    log.sql("UNLOCK TABLES")
+    assert agent.database.fault
