@@ -53,6 +53,8 @@ EXTENSION_US = 30_000_000
 # Seconds to wait for MariaDB to close the sessions of a killed oned, whose last statements it may not have read yet.
 SESSION_SECONDS = 5.0
 STARTUP_ERRORS = (CR.CR_CONNECTION_ERROR, CR.CR_CONN_HOST_ERROR)
+CONNECTION_KILLED = 1927
+RESTART_ERRORS = (*STARTUP_ERRORS, CR.CR_SERVER_GONE_ERROR, CR.CR_SERVER_LOST, ER.SERVER_SHUTDOWN, CONNECTION_KILLED)
 
 
 class GuardError(Exception):
@@ -195,8 +197,19 @@ class Guard:
         self._last_message = ""
 
     def run(self) -> None:
-        """Return when oned may start."""
-        own = self._database()
+        """Return when oned may start. Restarting MariaDB, the remedy for a hung one, must not skip the check."""
+        while True:
+            own = self._database()
+            try:
+                self._check(own)
+            except pymysql.MySQLError as error:
+                if error.args[0] not in RESTART_ERRORS:
+                    raise
+                time.sleep(PAUSE)
+            else:
+                return
+
+    def _check(self, own: LocalLog) -> None:
         self._wait_until_writable(own)
         facts = own.facts()
         if facts is None or facts.newest <= facts.applied or solo(self._config.oned_conf):
@@ -242,12 +255,14 @@ class Guard:
             time.sleep(PAUSE)
 
     def _database(self) -> LocalLog:
-        deadline = time.monotonic() + DATABASE_SECONDS
+        deadline = float("inf")
         while True:
             try:
                 return LocalLog(self._config)
             except pymysql.OperationalError as error:
-                if error.args[0] not in STARTUP_ERRORS or time.monotonic() >= deadline:
+                # The first attempt lasts for as long as MariaDB hangs.
+                deadline = min(deadline, time.monotonic() + DATABASE_SECONDS)
+                if error.args[0] not in RESTART_ERRORS or time.monotonic() >= deadline:
                     raise
                 self._systemd.notify(f"EXTEND_TIMEOUT_USEC={EXTENSION_US}")
                 time.sleep(PAUSE)

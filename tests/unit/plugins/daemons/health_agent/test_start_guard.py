@@ -410,3 +410,24 @@ def test_leader_with_a_locked_database_is_fenced_if_it_cannot_be_killed(
             one.set_start_id("second")
             wait_for("the fences to be lifted", lambda: fenced(two) == fenced(three) == [])
         assert not any(agent.outlived.exists() for agent in agents)
+
+
+def test_raft_log_is_checked_although_mariadb_restarts_while_the_guard_waits(
+    directory: Path, databases: list[Database]
+) -> None:
+    with zone(directory, databases) as agents, agents[0].database.connect() as session:
+        one, path, cursor = set_up_deposed_leader(agents), directory / "hung.sock", session.cursor()
+        cursor.execute(f"LOCK TABLES {one.config['database']['zone_schema']}.logdb READ")
+        with socket.socket(socket.AF_UNIX) as hung:
+            hung.bind(str(path))
+            hung.listen()
+            hung.settimeout(WAIT_TIMEOUT_S)
+            guard = Guard(one, database=one.config["database"] | {"socket": str(path)})
+            hung.accept()[0].close()
+        path.unlink()
+        path.symlink_to(one.database.socket)
+        waiting = "SELECT id FROM information_schema.processlist WHERE info LIKE 'SET STATEMENT lock_wait%'"
+        wait_for("the guard's test write", lambda: cursor.execute(waiting) > 0)
+        cursor.execute(f"KILL {cursor.fetchall()[0][0]}")
+        cursor.execute("UNLOCK TABLES")
+        assert "Removing uncommitted" in guard.wait_for_output()
