@@ -88,12 +88,14 @@ class Case:
 def cases(profiles: str, trials: int, faults: Sequence[str] = FAULTS) -> list[Case]:
     """Parse PROFILE:COUNT pairs into trials; `trials` is the default count.
 
-    The first trial that kills oned also runs the slow checks.
+    The first trial that kills oned also runs the slow checks. Database faults take minutes each and hardly depend on
+    the timers, so only the first profile has them.
     """
     found: list[Case] = []
     for word in profiles.split(","):
         name, _, count = word.strip().partition(":")
         found += [Case(name, fault, number) for number in range(int(count or trials)) for fault in faults]
+        faults = [fault for fault in faults if fault not in DATABASE]
     first = next((case for case in found if case.fault == KILLED), None)
     return [dataclasses.replace(case, thorough=case is first) for case in found]
 

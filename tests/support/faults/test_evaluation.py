@@ -8,7 +8,7 @@ from collections.abc import Mapping
 import pytest
 
 from tests.support.faults import evaluation
-from tests.support.faults.drill import ABORTS, FAULTS, FROZEN, KILLED, cases, chosen
+from tests.support.faults.drill import ABORTS, DATABASE, FAULTS, FROZEN, KILLED, cases, chosen
 from tests.support.faults.evaluation import Observation, Record
 from tests.support.zone.raft import CANDIDATE, FOLLOWER, LEADER, Server
 
@@ -119,7 +119,7 @@ def test_drill_trials_are_selected_by_profiles_and_environment_variables() -> No
     """Each fault runs as often as its timing profile says, by default once. One trial also runs the slow checks."""
     found = cases("default:2,upstream", 3)
     assert [case.profile for case in found].count("default") == 2 * len(FAULTS)
-    assert [case.profile for case in found].count("upstream") == 3 * len(FAULTS)
+    assert [case.profile for case in found].count("upstream") == 3 * (len(FAULTS) - len(DATABASE))
     assert [case for case in found if case.thorough] == [next(case for case in found if case.fault == KILLED)]
     assert len({str(case) for case in found}) == len(found)
     assert [(case.profile, case.fault) for case in chosen({})] == [("default", fault) for fault in FAULTS]
