@@ -269,6 +269,7 @@ looks:
     - Where they apply, there are also raid, bonds, smart, api_gate, gateway, segments, networks, clock and
       ceph_crashes.
     - The probe missed lists the hosts that were absent in a run, if there are any.
+    - The probe processes lists the hung processes, if there are any.
   returned: always
   type: dict
   sample:

@@ -10,7 +10,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._punctuation import COMM
 
 ROOT = Path(__file__).parents[2]
 # A semicolon after a command counts as punctuation, unless it starts another command.
-PUNCTUATED = re.compile(rf"{COMMAND}[^()`\n]*?(?:[.,](?:\s|\Z)|; (?!df |install |mariadb-admin ))")
+PUNCTUATED = re.compile(rf"{COMMAND}[^()`\n]*?(?:[.,](?:\s|\Z)|; (?!df |install |mariadb-admin |systemctl restart ))")
 
 
 def python_strings(node):

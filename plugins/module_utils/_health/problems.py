@@ -187,6 +187,7 @@ KINDS: dict[str, Kind] = {
         WARNING,
         RUN,
         "A server's database does not respond or does not accept writes.",
+        "Stop any backup tool that locks the database, and restart MariaDB if it hangs or is read-only. "
         "On {name}: systemctl status mariadb; df /var/lib/mysql",
     ),
     "disk_full": row(

@@ -16,7 +16,7 @@ from ..cloud_view import Checks, Problem, View
 from ..model import Host
 from ..problems import FATAL, RUN, WARNING, YOU, counted, listed, row
 
-HAPROXY = "On {name}: systemctl status haproxy"
+HAPROXY = "On {name}: systemctl kill -s KILL haproxy; systemctl restart haproxy"
 AGENTS = "If this persists after an election, run on {agents}: systemctl status nebula-health-agent"
 
 KINDS = {

@@ -18,7 +18,7 @@ KINDS = {
         WARNING,
         RUN,
         "leader services not running",
-        "On {name}: systemctl status nebula-leader-services {units}",
+        "On {name}, read `systemctl status nebula-leader-services {units}` and run: systemctl restart {units}",
     ),
     "services_elsewhere": row(
         WARNING,

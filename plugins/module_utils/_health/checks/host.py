@@ -52,6 +52,7 @@ INCONCLUSIVE = {
     "ldap": "the directories",
     "monitoring": "the monitoring services",
     "names": "the nodes' names",
+    "processes": "the processes",
     "segments": "the tunnels",
     "vm_filter": "the VM filter",
 }

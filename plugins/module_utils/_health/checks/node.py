@@ -44,7 +44,7 @@ KINDS = {
         "onehost enable {id}",
         after=("machine_unreachable",),
     ),
-    "hypervisor_down": row(WARNING, RUN, "libvirt unresponsive", "On {name}: systemctl status libvirtd", down=True),
+    "hypervisor_down": row(WARNING, RUN, "libvirt unresponsive", "On {name}: systemctl restart libvirtd", down=True),
     "failover_waits": row(
         WARNING,
         YOU,

@@ -88,8 +88,8 @@ KINDS = {
         WARNING,
         RUN,
         "Sunstone unresponsive",
-        "On {name}, read /var/log/one/sunstone.error and run: systemctl status opennebula-sunstone",
-        "On {name}, read /var/log/one/fireedge.error and run: systemctl status opennebula-fireedge",
+        "On {name}, read /var/log/one/sunstone.error and run: systemctl restart opennebula-sunstone",
+        "On {name}, read /var/log/one/fireedge.error and run: systemctl restart opennebula-fireedge",
         down=True,
     ),
     "web_unsteady": row(
@@ -103,10 +103,13 @@ KINDS = {
         "On {name}, read `journalctl -u opennebula-guacd` and run: systemctl restart opennebula-guacd",
     ),
     "web_without_cache": row(
-        WARNING, RUN, "session caches unreachable", "Check the session caches, and the loopback proxy on {name}."
+        WARNING,
+        RUN,
+        "session caches unreachable",
+        "If the session caches work, run on {name}: systemctl restart nebula-loopback",
     ),
     "web_without_zone": row(
-        WARNING, RUN, "oned unreachable", "Check the front-ends, and the loopback proxy on {name}."
+        WARNING, RUN, "oned unreachable", "If the front-ends work, run on {name}: systemctl restart nebula-loopback"
     ),
     "logins_apart": row(
         ADVICE,

@@ -91,7 +91,7 @@ def test_alert_includes_message_and_action(cloud, expect):
         "exp_labels": {"cloud": "One", "host": "node2", "code": "hypervisor_down", "severity": "warning"},
         "exp_annotations": {
             "summary": message,
-            "description": f"{message}\n  On node2: systemctl status libvirtd [hypervisor_down]\n",
+            "description": f"{message}\n  On node2: systemctl restart libvirtd [hypervisor_down]\n",
         },
     }
     expect(

@@ -163,7 +163,7 @@ def test_advised_systemctl_commands_can_be_pasted() -> None:
         text for kind in KINDS.values() for step in kind.steps for text in re.findall(r": (systemctl [^;]*)", step)
     ]
     assert len(commands) > 20
-    pattern = r"systemctl \w+( [a-z-]+(\.timer|\.socket)?| \{units\})+"
+    pattern = r"systemctl (kill -s KILL|\w+)( [a-z-]+(\.timer|\.socket)?| \{units\})+"
     assert [text for text in commands if not re.fullmatch(pattern, text)] == []
 
 
