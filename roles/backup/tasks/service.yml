@@ -31,5 +31,6 @@
 - name: Report why backups will fail
   ansible.builtin.debug:
     msg: "Backups will fail. {{ __backup_check.stderr | default('The repository does not respond.', true) }}"
+  register: __backup_warning  # the role health repeats it
   when: __backup_check.rc | default(0) != 0
   tags: [service]

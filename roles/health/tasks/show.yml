@@ -11,7 +11,9 @@
         else 'The cloud is not adopted yet: a run without --check adopts it.'] if __health_undeployed
         else __health_result | nebula.ha.health_table
         + __health_result | nebula.ha.next_steps(inventory_dir, 'one_certificate' | nebula.ha.setting,
-        {} if health_failures else 'one_templates' | nebula.ha.setting, acme='one_acme_directory' | nebula.ha.setting) }}
+        {} if health_failures else 'one_templates' | nebula.ha.setting, acme='one_acme_directory' | nebula.ha.setting)
+        + groups['frontends'] | map('extract', hostvars) | selectattr('__backup_warning.msg', 'defined')
+        | map(attribute='__backup_warning.msg') | list }}
 
 # Fail, so that the playbook's exit status reflects the cloud's health.
 - name: Check that the cloud is healthy

@@ -60,3 +60,14 @@ def test_checks_are_repeated_until_the_cloud_settles_or_the_deadline_passes(tmp_
     play = f'{PLAY}    - ansible.builtin.assert: {{that: "{check}"}}\n'
     calls = run_play(tmp_path, play, {"fe1": {"one_address": "10.0.0.1"}}, results, health_settle_s=seconds)
     assert [module for _, module, _ in calls].count("machine_info") == len(probed)
+
+
+def test_report_repeats_why_backups_will_fail(tmp_path):
+    (play,) = yaml.safe_load(PLAY)
+    play["tasks"].insert(0, yaml.safe_load((REPORT.parents[2] / "backup/tasks/service.yml").read_text())[-1])
+    hosts = {
+        "fe1": {"one_address": "10.0.0.1", "__backup_check": {"rc": 0}},
+        "fe2": {"one_address": "10.0.0.2", "__backup_check": {"rc": 1, "stderr": "Add the key."}},
+    }
+    run_play(tmp_path, yaml.safe_dump([play]), hosts, {"all": {"zone_health": [Scenario().zone()]}})
+    assert (tmp_path / "output").read_text().count("Backups will fail. Add the key.") == 2
