@@ -47,6 +47,7 @@ def save(
     parts = {key: part.id for key, part in earlier.items()}
     idle = images.select_idle(zone.images(), zone.vm_records())
     idle_ids = {image.id for image in idle}
+    size, due = 0, time.monotonic()
 
     def commit() -> int:
         archive = Command(["tar", "--create", "--directory=/", "--exclude=etc/nebula-ha/backup", *FILES])
@@ -66,7 +67,6 @@ def save(
                 on_saved(saved)
 
     changes, errors = _find_changes(idle, zone.datastores(), earlier)
-    size, due = 0, time.monotonic()
     for change in changes:
         size += change.size
         if size > SMALL_IMAGES and not large_images:
