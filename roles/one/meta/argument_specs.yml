@@ -258,6 +258,7 @@ argument_specs:
           Accounts that act for other users, such as a billing portal's, each with the addresses or networks (CIDR) from which it may
           do so.
         type: dict
+        no_log: true
         default: {}
       one_vm_isolation:
         description: >-
