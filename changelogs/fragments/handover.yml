@@ -6,4 +6,4 @@ bugfixes:
   - The start guard checks the Raft log even if MariaDB restarts meanwhile.
 minor_changes:
   - Health reports a hung driver, monitord, keepalived or DHCP server as ``process_hung``, and gives the command that restarts each
-    unresponsive service.
+    unresponsive service. It counts no VM as protected while the leader's VM or transfer driver hangs.

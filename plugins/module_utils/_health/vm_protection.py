@@ -34,6 +34,7 @@ REMEDIES = {
     "quorum": "Repair the front-ends that are down.",
     "zone": "Restore the zone's service: see the report of nebula.ha.health.",
     "manager": "On the leader: systemctl restart nebula-vm-failover",
+    "driver": "If the other front-ends are healthy, run on the leader: systemctl restart opennebula",
     "no_fencing": "Give the node a working BMC (vm_failover_bmc) or watchdog (vm_failover_watchdog).",
     "group": "Add a node, or remove NEBULA_HA_STRICT from the VM group.",
     "cpu_model": "Add a node with such a CPU. Or choose an older model, in kvm_node_cpu_model (then run "
@@ -98,6 +99,12 @@ def discount_manager(vms: Sequence[VmStatus]) -> list[VmStatus]:
     """Return the VMs as they are while the leader's HA manager is hung or stopped."""
     reason = "cannot be restarted while the leader's HA manager does not work"
     return [vm.unprotected("manager", reason) if vm.state == PROTECTED else vm for vm in vms]
+
+
+def discount_driver(vms: Sequence[VmStatus]) -> list[VmStatus]:
+    """Return the VMs as they are while the leader's VM or transfer driver hangs."""
+    reason = "cannot be restarted while a driver of the leader hangs"
+    return [vm.unprotected("driver", reason) if vm.state == PROTECTED else vm for vm in vms]
 
 
 def discount_zone(vms: Sequence[VmStatus]) -> list[VmStatus]:

@@ -20,6 +20,7 @@ from pathlib import Path
 
 from .. import probes
 from ..cloud_view import Checks, Problem, View
+from ..model import Host
 from ..problems import WARNING, YOU, row
 from ..vm_protection import abridge
 
@@ -113,6 +114,12 @@ def _has_unread_packets(process: Path) -> bool:
 
 def _read(path: Path) -> str:
     return path.read_bytes().decode("ascii", "replace")
+
+
+def has_hung_vm_driver(host: Host) -> bool:
+    """Return whether one of the drivers that restart a VM hangs on a front-end."""
+    names = host.value("processes", "hung", {}).get(ONED, ())
+    return any(name.startswith(("one_vmm_exec ", "one_tm ")) for name in names)
 
 
 def hung_processes(view: View) -> Iterator[Problem]:

@@ -24,12 +24,13 @@ from ..vm_protection import (
     REMEDIES,
     VmStatus,
     discount_bmcs,
+    discount_driver,
     discount_manager,
     discount_zone,
     find_critical_nodes,
     summarize_protection,
 )
-from . import bmc_access
+from . import bmc_access, processes
 
 # From the role vm_failover.
 UNIT = "nebula-vm-failover"
@@ -194,8 +195,11 @@ def protection(view: View) -> dict[str, Any] | None:
     vms = _list_vms(view, status)
     if view.zone is not None and not view.zone["serving"]:
         vms = discount_zone(vms)
-    if view.by_name[view.leader or ""].value("ha_manager", "state") not in (None, "active"):
+    leader = view.by_name[view.leader or ""]
+    if leader.value("ha_manager", "state") not in (None, "active"):
         vms = discount_manager(vms)
+    if processes.has_hung_vm_driver(leader):
+        vms = discount_driver(vms)
     return {
         "sentence": summarize_protection(vms),
         "mode": status["mode"],

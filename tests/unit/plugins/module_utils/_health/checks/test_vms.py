@@ -150,3 +150,12 @@ def test_no_vm_is_protected_while_the_leaders_manager_hangs(host, protected, tmp
     os.utime(marker, (0, marker.stat().st_mtime - 31))
     found = report(all_of(status(WEB), probe_returns(host, "ha_manager", **vms.probe_manager(options))))
     assert (found["codes"], found["protection"]["protected"]) == (["ha_manager_down"], protected)
+
+
+@pytest.mark.parametrize(
+    ("host", "driver", "protected"),
+    [("fe1", "one_vmm_exec", 0), ("fe1", "one_tm", 0), ("fe1", "one_market", 1), ("fe2", "one_vmm_exec", 1)],
+)
+def test_no_vm_is_protected_while_the_leaders_vm_driver_hangs(host, driver, protected):
+    found = report(all_of(status(WEB), probe_returns(host, "processes", hung={"opennebula": [f"{driver} (PID 7)"]})))
+    assert (found["codes"], found["protection"]["protected"]) == (["process_hung"], protected)
