@@ -4,8 +4,8 @@
 """Find hung processes that no probe can send a request to, such as oned's drivers and keepalived.
 
 A process hangs if it is stopped, or sleeps although it has unread input, and none of its threads runs for WATCH_S. One
-that waits for a CPU or a disk does not count, so that load raises no alarm. A driver runs long operations in threads or
-children, and keeps reading.
+that waits for a CPU or a disk does not count, so that load raises no alarm. Most drivers run long operations in
+threads, and keep reading.
 """
 
 from __future__ import annotations
@@ -32,6 +32,8 @@ RECEIVERS = ("keepalived", "nebula-gateway-vrrp", "*dhcp.slice/nebula-dhcp@*")
 UNITS = (ONED, "opennebula-hem", "opennebula-ssh-agent", "opennebula-guacd", "nebula-gateway", *PROXIES, *RECEIVERS)
 # A driver's program, after its interpreter if it has one. Other processes may be parts of a slow pipeline.
 DRIVER = re.compile(r"(?:\S*(?:ruby|python)\S* (?:-\S+ )*)?/usr/(?:lib/one/mads|local/lib/nebula-ha/\w+-guard)/(\w+)")
+# These stop reading while they wait for a script, such as the optimizer (ActionManager without threads, 7.4.0).
+SERIAL_DRIVERS = ("one_sched", "one_ipam")
 # DHCP's port and VRRP's protocol number, by their table in /proc/net.
 PORTS = {"udp": 67, "raw": 112}
 WATCH_S = 2.0
@@ -84,7 +86,8 @@ def _observe(process: Path, receives: bool) -> tuple[str, list[str]] | None:
         if state not in "ST":
             return None
         driver = DRIVER.match(_read(process / "cmdline").replace("\0", " "))
-        if state == "T" or (driver and _has_unread_pipe(process)) or (receives and _has_unread_packets(process)):
+        reads = driver and driver[1] not in SERIAL_DRIVERS
+        if state == "T" or (reads and _has_unread_pipe(process)) or (receives and _has_unread_packets(process)):
             threads = "".join(_read(task / "status") for task in sorted((process / "task").iterdir()))
             if _list_states(threads) == {state}:
                 name = driver[1] if driver else re.sub(r"[^\w.-]", "?", _read(process / "comm").strip())

@@ -71,6 +71,13 @@ def test_other_processes_raise_no_alarm(start, process):
     assert processes.probe_processes({}) is None
 
 
+@pytest.mark.parametrize("driver", ["one_sched", "one_ipam"])
+@pytest.mark.parametrize(("script", "state"), [(SLEEP, "S"), (STOP, "T")])
+def test_driver_that_serves_one_request_at_a_time_hangs_only_if_stopped(start, driver, script, state):
+    start(script, state, DRIVER.replace("one_tm", driver))
+    assert bool(processes.probe_processes({})) == (state == "T")
+
+
 @pytest.mark.skipif(os.geteuid() != 0, reason="needs a network namespace")
 @pytest.mark.parametrize("reads", [False, True])
 @pytest.mark.parametrize(
