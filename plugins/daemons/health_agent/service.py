@@ -30,6 +30,7 @@ from .loops import Loop
 from .oned import OnedProbe
 from .peers import PeerProbe
 from .quorum import QuorumProbe
+from .recheck import Recheck
 from .state import AgentState
 
 # TICK is the interval in seconds for updating the marker file and systemd. READY_SECONDS limits the wait for the first
@@ -80,6 +81,7 @@ class HealthAgent:
             Loop("disk", DiskProbe(agent), lambda _now: every.disk),
             Loop("commits", CommitProbe(agent, session), lambda _now: every.database),
             Loop("handover", Handover(agent, self._endpoints.host_facts), lambda _now: every.database / 2),
+            Loop("recheck", Recheck(agent), lambda _now: every.database / 2),
             Loop("quorum", QuorumProbe(agent, session, database.trigger), lambda _now: every.peers),
         ]
         self._fence = FenceProbe(agent)

@@ -36,7 +36,7 @@ from ...module_utils._api.model import (
 from ...module_utils._raft.log_tail import Decision, Peer, Step, decide
 from ..lib.journal import log
 from ..lib.systemd import Systemd
-from . import files, guard_status
+from . import files, guard_status, recheck
 from .config import ONE_AUTH, Config, ConfigError, parse
 from .database import INDEX_LIMIT
 from .peers import AgentConnection, PeerError
@@ -198,6 +198,7 @@ class Guard:
 
     def run(self) -> None:
         """Return when oned may start. Restarting MariaDB, the remedy for a hung one, must not skip the check."""
+        files.remove(recheck.marker_path(self._config))
         while True:
             own = self._database()
             try:
@@ -231,6 +232,7 @@ class Guard:
                 decision = decide(facts, list(pool.map(lambda other: other(), others)), time.monotonic() - began)
                 self._report(decision.sentence)
                 if decision.step is Step.START:
+                    files.write(recheck.marker_path(self._config), recheck.name_last_record(facts))
                     return
                 self._execute(decision, own)
                 facts = own.facts()

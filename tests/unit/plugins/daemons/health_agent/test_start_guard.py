@@ -203,6 +203,26 @@ def test_start_guard_delays_oned_until_the_peers_have_elected_a_leader(
         assert records(one) == [4, 5, 5]
 
 
+def test_starting_oned_is_restarted_only_if_a_new_leader_lacks_its_records(
+    directory: Path, databases: list[Database]
+) -> None:
+    with zone(directory, databases) as agents:
+        one, two, three = agents
+        for agent, terms in ((one, [4, 5, 5, 5]), (two, [4, 5, 5]), (three, [4, 5, 5])):
+            write_log(agent, terms, applied=2)
+            agent.oned.stop()
+        wait_for("the power cut", lambda: all(agent.get("/status").value["raft"] is None for agent in agents))
+        for agent in (one, three):
+            assert "the zone has no quorum without this server" in Guard(agent).wait_for_output()
+        kill_one, kill_three = (Path(agent.config["outlived_file"]) for agent in (one, three))
+        assert not kill_one.exists()
+        write_log(two, [4, 5, 5, 6], applied=4)
+        wait_for("the request to kill oned", kill_one.exists)
+        assert "Removing uncommitted record 4" in Guard(one).wait_for_output()
+        wait_for("the end of the request", lambda: not kill_one.exists())
+        assert not kill_three.exists()
+
+
 def test_oned_may_start_on_all_servers_after_a_power_failure(directory: Path, databases: list[Database]) -> None:
     """No oned is running. A host counts toward the start guard's quorum even if its agent is down too."""
     with zone(directory, databases) as agents:
