@@ -103,9 +103,9 @@ def cases(profiles: str, trials: int, faults: Sequence[str] = FAULTS) -> list[Ca
 def write_interval(environment: Mapping[str, str] = os.environ) -> float:
     """Return the seconds between the writes of each of the two clients.
 
-    On two cores the test double serves about 20 writes per second, so at that rate it never clears an outage's backlog.
+    On two slow cores the test double serves about 16 writes per second, and needs most of that to clear a backlog.
     """
-    return 0.1 if environment.get("ONE_SOURCE", "") not in ("", "standin") else 0.25
+    return 0.1 if environment.get("ONE_SOURCE", "") not in ("", "standin") else 0.5
 
 
 def chosen(environment: Mapping[str, str] = os.environ) -> list[Case]:
