@@ -44,7 +44,9 @@ class Gate:
         self.process = subprocess.Popen(command, cwd=ROOT, stdin=self._sockets[0], stdout=self._sockets[1])
 
     def read_status(self) -> dict:
-        with urllib.request.urlopen(f"http://{self.address}:{self.services}/status", timeout=TIMEOUT_S) as response:
+        opener = urllib.request.build_opener()
+        opener.addheaders = []
+        with opener.open(f"http://{self.address}:{self.services}/status", timeout=TIMEOUT_S) as response:
             return json.load(response)
 
     def read_log(self, name: str) -> list[dict]:

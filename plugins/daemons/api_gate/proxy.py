@@ -58,7 +58,9 @@ class Proxy:
             return web.Response(status=403, text="This port is for the cloud's own services.\n")
         if request.path == "/alive":
             return web.Response()
-        if request.path == "/status" and self.for_services:
+        # The status concerns all users. Health sends neither header, unlike programs that act for a user.
+        is_own = self.for_services and not any(name in request.headers for name in ("Authorization", "User-Agent"))
+        if request.path == "/status" and is_own:
             return web.json_response({**await self.admission.summarize(), "audit_error": self.log.error})
         is_call = request.path.endswith("/RPC2")
         if is_call and request.method != "POST":

@@ -137,3 +137,8 @@ def test_guesses_are_slowed_and_reported_but_lock_nobody_out(gate, oned):
 def test_status_names_the_undeclared_server_accounts(gate, oned):
     found = wait_for(lambda: gate.read_status()["undeclared_server_accounts"], bool, 30)
     assert set(found) - {"new"} == {"forgotten"}
+
+
+def test_status_is_not_served_to_a_program_that_acts_for_a_user(gate):
+    for headers in ({}, {"User-Agent": "curl/8"}, {"Authorization": "Basic"}):
+        assert (b"guessing" in gate.send(b"", "/status", "GET", service=True, headers=headers)[1]) == (not headers)
