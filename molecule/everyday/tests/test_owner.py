@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-import re
-
 import pytest
 
+from tests.support.everyday.backups import run_schedule
 from tests.support.everyday.tenant import POWEROFF, RUNNING, RefusedError, Tenant, Vm, to_xml
 from tests.support.guests.cloud import Site
 
@@ -44,12 +43,7 @@ def nightly(site: Site, tenant: Tenant, vm: Vm, backups: object) -> Saved:
     vm.expect("ls /dev/vdb", "/dev/vdb")
     keep_last(tenant, vm, 1)
     marks = write_marks(vm)
-    try:
-        site.shell(site.leader().name, "nebula-backup run", timeout=1800)
-    except AssertionError as error:
-        # The run rightly reports the VMs that other files keep busy.
-        if not re.search(r"exited with 1: (The backup of )?VM ", str(error)) or f"({vm.id})" in str(error):
-            raise
+    run_schedule(site, vm)
     return list_backups(vm)[-1], marks
 
 

@@ -1,25 +1,26 @@
 # Copyright: Nebula HA contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The steps that OpenNebula's transfer drivers run on the leader, through sudo. The VM's owner sees their errors."""
+"""The steps that OpenNebula's drivers run on the leader, through sudo. The VM's owner sees their errors."""
 
 from __future__ import annotations
 
 import argparse
+import contextlib
 import sys
 from xml.etree.ElementTree import Element
 
 from ...module_utils._api.client import CallError, CredentialsError
 from ...module_utils._punctuation import end_sentence
 from ..lib.cloud.model import INCREMENT, SHARED_DRIVERS, Image, Vm, number
-from ..lib.cloud.system import CloudError
+from ..lib.cloud.system import CloudError, run
 from ..lib.cloud.zone import LeadershipLostError, Zone, read_term
 from ..lib.disks import switch
 from ..lib.disks.rbd import DiskError
-from . import backup_job, datastore, staging, vm_backups
+from . import backup_job, datastore, staging, upkeep, vm_backups, vm_plan
 from .config import Config
 from .owners import admission, protection, settings
-from .restic import Repository
+from .restic import OPEN_S, Repository
 from .restore import in_place_plan
 from .restore.in_place import InPlaceRestore, as_oneadmin, directory_of
 from .restore.new_disks import NewDisks
@@ -29,7 +30,12 @@ LAUNCHER = "/usr/local/lib/nebula-ha/backup/driver.py"
 FOREIGN, NEW, OLD = "foreign", "new", "old"
 # Each restore takes one of the 15 threads of the driver that a failover also needs.
 MAX_RESTORES = 5
-FAILURES = {"admit": "The VM was not backed up", "restore": "The restore failed", "settle": "The clean-up failed"}
+FAILURES = {
+    "admit": "The VM was not backed up",
+    "place": "The VM was not backed up",
+    "restore": "The restore failed",
+    "settle": "The clean-up failed",
+}
 
 
 def admit(config: Config, zone: Zone, vm_id: int) -> None:
@@ -63,6 +69,21 @@ def admit(config: Config, zone: Zone, vm_id: int) -> None:
     staged = staging.measure(zone, vm, volatile, ceph=_stages_ceph(zone, record))
     if needed_mb := staged.needed_mb(vm.chain >= 0):
         staging.require_capacity(zone, vm, needed_mb)
+
+
+def place(config: Config, zone: Zone, vm_id: int, job: int) -> str:
+    """Return the label and the kind of a backup that is about to be uploaded, or nothing for another datastore."""
+    record = zone.record(vm_id)
+    vm, target = Vm.parse(record), number(record, f"{settings.CONFIG}/LAST_DATASTORE_ID")
+    if not _is_own(zone.datastores().get(target)):
+        return ""
+    name = {one.id: name for name, one in backup_job.find_jobs(zone).items()}.get(job)
+    images = (image for image in zone.images() if image.datastore == target)
+    repository = vm_plan.select_repository(vm, images, job, is_shared=name not in (None, backup_job.name_for(vm_id)))
+    # A dead leader may have left a lock. The upload creates a missing repository, and reports an unusable one.
+    with contextlib.suppress(CloudError):
+        run(Repository.of(config, upkeep.directory_for(vm_id, repository)).command("unlock"), timeout=OPEN_S)
+    return f"{vm_plan.format_label(vm, job, repository)} {'scheduled' if name else vm_plan.UNSCHEDULED}"
 
 
 def _stages_ceph(zone: Zone, record: Element) -> bool:
@@ -117,7 +138,7 @@ def main(arguments: list[str]) -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("step", choices=FAILURES)
     parser.add_argument("vm", type=int)
-    for name in ("image", "increment", "disk"):
+    for name in ("image_or_job", "increment", "disk"):
         parser.add_argument(name, type=int, nargs="?", default=in_place_plan.DEFAULT)
     options = parser.parse_args(arguments)
     try:
@@ -125,8 +146,10 @@ def main(arguments: list[str]) -> int:
         zone = Zone(config, term=read_term())
         if options.step == "admit":
             admit(config, zone, options.vm)
+        elif options.step == "place":
+            print(place(config, zone, options.vm, options.image_or_job))
         elif options.step == "restore":
-            print(restore(config, zone, options.vm, options.image, options.increment, options.disk))
+            print(restore(config, zone, options.vm, options.image_or_job, options.increment, options.disk))
         else:
             print(settle(zone, options.vm))
     except (CloudError, CallError, CredentialsError, DiskError, LeadershipLostError, OSError) as error:

@@ -8,7 +8,6 @@ Deleting only forgets snapshots. A prune reads all snapshots, locks the reposito
 
 from __future__ import annotations
 
-import contextlib
 import time
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
@@ -23,17 +22,9 @@ from ..lib.journal import log
 from . import backup_job, catalog, datastore, images, locks, upkeep, vm_plan
 from .config import Config
 from .owners import protection
-from .restic import CONTROL_PLANE, VMS, Repository, Snapshot
-from .state import RESTORED_ATTRIBUTE
+from .restic import CONTROL_PLANE, Repository, Snapshot
+from .state import RESTORED_ATTRIBUTE, STATE_ATTRIBUTE, State
 from .upkeep import PRUNING_ATTRIBUTE, Pruning
-
-
-def unlock_repositories(config: Config, backups: Iterable[Image]) -> None:
-    """Remove the locks that a dead leader has left in the jobs' repositories that hold these backups."""
-    for job in {image.job for image in backups} - {-1}:
-        # An unusable repository fails its own job later, and must not stop the others.
-        with contextlib.suppress(CloudError):
-            Repository.of(config, f"{VMS}/job_{job}").unlock()
 
 
 def clean_up(
@@ -84,6 +75,7 @@ class _CleanUp:
         self._keep_s = int(config.retention_days * DAY_S)
         self._periods = config.keep_weeks, config.keep_months
         attributes = zone.attributes()
+        self._since = State.parse(attributes.get(STATE_ATTRIBUTE, "")).since
         self._stored = attributes.get(PRUNING_ATTRIBUTE, "")
         self._records = upkeep.parse(self._stored, repository_id, Pruning)
         checks = upkeep.parse(attributes.get(upkeep.VERIFICATION_ATTRIBUTE, ""), repository_id, upkeep.Check)
@@ -103,18 +95,18 @@ class _CleanUp:
         # A backup that may be lost must not take the place of a VM's last readable one.
         readable = [image for image in backups if upkeep.directory_of(image) not in unreadable]
         expired = self._find_expired(readable, ended, snapshots)
-        uploading = upkeep.awaits_first_upload(vms, backups)
         in_use = {CONTROL_PLANE, *map(upkeep.directory_of, backups)}
         for name in in_use - self._records.keys():
             self._records[name] = Pruning(self._now + upkeep.WEEKLY_S, self._keep_s)
         self._store()
 
         def find_orphans(found: Sequence[Snapshot]) -> set[str]:
-            return vm_plan.find_orphans(found, known, days, self._now)
+            deleted = vm_plan.find_deleted(found, self._zone.vms(), self._zone.images(), self._since)
+            return deleted | vm_plan.find_orphans(found, known, days, self._now)
 
         for name in sorted(self._records.keys() - {CONTROL_PLANE, *unreadable}):
             own_expired = [image for image in expired if upkeep.directory_of(image) == name]
-            pruned = self._clean(name, own_expired, find_orphans, uploading)
+            pruned = self._clean(name, own_expired, find_orphans, uploading=False)
             # A repository without backups is remembered until its space is free.
             if name not in in_use and (pruned or self._now > self._records[name].due + upkeep.POSTPONE_S):
                 del self._records[name]

@@ -12,17 +12,16 @@ from typing import TypeVar
 from urllib.parse import parse_qsl, urlencode
 
 from ...module_utils._backup.schedule import DAY_S
-from ..lib.cloud.model import Image, Vm
+from ..lib.cloud.model import Image
 from ..lib.cloud.system import MIB
 from .restic import CONTROL_PLANE, VMS
-from .vm_plan import Support, select_members
 
 # Two zone attributes, because pruning and verification run in different threads.
 PRUNING_ATTRIBUTE, VERIFICATION_ATTRIBUTE = "NEBULA_HA_BACKUP_PRUNING", "NEBULA_HA_BACKUP_VERIFICATION"
 HOUR_S = 3600
 # A day and a week, less the hours by which the end of a run varies.
 DAILY_S, WEEKLY_S = DAY_S - 4 * HOUR_S, 7 * DAY_S - 4 * HOUR_S
-# A prune waits this long for an interrupted first upload, or for a lock without reporting it.
+# A prune waits this long for an image's first upload, or for a lock without reporting it.
 POSTPONE_S = 21 * DAY_S
 # The unused part of a repository that is left alone, normally and when the operator needs space.
 UNUSED_PERCENT, URGENT_UNUSED_PERCENT = 20, 5
@@ -93,16 +92,12 @@ def read_checks(attributes: Mapping[str, str]) -> dict[str, Check]:
 
 def directory_of(image: Image) -> str:
     """Return the repository with a backup. That of a stopped VM has no image in OpenNebula."""
-    if image.id < 0:
-        return CONTROL_PLANE
-    return f"{VMS}/job_{image.job}" if image.job >= 0 else f"{VMS}/{image.vm}"
+    return CONTROL_PLANE if image.id < 0 else directory_for(image.vm, image.repository)
 
 
-def awaits_first_upload(vms: Iterable[Vm], images: Iterable[Image]) -> bool:
-    """Return whether the repositories may hold a part of a VM's first backup, which no snapshot refers to yet."""
-    saved = {image.vm for image in images if image.is_usable_backup}
-    # Between its backups, a VM without a chain is in no job of the service.
-    return any(vm.id not in saved for vm in select_members(vms, (), Support(volatile=True, ceph_on_files=True)))
+def directory_for(vm: int, repository: int) -> str:
+    """Return the directory of an Image.repository."""
+    return f"{VMS}/job_{repository}" if repository >= 0 else f"{VMS}/{vm}"
 
 
 def budget(bandwidth_kib: int) -> int:

@@ -21,7 +21,7 @@ from ..lib.cloud.system import MIB, CloudError, remote, run
 from ..lib.cloud.transfer import STALL_S
 from ..lib.cloud.zone import POLL_S, Zone
 from ..lib.journal import WARNING, log
-from . import backup_job, datastore, progress, retention, staging, vm_plan
+from . import backup_job, datastore, progress, staging, vm_plan
 from .backup_job import Job
 from .config import Config
 from .owners import protection, settings
@@ -57,7 +57,7 @@ class Transfer:
     job: Job
     before: set[str]
     logged: int
-    # Whether the job's repository has no backup of the VM, so that the time says nothing about the next.
+    # Whether the job has made no backup of the VM, so that the time says nothing about the next.
     is_first: bool
     # When it began, was last seen running, was last sampled, and last made progress or was cancelled.
     began: float
@@ -131,7 +131,6 @@ class VmBackups:
         self.chains: dict[int, int] = {}
         # The backups of large VMs, which run beside the others until `finish` is called.
         self.background: dict[int, Transfer] = {}
-        retention.unlock_repositories(config, (one for one in zone.images() if one.datastore == self._target))
 
     def resume(self, tick: Tick) -> None:
         """Take over the backups that an earlier run has left running, and release the VMs that need no job."""

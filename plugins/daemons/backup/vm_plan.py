@@ -14,7 +14,7 @@ from dataclasses import dataclass
 
 from ...module_utils._backup.schedule import DAY_S
 from ...module_utils._placement.vm_pool import POWEROFF
-from ..lib.cloud.model import FULL, INCREMENT, Disk, Image, Vm
+from ..lib.cloud.model import FULL, INCREMENT, LOCKED, Disk, Image, Vm
 from .catalog import select_periodic
 from .restic import Snapshot
 
@@ -24,6 +24,8 @@ LONGEST_CHAIN_S = 42 * DAY_S
 SKEW_S = 60
 # The virtual size from which a VM is backed up beside the others, and how many such backups run at once.
 LARGE_MB, PARALLEL = 256 * 1024, 3
+# The tag of a snapshot that is not from one of the service's jobs.
+UNSCHEDULED = "unscheduled"
 
 
 @dataclass(frozen=True)
@@ -75,6 +77,22 @@ def is_large(vm: Vm, incremental: bool, support: Support) -> bool:
     return is_direct and all(disk.in_ceph for disk in vm.disks) and sum(disk.size_mb for disk in vm.disks) >= LARGE_MB
 
 
+def select_repository(vm: Vm, images: Iterable[Image], job: int, is_shared: bool) -> int:
+    """Return the Image.repository for a backup by a job, or -1 for none: the one that already has the VM's data."""
+    own = [one for one in images if one.vm == vm.id and one.is_usable_backup and vm.chain in (-1, one.id)]
+    # An owner can write a job's ID into the others.
+    if known := [one for one in own if one.placed is not None or one.is_retained]:
+        return max(known, key=lambda one: (one.is_retained, one.id)).repository
+    # A prune would discard a long first upload that was interrupted. A repository without a backup is not pruned.
+    return -1 if is_shared and vm.chain < 0 and sum(disk.size_mb for disk in vm.disks) >= LARGE_MB else job
+
+
+def format_label(vm: Vm, job: int, repository: int) -> str:
+    """Return the LABEL of a running backup. Its data is taken just after its operation began."""
+    values = {"t": vm.at_rest_since, "j": job, "r": repository}
+    return "".join(f"_{key}{value}" for key, value in values.items() if value >= 0)
+
+
 def has_slot(vm: Vm, running: Collection[Vm]) -> bool:
     """Return whether a large VM may begin. oned's default limits, 5 in all and 2 on a node, leave room for the rest."""
     return len(running) < PARALLEL and all(other.node != vm.node for other in running)
@@ -86,8 +104,8 @@ def is_idle(vm: Vm) -> bool:
 
 
 def find_latest(backups: Iterable[Image], now: float) -> dict[int, int]:
-    """Return the time of each VM's latest backup. One that a wrong clock has dated ahead would hold up the next."""
-    points = sorted((point.time, image.vm) for image in backups for point in image.points)
+    """Return the end of each VM's latest backup. One that a wrong clock has dated ahead would hold up the next."""
+    points = sorted((point.time + point.upload_s, image.vm) for image in backups for point in image.points)
     return {vm: time for time, vm in points if time <= now + SKEW_S}
 
 
@@ -130,3 +148,14 @@ def find_orphans(snapshots: Sequence[Snapshot], images: Iterable[Image], keep_da
     return {
         one.id for one in snapshots if one.id not in known and now - one.time >= keep_days * DAY_S + LONGEST_CHAIN_S
     }
+
+
+def find_deleted(snapshots: Iterable[Snapshot], vms: Iterable[Vm], images: Sequence[Image], since: int) -> set[str]:
+    """Return the snapshots of the backups that owners have deleted. The arguments must be read in this order.
+
+    oned learns of a snapshot when its backup or merger ends. A control plane restored at `since` may lack older ones.
+    """
+    known = {point.snapshot for image in images for point in image.points}
+    busy = [*(vm.id for vm in vms if vm.is_backing_up), *(image.vm for image in images if image.state == LOCKED)]
+    unknown = (one for one in snapshots if UNSCHEDULED in one.tags and one.id not in known and one.time > since)
+    return {one.id for one in unknown if not any(f"one-{vm}" in one.tags for vm in busy)}

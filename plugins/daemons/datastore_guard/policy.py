@@ -170,4 +170,6 @@ def _read_grant(root: Element, request: str) -> Grant:
     if len(users) != 1 or not RESTORE_OPTIONS.fullmatch(request.partition("<DESTINATION_DS_ID>")[2]):
         raise RefusedError("The options of a restore must be plain values.")
     sources = (*root.findall("IMAGE/SOURCE"), *root.findall("IMAGE/BACKUP_INCREMENTS/INCREMENT/SOURCE"))
-    return Grant(users[0].text or "", root.findtext("DATASTORE/ID", ""), frozenset(one.text or "" for one in sources))
+    # A URL lacks the label that follows a snapshot's ID.
+    snapshots = frozenset((one.text or "").partition("_")[0] for one in sources)
+    return Grant(users[0].text or "", root.findtext("DATASTORE/ID", ""), snapshots)

@@ -218,6 +218,14 @@ __patches_table:
         line: for nebula_base in $($RBD snap ls $2 | grep -o 'nebula_backup_[0-9a-f]*'); do $RBD snap rm $2@$nebula_base; done
         after: ^rbd_rename_rm\(\)
 
+  # The restic driver finds a backup in the repository that its label names. This outlasts the backup service.
+  - name: backup_labels
+    since: "7.4"
+    files: [remotes/tm/lib/nebula_restic_label.rb]
+    edits:
+      - paths: [remotes/datastore/restic/restic.rb]
+        line: require_relative '../../tm/lib/nebula_restic_label'
+
   # The restic driver checks the IDs in backup images.
   - name: backup_ids
     enabled: "{{ 'backup_ids' | nebula.ha.works_around }}"
@@ -228,7 +236,7 @@ __patches_table:
       - paths: [remotes/datastore/restic/restic.rb]
         line: require_relative '../../tm/lib/nebula_backup_ids'
 
-  # Owners' backups keep to their limits, and a restore in place replaces all disks or none.
+  # Owners' backups keep to their limits, a VM keeps its repository, and a restore in place replaces all disks or none.
   - name: owner_backup
     enabled: "{{ __one_backups }}"
     since: "7.4"

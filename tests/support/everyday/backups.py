@@ -37,6 +37,15 @@ def back_up(site: Site, vm: Vm) -> int:
     return max(new)
 
 
+def run_schedule(site: Site, vm: Vm) -> None:
+    """Run a round, which must save this VM. It rightly reports the VMs that other files keep busy."""
+    try:
+        site.shell(site.leader().name, "nebula-backup run", timeout=1800)
+    except AssertionError as error:
+        if not re.search(r"exited with 1: (The backup of )?VM ", str(error)) or f"({vm.id})" in str(error):
+            raise
+
+
 def count_read(site: Site, vm: Vm, disk: int) -> int:
     """Return the bytes that the last backup has read from a disk."""
     journal = site.shell(vm.guest.node, "journalctl --identifier=nebula-backup --output=cat")

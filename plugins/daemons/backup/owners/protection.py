@@ -38,20 +38,19 @@ def protect(config: Config, zone: Zone, datastore: int) -> dict[str, str]:
 
 def _protect(config: Config, zone: Zone, datastore: int) -> dict[str, str]:
     jobs = {job.id for job in backup_job.find_jobs(zone).values()}
-    snapshots: dict[int, set[str]] = {}
+    snapshots: dict[str, set[str]] = {}
     errors = {}
     for image in zone.images():
         if image.datastore != datastore or not image.is_usable_backup:
             continue
         if image.job in jobs and not image.retention:
-            if image.job not in snapshots:
-                name = upkeep.directory_of(image)
+            if (name := upkeep.directory_of(image)) not in snapshots:
                 try:
-                    snapshots[image.job] = {one.id for one in Repository.of(config, name).snapshots()}
+                    snapshots[name] = {one.id for one in Repository.of(config, name).snapshots()}
                 except CloudError as error:
-                    snapshots[image.job], errors[name] = set(), str(error)
-            # An owner can write a job's ID into any backup.
-            if image.points[0].snapshot in snapshots[image.job]:
+                    snapshots[name], errors[name] = set(), str(error)
+            # An owner can write a job's ID into a backup without a label.
+            if image.points[0].snapshot in snapshots[name]:
                 # In earlier releases, a lock kept a backup beyond the retention.
                 zone.set_retention(image.id, RETAINED if image.locked_by is None else FOREVER)
                 zone.call("one.image.lock", image.id, MANAGE, False)

@@ -86,7 +86,8 @@ def drop_deleted(config: Config, backups: list[Backup]) -> list[Backup]:
     if len(backups) == 1 or backups[-1].image.job >= 0:
         return backups
     try:
-        stored = {one.id for one in Repository.of(config, upkeep.directory_of(backups[-1].image)).snapshots()}
+        names = {upkeep.directory_of(one.image) for one in backups if one.image.job < 0}
+        stored = {one.id for name in names for one in Repository.of(config, name).snapshots()}
     except CloudError:
         # The VM's restore reports this, and stops no other.
         return backups

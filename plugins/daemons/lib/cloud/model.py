@@ -31,6 +31,8 @@ BACKUP_TYPE = 6
 READY, USED, DISABLED, LOCKED, ERROR, USED_PERSISTENT = 1, 2, 3, 4, 5, 8
 SHARED_DRIVERS = ("shared", "qcow2")
 WITHOUT_DATA = ("SWAP", "CDROM", "RBD_CDROM", "FILESYSTEM")
+# Follows the snapshot's ID in a backup's SOURCE, which oned stores with the backup and lets no user change.
+LABEL = re.compile(r"_t(?P<time>[0-9]+)(?:_j(?P<job>[0-9]+))?(?:_r(?P<repository>[0-9]+))?$")
 
 
 def number(item: Element, path: str, default: int = -1) -> int:
@@ -152,6 +154,15 @@ class Point:
     time: int
     increment: int
     snapshot: str
+    # From the instant of its data until oned listed it.
+    upload_s: int = 0
+
+    @classmethod
+    def parse(cls, listed: int, increment: int, source: str) -> Point:
+        """Read a SOURCE. Without a label, only the end of the upload is known."""
+        if label := LABEL.search(source):
+            return cls(int(label["time"]), increment, source[: label.start()], listed - int(label["time"]))
+        return cls(listed, increment, source)
 
 
 @dataclass(frozen=True)
@@ -180,6 +191,8 @@ class Image:
     locked_by: int | None = None
     # The IDs of the disks in a backup.
     disks: frozenset[int] = frozenset()
+    # What its label names as its repository: that of a job, or with -1 that of its VM.
+    placed: int | None = None
 
     @classmethod
     def parse(cls, item: Element) -> Image:
@@ -189,9 +202,10 @@ class Image:
         restore = tuple(words[1:]) if words[:1] == [item.findtext("ID")] else ()
         is_backup = number(item, "TYPE") == BACKUP_TYPE
         increments = tuple(
-            Point(number(one, "DATE"), number(one, "ID"), one.findtext("SOURCE", ""))
+            Point.parse(number(one, "DATE"), number(one, "ID"), one.findtext("SOURCE", ""))
             for one in item.findall("BACKUP_INCREMENTS/INCREMENT")
         )
+        label = LABEL.search(item.findtext("BACKUP_INCREMENTS/INCREMENT[last()]/SOURCE", source)) if is_backup else None
         return cls(
             id=number(item, "ID"),
             name=item.findtext("NAME", ""),
@@ -204,8 +218,9 @@ class Image:
             # A locked image keeps its mark, because it cannot be updated.
             wanted=opts_in(item.find("TEMPLATE"), not restore or item.find("LOCK") is not None),
             vm=number(item, "VMS/ID") if is_backup else -1,
-            points=(increments or (Point(created, -1, source),)) if is_backup else (),
-            job=number(item, "TEMPLATE/BACKUP_JOB_ID"),
+            points=(increments or (Point.parse(created, -1, source),)) if is_backup else (),
+            job=int(label["job"] or -1) if label else number(item, "TEMPLATE/BACKUP_JOB_ID"),
+            placed=int(label["repository"] or -1) if label else None,
             owner=number(item, "UID"),
             error=item.findtext("TEMPLATE/ERROR", ""),
             format=item.findtext("FORMAT", "").lower(),
@@ -219,6 +234,11 @@ class Image:
     def restored(self) -> bool:
         """Whether the image is a disk from a VM's backup that is incomplete, or lasts only as long as its VM."""
         return bool(self.restore)
+
+    @property
+    def repository(self) -> int:
+        """The job after which a backup's repository is named, or -1 if it is named after its VM."""
+        return self.job if self.placed is None else self.placed
 
     @property
     def latest(self) -> int:

@@ -46,7 +46,6 @@ class Cloud(Oned):
             (backup_run, "open_repository", self.open_repository),
             (backup_run, "control_plane", Mock(save=self._save_control_plane)),
             (backup_run, "retention", Mock(clean_up=self._clean_up)),
-            (vm_backups, "retention", Mock()),
             (vm_backups, "protection", Mock(reclaim_vms=vm_backups.protection.reclaim_vms)),
             (vm_backups, "datastore", Mock(**{"prepare.return_value": DATASTORE})),
             (staging, "measure", lambda *_arguments: staging.Size(1000, 10)),

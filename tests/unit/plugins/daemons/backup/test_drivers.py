@@ -65,6 +65,8 @@ def test_live_full_backup_thaws_the_vm_and_stops_libvirts_job_after_an_error():
     [
         ("<SOURCE>0a1b2c3d</SOURCE><TEMPLATE><BACKUP_JOB_ID><![CDATA[3]]></BACKUP_JOB_ID></TEMPLATE>", True),
         ("<TEMPLATE><BACKUP_JOB_ID><![CDATA[3 4]]></BACKUP_JOB_ID></TEMPLATE>", False),
+        ("<SOURCE>0a1b2c3d_t9_j1_r0</SOURCE>", True),
+        ("<SOURCE>0a_t9</SOURCE>", False),
         ("<SOURCE>0a</SOURCE>", False),
         ("<BACKUP_INCREMENTS><INCREMENT><SOURCE>latest</SOURCE></INCREMENT></BACKUP_INCREMENTS>", False),
     ],

@@ -12,9 +12,10 @@ import pytest
 from ansible_collections.nebula.ha.plugins.daemons.backup import locks, repair, retention, upkeep, verification
 from ansible_collections.nebula.ha.plugins.daemons.backup.config import Config
 from ansible_collections.nebula.ha.plugins.daemons.backup.restic import CONTROL_PLANE, Repository
+from ansible_collections.nebula.ha.plugins.daemons.backup.state import STATE_ATTRIBUTE, State
 from ansible_collections.nebula.ha.plugins.daemons.backup.upkeep import Check, Pruning
 from ansible_collections.nebula.ha.plugins.daemons.lib.cloud import system
-from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.model import READY, Disk, Image, Point, Vm
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.model import LOCKED, READY, Disk, Image, Point, Vm
 from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import CloudError, run
 from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.zone import wait_for
 
@@ -82,11 +83,11 @@ class Site:
         retention.forget(self.job, [image.source])
         self.backups.remove(image)
 
-    def back_up(self, days_ago, data=None):
+    def back_up(self, days_ago, data=None, tags="one-1"):
         """Back up VM 1, and return the largest new pack file."""
         before, at = self.packs(), int(time.time()) - days_ago * DAY
         (self.root / "disk").write_bytes(data or os.urandom(100_000))
-        output = run(self.job.command("backup", "--json", "--force", str(self.root / "disk"))).decode()
+        output = run(self.job.command("backup", "--json", "--force", f"--tag={tags}", str(self.root / "disk"))).decode()
         snapshot = output.partition('"snapshot_id":"')[2][:8]
         self.backups.append(Image(at, "", READY, 100, snapshot, at, vm=1, points=(Point(at, -1, snapshot),), job=1))
         return max(self.packs() - before, key=lambda path: path.stat().st_size)
@@ -151,7 +152,6 @@ def test_unreadable_repository_stops_neither_protection_nor_expiry_in_the_others
     old, last = site.backups
     lost = [replace(old, id=1, job=0), replace(last, id=2, job=0, points=(Point(int(time.time()), -1, "lost"),))]
     site.backups[:0] = lost
-    retention.unlock_repositories(CONFIG, site.backups)
     (error,) = site.clean_up()
     assert "vms/job_0" in error
     assert site.backups == [*lost, replace(last, retention="YES", locked_by=0)]
@@ -173,12 +173,33 @@ def test_prune_rewrites_data_only_beyond_the_tolerance_and_within_the_budget(sit
     assert (retention.prune(site.job, 0, urgent=True), pack.exists()) == (True, False)
 
 
-def test_data_of_an_interrupted_first_upload_stays_until_the_retention_is_lowered(site):
-    partial = site.back_up(0)
-    site.delete_image(site.backups[0])
+def test_vm_without_a_backup_postpones_no_prune(site):
+    old, _new = site.back_up(20), site.back_up(1)
+    site.guests.append(replace(site.guests[0], id=2))
     site.make_prune_due()
-    assert (site.clean_up(make_room=True), partial.exists()) == ([], True)
-    assert (site.clean_up(replace(CONFIG, keep_days=7)), partial.exists()) == ([], False)
+    assert (site.clean_up(), old.exists()) == ([], False)
+
+
+def test_lowered_retention_frees_space_at_once(site):
+    old, _new = site.back_up(10), site.back_up(1)
+    assert (site.clean_up(), old.exists()) == ([], True)
+    assert (site.clean_up(replace(CONFIG, keep_days=7)), old.exists()) == ([], False)
+
+
+def test_snapshot_that_an_owner_has_deleted_is_forgotten_unless_oned_may_yet_list_it(site):
+    for days_ago in (3, 2, 1):
+        site.back_up(days_ago, tags="one-1" if days_ago == 1 else "one-1,unscheduled")
+    kept, _deleted, interrupted = site.backups
+    (idle,), restored = site.guests, State(since=int(time.time()) + 1)
+    for vm, image, state, left in (
+        (replace(idle, lcm_state=69), kept, State(), 3),
+        (idle, replace(kept, state=LOCKED), State(), 3),
+        (idle, kept, restored, 3),
+        (idle, kept, State(), 2),
+    ):
+        site.guests, site.backups, site.stored[STATE_ATTRIBUTE] = [vm], [image], state.serialize()
+        assert (site.clean_up(), len(site.job.snapshots())) == ([], left)
+    assert {one.id for one in site.job.snapshots()} == {kept.source, interrupted.source}
 
 
 def test_nothing_is_deleted_while_a_reader_holds_a_lock(site):

@@ -1,14 +1,11 @@
 """When and how much is pruned and verified."""
 
 import random
-from dataclasses import replace
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.backup import upkeep
 from ansible_collections.nebula.ha.plugins.daemons.backup.upkeep import Check, Pruning
-from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.model import Vm
 
-from .documents import vm
 from .samples import DAY, HOUR, NOW
 
 LINK = 100 * 10**6 // 8
@@ -28,11 +25,6 @@ LINK = 100 * 10**6 // 8
 def test_prune_is_due_by_date_or_request_and_waits_three_weeks_for_an_upload(days_ahead, uploading, make_room, due):
     record = Pruning(NOW + days_ahead * DAY, 14 * DAY)
     assert upkeep.is_prune_due(record, NOW, uploading=uploading, make_room=make_room) == due
-
-
-@pytest.mark.parametrize(("job", "awaited"), [(-1, True), (7, False)])
-def test_prune_does_not_wait_for_a_vm_in_an_operators_own_job(job, awaited):
-    assert upkeep.awaits_first_upload([replace(Vm.parse(vm(1)), job=job)], []) == awaited
 
 
 @pytest.mark.parametrize(("size", "days"), [(0, 1), (10**8, 1), (10**11, 32), (10**13, 256)])

@@ -81,6 +81,13 @@ def test_authorized_restore_does_not_cover_another_user_snapshot_or_datastore(re
     assert not admits(restoring, "CP", text)
 
 
+def test_restore_of_a_labelled_backup_admits_only_its_own_snapshots():
+    policy = Policy()
+    assert admits(policy, "RESTORE", restore().replace("</SOURCE>", "_t9_r3</SOURCE>"))
+    assert admits(policy, "CP", copy())
+    assert not admits(policy, "CP", copy(URL.replace("4e5f6a7b", "ffffffff")))
+
+
 def test_short_snapshot_ids_of_rsync_backups_are_accepted():
     assert admits(Policy(), "STAT", stat("rsync://100//0:0a1b2c/disk.0.0", "rsync"))
 

@@ -5,7 +5,7 @@
 module NebulaBackupIds
 
     # restic would also accept a short prefix of a snapshot's ID, which is easy to guess.
-    FORMATS = { 'BACKUP_JOB_ID' => /\A\d*\z/, 'SOURCE' => /\A(\h{8,})?\z/ }.freeze
+    FORMATS = { 'BACKUP_JOB_ID' => /\A\d*\z/, 'SOURCE' => /\A(\h{8,}(_[tjr]\d+)*)?\z/ }.freeze
 
     def initialize(action, *)
         root = REXML::Document.new(action).root

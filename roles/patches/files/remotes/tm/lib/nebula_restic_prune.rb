@@ -12,10 +12,19 @@ module NebulaResticPrune
         super(cmd, opts.reject {|name, _| PRUNE_OPTIONS.include?(name) })
     end
 
+    # Even forgetting locks a repository against other VMs' backups, so the service does that for an owner.
+    def remove_snapshots(*)
+        super unless @label && pruned_by_service? && !scheduled?
+    end
+
     private
 
+    def scheduled?
+        safe_get('IMAGE/TEMPLATE/NEBULA_HA_RETAINED', nil)
+    end
+
     def pruned_by_service?
-        @repo_id.to_s.start_with?('job_') && safe_get("#{@prefix}TEMPLATE/NEBULA_HA_PRUNES", 'NO') == 'YES'
+        (@repo_id.to_s.start_with?('job_') || scheduled?) && safe_get("#{@prefix}TEMPLATE/NEBULA_HA_PRUNES", 'NO') == 'YES'
     end
 
 end
