@@ -149,10 +149,16 @@ class Run:
         self._round.record_clean_up(time.time())
         try:
             uefi.remove_unused(self._config, self._zone)
-            errors = retention.clean_up(self._config, self._zone, self._repository, self._repository_id)
+            errors = retention.clean_up(
+                self._config, self._zone, self._repository, self._repository_id, has_time=self._has_time
+            )
         except (CloudError, CallError) as error:
             errors = [str(error)]
         self._record_errors(Step.CLEAN_UP, errors, cleaned=self._round.cleaned)
+
+    def _has_time(self) -> bool:
+        is_awaited = self._is_superseded() or any(vm.is_backing_up or vm.is_restoring for vm in self._zone.vms())
+        return not is_awaited and self._round.has_spare_time(time.time())
 
     def _make_room(self, error: str) -> bool:
         """Prune once if an operator's run lacks space. Scheduled runs would erode a full repository unnoticed."""

@@ -1,7 +1,7 @@
 # Copyright: Nebula HA contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Delete expired backups after every run, and free their space about once a week.
+"""Delete expired backups after every run, and free their space once a day.
 
 Deleting only forgets snapshots. A prune reads all snapshots, locks the repository and may rewrite data.
 """
@@ -28,15 +28,21 @@ from .upkeep import PRUNING_ATTRIBUTE, Pruning
 
 
 def clean_up(
-    config: Config, zone: Zone, repository: Repository, repository_id: str, make_room: bool = False
+    config: Config,
+    zone: Zone,
+    repository: Repository,
+    repository_id: str,
+    make_room: bool = False,
+    *,
+    has_time: Callable[[], bool] = lambda: False,
 ) -> list[str]:
     """Delete what has expired, while no VM is being backed up. Return an error for each backup that stays.
 
-    `make_room` prunes at once, for a repository that may be full.
+    `make_room` prunes at once, for a repository that may be full. `has_time` allows a prune another pass.
     """
     if zone.attributes().get(RESTORED_ATTRIBUTE):
         return []
-    return _CleanUp(config, zone, repository_id, make_room).execute(repository)
+    return _CleanUp(config, zone, repository_id, make_room, has_time).execute(repository)
 
 
 def forget(repository: Repository, snapshots: Collection[str]) -> None:
@@ -45,16 +51,23 @@ def forget(repository: Repository, snapshots: Collection[str]) -> None:
         run(repository.command("forget", *sorted(snapshots)))
 
 
-def prune(repository: Repository, bandwidth_kib: int, urgent: bool) -> bool:
-    """Free unused space with a bounded amount of repacking. Return whether what remains is tolerable."""
+def prune(
+    repository: Repository, bandwidth_kib: int, urgent: bool, has_time: Callable[[], bool] = lambda: False
+) -> bool:
+    """Free unused space, in passes that each keep their result. Return whether what remains is tolerable."""
     percent = upkeep.URGENT_UNUSED_PERCENT if urgent else upkeep.UNUSED_PERCENT
     # The cache would hold the file lists of all snapshots on the root file system: gigabytes for 10 TB.
     options = ["--quiet=false", "--no-cache", f"--max-unused={percent}%", f"--limit-download={bandwidth_kib}"]
-    for size in upkeep.list_repack_sizes(upkeep.budget(bandwidth_kib), urgent):
+    limit = upkeep.budget(bandwidth_kib)
+    size = 0 if urgent else limit
+    while True:
+        began = time.monotonic()
         output = transfer(repository.command("prune", *options, f"--max-repack-size={size}"))
         if not upkeep.exceeds(output.decode(errors="replace"), percent):
             return True
-    return False
+        if size >= limit and not has_time():
+            return False
+        size = upkeep.size_next_pass(size, time.monotonic() - began, limit)
 
 
 def _lacks_images(wanted: Iterable[Image], snapshots: Sequence[Snapshot]) -> bool:
@@ -66,11 +79,14 @@ def _lacks_images(wanted: Iterable[Image], snapshots: Sequence[Snapshot]) -> boo
 class _CleanUp:
     """One pass over all repositories. A failure in one does not stop the others."""
 
-    def __init__(self, config: Config, zone: Zone, repository_id: str, make_room: bool) -> None:
+    def __init__(
+        self, config: Config, zone: Zone, repository_id: str, make_room: bool, has_time: Callable[[], bool]
+    ) -> None:
         self._config = config
         self._zone = zone
         self._id = repository_id
         self._make_room = make_room
+        self._has_time = has_time
         self._now = int(time.time())
         self._keep_s = int(config.retention_days * DAY_S)
         self._periods = config.keep_weeks, config.keep_months
@@ -97,7 +113,7 @@ class _CleanUp:
         expired = self._find_expired(readable, ended, snapshots)
         in_use = {CONTROL_PLANE, *map(upkeep.directory_of, backups)}
         for name in in_use - self._records.keys():
-            self._records[name] = Pruning(self._now + upkeep.WEEKLY_S, self._keep_s)
+            self._records[name] = Pruning(self._now + upkeep.DAILY_S, self._keep_s)
         self._store()
 
         def find_orphans(found: Sequence[Snapshot]) -> set[str]:
@@ -175,12 +191,13 @@ class _CleanUp:
         self._store()
         log(f"Pruning {name}")
         try:
-            complete = prune(repository, self._config.bandwidth_kib, urgent)
+            complete = prune(repository, self._config.bandwidth_kib, urgent, self._has_time)
         except CloudError as error:
             self._records[name] = before if locks.is_locked(error) else replace(before, due=self._now + upkeep.DAILY_S)
             raise
-        if complete:
-            self._records[name] = Pruning(self._now + upkeep.WEEKLY_S, self._keep_s)
+        # An incomplete prune stays due, so the next run continues it, and health sees how long that lasts.
+        unfinished = replace(before, due=min(before.due, self._now), keep_s=self._keep_s)
+        self._records[name] = Pruning(self._now + upkeep.DAILY_S, self._keep_s) if complete else unfinished
         return complete
 
     def _store(self) -> None:

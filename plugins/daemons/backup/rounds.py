@@ -131,6 +131,10 @@ class Round:
             return now - self.control >= RETRY_S
         return self.unsaved and now - self.control >= max(CHECKPOINT_S, self._control_s / CHECKPOINT_SHARE)
 
+    def has_spare_time(self, now: float) -> bool:
+        """Return whether the window is open, and neither the next round nor an operator waits for this one's end."""
+        return not self.asked and self._last_start(now) == self.began and is_open(self.window, now)
+
     def list_pending(self, vms: Iterable[Candidate]) -> list[Candidate]:
         """Return the VMs that have no backup from this round."""
         return [vm for vm in vms if vm.saved <= self.began and vm.id not in self._done]

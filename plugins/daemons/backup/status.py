@@ -110,6 +110,7 @@ def summarize(
         "too_slow": asdict(pace) if pace and pace.is_too_slow else None,
         "verified": min((check.passed for check in checks.values() if check.count), default=None),
         "damaged": sorted(name for name, check in checks.items() if check.damaged),
+        "unpruned": upkeep.list_unpruned(attributes, now),
         "unverified": sorted(
             name for name, check in checks.items() if not check.damaged and now - check.passed > UNVERIFIED_S
         ),

@@ -19,13 +19,13 @@ from .restic import CONTROL_PLANE, VMS
 # Two zone attributes, because pruning and verification run in different threads.
 PRUNING_ATTRIBUTE, VERIFICATION_ATTRIBUTE = "NEBULA_HA_BACKUP_PRUNING", "NEBULA_HA_BACKUP_VERIFICATION"
 HOUR_S = 3600
-# A day and a week, less the hours by which the end of a run varies.
-DAILY_S, WEEKLY_S = DAY_S - 4 * HOUR_S, 7 * DAY_S - 4 * HOUR_S
+# A day, less the hours by which the end of a run varies.
+DAILY_S = DAY_S - 4 * HOUR_S
 # A prune waits this long for an image's first upload, or for a lock without reporting it.
 POSTPONE_S = 21 * DAY_S
 # The unused part of a repository that is left alone, normally and when the operator needs space.
 UNUSED_PERCENT, URGENT_UNUSED_PERCENT = 20, 5
-# What one prune repacks or one check reads at most: 46 minutes at 100 Mbit/s.
+# What a prune's first pass repacks or one check reads at most: 46 minutes at 100 Mbit/s.
 BUDGET = 32 * 2**30
 # restic's usual size of a pack file, and the most subsets that `restic check` accepts.
 PACK, MAX_PARTS = 16 * MIB, 256
@@ -101,7 +101,7 @@ def directory_for(vm: int, repository: int) -> str:
 
 
 def budget(bandwidth_kib: int) -> int:
-    """Return the bytes that one prune repacks or one check reads: about an hour's worth."""
+    """Return the bytes that a prune's first pass repacks or one check reads: about an hour's worth."""
     return min(bandwidth_kib * 1024 * HOUR_S or BUDGET, BUDGET)
 
 
@@ -109,7 +109,7 @@ def is_prune_due(record: Pruning, now: float, *, uploading: bool, make_room: boo
     """Decide whether to prune. A date that is too far ahead comes from a wrong clock."""
     if uploading:
         return now >= record.due + POSTPONE_S
-    return make_room or not now < record.due <= now + WEEKLY_S
+    return make_room or not now < record.due <= now + DAILY_S
 
 
 def needs_room(error: str, records: Iterable[Pruning], keep_days: float) -> bool:
@@ -117,9 +117,19 @@ def needs_room(error: str, records: Iterable[Pruning], keep_days: float) -> bool
     return bool(_NO_SPACE.search(error)) or any(int(keep_days * DAY_S) < record.keep_s for record in records)
 
 
-def list_repack_sizes(limit: int, urgent: bool) -> list[int]:
-    """Return the most that each pass of a prune repacks. In a full repository, each pass makes room for the next."""
-    return [0, limit // 512, limit // 64, limit // 8, limit] if urgent else [limit]
+def size_next_pass(last: int, seconds: float, limit: int) -> int:
+    """Return the most that a prune's next pass repacks. restic counts whole packs, also their unused part."""
+    if last < limit:
+        # In a full repository, each pass makes room for the next.
+        return min(max(8 * last, limit // 512), limit)
+    # Each pass reads all snapshots first, but an owner's backup has to wait for its end.
+    return 2 * last if seconds < HOUR_S / 2 else last
+
+
+def list_unpruned(attributes: Mapping[str, str], now: float) -> list[str]:
+    """Return the repositories whose prune has been postponed or incomplete for a week."""
+    records = parse(attributes.get(PRUNING_ATTRIBUTE, ""), read_repository_id(attributes), Pruning)
+    return sorted(name for name, record in records.items() if now - record.due > 7 * DAY_S)
 
 
 def exceeds(output: str, percent: int) -> bool:

@@ -55,6 +55,13 @@ KINDS = {
     "backup_unverified": row(
         ADVICE, YOU, "backups not verified", "The cause is in the leader's log: journalctl -u nebula-backup"
     ),
+    "backup_unpruned": row(
+        ADVICE,
+        YOU,
+        "pruning falls behind",
+        "Check the repository's free space. Widen one_backup_window, or raise one_backup_bandwidth_mbit or the link's "
+        "speed.",
+    ),
     "backup_unrestorable": row(
         WARNING,
         YOU,
@@ -182,6 +189,9 @@ def _find_shortfalls(view: View, status: Mapping[str, Any]) -> Iterator[Problem]
     if names := status.get("damaged"):
         message = f"Verification has found damage in the backups in {listed(names)}, which no longer expire."
         yield view.problem("backup_damaged", None, "frontends", message)
+    if names := status.get("unpruned"):
+        message = f"No prune of {listed(names)} has been completed for a week, so expired backups still take space."
+        yield view.problem("backup_unpruned", None, "frontends", message)
     if names := status.get("unverified"):
         message = f"The backups in {listed(names)} have not been verified for a week."
         yield view.problem("backup_unverified", None, "frontends", message)

@@ -63,7 +63,8 @@ class Cloud(Oned):
         self.sleep(5)
         return int(self.now), [], bool(self.images_s) and not large_images
 
-    def _clean_up(self, *_arguments, make_room=False):
+    def _clean_up(self, *_arguments, make_room=False, has_time=None):
+        self.has_time = has_time
         assert BACKUP not in [guest.lcm_state for guest in self.guests.values()]
         self.events.append("room" if make_room else CLEAN)
         return []
@@ -452,3 +453,18 @@ def test_vms_that_a_users_job_takes_during_a_run_are_backed_up(cloud_of):
 
     cloud.on_sleep = cloud.require_capacity.side_effect = take_free_vms
     assert (cloud.run(), cloud.state.error) == ([CONTROL, 0, 1, CONTROL, CLEAN], "")
+
+
+def test_prune_yields_to_an_owner_a_request_the_window_and_the_next_round(monkeypatch):
+    cloud = Cloud(monkeypatch, [Guest()], {"window": "01:00-06:00"})
+    cloud.service.back_up()
+    assert cloud.has_time()
+    for subject, name, value in (
+        (cloud.guests[0], "lcm_state", BACKUP),
+        (cloud, "template", {**cloud.template, REQUEST_ATTRIBUTE: "abc"}),
+        (cloud, "now", START + 5 * HOUR),
+        (cloud, "now", START + DAY + 1),
+    ):
+        with monkeypatch.context() as patch:
+            patch.setattr(subject, name, value)
+            assert not cloud.has_time(), name

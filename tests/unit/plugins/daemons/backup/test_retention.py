@@ -120,12 +120,12 @@ def corrupt(pack):
     return data
 
 
-def test_expired_backup_is_deleted_at_once_and_its_data_with_the_weekly_prune(site):
+def test_expired_backup_is_deleted_at_once_and_its_data_with_the_daily_prune(site):
     old, new = site.back_up(20), site.back_up(1)
     assert (site.clean_up(), len(site.backups), old.exists()) == ([], 1, True)
     site.make_prune_due()
     assert (site.clean_up(), old.exists(), new.exists()) == ([], False, True)
-    assert upkeep.parse(site.stored[upkeep.PRUNING_ATTRIBUTE], ID, Pruning)[JOB].due > time.time() + 6 * DAY
+    assert upkeep.parse(site.stored[upkeep.PRUNING_ATTRIBUTE], ID, Pruning)[JOB].due > time.time() + DAY / 2
 
 
 def test_scheduled_backups_are_locked_and_only_they_expire(site):
@@ -169,8 +169,7 @@ def test_prune_rewrites_data_only_beyond_the_tolerance_and_within_the_budget(sit
     monkeypatch.setattr(upkeep, "UNUSED_PERCENT", 5)
     monkeypatch.setattr(upkeep, "BUDGET", 100_000)
     assert (retention.prune(site.job, 0, urgent=False), pack.exists()) == (False, True)
-    monkeypatch.setattr(upkeep, "BUDGET", 2**30)
-    assert (retention.prune(site.job, 0, urgent=True), pack.exists()) == (True, False)
+    assert (retention.prune(site.job, 0, urgent=False, has_time=lambda: True), pack.exists()) == (True, False)
 
 
 def test_vm_without_a_backup_postpones_no_prune(site):

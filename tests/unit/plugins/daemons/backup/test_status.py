@@ -86,6 +86,7 @@ def test_status_reports_damage_lack_of_space_and_backups_in_an_earlier_repositor
         upkeep.VERIFICATION_ATTRIBUTE: upkeep.serialize(checks, "0000bbbb"),
     }
     found = report.collect(Config("one1", {}), zone, attributes, NOW)
+    assert found["unpruned"] == sorted(checks)
     assert (found["damaged"], found["unverified"]) == (["vms/job_0"], ["control-plane"])
     assert [(one["id"], one["waiting"]) for one in found["without"]] == [(1, False)]
     assert [(one["id"], "needs 50 MiB" in one["reason"]) for one in found["unrestorable"]] == [(2, True)]

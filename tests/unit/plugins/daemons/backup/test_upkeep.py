@@ -14,9 +14,9 @@ LINK = 100 * 10**6 // 8
 @pytest.mark.parametrize(
     ("days_ahead", "uploading", "make_room", "due"),
     [
-        (1, False, False, False),
+        (0.5, False, False, False),
         (0, False, False, True),
-        (1, False, True, True),
+        (0.5, False, True, True),
         (400, False, False, True),
         (-20, True, True, False),
         (-21, True, False, True),

@@ -76,6 +76,9 @@ CASES = {
     "a repository is not verified": Case(
         backup_status(unverified=["vms/job_0"]), {"backup_unverified": [None]}, "healthy", LEADER, ["vms/job_0"]
     ),
+    "pruning falls behind": Case(
+        backup_status(unpruned=["vms/job_0"]), {"backup_unpruned": [None]}, "healthy", LEADER, ["vms/job_0"]
+    ),
     "a front-end lacks a tool": Case(
         backup_status(missing_tools="it lacks fuse3"),
         {"backup_unrestorable": ["fe1"]},
