@@ -122,6 +122,10 @@ class Chain:
             if (skip := max(position - first, 0)) < length:
                 yield Extent(first + skip, length - skip, layer, offset + skip)
 
+    def count_bytes(self, position: int) -> int:
+        """Return the amount of data from a position on."""
+        return sum(extent.length for extent in self.extents(position))
+
     def reader(self) -> Command:
         """Return the command that is given extents as JSON, and prints their data."""
         arguments = [sys.executable, "-I", "-c", STREAMER, "read", *self.files]

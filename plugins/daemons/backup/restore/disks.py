@@ -13,7 +13,7 @@ import contextlib
 import json
 import time
 import uuid
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import TypeVar
@@ -23,7 +23,7 @@ from ....module_utils._api.model import template_text
 from ...lib.cloud import target
 from ...lib.cloud.ceph import is_in_ceph
 from ...lib.cloud.model import DISABLED, ERROR, READY, Image
-from ...lib.cloud.system import MIB, QUICK_S, CloudError, UnresponsiveError, summarize
+from ...lib.cloud.system import MIB, QUICK_S, CloudError, Command, UnresponsiveError, summarize
 from ...lib.cloud.transfer import STALL_S, Progress, Report, transfer
 from ...lib.cloud.writer import ATTEMPTS, BATCH, COPIED, COPYING, MONITOR_S, PAUSE_S, place_writer, set_stage
 from ...lib.cloud.zone import Zone, wait_for
@@ -49,32 +49,16 @@ class SavedDisk:
     is_nested_qcow2: bool = False
 
 
-class DiskRestore:
-    """The restore of a VM's disks from one repository. `zone` follows the leader."""
+class Copier:
+    """The copy loop of a VM's restore, as a new VM or in place."""
 
-    def __init__(self, config: Config, zone: Zone, repository: Repository, report: Report | None = None) -> None:
+    def __init__(self, zone: Zone, repository: Repository, report: Report | None = None) -> None:
         self.zone = zone
-        self._config = config
         self._repository = repository
         self._report = report
-        self._run = uuid.uuid4().hex[:8]
-        self._claimed: set[int] = set()
         self._began = time.monotonic()
         # The bytes that this run has copied, and those that remain.
         self._done = self._remaining = 0
-
-    def execute(self, disks: Mapping[int, SavedDisk]) -> dict[int, int]:
-        """Return the complete image of each disk."""
-        if lack := target.find_missing_tools([path for path in target.TOOLS if not Path(path).exists()]):
-            raise CloudError(f"The disks cannot be restored: {lack}. Run nebula.ha.site")
-        try:
-            return self.retry(lambda: self._restore(disks))
-        except CloudError as error:
-            if not self._claimed:
-                raise
-            numbers = ",".join(map(str, sorted(self._claimed)))
-            hint = f"Repeat the restore to continue it, or discard it with: oneimage delete {numbers}"
-            raise type(error)(f"{error}. {hint}") from None
 
     def retry(self, step: Callable[[], Result]) -> Result:
         """Repeat a step across outages of the repository, prunes and changes of leader, while it makes progress."""
@@ -90,8 +74,11 @@ class DiskRestore:
                     raise
                 time.sleep(PAUSE_S)
                 if isinstance(error, CallError):
-                    self.zone = Zone.of_leader(self._config, STALL_S)
+                    self.zone = self._reconnect()
                 wait_for(self._is_repository_up, f"the repository ({error})", STALL_S)
+
+    def _reconnect(self) -> Zone:
+        return self.zone
 
     def _is_repository_up(self) -> bool:
         try:
@@ -99,6 +86,61 @@ class DiskRestore:
         except CloudError:
             time.sleep(PAUSE_S)
             return False
+
+    def _write(self, source: Chain, position: int, image: Image, writer: Command) -> Iterator[int]:
+        """Copy a disk from a position on. Before each batch and at the end, yield the position for another attempt."""
+        size = source.count_bytes(position)
+        for batch in chain.split(source.extents(position), BATCH):
+            self._require_space(image, size)
+            yield position
+            self._report_progress()
+            transfer(source.reader(), writer, given=json.dumps(batch).encode(), report=self._report_progress)
+            length, position = sum(extent.length for extent in batch), batch[-1].start + batch[-1].length
+            self._done, self._remaining, size = self._done + length, self._remaining - length, size - length
+        yield position
+        self._report_progress()
+
+    def _report_progress(self, batch: Progress | None = None) -> None:
+        if self._report:
+            done = self._done + min(batch.done if batch else 0, self._remaining)
+            self._report(Progress(done, self._done + self._remaining, time.monotonic() - self._began))
+
+    def _require_space(self, image: Image, size: int) -> None:
+        """Stop before the datastore is full, which would halt the VMs that use it."""
+
+        def find_lack() -> str:
+            return target.find_missing_space(self.zone.read("one.datastore.info", image.datastore), size // MIB)
+
+        with contextlib.suppress(CloudError):
+            wait_for(lambda: not find_lack(), "free space", MONITOR_S)
+            return
+        raise PermanentError(f"{image.name} cannot be restored: {find_lack() or 'its datastore was full'}")
+
+
+class DiskRestore(Copier):
+    """The restore of a VM's disks into new images. `zone` follows the leader."""
+
+    def __init__(self, config: Config, zone: Zone, repository: Repository, report: Report | None = None) -> None:
+        super().__init__(zone, repository, report)
+        self._config = config
+        self._run = uuid.uuid4().hex[:8]
+        self._claimed: set[int] = set()
+
+    def execute(self, disks: Mapping[int, SavedDisk]) -> dict[int, int]:
+        """Return the complete image of each disk."""
+        if lack := target.find_missing_tools([path for path in target.TOOLS if not Path(path).exists()]):
+            raise CloudError(f"The disks cannot be restored: {lack}. Run nebula.ha.site")
+        try:
+            return self.retry(lambda: self._restore(disks))
+        except CloudError as error:
+            if not self._claimed:
+                raise
+            numbers = ",".join(map(str, sorted(self._claimed)))
+            hint = f"Repeat the restore to continue it, or discard it with: oneimage delete {numbers}"
+            raise type(error)(f"{error}. {hint}") from None
+
+    def _reconnect(self) -> Zone:
+        return Zone.of_leader(self._config, STALL_S)
 
     def _restore(self, disks: Mapping[int, SavedDisk]) -> dict[int, int]:
         # Users can give their images any name.
@@ -113,9 +155,9 @@ class DiskRestore:
                     if disk.is_nested_qcow2:
                         source = nested_qcow2.unwrap(source)
                     image, position = self._claim(found.get(key), disk, source)
-                    plans.append((source, image, position, sum(one.length for one in source.extents(position))))
+                    plans.append((source, image, position))
                     result[key] = image.id
-                self._remaining = sum(size for *_plan, size in plans)
+                self._remaining = sum(source.count_bytes(position) for source, _image, position in plans)
                 for plan in plans:
                     self._copy(*plan)
         for image_id in result.values():
@@ -160,32 +202,9 @@ class DiskRestore:
         self.zone.call("one.image.enable", oid, False)
         return image
 
-    def _copy(self, source: Chain, image: Image, position: int, size: int) -> None:
+    def _copy(self, source: Chain, image: Image, position: int) -> None:
         writer = place_writer(self._config, self.zone, image, self.zone.read("one.datastore.info", image.datastore))
-        for batch in chain.split(source.extents(position), BATCH):
-            length = sum(extent.length for extent in batch)
-            self._require_space(image, size)
+        for reached in self._write(source, position, image, writer):
             self._require_claim(image)
-            self._report_progress()
-            transfer(source.reader(), writer, given=json.dumps(batch).encode(), report=self._report_progress)
-            self._require_claim(image)
-            set_stage(self.zone, image.id, COPYING, batch[-1].start + batch[-1].length, self._run)
-            self._done, self._remaining, size = self._done + length, self._remaining - length, size - length
+            set_stage(self.zone, image.id, COPYING, reached, self._run)
         set_stage(self.zone, image.id, COPIED)
-        self._report_progress()
-
-    def _report_progress(self, batch: Progress | None = None) -> None:
-        if self._report:
-            done = self._done + min(batch.done if batch else 0, self._remaining)
-            self._report(Progress(done, self._done + self._remaining, time.monotonic() - self._began))
-
-    def _require_space(self, image: Image, size: int) -> None:
-        """Stop before the datastore is full, which would halt the VMs that use it."""
-
-        def find_lack() -> str:
-            return target.find_missing_space(self.zone.read("one.datastore.info", image.datastore), size // MIB)
-
-        with contextlib.suppress(CloudError):
-            wait_for(lambda: not find_lack(), "free space", MONITOR_S)
-            return
-        raise PermanentError(f"The image {image} cannot be restored: {find_lack() or 'its datastore was full'}")

@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import base64
 import contextlib
 import grp
 import importlib.util
@@ -19,13 +18,12 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from ...lib.cloud.model import number
-from ...lib.cloud.system import MIB, QUICK_S, CloudError, Command, require_space, run, spare_mb, start
+from ...lib.cloud.system import MIB, QUICK_S, CloudError, Command, require_space, spare_mb, start
 from ...lib.cloud.transfer import transfer
 from ...lib.cloud.zone import Zone, wait_for
 from .. import catalog, upkeep
 from ..config import Config
-from ..database import parse_body
-from ..restic import Repository, Snapshot
+from ..restic import Repository
 from . import chain, guest_files, nested_qcow2, view, vm
 
 USER = "nebula-guestfs"
@@ -108,24 +106,14 @@ def _open_backup(config: Config, request: Request) -> Iterator[tuple[str, list[s
     backups = vm.read_backups(config, zone)
     backup = vm.select_backup(backups[vm.find_vm(zone, backups, request.vm)], request.backup)
     repository = Repository.of(config, upkeep.directory_of(backup.image))
-    snapshots = repository.snapshots()
-    files = vm.list_disk_files(backup, snapshots)
-    (last,) = (snapshot for snapshot in snapshots if snapshot.id == backup.point.snapshot)
-    nested = _find_nested(repository, last)
+    contents = vm.Contents(repository, backup)
+    files, attached = contents.files, contents.record.findall("TEMPLATE/DISK")
+    nested = {number(disk, "DISK_ID") for disk in attached if nested_qcow2.is_nested(disk)}
     with chain.mount(repository) as root:
         saved = {disk: chain.Chain.read([f"{root}/{name}" for name in files[disk]]) for disk in sorted(files)}
         sources = [nested_qcow2.unwrap(source) if disk in nested else source for disk, source in saved.items()]
         with view.open_views(sources) as disks:
             yield f"backup {backup.name} of {catalog.format_time(backup.point.time)}", disks
-
-
-def _find_nested(repository: Repository, snapshot: Snapshot) -> set[int]:
-    """Return the disks whose saved data is a qcow2 file."""
-    paths = [path for path in snapshot.paths if Path(path).name == vm.RECORD]
-    text = run(repository.command("dump", "--no-lock", snapshot.id, paths[0])) if paths else b""
-    if (record := parse_body({"body": base64.b64decode(text)})) is None:
-        raise CloudError("The backup lacks the VM's record. Choose another")
-    return {number(disk, "DISK_ID") for disk in record.findall("TEMPLATE/DISK") if nested_qcow2.is_nested(disk)}
 
 
 def read_disks(disks: Sequence[str], action: str, request: Request, *consumers: Command) -> bytes:

@@ -29,7 +29,7 @@ from ..config import Config
 from ..database import parse_body, serialize
 from ..restic import Repository, Snapshot
 from . import vm_template
-from .disks import DiskRestore, SavedDisk
+from .disks import DiskRestore, PermanentError, SavedDisk
 from .disposal import OF_VM
 from .nested_qcow2 import is_nested
 from .vm_template import DISPOSABLE_ATTRIBUTE, ORIGIN_ATTRIBUTE, PENDING
@@ -109,12 +109,30 @@ def list_disk_files(backup: Backup, snapshots: Iterable[Snapshot]) -> dict[int, 
     for point in sorted(backup.image.points, key=lambda one: one.increment):
         if point.increment <= backup.point.increment:
             if point.snapshot not in paths:
-                raise CloudError(f"Backup {backup.name} is no longer complete in the repository. Choose another")
+                raise PermanentError(f"Backup {backup.name} is no longer complete in the repository. Choose another")
             names = ((PurePosixPath(path).name.split("."), point.snapshot + path) for path in paths[point.snapshot])
             layers.append({int(name[1]): path for name, path in names if name[0] == "disk" and name[1].isdecimal()})
     if partial := [disk for disk in layers[-1] if any(disk not in layer for layer in layers)]:
-        raise CloudError(f"Backup {backup.name} has only some increments of disk {partial[0]}. Choose another")
+        raise PermanentError(f"Backup {backup.name} has only some increments of disk {partial[0]}. Choose another")
     return {disk: [layer[disk] for layer in layers] for disk in layers[-1]}
+
+
+class Contents:
+    """What a backup holds: the `files` of each disk, the VM's `record`, and its firmware's state if it has any."""
+
+    def __init__(self, repository: Repository, backup: Backup) -> None:
+        snapshots = repository.snapshots()
+        self.files = list_disk_files(backup, snapshots)
+        (last,) = (snapshot for snapshot in snapshots if snapshot.id == backup.point.snapshot)
+
+        def read(name: str) -> bytes:
+            path = next((path for path in last.paths if PurePosixPath(path).name == name), "")
+            return run(repository.command("dump", "--no-lock", last.id, path)) if path else b""
+
+        record = parse_body({"body": base64.b64decode(read(RECORD))})
+        if record is None or number(record, "ID") != backup.image.vm:
+            raise PermanentError(f"Backup {backup.name} lacks the VM's record. Choose another")
+        self.record, self.tpm_state, self.variables = record, read(TPM_STATE), read(UEFI_VARIABLES)
 
 
 class VmRestore:
@@ -155,18 +173,8 @@ class VmRestore:
         """Restore the VM, and return a message."""
         repository = Repository.of(self._config, upkeep.directory_of(self._backup.image))
         restore = DiskRestore(self._config, self._zone, repository, report)
-        snapshots = restore.retry(repository.snapshots)
-        files = list_disk_files(self._backup, snapshots)
-        (last,) = (snapshot for snapshot in snapshots if snapshot.id == self._backup.point.snapshot)
-
-        def read(name: str) -> bytes:
-            path = next((path for path in last.paths if PurePosixPath(path).name == name), "")
-            return restore.retry(lambda: run(repository.command("dump", "--no-lock", last.id, path))) if path else b""
-
-        record = parse_body({"body": base64.b64decode(read(RECORD))})
-        if record is None:
-            raise CloudError(f"Backup {self._backup.name} lacks the VM's record. Choose another")
-        tpm_state, variables = base64.b64encode(read(TPM_STATE)).decode(), read(UEFI_VARIABLES)
+        contents = restore.retry(lambda: Contents(repository, self._backup))
+        record, files, variables = contents.record, contents.files, contents.variables
         if self.result < 0:
             saved = {
                 key: SavedDisk(self._name_image(key), number(disk, "DATASTORE_ID"), files[key], is_nested(disk))
@@ -180,7 +188,7 @@ class VmRestore:
         self._hand_over_images(record, owner)
 
         def set_attributes(origin: str) -> None:
-            attributes = vm_template.build_user_template(record, origin, tpm_state)
+            attributes = vm_template.build_user_template(record, origin, base64.b64encode(contents.tpm_state).decode())
             self._zone.call("one.vm.update", self.result, serialize(attributes), 0)
 
         set_attributes(self._origin + PENDING)

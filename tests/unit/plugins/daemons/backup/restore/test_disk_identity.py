@@ -9,6 +9,7 @@ from xml.etree.ElementTree import tostring
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.backup.restic import Snapshot
 from ansible_collections.nebula.ha.plugins.daemons.backup.restore import in_place
+from ansible_collections.nebula.ha.plugins.daemons.backup.restore import vm as restore
 from ansible_collections.nebula.ha.plugins.daemons.backup.restore.in_place_plan import select_backup
 from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.model import Image
 from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import CloudError
@@ -49,7 +50,7 @@ def test_only_disks_that_stayed_attached_are_overwritten(monkeypatch, second, hi
     record = vm(7, disks=[RBD, second], template=context)
     repository = Mock(snapshots=lambda: [Snapshot("s1-0", 0, paths=("/vm.xml", "/disk.0.0", "/disk.1.0"))])
     monkeypatch.setattr(in_place, "Repository", Mock(of=Mock(return_value=repository)))
-    monkeypatch.setattr(in_place, "run", lambda _command: b64encode(tostring(record)))
+    monkeypatch.setattr(restore, "run", lambda _command: b64encode(tostring(record)))
     monkeypatch.setattr(in_place, "as_oneadmin", contextlib.nullcontext)
     monkeypatch.setattr(in_place, "NewDisks", lambda *_: Mock(prepare=Mock(side_effect=CloudError("writing"))))
     zone = Mock(call=query, record=lambda _vm: record, vm=lambda _vm: Mock(since=9))

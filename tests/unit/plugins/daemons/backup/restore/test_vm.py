@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.backup.restic import Repository, Snapshot
-from ansible_collections.nebula.ha.plugins.daemons.backup.restore import chain, disks
+from ansible_collections.nebula.ha.plugins.daemons.backup.restore import chain, disks, in_place
 from ansible_collections.nebula.ha.plugins.daemons.backup.restore.vm import (
     Backup,
     VmRestore,
@@ -181,6 +181,38 @@ def test_transient_read_error_is_retried(cloud):
     cloud.restore()
     assert cloud.batches == 4
     assert_restored(cloud.only_image())
+
+
+@pytest.fixture
+def restore_in_place(cloud, monkeypatch):
+    """A function that restores the VM in place. Its disk is the file disk.0."""
+    context = "<CONTEXT><DISK_ID>1</DISK_ID></CONTEXT>"
+    record = documents.vm(7, state=(3, 71), disks=[documents.FILE + "<DRIVER>qcow2</DRIVER>"], template=context)
+    cloud.oned.vm_pool[7], cloud.oned.system_sqlquery = record, lambda _query: "<SQL_COMMAND/>"
+    cloud.path(1, "vm.xml").write_bytes(base64.b64encode(ET.tostring(record)))
+    (cloud.directory / "disk.0").write_text("old")
+    monkeypatch.setattr(system, "SERVICE_USER", "root")
+    monkeypatch.setattr(in_place, "as_oneadmin", contextlib.nullcontext)
+    monkeypatch.setattr(in_place, "directory_of", lambda _vm: cloud.directory)
+    return lambda: in_place.InPlaceRestore(CONFIG, cloud.oned, Backup(cloud.image, cloud.image.points[1])).execute(-1)
+
+
+def test_restore_in_place_repeats_only_the_interrupted_batch(cloud, restore_in_place):
+    cloud.fail_from(2, 2)
+    restore_in_place()
+    assert cloud.batches == 4
+    assert_restored(replace(cloud.image, source=cloud.directory / "disk.0"))
+
+
+def test_restore_in_place_does_not_resume_once_the_vm_has_left_it(cloud, restore_in_place):
+    def recover_and_fail():
+        set_text(cloud.oned.vm_pool[7], "LCM_STATE", 3)
+        raise CloudError("Input/output error")
+
+    cloud.before_batch = recover_and_fail
+    with pytest.raises(CloudError, match="left the state"):
+        restore_in_place()
+    assert (cloud.batches, (cloud.directory / "disk.0").read_text()) == (1, "old")
 
 
 def test_incomplete_image_that_was_enabled_is_replaced(cloud):
