@@ -17,6 +17,7 @@ from ..lib.cloud.config import DATASTORES
 from ..lib.cloud.model import WITHOUT_DATA, Vm, number
 from ..lib.cloud.system import MAX_RESERVE_MB, MIB, CloudError, Command, remote, run
 from ..lib.cloud.zone import Zone
+from ..lib.disks.rbd import Image
 
 # Without the feature fast-diff, rbd queries every possible object of an image.
 MEASURE_S = 3600
@@ -67,8 +68,8 @@ def write_script(record: Element, directory: str, volatile: bool, ceph: bool = T
         if disk.findtext("DISK_TYPE", "").upper() == "RBD":
             if not ceph:
                 continue
-            image = _name_image(disk, number(record, "ID"))
-            diff = shlex.join(rbd_command(read_access(disk.findtext), "diff", "--whole-object", "--format=json", image))
+            image = Image.of_disk(number(record, "ID"), disk)
+            diff = shlex.join(rbd_command(image.options, "diff", "--whole-object", "--format=json", image.name))
             lines.append(f"all=$({diff} | {SUM_RBD}); new=$all")
             if increment >= 0:
                 lines.append(f"new=$({diff} --from-snap=one_backup_{increment} | {SUM_RBD}) || new=$all")
@@ -80,13 +81,6 @@ def write_script(record: Element, directory: str, volatile: bool, ceph: bool = T
             lines.append(f"all=$({extents} | {SUM_FILE}); new=$all")
         lines.append("allocated=$((allocated + all)) changed=$((changed + new))")
     return "\n".join([*lines, "echo $allocated $changed\n"])
-
-
-def _name_image(disk: Element, vm: int) -> str:
-    suffix = f"-{vm}-{number(disk, 'DISK_ID')}"
-    if disk.findtext("TYPE", "").upper() == "FS":
-        return f"{disk.findtext('POOL_NAME')}/one-sys{suffix}"
-    return disk.findtext("SOURCE", "") + (suffix if disk.findtext("CLONE") == "YES" else "")
 
 
 def compute_spare_mb(total_mb: int, free_mb: int, ceph_used: float | None = None) -> int:

@@ -77,9 +77,15 @@ def summarize(
     `other_jobs` has the backup jobs that are not the service's.
     """
     state, limit = State.parse(attributes.get(STATE_ATTRIBUTE, "")), INTERVALS * longest_interval(schedule)
-    latest = {vm: image.latest for vm, image in find_latest(images).items()}
+    wanted = {vm.id: vm for vm in vms if vm.wanted and vm.disks and vm.node}
+
+    def counts(image: Image, vm: Vm) -> bool:
+        # A disk that was attached after a scheduled backup is in the next one.
+        return (image.job >= 0 and vm.is_on_node) or image.has_disks(len(support.disks_of(vm)))
+
+    complete = (image for image in images if image.vm in wanted and counts(image, wanted[image.vm]))
+    latest = {vm: image.latest for vm, image in find_latest(complete).items()}
     latest.update({vm: max(at, latest.get(vm, 0)) for vm, at in stopped_vms.read_times(attributes).items()})
-    wanted = [vm for vm in vms if vm.wanted and vm.disks and vm.node]
     checks = upkeep.read_checks(attributes)
 
     def describe(vm: Vm) -> dict[str, Any]:
@@ -105,7 +111,7 @@ def summarize(
         "error": state.error,
         "restored": attributes.get(RESTORED_ATTRIBUTE, ""),
         "total": len(wanted),
-        "without": [describe(vm) for vm in wanted if lacks_backup(vm)],
+        "without": [describe(vm) for vm in wanted.values() if lacks_backup(vm)],
         "run": asdict(progress) if progress else None,
         "too_slow": asdict(pace) if pace and pace.is_too_slow else None,
         "verified": min((check.passed for check in checks.values() if check.count), default=None),

@@ -71,7 +71,9 @@ class StoppedVms:
         self.kept: dict[int, Point] = {}
         self.due: list[Vm] = []
         for vm in vms:
-            saved = max((one.latest for one in scheduled if one.vm == vm.id), default=0)
+            saved = max(
+                (one.latest for one in scheduled if one.vm == vm.id and one.has_disks(len(vm.disks))), default=0
+            )
             if (point := earlier.get(vm.id)) and point.time > saved:
                 self.kept[vm.id], saved = point, point.time
             if vm.wanted and vm.disks and vm.is_stopped_on_share and saved < vm.at_rest_since:
@@ -131,4 +133,6 @@ def _build_export(vm: Vm, disk: Element, home: str, target: str) -> Command:
     if disk.findtext("DISK_TYPE", "").upper() == "RBD":
         image = rbd.Image.of_disk(vm.id, disk)
         source = ["raw", qemu_url(image.options, image.name)]
-    return Command(["qemu-img", "convert", "-U", "-O", "qcow2", "-f", *source, f"{target}/{name}.0"], as_oneadmin=True)
+    # With its default cache, qemu-img would miss a write that fails later, and fill the leader's memory.
+    convert = ["qemu-img", "convert", "-U", "-t", "none", "-O", "qcow2", "-f", *source, f"{target}/{name}.0"]
+    return Command(convert, as_oneadmin=True)

@@ -245,6 +245,10 @@ class Image:
         """The time of a backup's last increment."""
         return max(point.time for point in self.points)
 
+    def has_disks(self, count: int) -> bool:
+        """Return whether a backup has that many disks, as far as it lists them. By default it lacks volatile ones."""
+        return not self.disks or len(self.disks) >= count
+
     @property
     def is_retained(self) -> bool:
         """Whether the datastore guard keeps this backup's data, even in the state DELETE."""
