@@ -52,12 +52,20 @@ def saved(site: Site, disk: bytes, tenant: Tenant, backups: None) -> int:
     return vm.id
 
 
-def test_directory_comes_back_equal_from_all_file_systems(site: Site, saved: int) -> None:
-    site.shell(HOST, f"rm -f /{ARCHIVE}; nebula-backup restore-file {saved} /srv/ /{ARCHIVE}", TIMEOUT_S)
-    with tarfile.open(site.lab.hosts[0].root / ARCHIVE) as tar:
-        files = {f"/srv{one.name[1:]}": stream.read() for one in tar if (stream := tar.extractfile(one))}
+def test_directory_comes_back_equal_but_for_what_is_named(operator: Operator, saved: int, tmp_path: Path) -> None:
+    request = {"restore_vm": saved, "restore_file": "/srv/", "restore_to": str(tmp_path / "srv.tar")}
+    with pytest.raises(AssertionError, match=f"{guest_disk.DEDUPLICATED}: its data"):
+        operator.run("restore", f"--extra-vars={json.dumps(request)}").must_succeed()
+    with tarfile.open(tmp_path / "srv.tar") as tar:
+        files = {str(Path("/srv", one.name)): tar.extractfile(one).read() for one in tar if one.isfile()}
+    assert len(files.pop("/srv/nebula-missing.txt").splitlines()) == 2
     assert files == guest_disk.FILES
-    assert "exists" in site.shell(HOST, f"! nebula-backup restore-file {saved} /etc /{ARCHIVE} 2>&1", TIMEOUT_S)
+
+
+def test_command_fetches_a_directory_and_overwrites_nothing(site: Site, saved: int) -> None:
+    command = f"nebula-backup restore-file {saved} /srv/xfs /{ARCHIVE}"
+    assert "./table" in site.shell(HOST, f"rm -f /{ARCHIVE}; {command} && tar -tf /{ARCHIVE}", TIMEOUT_S)
+    assert "exists" in site.shell(HOST, f"! {command} 2>&1", TIMEOUT_S)
 
 
 def test_playbook_fetches_an_equal_file(operator: Operator, saved: int, tmp_path: Path) -> None:

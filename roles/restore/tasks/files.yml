@@ -40,6 +40,8 @@
         expand_argument_vars: false
       register: __restore_read
       changed_when: true
+      # The command also reports an incomplete archive, which is fetched before the play fails.
+      failed_when: __restore_read.stdout | default('') is not match('Restored ')
 
     - name: Give the file to the login user
       ansible.builtin.file:
@@ -74,6 +76,11 @@
     - name: Show where the file is
       ansible.builtin.debug:
         msg: "{{ __restore_read.stdout }} It is in {{ __restore_target }}"
+
+    - name: Report what the archive lacks
+      ansible.builtin.fail:
+        msg: "{{ __restore_read.stderr }}"
+      when: __restore_read.rc != 0
   always:
     - name: Remove the directory from the front-end
       ansible.builtin.file:

@@ -15,6 +15,8 @@ FILES = {
     path: random.Random(path).randbytes(300_000)
     for path in ("/srv/a $HOME ü.bin", "/srv/xfs/table", "/srv/ntfs/Report.doc")
 }
+# A file with the reparse point of Windows' deduplication.
+DEDUPLICATED, REPARSE_POINT = "/srv/ntfs/Old.doc", "0x130000800400000000000000"
 
 
 def write(path: str) -> None:
@@ -41,6 +43,9 @@ def write(path: str) -> None:
     guest.mkdir("/etc")
     for name, data in {**FILES, "/etc/fstab": fstab.encode()}.items():
         guest.write(name, data)
+    guest.touch(DEDUPLICATED)
+    # The binding's setxattr takes no zero bytes.
+    guest.debug("sh", [f"setfattr -n system.ntfs_reparse_data -v {REPARSE_POINT} /sysroot{DEDUPLICATED}"])
     guest.sync()
     # Like the backup of a running VM, this leaves journals to replay.
     os.kill(guest.get_pid(), signal.SIGKILL)

@@ -12,6 +12,7 @@ import json
 import os
 import shutil
 import sys
+import tarfile
 import tempfile
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
@@ -30,6 +31,8 @@ USER = "nebula-guestfs"
 # libguestfs builds its VM here for each request, so that one guest's disk cannot leave anything for the next.
 SCRATCH = Path("/var/cache/nebula-guestfs")
 SCRATCH_MB = 1024
+# The number of missing files that an error names.
+SHOWN = 20
 ENDS_WITH_PARENT = ("setpriv", "--pdeathsig=KILL")
 # Without a network. The end of the PID namespace also ends QEMU.
 ISOLATED = (*ENDS_WITH_PARENT, "unshare", "--net", "--pid", "--mount-proc", "--kill-child")
@@ -69,6 +72,19 @@ def fetch(config: Config, request: Request, target: Path) -> Iterator[str]:
     except OSError as error:
         raise CloudError(f"Cannot restore to {target}: {error.strerror or error}") from None
     yield f"Restored {request.path} from {title}: {target.stat().st_size} bytes."
+    if lines := _read_missing(target):
+        remedy = f"Its file {guest_files.MISSING} has the whole list. To get everything, restore the VM"
+        raise CloudError("\n".join(["The archive was kept, but it lacks:", *lines, remedy]))
+
+
+def _read_missing(target: Path) -> list[str]:
+    """Return the first things that an archive lacks. Root parses no more of a guest's data than one header."""
+    with target.open("rb") as file, contextlib.suppress(tarfile.HeaderError):
+        first = tarfile.TarInfo.frombuf(file.read(tarfile.BLOCKSIZE), "utf-8", "replace")
+        if first.name == guest_files.MISSING:
+            lines = file.read(MIB)[: first.size].decode(errors="replace").splitlines()
+            return [guest_files.escape(line) for line in lines[:SHOWN]]
+    return []
 
 
 def _require_new(target: Path) -> None:

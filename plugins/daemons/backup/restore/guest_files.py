@@ -12,9 +12,11 @@ import json
 import re
 import stat
 import sys
+import tarfile
 import tempfile
 import time
-from collections.abc import Iterator, Mapping
+from collections import defaultdict
+from collections.abc import Callable, Iterator, Mapping
 from pathlib import PurePosixPath
 from typing import Any
 
@@ -24,6 +26,11 @@ FSTAB_BYTES = 2**20
 # Those whose source need not look like SERVER:PATH or //SERVER/SHARE.
 REMOTE_TYPES = ("9p", "virtiofs", "ceph", "fuse.ceph", "fuse.s3fs")
 CHOOSE = "with --filesystem or restore_filesystem"
+# The first file of an incomplete archive, with a line for each thing that it lacks.
+MISSING = "nebula-missing.txt"
+# ntfs-3g 2022.10.3 shows a file that only a filter driver of Windows can read as a link with such a target.
+UNREADABLE = "unsupported reparse "
+FILTERED = "compressed, deduplicated or stored elsewhere by Windows"
 
 
 def split_path(text: str) -> tuple[str, str]:
@@ -103,12 +110,46 @@ def _find_omitted(guest: Any, mounts: Mapping[str, str]) -> dict[PurePosixPath, 
     return errors
 
 
+def _read_names(lister: Callable[[str, str], object], path: str) -> list[str]:
+    """Call `ls0` or `find0`. The binding's `ls` and `find` fail if any name is not UTF-8."""
+    with tempfile.NamedTemporaryFile() as listing:
+        lister(path, listing.name)
+        return sorted(listing.read().decode(errors="backslashreplace").split("\0")[:-1])
+
+
+def _find_missing(guest: Any, path: PurePosixPath) -> Iterator[str]:
+    """Name what tar cannot read in a directory on NTFS."""
+    yield f"{path}: the Windows owners and ACLs of all files"
+    directories = defaultdict(list)
+    for name in _read_names(guest.find0, str(path)):
+        directory, _slash, base = name.lstrip("/").rpartition("/")
+        directories[directory].append(base)
+    for directory, names in directories.items():
+        try:
+            targets = guest.readlinklist(str(path / directory), names)
+        except (RuntimeError, UnicodeError) as error:
+            yield f"{path / directory}: possibly some data, which could not be checked ({error})"
+            continue
+        for name, target in zip(names, targets):
+            if target.startswith(UNREADABLE):
+                yield f"{path / directory / name}: its data, which is {FILTERED}"
+
+
+def _print_archive(guest: Any, path: PurePosixPath, is_ntfs: Mapping[PurePosixPath, bool]) -> None:
+    """`is_ntfs` has all mount points."""
+    roots = {**is_ntfs, path: next(is_ntfs[one] for one in (path, *path.parents) if one in is_ntfs)}
+    lines = (line for root in roots if roots[root] and root.is_relative_to(path) for line in _find_missing(guest, root))
+    if text := "".join(f"{escape(line)}\n" for line in lines).encode():
+        member = tarfile.TarInfo(MISSING)
+        member.size, member.mtime = len(text), int(time.time())
+        sys.stdout.buffer.write(member.tobuf() + text + bytes(-len(text) % tarfile.BLOCKSIZE))
+        sys.stdout.flush()
+    guest.tar_out(str(path), STDOUT, numericowner=True, xattrs=True, selinux=True, acls=True)
+
+
 def _list(guest: Any, path: str) -> Iterator[str]:
     if guest.is_dir(path):
-        # The binding's `ls` fails if any name is not UTF-8.
-        with tempfile.NamedTemporaryFile() as listing:
-            guest.ls0(path, listing.name)
-            names = sorted(listing.read().decode(errors="backslashreplace").split("\0")[:-1])
+        names = _read_names(guest.ls0, path)
     else:
         path, names = str(PurePosixPath(path).parent), [PurePosixPath(path).name]
     for name, status in zip(names, guest.lstatnslist(path, names)):
@@ -128,10 +169,12 @@ def read(guest: Any, action: str, text: str, filesystem: str) -> None:
     errors = _mount(guest, mounts)
     if not filesystem:
         errors.update(_find_omitted(guest, mounts))
+    is_ntfs = {PurePosixPath(point): found.get(device) == "ntfs" for point, device in mounts.items()}
     try:
         path = guest.realpath(guest.case_sensitive_path(path) if found.get(mounts["/"]) == "ntfs" else path)
     except RuntimeError as error:
-        raise RuntimeError(". ".join([f"Cannot find {text} in the backup: {error}", *errors.values()])) from None
+        hints = [*errors.values(), *[f"If it is {FILTERED}, restore the VM"] * any(is_ntfs.values())]
+        raise RuntimeError(". ".join([f"Cannot find {text} in the backup: {error}", *hints])) from None
     for point, message in errors.items():
         # An empty mount point must not pass for the directory's contents.
         if PurePosixPath(path).is_relative_to(point) or (action == FETCH and point.is_relative_to(path)):
@@ -139,7 +182,7 @@ def read(guest: Any, action: str, text: str, filesystem: str) -> None:
     if action == LIST:
         print(f"File systems: {_describe(found)}", *map(escape, _list(guest, path)), sep="\n")
     elif guest.is_dir(path):
-        guest.tar_out(path, STDOUT, numericowner=True, xattrs=True, selinux=True, acls=True)
+        _print_archive(guest, PurePosixPath(path), is_ntfs)
     elif guest.is_file(path):
         guest.download(path, STDOUT)
     else:
