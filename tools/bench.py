@@ -9,7 +9,7 @@
     python tools/bench.py watchdog        a node without a BMC is partitioned, and its watchdog fences it
     python tools/bench.py backup          VM backups beside plain rbd export and restic; needs ONE_SOURCE
     python tools/bench.py blocks          a backup of changed blocks beside the VM's first; needs ONE_SOURCE
-    python tools/bench.py snapshot        a guest's pause for a snapshot on Ceph; needs ONE_SOURCE
+    python tools/bench.py snapshot        a guest's pause for a snapshot and a backup on Ceph; needs ONE_SOURCE
     python tools/bench.py gate            calls through the API gate beside direct ones; needs ONE_SOURCE
     python tools/bench.py aged            the slowest write in a new cloud and after three years; needs ONE_SOURCE
     python tools/bench.py scale           the HA manager with 50 nodes and 2,000 VMs; needs no lab
@@ -77,7 +77,7 @@ BACKUP_READ_SHARE, BACKUP_TIME_SHARE, BACKUP_TIMED_BYTES = 0.1, 0.2, 2 * 2**30
 AGED_EXTRA_S = 1.0
 # The targets for the API gate, beside direct calls.
 GATE_EXTRA_MS, GATE_THROUGHPUT, GATE_MIB = 5, 0.8, 60
-# The target for a guest's pause during a snapshot, whatever the size of its disks.
+# The target for a guest's pause during a snapshot or a backup, whatever the size of its disks.
 SNAPSHOT_PAUSE_S = 2.0
 MIB = 2**20
 
@@ -304,10 +304,11 @@ def aged() -> bool:
 
 
 def snapshot() -> bool:
-    """Measure a writing guest's pause for a snapshot. Return whether all tests passed and the target was met."""
-    passed, records = trials("snapshot", {"PYTEST_ADDOPTS": "-k 'test_0_install or test_snapshot_pauses'"})
-    rows = [["SECOND DISK MIB", "PAUSE S"], *([str(one["mib"]), spread(one["pauses"])] for one in records)]
-    print(f"\nA snapshot of two disks: min/median/max (target: {SNAPSHOT_PAUSE_S:g} s)", *aligned(rows), sep="\n")
+    """Measure a writing guest's pause for snapshots and backups. Return whether the tests passed within the target."""
+    passed, records = trials("snapshot", {"PYTEST_ADDOPTS": "-k 'test_0_install or test_snapshot_or_backup_pauses'"})
+    rows = [["OPERATION", "SECOND DISK MIB", "PAUSE S"]]
+    rows += [[one["operation"], str(one["mib"]), spread(one["pauses"])] for one in records]
+    print(f"\nA guest with two disks: min/median/max (target: {SNAPSHOT_PAUSE_S:g} s)", *aligned(rows), sep="\n")
     return passed and all(max(one["pauses"]) <= SNAPSHOT_PAUSE_S for one in records)
 
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
@@ -14,6 +15,20 @@ from tests.support.status import read_status
 from tests.support.zone.api import wait_for
 
 DISKS = ("vda", "vdb")
+# Holds up the first disk's writer by its lock, and meanwhile ends the SSH connection of this restore's restic.
+DROP_CONNECTION = """
+runuser -u oneadmin -- touch /run/lock/nebula-restore--{vm}
+exec 9</run/lock/nebula-restore--{vm}
+flock 9
+for second in $(seq 600); do
+    if driver=$(pgrep -n -f 'driver.py restore {vm} ') && pgrep -P $driver -u oneadmin -x python3; then
+        kill $(pgrep -P $(pgrep -P $driver -x restic) -x ssh)
+        exit
+    fi
+    sleep 1
+done
+exit 1
+"""
 
 
 def restore(vm: Vm, image: int) -> str:
@@ -33,9 +48,12 @@ def image(site: Site, vm: Vm, backups: object) -> int:
     return back_up(site, vm)
 
 
-def test_disks_are_saved_at_one_instant(vm: Vm, image: int) -> None:
+def test_disks_of_one_instant_are_restored_across_a_dropped_connection(site: Site, vm: Vm, image: int) -> None:
     later = int(vm.read_mark("vdb"))
-    assert "transfer" not in restore(vm, image)
+    with ThreadPoolExecutor() as pool:
+        dropped = pool.submit(site.shell, site.leader().name, DROP_CONNECTION.format(vm=vm.id), 900)
+        assert "transfer" not in restore(vm, image), site.read_log(vm.guest)
+        dropped.result()
     first, second = (int(vm.read_mark(disk)) for disk in DISKS)
     assert second < later, "the guest wrote on after the snapshots, and the restore has undone that"
     assert first - second in (0, 1)

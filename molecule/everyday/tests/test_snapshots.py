@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 import re
-import xml.etree.ElementTree as ET
 from datetime import datetime
 
 import pytest
@@ -12,6 +11,7 @@ import pytest
 from lab.guest import agent
 from lab.hosts import access
 from tests.support.drift.play import ROOT
+from tests.support.everyday.backups import back_up, find_datastore
 from tests.support.everyday.snapshots import WRITER, attach_vdb, revert, take
 from tests.support.everyday.tenant import DONE, Tenant, Vm
 from tests.support.guests.cloud import CMDLINE, IMAGE, POWEROFF, Site
@@ -30,14 +30,6 @@ TPM=[MODEL=tpm-crb]
 
 def list_in_ceph(site: Site, vm: Vm) -> list[str]:
     return re.findall(rf"\S+@nebula_vm_{vm.id}_\S+", site.shell(site.leader().name, "rbd ls --long one"))
-
-
-def find_backup_datastore(site: Site) -> int:
-    """Return the ID of the datastore, which the first scheduled backup creates."""
-    path = "DATASTORE[DS_MAD='restic']/ID"
-    if ET.fromstring(site.call("one.datastorepool.info")).find(path) is None:
-        site.shell(site.leader().name, "nebula-backup run", 900)
-    return int(ET.fromstring(site.call("one.datastorepool.info")).findtext(path, ""))
 
 
 def test_snapshot_survives_changes_of_its_vm_and_goes_with_it(site: Site, tenant: Tenant) -> None:
@@ -87,7 +79,7 @@ def test_snapshots_stay_within_the_quota_and_are_deleted_while_the_vm_is_off(sit
 @pytest.mark.usefixtures("backups")
 def test_backup_after_a_revert_holds_the_reverted_disk(site: Site, tenant: Tenant) -> None:
     vm = tenant.start("saved")
-    datastore = find_backup_datastore(site)
+    datastore = find_datastore(site)
     mark, snapshot = vm.write_mark(), take(vm)
     vm.write_mark()
     vm.change("POST", "backup", dsId=datastore, reset=False)
@@ -126,16 +118,18 @@ def test_snapshot_holds_the_frozen_file_system_and_the_firmware(site: Site, tena
     vm.act("terminate-hard", DONE)
 
 
+@pytest.mark.usefixtures("backups")
 @pytest.mark.parametrize("mib", [16, 2**21])
-def test_snapshot_pauses_a_writing_guest_briefly(site: Site, tenant: Tenant, mib: int) -> None:
+def test_snapshot_or_backup_pauses_a_writing_guest_briefly(site: Site, tenant: Tenant, mib: int) -> None:
     vm = tenant.start(f"writing-{mib}")
     attach_vdb(vm, TYPE="fs", FORMAT="raw", SIZE=mib)
     vm.run(WRITER)
     node, log = vm.guest.node, f"/run/lab-events-{vm.id}"
-    watch = f"stdbuf -oL virsh event one-{vm.id} --event lifecycle --loop --timestamp --timeout 600"
+    watch = f"stdbuf -oL virsh event one-{vm.id} --event lifecycle --loop --timestamp --timeout 1800"
     watcher = int(site.shell(node, f"{watch} >{log} 2>&1 </dev/null & echo $!"))
     for _ in range(3):
         take(vm)
+        back_up(site, vm)
     events = site.shell(node, f"kill {watcher}; cat {log}; rm {log}")
     vm.act("terminate-hard", DONE)
     began, ended = (
@@ -145,6 +139,7 @@ def test_snapshot_pauses_a_writing_guest_briefly(site: Site, tenant: Tenant, mib
     pauses = [(end - start).total_seconds() for start, end in zip(began, ended, strict=True)]
     (ROOT / "tests/output").mkdir(exist_ok=True)
     with (ROOT / "tests/output/snapshot.jsonl").open("a") as records:
-        print(json.dumps({"mib": mib, "pauses": pauses}), file=records)
-    assert len(pauses) == 3
+        for first, operation in enumerate(("snapshot", "backup")):
+            print(json.dumps({"operation": operation, "mib": mib, "pauses": pauses[first::2]}), file=records)
+    assert len(pauses) == 6
     assert max(pauses) < 10
