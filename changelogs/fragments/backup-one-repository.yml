@@ -6,5 +6,6 @@ bugfixes:
   - backup - lists, retention and health date a VM's new backups by their data, not by the end of their upload.
   - backup - a VM without a first backup no longer postpones pruning.
   - backup - pruning runs daily and is no longer limited to 32 GiB, with which large repositories kept growing.
+    It gives way to requested backups and to owners' restores.
     Health reports ``backup_unpruned`` if it falls behind.
   - site - the final report repeats why backups will fail.

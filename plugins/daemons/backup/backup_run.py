@@ -150,7 +150,12 @@ class Run:
         try:
             uefi.remove_unused(self._config, self._zone)
             errors = retention.clean_up(
-                self._config, self._zone, self._repository, self._repository_id, has_time=self._has_time
+                self._config,
+                self._zone,
+                self._repository,
+                self._repository_id,
+                has_time=self._has_time,
+                is_requested=lambda: bool(self._request) or self._is_superseded(),
             )
         except (CloudError, CallError) as error:
             errors = [str(error)]

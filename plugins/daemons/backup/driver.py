@@ -6,21 +6,20 @@
 from __future__ import annotations
 
 import argparse
-import contextlib
 import sys
 from xml.etree.ElementTree import Element
 
 from ...module_utils._api.client import CallError, CredentialsError
 from ...module_utils._punctuation import end_sentence
 from ..lib.cloud.model import INCREMENT, SHARED_DRIVERS, Image, Vm, number
-from ..lib.cloud.system import CloudError, run
+from ..lib.cloud.system import CloudError
 from ..lib.cloud.zone import LeadershipLostError, Zone, read_term
 from ..lib.disks import switch
 from ..lib.disks.rbd import DiskError
-from . import backup_job, datastore, staging, upkeep, vm_backups, vm_plan
+from . import backup_job, datastore, locks, staging, upkeep, vm_backups, vm_plan
 from .config import Config
 from .owners import admission, protection, settings
-from .restic import OPEN_S, Repository
+from .restic import Repository
 from .restore import in_place_plan
 from .restore.in_place import InPlaceRestore, as_oneadmin, directory_of
 from .restore.new_disks import NewDisks
@@ -80,9 +79,8 @@ def place(config: Config, zone: Zone, vm_id: int, job: int) -> str:
     name = {one.id: name for name, one in backup_job.find_jobs(zone).items()}.get(job)
     images = (image for image in zone.images() if image.datastore == target)
     repository = vm_plan.select_repository(vm, images, job, is_shared=name not in (None, backup_job.name_for(vm_id)))
-    # A dead leader may have left a lock. The upload creates a missing repository, and reports an unusable one.
-    with contextlib.suppress(CloudError):
-        run(Repository.of(config, upkeep.directory_for(vm_id, repository)).command("unlock"), timeout=OPEN_S)
+    # restic's own wait never removes a dead leader's lock. The upload creates a missing repository, or reports it.
+    locks.await_prune(Repository.of(config, upkeep.directory_for(vm_id, repository)))
     return f"{vm_plan.format_label(vm, job, repository)} {'scheduled' if name else vm_plan.UNSCHEDULED}"
 
 

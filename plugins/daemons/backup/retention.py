@@ -8,6 +8,7 @@ Deleting only forgets snapshots. A prune reads all snapshots, locks the reposito
 
 from __future__ import annotations
 
+import contextlib
 import time
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
@@ -16,7 +17,7 @@ from ...module_utils._api.client import CallError, Errno
 from ...module_utils._backup.schedule import DAY_S
 from ..lib.cloud.model import FOREVER, Image
 from ..lib.cloud.system import CloudError, run
-from ..lib.cloud.transfer import transfer
+from ..lib.cloud.transfer import Progress, transfer
 from ..lib.cloud.zone import Zone
 from ..lib.journal import log
 from . import backup_job, catalog, datastore, images, locks, upkeep, vm_plan
@@ -27,6 +28,10 @@ from .state import RESTORED_ATTRIBUTE, STATE_ATTRIBUTE, State
 from .upkeep import PRUNING_ATTRIBUTE, Pruning
 
 
+class _AwaitedError(Exception):
+    """Somebody waits for the end of a prune."""
+
+
 def clean_up(
     config: Config,
     zone: Zone,
@@ -35,14 +40,16 @@ def clean_up(
     make_room: bool = False,
     *,
     has_time: Callable[[], bool] = lambda: False,
+    is_requested: Callable[[], bool] = lambda: False,
 ) -> list[str]:
     """Delete what has expired, while no VM is being backed up. Return an error for each backup that stays.
 
-    `make_room` prunes at once, for a repository that may be full. `has_time` allows a prune another pass.
+    `make_room` prunes at once, for a repository that may be full. `has_time` allows a prune another pass, and
+    `is_requested` tells it that an operator waits for a backup.
     """
     if zone.attributes().get(RESTORED_ATTRIBUTE):
         return []
-    return _CleanUp(config, zone, repository_id, make_room, has_time).execute(repository)
+    return _CleanUp(config, zone, repository_id, make_room, has_time, is_requested).execute(repository)
 
 
 def forget(repository: Repository, snapshots: Collection[str]) -> None:
@@ -52,7 +59,11 @@ def forget(repository: Repository, snapshots: Collection[str]) -> None:
 
 
 def prune(
-    repository: Repository, bandwidth_kib: int, urgent: bool, has_time: Callable[[], bool] = lambda: False
+    repository: Repository,
+    bandwidth_kib: int,
+    urgent: bool,
+    has_time: Callable[[], bool] = lambda: False,
+    is_awaited: Callable[[], bool] = lambda: False,
 ) -> bool:
     """Free unused space, in passes that each keep their result. Return whether what remains is tolerable."""
     percent = upkeep.URGENT_UNUSED_PERCENT if urgent else upkeep.UNUSED_PERCENT
@@ -60,14 +71,30 @@ def prune(
     options = ["--quiet=false", "--no-cache", f"--max-unused={percent}%", f"--limit-download={bandwidth_kib}"]
     limit = upkeep.budget(bandwidth_kib)
     size = 0 if urgent else limit
-    while True:
+    watched = time.monotonic()
+
+    def watch(_progress: Progress) -> None:
+        nonlocal watched
+        if time.monotonic() - watched >= upkeep.WATCH_S:
+            if is_awaited():
+                raise _AwaitedError
+            watched = time.monotonic()
+
+    while not is_awaited():
         began = time.monotonic()
-        output = transfer(repository.command("prune", *options, f"--max-repack-size={size}"))
+        try:
+            output = transfer(repository.command("prune", *options, f"--max-repack-size={size}"), report=watch)
+        except _AwaitedError:
+            # restic keeps a repository intact wherever a prune is killed.
+            repository.unlock()
+            break
         if not upkeep.exceeds(output.decode(errors="replace"), percent):
             return True
         if size >= limit and not has_time():
             return False
         size = upkeep.size_next_pass(size, time.monotonic() - began, limit)
+    log("The prune is left to the next run, because a backup or a restore is waiting")
+    return False
 
 
 def _lacks_images(wanted: Iterable[Image], snapshots: Sequence[Snapshot]) -> bool:
@@ -80,13 +107,20 @@ class _CleanUp:
     """One pass over all repositories. A failure in one does not stop the others."""
 
     def __init__(
-        self, config: Config, zone: Zone, repository_id: str, make_room: bool, has_time: Callable[[], bool]
+        self,
+        config: Config,
+        zone: Zone,
+        repository_id: str,
+        make_room: bool,
+        has_time: Callable[[], bool],
+        is_requested: Callable[[], bool],
     ) -> None:
         self._config = config
         self._zone = zone
         self._id = repository_id
         self._make_room = make_room
         self._has_time = has_time
+        self._is_requested = is_requested
         self._now = int(time.time())
         self._keep_s = int(config.retention_days * DAY_S)
         self._periods = config.keep_weeks, config.keep_months
@@ -190,8 +224,16 @@ class _CleanUp:
         self._records[name] = replace(before, due=self._now + upkeep.DAILY_S, keep_s=self._keep_s)
         self._store()
         log(f"Pruning {name}")
+        # Frequent backups must not keep every pass from ending.
+        yields = not urgent and self._now < before.due + upkeep.YIELD_S
         try:
-            complete = prune(repository, self._config.bandwidth_kib, urgent, self._has_time)
+            complete = prune(
+                repository,
+                self._config.bandwidth_kib,
+                urgent,
+                self._has_time,
+                lambda: yields and self._is_awaited(name),
+            )
         except CloudError as error:
             self._records[name] = before if locks.is_locked(error) else replace(before, due=self._now + upkeep.DAILY_S)
             raise
@@ -199,6 +241,11 @@ class _CleanUp:
         unfinished = replace(before, due=min(before.due, self._now), keep_s=self._keep_s)
         self._records[name] = Pruning(self._now + upkeep.DAILY_S, self._keep_s) if complete else unfinished
         return complete
+
+    def _is_awaited(self, name: str) -> bool:
+        with contextlib.suppress(CallError):
+            return self._is_requested() or name in upkeep.list_awaited(self._zone.vms(), self._zone.images())
+        return False
 
     def _store(self) -> None:
         if (text := upkeep.serialize(self._records, self._id)) != self._stored:

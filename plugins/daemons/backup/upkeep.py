@@ -12,7 +12,7 @@ from typing import TypeVar
 from urllib.parse import parse_qsl, urlencode
 
 from ...module_utils._backup.schedule import DAY_S
-from ..lib.cloud.model import Image
+from ..lib.cloud.model import LOCKED, Image, Vm
 from ..lib.cloud.system import MIB
 from .restic import CONTROL_PLANE, VMS
 
@@ -23,6 +23,8 @@ HOUR_S = 3600
 DAILY_S = DAY_S - 4 * HOUR_S
 # A prune waits this long for an image's first upload, or for a lock without reporting it.
 POSTPONE_S = 21 * DAY_S
+# How often a prune looks for those who wait for it, and the arrears up to which it abandons a pass for them.
+WATCH_S, YIELD_S = 30, 3 * DAY_S
 # The unused part of a repository that is left alone, normally and when the operator needs space.
 UNUSED_PERCENT, URGENT_UNUSED_PERCENT = 20, 5
 # What a prune's first pass repacks or one check reads at most: 46 minutes at 100 Mbit/s.
@@ -31,6 +33,8 @@ BUDGET = 32 * 2**30
 PACK, MAX_PARTS = 16 * MIB, 256
 # A repository is read within this many days if the budget allows, and in parts of at least SMALL bytes.
 CYCLE, SMALL = 32, 2**30
+# The path of an image that `oneimage restore` creates.
+_DISK_URL = re.compile(r"restic(?:\+rbd)?://\d+/(?P<job>\d{,10})/.*/(?P<vm>\d{1,10})/backup/[^/]+")
 # How restic reports a full SFTP server or bucket. Other programs capitalize "No space left" and "Disk quota".
 _NO_SPACE = re.compile(
     r"no space left on device|(disk|Bucket) quota exceeded|QuotaExceeded|SSH_FX_FAILURE|minimum free (disk|drive)"
@@ -100,6 +104,17 @@ def directory_for(vm: int, repository: int) -> str:
     return f"{VMS}/job_{repository}" if repository >= 0 else f"{VMS}/{vm}"
 
 
+def list_awaited(vms: Iterable[Vm], images: Iterable[Image]) -> set[str]:
+    """Return the repositories that a backup, a restore or a merger of increments needs now."""
+    busy, names = {vm.id for vm in vms if vm.is_backing_up or vm.is_restoring}, set()
+    for image in images:
+        if image.points and (image.vm in busy or image.state == LOCKED):
+            names.add(directory_of(image))
+        elif image.state == LOCKED and (url := _DISK_URL.fullmatch(image.path)):
+            names.add(directory_for(int(url["vm"]), int(url["job"] or -1)))
+    return names
+
+
 def budget(bandwidth_kib: int) -> int:
     """Return the bytes that a prune's first pass repacks or one check reads: about an hour's worth."""
     return min(bandwidth_kib * 1024 * HOUR_S or BUDGET, BUDGET)
@@ -122,7 +137,7 @@ def size_next_pass(last: int, seconds: float, limit: int) -> int:
     if last < limit:
         # In a full repository, each pass makes room for the next.
         return min(max(8 * last, limit // 512), limit)
-    # Each pass reads all snapshots first, but an owner's backup has to wait for its end.
+    # Each pass reads all snapshots first, but an abandoned one may be lost.
     return 2 * last if seconds < HOUR_S / 2 else last
 
 

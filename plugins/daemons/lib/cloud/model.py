@@ -193,6 +193,8 @@ class Image:
     disks: frozenset[int] = frozenset()
     # What its label names as its repository: that of a job, or with -1 that of its VM.
     placed: int | None = None
+    # What it is copied from.
+    path: str = ""
 
     @classmethod
     def parse(cls, item: Element) -> Image:
@@ -212,6 +214,7 @@ class Image:
             state=number(item, "STATE"),
             datastore=number(item, "DATASTORE_ID"),
             source=source,
+            path=item.findtext("PATH", ""),
             created=created,
             size_mb=number(item, "SIZE", 0),
             persistent=number(item, "PERSISTENT") == 1,

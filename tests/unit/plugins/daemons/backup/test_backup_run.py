@@ -63,8 +63,8 @@ class Cloud(Oned):
         self.sleep(5)
         return int(self.now), [], bool(self.images_s) and not large_images
 
-    def _clean_up(self, *_arguments, make_room=False, has_time=None):
-        self.has_time = has_time
+    def _clean_up(self, *_arguments, make_room=False, has_time=None, is_requested=None):
+        self.has_time, self.is_requested = has_time, is_requested
         assert BACKUP not in [guest.lcm_state for guest in self.guests.values()]
         self.events.append("room" if make_room else CLEAN)
         return []
@@ -468,3 +468,4 @@ def test_prune_yields_to_an_owner_a_request_the_window_and_the_next_round(monkey
         with monkeypatch.context() as patch:
             patch.setattr(subject, name, value)
             assert not cloud.has_time(), name
+            assert cloud.is_requested() == (name == "template")

@@ -61,8 +61,12 @@ def test_backup_goes_to_the_repository_with_the_vms_data(monkeypatch, images, jo
     ET.SubElement(config, "INCREMENTAL_BACKUP_ID").text = str(given.get("chain", -1))
     zone = Mock(record=lambda _vm: record, images=lambda: images, datastores=lambda: {100: ET.fromstring(OWN)})
     zone.pool.return_value = [ET.fromstring(f"<J><ID>{n}</ID><UID>0</UID><NAME>{JOBS[n]}</NAME></J>") for n in JOBS]
-    monkeypatch.setattr(driver, "run", Mock(side_effect=driver.CloudError("no repository yet")))
+    errors = map(driver.CloudError, ("already locked", "already locked", "no repository yet"))
+    monkeypatch.setattr(driver.locks, "run", Mock(side_effect=errors))
+    monkeypatch.setattr(driver.locks, "RETRY_S", 0)
+    monkeypatch.setattr(driver.Repository, "unlock", unlock := Mock())
     assert driver.place(Config("one1", {}, repository="sftp:me@nas:/srv"), zone, 7, job) == expected
+    assert unlock.call_count == (2 if expected else 0)
 
 
 def test_label_survives_oned_and_overrules_the_editable_job():
@@ -116,6 +120,21 @@ def test_driver_finds_a_deleted_backup_and_leaves_the_services_work_to_it(backup
     assert upkeep.directory_of(Image.parse(ET.fromstring(backup))) == expected.split()[0]
 
 
+@pytest.mark.parametrize(("name", "locks"), [("vm.xml", False), ("disk.tpm.0", False), ("disk.0.0", True)])
+def test_restore_reads_the_record_during_a_prune(name, locks):
+    printed = ruby(f"{DRIVER} Restic.allocate.restic(%(dump '0a1b2c3d' '/7/backup/{name}'), {{}})")
+    assert ("no-lock" not in printed) == locks
+
+
+def test_prune_sees_who_needs_which_repository():
+    copy = ET.fromstring("<I><STATE>4</STATE><PATH>restic://100/3/0:0a1b2c3d/var/0/7/backup/disk.0.0</PATH></I>")
+    disk = Image.parse(copy)
+    assert upkeep.list_awaited([VM], [NIGHTLY, replace(disk, state=1), replace(disk, path="/srv/a")]) == set()
+    assert upkeep.list_awaited([], [disk, replace(disk, path=disk.path.replace("/3/", "//"))]) == {"vms/job_3", "vms/7"}
+    assert upkeep.list_awaited([replace(VM, lcm_state=69)], [NIGHTLY, replace(image(), vm=8)]) == {"vms/job_0"}
+    assert upkeep.list_awaited([VM], [replace(NIGHTLY, state=4)]) == {"vms/job_0"}
+
+
 def test_urls_have_no_labels_and_merged_increments_keep_theirs():
     printed = ruby(f"""{DRIVER}
         class TransferManager::BackupImage
@@ -132,7 +151,7 @@ def test_urls_have_no_labels_and_merged_increments_keep_theirs():
     ("program", "expected"),
     [
         ("echo _t9_r0 unscheduled", "0a1b2c3d_t9_r0 job=0 backup it tag one-7 unscheduled retry-lock 3h"),
-        ("echo _t9_j5 scheduled", "0a1b2c3d_t9_j5 job=- backup it tag one-7"),
+        ("echo _t9_j5 scheduled", "0a1b2c3d_t9_j5 job=- backup it tag one-7 retry-lock 3h"),
         ("echo", "0a1b2c3d job=5 backup it tag one-7"),
         ("exit 2", "0a1b2c3d job=5 backup it tag one-7"),
         ("exit 1", ""),

@@ -30,7 +30,7 @@ class Site:
             one[1] *= 1 - CHANGE * (day >= one[2])
         self.packs.append([CHANGE * self.size, CHANGE * self.size, day + KEEP_DAYS + 1])
 
-    def prune(self, words):
+    def prune(self, words, **_options):
         options = dict(word.rstrip("%").split("=") for word in words if "=" in word)
         left, used, moved = int(options["--max-repack-size"]), self.total(1), 0
         excess = self.total(0) - used / (1 - int(options["--max-unused"]) / 100)

@@ -14,7 +14,7 @@ from ansible_collections.nebula.ha.plugins.daemons.backup.config import Config
 from ansible_collections.nebula.ha.plugins.daemons.backup.restic import CONTROL_PLANE, Repository
 from ansible_collections.nebula.ha.plugins.daemons.backup.state import STATE_ATTRIBUTE, State
 from ansible_collections.nebula.ha.plugins.daemons.backup.upkeep import Check, Pruning
-from ansible_collections.nebula.ha.plugins.daemons.lib.cloud import system
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud import system, transfer
 from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.model import LOCKED, READY, Disk, Image, Point, Vm
 from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import CloudError, run
 from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.zone import wait_for
@@ -98,8 +98,9 @@ class Site:
     def clean_up(self, config=CONFIG, **options):
         return retention.clean_up(config, self, self.open(), ID, **options)
 
-    def make_prune_due(self):
-        self.stored[upkeep.PRUNING_ATTRIBUTE] = upkeep.serialize({JOB: Pruning(int(time.time()), 14 * DAY)}, ID)
+    def make_prune_due(self, days_ago=0):
+        due = int(time.time()) - days_ago * DAY
+        self.stored[upkeep.PRUNING_ATTRIBUTE] = upkeep.serialize({JOB: Pruning(due, 14 * DAY)}, ID)
 
     def verify(self):
         verification.verify(CONFIG, self, JOB, upkeep.read_checks(self.stored).get(JOB, Check(0, 0)))
@@ -170,6 +171,28 @@ def test_prune_rewrites_data_only_beyond_the_tolerance_and_within_the_budget(sit
     monkeypatch.setattr(upkeep, "BUDGET", 100_000)
     assert (retention.prune(site.job, 0, urgent=False), pack.exists()) == (False, True)
     assert (retention.prune(site.job, 0, urgent=False, has_time=lambda: True), pack.exists()) == (True, False)
+
+
+def test_running_prune_ends_for_an_owners_backup_and_the_next_run_completes_it(site, monkeypatch):
+    old, _new = site.back_up(20), site.back_up(1)
+    site.make_prune_due()
+    held, busy = site.root / JOB / "locks", [replace(site.guests[0], lcm_state=69)]
+    with monkeypatch.context() as patch:
+        patch.setattr(upkeep, "WATCH_S", 0)
+        patch.setattr(transfer, "SAMPLE_S", 0.01)
+        patch.setattr(site, "vms", lambda: busy if any(held.glob("?" * 64)) else site.guests)
+        # The limit keeps restic reading for some seconds after it has taken its lock.
+        patch.setattr(Config, "bandwidth_kib", 1)
+        assert (site.clean_up(), old.exists(), list(held.iterdir())) == ([], True, [])
+    site.back_up(0)
+    assert (site.clean_up(), old.exists(), site.verify().count) == ([], False, 1)
+
+
+def test_request_postpones_a_prune_until_that_is_days_behind(site):
+    old, _new = site.back_up(20), site.back_up(1)
+    for days, stays in ((2, True), (3, False)):
+        site.make_prune_due(days)
+        assert (site.clean_up(is_requested=lambda: True), old.exists()) == ([], stays)
 
 
 def test_vm_without_a_backup_postpones_no_prune(site):

@@ -18,11 +18,12 @@ module NebulaResticLabel
         super(action, options.merge(:repo_id => job ? "job_#{job}" : root.text('IMAGE/VMS/ID').to_i))
     end
 
-    # An owner's backup, or the merger of its increments, may meet a prune. vm_plan.find_deleted reads the tag.
+    # An upload may meet a prune, also the one that follows an owner's deletion. vm_plan.find_deleted reads the tag.
     def restic(command, options = {})
-        return super unless command.start_with?('backup ') && (@label || ENV['NEBULA_BACKUP_KIND'] == 'unscheduled')
+        return super unless command.start_with?('backup ') && (@label || ENV['NEBULA_BACKUP_KIND'])
 
-        super(command, options.merge('tag' => [*options['tag'], 'unscheduled'], 'retry-lock' => '3h'))
+        tags = ENV['NEBULA_BACKUP_KIND'] == 'scheduled' ? [] : ['unscheduled']
+        super(command, options.merge('tag' => [*options['tag'], *tags], 'retry-lock' => '3h'))
     end
 
     # The URLs of a backup's disks keep OpenNebula's form.

@@ -5,8 +5,11 @@
 module NebulaResticPrune
 
     PRUNE_OPTIONS = ['prune', 'max-repack-size', 'max-unused'].freeze
+    # A restore reads these small files before it creates the images for which the service ends a prune.
+    RECORD = %r{\Adump .*/(vm\.xml|disk\.tpm\.0)'\z}.freeze
 
     def restic(cmd, opts = {})
+        return super(cmd, opts.merge('no-lock' => nil)) if RECORD.match?(cmd)
         return super unless cmd.start_with?('forget ') && pruned_by_service?
 
         super(cmd, opts.reject {|name, _| PRUNE_OPTIONS.include?(name) })
