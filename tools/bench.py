@@ -11,6 +11,7 @@
     python tools/bench.py blocks          a backup of changed blocks beside the VM's first; needs ONE_SOURCE
     python tools/bench.py snapshot        a guest's pause for a snapshot and a backup on Ceph; needs ONE_SOURCE
     python tools/bench.py gate            calls through the API gate beside direct ones; needs ONE_SOURCE
+    python tools/bench.py web             requests of the web interface beside their API calls; needs ONE_SOURCE
     python tools/bench.py aged            the slowest write in a new cloud and after three years; needs ONE_SOURCE
     python tools/bench.py scale           the HA manager with 50 nodes and 2,000 VMs; needs no lab
     python tools/bench.py failover        a simulated node with 30 VMs and a dead BMC fails and returns; needs no lab
@@ -59,6 +60,7 @@ STEPS = {
     "blocks": "everyday",
     "snapshot": "everyday",
     "gate": "everyday-soak",
+    "web": "everyday",
 }
 # The timing profile that molecule deploys comes first, because each further profile costs a run of site.yml.
 PROFILES = "default:10,fast:10,upstream:3"
@@ -77,6 +79,8 @@ BACKUP_READ_SHARE, BACKUP_TIME_SHARE, BACKUP_TIMED_BYTES = 0.1, 0.2, 2 * 2**30
 AGED_EXTRA_S = 1.0
 # The targets for the API gate, beside direct calls.
 GATE_EXTRA_MS, GATE_THROUGHPUT, GATE_MIB = 5, 0.8, 60
+# The target for a request of the web interface, as a multiple of its API call.
+WEB_RATIO = 3
 # The target for a guest's pause during a snapshot or a backup, whatever the size of its disks.
 SNAPSHOT_PAUSE_S = 2.0
 MIB = 2**20
@@ -324,6 +328,15 @@ def gate() -> bool:
     return passed and fast and bool(peak <= GATE_MIB)
 
 
+def web() -> bool:
+    """Measure requests of the web interface. Return whether all tests passed and the target was met."""
+    passed, (record,) = trials("web", {"PYTEST_ADDOPTS": "-k 'test_0_install or test_web_cost'"})
+    rows = [["USE", "WEB MS", "API MS", "RATIO"]]
+    rows += [[use, str(request), str(call), f"{request / call:.1f}"] for use, (request, call) in record.items()]
+    print(f"\nThe web interface (target: {WEB_RATIO} times the API call)", *aligned(rows), sep="\n")
+    return passed and all(request <= WEB_RATIO * call for request, call in record.values())
+
+
 def simulate(module: str) -> int:
     """Measure the HA manager in a network namespace, where it may ping and can reach nothing but its mocks."""
     script = 'ip link set lo up && echo 0 0 >/proc/sys/net/ipv4/ping_group_range && exec "$0" -m "$1"'
@@ -390,7 +403,7 @@ def suite() -> bool:
 
 def main(arguments: Sequence[str]) -> int:
     """Run the selected benchmark."""
-    for benchmark in (gateway, suite, planned, hyperconverged, backup, blocks, snapshot, aged, gate):
+    for benchmark in (gateway, suite, planned, hyperconverged, backup, blocks, snapshot, aged, gate, web):
         if list(arguments) == [benchmark.__name__]:
             return 0 if benchmark() else 1
     if list(arguments) in (["scale"], ["failover"]):

@@ -54,6 +54,15 @@ __patches_table:
       - paths: [remotes/vnm/sg_driver.rb]
         line: require_relative 'nebula_group_updates'
 
+  # The tokens of the web interface, OneFlow and OneGate are checked without a new process.
+  - name: server_tokens
+    enabled: "{{ 'server_tokens' | nebula.ha.works_around }}"
+    files: [lib/ruby/nebula_server_tokens.rb]
+    edits:
+      - paths: [lib/mads/one_auth_mad.rb]
+        line: require 'nebula_server_tokens'
+        before: ^auth_driver = AuthDriver\.new
+
   # restic reaches an S3 repository through the HTTP proxy.
   - name: restic_proxy
     enabled: "{{ __one_proxy | length > 0 }}"

@@ -1,7 +1,6 @@
 """A user who acts through FireEdge, and that user's VMs.
 
-Changes are the requests of FireEdge 7.4's client. State is polled over XML-RPC, because FireEdge starts a process for
-each request.
+Changes are the requests of FireEdge 7.4's client. State is polled over XML-RPC.
 """
 
 from __future__ import annotations
