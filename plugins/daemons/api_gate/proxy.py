@@ -7,8 +7,9 @@ from __future__ import annotations
 
 import asyncio
 import ipaddress
+import time
 from collections.abc import Awaitable, Callable, Collection
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 import aiohttp
 from aiohttp import web
@@ -17,6 +18,7 @@ from . import calls, oneflow
 from .admission import Admission, Client
 from .audit import MIB, AuditLog, Entry
 from .calls import Refusal
+from .changes import Changes
 from .upstream import ERRORS, NotForwarded, Upstream
 
 MAX_REQUEST_BYTES = 4 * MIB
@@ -45,6 +47,7 @@ class Proxy:
     hosts: Collection[str]
     running: set[asyncio.Task[web.StreamResponse]]
     for_services: bool
+    changes: Changes = field(default_factory=Changes)
 
     def build(self) -> web.Application:
         """Return the port's application."""
@@ -62,6 +65,8 @@ class Proxy:
         is_own = self.for_services and not any(name in request.headers for name in ("Authorization", "User-Agent"))
         if request.path == "/status" and is_own:
             return web.json_response({**await self.admission.summarize(), "audit_error": self.log.error})
+        if request.path == "/changes" and self.for_services:
+            return self._list_changes()
         is_call = request.path.endswith("/RPC2")
         if is_call and request.method != "POST":
             return web.Response(status=405, headers={"Allow": "POST"})
@@ -72,6 +77,11 @@ class Proxy:
         task.add_done_callback(self.running.discard)
         # aiohttp 3.8 cancels the handler of a client that disconnects, whose change must still be recorded.
         return await asyncio.shield(task)
+
+    def _list_changes(self) -> web.Response:
+        if self.changes.error:
+            return web.Response(status=500, text=self.changes.error)
+        return web.json_response(self.changes.list_recent(time.monotonic()))
 
     def _identify(self, request: web.Request, is_call: bool) -> Client:
         if self.for_services and request.path in ("/oneflow/RPC2", "/onegate/RPC2"):

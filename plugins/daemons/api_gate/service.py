@@ -18,6 +18,7 @@ from aiohttp import web
 from ..lib.systemd import Systemd
 from .admission import Admission
 from .audit import AuditLog
+from .changes import Changes
 from .proxy import Proxy
 from .upstream import Upstream
 
@@ -34,9 +35,11 @@ async def serve(config: dict[str, Any], public: socket.socket, services: socket.
     admission = Admission(oned, Path(config["auth_file"]), config["server_accounts"])
     log = AuditLog(Path(config["log_directory"]))
     running: set[asyncio.Task[web.StreamResponse]] = set()
+    changes = Changes()
+    following = asyncio.create_task(changes.follow(config["events"])) if config.get("events") else None
     runners = []
     for listener in (public, services):
-        proxy = Proxy(oned, flow, admission, log, frozenset(config["hosts"]), running, listener is services)
+        proxy = Proxy(oned, flow, admission, log, frozenset(config["hosts"]), running, listener is services, changes)
         runners.append(web.AppRunner(proxy.build(), access_log=None, auto_decompress=False))
         await runners[-1].setup()
         await web.SockSite(runners[-1], listener, backlog=BACKLOG).start()
@@ -58,6 +61,8 @@ async def serve(config: dict[str, Any], public: socket.socket, services: socket.
         await asyncio.sleep(POLL_S)
         is_busy = running or any(runner.server and runner.server.connections for runner in runners)
         idle_polls = 0 if is_busy else idle_polls + 1
+    if following:
+        following.cancel()
     await oned.close()
     await flow.close()
 

@@ -4,6 +4,7 @@
 # Packages to install.
 api_gate_packages:
   - python3-aiohttp
+  - python3-zmq
 
 # Address of the gate, oned and OneFlow on this host.
 api_gate_address: "{{ 'one_address' | nebula.ha.setting }}"

@@ -12,6 +12,7 @@ argument_specs:
         elements: str
         default:
           - python3-aiohttp
+          - python3-zmq
       api_gate_address:
         description: Address of the gate, oned and OneFlow on this host. Defaults to C(one_address).
         type: str

@@ -10,6 +10,7 @@ __api_gate_hosts: >-
 __api_gate_config:
   oned: http://{{ api_gate_address }}:{{ api_gate_rpc_port }}
   oneflow: http://{{ api_gate_address }}:{{ api_gate_flow_port }}
+  events: tcp://127.0.0.1:2101
   hosts: "{{ __api_gate_hosts }}"
   server_accounts: "{{ 'one_server_accounts' | nebula.ha.setting }}"
   auth_file: /var/lib/one/.one/one_auth

@@ -17,6 +17,7 @@ __fireedge_scripts:
   upload_space.js: true
   worker_pool.js: "{{ 'fireedge_workers' | nebula.ha.works_around }}"
   consoles.js: "{{ 'fireedge_consoles' | nebula.ha.works_around }}"
+  live_updates.js: "{{ 'fireedge_updates' | nebula.ha.works_around }}"
   shared_logins.js: "{{ 'fireedge_sessions' | nebula.ha.works_around }}"
   log_access.js: "{{ 'log_access' | nebula.ha.works_around }}"
   user_commands.js: "{{ 'fireedge_commands' | nebula.ha.works_around }}"

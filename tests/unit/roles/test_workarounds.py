@@ -34,7 +34,7 @@ OFF: dict[str, Any] = {
 }
 OFF["fe3"] += ["restricted_attributes", "disk_guard", "log_access", "fireedge_commands", "showback"]
 OFF["fe3"] += ["purge_index", "scan_indexes", "keep_applied", "api_gate", "oned_start"]
-OFF["fe3"] += ["fireedge_consoles", "fireedge_workers"]
+OFF["fe3"] += ["fireedge_consoles", "fireedge_workers", "fireedge_updates"]
 
 # test_patches.py tests the workarounds that are only rows in the table of patches.
 IN_PLAY = set(NAMES) - {row.name for row in TABLE if row.roles == ("patches",) or "backup" in row.roles}
@@ -116,6 +116,7 @@ class HostConfig:
             "fireedge_commands": ("/user_commands.js" in self.text("fireedge.service.d/nebula-ha.conf"),),
             "fireedge_consoles": ("/consoles.js" in self.text("fireedge.service.d/nebula-ha.conf"),),
             "fireedge_workers": ("/worker_pool.js" in self.text("fireedge.service.d/nebula-ha.conf"),),
+            "fireedge_updates": ("/live_updates.js" in self.text("fireedge.service.d/nebula-ha.conf"),),
             "disk_guard": (self.patches["disk_guard"], "TEMPLATE_ID" in self.restricted),
             "showback": (
                 "calculate --start" in self.text("service.d/nebula-showback.conf"),

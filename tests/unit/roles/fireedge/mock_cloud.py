@@ -70,6 +70,11 @@ class Api(BaseHTTPRequestHandler):
     server: Cloud
 
     def do_GET(self) -> None:
+        if self.path == "/changes":
+            self.server.polls += 1
+            changes = self.server.changes
+            self._send(503 if changes is None else 200, json.dumps(changes))
+            return
         self._record(base64.b64decode(self.headers["Authorization"].split()[1]).decode())
         self._send(200, "{}")
 
@@ -80,6 +85,12 @@ class Api(BaseHTTPRequestHandler):
             self._send(*result("refused", ok=False))
         elif method == "one.vm.info":
             self._send(*self.server.vm_info(int(str(values[1]))))
+        elif method == "one.vmpool.infoset":
+            own = [
+                one for one in str(values[1]).split(",") if self.server.owners.get(one) == call.session.split(":")[1]
+            ]
+            records = "".join(f"<VM><ID>{one}</ID><STATE>3</STATE></VM>" for one in own)
+            self._send(*result(f"<VM_POOL>{records}</VM_POOL>"))
         else:
             rest = f"<ID>2</ID><PASSWORD>{'p' * 64}</PASSWORD><TEMPLATE><A>b</A></TEMPLATE>"
             self._send(*result(f"<USER><NAME>{call.session.split(':')[-2]}</NAME>{rest}</USER>"))
@@ -102,6 +113,9 @@ class Cloud(ThreadingHTTPServer):
     def __init__(self) -> None:
         super().__init__(("127.0.0.1", 0), Api)
         self.calls: list[Call] = []
+        self.changes: dict[str, float] | None = {}
+        self.polls = 0
+        self.owners: dict[str, str] = {}
         self.vm_info: Callable[[int], tuple[int, str]] = vm_record
         self.port = free_port()
         self.guacd = socket.create_server(("127.0.0.1", 0))
@@ -142,13 +156,14 @@ def run_cloud(home: Path, ssh: bool = True) -> Iterator[Cloud]:
     (home / "crash.js").write_text(CRASH)
     (home / "ssh").write_text('#!/bin/sh\necho "$@"; exec cat\n')
     (home / "ssh").chmod(0o755)
-    preloads = [home / "crash.js", *(ROOT / f"roles/fireedge/files/{name}.js" for name in PRELOADS)]
+    preloads = [home / "crash.js", *(ROOT / f"roles/fireedge/files/{name}.js" for name in (*PRELOADS, "live_updates"))]
     environment = {
         "PATH": f"{home}:{os.environ['PATH']}",
         "NODE_PATH": f"{program.parent}:{PROGRAM.parents[1]}/node_modules",
         "NODE_OPTIONS": " ".join(f"--require={path}" for path in preloads),
         "ONE_LOCATION": str(home),
         "ONE_XMLRPC": api,
+        "FIREEDGE_CHANGES": f"{api}/changes",
         "FIREEDGE_BALANCERS": f"127.0.0.9,{BALANCER}",
         "FIREEDGE_SSH": json.dumps(ssh),
         "PORT": str(cloud.port),

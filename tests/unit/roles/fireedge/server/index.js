@@ -11,6 +11,8 @@ const Worker = require('tiny-worker')
 const { call } = require('./index.worker.js')
 
 const KEY = 'k'.repeat(32)
+const hooks = require('socket.io')({ path: '/fireedge/websockets/hooks' })
+const loggedOut = new Set()
 
 const generateToken = (user) => {
   const cipher = createCipheriv('aes-256-cbc', KEY, KEY.slice(16))
@@ -32,8 +34,11 @@ const logIn = async (body, response) => {
 
 const route = async (request, response) => {
   const [resource, ...rest] = request.url.toLowerCase().split('/').slice(3)
+  if (rest[0] === 'logout') return loggedOut.add(request.headers.cookie) && [200]
   if (resource === 'auth') return logIn(await text(request), response)
+  if (!request.headers.cookie || loggedOut.has(request.headers.cookie)) return [401]
   const { aud, jti } = jwt.decode(JSON.parse(decodeURIComponent(request.headers.cookie.split('=')[1])).token, KEY)
+  if (rest[0] === 'infoset') return [200, await call(`${aud}:${jti}`, 'vmpool.infoset', JSON.parse(await text(request)).ids)]
   if (resource === 'service') {
     await new Promise((resolve) => http.get(process.env.ONE_XMLRPC, { auth: `${aud}:${jti}` }, resolve))
     return [200]
@@ -51,6 +56,7 @@ const route = async (request, response) => {
 }
 
 const server = http.createServer(async (request, response) => {
+  if (request.url.includes('/websockets/')) return hooks.serve(request, response)
   const [statusCode, data] = await route(request, response).catch(({ stack }) => [500, stack])
   Object.assign(response, { statusCode }).json({ data })
 })

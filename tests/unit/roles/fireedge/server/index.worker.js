@@ -4,12 +4,13 @@
 const http = require('http')
 
 const parse = (xml) =>
-  xml.startsWith('<') ? Object.fromEntries([...xml.matchAll(/<(\w+)>(.*?)<\/\1>/g)].map(([, tag, inner]) => [tag, parse(inner)])) : xml
+  xml.startsWith('<') ? [...xml.matchAll(/<(\w+)>(.*?)<\/\1>/g)].reduce(addElement, {}) : xml
+const addElement = (found, [, tag, inner]) => ({ ...found, [tag]: tag in found ? [found[tag], parse(inner)].flat() : parse(inner) })
 
 // As in FireEdge, a call never ends if its response is not XML-RPC.
 exports.call = (session, method, id) =>
   new Promise((resolve, reject) => {
-    const params = `<param><value><string>${session}</string></value></param><param><value><int>${Number(id) || 0}</int></value></param>`
+    const params = `<param><value><string>${session}</string></value></param><param><value><string>${/^[\d,]+$/.test(id) ? id : 0}</string></value></param>`
     const call = http.request(process.env.ONE_XMLRPC, { method: 'POST', headers: { 'Content-Type': 'text/xml' } }, (response) => {
       let body = ''
       response.on('data', (chunk) => (body += chunk))
