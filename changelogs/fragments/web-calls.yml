@@ -6,6 +6,7 @@ security_fixes:
   - sunstone - all calls to oned go to ``sunstone_xmlrpc``, so other zones cannot be selected.
 minor_changes:
   - fireedge - requests are faster and need less memory, because they no longer start a process each (``fireedge_workers``).
+  - fireedge - sessions are shared with every release that stores them as 7.4.0 does.
   - fireedge - open pages show new states without a reload (``fireedge_updates``). Front-ends get the package ``python3-zmq``.
   - patches - oned checks the tokens of the web interface, OneFlow and OneGate without starting a process (``server_tokens``).
 bugfixes:

@@ -6,13 +6,11 @@
 // memcached, and rebuilds both objects. Requests never wait for it.
 'use strict'
 
-const { execFileSync } = require('node:child_process')
 const { createHash, randomBytes } = require('node:crypto')
+const http = require('node:http')
 const net = require('node:net')
 const { deriveKey, log, seal, unseal } = require('./common.js')
 
-// The tested package versions. Other releases may store sessions differently.
-const TESTED = /^7\.4\.0-/
 const SYNC_INTERVAL_MS = 150
 const TIMEOUT_MS = 1000
 // Seconds for which a logout stays in the cache. If a host that missed it republishes the token, the others republish the logout.
@@ -35,9 +33,29 @@ const record = (token, user, expires, count) => {
   changed = unsent = true
 }
 
+const isTableOf = (table, fits) => table?.constructor === Object && Object.values(table).every(fits)
+const isLogin = (login) => typeof login?.token === 'string' && Number.isFinite(login.expires)
+const hasKnownStore = () =>
+  isTableOf(global.sessionStore, (user) => Array.isArray(user?.tokens) && user.tokens.every(isLogin)) &&
+  isTableOf(global.tokenIndex, (entry) => typeof entry?.user === 'string' && Number.isInteger(entry.pos))
+
+class UnknownStore extends Error {}
+
+/** Logs the reason, and adds it to every response, where health finds it. */
+const reportDisabled = ({ message, code }) => {
+  log(`login sharing is disabled: ${message}`)
+  const { emit } = http.Server.prototype
+  http.Server.prototype.emit = function (event, ...values) {
+    if (event === 'request') values[1].setHeader('X-Nebula-Unshared', code ?? message)
+
+    return emit.call(this, event, ...values)
+  }
+}
+
 /** Records FireEdge's changes, merges those of other hosts, and writes the result back to FireEdge. */
 const merge = (remote) => {
-  const { sessionStore = {}, tokenIndex = {} } = global
+  if (!hasKnownStore()) throw new UnknownStore('FireEdge stores sessions in an unknown way')
+  const { sessionStore, tokenIndex } = global
   for (const [token, { user, expires, count }] of tokenStates) {
     // Two logins can share a token, and FireEdge removes only one of them. Here a logout ends both.
     if (count % 2 && !(token in tokenIndex)) record(token, user, expires, count + 1)
@@ -133,6 +151,7 @@ const startSharing = () => {
       merge([])
       await synchronize({ host, port: Number(port) }, key, item)
     } catch (error) {
+      if (error instanceof UnknownStore) return reportDisabled(error)
       failure = error.message
     }
     if (shared !== !failure) log(failure ? `cannot share logins with other web hosts: ${failure}` : 'logins are shared again')
@@ -148,18 +167,8 @@ const startSharing = () => {
   }
 }
 
-const installedVersion = () => {
-  try {
-    return execFileSync('dpkg-query', ['--show', '--showformat=${Version}', 'opennebula-fireedge'], { encoding: 'utf8' })
-  } catch {
-    return '(unknown version)'
-  }
-}
-
 try {
-  const found = installedVersion()
-  if (!TESTED.test(found)) throw new Error(`FireEdge ${found} is untested`)
   startSharing()
-} catch ({ message }) {
-  log(`login sharing is disabled: ${message}`)
+} catch (error) {
+  reportDisabled(error)
 }

@@ -31,7 +31,7 @@ LOOPBACK = "127.0.0.1"
 SUNSTONE, FIREEDGE = INTERFACES = ("sunstone", "fireedge")
 # The path of each server's login page, and a string that the page must contain.
 PAGES = {SUNSTONE: ("/", "login"), FIREEDGE: ("/fireedge/sunstone", "<title>sunstone by opennebula")}
-# FireEdge versions for which the fireedge role can share sessions between web hosts (shared_logins.js).
+# Unused, but a released name.
 SHARED = r"7\.4\.0-"
 # Port of the local guacd, which FireEdge uses for VM consoles.
 GUACD_PORT = 4822
@@ -140,10 +140,11 @@ def probe_web(options: probes.Options) -> probes.ProbeValues:
     """Check that the login page is served."""
     path, words = PAGES[installed()]
     connection = http.client.HTTPConnection(options["address"], options["port"], timeout=options["timeout"])
-    status, _headers, body = probes.http_request(connection, "GET", path)
+    status, headers, body = probes.http_request(connection, "GET", path)
     if status != 200 or words not in body.lower():
         raise probes.ProbeError(f"no login page in the response (HTTP status {status})")
-    return {}
+    # Set by shared_logins.js of the fireedge role.
+    return {"unshared": reason} if (reason := headers["X-Nebula-Unshared"]) else {}
 
 
 def probe_consoles(options: probes.Options) -> probes.ProbeValues | None:
@@ -295,12 +296,8 @@ def web_hosts(view: View) -> Iterator[Problem]:
             if why is not None:
                 message = sentence.format(name=host.name, why=why)
                 yield view.problem(code, host, "sunstones", message, _advice(code, interface))
-        version = str(host.value("web_interface", "version", ""))
-        if interface == FIREEDGE and version and not re.match(SHARED, version):
-            message = (
-                f"{host.name} does not share sessions with other web hosts: "
-                f"session sharing is untested with FireEdge {version}."
-            )
+        if reason := host.value("web", "unshared", ""):
+            message = f"{host.name} does not share sessions with other web hosts: {reason}."
             yield view.problem("logins_apart", host, "sunstones", message)
 
 

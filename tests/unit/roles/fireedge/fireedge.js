@@ -5,6 +5,9 @@
 const http = require('node:http')
 const { URL } = require('node:url')
 
+// STORE imitates other releases: `private` has no global objects, and `text` another type of expiry time.
+const { STORE } = process.env
+const global = STORE === 'private' ? {} : globalThis
 global.sessionStore ??= {}
 global.tokenIndex ??= {}
 
@@ -29,6 +32,7 @@ if (process.env.MANUAL_TIMEOUTS) {
 }
 
 const answers = {
+  'fireedge/sunstone': () => '<title>Sunstone by OpenNebula</title>',
   pauses: () => JSON.stringify(pauses),
   pending: () => String(timeouts.size > 0),
   expire: () => {
@@ -39,7 +43,7 @@ const answers = {
   // A user's logins share one token until it expires, and each login adds another entry for it.
   login: ({ user, expires }) => {
     const live = tokensOf(user).find((login) => login.expires > Date.now() / 1000)
-    const held = live ?? { token: `${user}-${expires}`, expires: Number(expires) }
+    const held = live ?? { token: `${user}-${expires}`, expires: STORE === 'text' ? expires : Number(expires) }
     global.tokenIndex[held.token] = { user, pos: tokensOf(user).push({ ...held }) - 1 }
     return held.token
   },
@@ -54,12 +58,12 @@ const answers = {
   valid: ({ user, token }) =>
     String(Boolean(global.sessionStore[user]?.tokens.some((login) => login.token === token && login.expires > Date.now() / 1000))),
   zones: () => {
-    const before = global.zones ?? 'none'
-    global.zones = [
+    const before = globalThis.zones ?? 'none'
+    globalThis.zones = [
       { id: '0', name: 'here', rpc: 'https://one.example/RPC2' },
       { id: '100', name: 'elsewhere', rpc: 'https://two.example/RPC2' },
     ]
-    return JSON.stringify([before, global.zones])
+    return JSON.stringify([before, globalThis.zones])
   },
   options: () => process.env.NODE_OPTIONS ?? 'none',
   later: ({ seconds }) => {

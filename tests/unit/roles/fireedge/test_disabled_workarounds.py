@@ -23,13 +23,12 @@ __all__ = ["maria"]
 
 UNIT = "/etc/systemd/system/opennebula-fireedge.service.d/nebula-ha.conf"
 LIBRARY = "/usr/local/lib/nebula-ha"
-# The installed release of FireEdge, and one_workarounds_off.
+# Values of one_workarounds_off.
 CASES = {
-    "default": ("7.4.0-1", []),
-    "other_release": ("7.4.1-1", []),
-    "no_sessions": ("7.4.0-1", ["fireedge_sessions"]),
-    "no_vm_logs": ("7.4.0-1", ["vm_logs"]),
-    "neither": ("7.4.0-1", ["fireedge_sessions", "vm_logs"]),
+    "default": [],
+    "no_sessions": ["fireedge_sessions"],
+    "no_vm_logs": ["vm_logs"],
+    "neither": ["fireedge_sessions", "vm_logs"],
 }
 # FireEdge fetches the zones in the background after the first login.
 REPORT_ZONES = "setInterval(() => global.zones && console.log('zones are known'), 50).unref()"
@@ -51,7 +50,7 @@ def installed(oned: Oned, tmp_path_factory: pytest.TempPathFactory) -> dict[str,
     """The files that the role writes in each case."""
     hosts = {
         name: {"one_address": f"192.0.2.{number}", "one_workarounds_off": off}
-        for number, (name, (_release, off)) in enumerate(CASES.items(), 1)
+        for number, (name, off) in enumerate(CASES.items(), 1)
     }
     given = {"one_version": "7.4", "fireedge_xmlrpc": oned.endpoint, "fireedge_memcached_port": free_port()}
     calls = run_play(
@@ -70,9 +69,6 @@ def fireedge(request, oned: Oned, installed, tmp_path: Path, monkeypatch: pytest
         monkeypatch.setenv(name, value.replace(LIBRARY, str(tmp_path)))
     (tmp_path / "report.js").write_text(REPORT_ZONES)
     monkeypatch.setenv("NODE_OPTIONS", f"--require={tmp_path}/report.js", prepend=" ")
-    (tmp_path / "dpkg-query").write_text(f"#!/bin/sh\nprintf {CASES[request.param][0]}\n")
-    (tmp_path / "dpkg-query").chmod(0o755)
-    monkeypatch.setenv("PATH", str(tmp_path), prepend=":")
     return FireEdge(oned, tmp_path.name)
 
 

@@ -11,6 +11,7 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import pytest
+from ansible_collections.nebula.ha.plugins.module_utils._health.checks import web as health
 
 from lab.standin.sunstone.tests.services import Cache
 from tests.support.pace import TIMEOUT_S, wait_until
@@ -198,16 +199,23 @@ def test_fireedges_child_processes_do_not_inherit_the_preload_scripts(hosts: tup
 @pytest.mark.parametrize(
     ("given", "reason"),
     [
-        ({"release": "7.6.0-1"}, "FireEdge 7.6.0-1 is untested"),
-        ({"release": ""}, "FireEdge (unknown version) is untested"),
+        ({"store": "private"}, "FireEdge stores sessions in an unknown way"),
+        ({"store": "text"}, "FireEdge stores sessions in an unknown way"),
         ({"key": ""}, "fireedge_key is empty"),
     ],
 )
-def test_login_sharing_is_disabled_on_untested_release_or_empty_key(
-    start_host: Callable[..., WebHost], cache: Cache, given: dict[str, str], reason: str
+def test_login_sharing_is_disabled_on_unknown_store_or_empty_key(
+    start_host: Callable[..., WebHost],
+    cache: Cache,
+    given: dict[str, str],
+    reason: str,
+    monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     web = start_host("a", **given)
     token = web.login("ada")
+    monkeypatch.setattr(health, "installed", lambda: health.FIREEDGE)
+    options = {"address": "127.0.0.1", "port": web.port, "timeout": 60}
+    wait_until("health has the reason", lambda: health.probe_web(options) == {"unshared": reason})
     assert web.knows("ada", token)
     assert "http://127.0.0.1:12633/RPC2" in web.request("zones")
     (line,) = web.log.read_text().splitlines()

@@ -25,20 +25,19 @@ class WebHost:
         directory: Path,
         name: str,
         cache_port: int,
-        release: str = "7.4.0-1",
+        store: str = "",
         key: str = "k" * 32,
         manual_timeouts: bool = False,
     ) -> None:
         """Set up the host's files and environment without starting it."""
         self.log = directory / f"{name}.log"
-        self._port = free_port()
+        self.port = free_port()
         home = directory / name
         (home / "var/.one").mkdir(parents=True)
         (home / "var/.one/fireedge_key").write_text(key)
-        (home / "dpkg-query").write_text(f"#!/bin/sh\nprintf '{release}'; test '{release}'\n")
-        (home / "dpkg-query").chmod(0o755)
         self._environment = {
-            "PATH": f"{home}:{os.environ['PATH']}",
+            "PATH": os.environ["PATH"],
+            "STORE": store,
             "ONE_LOCATION": str(home),
             "NODE_OPTIONS": " ".join(f"--require={path}" for path in PRELOADS),
             "FIREEDGE_CACHE": f"127.0.0.1:{cache_port}",
@@ -53,7 +52,7 @@ class WebHost:
     def spawn(self) -> None:
         with self.log.open("a") as log:
             self.process = subprocess.Popen(
-                ["node", str(Path(__file__).with_name("fireedge.js")), str(self._port)],
+                ["node", str(Path(__file__).with_name("fireedge.js")), str(self.port)],
                 env=self._environment,
                 stdout=log,
                 stderr=log,
@@ -71,7 +70,7 @@ class WebHost:
         self.process.wait()
 
     def request(self, path: str, **query: str | float) -> str:
-        connection = http.client.HTTPConnection("127.0.0.1", self._port, timeout=TIMEOUT_S)
+        connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=TIMEOUT_S)
         try:
             connection.request("GET", f"/{path}?{urlencode(query)}")
             return connection.getresponse().read().decode()

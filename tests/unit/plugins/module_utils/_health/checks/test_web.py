@@ -63,12 +63,12 @@ CASES = {
         ("fe3", "degraded", "Sunstone unresponsive, VM consoles unavailable"),
         ["fireedge.error", "opennebula-guacd"],
     ),
-    "an untested release of FireEdge": Case(
-        probe_returns("fe3", "web_interface", name="fireedge", version="7.4.1-1"),
+    "FireEdge cannot share its sessions": Case(
+        probe_returns("fe3", "web", unshared="unknown store"),
         {"logins_apart": ["fe3"]},
         "healthy",
         ("fe3", "healthy", "serves the web UI"),
-        ["7.4.1-1"],
+        ["unknown store"],
     ),
     "a web host reaches no cache": Case(
         probe_fails("fe3", "web_cache"),
@@ -162,11 +162,6 @@ CASES |= {
 @pytest.mark.parametrize("case", CASES)
 def test_web_state_gives_the_expected_health_and_problems(case: str) -> None:
     assert_reported(CASES[case])
-
-
-def test_health_and_fireedge_list_the_same_tested_releases() -> None:
-    role = Path(__file__).resolve().parents[6] / "roles/fireedge/files/shared_logins.js"
-    assert f"const TESTED = /^{web.SHARED}/" in role.read_text()
 
 
 def test_cases_cover_every_health_problem_code_and_its_suggested_fixes() -> None:
