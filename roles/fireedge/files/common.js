@@ -38,6 +38,7 @@ const findAddress = ({ socket, headers }) => {
 
 const { emit } = http.Server.prototype
 http.Server.prototype.emit = function (event, ...values) {
+  if (event === 'listening') reportUnusedLibraries()
   if (event !== 'request') return emit.call(this, event, ...values)
 
   const [request, response] = values
@@ -65,10 +66,20 @@ const readVm = async (request, id, given = request.headers) => {
   return { status: answer.statusCode, vm: answer.statusCode === 200 ? JSON.parse(body).data?.VM : undefined }
 }
 
+// FireEdge loads its libraries before it listens. One that a release has replaced or bundled cannot be wrapped.
+const unusedLibraries = new Set()
+const reportUnusedLibraries = () => {
+  for (const name of unusedLibraries) log(`this FireEdge does not load ${name}, so the preload that wraps it has no effect`)
+  unusedLibraries.clear()
+}
+
 /** Gives FireEdge `wrap(library)` whenever it requires the library `name`. */
 const wrapLibrary = (name, wrap) => {
+  unusedLibraries.add(name)
   const { require: load } = Module.prototype
   Module.prototype.require = function (id) {
+    unusedLibraries.delete(id)
+
     return id === name ? wrap(load.call(this, id)) : load.call(this, id)
   }
 }
