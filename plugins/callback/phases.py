@@ -18,6 +18,8 @@ description:
   - A failure is reported in one message that names the host, the task and the cause.
   - Messages of C(ansible.builtin.debug) tasks are printed verbatim at the end of their play. Identical messages from
     several hosts are printed once. The messages of the last phase appear at the very end of the output.
+  - With the task variable C(nebula_progress), a message is printed at once, unless it repeats the previous one.
+  - An unreachable host that tasks ignore is reported once in a phase.
   - C(--diff) shows differences, and C(-v) lists every task that made a change.
 author:
   - Nebula HA contributors (@nebula-ha)
@@ -36,6 +38,7 @@ from ansible.plugins.callback import CallbackBase
 NAME_WIDTH = 44
 OUTPUT_LINES = 20
 PHASE = "nebula_phase"
+PROGRESS = "nebula_progress"
 
 
 def identify_phase(play: Any) -> object:
@@ -126,6 +129,8 @@ class CallbackModule(CallbackBase):
         self._changed = 0
         self._hosts: set[str] = set()
         self._failed: set[str] = set()
+        self._unreachable: set[str] = set()
+        self._progress: list[str] = []
         self._ran = False
         self._messages = []
 
@@ -216,7 +221,9 @@ class CallbackModule(CallbackBase):
     def v2_runner_on_ok(self, result: Any) -> None:
         self._ran = True
         self._warn(result)
-        if result.task.action in C._ACTION_DEBUG and "results" not in result.result:
+        if result.task.vars.get(PROGRESS):
+            self._print_progress(message_lines(result.result.get("msg", "")))
+        elif result.task.action in C._ACTION_DEBUG and "results" not in result.result:
             self._queue_message(result.result)
         if result.is_changed():
             self._changed += 1
@@ -251,6 +258,9 @@ class CallbackModule(CallbackBase):
         self._ran = True
         if not result.task_fields.get("ignore_unreachable"):
             self._failed.add(result.host.name)
+        elif result.host.name in self._unreachable:
+            return
+        self._unreachable.add(result.host.name)
         reason = " ".join(message_lines(result.result.get("msg") or "no reason was given"))
         self._print(["%s could not be reached: %s" % (result.host.name, reason)], color=C.COLOR_UNREACHABLE)
 
@@ -287,6 +297,11 @@ class CallbackModule(CallbackBase):
             lines = ["%s: %s" % (key, value) for key, value in sorted(result.items()) if not key.startswith("_")]
         if lines and lines not in self._messages:
             self._messages.append(lines)
+
+    def _print_progress(self, lines: list[str]) -> None:
+        if lines != self._progress:
+            self._progress = lines
+            self._print(lines)
 
     def _print_messages(self) -> None:
         for lines in self._messages:

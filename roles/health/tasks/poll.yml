@@ -1,8 +1,24 @@
 ---
 # Ansible's `until` repeats only one task, so this file includes itself. The interval limits the depth to about 20.
+- name: Show what the run waits for
+  ansible.builtin.debug:
+    msg: >-
+      {{ ['Waiting up to ' ~ health_settle_s ~ ' s in all for these problems to end:']
+      + __health_result.problems | rejectattr('severity', 'eq', 'advice') | rejectattr('machine', 'in', __one_absent)
+      | map(attribute='sentence') | map('indent', 2, true) | list }}
+  run_once: true
+  vars:
+    nebula_progress: true
+
+# The module pause would print two lines each time.
 - name: Wait before the next check
-  ansible.builtin.pause:
-    seconds: "{{ health_settle_s | int // 20 + 1 }}"
+  ansible.builtin.wait_for:
+    timeout: "{{ health_settle_s | int // 20 + 1 }}"
+  delegate_to: localhost
+  become: false
+  run_once: true
+  vars:
+    ansible_become: false
 
 - name: Read the state of the hosts again
   ansible.builtin.import_tasks: probe.yml

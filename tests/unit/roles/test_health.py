@@ -60,6 +60,9 @@ def test_checks_are_repeated_until_the_cloud_settles_or_the_deadline_passes(tmp_
     play = f'{PLAY}    - ansible.builtin.assert: {{that: "{check}"}}\n'
     calls = run_play(tmp_path, play, {"fe1": {"one_address": "10.0.0.1"}}, results, health_settle_s=seconds)
     assert [module for _, module, _ in calls].count("machine_info") == len(probed)
+    output = (tmp_path / "output").read_text()
+    assert "timed out" in output.partition("for these problems to end:")[2].splitlines()[1]
+    assert "Pausing" not in output
 
 
 def test_report_repeats_why_backups_will_fail(tmp_path):

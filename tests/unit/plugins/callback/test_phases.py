@@ -167,6 +167,19 @@ def test_unreachable_hosts_are_named(tmp_path: Path) -> None:
     assert re.search(r"^ob1 could not be reached: .*127\.0\.0\.1", text, re.MULTILINE)
 
 
+def test_wait_reports_each_new_cause_at_once_and_an_absent_host_once(tmp_path: Path) -> None:
+    ssh = tmp_path / "ssh"
+    ssh.write_text("#!/bin/sh\nexit 255\n")
+    ssh.chmod(0o755)
+    ping = {"ansible.builtin.ping": {}, "ignore_unreachable": True}
+    ceph, web = (
+        {"ansible.builtin.debug": {"msg": text}, "vars": {"nebula_progress": True}} for text in ("Ceph", "Web")
+    )
+    remote = {**play("Health", ceph, ping, ceph, ping, web, hosts="ob1"), "connection": "ssh"}
+    _status, text = run(tmp_path, [remote], "--extra-vars", f"ansible_ssh_executable={ssh}")
+    assert re.findall("Ceph|Web|could not be reached", text) == ["Ceph", "could not be reached", "Web"]
+
+
 def test_check_mode_is_announced(tmp_path: Path) -> None:
     write = {"name": "Write", "ansible.builtin.copy": {"dest": str(tmp_path / "file"), "content": "new\n"}}
     status, text = run(tmp_path, [play("Files", write)], "--check")
