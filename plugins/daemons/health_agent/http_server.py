@@ -16,6 +16,7 @@ from __future__ import annotations
 import functools
 import io
 import json
+import queue
 import select
 import socket
 import threading
@@ -37,6 +38,8 @@ IDLE_SECONDS = 15.0
 # Each connection has a thread, so TasksMax in the agent's unit must be higher.
 MAX_CONNECTIONS = 256
 MAX_CLIENT_CONNECTIONS = 24
+# Threads that wait for a further connection, because starting one is much of the cost of a health check.
+SPARE_THREADS = 4
 MAX_WAIT_MS = 1000
 # Seconds by which a tick may run early if the main thread is already awake for a client.
 TICK_SLACK = 0.05
@@ -209,6 +212,7 @@ class HttpServer(ThreadingHTTPServer):
         # The client address of each connection, oldest first.
         self._clients: dict[socket.socket, str] = {}
         self._clients_lock = threading.Lock()
+        self._spare: list[queue.SimpleQueue[tuple[Any, Any]]] = []
         # One event for each pending long poll.
         self._waiting: set[threading.Event] = set()
         # The time at which each load balancer's health check last passed.
@@ -285,7 +289,7 @@ class HttpServer(ThreadingHTTPServer):
         return False
 
     def process_request(self, request: Any, client_address: Any) -> None:
-        """Start a connection's thread. If a limit has been reached, end the oldest connection first."""
+        """Give a connection a thread. If a limit has been reached, end the oldest connection first."""
         with self._clients_lock:
             same_address = [client for client, address in self._clients.items() if address == client_address[0]]
             if len(same_address) >= MAX_CLIENT_CONNECTIONS:
@@ -293,6 +297,9 @@ class HttpServer(ThreadingHTTPServer):
             elif len(self._clients) >= MAX_CONNECTIONS:
                 self._evict(next(iter(self._clients)))
             self._clients[request] = client_address[0]
+        if self._spare:
+            self._spare.pop().put((request, client_address))
+            return
         try:
             super().process_request(request, client_address)
         except RuntimeError:
@@ -306,12 +313,18 @@ class HttpServer(ThreadingHTTPServer):
         self.wake()
 
     def process_request_thread(self, request: Any, client_address: Any) -> None:
-        """Serve a connection. Only network errors are ignored: any other must crash the agent, like a probe's."""
-        try:
-            with suppress(OSError):
-                self.finish_request(request, client_address)
-        finally:
-            self.shutdown_request(request)
+        """Serve connections. Only network errors are ignored: any other must crash the agent, like a probe's."""
+        inbox: queue.SimpleQueue[tuple[Any, Any]] = queue.SimpleQueue()
+        while True:
+            try:
+                with suppress(OSError):
+                    self.finish_request(request, client_address)
+            finally:
+                self.shutdown_request(request)
+            if len(self._spare) >= SPARE_THREADS:
+                return
+            self._spare.append(inbox)
+            request, client_address = inbox.get()
 
     def shutdown_request(self, request: Any) -> None:
         with self._clients_lock:

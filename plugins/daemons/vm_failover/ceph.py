@@ -9,9 +9,11 @@ import json
 import re
 import socket
 import subprocess
+import sys
 from collections.abc import Iterable
 from contextlib import suppress
 from dataclasses import dataclass
+from importlib.util import find_spec
 from pathlib import Path
 from typing import Any
 
@@ -23,6 +25,16 @@ TIMEOUT_S = 15.0
 TEN_YEARS_S = "315360000"
 NO_SUCH_IMAGE = 2
 MONITOR_PORTS = (3300, 6789)
+# The leader polls the blocklist, for which the ceph command of 18.2 needs four times the CPU time of its library.
+# That gets a process too, because a call into it cannot be interrupted.
+_QUERY = """
+import json, os, sys, rados
+cluster = rados.Rados(conffile=sys.argv[1], rados_id=sys.argv[2])
+cluster.connect()
+status, output, error = cluster.mon_command(json.dumps({"prefix": sys.argv[3]}), b"")
+print(error if status else output.decode(), end="", file=sys.stderr if status else sys.stdout, flush=True)
+os._exit(bool(status))
+"""
 _MON_HOST = re.compile(r"^\s*mon[ _]host\s*=([^#\n]*)", re.MULTILINE)
 _ENDPOINT = re.compile(r"\[?(?:v[12]:)?(?:\[?([0-9a-fA-F]*:[0-9a-fA-F]*:[0-9a-fA-F:]*)\]?|([\w.-]+))(?::(\d+))?")
 
@@ -88,6 +100,8 @@ class Ceph:
 
     def _run(self, program: str, *arguments: str, timeout: float = TIMEOUT_S, accepted: tuple[int, ...] = (0,)) -> str:
         command = rbd_command(access_options(self.user, conf=self.conf), *arguments, program=program)
+        if arguments == LIST_COMMAND and find_spec("rados"):
+            command = [sys.executable, "-Ic", _QUERY, self.conf, self.user, " ".join(arguments)]
         try:
             done = subprocess.run(command, capture_output=True, text=True, check=False, timeout=timeout)
         except subprocess.TimeoutExpired:

@@ -14,6 +14,7 @@ import contextlib
 import http.client
 import json
 import os
+import re
 import select
 import signal
 import socket
@@ -22,8 +23,6 @@ import time
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, Callable, Optional
-
-from .._system.dpkg import installed
 
 ProbeValues = dict[str, Any]
 Options = Mapping[str, Any]
@@ -36,6 +35,7 @@ TIMED_OUT = "timed out"
 NO_RESPONSE = "no response within"
 # Links and time sources get this long to come up after a boot.
 BOOT_GRACE_S = 180
+DPKG_STATUS = "/var/lib/dpkg/status"
 
 
 @dataclass(frozen=True)
@@ -224,13 +224,16 @@ def unit_states(text: str) -> dict[str, str]:
 
 
 def package(name: str) -> str | None:
-    """Return the version of a package, or None if it is not installed."""
-    command = ("dpkg-query", "--show", "--showformat", "${db:Status-Abbrev} ${Version}", name)
-    try:
-        state, _space, version = output(*command).partition(" ")
-    except ProbeError:
-        return None
-    return version.strip() if installed(state) else None
+    """Return the version of a package, or None if it is not installed.
+
+    A round of probes asks about ten times, and dpkg-query would parse all packages each time.
+    """
+    with contextlib.suppress(FileNotFoundError), open(DPKG_STATUS, "rb") as file:
+        for rest in (b"\n" + file.read()).split(f"\nPackage: {name}\n".encode())[1:]:
+            fields = dict(re.findall(rb"(?m)^(Status|Version): (.*)", rest[: rest.find(b"\n\n")]))
+            if fields.get(b"Status", b"").endswith(b" ok installed"):
+                return str(fields[b"Version"].decode())
+    return None
 
 
 def http_request(

@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import os
+import random
 import time
 from collections.abc import Callable
 from pathlib import Path
@@ -130,3 +131,14 @@ def test_package_version_depends_on_the_dpkg_status_and_not_on_the_selection_sta
 def test_unit_states_are_parsed(fixtures: Path) -> None:
     states = probes.unit_states((fixtures / "cloud/systemctl.show.txt").read_text())
     assert states == {"keepalived": "inactive", "ssh": "active"}
+
+
+def test_package_versions_agree_with_dpkg_query(tmp_path, monkeypatch):
+    rng, path = random.Random(1), tmp_path / "status"
+    states = ("install ok installed", "hold ok installed", "deinstall ok config-files", "install ok half-installed")
+    stanza = "Package: p{0}\nStatus: {1}\nArchitecture: all\nVersion: 1:{0}-1\nDescription: \u00e4\n Version: 0\n\n"
+    path.write_text("".join(stanza.format(number, rng.choice(states)) for number in rng.sample(range(40), 30)))
+    monkeypatch.setattr(probes, "DPKG_STATUS", path)
+    rows = probes.output("dpkg-query", f"--admindir={tmp_path}", "-Wf", "${Package} ${db:Status-Status} ${Version}\n")
+    expected = {name: version for name, state, version in map(str.split, rows.splitlines()) if state == "installed"}
+    assert {f"p{number}": found for number in range(40) if (found := probes.package(f"p{number}"))} == expected != {}
