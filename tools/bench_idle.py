@@ -1,20 +1,25 @@
 """Measure the CPU time of an idle cloud with two VMs, at the baseline commit and in this checkout.
 
     make bench ROUNDS=idle ONE_SOURCE=...
+    python -m tools.bench_idle standing      only the CPU time and nebula-ha status, on the lab as it is
 
 The cloud is that of `init`, on a real OpenNebula. The steps are those of bench_site.py, whose figures are printed too.
 """
 
 from __future__ import annotations
 
+import contextlib
 import json
 import os
+import statistics
+import subprocess
 import sys
 import time
 from collections import Counter
+from collections.abc import Callable
 from pathlib import Path
 
-from lab.hosts import state
+from lab.hosts import access, state
 from lab.hosts.cgroups import groups
 from lab.hosts.inventory import read_lab
 from lab.hosts.plan import Lab, LabError
@@ -28,6 +33,8 @@ HOSTS = state.CHECKOUT / "molecule/first-install/inventory"
 VMS = 2
 # The period of the nodes' slowest frequent probe, MONITOR_HOST.
 SECONDS = 120
+STATUS_RUNS = 5
+NOT_FOUND = 127
 
 
 def read_cpu_time(lab: Lab) -> Counter[str]:
@@ -37,8 +44,36 @@ def read_cpu_time(lab: Lab) -> Counter[str]:
         root = next(folder for folder in groups().folders(host) if (folder / "cgroup.controllers").exists())
         units = [*root.glob("**/user.slice"), *root.glob("**/system.slice/*.s*e")]
         for name, folder in [("all", root), *((unit.name, unit) for unit in units)]:
-            used[name] += int((folder / "cpu.stat").read_text().split()[1])
+            # The unit of a timer or a request may have ended meanwhile.
+            with contextlib.suppress(OSError):
+                used[name] += int((folder / "cpu.stat").read_text().split()[1])
     return used
+
+
+def measure_idle(lab: Lab, report: Callable[[str], None]) -> dict[str, float]:
+    """Report and return the CPU time in percent of a core. Units that only run briefly count just for `all`."""
+    before = read_cpu_time(lab)
+    time.sleep(SECONDS)
+    used = read_cpu_time(lab) - before
+    used["ours"] = sum(own for unit, own in used.items() if unit.startswith("nebula-"))
+    percent = {unit: own / SECONDS / 1e4 for unit, own in used.most_common(24)}
+    report(f"in % of a core: {', '.join(f'{unit} {own:.1f}' for unit, own in percent.items())}")
+    return percent
+
+
+def measure_status(lab: Lab, report: Callable[[str], None]) -> None:
+    """Report how long nebula-ha status takes on the first host, without the SSH login."""
+    seconds, exits = [], []
+    for _run in range(STATUS_RUNS):
+        command, script = access.ssh(lab, lab.hosts[0], "sudo", "bash"), "TIMEFORMAT=%R; time nebula-ha status"
+        done = subprocess.run(command, input=script, capture_output=True, text=True, timeout=600, check=False)
+        seconds.append(float(done.stderr.split()[-1]))
+        exits.append(done.returncode)
+        # Spread the runs over the rounds of monitoring.
+        time.sleep(7)
+    # The baseline may predate the command.
+    if NOT_FOUND not in exits:
+        report(f"nebula-ha status: median {statistics.median(seconds):.1f} s of {seconds}, exit statuses {exits}")
 
 
 class IdleBench(Bench):
@@ -61,17 +96,21 @@ class IdleBench(Bench):
         site = Operator(self.lab, {}).connect()
         for number in range(len(site.guests()), VMS):
             site.start(f"idle-{number}")
-        before = read_cpu_time(self.lab)
-        time.sleep(SECONDS)
-        percent = {unit: used / SECONDS / 1e4 for unit, used in (read_cpu_time(self.lab) - before).most_common(12)}
+        percent = measure_idle(self.lab, lambda line: self.report(f"{step}, {line}"))
+        measure_status(self.lab, lambda line: self.report(f"{step}, {line}"))
         state.write(self.lab.folder / f"idle-{step}.json", percent)
         baseline = json.loads((self.lab.folder / "idle-baseline.json").read_text())
-        self.report(f"{step}, in % of a core: {', '.join(f'{unit} {used:.0f}' for unit, used in percent.items())}")
-        self.report(f"ratio of CPU time {percent['all'] / baseline['all']:.2f}")
+        for key in ("all", "ours"):
+            self.report(f"ratio of CPU time, {key}: {percent[key] / baseline[key]:.2f}")
         return super().time_site(step, checkout)
 
 
 def main() -> None:
+    if sys.argv[1:] == ["standing"]:
+        lab = read_lab(HOSTS)
+        measure_idle(lab, print)
+        measure_status(lab, print)
+        return
     if not os.environ.get("ONE_SOURCE"):
         sys.exit("Set ONE_SOURCE to a real OpenNebula: the test double has no probes.")
     secrets(HOSTS)
