@@ -15,6 +15,8 @@ author:
 description:
   - Probes the given components of the host in parallel and returns the results.
   - The module only collects data. The filter P(nebula.ha.cloud_health#filter) evaluates it.
+  - Every probe runs anew. Except in check mode, monitoring and C(nebula-ha status) get the results too, if they use
+    the same options.
   - The module never hangs. Each probe runs in its own process and is abandoned when it times out.
   - Two probes make a temporary change, because only a write proves that the component works. One sets and deletes a
     memcached key. The other creates and removes a small file on the shared storage as oneadmin.
@@ -282,6 +284,7 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.nebula.ha.plugins.module_utils._health.checks import probes
 from ansible_collections.nebula.ha.plugins.module_utils._health.options import spec
 from ansible_collections.nebula.ha.plugins.module_utils._health.probes import run_probes
+from ansible_collections.nebula.ha.plugins.module_utils._health.store import Moment, Store
 
 
 def main() -> None:
@@ -289,7 +292,11 @@ def main() -> None:
     module = AnsibleModule(argument_spec=spec(), supports_check_mode=True)
     if module.params["timeout"] <= 0:
         module.fail_json(msg=f"timeout is {module.params['timeout']:g}: use a number of seconds above 0.")
-    module.exit_json(changed=False, looks=run_probes(probes(module.params)))
+    selected, began = probes(module.params), Moment.now()
+    results = run_probes(selected)
+    if not module.check_mode:
+        Store(module.params).save(selected, results, began)
+    module.exit_json(changed=False, looks=results)
 
 
 if __name__ == "__main__":

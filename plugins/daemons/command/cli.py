@@ -107,6 +107,7 @@ def build_parser() -> Parser:
     status.add_argument(
         "--timeout", type=parse_duration, metavar="SECONDS", help="time for the checks (default: 4, then 30 if needed)"
     )
+    status.add_argument("--fresh", action="store_true", help="run the checks even if recent results show no problem")
     events = commands.add_parser("events", help="show what the cloud did lately")
     audit = commands.add_parser("audit", help="show who did what: changes, refusals and failed logins")
     audit.add_argument("--user", metavar="NAME", help="only this user's calls")

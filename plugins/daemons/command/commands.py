@@ -14,7 +14,9 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
+from ...module_utils._health.probes import ProbeError
 from ..lib.health.config import Config
+from ..lib.health.probing import probe_zone
 from . import audit, events, protocol, report, status
 from .redaction import Redactor
 from .screen import format_status, make_printable
@@ -22,6 +24,8 @@ from .screen import format_status, make_printable
 CLEAR_SCREEN = "\033[H\033[2J"
 # Time limits of the checks: for those that wait for a dead host, and for busy hosts.
 QUICK_S, PATIENT_S = 4.0, 30.0
+# Stored results are of no use if a host or its oned is dead, so they are given up early.
+STORED_CONNECT_S, STORED_ZONE_S = 0.3, 1.0
 EVENTS_S, AUDIT_S, REPORT_S = 30.0, 30.0, 300.0
 
 
@@ -31,13 +35,30 @@ def _read_status(config: Config, seconds: float) -> dict[str, Any]:
     return status.evaluate(config, responses, time.time())
 
 
+def _recall_status(config: Config) -> dict[str, Any] | None:
+    """Return the status if the hosts' stored results and a new poll of the zone show a healthy cloud.
+
+    A problem is never reported from them: it may be repaired, or arise only from results of different ages.
+    """
+    stored = protocol.ask_all(config, {"subject": "stored", "seconds": QUICK_S}, QUICK_S, STORED_CONNECT_S)
+    responses = {name: accepted for name, one in stored.items() if (accepted := status.accept_stored(one))}
+    if len(responses) < len(stored):
+        return None
+    try:
+        responses[config.name]["looks"]["zone"] = probe_zone(config, STORED_ZONE_S)
+    except ProbeError:
+        return None
+    found = status.evaluate(config, responses, time.time())
+    return found if found["healthy"] else None
+
+
 def _await_status(config: Config) -> dict[str, Any]:
     """Return a fault at once, but give a cloud that is only slow the time to prove its health."""
     found = _read_status(config, QUICK_S)
-    if found["state"] != status.UNKNOWN:
+    if not status.may_be_slow(found):
         return found
     if sys.stderr.isatty():
-        print("No fault so far; waiting for the slow checks.", file=sys.stderr)
+        print("Some checks are slow; waiting for them.", file=sys.stderr)
     return _read_status(config, PATIENT_S)
 
 
@@ -50,7 +71,10 @@ def _warn_of_missing(failures: Mapping[str, str]) -> int:
 def show_status(config: Config, options: Namespace) -> int:
     """Print the status, once or until interrupted."""
     while True:
-        found = _read_status(config, options.timeout) if options.timeout else _await_status(config)
+        if options.timeout:
+            found = _read_status(config, options.timeout)
+        else:
+            found = (None if options.fresh else _recall_status(config)) or _await_status(config)
         text = json.dumps(found) if options.json else format_status(config, found)
         redraws = options.watch and not options.json and sys.stdout.isatty()
         print(CLEAR_SCREEN + text if redraws else text, flush=True)

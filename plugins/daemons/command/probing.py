@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import contextlib
 import fcntl
-import json
 import multiprocessing
 import os
 import time
@@ -18,18 +17,17 @@ from typing import Any
 from ...module_utils._health import checks
 from ...module_utils._health.checks import bmc_access
 from ...module_utils._health.probes import ProbeError, Probes, ProbeValues, describe_timeout, run_probes
+from ...module_utils._health.store import Entry, Moment, Store
 from ...module_utils._monitoring.config import ALERTMANAGER_FILE
-from ..lib.files import write_json
 from ..lib.health.config import Config
 from ..lib.health.probing import is_due, probe_zone
 from .protocol import CONFIG
 
-CACHE = Path("/run/nebula-status")
 # Probes that are slow, or lock an account if they are repeated, with the file of their settings. They outlast the
 # response, so that the next request has their result. All but the login run no more often than in monitoring.
 CACHED = {"bmcs": bmc_access.CONFIG, "mail": ALERTMANAGER_FILE, "smart": CONFIG, "login": CONFIG}
 # A successful login counts just long enough for the second request of a status that was unknown.
-LOGIN_S = 5.0
+LOGIN_S = 10.0
 # The share of the time limit for which a probe waits for another front-end. A zone without a leader is polled twice.
 PEER_SHARE = 0.4
 
@@ -41,47 +39,58 @@ def probe_host(config: Config, seconds: float) -> dict[str, Any]:
     """
     settings = {**config.probes["settings"], "peer_timeout": PEER_SHARE * seconds}
     probes = checks.probes({**config.probes, "settings": settings})
+    store, began = Store(config.probes, config.shared), Moment.now()
+    store.declare(probes)
     if config.probes["frontend"]:
         probes["zone"] = partial(probe_zone, config, PEER_SHARE * seconds), seconds
     for name in CACHED.keys() & probes.keys():
-        _start_refresh(name, probes)
-        probes[name] = partial(_await_result, name), seconds
+        lock = Path(config.shared, f"{name}.lock")
+        _start_refresh(name, probes, store, lock)
+        probes[name] = partial(_await_result, name, store, lock), seconds
     results = run_probes({name: (probe, min(limit, seconds)) for name, (probe, limit) in probes.items()})
-    return {"looks": results, "unfinished": [name for name, one in results.items() if one == describe_timeout(seconds)]}
+    unfinished = [name for name, one in results.items() if one == describe_timeout(seconds)]
+    store.save(probes.keys() - {*CACHED, *unfinished}, results, began)
+    return {"looks": results, "unfinished": unfinished, "ages": _list_ages(store, results.keys() - unfinished)}
 
 
-def _is_current(name: str) -> bool:
-    path = CACHE / f"{name}.json"
-    if not path.exists():
+def _list_ages(store: Store, names: set[str]) -> dict[str, float]:
+    return {name: round(time.monotonic() - entry.began.time, 1) for name in names if (entry := store.read(name))}
+
+
+def _is_current(name: str, entry: Entry | None) -> bool:
+    if entry is None:
         return False
-    saved = path.stat().st_mtime
+    now = Moment.now()
+    age = now.time - entry.began.time
     with contextlib.suppress(FileNotFoundError):
-        if os.path.getmtime(CACHED[name]) > saved:
+        if 0 <= time.time() - os.path.getmtime(CACHED[name]) < age:
             return False
-    age = abs(time.time() - saved)
-    if name == "login" and age > LOGIN_S:
+    if name == "login" and (age > LOGIN_S or entry.began.services != now.services):
         return False
-    return not is_due(name, age, json.loads(path.read_bytes()))
+    return not is_due(name, age, entry.result)
 
 
-def _start_refresh(name: str, probes: Probes) -> None:
+def _start_refresh(name: str, probes: Probes, store: Store, path: Path) -> None:
     """Start a probe that is due and is not running yet. Its process inherits the lock."""
-    path = CACHE / f"{name}.json"
 
     def refresh() -> None:
-        write_json(path, run_probes({name: probes[name]}).get(name))
+        began = Moment.now()
+        store.save([name], run_probes({name: probes[name]}), began)
 
-    with (CACHE / f"{name}.lock").open("w") as lock, contextlib.suppress(BlockingIOError):
+    with path.open("w") as lock, contextlib.suppress(BlockingIOError):
         fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
-        if not _is_current(name):
-            path.unlink(missing_ok=True)
+        if not _is_current(name, store.read(name)):
+            store.discard(name)
             multiprocessing.get_context("fork").Process(target=refresh).start()
 
 
-def _await_result(name: str) -> ProbeValues | None:
-    with (CACHE / f"{name}.lock").open() as lock:
+def _await_result(name: str, store: Store, path: Path) -> ProbeValues | None:
+    with path.open() as lock:
         fcntl.flock(lock, fcntl.LOCK_SH)
-        result: ProbeValues | None = json.loads((CACHE / f"{name}.json").read_bytes())
+        entry = store.read(name)
+    if entry is None:
+        raise ProbeError("the probe exited without a result")
+    result = entry.result
     if result and (failure := result.pop("failure")):
         raise ProbeError(failure, **result)
     return result

@@ -19,11 +19,10 @@ from typing import Any
 
 from ...module_utils._health.probes import reason
 from ..lib.health.config import Config
+from .responder import SOURCE_PORTS
 
 CONFIG = "/etc/nebula-ha/command.json"
 PORT = 2650
-# Some BMCs that share the host's NIC take the packets for the ports 623 and 664.
-SOURCE_PORTS = range(665, 1024)
 BIND_ATTEMPTS = 50
 # Enough for one lost SYN, which Linux repeats after a second.
 CONNECT_S = 2.5
@@ -33,25 +32,22 @@ PARALLEL = 64
 Responses = Mapping[str, Mapping[str, Any]]
 
 
-def is_authorized(config: Config, address: str, port: int) -> bool:
-    """Return whether a connection comes from root on a front-end."""
-    return port in SOURCE_PORTS and any(config.hosts[name]["address"] == address for name in config.frontends)
-
-
-def _connect(source: str, address: str) -> socket.socket:
+def _connect(source: str, address: str, timeout: float) -> socket.socket:
     for _attempt in range(BIND_ATTEMPTS):
         try:
-            return socket.create_connection((address, PORT), CONNECT_S, (source, secrets.choice(SOURCE_PORTS)))
+            return socket.create_connection((address, PORT), timeout, (source, secrets.choice(SOURCE_PORTS)))
         except OSError as error:
             if error.errno != errno.EADDRINUSE:
                 raise
     raise ConnectionError("this front-end has no free port below 1024")
 
 
-def ask(source: str, address: str, request: Mapping[str, Any], timeout: float) -> dict[str, Any]:
+def ask(
+    source: str, address: str, request: Mapping[str, Any], timeout: float, connect_s: float = CONNECT_S
+) -> dict[str, Any]:
     """Return one host's response."""
     try:
-        connection = _connect(source, address)
+        connection = _connect(source, address, connect_s)
     except ConnectionError as error:
         return {"msg": f"cannot connect to nebula-status.socket on port {PORT} ({reason(error)})"}
     except OSError as error:
@@ -67,11 +63,11 @@ def ask(source: str, address: str, request: Mapping[str, Any], timeout: float) -
         return {"msg": "its response is incomplete (journalctl -u 'nebula-status*')"}
 
 
-def ask_all(config: Config, request: Mapping[str, Any], timeout: float) -> Responses:
+def ask_all(config: Config, request: Mapping[str, Any], timeout: float, connect_s: float = CONNECT_S) -> Responses:
     """Ask all hosts at once."""
     source = config.hosts[config.name]["address"]
     with ThreadPoolExecutor(PARALLEL) as pool:
-        found = pool.map(lambda host: ask(source, host["address"], request, timeout), config.hosts.values())
+        found = pool.map(lambda host: ask(source, host["address"], request, timeout, connect_s), config.hosts.values())
         return dict(zip(config.hosts, found))
 
 

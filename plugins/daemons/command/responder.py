@@ -1,32 +1,58 @@
 # Copyright: Nebula HA contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Answer one request of nebula-ha. systemd starts this for each connection, so nothing runs while nobody asks."""
+"""Answer one request of nebula-ha. systemd starts this for each connection, so nothing runs while nobody asks.
+
+Importing the checks takes several times as long as a response with stored results, so that is done only on demand.
+"""
 
 from __future__ import annotations
 
 import contextlib
 import json
-import multiprocessing
 import socket
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from typing import Any
 
-from ...module_utils._health.probes import ProbeError, reason
-from ..lib.health.config import Config
-from . import audit, events, probing, protocol, report
+from ...module_utils._health.store import DIRECTORY, Moment, Store
 
+# Some BMCs that share the host's NIC take the packets for the ports 623 and 664.
+SOURCE_PORTS = range(665, 1024)
 REQUEST_BYTES = 4096
 TRANSFER_S = 30.0
 
 
-def respond(config: Config, line: bytes) -> dict[str, Any]:
+def is_authorized(hosts: Mapping[str, Any], address: str, port: int) -> bool:
+    """Return whether a connection comes from root on a front-end."""
+    return port in SOURCE_PORTS and any(
+        one["address"] == address and "frontends" in one["groups"] for one in hosts.values()
+    )
+
+
+def _read_stored(store: Store) -> dict[str, Any]:
+    entries, now = store.read_all(), Moment.now()
+    found: dict[str, Any] = dict.fromkeys(entries)
+    for name, entry in entries.items():
+        if entry:
+            age, changed = round(now.time - entry.began.time, 1), entry.began.services != now.services
+            found[name] = {"result": entry.result, "age": age, "services_changed": changed}
+    return {"stored": found}
+
+
+def respond(settings: Mapping[str, Any], line: bytes) -> dict[str, Any]:
     """Answer a request, which has a subject, a number of seconds and, for audit, a query."""
+    with contextlib.suppress(ValueError, KeyError, TypeError):
+        if json.loads(line)["subject"] == "stored":
+            return _read_stored(Store(settings["probes"], settings.get("shared", DIRECTORY)))
+    from ...module_utils._health.probes import ProbeError, reason
+    from ..lib.health.config import Config
+    from . import audit, events, probing, report
+
     try:
         request = json.loads(line)
         subject, seconds = request["subject"], float(request["seconds"])
         if subject == "status":
-            return probing.probe_host(config, seconds)
+            return probing.probe_host(Config(**settings), seconds)
         if subject == "events":
             return events.read_journal(seconds)
         if subject == "audit":
@@ -40,13 +66,13 @@ def respond(config: Config, line: bytes) -> dict[str, Any]:
 
 def main(arguments: Sequence[str]) -> int:
     """Serve the connection on standard input, with the configuration file that is the only argument."""
-    config = Config.read(*arguments)
+    with open(arguments[0], "rb") as file:
+        settings = json.load(file)
     # The client may have given up.
     with contextlib.suppress(OSError), socket.socket(fileno=0) as connection, connection.makefile("rb") as stream:
         connection.settimeout(TRANSFER_S)
-        if protocol.is_authorized(config, *connection.getpeername()):
-            connection.sendall(json.dumps(respond(config, stream.readline(REQUEST_BYTES))).encode())
+        if is_authorized(settings["hosts"], *connection.getpeername()):
+            connection.sendall(json.dumps(respond(settings, stream.readline(REQUEST_BYTES))).encode())
         connection.shutdown(socket.SHUT_WR)
-    for child in multiprocessing.active_children():
-        child.join()
+    # At exit, multiprocessing waits for the probes that outlast the response.
     return 0

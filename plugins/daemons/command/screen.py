@@ -14,7 +14,7 @@ from ...module_utils._health.reports.grouping import group_problems
 from ...module_utils._health.reports.terminal import format_problems, format_table
 from ...module_utils._health.vm_protection import abridge
 from ..lib.health.config import Config
-from .status import UNKNOWN
+from .status import RARE, UNKNOWN
 
 Status = Mapping[str, Any]
 
@@ -64,6 +64,8 @@ def _summarize(config: Config, status: Status) -> Iterator[tuple[str, str]]:
         yield "Gateways", f"{len(gateways['networks'])} on {gateways['host']}; public addresses: {public}"
     if "alerts" in status["not_set_up"]:
         yield "Alerts", "not set up"
+    if ages := [age for own in status["ages"].values() for name, age in own.items() if name not in RARE]:
+        yield "Checked", f"{min(ages):.0f} to {max(ages):.0f} s ago"
 
 
 def _quote(entry: Mapping[str, Any] | None) -> str:

@@ -9,9 +9,11 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
+from ...module_utils._health.probes import is_timeout
 from ...module_utils._health.problems import Health, Severity
 from ..lib.health import collector
 from ..lib.health.config import Config
+from ..lib.health.probing import INTERVAL_S, is_due
 from .protocol import PORT, Responses
 
 UNKNOWN = "unknown"
@@ -26,6 +28,22 @@ NEXT_STEPS = {
     "zone_unknown": "Check the front-ends' load, and wait longer: nebula-ha status --timeout 60",
     "machine_unknown": "Check the host's load and firewall, and there: systemctl status nebula-status.socket",
 }
+# How long monitoring may take to replace a result that is due.
+GRACE_S = 1.5 * INTERVAL_S
+# Probes that run only a few times an hour, even for an operator who asks for new results.
+RARE = ("bmcs", "mail", "smart")
+
+
+def accept_stored(response: Mapping[str, Any]) -> dict[str, Any] | None:
+    """Convert a host's stored results to a response of `probe_host`. Return None if one is missing or outdated."""
+    stored = response.get("stored")
+    if not stored or not all(stored.values()):
+        return None
+    for name, one in stored.items():
+        if is_due(name, one["age"] - GRACE_S, one["result"]) or (one["services_changed"] and name not in RARE):
+            return None
+    looks = {name: one["result"] for name, one in stored.items() if one["result"]}
+    return {"looks": looks, "ages": {name: stored[name]["age"] for name in looks}}
 
 
 def evaluate(config: Config, responses: Responses, now: float) -> dict[str, Any]:
@@ -35,6 +53,8 @@ def evaluate(config: Config, responses: Responses, now: float) -> dict[str, Any]
     health = dict(snapshot.health)
     unfinished = {name: sorted(one["unfinished"]) for name, one in responses.items() if one.get("unfinished")}
     problems = [{**one, "next_step": NEXT_STEPS.get(one["code"], one["next_step"])} for one in health["problems"]]
+    # A slow login is no outage. If the zone or all web hosts are down, their own checks say so.
+    problems = [{**one, "severity": "warning"} if one["code"] == "web_timeout" else one for one in problems]
     faults = [one for one in problems if one["code"] not in UNANSWERED and one["severity"] != "advice"]
     doubted = {*unfinished, *(one["machine"] for one in problems if one["code"] in UNANSWERED)}
     state = UNKNOWN if doubted and not faults else Health.of(Severity(one["severity"]) for one in faults).value
@@ -50,9 +70,18 @@ def evaluate(config: Config, responses: Responses, now: float) -> dict[str, Any]
         "seen_from": config.name,
         "reaches_quorum": snapshot.quorate,
         "unfinished": unfinished,
+        "ages": {name: one["ages"] for name, one in responses.items() if "ages" in one},
         "ceph": _summarize_ceph(finished),
         "storage": dict(snapshot.storage),
     }
+
+
+def may_be_slow(status: Mapping[str, Any]) -> bool:
+    """Return whether the state is unknown, or an outage rests on the timeout of an oned whose host is reachable."""
+    if status["state"] != "no_service" or not status["zone"]:
+        return bool(status["state"] == UNKNOWN)
+    dead = {one["machine"] for one in status["problems"] if one["code"] == "machine_unreachable"}
+    return any(is_timeout(one["failure"]) and one["name"] not in dead for one in status["zone"]["servers"])
 
 
 def _drop_unfinished(response: Mapping[str, Any]) -> Mapping[str, Any]:

@@ -19,12 +19,11 @@ from ...module_utils._api.client import (
 )
 from ...module_utils._health import checks
 from ...module_utils._health.probes import ProbeError, Probes, ProbeValues, run_probes
+from ...module_utils._health.store import Moment, Store
 from ..lib.files import write_json
 from ..lib.health.config import Config
-from ..lib.health.probing import ZONE_TIMEOUT_S, is_due, probe_zone, read_own_session
+from ..lib.health.probing import INTERVAL_S, SLOW_S, ZONE_TIMEOUT_S, is_due, probe_zone, read_own_session
 from .login import digest_session
-
-INTERVAL_S = 20.0
 
 
 def probe_capacity(config: Config) -> ProbeValues:
@@ -50,6 +49,8 @@ class Prober:
     def __init__(self, config: Config) -> None:
         self._config = config
         self._probes: Probes = checks.probes(config.probes)
+        self._store = Store(config.probes, config.shared)
+        self._store.declare(self._probes)
         if config.probes["frontend"]:
             self._probes["zone"] = partial(probe_zone, config), 5 * ZONE_TIMEOUT_S
             self._probes["capacity"] = partial(probe_capacity, config), 2 * ZONE_TIMEOUT_S
@@ -62,7 +63,9 @@ class Prober:
     def run_once(self) -> None:
         """Run the probes that are due, and publish all results."""
         self._notice_mail_settings()
-        now = time.monotonic()
+        self._adopt_results()
+        began = Moment.now()
+        now = began.time
         due = {
             name: probe
             for name, probe in self._probes.items()
@@ -71,9 +74,19 @@ class Prober:
         self._ran.update(dict.fromkeys(due, now))
         kept = {name: one for name, one in self._results.items() if name not in due}
         self._results = {**kept, **run_probes(due, self._abandoned)}
+        self._store.save(due, self._results, began)
         write_json(self._config.results, {"probed": time.monotonic(), "looks": self._results})
         if self._config.probes["frontend"]:
             self._publish_login()
+
+    def _adopt_results(self) -> None:
+        """Take over the costly probes that nebula-ha or a playbook has run since this process did."""
+        for name in SLOW_S.keys() & self._results.keys():
+            entry = self._store.read(name)
+            if entry and entry.result and entry.began.time > self._ran[name] > float("-inf"):
+                # Backdated by a round, or the wait for the next one would lengthen the probe's interval.
+                self._ran[name] = max(self._ran[name], entry.began.time - INTERVAL_S)
+                self._results[name] = entry.result
 
     def _notice_mail_settings(self) -> None:
         """Make the mail probe due when Alertmanager's configuration has changed."""

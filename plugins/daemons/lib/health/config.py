@@ -11,6 +11,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
+from ....module_utils._health import store
 from ....module_utils._monitoring.config import ALERTMANAGER_FILE, DIRECTORY
 from ....module_utils._monitoring.settings import EXPORTER_PORT, PROMETHEUS_PORT
 
@@ -32,6 +33,7 @@ class Config:
     port: int = EXPORTER_PORT
     prometheus_port: int = PROMETHEUS_PORT
     results: Path = Path("/run/nebula-probes/results.json")
+    shared: str = store.DIRECTORY
     login: Path = Path("/run/nebula-probes/login.json")
     state: Path = Path("/var/lib/nebula-exporter/state.json")
     events: Path = Path("/var/lib/nebula-vm-failover/events.json")

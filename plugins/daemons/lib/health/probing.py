@@ -21,6 +21,7 @@ from ....module_utils._health.zone_evaluation import DEFAULT_MAX_LAG, evaluate_z
 from ....module_utils._monitoring.smtp import is_login_rejected
 from .config import Config
 
+INTERVAL_S = 20.0
 # Probes that are costly, or whose result rarely changes. After a failure they repeat in every round.
 SLOW_S = {
     **dict.fromkeys(("blocklist", "capacity", "ceph", "cephfs", "share"), 60.0),

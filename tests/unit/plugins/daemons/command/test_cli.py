@@ -100,7 +100,7 @@ def test_watch_prints_a_document_per_line_until_interrupted(monkeypatch, capsys)
     ("parse", "words", "typed", "expected"),
     [
         (cli.main, [], "vm", "vm-failover vm-filter"),
-        (cli.main, ["status"], "--", "--help --watch --timeout --json"),
+        (cli.main, ["status"], "--", "--help --watch --timeout --fresh --json"),
         (cli.main, [], "a", "audit"),
         (cli.main, ["audit"], "--", "--help --user --vm --result --since --until --limit --json"),
         (parse_arguments, [], "restore-v", "restore-vm"),

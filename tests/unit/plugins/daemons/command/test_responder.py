@@ -1,26 +1,33 @@
 # SPDX-License-Identifier: Apache-2.0
 """Who may ask a host, and how it limits its probes."""
 
+import json
 import multiprocessing
 import os
 import signal
 import time
+from dataclasses import replace
+from unittest.mock import Mock
 
 import pytest
-from ansible_collections.nebula.ha.plugins.daemons.command import probing, protocol, responder
+from ansible_collections.nebula.ha.plugins.daemons.command import probing, protocol, responder, status
 from ansible_collections.nebula.ha.plugins.daemons.lib.health.config import Config
+from ansible_collections.nebula.ha.plugins.daemons.monitoring.prober import Prober
+from ansible_collections.nebula.ha.plugins.module_utils._health import store
 from ansible_collections.nebula.ha.plugins.module_utils._health.probes import ProbeError
+from ansible_collections.nebula.ha.plugins.modules import machine_info
 
 from tests.support.ports import free_port
 
 HOSTS = {"fe1": {"address": "127.0.0.1", "groups": ["frontends"]}, "n1": {"address": "127.0.0.2", "groups": ["nodes"]}}
-CONFIG = Config("fe1", HOSTS, {"settings": {}, "frontend": None}, [], 0)
+CONFIG = Config("fe1", HOSTS, {"settings": {}, "frontend": None}, [], 0, shared="shared")
 
 
 @pytest.fixture
 def probes(monkeypatch, tmp_path):
     given = {}
-    monkeypatch.setattr(probing, "CACHE", tmp_path)
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setattr(store, "INVOCATIONS", str(tmp_path))
     monkeypatch.setitem(probing.CACHED, "bmcs", tmp_path / "settings")
     monkeypatch.setattr(probing.checks, "probes", lambda _options: {name: (one, 60) for name, one in given.items()})
     return given
@@ -28,12 +35,12 @@ def probes(monkeypatch, tmp_path):
 
 def test_only_root_on_a_front_end_is_authorized():
     peers = [("127.0.0.1", 1023), ("127.0.0.1", 1024), ("127.0.0.2", 1023)]
-    assert [protocol.is_authorized(CONFIG, *peer) for peer in peers] == [True, False, False]
+    assert [responder.is_authorized(HOSTS, *peer) for peer in peers] == [True, False, False]
 
 
 @pytest.mark.parametrize("line", [b"", b"[]", b"\xff", b'{"subject": "events"}', b'{"subject": "x", "seconds": 1}'])
 def test_invalid_request_gets_a_message(line):
-    assert list(responder.respond(CONFIG, line)) == ["msg"]
+    assert list(responder.respond(vars(CONFIG), line)) == ["msg"]
 
 
 def test_closed_port_is_no_dead_host(monkeypatch):
@@ -61,16 +68,70 @@ def test_slow_bmc_is_queried_once_until_its_settings_change(probes, tmp_path):
     assert early == [["bmcs"]] * 2
     assert [probing.probe_host(CONFIG, 60)["looks"]["bmcs"]["login"] for _request in range(2)] == [1, 1]
     (tmp_path / "settings").touch()
-    os.utime(tmp_path / "bmcs.json", (time.time() - 1,) * 2)
+    os.utime(tmp_path / "settings", (time.time(),) * 2)
     assert probing.probe_host(CONFIG, 60)["looks"]["bmcs"]["login"] == 2
 
 
-def test_login_serves_a_second_request_but_no_later_one(probes, tmp_path):
+def make_older(name, seconds):
+    shared = store.Store(CONFIG.probes, CONFIG.shared)
+    began, result = shared.read(name)
+    shared.discard(name)
+    shared.save([name], {name: result}, began._replace(time=began.time - seconds))
+
+
+def recall(config=CONFIG):
+    return status.accept_stored(responder.respond(vars(config), b'{"subject": "stored"}'))
+
+
+@pytest.fixture
+def monitoring(probes, tmp_path):
+    probes.update(dict.fromkeys(("web", "login"), lambda: {"process": os.getpid()}), acme=lambda: None)
+    prober = Prober(replace(CONFIG, results=tmp_path / "results.json"))
+    assert recall() is None
+    prober.run_once()
+    return prober
+
+
+def test_login_serves_a_second_request_but_no_later_one(probes, monkeypatch):
+    monkeypatch.setattr(probing, "LOGIN_S", 100)
     probes["login"] = lambda: {"process": os.getpid()}
-    first = probing.probe_host(CONFIG, 60)
-    assert probing.probe_host(CONFIG, 60) == first
-    os.utime(tmp_path / "login.json", (time.time() - 10,) * 2)
-    assert probing.probe_host(CONFIG, 60) != first
+    first = probing.probe_host(CONFIG, 60)["looks"]
+    assert probing.probe_host(CONFIG, 60)["looks"] == first
+    make_older("login", 100)
+    assert probing.probe_host(CONFIG, 60)["looks"] != first
+
+
+@pytest.mark.usefixtures("monitoring")
+def test_status_uses_the_results_of_monitoring_until_one_is_overdue():
+    make_older("login", 100)
+    assert recall()["ages"]["login"] >= 100 > recall()["ages"]["web"]
+    assert recall(replace(CONFIG, probes={**CONFIG.probes, "settings": {"web_port": 8443}})) is None
+    make_older("web", 30)
+    assert recall() is None
+
+
+@pytest.mark.usefixtures("monitoring")
+@pytest.mark.parametrize(("unit", "valid"), [("haproxy", False), ("nebula-status@1", True), ("user@0", True)])
+def test_start_of_a_cloud_service_outdates_the_results(tmp_path, unit, valid):
+    (tmp_path / f"invocation:{unit}.service").symlink_to("1f")
+    assert bool(recall()) == valid
+    probing.probe_host(CONFIG, 60)
+    assert recall()
+
+
+@pytest.mark.parametrize("check_mode", [False, True])
+def test_playbook_probes_anew_and_shares_its_results(monitoring, monkeypatch, tmp_path, check_mode):
+    module, before = Mock(params={"timeout": 1}, check_mode=check_mode), recall()["looks"]
+    monkeypatch.setattr(machine_info, "AnsibleModule", lambda **_options: module)
+    monkeypatch.setattr(machine_info, "probes", probing.checks.probes)
+    monkeypatch.setattr(machine_info, "Store", lambda _options: store.Store(CONFIG.probes, CONFIG.shared))
+    machine_info.main()
+    found = module.exit_json.call_args.kwargs["looks"]
+    assert all(found[name] != before[name] for name in before)
+    expected = before if check_mode else found
+    assert recall()["looks"] == expected
+    monitoring.run_once()
+    assert json.loads((tmp_path / "results.json").read_text())["looks"]["login"] == expected["login"]
 
 
 def test_cached_failure_stays_a_failure(probes):
@@ -78,4 +139,4 @@ def test_cached_failure_stays_a_failure(probes):
         raise ProbeError("no disk")
 
     probes.update(smart=fail, mail=lambda: None)
-    assert probing.probe_host(CONFIG, 60) == {"looks": {"smart": {"failure": "no disk"}}, "unfinished": []}
+    assert probing.probe_host(CONFIG, 60)["looks"] == {"smart": {"failure": "no disk"}}

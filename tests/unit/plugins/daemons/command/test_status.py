@@ -1,21 +1,27 @@
 # SPDX-License-Identifier: Apache-2.0
 """What nebula-ha status makes of the hosts' responses."""
 
+from dataclasses import replace
+
 import pytest
-from ansible_collections.nebula.ha.plugins.daemons.command import screen, status
+from ansible_collections.nebula.ha.plugins.daemons.command import commands, screen, status
 from ansible_collections.nebula.ha.plugins.daemons.lib.health.config import Config
-from ansible_collections.nebula.ha.plugins.module_utils._api.model import ServerState
+from ansible_collections.nebula.ha.plugins.module_utils._api.model import Failure, FailureKind, ServerState
 from ansible_collections.nebula.ha.plugins.module_utils._health.probes import describe_timeout
 
 from ...module_utils._api.zones import down, up, zone
 from ...module_utils._health.clouds import GROUPS, NOW, VIP, Scenario
 
 
-def show(cloud, unfinished=()):
+def configure(cloud):
     hosts = {name: {"address": cloud.address[name], "groups": groups} for name, groups in cloud.groups.items()}
-    config = Config(
+    return Config(
         "fe1", hosts, {"settings": {"floating_address": VIP, "share": cloud.cloud.share}, "share": {"path": "/"}}, [], 0
     )
+
+
+def show(cloud, unfinished=()):
+    config = configure(cloud)
     cloud.probes("fe1")["zone"] = cloud.zone()
     for host, probe in unfinished:
         cloud.probes(host)[probe] = describe_timeout(4)
@@ -74,3 +80,36 @@ def test_unfinished_probe_hides_no_fault():
     cloud = Scenario()
     cloud.fail("cache1", "cache")
     assert show(cloud, [("cache1", "clock")])[0] == 1
+
+
+@pytest.mark.parametrize(("failure", "code"), [("timed out", 1), ("HTTP status 500", 2)])
+def test_slow_login_is_no_outage(failure, code):
+    cloud = Scenario()
+    for host in ("fe1", "fe2", "fe3"):
+        cloud.probes(host)["login"] = {"failure": failure, "step": "login"}
+    assert show(cloud)[0] == code
+
+
+@pytest.mark.parametrize("dead", [(), ("fe2", "fe3")])
+def test_silent_majority_gets_more_time_unless_its_hosts_are_dead(dead):
+    cloud, failure = Scenario(), Failure(FailureKind.TIMEOUT, "no response within 1.6 s")
+    cloud.unreachable(*dead)
+    cloud.responses[1:] = [replace(down(number), failure=failure) for number in (1, 2)]
+    cloud.probes("fe1")["zone"] = cloud.zone()
+    found = status.evaluate(configure(cloud), cloud.results, NOW)
+    assert (found["state"], status.may_be_slow(found)) == ("no_service", not dead)
+
+
+def test_stored_results_count_only_while_the_zone_is_healthy_now(monkeypatch):
+    cloud, entry = Scenario(), {"age": 9, "services_changed": False}
+    stored = {
+        host: {"stored": {name: {**entry, "result": one} for name, one in cloud.probes(host).items()}}
+        for host in cloud.groups
+    }
+    monkeypatch.setattr(commands.protocol, "ask_all", lambda *_arguments: stored)
+    monkeypatch.setattr(commands, "probe_zone", lambda *_arguments: cloud.zone())
+    monkeypatch.setattr(commands.time, "time", lambda: NOW)
+    config = configure(cloud)
+    assert "9 to 9 s ago" in screen.format_status(config, commands._recall_status(config))
+    cloud.responses[2] = down(2)
+    assert commands._recall_status(config) is None

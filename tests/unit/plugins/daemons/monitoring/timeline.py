@@ -32,7 +32,7 @@ def down(*names):
 
 def configure(directory: Path, **changes) -> Config:
     scene = Scenario()
-    files = {name: directory / f"{name}.json" for name in ("results", "login", "state", "events")}
+    files = {name: directory / f"{name}.json" for name in ("results", "login", "state", "events", "shared")}
     hosts = {name: {"address": scene.address[name], "groups": groups} for name, groups in scene.groups.items()}
     probes = {"settings": {"floating_address": VIP, "share": "nas:/one"}, "monitoring": {"servers": True}}
     return Config(
