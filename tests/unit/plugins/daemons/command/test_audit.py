@@ -30,9 +30,9 @@ def run(monkeypatch, tmp_path, capsys):
     for name in config.frontends:
         (tmp_path / name).mkdir()
 
-    def ask(_source, address, request, _timeout):
+    def ask(_source, address, request, _timeout, _connect_s):
         monkeypatch.setattr(audit, "DIRECTORY", tmp_path / address)
-        return responder.respond(config, json.dumps(request).encode())
+        return responder.respond(vars(config), json.dumps(request).encode())
 
     monkeypatch.setattr(commands.Config, "read", lambda _path: config)
     monkeypatch.setattr(commands.protocol, "ask", ask)

@@ -112,22 +112,6 @@ def test_package_version_is_none_unless_installed() -> None:
     assert probes.package("no-such-package") is None
 
 
-@pytest.mark.parametrize(
-    ("output", "version"),
-    [
-        ("ii  6.10.5-1", "6.10.5-1"),
-        ("hi  6.10.5-1", "6.10.5-1"),  # on hold
-        ("rc  6.10.5-1", None),  # removed, configuration files remain
-        ("un  ", None),  # never installed, but referenced by another package
-    ],
-)
-def test_package_version_depends_on_the_dpkg_status_and_not_on_the_selection_state(
-    monkeypatch: pytest.MonkeyPatch, output: str, version: str | None
-) -> None:
-    monkeypatch.setattr(probes, "output", lambda *_command: output)
-    assert probes.package("opennebula") == version
-
-
 def test_unit_states_are_parsed(fixtures: Path) -> None:
     states = probes.unit_states((fixtures / "cloud/systemctl.show.txt").read_text())
     assert states == {"keepalived": "inactive", "ssh": "active"}
@@ -136,6 +120,7 @@ def test_unit_states_are_parsed(fixtures: Path) -> None:
 def test_package_versions_agree_with_dpkg_query(tmp_path, monkeypatch):
     rng, path = random.Random(1), tmp_path / "status"
     states = ("install ok installed", "hold ok installed", "deinstall ok config-files", "install ok half-installed")
+    states += ("deinstall ok installed", "install ok unpacked", "install ok half-configured")
     stanza = "Package: p{0}\nStatus: {1}\nArchitecture: all\nVersion: 1:{0}-1\nDescription: \u00e4\n Version: 0\n\n"
     path.write_text("".join(stanza.format(number, rng.choice(states)) for number in rng.sample(range(40), 30)))
     monkeypatch.setattr(probes, "DPKG_STATUS", path)
