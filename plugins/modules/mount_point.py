@@ -86,6 +86,7 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.nebula.ha.plugins.module_utils._health.probes import run_probes
+from ansible_collections.nebula.ha.plugins.module_utils._system.hidden_options import HiddenOptions
 from ansible_collections.nebula.ha.plugins.module_utils._system.mounts import find_fstab_entries, read_mounts
 from ansible_collections.nebula.ha.plugins.module_utils._system.shared_storage import initialize, verify
 
@@ -152,6 +153,12 @@ def protect(module: AnsibleModule, path: Path, mounted: bool) -> bool:
     return bool(lock or remove)
 
 
+class Module(HiddenOptions, AnsibleModule):
+    """Hides the mount options, which may hold a password."""
+
+    hidden = ("storage",)
+
+
 def main() -> None:
     """Run the module."""
     storage_options = {
@@ -159,10 +166,9 @@ def main() -> None:
         "datastores": {"type": "list", "elements": "int", "default": []},
         "source": {"type": "str"},
         "fstype": {"type": "str"},
-        # Mount options may hold a password.
-        "options": {"type": "str", "default": "", "no_log": True},
+        "options": {"type": "str", "default": ""},
     }
-    module = AnsibleModule(
+    module = Module(
         argument_spec={
             "path": {"type": "path", "required": True},
             "storage": {"type": "dict", "options": storage_options},

@@ -192,6 +192,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._opennebula import (
     vm_operations,
 )
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.oned_conf import ConfError
+from ansible_collections.nebula.ha.plugins.module_utils._system.hidden_options import mask
 from ansible_collections.nebula.ha.plugins.module_utils._system.text_file import (
     make_diff,
     read_or_empty,
@@ -224,7 +225,7 @@ class MaskingModule(AnsibleModule):
     """An AnsibleModule that masks secrets nested in free-form parameters before it logs its invocation."""
 
     def _log_invocation(self) -> None:
-        self.no_log_values.update(secret_values(self.params))
+        mask(self, secret_values(self.params))
         super()._log_invocation()
 
 

@@ -118,6 +118,7 @@ from typing import Any, Dict, Mapping
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula import patch_installer as installer
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.patches import Patch
+from ansible_collections.nebula.ha.plugins.module_utils._system.hidden_options import HiddenOptions
 from ansible_collections.nebula.ha.plugins.module_utils._system.text_file import (
     make_diff,
     reporting_errors,
@@ -158,20 +159,24 @@ def read_row(module: Any, row: Dict[str, Any], sources: Mapping[str, str]) -> Pa
     return patch
 
 
+class Module(HiddenOptions, AnsibleModule):
+    """Hides the sources, which are too long for the host's journal."""
+
+    hidden = ("sources",)
+
+
 def main() -> None:
     """Apply all patches or none, then store the table."""
-    module = AnsibleModule(
+    module = Module(
         argument_spec={
             "table": {"type": "list", "elements": "dict", "required": True, "options": ROW},
-            # Not secret, but too long for the host's journal.
-            "sources": {"type": "dict", "required": True, "no_log": True},
+            "sources": {"type": "dict", "required": True},
             "node": {"type": "bool", "default": False},
             "root": {"type": "str", "default": ""},
         },
         supports_check_mode=True,
     )
-    root, sources = module.params["root"], module.params.pop("sources")
-    module.no_log_values.clear()
+    root, sources = module.params["root"], module.params["sources"]
     table = installer.Table([read_row(module, row, sources) for row in module.params["table"]], module.params["node"])
     with reporting_errors(module, "OpenNebula's drivers"):
         plan = installer.plan_host(table, installer.read_table(root).patches, root)

@@ -83,6 +83,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._system.apt_query import
     find_url_credentials,
     format_auth_line,
 )
+from ansible_collections.nebula.ha.plugins.module_utils._system.hidden_options import mask
 from ansible_collections.nebula.ha.plugins.module_utils._system.masking import UrlMasking
 from ansible_collections.nebula.ha.plugins.module_utils._system.proxy_clients import proxy_from, proxy_spec
 from ansible_collections.nebula.ha.plugins.module_utils._system.text_file import (
@@ -156,7 +157,7 @@ def main() -> None:
     keyring, preferences, source = (os.path.join(params["folder"], name) for name in names)
     auth = os.path.join(params["folder"], "auth.conf.d/nebula-ha.conf")
     # The diff also shows the URL that is being replaced.
-    module.no_log_values.update(find_url_credentials(read_or_empty(source)))
+    mask(module, find_url_credentials(read_or_empty(source)))
     files = {preferences: params["preferences"], source: params["source"]}
     is_configured = bool(read_or_empty(keyring)) and is_up_to_date(source, params["source"])
     key = params["key_text"] or read_key(module, required=params["key"].startswith("/") or not is_configured)

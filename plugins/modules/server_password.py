@@ -66,6 +66,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._api.client import SERVE
 from ansible_collections.nebula.ha.plugins.module_utils._api.connection import connection_spec, run_task
 from ansible_collections.nebula.ha.plugins.module_utils._api.token_passwords import replace_unused
 from ansible_collections.nebula.ha.plugins.module_utils._api.writer import ChangeError, change, retry_read
+from ansible_collections.nebula.ha.plugins.module_utils._system.hidden_options import mask
 from ansible_collections.nebula.ha.plugins.module_utils._system.safe_paths import Access, read_file, replace_file
 from ansible_collections.nebula.ha.plugins.module_utils._system.systemd import (
     STARTED,
@@ -145,7 +146,7 @@ def replace_token_passwords(module: AnsibleModule, client: Client) -> None:
 def store(module: AnsibleModule, client: Client) -> None:
     """Set the password in the zone. For the driver server_cipher, oned expects the digest and stores it as it is."""
     digest, wait = hashlib.sha256(module.params["password"].encode()).hexdigest(), module.params["wait"]
-    module.no_log_values.add(digest)
+    mask(module, [digest])
     changed = retry_read(module, lambda: client.password_digest(SERVER_USER), wait) != digest
     if changed and not module.check_mode:
         # First, so that the next run repeats it after an interruption.

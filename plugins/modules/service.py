@@ -140,10 +140,12 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.service_conf import write_settings
 from ansible_collections.nebula.ha.plugins.module_utils._system.declared_files import (
     ARGUMENT_SPEC,
+    CONTENT_OPTIONS,
     apply_declaration,
     read_declaration,
 )
 from ansible_collections.nebula.ha.plugins.module_utils._system.dpkg import installed
+from ansible_collections.nebula.ha.plugins.module_utils._system.hidden_options import HiddenOptions
 from ansible_collections.nebula.ha.plugins.module_utils._system.systemd import (
     CHANGED,
     STARTED,
@@ -249,12 +251,18 @@ def ensure_started(module: Any, name: str, unit: Dict[str, str], wanted: Mapping
     return (wanted.get("started", True) and start_unit(module, name, unit, wait)) or enabled
 
 
+class Module(HiddenOptions, AnsibleModule):
+    """Hides the files' contents."""
+
+    hidden = CONTENT_OPTIONS
+
+
 def main() -> None:
     """Write the files and manage the units.
 
     If packages are missing, the action plugin installs them and runs the module again.
     """
-    module = AnsibleModule(
+    module = Module(
         argument_spec={
             **ARGUMENT_SPEC,
             "packages": {"type": "list", "elements": "str", "default": []},

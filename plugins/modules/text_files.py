@@ -41,14 +41,22 @@ written:
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.nebula.ha.plugins.module_utils._system.declared_files import (
     ARGUMENT_SPEC,
+    CONTENT_OPTIONS,
     apply_declaration,
     read_declaration,
 )
+from ansible_collections.nebula.ha.plugins.module_utils._system.hidden_options import HiddenOptions
+
+
+class Module(HiddenOptions, AnsibleModule):
+    """Hides the files' contents."""
+
+    hidden = CONTENT_OPTIONS
 
 
 def main() -> None:
     """Write the files that differ."""
-    module = AnsibleModule(argument_spec=ARGUMENT_SPEC, supports_check_mode=True)
+    module = Module(argument_spec=ARGUMENT_SPEC, supports_check_mode=True)
     changes = apply_declaration(module, read_declaration(module))
     module.exit_json(changed=bool(changes.written), written=changes.written, diff=changes.diff)
 

@@ -94,6 +94,7 @@ from typing import Any, Dict
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.credentials import DIRECTORIES, list_shared_files
+from ansible_collections.nebula.ha.plugins.module_utils._system.hidden_options import HiddenOptions
 
 
 def read_files(home: str) -> Dict[str, Any]:
@@ -133,10 +134,16 @@ def write_file(module: AnsibleModule, path: str, content: bytes, mode: int, user
     os.chmod(path, mode)
 
 
+class Module(HiddenOptions, AnsibleModule):
+    """Hides the credentials."""
+
+    hidden = ("files",)
+
+
 def main() -> None:
-    module = AnsibleModule(
+    module = Module(
         argument_spec={
-            "files": {"type": "dict", "no_log": True},
+            "files": {"type": "dict"},
             "names": {"type": "list", "elements": "str"},
             "home": {"type": "path", "default": "/var/lib/one"},
             "owner": {"type": "str", "default": "oneadmin"},

@@ -17,10 +17,11 @@ from .safe_paths import DIRECTORY_MODE, Access
 from .text_file import Changes, TextFile, choose_mode, make_diff, reporting_errors, update_file
 
 SECRET_MODE = 0o600
+# `files` is not secret, but a program's source would add hundreds of kilobytes to the host's journal in every run.
+CONTENT_OPTIONS = ("files", "secret_files")
 ARGUMENT_SPEC: Dict[str, Dict[str, Any]] = {
-    # Not secret, but a program's source would add hundreds of kilobytes to the host's journal in every run.
-    "files": {"type": "dict", "default": {}, "no_log": True},
-    "secret_files": {"type": "dict", "default": {}, "no_log": True},
+    "files": {"type": "dict", "default": {}},
+    "secret_files": {"type": "dict", "default": {}, "no_log": False},
     "directories": {"type": "dict", "default": {}},
 }
 
@@ -90,13 +91,8 @@ def parse_file(value: Any, secret: bool) -> Entry:
 
 
 def read_declaration(module: Any) -> Declaration:
-    """Parse the module's options, and remove the files' contents from the invocation that it returns.
-
-    no_log has kept them out of the host's journal. It would also mask each value of those options wherever it occurs
-    in the result, such as an owner's name in a path, so the result omits the secrets instead.
-    """
-    files, secrets = module.params.pop("files") or {}, module.params.pop("secret_files") or {}
-    module.no_log_values.clear()
+    """Parse the options of a module that hides CONTENT_OPTIONS."""
+    files, secrets = module.params["files"] or {}, module.params["secret_files"] or {}
     declared = Declaration({}, {}, {})
     path = ""
     try:

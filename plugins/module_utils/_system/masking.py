@@ -8,11 +8,12 @@ from __future__ import annotations
 from typing import Any
 
 from .apt_query import find_url_credentials
+from .hidden_options import mask
 
 
 class UrlMasking:
     """A mixin for AnsibleModule that masks the credentials of URLs in its log entry and its result."""
 
     def _log_invocation(self: Any) -> None:
-        self.no_log_values.update(find_url_credentials(*self.params.values()))
+        mask(self, find_url_credentials(*self.params.values()))
         super()._log_invocation()  # type: ignore[misc]
