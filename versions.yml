@@ -14,6 +14,8 @@ python_target: "3.9"
 
 ansible_core: ">=2.19.0"
 ansible_core_tested: 2.19.14
+# From conda-forge, for the scenario install-from-tarball
+python_for_newest_ansible: "3.13"
 
 # Bounds for users, who install from Galaxy; the wheel carries one version of each for machines without Galaxy.
 collections:

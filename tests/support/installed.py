@@ -2,16 +2,44 @@
 
 from __future__ import annotations
 
+import os
 import re
+import shutil
+import subprocess
 from pathlib import Path
 
-from tests.support.drift.play import ROOT, Run, run
+import yaml
+
+from tests.support.drift.play import ROOT, TIMEOUT_S, Run, run
+
+
+def install_newest_ansible(collections: Path) -> None:
+    """Install the ansible-core that pip selects today, for runs from a collections path. It needs a recent Python."""
+    assert shutil.which("micromamba"), "Install micromamba: this test needs it to get Python from conda-forge."
+    version = yaml.safe_load((ROOT / "versions.yml").read_text())["python_for_newest_ansible"]
+    prefix = collections.with_name("python")
+    options = ["--yes", "--quiet", "--override-channels", "--channel=conda-forge", f"--prefix={prefix}"]
+    subprocess.run(["micromamba", "create", *options, f"python={version}", "pip"], check=True)
+    subprocess.run([prefix / "bin/pip", "install", "--quiet", "ansible-core", "netaddr"], check=True)
+
+
+def _configure(collections: Path) -> dict[str, str]:
+    """Write ansible.cfg beside a collections path, and return the environment variables that select both."""
+    (settings,) = re.findall(r"^```ini\n(.*?)^```", (ROOT / "docs/install.md").read_text(), re.MULTILINE | re.DOTALL)
+    config = collections.with_name("ansible.cfg")
+    config.write_text(settings)
+    path = f"{collections.with_name('python')}/bin:{os.environ['PATH']}"
+    return {"ANSIBLE_CONFIG": str(config), "ANSIBLE_COLLECTIONS_PATH": str(collections), "PATH": path}
 
 
 def run_site(collections: Path, inventory: Path, *options: str) -> Run:
     """Run nebula.ha.site from a collections path."""
-    (settings,) = re.findall(r"^```ini\n(.*?)^```", (ROOT / "docs/install.md").read_text(), re.MULTILINE | re.DOTALL)
-    config = collections.with_name("ansible.cfg")
-    config.write_text(settings)
-    environment = {"ANSIBLE_CONFIG": str(config), "ANSIBLE_COLLECTIONS_PATH": str(collections)}
-    return run("nebula.ha.site", inventory, *options, cwd=config.parent, env=environment)
+    return run("nebula.ha.site", inventory, *options, cwd=collections.parent, env=_configure(collections))
+
+
+def run_command(collections: Path, command: str) -> str:
+    """Run a shell command where `run_site` ran, and return its output."""
+    environment = os.environ | _configure(collections)
+    return subprocess.check_output(
+        ["bash", "-o", "pipefail", "-c", command], cwd=collections.parent, env=environment, text=True, timeout=TIMEOUT_S
+    )

@@ -12,7 +12,7 @@ from testinfra.host import Host
 
 from tests.support.drift.fingerprints import started_after_write
 from tests.support.drift.play import Run, only
-from tests.support.installed import run_site
+from tests.support.installed import run_command, run_site
 from tests.support.zone import api
 
 CONF = "/etc/one/oned.conf"
@@ -55,3 +55,16 @@ def test_oned_restarts_with_the_new_value(
     assert api.wait_until_healthy(list(endpoints.values()), session, 60) == []
     assert all(started_after_write(host, "opennebula", CONF) for host in frontends.values())
     assert "123456" in str(api.ask(endpoints["fe1"], session, "one.system.config"))
+
+
+def test_report_is_not_masked_and_no_interpreter_is_discovered(changed: Run) -> None:
+    report = "\n".join(changed.debug_lines)
+    assert "as oneadmin" in report and "REDACTED" not in report
+    assert "discovered Python interpreter" not in changed.stderr
+
+
+def test_commands_of_the_report_run_as_printed(changed: Run, from_git: Path, session: str) -> None:
+    commands = [line for line in changed.debug_lines if re.match(r"  \S*ansible(-\w+)? ", line)]
+    output = "".join(run_command(from_git, command) for command in commands)
+    assert session.partition(":")[2] in output
+    assert from_git.with_name("cloud.html").exists()
