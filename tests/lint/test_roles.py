@@ -324,3 +324,9 @@ def test_no_role_is_imported_after_end_role(role: Path) -> None:
     for path in role.glob("tasks/**/*.yml"):
         skipped = "\n".join(read_static_lines(path)).partition("meta: end_role")[2]
         assert "builtin.import_role" not in skipped, f"{path}: use include_role"
+
+
+def test_argument_spec_that_runs_skip_has_no_entry_point_to_validate() -> None:
+    role = ROOT / "roles/one"
+    assert load(role / "meta/argument_specs") == {"argument_specs": {}}
+    assert not {path.stem for path in role.glob("tasks/*")} & set(load_entry_points(role))
