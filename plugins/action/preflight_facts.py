@@ -22,4 +22,7 @@ class ActionModule(ActionBase):
         result.update(self._execute_module(task_vars=task_vars))
         if "facts" in result:
             result["facts"]["controller"] = {"before": before, "after": time.time()}
+        # Ansible copies the facts' lists and dictionaries for each task and each use of hostvars, but shares tuples.
+        packages = result.get("ansible_facts", {}).get("packages", {})
+        packages.update({name: tuple(versions) for name, versions in packages.items()})
         return result

@@ -368,3 +368,10 @@ def test_acme_names_of_a_load_balancer_are_rendered_and_checked(play: Play) -> N
     faults = play.run("fe1", INVENTORY)[2]["fe1"]["faults"]
     problems = [fault["problem"] for fault in faults if fault["variable"] == "balancer_acme_names"]
     assert problems == ["the wildcard *.cloud.example.org needs DNS-01"]
+
+
+def test_package_facts_keep_their_format_in_tuples_that_ansible_does_not_copy(play: Play) -> None:
+    play.inventory(create_hosts(play.directory), **SECRETS)
+    that = ["ansible_facts.packages.dpkg[0].name == 'dpkg'", "ansible_facts.packages.dpkg | type_debug == 'tuple'"]
+    code, text, _found = play.run("fe1", FACTS, {"ansible.builtin.assert": {"that": that}})
+    assert code == 0 and "WARNING" not in text, text
