@@ -42,6 +42,7 @@ author:
 
 import contextlib
 import gc
+import os
 from typing import Any
 
 from ansible.plugins.callback import CallbackBase
@@ -51,6 +52,10 @@ from ansible.plugins.loader import action_loader, filter_loader, lookup_loader, 
 PLUGINS = (
     (filter_loader, "ansible.builtin.bool"),
     (test_loader, "ansible.builtin.changed"),
+    # The search for one of Jinja's own loads Ansible's again, as a collection.
+    (filter_loader, "length"),
+    (test_loader, "string"),
+    (lookup_loader, "ansible.builtin.file"),
     (lookup_loader, "ansible.builtin.template"),
     (lookup_loader, "nebula.ha.program"),
     (lookup_loader, "nebula.ha.template"),
@@ -72,6 +77,8 @@ class CallbackModule(CallbackBase):
         """Load the plugins as soon as the options are known."""
         super().set_options(task_keys=task_keys, var_options=var_options, direct=direct)
         gc.set_threshold(GC_THRESHOLD)
+        # A worker then collects only its own objects, and starts counting them at zero.
+        os.register_at_fork(after_in_child=gc.freeze)
         for loader, name in PLUGINS:
             loader.get(name, class_only=True)
         for name in self.get_option("filters"):

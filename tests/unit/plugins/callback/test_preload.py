@@ -91,7 +91,7 @@ def test_modules_are_sent_as_source_even_if_the_callback_option_compiled_is_set(
 def test_ansible_workers_inherit_preloaded_lookups_and_the_gc_threshold(tmp_path):
     directory = tmp_path / "ansible_collections/scratch/it/plugins/filter"
     directory.mkdir(parents=True)
-    loaded = "'ansible_collections.nebula.ha.plugins.lookup.program' in sys.modules"
+    loaded = "'ansible_collections.nebula.ha.plugins.lookup.program' in sys.modules and gc.get_freeze_count() > 10000"
     probe = FILTER.replace("value: value", f"value: value if {loaded} and gc.get_threshold()[0] > 10000 else 0")
     (directory / "same.py").write_text("import gc, sys\n" + probe)
     assert "failed=0" in run_playbook(tmp_path, PLAY, "")
