@@ -179,4 +179,4 @@ def test_contents_are_not_repeated_in_the_invocation_or_the_journal(run, tmp_pat
     monkeypatch.setattr(AnsibleModule, "log", lambda _self, *args, **kwargs: logged.append((args, kwargs)))
     result = run("text_files", files={str(tmp_path / "program"): "long source"})
     assert result["diff"][0]["after"] == "long source"
-    assert logged and "long source" not in f"{result['invocation']} {logged}"
+    assert logged and "long source" not in f"{result.get('invocation')} {logged}"
