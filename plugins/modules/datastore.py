@@ -55,6 +55,13 @@ options:
     type: bool
     default: false
     version_added: 0.7.0
+  capacity_wait:
+    description:
+      - Seconds to wait until oned has measured the capacity of O(ids), after which the module warns.
+      - A new driver resets the capacity until oned's next periodic probe, and no VM is scheduled meanwhile.
+    type: float
+    default: 0
+    version_added: 0.7.0
   wait:
     description:
       - Seconds to wait for oned to respond, and again for the change to become visible.
@@ -80,7 +87,9 @@ datastore:
   sample: {id: 1, name: default, template: {TM_MAD: shared, DS_MAD: fs, CLONE_TARGET: SYSTEM}}
 """
 
+import time
 from typing import Any, Dict, List, Optional
+from xml.etree import ElementTree
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.nebula.ha.plugins.module_utils._api.client import ALL_OWNERS, Client
@@ -95,6 +104,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._opennebula.transfer_dri
 
 # As an ID range and a state filter, -1 selects all VMs that are not DONE.
 ALL = -1
+POLL_S = 1.0
 
 
 class DatastoreTask:
@@ -171,6 +181,30 @@ def select_unused(client: Client, ids: List[int]) -> List[int]:
     return [number for number in ids if number not in kept]
 
 
+def list_unmeasured(client: Client, ids: List[int]) -> List[str]:
+    """Return the names of the datastores without a capacity. One on the nodes' own disks never has any."""
+    return [
+        datastore.findtext("NAME", "")
+        for datastore in client.info(ElementTree.fromstring, "one.datastorepool.info")
+        if int(datastore.findtext("ID", "")) in ids
+        if datastore.findtext("TOTAL_MB") == "0" and datastore.findtext("TEMPLATE/SHARED") != "NO"
+    ]
+
+
+def wait_for_capacity(module: AnsibleModule, client: Client) -> None:
+    """Wait for oned's periodic probe. No API call triggers that of an existing system datastore (6.10 and 7.4)."""
+    deadline = time.monotonic() + module.params["capacity_wait"]
+    while names := retry_read(module, lambda: list_unmeasured(client, module.params["ids"]), module.params["wait"]):
+        if time.monotonic() >= deadline:
+            module.warn(
+                f"OpenNebula has not measured these datastores, so new VMs may stay PENDING: {', '.join(names)}. "
+                "Look for 'Error monitoring datastore' in the leader's /var/log/one/oned.log, or wait for "
+                "MONITORING_INTERVAL_DATASTORE if you have raised it."
+            )
+            return
+        time.sleep(POLL_S)
+
+
 def update_datastores(module: AnsibleModule, client: Client) -> None:
     """Update the selected datastores, and exit."""
     if module.params["ids"] is None:
@@ -185,6 +219,8 @@ def update_datastores(module: AnsibleModule, client: Client) -> None:
         for number, result in results.items()
         if result["changed"]
     ]
+    if module.params["capacity_wait"] and not module.check_mode:
+        wait_for_capacity(module, client)
     module.exit_json(changed=bool(diff), diff=diff)
 
 
@@ -198,6 +234,7 @@ def main() -> None:
             "name": {"type": "str"},
             "template": {"type": "dict", "required": True},
             "only_unused": {"type": "bool", "default": False},
+            "capacity_wait": {"type": "float", "default": 0},
             "wait": {"type": "float", "default": 30},
         },
         required_one_of=[("id", "ids", "name")],

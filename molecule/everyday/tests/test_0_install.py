@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import xml.etree.ElementTree as ET
+
 from tests.support.everyday.settings import write_settings
 from tests.support.new_inventory import Operator
 
@@ -11,3 +13,5 @@ def test_site_deploys_the_proposed_cloud_with_tenants_and_backups(operator: Oper
     write_settings(operator)
     operator.run("secrets").must_succeed()
     operator.run("site").must_succeed()
+    system = ET.fromstring(operator.connect().call("one.datastore.info", 0))
+    assert system.findtext("TOTAL_MB") != "0", "the first VM would stay pending"

@@ -6,9 +6,11 @@ argument_specs:
       - Run on all hosts in one play, so that they can verify that they have mounted the same storage.
     options:
       datastore_stage:
-        description: The stage to run. C(host) mounts the shared storage, and C(zone) sets the datastore drivers.
+        description: >-
+          The stage to run. C(host) mounts the shared storage, C(zone) sets the datastore drivers, and C(capacity) waits until OpenNebula
+          has measured the datastores.
         type: str
-        choices: [host, zone]
+        choices: [host, zone, capacity]
         default: host
       datastore_of:
         description: Former name of O(datastore_stage).

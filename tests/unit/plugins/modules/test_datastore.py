@@ -141,3 +141,28 @@ def test_datastore_module_rejects_invalid_parameters(
 ) -> None:
     result = run_module(run, free_port(), auth, **arguments)
     assert result["failed"] and message in result["msg"]
+
+
+class UnmeasuredPools(Pools):
+    """The datastores have no capacity for the first `reads` reads."""
+
+    reads = 3
+
+    def _datastorepool_info(self) -> str:
+        self.reads -= 1
+        return super()._datastorepool_info().replace("</NAME>", f"</NAME><TOTAL_MB>{int(self.reads < 0)}</TOTAL_MB>")
+
+
+@pytest.mark.parametrize(
+    ("shared", "check", "waits"), [("YES", False, True), ("NO", False, False), ("YES", True, False)]
+)
+def test_capacity_of_a_shared_datastore_is_awaited(run: Run, auth: str, shared: str, check: bool, waits: bool) -> None:
+    with UnmeasuredPools(datastores={0: {"SHARED": shared}, 100: {}}) as oned:
+        result = run_module(run, oned.port, auth, ids=[0], template={}, capacity_wait=60, check=check)
+        assert (result["failed"], result["changed"], oned.reads < 0) == (False, False, waits)
+
+
+def test_datastore_that_stays_unmeasured_is_named(run: Run, auth: str) -> None:
+    with UnmeasuredPools(datastores={0: {}}) as oned:
+        result = run_module(run, oned.port, auth, ids=[0], template={}, capacity_wait=0.01)
+        assert "may stay PENDING: ds0" in str(result["warnings"])
