@@ -29,10 +29,11 @@ from .act.vm_steps import CLAIMS, VmSteps
 from .config import Config
 from .decide.faults import describe_fault
 from .decide.fencing import manual_fencing_hint, suspects
+from .decide.head_start import HeadStarts
 from .decide.notes import plan_notes
 from .decide.restarts import RESTARTING
 from .decide.rules import decide
-from .decide.state import BLOCKLISTED, OFF, Action, ClusterState, Step
+from .decide.state import BLOCKLISTED, OFF, Action, ClusterState, Decision, Step
 from .decide.stops import StopTracker
 from .observe import leader
 from .observe.agents import Agents
@@ -86,6 +87,7 @@ class HaManager:
         self._observer = Observer(self._config, self._oned, account)
         self._vms = VmSteps(self._oned, account, self._agents)
         self._stops = StopTracker()
+        self._head_starts = HeadStarts()
         self._orphans = OrphanFinder(self._config.witnesses)
         self._networks.close()
         self._networks = NetworkSteps(self._oned, self._config.policy)
@@ -186,7 +188,7 @@ class HaManager:
         if {self._config.name, *self._config.frontends} & set(faulty):
             state = replace(state, indispensable=leader.find_indispensable(self._config, self._oned))
         state = self._confirm(state, seen)
-        found = self._writers.decide(state, partial(decide, policy=self._config.policy))
+        found = self._writers.decide(state, self._decide)
         lease_errors = (
             f"The watchdog lease of {name} cannot be revoked: {error}. {manual_fencing_hint(name)}"
             for name, error in dict(self._leases.errors).items()
@@ -201,6 +203,9 @@ class HaManager:
             self._log_once(message)
         self._write_notes(found.steps, state)
         self._execute(found.steps, state)
+
+    def _decide(self, state: ClusterState) -> Decision:
+        return self._head_starts.apply(decide(state, self._config.policy), state, time.monotonic())
 
     def _write_notes(self, steps: Sequence[Step], state: ClusterState) -> None:
         deadline = time.monotonic() + NOTES_S

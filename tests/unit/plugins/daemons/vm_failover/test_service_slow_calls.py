@@ -226,17 +226,18 @@ def test_moves_off_a_fenced_node_are_sent_together_in_the_order_of_priority(site
     site.cloud.templates = {4: {"NEBULA_HA_PRIORITY": "5"}}
     site.fail_node0()
     site.until(lambda: site.cloud.guests[1] == (UNKNOWN, 0))
+    site.poll(1)
+    assert [vm for vm, (_state, node) in site.cloud.guests.items() if node] == [4]
     sent, together = [], threading.Barrier(3, timeout=TIMEOUT_S)
 
     def send(_self, _step, guest):
         sent.append(guest.id)
-        if guest.id != 4:
-            together.wait()
+        together.wait()
 
     monkeypatch.setattr(VmSteps, "_send", send)
     monkeypatch.setattr(background, "spawn", SPAWN)
     site.poll(1)
-    assert (sent[0], sorted(sent)) == (4, [1, 2, 3, 4])
+    assert sorted(sent) == [1, 2, 3]
 
 
 def test_ping_of_a_node_that_is_down_is_not_waited_for_and_its_late_answer_counts(site):
