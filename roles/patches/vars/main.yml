@@ -281,6 +281,15 @@ __patches_table:
         line: require_relative '../lib/nebula_idle_probes'
         before: ^xml_txt = STDIN\.read$
 
+  # Only a VM with PCI devices has its node probed when it starts or stops.
+  - name: pci_probes
+    enabled: "{{ 'idle_probes' | nebula.ha.works_around }}"
+    since: "7.4"
+    edits:
+      - paths: [remotes/vgpu]
+        line: if [ -f "$VM" ] && [ "$(grep -c '<PCI>' "$VM")" = 0 ]; then update_pci_info() { :; }; fi
+        before: ^case "\$ACTION" in$
+
   # The state probe never reports a VM that has ended as running.
   - name: missing_vms
     enabled: "{{ 'missing_vms' | nebula.ha.works_around }}"

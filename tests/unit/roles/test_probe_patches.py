@@ -7,6 +7,7 @@ import os
 import subprocess
 
 import pytest
+import yaml
 
 from tests.unit.roles.simulated_hosts import ROOT
 
@@ -43,7 +44,7 @@ puts [1, 2].map {|id| Domain.new(id).predictions }
 
 @pytest.fixture
 def ruby(tmp_path):
-    (tmp_path / "virsh").write_text("#!/bin/sh\ncat states\n")
+    (tmp_path / "virsh").write_text("#!/bin/sh\ntr ' ' '\\n' <states\n")
     (tmp_path / "virsh").chmod(0o755)
 
     def run(script):
@@ -62,12 +63,14 @@ def test_idle_node_is_probed_once_a_minute(ruby):
     ("event", "expected"),
     [
         ('File.write("states", "one-1 running\n\n")', "PPP.."),
-        ('File.write("states", "one-1 running\n\none-2 paused\n\n")', "PPP.."),
+        ('File.write("states", "one-1 running\n\none-2 paused\n\n")', "P...."),
+        ('File.write("states", "one-3 running\n\n", :mode => "a")', "P...."),
+        ('File.write("states", "one-1 running\n\none-3 running\n\n")', "PPP.."),
         ('File.write("states", "one-2 running\n\none-1 running\n\n")', "....."),
         ('File.delete("states")', "PPPPP"),
         ("$now += 60; $status = -1", "PPPPP"),
     ],
-    ids=["ended", "paused", "reordered", "libvirt is down", "probe fails"],
+    ids=["ended", "paused", "started", "replaced", "reordered", "libvirt is down", "probe fails"],
 )
 def test_change_is_probed_at_the_next_interval_until_it_is_reported(ruby, event, expected):
     assert ruby(f"{CLIENT}intervals(5); {event}; intervals(5)") == ["PPP..", expected]
@@ -82,6 +85,9 @@ def test_other_probes_always_run(ruby):
 
 
 def test_forecast_is_reused_until_it_expires(ruby, tmp_path):
+    assert ruby(PROBE) == [], "a VM that has just started needs no forecast"
+    for path in (tmp_path / "cache").iterdir():
+        os.utime(path, (0, 0))
     first = ruby(PROBE)
     os.utime(tmp_path / "cache/1", (0, 0))
     assert [new == old for new, old in zip(ruby(PROBE), first, strict=True)] == [False, True]
@@ -109,3 +115,13 @@ def test_full_report_waits_until_a_missing_vm_is_confirmed(ruby, state, expected
     puts VirtualMachineDB.new.to_status
     """
     assert ruby(script) == expected
+
+
+@pytest.mark.parametrize(("devices", "probes"), [("<NIC></NIC>", False), ("<PCI></PCI>", True), (None, True)])
+def test_start_triggers_the_system_probes_unless_the_vm_has_no_pci_device(tmp_path, devices, probes):
+    table = yaml.safe_load((ROOT / "roles/patches/vars/main.yml").read_text())["__patches_table"]
+    (line,) = (row["edits"][0]["line"] for row in table if row["name"] == "pci_probes")
+    if devices:
+        (tmp_path / "vm.xml").write_text(f"<VM><TEMPLATE>{devices}</TEMPLATE></VM>")
+    script = f"VM=vm.xml; update_pci_info() {{ echo probed; }}; {line}; update_pci_info"
+    assert bool(subprocess.check_output(["bash", "-c", script], cwd=tmp_path)) == probes

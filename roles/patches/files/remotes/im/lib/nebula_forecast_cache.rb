@@ -4,13 +4,13 @@ require 'fileutils'
 
 # Written by nebula.ha.patches (docs/upstream.md, defect 51).
 # Every 30 s, the monitoring probe starts Python and NumPy for each VM, to forecast its load in five minutes. Each
-# forecast is reused for that long.
+# forecast is reused for that long. A VM that has just arrived gets none, because the node has no recent data on it.
 module NebulaForecastCache
 
     DIRECTORY = '/var/run/one/nebula-forecasts'
     MAX_AGE_S = 300
 
-    # Once per probe, which also removes the forecasts of VMs that have left the node.
+    # Once per probe, which also removes the forecasts of VMs that have left the node. Returns the earlier paths.
     def self.expire
         @expire ||= Dir.glob("#{DIRECTORY}/*").each do |path|
             FileUtils.rm_f(path) if (Time.now - File.mtime(path)).abs > MAX_AGE_S
@@ -18,11 +18,11 @@ module NebulaForecastCache
     end
 
     def predictions
-        NebulaForecastCache.expire
+        known = NebulaForecastCache.expire
         path = "#{DIRECTORY}/#{@vm[:id]}"
         unless File.exist?(path)
             FileUtils.mkdir_p(DIRECTORY)
-            File.write("#{path}.new", super)
+            File.write("#{path}.new", known.include?(path) ? super : '')
             File.rename("#{path}.new", path)
         end
         File.read(path)

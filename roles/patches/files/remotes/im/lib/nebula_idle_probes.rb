@@ -32,8 +32,16 @@ module NebulaIdleProbes
 
     def watch_states
         states = read_states
-        @runs_due = runs_to_settle if states.nil? || states != @states
+        if states.nil? || @states.nil? || (domains(@states) - domains(states)).any?
+            @runs_due = runs_to_settle
+        elsif states != @states
+            @runs_due = [@runs_due, 1].max
+        end
         @states = states
+    end
+
+    def domains(states)
+        states.map {|state| state.lines.first }
     end
 
     def read_states
