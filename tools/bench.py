@@ -12,6 +12,7 @@
     python tools/bench.py snapshot        a guest's pause for a snapshot and a backup on Ceph; needs ONE_SOURCE
     python tools/bench.py gate            calls through the API gate beside direct ones; needs ONE_SOURCE
     python tools/bench.py web             requests of the web interface beside their API calls; needs ONE_SOURCE
+    python tools/bench.py dozen           a host with twelve VMs loses power, and one with one; needs ONE_SOURCE
     python tools/bench.py aged            the slowest write in a new cloud and after three years; needs ONE_SOURCE
     python tools/bench.py scale           the HA manager with 50 nodes and 2,000 VMs; needs no lab
     python tools/bench.py failover        a simulated node with 30 VMs and a dead BMC fails and returns; needs no lab
@@ -57,6 +58,7 @@ STEPS = {
     "hyperconverged": "hyperconverged-checks-soak",
     "backup": "large-backups",
     "aged": "aged",
+    "dozen": "everyday-soak",
     "blocks": "everyday",
     "snapshot": "everyday",
     "gate": "everyday-soak",
@@ -83,6 +85,8 @@ GATE_EXTRA_MS, GATE_THROUGHPUT, GATE_MIB = 5, 0.8, 60
 WEB_RATIO = 3
 # The target for a guest's pause during a snapshot or a backup, whatever the size of its disks.
 SNAPSHOT_PAUSE_S = 2.0
+# The targets for a failover of twelve VMs: the last one's seconds, and those of the most important against a single VM.
+DOZEN_LAST_S, DOZEN_PRIORITY_RATIO = 105, 1.2
 MIB = 2**20
 
 
@@ -316,6 +320,16 @@ def snapshot() -> bool:
     return passed and all(max(one["pauses"]) <= SNAPSHOT_PAUSE_S for one in records)
 
 
+def dozen() -> bool:
+    """Measure the failover of many VMs. Return whether all tests passed and all targets were met."""
+    passed, records = trials("dozen", {"PYTEST_ADDOPTS": "-k 'test_0_install or test_z_failover_cost'"})
+    limit = round(DOZEN_PRIORITY_RATIO * records[0]["priority_s"])
+    rows = [["VMS", "FIRST ORDER", "HIGHEST PRIORITY", "LAST"], ["target", "", str(limit), str(DOZEN_LAST_S)]]
+    rows += [[str(one[key]) for key in ("vms", "ordered_s", "priority_s", "last_s")] for one in records]
+    print("\nSeconds from the power loss until VMs run", *aligned(rows), sep="\n")
+    return passed and all(one["priority_s"] <= limit and one["last_s"] <= DOZEN_LAST_S for one in records)
+
+
 def gate() -> bool:
     """Measure the API gate. Return whether all tests passed and all targets were met."""
     selection = "-k 'test_0_install or test_api_gate_cost'"
@@ -403,7 +417,7 @@ def suite() -> bool:
 
 def main(arguments: Sequence[str]) -> int:
     """Run the selected benchmark."""
-    for benchmark in (gateway, suite, planned, hyperconverged, backup, blocks, snapshot, aged, gate, web):
+    for benchmark in (gateway, suite, planned, hyperconverged, backup, blocks, snapshot, dozen, aged, gate, web):
         if list(arguments) == [benchmark.__name__]:
             return 0 if benchmark() else 1
     if list(arguments) in (["scale"], ["failover"]):
