@@ -184,5 +184,6 @@ TABLE = (
     Workaround(57, "each request of the web interface starts a process", "7.4.0", ("fireedge",), "fireedge_workers"),
     Workaround(58, "checking a web session starts a process", "all", ("patches",), "server_tokens"),
     Workaround(59, "pages get no live updates", "7.4.0", ("fireedge",), "fireedge_updates"),
+    Workaround(60, "starting VMs wait for each other's firewall rules", "all", ("patches",), "rule_batches"),
 )
 NAMES = tuple(sorted(workaround.name for workaround in TABLE if workaround.name))

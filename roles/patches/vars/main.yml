@@ -63,6 +63,14 @@ __patches_table:
         line: require 'nebula_server_tokens'
         before: ^auth_driver = AuthDriver\.new
 
+  # A VM's firewall rules are added in batches. The role vm_filter has the rule for sudo.
+  - name: rule_batches
+    enabled: "{{ 'rule_batches' | nebula.ha.works_around }}"
+    files: [remotes/vnm/nebula_rule_batches.rb]
+    edits:
+      - paths: [remotes/vnm/command.rb]
+        line: require_relative 'nebula_rule_batches'
+
   # restic reaches an S3 repository through the HTTP proxy.
   - name: restic_proxy
     enabled: "{{ __one_proxy | length > 0 }}"
