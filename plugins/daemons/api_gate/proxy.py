@@ -61,11 +61,11 @@ class Proxy:
             return web.Response(status=403, text="This port is for the cloud's own services.\n")
         if request.path == "/alive":
             return web.Response()
-        # The status concerns all users. Health sends neither header, unlike programs that act for a user.
+        # These reports concern all users. Our own clients send neither header, unlike programs that act for a user.
         is_own = self.for_services and not any(name in request.headers for name in ("Authorization", "User-Agent"))
         if request.path == "/status" and is_own:
             return web.json_response({**await self.admission.summarize(), "audit_error": self.log.error})
-        if request.path == "/changes" and self.for_services:
+        if request.path == "/changes" and is_own:
             return self._list_changes()
         is_call = request.path.endswith("/RPC2")
         if is_call and request.method != "POST":

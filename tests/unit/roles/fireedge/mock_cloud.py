@@ -70,7 +70,7 @@ class Api(BaseHTTPRequestHandler):
     server: Cloud
 
     def do_GET(self) -> None:
-        if self.path == "/changes":
+        if self.path == "/changes" and not (self.headers["User-Agent"] or self.headers["Authorization"]):
             self.server.polls += 1
             changes = self.server.changes
             self._send(503 if changes is None else 200, json.dumps(changes))

@@ -34,6 +34,9 @@ def test_cloud_hosts_get_only_ids_also_after_a_restart_of_oned(oned, tmp_path):
         assert {name: type(at) for name, at in json.loads(ask(gate)[1]).items()} == {"VM 7": float, "NET 8": float}
         assert ask(gate, source="127.0.0.2")[0] == 403
         assert b"VM" not in ask(gate, service=False)[1]
+        for path, word in (("/changes", b"VM"), ("/status", b"guessing")):
+            for headers in ({}, {"User-Agent": "curl/8"}, {"Authorization": "Basic"}):
+                assert (word in gate.send(b"", path, "GET", service=True, headers=headers)[1]) == (not headers)
         gate.process.terminate()
         assert gate.process.wait(TIMEOUT_S) == 0
 
