@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import json
+import subprocess
 from typing import Any
 
 import pytest
@@ -115,3 +116,13 @@ def test_failover_services_are_installed_by_a_single_task_that_keeps_bmc_passwor
     assert "made-up-word" not in str(active["files"])
     assert active["units"]["nebula-vm-agent.service"]["restart"] == [*active["secret_files"], *active["files"]]
     assert ignoring["files"] == ignoring["secret_files"] == ignoring["units"] == {}
+
+
+@pytest.mark.parametrize("command", ["status", "guard", ""])
+def test_only_status_keeps_bytecode(tmp_path, command):
+    script = (ROOT / "roles/vm_failover/templates/nebula-vm-failover.j2").read_text()
+    for directory in ("{{ __vm_failover_directory }}", "/run/nebula-vm-failover"):
+        script = script.replace(directory, str(tmp_path))
+    (tmp_path / "__main__.py").touch()
+    subprocess.run(["/bin/sh", "-c", script, "sh", *command.split()], env={}, check=True)
+    assert any(tmp_path.rglob("*.pyc")) == (command == "status")
