@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.lib import ssh
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover import ceph as ceph_module
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.ceph import Ceph, CephError, parse_monitors
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.observe import addresses
 
@@ -199,3 +200,52 @@ def test_ceph_monitor_addresses_are_parsed_in_any_notation():
         for text in (address, host, f"{host}:3300, {host}:6789", f"[v2:{host}:3300/0,v1:{host}:6789/0]"):
             found = parse_monitors(f"[global]\n# mon_host = old\n\tmon host = {text} # new\n")
             assert found == [(str(address), 3300), (str(address), 6789)]
+
+
+# The interface of python3-rados 18.2.
+RADOS = """
+import json, os, time
+class Rados:
+    def __init__(self, rados_id=None, conffile=None):
+        assert (rados_id, conffile) == ("one", "/ceph.conf")
+    def connect(self):
+        self.connected = True
+    def mon_command(self, command, data):
+        assert self.connected and (json.loads(command), data) == ({"prefix": "osd blocklist ls"}, b"")
+        %s
+"""
+
+
+@pytest.fixture
+def query(tmp_path, monkeypatch):
+    """Return a function that reads the blocklist from a library whose mon_command ends with a given statement."""
+
+    def read(statement, timeout=60):
+        (tmp_path / "rados.py").write_text(RADOS % statement)
+        monkeypatch.syspath_prepend(tmp_path)
+        script = f"import sys; sys.path.insert(0, {str(tmp_path)!r}){ceph_module._QUERY}"
+        monkeypatch.setattr(ceph_module, "_QUERY", script)
+        return Ceph("/ceph.conf", "one", "").blocklist(timeout)
+
+    return read
+
+
+def test_long_blocklist_is_read_whole_through_the_library(query):
+    lines = f"b''.join(b'10.1.0.1:0/%d {UNTIL}\\n' % nonce for nonce in range(5000, -1, -1))"
+    found = query(f"return 0, {lines}, 'listed 5001 entries'")
+    assert (found.networks, len(found.clients)) == (("10.1.0.1",), 5000)
+
+
+@pytest.mark.parametrize(
+    ("statement", "timeout", "message"),
+    [
+        ("return -13, b'', 'access denied'", 60, "access denied"),
+        ("return -110, b'', ''", 60, "status 1"),
+        ("raise OSError('no monitor')", 60, "no monitor"),
+        ("os.kill(os.getpid(), 9)", 60, "status -9"),
+        ("time.sleep(60)", 0.5, "timed out"),
+    ],
+)
+def test_failed_query_is_never_an_empty_blocklist(query, statement, timeout, message):
+    with pytest.raises(CephError, match=message):
+        query(statement, timeout)
