@@ -14,6 +14,7 @@ module VNMMAD; module VNMNetwork
         def run! = map {|command| IO.popen(command, &:read).tap { abort command unless $?.success? } }.join
     end
 end; end
+def File.executable?(_path) = !ENV['NO_FILTER']
 require ENV['PATCH'] if ENV['PATCH']
 print VNMMAD::VNMNetwork::Commands.new(ARGV).run!
 """
@@ -59,3 +60,7 @@ def test_invalid_rule_fails_under_its_own_name(run):
 
 def test_pause_is_kept_only_before_another_command(run):
     assert run(["sleep 0; echo kept", "true", "sleep 0; echo last"], PATCH=PATCH)[0] == "kept\n"
+
+
+def test_node_without_the_rule_for_sudo_tries_no_batch(run):
+    assert run(for_both("-N vm"), PATCH=PATCH, NO_FILTER="1")[1] == ["iptables", "ip6tables"]

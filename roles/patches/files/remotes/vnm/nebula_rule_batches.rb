@@ -7,12 +7,16 @@ require 'open3'
 # consecutive rules in one transaction for each IP version. If that fails, it has no effect, and the driver adds them.
 module NebulaRuleBatches
 
+    # The rule for sudo is installed with this program. Without it, sudo would log and mail each refusal.
+    FILTER = '/usr/local/sbin/nebula-vm-filter'
     # Only words that the shell and iptables-restore read alike.
     ADDITION = %r{\Asudo -n (?<program>ip6?tables)(?: -[wW] \d+)* (?<rule>-[NAI] [\w !,./:-]+)\z}.freeze
 
     def run!
         # The pause serves the removal of IP sets, if any follows.
         pop if last&.start_with?('sleep ')
+        return super unless File.executable?(FILTER)
+
         runs = chunk {|command| ADDITION.match?(command) }.to_a
         runs.map do |additions, commands|
             replace(additions ? add_together(commands) : commands)
