@@ -295,7 +295,9 @@ def main() -> None:
     selected, began = probes(module.params), Moment.now()
     results = run_probes(selected)
     if not module.check_mode:
-        Store(module.params).save(selected, results, began)
+        store = Store(module.params)
+        store.save(selected, results, began)
+        store.outdate_others()
     module.exit_json(changed=False, looks=results)
 
 

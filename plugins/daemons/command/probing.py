@@ -49,6 +49,9 @@ def probe_host(config: Config, seconds: float) -> dict[str, Any]:
         probes[name] = partial(_await_result, name, store, lock), seconds
     results = run_probes({name: (probe, min(limit, seconds)) for name, (probe, limit) in probes.items()})
     unfinished = [name for name, one in results.items() if one == describe_timeout(seconds)]
+    # An earlier success must not answer the next request.
+    for name in set(unfinished) - CACHED.keys():
+        store.discard(name)
     store.save(probes.keys() - {*CACHED, *unfinished}, results, began)
     return {"looks": results, "unfinished": unfinished, "ages": _list_ages(store, results.keys() - unfinished)}
 

@@ -12,12 +12,14 @@ from __future__ import annotations
 import json
 import os
 import re
+import socket
 import time
 import zlib
 from collections.abc import Collection, Iterable, Mapping
 from contextlib import suppress
 from typing import Any, NamedTuple
 
+from .._opennebula.paths import LEADER_MARKER
 from .._system.atomic_file import write_atomically
 
 DIRECTORY = "/run/nebula-status"
@@ -26,10 +28,23 @@ INVOCATIONS = "/run/systemd/units"
 SERVICES = re.compile(
     r"invocation:(opennebula|nebula-(?!status@|leader-services)|ceph|chrony|haproxy|keepalived|libvirt|maria|memcached)"
 )
+# Others know of a failure before the next probe: the health agent, the HA manager and HAProxy.
+NOTICES = (LEADER_MARKER, "/run/nebula-vm-failover/waits", "/var/lib/nebula-vm-failover/events.json")
+PROXIES = ("/run/haproxy/admin.sock", "/run/nebula-loopback/admin.sock")
+PROXY_S = 0.5
+
+
+def _read_servers(path: str) -> str:
+    """Return the servers of an HAProxy up to srv_admin_state. Later columns change with each check."""
+    with socket.socket(socket.AF_UNIX) as proxy, proxy.makefile(encoding="latin-1") as lines:
+        proxy.settimeout(PROXY_S)
+        proxy.connect(path)
+        proxy.sendall(b"show servers state\n")
+        return str([line.split()[:7] for line in lines])
 
 
 class Moment(NamedTuple):
-    """A monotonic time, and a checksum that changes when one of the cloud's services starts or stops."""
+    """A monotonic time, and a checksum that changes when a service starts, stops, or notices a change."""
 
     time: float
     services: int
@@ -41,6 +56,12 @@ class Moment(NamedTuple):
         with suppress(OSError):
             for name in sorted(filter(SERVICES.match, os.listdir(INVOCATIONS))):
                 running.append(os.readlink(f"{INVOCATIONS}/{name}"))
+        for path in NOTICES:
+            with suppress(OSError):
+                running.append(str(os.lstat(path).st_mtime_ns))
+        for path in PROXIES:
+            with suppress(OSError):
+                running.append(_read_servers(path))
         return cls(time.monotonic(), zlib.crc32("".join(running).encode()))
 
 
@@ -66,6 +87,14 @@ class Store:
         for path in (os.path.dirname(self._path), self._path):
             os.makedirs(path, 0o700, exist_ok=True)
         write_atomically(f"{self._path}/probes", " ".join(names).encode(), draft=f"{self._path}/{os.getpid()}")
+
+    def outdate_others(self) -> None:
+        """Make the next status probe anew if it has other options, because it cannot see what these have found."""
+        parent, own = os.path.split(self._path)
+        with suppress(OSError):
+            for name in set(os.listdir(parent)) - {own}:
+                with suppress(OSError):
+                    os.unlink(f"{parent}/{name}/probes")
 
     def read(self, name: str) -> Entry | None:
         """Return a probe's entry, if there is one."""

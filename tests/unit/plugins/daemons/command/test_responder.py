@@ -5,6 +5,8 @@ import json
 import multiprocessing
 import os
 import signal
+import socketserver
+import threading
 import time
 from dataclasses import replace
 from unittest.mock import Mock
@@ -28,6 +30,8 @@ def probes(monkeypatch, tmp_path):
     given = {}
     monkeypatch.chdir(tmp_path)
     monkeypatch.setattr(store, "INVOCATIONS", str(tmp_path))
+    monkeypatch.setattr(store, "NOTICES", ["waits"])
+    monkeypatch.setattr(store, "PROXIES", ["admin.sock"])
     monkeypatch.setitem(probing.CACHED, "bmcs", tmp_path / "settings")
     monkeypatch.setattr(probing.checks, "probes", lambda _options: {name: (one, 60) for name, one in given.items()})
     return given
@@ -140,3 +144,39 @@ def test_cached_failure_stays_a_failure(probes):
 
     probes.update(smart=fail, mail=lambda: None)
     assert probing.probe_host(CONFIG, 60)["looks"] == {"smart": {"failure": "no disk"}}
+
+
+@pytest.mark.usefixtures("monitoring")
+def test_unfinished_probe_outdates_its_earlier_success(probes):
+    probes["web"] = signal.pause
+    probing.probe_host(CONFIG, 0.2)
+    assert responder.respond(vars(CONFIG), b'{"subject": "stored"}')["stored"]["web"] is None
+
+
+@pytest.mark.usefixtures("monitoring")
+def test_report_of_the_ha_manager_outdates_the_results(tmp_path):
+    (tmp_path / "waits").write_text("n1 cannot be fenced")
+    assert recall() is None
+
+
+@pytest.mark.usefixtures("monitoring")
+def test_run_with_other_options_outdates_the_results_once():
+    store.Store({**CONFIG.probes, "timeout": 9}, CONFIG.shared).outdate_others()
+    assert recall() is None
+    probing.probe_host(CONFIG, 60)
+    assert recall()
+
+
+@pytest.mark.usefixtures("probes")
+def test_only_a_new_state_in_haproxy_changes_the_checksum():
+    def respond(connection, *_rest):
+        assert connection.recv(99) == b"show servers state\n"
+        connection.sendall(b"1\n13 web 1 one1 192.0.2.1 %d 0 1 1 %d 15 3 2 6\n" % states.pop(0))
+
+    states, found = [(2, 991), (2, 992), (0, 0)], []
+    with socketserver.UnixStreamServer("admin.sock", respond) as server, pytest.MonkeyPatch.context() as patch:
+        patch.setattr(store, "PROXY_S", 60)
+        while states:
+            threading.Thread(target=server.handle_request, daemon=True).start()
+            found.append(store.Moment.now().services)
+    assert found[0] == found[1] != found[2]
