@@ -1,16 +1,4 @@
 ---
-# No VM is scheduled before this. It comes last, so that the rest of the run shortens the wait.
-- name: Wait until new VMs can start
-  hosts: frontends
-  become: true
-  gather_facts: false
-  tags: [nodes, storage]
-  tasks:
-    - name: Wait for the datastores' capacity
-      ansible.builtin.import_role: {name: nebula.ha.datastore, rolespec_validate: false}
-      vars:
-        datastore_stage: capacity
-
 - name: List the postponed work
   hosts: "{{ 'cloud' | nebula.ha.hosts }}"
   become: true

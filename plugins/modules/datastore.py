@@ -55,12 +55,12 @@ options:
     type: bool
     default: false
     version_added: 0.7.0
-  capacity_wait:
+  measure:
     description:
-      - Seconds to wait until oned has measured the capacity of O(ids), after which the module warns.
-      - A new driver resets the capacity until oned's next periodic probe, and no VM is scheduled meanwhile.
-    type: float
-    default: 0
+      - Record the capacity of those O(ids) that have none and are on this host's shared file system.
+      - A new driver resets a system datastore's capacity, and no VM is scheduled until oned's next periodic probe.
+    type: bool
+    default: false
     version_added: 0.7.0
   wait:
     description:
@@ -87,15 +87,14 @@ datastore:
   sample: {id: 1, name: default, template: {TM_MAD: shared, DS_MAD: fs, CLONE_TARGET: SYSTEM}}
 """
 
-import time
 from typing import Any, Dict, List, Optional
-from xml.etree import ElementTree
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.nebula.ha.plugins.module_utils._api.client import ALL_OWNERS, Client
 from ansible_collections.nebula.ha.plugins.module_utils._api.connection import connection_spec, run_task
 from ansible_collections.nebula.ha.plugins.module_utils._api.model import Datastore, template_text
 from ansible_collections.nebula.ha.plugins.module_utils._api.writer import ChangeError, change, retry_read
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula.datastore_capacity import record_missing
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.transfer_drivers import (
     find_conflict,
     keeps_driver,
@@ -104,7 +103,6 @@ from ansible_collections.nebula.ha.plugins.module_utils._opennebula.transfer_dri
 
 # As an ID range and a state filter, -1 selects all VMs that are not DONE.
 ALL = -1
-POLL_S = 1.0
 
 
 class DatastoreTask:
@@ -181,30 +179,6 @@ def select_unused(client: Client, ids: List[int]) -> List[int]:
     return [number for number in ids if number not in kept]
 
 
-def list_unmeasured(client: Client, ids: List[int]) -> List[str]:
-    """Return the names of the datastores without a capacity. One on the nodes' own disks never has any."""
-    return [
-        datastore.findtext("NAME", "")
-        for datastore in client.info(ElementTree.fromstring, "one.datastorepool.info")
-        if int(datastore.findtext("ID", "")) in ids
-        if datastore.findtext("TOTAL_MB") == "0" and datastore.findtext("TEMPLATE/SHARED") != "NO"
-    ]
-
-
-def wait_for_capacity(module: AnsibleModule, client: Client) -> None:
-    """Wait for oned's periodic probe. No API call triggers that of an existing system datastore (6.10 and 7.4)."""
-    deadline = time.monotonic() + module.params["capacity_wait"]
-    while names := retry_read(module, lambda: list_unmeasured(client, module.params["ids"]), module.params["wait"]):
-        if time.monotonic() >= deadline:
-            module.warn(
-                f"OpenNebula has not measured these datastores, so new VMs may stay PENDING: {', '.join(names)}. "
-                "Look for 'Error monitoring datastore' in the leader's /var/log/one/oned.log, or wait for "
-                "MONITORING_INTERVAL_DATASTORE if you have raised it."
-            )
-            return
-        time.sleep(POLL_S)
-
-
 def update_datastores(module: AnsibleModule, client: Client) -> None:
     """Update the selected datastores, and exit."""
     if module.params["ids"] is None:
@@ -219,8 +193,9 @@ def update_datastores(module: AnsibleModule, client: Client) -> None:
         for number, result in results.items()
         if result["changed"]
     ]
-    if module.params["capacity_wait"] and not module.check_mode:
-        wait_for_capacity(module, client)
+    if module.params["measure"] and not module.check_mode:
+        for number in record_missing(module, client, module.params["ids"], module.params["wait"]):
+            diff.append({"before": "", "after": "capacity measured\n", "after_header": f"datastore {number}"})
     module.exit_json(changed=bool(diff), diff=diff)
 
 
@@ -234,7 +209,7 @@ def main() -> None:
             "name": {"type": "str"},
             "template": {"type": "dict", "required": True},
             "only_unused": {"type": "bool", "default": False},
-            "capacity_wait": {"type": "float", "default": 0},
+            "measure": {"type": "bool", "default": False},
             "wait": {"type": "float", "default": 30},
         },
         required_one_of=[("id", "ids", "name")],

@@ -185,5 +185,6 @@ TABLE = (
     Workaround(58, "checking a web session starts a process", "all", ("patches",), "server_tokens"),
     Workaround(59, "pages get no live updates", "7.4.0", ("fireedge",), "fireedge_updates"),
     Workaround(60, "starting VMs wait for each other's firewall rules", "all", ("patches",), "rule_batches"),
+    Workaround(61, "a new cloud schedules no VM for five minutes", "all", ("datastore",), "datastore_capacity"),
 )
 NAMES = tuple(sorted(workaround.name for workaround in TABLE if workaround.name))

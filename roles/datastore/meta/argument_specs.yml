@@ -6,11 +6,9 @@ argument_specs:
       - Run on all hosts in one play, so that they can verify that they have mounted the same storage.
     options:
       datastore_stage:
-        description: >-
-          The stage to run. C(host) mounts the shared storage, C(zone) sets the datastore drivers, and C(capacity) waits until OpenNebula
-          has measured the datastores.
+        description: The stage to run. C(host) mounts the shared storage, and C(zone) sets the datastore drivers.
         type: str
-        choices: [host, zone, capacity]
+        choices: [host, zone]
         default: host
       datastore_of:
         description: Former name of O(datastore_stage).

@@ -7,6 +7,7 @@
     template:
       TM_MAD: "{{ datastore_tm_mad }}"
     only_unused: true
+    measure: "{{ 'datastore_capacity' | nebula.ha.works_around }}"
   run_once: true
   # The driver needs the shared storage, which a run that skips `configure` has not mounted.
   when: "'configure' not in ansible_skip_tags"

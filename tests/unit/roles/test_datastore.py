@@ -5,9 +5,8 @@ import json
 import re
 
 import pytest
-import yaml
 
-from tests.unit.roles.simulated_hosts import ROOT, role_play, run_play
+from tests.unit.roles.simulated_hosts import role_play, run_play
 
 
 def run_until_failure(directory, hosts, results):
@@ -116,16 +115,9 @@ def test_disk_type_becomes_rbd_only_on_own_cephfs(tmp_path, cephfs, version, in_
         one_version=version,
     )
     assert [module for _host, module, _given in calls[1:]] == ["datastore"] * in_rbd
+    assert calls[0][2]["measure"] is True
     if in_rbd:
         template = calls[1][2]["template"]
         # Any of these would change existing disks at their VM's next migration.
         assert not {"DRIVER", "TM_MAD", "DISK_TYPE_SHARED"} & set(template)
         assert (template["DISK_TYPE"], template["POOL_NAME"]) == ("RBD", "one")
-
-
-def test_site_waits_for_a_whole_interval_of_the_datastore_probe(tmp_path):
-    play = yaml.safe_dump(yaml.safe_load((ROOT / "playbooks/site_steps/health.yml").read_text())[:1])
-    calls = run_play(tmp_path, play, {"fe1": {}, "fe2": {}}, {"all": {}}, one_datastore_source="nas:/one")
-    ((_host, module, given),) = calls
-    assert (module, given["ids"]) == ("datastore", [0, 1, 2])
-    assert given["capacity_wait"] > 300

@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 from __future__ import annotations
 
+import shutil
+import sqlite3
 from pathlib import Path
 from typing import Any
 
@@ -143,26 +145,49 @@ def test_datastore_module_rejects_invalid_parameters(
     assert result["failed"] and message in result["msg"]
 
 
-class UnmeasuredPools(Pools):
-    """The datastores have no capacity for the first `reads` reads."""
+class StoredPools(Pools):
+    """An oned whose datastores 0 and 100 are rows of a database, in the format of 7.4.0."""
 
-    reads = 3
+    def __init__(self, path: Path, driver: str = "shared", total: int = 0, template: str = "") -> None:
+        super().__init__()
+        self.database = sqlite3.connect(":memory:", check_same_thread=False)
+        self.database.execute("CREATE TABLE datastore_pool (oid, body)")
+        for number in (0, 100):
+            body = (
+                f"<DATASTORE><ID>{number}</ID><NAME>ds</NAME><DS_MAD>-</DS_MAD><TM_MAD>{driver}</TM_MAD>"
+                f"<BASE_PATH>{path}</BASE_PATH><TOTAL_MB>{total}</TOTAL_MB><FREE_MB>0</FREE_MB><USED_MB>0</USED_MB>"
+                f"<TEMPLATE>{template}</TEMPLATE></DATASTORE>"
+            )
+            self.database.execute("INSERT INTO datastore_pool VALUES (?, ?)", (number, body))
+
+    def list_bodies(self) -> list[str]:
+        return [body for (body,) in self.database.execute("SELECT body FROM datastore_pool")]
 
     def _datastorepool_info(self) -> str:
-        self.reads -= 1
-        return super()._datastorepool_info().replace("</NAME>", f"</NAME><TOTAL_MB>{int(self.reads < 0)}</TOTAL_MB>")
+        return f"<DATASTORE_POOL>{''.join(self.list_bodies())}</DATASTORE_POOL>"
+
+    def _system_sql(self, statement: str, _federated: bool) -> int:
+        self.database.execute(statement)
+        return 0
 
 
-@pytest.mark.parametrize(
-    ("shared", "check", "waits"), [("YES", False, True), ("NO", False, False), ("YES", True, False)]
-)
-def test_capacity_of_a_shared_datastore_is_awaited(run: Run, auth: str, shared: str, check: bool, waits: bool) -> None:
-    with UnmeasuredPools(datastores={0: {"SHARED": shared}, 100: {}}) as oned:
-        result = run_module(run, oned.port, auth, ids=[0], template={}, capacity_wait=60, check=check)
-        assert (result["failed"], result["changed"], oned.reads < 0) == (False, False, waits)
+def test_missing_capacity_is_recorded_once(run: Run, auth: str, tmp_path: Path) -> None:
+    with StoredPools(tmp_path) as oned:
+        for check, changed in ((True, False), (False, True), (False, False)):
+            result = run_module(run, oned.port, auth, ids=[0], template={}, measure=True, check=check)
+            assert (result["failed"], result["changed"]) == (False, changed), result
+        system, other = oned.list_bodies()
+    assert f"<TOTAL_MB>{shutil.disk_usage(tmp_path).total >> 20}<" in system and "<TOTAL_MB>0<" in other
 
 
-def test_datastore_that_stays_unmeasured_is_named(run: Run, auth: str) -> None:
-    with UnmeasuredPools(datastores={0: {}}) as oned:
-        result = run_module(run, oned.port, auth, ids=[0], template={}, capacity_wait=0.01)
-        assert "may stay PENDING: ds0" in str(result["warnings"])
+@pytest.mark.parametrize("kind", [{"driver": "local"}, {"total": 5}, {"template": "<BRIDGE_LIST>a</BRIDGE_LIST>"}])
+def test_other_capacities_are_left_to_oned(run: Run, auth: str, tmp_path: Path, kind: dict[str, Any]) -> None:
+    with StoredPools(tmp_path, **kind) as oned:
+        result = run_module(run, oned.port, auth, ids=[0], template={}, measure=True)
+        assert (result["failed"], oned.writes) == (False, [])
+
+
+def test_directory_that_cannot_be_measured_is_named(run: Run, auth: str, tmp_path: Path) -> None:
+    with StoredPools(tmp_path / "absent") as oned:
+        result = run_module(run, oned.port, auth, ids=[0], template={}, measure=True)
+        assert "absent cannot be measured" in str(result["warnings"]) and not oned.writes
