@@ -2,6 +2,25 @@
 - name: Check the inventory and the hosts
   import_playbook: nebula.ha.preflight
 
+- name: Check an update of OpenNebula
+  hosts: frontends
+  become: true
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Try the patches on the new packages
+      ansible.builtin.include_role:
+        name: nebula.ha.repository
+        tasks_from: check.yml
+        rolespec_validate: false
+        apply:
+          tags: [always]
+      when: >-
+        inventory_hostname == ansible_play_hosts | map('extract', hostvars) | selectattr('ansible_facts.packages_outdated', 'defined')
+        | selectattr('ansible_facts.packages_outdated', 'contains', 'opennebula') | map(attribute='inventory_hostname')
+        | first | default('')
+      tags: [always]
+
 # Before any change, so that an interrupted run leaves the record too.
 - name: Record the absent hosts
   hosts: "{{ 'cloud' | nebula.ha.hosts }}"

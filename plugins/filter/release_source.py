@@ -24,6 +24,13 @@ options:
     description: The release that preflight selected. If empty, apt is pinned to the series.
     type: str
     default: ""
+  offer:
+    description: The host's result of M(nebula.ha.repository_offer), if it has queried the repository.
+    type: dict
+  configured:
+    description: The release whose own directory is the host's apt source, if any. It stays unless there is an offer.
+    type: str
+    default: ""
 """
 
 EXAMPLES = r"""
@@ -40,23 +47,33 @@ _value:
   type: dict
 """
 
-from typing import Any, Callable, Dict
+from typing import Any, Callable, Dict, Mapping, Optional
 
-from ansible_collections.nebula.ha.plugins.module_utils._opennebula.releases import declared, list_directories, parse
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula.releases import (
+    declared,
+    list_directories,
+    packaged,
+    parse,
+)
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.series import NEWEST
 
 
-def release_source(version: Any, chosen: str = "") -> Dict[str, str]:
+def release_source(
+    version: Any, chosen: str = "", offer: Optional[Mapping[str, Any]] = None, configured: str = ""
+) -> Dict[str, str]:
     """Return the release name, version prefix and directory for the repository role."""
     wanted, found = declared(version), parse(chosen)
     release = wanted if wanted is not None and not wanted.is_series else None
     if release is None and found is not None and (wanted is None or found.series == wanted.series):
         release = found
     name = str(release or wanted or NEWEST.name)
+    is_separate = configured == name
+    if offer:
+        is_separate = release in set(map(packaged, offer["others"])) - set(map(packaged, offer["versions"]))
     return {
         "release": name,
         "versions": f"{name}-" if release else f"{name}.",
-        "folder": list_directories(wanted, release)[0],
+        "folder": name if wanted is None and is_separate else list_directories(wanted, release)[0],
     }
 
 

@@ -115,6 +115,11 @@ options:
           - Shell variables to set in a file such as C(defaultrc). Values are plain words or numbers, and are not
             masked. The entry's other edits are ignored.
         type: dict
+      admin_operations:
+        description: The reverse of O(files[].owner_operations).
+        type: list
+        elements: str
+        version_added: 0.7.0
       owner_operations:
         description:
           - Operations to move from C(VM_ADMIN_OPERATIONS) to C(VM_MANAGE_OPERATIONS), unless O(files[].overrides) sets
@@ -254,6 +259,8 @@ def apply_edits(params: Mapping[str, Any], before: str) -> Tuple[str, List[str]]
         after = rebalancing.edit_conf(after, params["rebalancing"])
     if params.get("owner_operations"):
         after = vm_operations.grant(after, params["owner_operations"], params.get("overrides") or {})
+    if params.get("admin_operations"):
+        after = vm_operations.revoke(after, params["admin_operations"], params.get("overrides") or {})
     findings = oned_conf.find_errors(after) if after != before else []
     if findings:
         raise ConfError("; ".join(findings))
@@ -322,6 +329,7 @@ def main() -> None:
                     "rebalancing": {"type": "bool"},
                     "overrides": {"type": "dict"},
                     "variables": {"type": "dict"},
+                    "admin_operations": {"type": "list", "elements": "str"},
                     "owner_operations": {"type": "list", "elements": "str"},
                     "defaults": {"type": "dict"},
                 },

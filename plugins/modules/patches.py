@@ -43,6 +43,16 @@ options:
         description: Whether the patch closes a security hole, so that oned must not start without it.
         type: bool
         default: false
+      switch:
+        description: The workaround that turns the patch off, if it has another name.
+        type: str
+        default: ""
+      needs:
+        description: >-
+          Lists of what the patch overrides or relies on, by path. An item is a Ruby method such as C(Class#name) or
+          C(Class.name), followed by C(/2) if it must have two parameters, or else a regular expression.
+        type: dict
+        default: {}
       files:
         description: Paths of new files from O(sources). One with a shebang is executable.
         type: list
@@ -137,6 +147,8 @@ ROW = {
     "enabled": {"type": "bool", "default": True},
     "since": {"type": "str", "default": ""},
     "guard": {"type": "bool", "default": False},
+    "switch": {"type": "str", "default": ""},
+    "needs": {"type": "dict", "default": {}},
     "files": {"type": "list", "elements": "str", "default": []},
     "generated": {"type": "dict", "default": {}},
     "edits": {
@@ -153,7 +165,7 @@ def read_row(module: Any, row: Dict[str, Any], sources: Mapping[str, str]) -> Pa
     """Return a row of the table with the contents of its files."""
     files = {**{path: sources[path] if row["enabled"] else "" for path in row["files"]}, **row.pop("generated")}
     patch = Patch.from_dict({**row, "files": files})
-    for path in (*files, *(path for edit in patch.edits for path in edit.paths)):
+    for path in (*files, *patch.needs, *(path for edit in patch.edits for path in edit.paths)):
         if path.partition("/")[0] not in installer.FRONTEND:
             module.fail_json(msg=f"The path {path} of the patch {patch.name} must begin with lib/ or remotes/.")
     return patch

@@ -121,6 +121,15 @@ ansible_facts:
     onecfg_due:
       description: Whether an update of OpenNebula was interrupted before C(onecfg upgrade) had run.
       type: bool
+    update_unfinished:
+      description: Whether an update of OpenNebula was neither confirmed nor rolled back.
+      type: bool
+    source_release:
+      description: The release whose own directory is apt's source for OpenNebula, or an empty string.
+      type: str
+    drivers_version:
+      description: The version of a node's copy of the drivers, or an empty string.
+      type: str
     adopting:
       description: Whether the host has a zone that this collection did not create, or an unfinished adoption.
       type: bool
@@ -296,6 +305,7 @@ NEBULA_PACKAGES = tuple(
     for packages in (series.frontend_packages, series.web_packages, series.node_packages)
 )
 ONECFG_MARKER = "var/lib/nebula-ha-onecfg"
+ROLLBACK_STATE = "var/lib/nebula-ha-rollback/packages.json"
 # The template that cloud-init uses on Debian and Ubuntu.
 HOSTS_TEMPLATE = "/etc/cloud/templates/hosts.debian.tmpl"
 CHRONY_SOURCES = "etc/chrony/sources.d/nebula-ha.sources"
@@ -529,6 +539,19 @@ def is_standin(source: str) -> bool:
     return any(line.startswith("Version:") and "standin" in line for line in lines)
 
 
+def update_facts(root: str) -> dict[str, Any]:
+    """Return what updates of OpenNebula have left on the host."""
+    source = re.search(r"/(\d+\.\d+\.\d+)/", read(os.path.join(root, "etc/apt/sources.list.d/opennebula.sources")))
+    version = os.path.join(root, "var/tmp/one/VERSION")
+    drivers = re.match(r"[0-9.]+", read(version) if os.path.isfile(version) else "")
+    return {
+        "onecfg_due": os.path.exists(os.path.join(root, ONECFG_MARKER)),
+        "update_unfinished": os.path.exists(os.path.join(root, ROLLBACK_STATE)),
+        "source_release": source[1] if source else "",
+        "drivers_version": drivers[0] if drivers else "",
+    }
+
+
 def main() -> None:
     """Gather the facts and exit."""
     module = AnsibleModule(
@@ -624,7 +647,7 @@ def main() -> None:
             "packages": packages,
             "packages_outdated": [] if wanted is None or wanted.is_series else outdated(own, wanted),
             "packages_half_installed": half_installed(rows, root),
-            "onecfg_due": os.path.exists(os.path.join(root, ONECFG_MARKER)),
+            **update_facts(root),
             "adopting": adopting or (bool(block) and not ours and has_zone),
             "own_units": own_units(root),
             "own_name": own_name(root),

@@ -174,6 +174,61 @@ def test_rolling_change_of_settings_causes_one_election(rolled: RollingChange, f
     assert not any(rolled.again.changed.values()), rolled.again.changes
 
 
+def publish_faulty(release: str, files: Mapping[str, str], lab: Lab, directory: Path) -> str:
+    """Publish a release with these files in place of the cloud's own, and return the option that declares it."""
+    packages = releases.build(release, directory)
+    releases.replace_files(packages, files)
+    publish_folder(packages, lab.repository, origin="a later release")
+    return f"--extra-vars=one_version={release}"
+
+
+def observe(machines: Mapping[str, Host]) -> tuple[dict[str, str], list[str]]:
+    """Return the process IDs of oned, and the hosts' packages and configuration."""
+    pids = {name: machines[name].check_output("systemctl show --property=MainPID opennebula") for name in NAMES}
+    packages = [machines[name].check_output("dpkg-query --list 'opennebula*'") for name in (*NAMES, "node1")]
+    return pids, packages + [machines[name].file("/etc/one/oned.conf").sha256sum for name in NAMES]
+
+
+@pytest.mark.parametrize("mode", [["--check"], []], ids=["check", "run"])
+def test_release_that_a_guard_does_not_fit_is_refused_while_all_oned_run(
+    mode: list[str], machines: Mapping[str, Host], lab: Lab, inventory: Path, tmp_path: Path
+) -> None:
+    """The guard's line would find its place, but the method that it overrides has another name."""
+    driver = "class TransferManagerDriver\n  def transfer(id, file)\n  end\nend\nif __FILE__ == $0\nend\n"
+    files = {"var/lib/one/remotes/VERSION": "7.4.8\n", "usr/lib/one/mads/one_tm.rb": driver}
+    before = observe(machines)
+    done = run("playbooks/site.yml", inventory, publish_faulty("7.4.8", files, lab, tmp_path), *mode)
+    assert "disk_guard does not apply: /usr/lib/one/mads/one_tm.rb does not define" in " ".join(done.failures)
+    assert not any(done.changed.values()), done.changes
+    assert observe(machines) == before
+
+
+def test_release_whose_oned_does_not_start_is_rolled_back(
+    zone: Zone,
+    machines: Mapping[str, Host],
+    lab: Lab,
+    inventory: Path,
+    declared: list[str],
+    tmp_path: Path,
+    figures: list[str],
+) -> None:
+    """Only one follower restarts. The repository no longer has the release to which it returns."""
+    option = publish_faulty("7.4.9", {"usr/bin/oned": "#!/bin/sh\nexit 1\n"}, lab, tmp_path)
+    (pids, installed), first_term = observe(machines), term(zone)
+
+    def play() -> Run:
+        failed = run("playbooks/site.yml", inventory, *declared, option)
+        assert "was rolled back, and it runs OpenNebula 7.4.0" in " ".join(failed.failures)
+        assert api.wait_until_healthy(zone.endpoints(NAMES), zone.session, 60) == []
+        new_pids, restored = observe(machines)
+        assert (restored, sum(new_pids[name] != pids[name] for name in NAMES)) == (installed, 1)
+        return run("playbooks/site.yml", inventory, *declared)
+
+    step = under_writes(zone, "rolled-back-", NAMES, play)
+    check(step, "a release that is rolled back", figures)
+    assert (step.failed, term(zone)) == ([], first_term)
+
+
 @pytest.fixture(scope="module")
 def upgrade(
     zone: Zone,

@@ -10,6 +10,7 @@ import sys
 from xml.etree.ElementTree import Element
 
 from ...module_utils._api.client import CallError, CredentialsError
+from ...module_utils._opennebula.patch_installer import is_switched_off
 from ...module_utils._punctuation import end_sentence
 from ..lib.cloud.model import INCREMENT, SHARED_DRIVERS, Image, Vm, number
 from ..lib.cloud.system import CloudError
@@ -101,6 +102,8 @@ def restore(config: Config, zone: Zone, vm_id: int, image_id: int, increment: in
     if not _is_own(zone.datastores()[image.datastore]) or vm.driver not in SHARED_DRIVERS:
         _require_foreign_restore(zone, vm)
         return FOREIGN
+    if is_switched_off("disk_switch"):
+        raise CloudError("one_workarounds_off lists disk_switch. Restore as a new VM")
     if image.datastore != datastore.find(zone, Repository.of(config).identify()):
         raise CloudError(f"backup {image.id} is in a former repository")
     if sum(one.is_restoring and (one.since, one.id) < (vm.since, vm.id) for one in zone.vms()) >= MAX_RESTORES:

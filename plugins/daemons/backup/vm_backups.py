@@ -31,6 +31,7 @@ from .rounds import Candidate
 DRIVER, WORKAROUND = Path(HOME, "remotes/tm/shared/prebackup_live"), "nebula_ceph_backup"
 # The files of the workarounds ceph_export and restic_upload.
 EXPORT, UPLOAD = (Path(HOME, f"remotes/tm/lib/nebula_{name}.rb") for name in ("file_disks", "restic_upload"))
+BLOCKS = UPLOAD.with_name("nebula_restic_blocks.rb")
 LOGS, LOG_TAIL = Path("/var/log/one"), 2**16
 CACHE_PROBE = (
     "yes stale | head -c 4096 >{path}; yes fresh | dd of={path} bs=4096 count=1 iflag=fullblock oflag=direct "
@@ -88,7 +89,7 @@ def read_support(datastores: Mapping[int, Element]) -> vm_plan.Support:
     """Find out what can be backed up."""
     has_workaround = DRIVER.exists() and WORKAROUND in DRIVER.read_text(encoding="utf-8")
     volatile = EXPORT.exists() or not any(map(is_in_ceph, datastores.values()))
-    return vm_plan.Support(volatile, has_workaround, EXPORT.exists() and UPLOAD.exists())
+    return vm_plan.Support(volatile, has_workaround, EXPORT.exists() and UPLOAD.exists() and BLOCKS.exists())
 
 
 def is_needed(zone: Zone) -> bool:

@@ -17,6 +17,7 @@ import sys
 from xml.etree.ElementTree import Element, fromstring, tostring
 
 from ...module_utils._api.client import CallError, Client, CredentialsError, read_session
+from ...module_utils._opennebula.patch_installer import is_switched_off
 from ...module_utils._system.ssh_command import ssh_command
 from ..lib.disks.rbd import DiskError
 from . import rules
@@ -27,6 +28,7 @@ DATASTORES = "/var/lib/one/datastores"
 # The defaults of OpenNebula's own drivers.
 ENDPOINT, AUTH_FILE = "http://localhost:2633/RPC2", "/var/lib/one/.one/one_auth"
 ALL_OWNERS, ALL = -2, -1
+PATCHES = {"create": "snapshot_pause", "revert": "disk_switch"}
 
 
 def ask(method: str, *arguments: int) -> Element:
@@ -59,6 +61,8 @@ def perform(message: str, arguments: list[str]) -> str:
     action = snapshot.findtext("ACTION", "").lower()
     if not rules.uses_ceph(vm, snapshot):
         return run_on(host, [f"{PACKAGED_SCRIPTS}/snapshot_{action}", *arguments], message)
+    if action in PATCHES and is_switched_off(PATCHES[action]):
+        raise DiskError(f"Cannot {action} a snapshot on Ceph while one_workarounds_off lists {PATCHES[action]}.")
     if action == "create":
         rules.check_disks(vm)
         check_quotas(vm)

@@ -7,13 +7,15 @@ from __future__ import annotations
 
 import json
 import os
+import stat
 from collections.abc import Collection, Iterator, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import asdict, dataclass, field, replace
 
 from .._system import safe_paths
 from .._system.safe_paths import DIRECTORY_MODE, Access
 from .._system.text_file import choose_mode, read_or_empty
-from .patches import Patch, PatchError, insert_line, remove_line
+from .patches import Patch, PatchError, find_needed, insert_line, remove_line
 
 TABLE = "/usr/local/lib/nebula-ha/patches/table.json"
 # What the first component of a path in the table stands for.
@@ -26,6 +28,8 @@ REMEDY = (
     "Restore a changed file from its package (on a node: `onehost sync --force`). For a new release of OpenNebula, "
     "update the collection, or add the workaround to one_workarounds_off. Then run nebula.ha.site."
 )
+# These are stored beside the rows, because an earlier release's programs read the table until `site` replaces them.
+_LATER_FIELDS = ("needs", "switch")
 
 
 @dataclass(frozen=True)
@@ -37,7 +41,9 @@ class Table:
 
     def to_json(self) -> str:
         """Return the text that read_table() reads."""
-        return json.dumps(asdict(self), sort_keys=True) + "\n"
+        stored = asdict(self)
+        stored["details"] = {row["name"]: {key: row.pop(key) for key in _LATER_FIELDS} for row in stored["patches"]}
+        return json.dumps(stored, sort_keys=True) + "\n"
 
 
 @dataclass(frozen=True)
@@ -74,7 +80,8 @@ class Fault:
 
     def describe(self) -> str:
         """Return the error message."""
-        return f"The patch {self.patch.name} does not apply: {self.cause}."
+        owner = f" of the workaround {self.patch.switch}" if self.patch.switch else ""
+        return f"The patch {self.patch.name}{owner} does not apply: {self.cause}."
 
 
 @dataclass
@@ -98,6 +105,11 @@ def _read(path: str) -> File | None:
     return File(found[0].decode("utf-8", "surrogateescape"), Access.from_status(found[1])) if found else None
 
 
+def _is_tightened(found: Access, wanted: Access) -> bool:
+    """Return whether only the group and others have lost rights, which a package's script may take from the drivers."""
+    return found.uid == wanted.uid and found.mode | (wanted.mode & ~stat.S_IRWXU) == wanted.mode
+
+
 class _Draft:
     """One installation of the drivers, as it will be. Nothing is written."""
 
@@ -117,13 +129,31 @@ class _Draft:
         """Return a file with the changes so far."""
         return self.files[path] if path in self.files else _read(path)
 
+    def find_needed(self, patch: Patch) -> dict[str, str]:
+        """Return the code that a patch relies on, by need and file, or raise PatchError."""
+        found: dict[str, str] = {}
+        for name, needs in patch.needs.items():
+            for path in self.locate(name):
+                if not (file := self.read(path)):
+                    raise PatchError(f"{path} is missing")
+                try:
+                    found.update(zip((f"{need} in {name}" for need in needs), find_needed(file.text, *needs)))
+                except PatchError as error:
+                    raise PatchError(f"{path} {error}") from None
+        return found
+
     def add(self, patch: Patch, own_lines: Collection[str]) -> bool:
         """Add a whole patch, or raise PatchError and add nothing. Return whether a part of it was missing."""
+        self.find_needed(patch)
         wanted: dict[str, File] = {}
         for name, text in patch.files.items():
             for path in self.locate(name):
                 owner = os.stat(self.trees[name.partition("/")[0]])
-                wanted[path] = File(text, Access(owner.st_uid, owner.st_gid, choose_mode(text)))
+                access, found = Access(owner.st_uid, owner.st_gid, choose_mode(text)), self.read(path)
+                # oneadmin owns only the drivers, and reads the libraries with the rights of others.
+                if found and name.startswith("remotes/") and _is_tightened(found.access, access):
+                    access = found.access
+                wanted[path] = File(text, access)
         for edit in patch.edits:
             for path in (path for name in edit.paths for path in self.locate(name)):
                 if file := wanted.get(path) or self.read(path):
@@ -155,7 +185,13 @@ class _Draft:
 def read_table(root: str = "") -> Table:
     """Return the table that the last run has stored. `root` is empty on a real host."""
     stored = json.loads(read_or_empty(root + TABLE) or "{}")
-    return Table([Patch.from_dict(row) for row in stored.get("patches", ())], stored.get("node", False))
+    rows = ({**row, **stored.get("details", {}).get(row["name"], {})} for row in stored.get("patches", ()))
+    return Table([Patch.from_dict(row) for row in rows], stored.get("node", False))
+
+
+def is_switched_off(name: str) -> bool:
+    """Return whether this host's table disables a patch, for the features that depend on it."""
+    return any(patch.name == name and not patch.enabled for patch in read_table().patches)
 
 
 def _edits_client(patch: Patch, draft: _Draft) -> bool:
@@ -188,3 +224,19 @@ def plan_host(table: Table, former: Sequence[Patch] = (), root: str = "") -> Pla
     # Drivers run meanwhile, so a file must exist for as long as a line loads it.
     plan.changes.sort(key=lambda change: (change.after is None, change.before is not None))
     return plan
+
+
+def check_release(patches: Sequence[Patch], unpacked: str, root: str = "") -> tuple[list[str], list[str]]:
+    """Return why patches do not apply to unpacked packages, and which code under the others differs from the host's."""
+    version = f"{FRONTEND['remotes']}/VERSION"
+    if not (found := _read(unpacked + version)):
+        return [f"No patch applies: {version} is missing."] if _read(root + version) else [], []
+    faults = plan_host(Table(patches, node=False), root=unpacked).faults
+    old, new = (_Draft({name: top + path for name, path in FRONTEND.items()}) for top in (root, unpacked))
+    revised = []
+    for patch in (patch for patch in patches if patch.is_wanted(found.text)):
+        # There is nothing to compare unless both releases have the code.
+        with suppress(PatchError):
+            before, after = old.find_needed(patch), new.find_needed(patch)
+            revised += [f"{patch.switch or patch.name} ({need})" for need in after if before[need] != after[need]]
+    return [fault.describe().replace(unpacked, "") for fault in faults], revised

@@ -7,8 +7,13 @@ from __future__ import annotations
 
 import re
 from collections.abc import Collection, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
+from functools import lru_cache
 from typing import Any
+
+from .ruby_outline import find_methods, strip_comments
+
+_METHOD = re.compile(r"([A-Z]\w*[#.]\w+[?!]?)(?:/(\d+))?")
 
 
 class PatchError(Exception):
@@ -36,6 +41,10 @@ class Patch:
     enabled: bool = True
     since: str = ""
     guard: bool = False
+    # What the patch overrides or relies on, by path. See find_needed().
+    needs: Mapping[str, Sequence[str]] = field(default_factory=dict)
+    # The workaround that turns the patch off, if it has another name.
+    switch: str = ""
 
     @classmethod
     def from_dict(cls, row: Mapping[str, Any]) -> Patch:
@@ -49,6 +58,30 @@ class Patch:
 
 def _parse_version(text: str) -> list[int]:
     return [int(number) for number in re.findall(r"\d+", text)]
+
+
+# Health asks about the same files with every probe.
+@lru_cache(maxsize=128)
+def find_needed(text: str, *needs: str) -> Sequence[str]:
+    """Return the code that meets each need, or raise PatchError.
+
+    A need is a Ruby method such as `Class#name`, with `/2` if it must have two parameters, or a regular expression.
+    """
+    code = strip_comments(text)
+    methods, found = find_methods(code), []
+    for need in needs:
+        if named := _METHOD.fullmatch(need):
+            name, count = named.groups()
+            if name not in methods:
+                raise PatchError(f"does not define {name}")
+            if count and methods[name].parameters != int(count):
+                raise PatchError(f"defines {name} with {methods[name].parameters} parameters, instead of {count}")
+            found.append(methods[name].source)
+        elif match := re.search(need, code, re.MULTILINE):
+            found.append(match[0])
+        else:
+            raise PatchError(f"has no code that matches {need}")
+    return found
 
 
 def remove_line(text: str, line: str) -> str:

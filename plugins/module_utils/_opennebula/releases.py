@@ -9,7 +9,7 @@ import re
 from dataclasses import dataclass, field
 from typing import Any, Dict, FrozenSet, Iterable, List, Mapping, Optional, Sequence, Tuple
 
-from .series import NEWEST
+from .series import NEWEST, of_every
 
 
 @dataclass(frozen=True, order=True)
@@ -43,6 +43,11 @@ def packaged(version: str) -> Optional[Release]:
     """The release in a package's version, such as 6.10.5 in 6.10.5-1+standin1."""
     found = parse(re.split("[-+~]", version.rpartition(":")[2])[0])
     return None if found is None or found.is_series else found
+
+
+def is_tested(release: Release) -> bool:
+    """Whether the collection has been tested with a release."""
+    return str(release) in of_every("tested_releases")
 
 
 def is_standin(version: str) -> bool:
@@ -97,10 +102,10 @@ def running(machines: Iterable[PackageHost]) -> Optional[Release]:
 def list_directories(wanted: Optional[Release], current: Optional[Release] = None) -> List[str]:
     """Return the upstream repository directories to query, starting with the one to install from.
 
-    A series directory contains all its releases. A three-part release also has its own directory, without the four-part
-    patches. In that case the series directory is queried to list alternatives.
+    A series directory may have only its latest release. A three-part release also has its own directory, without the
+    four-part patches. Unless a version is declared, that is used for a release which the series directory lacks.
     """
-    release = wanted or current
+    release = wanted or current or parse(NEWEST.tested_releases[-1])
     if release is None or len(release.numbers) != 3:
         return [release.series if release else NEWEST.name]
     return [str(release), release.series] if wanted else [release.series, str(release)]
@@ -127,7 +132,8 @@ def choose(
     """Select one release for all hosts. Return None if their repositories share no suitable release.
 
     `offers` has the results of the successful repository queries. An explicit release is used as given. With no version
-    set, the cloud keeps its current release. A series is upgraded to its newest patch and never downgraded.
+    set, the cloud keeps its current release, and a new one prefers a tested release. A series is upgraded to its newest
+    patch and never downgraded.
     """
     current = running(machines.values())
     if wanted is not None and not wanted.is_series:
@@ -137,8 +143,9 @@ def choose(
     series = NEWEST.name if wanted is None else str(wanted)
     if current is not None and current.series != series:
         return None
-    common = _common(offers.values())
-    newest = max((release for release in common if release.series == series), default=None)
+    common = [release for release in _common(offers.values()) if release.series == series]
+    tested = [release for release in common if wanted is None and is_tested(release)]
+    newest = max(tested or common, default=None)
     return max((release for release in (newest, current) if release is not None), default=None)
 
 

@@ -62,6 +62,8 @@ class Series:
     keeps_disk_types: bool = False
     # Whether the KVM driver knows TPM, a disk's SERIAL, and FIRMWARE = UEFI.
     has_modern_devices: bool = False
+    # The releases that this collection has been tested with, oldest first.
+    tested_releases: Tuple[str, ...] = ()
 
     @property
     def ports(self) -> Tuple[Port, ...]:
@@ -117,6 +119,7 @@ def _web_port(role: str, service: str, number: int, purpose: str, variable: str 
 _TABLE = (
     Series(
         name="6.10",
+        tested_releases=("6.10.0.1", "6.10.5"),
         systems={"debian": ("11", "12"), "ubuntu": ("22.04", "24.04")},
         tried={"debian": ("12",)},
         untested={},
@@ -144,6 +147,7 @@ _TABLE = (
     ),
     Series(
         name="7.4",
+        tested_releases=("7.4.0",),
         systems={"debian": ("12", "13"), "ubuntu": ("22.04", "24.04", "26.04")},
         tried={"debian": ("12", "13")},
         untested={"ubuntu": ("24.04",)},

@@ -14,10 +14,19 @@ ADMIN, MANAGE = "VM_ADMIN_OPERATIONS", "VM_MANAGE_OPERATIONS"
 
 def grant(text: str, operations: Collection[str], overridden: Collection[str]) -> str:
     """Move operations from the right ADMIN to MANAGE, unless the operator's settings include one of these lists."""
+    return _move(text, operations, overridden, ADMIN, MANAGE)
+
+
+def revoke(text: str, operations: Collection[str], overridden: Collection[str]) -> str:
+    """Undo grant()."""
+    return _move(text, operations, overridden, MANAGE, ADMIN)
+
+
+def _move(text: str, operations: Collection[str], overridden: Collection[str], source: str, target: str) -> str:
     values = {entry.name.upper(): entry.value or "" for entry in oned_conf.parse(text)}
-    admin, manage = (values.get(name, "").replace(",", " ").split() for name in (ADMIN, MANAGE))
-    moved = [one for one in admin if one in operations]
-    if not moved or MANAGE not in values or ADMIN in overridden or MANAGE in overridden:
+    old, new = (values.get(name, "").replace(",", " ").split() for name in (source, target))
+    moved = [one for one in old if one in operations]
+    if not moved or target not in values or ADMIN in overridden or MANAGE in overridden:
         return text
-    kept = [one for one in admin if one not in moved]
-    return oned_conf.edit(text, {ADMIN: ", ".join(kept), MANAGE: ", ".join(manage + moved)})
+    kept = [one for one in old if one not in moved]
+    return oned_conf.edit(text, {source: ", ".join(kept), target: ", ".join(new + moved)})

@@ -182,9 +182,32 @@ TABLE = (
     ),
     Workaround(56, "a console can show another VM", "7.4.0", ("fireedge",), "fireedge_consoles"),
     Workaround(57, "each request of the web interface starts a process", "7.4.0", ("fireedge",), "fireedge_workers"),
-    Workaround(58, "checking a web session starts a process", "all", ("patches",), "server_tokens"),
-    Workaround(59, "pages get no live updates", "7.4.0", ("fireedge",), "fireedge_updates"),
-    Workaround(60, "starting VMs wait for each other's firewall rules", "all", ("patches",), "rule_batches"),
-    Workaround(61, "a new cloud schedules no VM for five minutes", "all", ("datastore",), "datastore_capacity"),
+    Workaround(
+        58, "a guest that is paused for a snapshot is reported as suspended", "all", ("patches",), "snapshot_pause"
+    ),
+    Workaround(
+        59, "a VM can boot from the disks of an unfinished revert or restore", "all", ("patches",), "disk_switch"
+    ),
+    Workaround(60, "each full backup copies a whole Ceph disk", "7.4.0", ("patches",), "changed_blocks"),
+    Workaround(
+        61,
+        "volatile disks on a shared system datastore cannot be in Ceph",
+        "7.4.0",
+        ("patches", "datastore"),
+        "volatile_disks",
+    ),
+    Workaround(
+        62,
+        "owners' backups have no limits, and a restore in place misses Ceph disks",
+        "7.4.0",
+        ("patches", "frontend"),
+        "owner_backup",
+    ),
+    Workaround(63, "backups to S3 ignore the HTTP proxy", "7.4.0", ("patches",), "restic_proxy"),
+    Workaround(64, "a VM's backups change their repository with its job", "7.4.0", ("patches",), "backup_labels"),
+    Workaround(65, "checking a web session starts a process", "all", ("patches",), "server_tokens"),
+    Workaround(66, "pages get no live updates", "7.4.0", ("fireedge",), "fireedge_updates"),
+    Workaround(67, "starting VMs wait for each other's firewall rules", "all", ("patches",), "rule_batches"),
+    Workaround(68, "a new cloud schedules no VM for five minutes", "all", ("datastore",), "datastore_capacity"),
 )
 NAMES = tuple(sorted(workaround.name for workaround in TABLE if workaround.name))

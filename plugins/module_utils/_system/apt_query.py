@@ -96,6 +96,22 @@ def query_versions(source: Source, package: str, proxy: Proxy = NO_PROXY) -> Que
         return query.list_versions(source, package)
 
 
+class DownloadError(Exception):
+    """Packages could not be downloaded or unpacked."""
+
+
+@contextmanager
+def unpack_packages(source: Source, names: Sequence[str], prefix: str, proxy: Proxy) -> Iterator[str]:
+    """Yield a temporary directory with the packages' files, in the newest version that begins with `prefix`."""
+    with _open_query(proxy, [*source.addresses, source.key]) as query:
+        offer = query.list_versions(source, names[0])
+        # apt lists the newest first.
+        version = next((one for versions in offer.versions.values() for one in versions if one.startswith(prefix)), "")
+        if not version:
+            raise DownloadError(offer.key_problem or " ".join(offer.problems.values()) or "the repository lacks them")
+        yield query.unpack(names, version)
+
+
 def fetch_key(location: str, token: str = "", token_for: str = "", proxy: Proxy = NO_PROXY) -> Tuple[str, str]:
     """Fetch a signing key from a URL or path. Return (key, error), one of which is empty."""
     with _open_query(proxy, [location]) as query:
@@ -214,6 +230,18 @@ class _Query:
         if code and not any(failures.values()) and not any(found.values()):
             failures = dict.fromkeys(failures, find_last_error(output))
         return QueryResult(found, {address: text for address, text in failures.items() if text}, key)
+
+    def unpack(self, names: Sequence[str], version: str) -> str:
+        """Download packages from the listed repository, and return a directory with their files."""
+        code, output = self._apt("apt-get", "download", *(f"{name}={version}" for name in names))
+        if code:
+            raise DownloadError(find_last_error(output))
+        for file in os.listdir(self.directory):
+            if file.partition("_")[0] in names:
+                code, output = self._run("dpkg-deb", "--extract", file, "unpacked")
+                if code:
+                    raise DownloadError(" ".join(output.splitlines()[:1]))
+        return os.path.join(self.directory, "unpacked")
 
     def fetch_key(self, location: str) -> Tuple[str, str]:
         """Fetch the signing key. Return (key, error), one of which is empty."""

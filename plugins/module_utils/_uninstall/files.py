@@ -31,6 +31,7 @@ UNMARKED = (
     *(
         "usr/local/lib/nebula-ha",
         "var/lib/nebula-ha-onecfg",
+        "var/lib/nebula-ha-rollback",
         "var/lib/nebula-ha-updating",
         "var/lib/nebula-ha-adoption",
     ),

@@ -16,6 +16,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._opennebula.releases imp
     choose,
     declared,
     is_standin,
+    is_tested,
     list_directories,
     outdated,
     packaged,
@@ -211,6 +212,9 @@ def select_release(
         return Choice(None, [unsupported])
     if release is not None and current is not None and release.series != current.series:
         return Choice(None, [_describe_series_change(wanted, current)])
+    if release is None:
+        # The filter release_source then selects the directory that has the release.
+        offers = {name: replace(one, versions=[*one.versions, *one.others], others=()) for name, one in offers.items()}
     failed = [name for name, offer in offers.items() if offer.failed]
     responses = {name: offers[name].releases(wanted.allow_standin) for name in offers if name not in failed}
     advice = []
@@ -223,6 +227,8 @@ def select_release(
         chosen = choose(release, machines, {})
     else:
         chosen = choose(release, machines, responses)
+    if chosen is not None and chosen != current:
+        advice += _advise_on(chosen, None if release else choose(parse(chosen.series), machines, responses))
     left = {name: outdated(host.packages, chosen) for name, host in machines.items()}
     findings = []
     for name, offer in offers.items():
@@ -238,6 +244,20 @@ def select_release(
     return Choice(
         chosen, _merge_hosts(findings), advice, {name: packages for name, packages in left.items() if packages}
     )
+
+
+def _advise_on(chosen: Release, newest: Optional[Release]) -> List[str]:
+    """Say that the release to be installed is untested, or that a newer one was passed over."""
+    if not is_tested(chosen):
+        tested = " and ".join((series_of(chosen.series) or NEWEST).tested_releases)
+        return [f"This collection has not been tested with OpenNebula {chosen}, only with {tested}."]
+    if newest is not None and newest > chosen:
+        message = (
+            f"The cloud gets OpenNebula {chosen}, the newest release that this collection has been tested with. "
+            f"The repository also has {newest}; to install that, set {VERSION} to '{newest}'."
+        )
+        return [message]
+    return []
 
 
 def keep_release(
@@ -327,9 +347,6 @@ def _describe_missing_release(
         )
     if chosen is not None and chosen in _releases(offer.others, wanted.allow_standin):
         problem = f"{offer.address} does not have {chosen}"
-        if wanted.release is None:
-            problem += ", which is in a separate directory"
-            return Finding(VERSION, "empty", None, problem, f"set it to '{chosen}'")
         series = offer.address.replace(f"/{chosen}/", f"/{chosen.series}/")
         problem += ", but the directory of its series does"
         return Finding(SOURCE, format_value("", wanted.source), None, problem, f"set it to {series}")
@@ -348,7 +365,11 @@ def _describe_missing_release(
     behind = current is not None and (max(available) < current or available[0].series != current.series)
     fix = "use a repository that has this release" if behind else "set it to one of these"
     if wanted.version and not behind:
-        fix += ", or leave it empty for the newest" if current is None else f", or leave it empty to keep {current}"
+        fix += (
+            ", or leave it empty for the newest tested one"
+            if current is None
+            else f", or leave it empty to keep {current}"
+        )
     if wanted.source == "upstream" and not wanted.token:
         fix += f"; other releases require a subscription token, stored in the vault as {TOKEN}"
     if behind:

@@ -22,7 +22,7 @@
     port: "{{ datastore_port }}"
     id: 0
     template:
-      DISK_TYPE: RBD
+      DISK_TYPE: "{{ 'RBD' if 'volatile_disks' | nebula.ha.works_around else 'FILE' }}"
       CEPH_CONF: "{{ __one_ceph.conf }}"
       CEPH_SECRET: "{{ __one_ceph_secret }}"
       CEPH_USER: "{{ __one_ceph.user }}"

@@ -13,6 +13,15 @@
 - name: Install OpenNebula
   ansible.builtin.import_tasks: "{{ 'predict' if ansible_check_mode else 'install' }}.yml"
 
+# Before the configuration, which a rollback replaces.
+- name: Confirm or roll back an unfinished update
+  ansible.builtin.include_tasks:
+    file: resume_update.yml
+    apply:
+      tags: [service]
+  when: ansible_facts['update_unfinished'] | default(false) and not ansible_check_mode
+  tags: [service]
+
 - name: Take over the existing front-end's database and files
   ansible.builtin.include_tasks:
     file: origin.yml

@@ -9,7 +9,8 @@ __frontend_conf_files:
       + __frontend_snapshot_drivers
       + __frontend_backup_attributes + [__frontend_qemu_driver] + ([] if __frontend_has_ldap else [__frontend_unguarded_logins]) }}
     rebalancing: "{{ __frontend_rebalances }}"
-    owner_operations: "{{ ['backup', 'restore'] if 'one_backup_repository' | nebula.ha.setting else [] }}"
+    owner_operations: "{{ ['backup', 'restore'] if __one_backups and 'owner_backup' | nebula.ha.works_around else [] }}"
+    admin_operations: "{{ [] if 'owner_backup' | nebula.ha.works_around else ['backup', 'restore'] }}"
     overrides: "{{ 'one_oned_settings' | nebula.ha.setting }}"
   - path: /etc/one/monitord.conf
     settings: "{{ __frontend_monitor_settings }}"
@@ -71,6 +72,10 @@ __frontend_supervisor_files: >-
   | combine({'/etc/systemd/system/nebula-oned-start.service': lookup('nebula.ha.template', 'nebula-oned-start.service.j2')}) }}
 # oned starts a dozen drivers, one after another.
 __frontend_start_timeout_s: 300
+# Another server's failure is no reason to roll back an update, which could then cost the zone its quorum.
+__frontend_other_endpoints: >-
+  {{ ['http://'] | product(frontend_hosts | reject('equalto', inventory_hostname) | map('nebula.ha.host_address', hostvars),
+  [':' ~ frontend_port ~ '/RPC2']) | map('join') }}
 
 __frontend_has_ldap: "{{ 'one_ldap' | nebula.ha.setting | length > 0 }}"
 __frontend_had_ldap: "{{ __frontend_ldap_state.stat.exists | default(false) }}"

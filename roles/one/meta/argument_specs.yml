@@ -7,8 +7,8 @@ argument_specs:
     options:
       one_version:
         description: >-
-          The OpenNebula version. If empty, an existing cloud keeps its release and a new one gets the newest. A series (C('6.10'), in
-          quotes) tracks its latest patch, and a release (C('6.10.0.1')) is used exactly.
+          The OpenNebula version. If empty, an existing cloud keeps its release and a new one gets the newest tested one. A series
+          (C('6.10'), in quotes) tracks its latest patch, and a release (C('6.10.0.1')) is used exactly.
         type: str
         default: ""
       one_source:

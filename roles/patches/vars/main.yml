@@ -11,6 +11,12 @@ __patches_table:
       - paths: [lib/mads/one_tm.rb]
         line: require 'nebula_disk_guard'
         before: ^if __FILE__ ==
+    needs:
+      lib/mads/one_tm.rb:
+        - TransferManagerDriver#action_transfer/2
+        - TransferManagerDriver#do_transfer_action/3
+        - TransferManagerDriver#parse_script/1
+        - '= do_transfer_action\('
 
   # The VM and network drivers get a VM's attributes without shell syntax.
   - name: shell_guard
@@ -21,6 +27,15 @@ __patches_table:
       - paths: [lib/mads/one_vmm_exec.rb]
         line: require 'nebula_shell_guard'
         before: ^exec_driver =
+    needs:
+      lib/mads/one_vmm_exec.rb:
+        - VmmAction#initialize/4
+        - ExecDriver#attach_disk/2
+        - ExecDriver#attach_nic/2
+        - '^exec_driver = ExecDriver\.new'
+      lib/ruby/ssh_stream.rb: [SshStreamCommand#run]
+      lib/ruby/one_vnm.rb: ['cat << ''EOT'' \|']
+      lib/ruby/OpenNebulaDriver.rb: ['cat << ''EOT'' \|']
 
   # A VM whose attributes have added markup to libvirt's XML does not start.
   - name: domain_guard
@@ -31,6 +46,9 @@ __patches_table:
       - paths: [lib/mads/one_vmm_exec.rb]
         line: require 'nebula_domain_guard'
         before: ^exec_driver =
+    needs:
+      lib/mads/one_vmm_exec.rb: [ExecDriver#deploy/2, '^exec_driver = ExecDriver\.new']
+      lib/ruby/VirtualMachineDriver.rb: [VirtualMachineDriver#decode/1]
 
   # Only the TPM's state is taken from the archive TPM_STATE.
   - name: tpm_state
@@ -42,6 +60,8 @@ __patches_table:
       - paths: [remotes/vmm/kvm/deploy]
         line: . "$(dirname "$0")/nebula_tpm_state.sh" || exit
         before: ^if \[ ! -d "\$DEP_FILE_LOCATION/tpm" \]
+    needs:
+      remotes/vmm/kvm/deploy: ['^DEP_FILE_LOCATION=', TPM_STATE]
 
   # Security groups hold while the driver replaces a running VM's rules, and their changes keep their order.
   - name: group_updates
@@ -53,6 +73,9 @@ __patches_table:
         before: ^exec_driver =
       - paths: [remotes/vnm/sg_driver.rb]
         line: require_relative 'nebula_group_updates'
+    needs:
+      lib/mads/one_vmm_exec.rb: [ExecDriver#update_sg/2]
+      remotes/vnm/sg_driver.rb: [SGDriver#activate]
 
   # The tokens of the web interface, OneFlow and OneGate are checked without a new process.
   - name: server_tokens
@@ -73,12 +96,14 @@ __patches_table:
 
   # restic reaches an S3 repository through the HTTP proxy.
   - name: restic_proxy
-    enabled: "{{ __one_proxy | length > 0 }}"
+    enabled: "{{ __one_proxy | length > 0 and 'restic_proxy' | nebula.ha.works_around }}"
     since: "7.4"
     files: [remotes/tm/lib/nebula_restic_proxy.rb]
     edits:
       - paths: [remotes/datastore/restic/restic.rb]
         line: require_relative '../../tm/lib/nebula_restic_proxy'
+    needs:
+      remotes/datastore/restic/restic.rb: [Restic#restic, S3#initialize]
 
   # Templates that are made from VMs have no restricted attributes.
   - name: saved_templates
@@ -91,10 +116,13 @@ __patches_table:
         line: require 'nebula_saved_templates'
         before: ^one_client =
         optional: true
+    needs:
+      lib/ruby/opennebula/template.rb: [Template#allocate, Template#update]
+      lib/ruby/opennebula/virtual_machine_ext.rb: [VirtualMachineExt.extend_object/1, 'REMOVE_VNET_ATTRS =']
 
   # New volatile disks are RBD images instead of files in CephFS.
   - name: volatile_disks
-    enabled: "{{ __one_cephfs }}"
+    enabled: "{{ __one_cephfs and 'volatile_disks' | nebula.ha.works_around }}"
     since: "7.4"
     generated:
       remotes/tm/lib/nebula_volatile_disks.sh: "{{ lookup('nebula.ha.template', 'nebula_volatile_disks.sh.j2') if __one_cephfs else '' }}"
@@ -102,6 +130,9 @@ __patches_table:
       - paths: "{{ __patches_shared_drivers | product(['mkimage', 'resize', 'delete']) | map('join', '/') }}"
         line: . "$(dirname "$0")/../lib/nebula_volatile_disks.sh"
         before: ^(SIZE|SRC|DST)=\$1$
+    needs:
+      remotes/tm/shared/mkimage: ['^FORMAT=\$2$', '^DST=\$3$']
+      remotes/tm/shared/resize: ['^SIZE=\$2$']
 
   # Snapshots of whole VMs on Ceph. oned.conf names the first file.
   - name: vm_snapshots
@@ -112,17 +143,24 @@ __patches_table:
 
   # A guest that is paused for such a snapshot is reported as running. A late report would leave the VM SUSPENDED, without failover.
   - name: snapshot_pause
+    enabled: "{{ 'snapshot_pause' | nebula.ha.works_around }}"
     edits:
       - paths: [remotes/im/lib/kvm.rb]
         line: reason = 'saving' if reason == 'user' && File.exist?("/run/one/snapshot-#{@name}")
         before: ^ +state = STATE_MAP\['paused'\]
+    needs:
+      remotes/im/lib/kvm.rb: ['STATE_MAP\[''paused''\]\[reason\]', "'saving' +=> 'RUNNING'"]
+      lib/mads/one_vmm_exec.rb: ['--local', ExecDriver#snapshot_create, ExecDriver#snapshot_revert, ExecDriver#snapshot_delete]
 
   # An interrupted revert or restore is completed before the VM boots. A libvirt hook would run after the TPM state is read.
   - name: disk_switch
+    enabled: "{{ 'disk_switch' | nebula.ha.works_around }}"
     edits:
       - paths: [remotes/vmm/kvm/deploy]
         line: test ! -e "$DEP_FILE_LOCATION/disk-switch.json" || {{ __patches_snapshots }}/node finish "$DEP_FILE_LOCATION" || exit
         after: ^cat > \$DEP_FILE$
+    needs:
+      remotes/vmm/kvm/deploy: ['^DEP_FILE_LOCATION=']
 
   # The exports below share these files.
   - name: sparse_copy
@@ -139,6 +177,14 @@ __patches_table:
       - paths: [remotes/tm/lib/backup_qcow2.rb]
         line: require_relative 'nebula_live_backup'
         after: ^require_relative 'backup_kvm'$
+    needs:
+      remotes/tm/lib/backup_kvm.rb:
+        - KVMDomain#backup_full_live/1
+        - KVMDomain#stop_backup_full_live/1
+        - KVMDomain#start_backup/4
+        - KVMDomain#stop_backup/0
+        - KVMDomain#fsfreeze/0
+        - KVMDomain#fsthaw/0
 
   # Full backups remove each disk's own bitmaps.
   - name: stale_bitmaps
@@ -149,6 +195,8 @@ __patches_table:
       - paths: [remotes/tm/lib/backup_qcow2.rb]
         line: require_relative 'nebula_stale_bitmaps'
         after: ^require_relative 'backup_kvm'$
+    needs:
+      remotes/tm/lib/backup_kvm.rb: [KVMDomain#clean_checkpoints/2, KVMDomain#checkpoints/0]
 
   # Full backups read a powered-off VM's files in their declared format.
   - name: file_export
@@ -159,6 +207,8 @@ __patches_table:
       - paths: [remotes/tm/lib/backup_qcow2.rb]
         line: require_relative 'nebula_file_export'
         after: ^require_relative 'backup_kvm'$
+    needs:
+      remotes/tm/lib/backup_image.rb: [QemuImg#initialize, "QEMU_IMG_COMMANDS = .*'convert'"]
 
   # Backups include the UEFI variables.
   - name: uefi_backup
@@ -169,6 +219,8 @@ __patches_table:
       - paths: [remotes/tm/lib/backup_qcow2.rb]
         line: require_relative 'nebula_uefi_backup'
         after: ^require_relative 'backup_kvm'$
+    needs:
+      remotes/tm/lib/backup_kvm.rb: [KVMDomain#save_tpm_sh/0]
 
   # The repository's credentials stay out of VMs' logs.
   - name: backup_secrets
@@ -179,6 +231,9 @@ __patches_table:
     edits:
       - paths: [remotes/tm/lib/tm_action.rb]
         line: require_relative 'nebula_backup_secrets'
+    needs:
+      remotes/tm/lib/tm_action.rb: [Action#ssh, 'DriverLogger\.']
+      lib/ruby/DriverLogger.rb: [DriverLogger.report, DriverLogger.log_function/2]
 
   # Ceph's driver backs up Ceph disks, and recognizes a volatile disk whose TYPE is in upper case.
   - name: ceph_backup
@@ -193,6 +248,8 @@ __patches_table:
       - paths: [remotes/tm/lib/ceph.rb]
         line: "@type = @type&.downcase"
         after: ^ *@type = disk_xml
+    needs:
+      remotes/tm/ceph/prebackup_live: ['^disks += ARGV\[1\]']
 
   # The export of Ceph disks is replaced, in incremental and full backups.
   - name: ceph_export
@@ -205,15 +262,25 @@ __patches_table:
         after: ^require 'DriverLogger'$
       - paths: [remotes/tm/lib/ceph.rb]
         line: require_relative 'nebula_ceph_script'
+    needs:
+      remotes/tm/lib/ceph.rb: [Disk#backup_cmds/4, Disk#rm_snaps_sh]
+      remotes/tm/lib/backup.rb: [VM#backup_disks_sh/1]
+      remotes/tm/lib/backup_rbd.rb: ['= ARGV\[0\.\.3\]']
+      remotes/tm/lib/datastore.rb: [Datastore#cmd_confinement]
+      remotes/tm/lib/backup_kvm.rb: [KVMDomain#initialize/3, KVMDomain#start_backup/4]
 
   # Ceph disks are saved at one instant, and FS_FREEZE applies to them.
   - name: ceph_freeze
-    enabled: "{{ __one_backups and 'ceph_freeze' | nebula.ha.works_around }}"
+    enabled: "{{ __one_backups and 'ceph_freeze' | nebula.ha.works_around and 'snapshot_pause' | nebula.ha.works_around }}"
     since: "7.4"
     files: [remotes/tm/lib/nebula_ceph_freeze.rb]
     edits:
       - paths: [remotes/tm/lib/ceph.rb]
         line: require_relative 'nebula_ceph_freeze'
+    needs:
+      remotes/tm/lib/ceph.rb: [Disk#backup_cmds, 'class VM < TransferManager::VM']
+      remotes/tm/lib/backup.rb: [VM#backup_disks_sh/1, 'fsfreeze\(']
+      remotes/tm/lib/tm_action.rb: [Action#ssh]
 
   # An upload reports its progress, and keeps its cache in the system datastore.
   - name: restic_upload
@@ -223,9 +290,13 @@ __patches_table:
     edits:
       - paths: [remotes/datastore/restic/restic.rb]
         line: require_relative '../../tm/lib/nebula_restic_upload'
+    needs:
+      remotes/datastore/restic/restic.rb: [Restic#initialize, Restic#restic/2, Restic#safe_get/2]
+      remotes/datastore/restic/backup: ['backup ''\S+''/disk\.\*']
 
   # Backups of changed blocks restore, and their base snapshot blocks no revert. Both outlast the backup service.
   - name: changed_blocks
+    enabled: "{{ 'changed_blocks' | nebula.ha.works_around }}"
     since: "7.4"
     files: [remotes/tm/lib/nebula_restic_blocks.rb]
     edits:
@@ -234,14 +305,29 @@ __patches_table:
       - paths: [remotes/datastore/ceph/ceph_utils.sh]
         line: for nebula_base in $($RBD snap ls $2 | grep -o 'nebula_backup_[0-9a-f]*'); do $RBD snap rm $2@$nebula_base; done
         after: ^rbd_rename_rm\(\)
+    needs:
+      remotes/datastore/restic/restic.rb:
+        - Restic#pull_chain
+        - Restic#pull_disks
+        - Restic#downloader_commands/2
+        - Restic#read_other/4
+        - Restic#repo_command
+        - Restic#run_with_lock_retry/4
+        - Restic#resticenv_sh
+        - Restic#safe_get/2
 
   # The restic driver finds a backup in the repository that its label names. This outlasts the backup service.
   - name: backup_labels
+    enabled: "{{ 'backup_labels' | nebula.ha.works_around }}"
     since: "7.4"
     files: [remotes/tm/lib/nebula_restic_label.rb]
     edits:
       - paths: [remotes/datastore/restic/restic.rb]
         line: require_relative '../../tm/lib/nebula_restic_label'
+    needs:
+      remotes/datastore/restic/restic.rb: [Restic#initialize/2, Restic#restic/2]
+      remotes/datastore/restic/backup: ['^bj_id += ARGV\[3\]', '^STDOUT\.puts .*short_id']
+      remotes/tm/lib/backup.rb: [BackupImage#initialize, BackupImage#chain_keep_last, '@increments', '@bj_id']
 
   # The restic driver checks the IDs in backup images.
   - name: backup_ids
@@ -252,18 +338,27 @@ __patches_table:
     edits:
       - paths: [remotes/datastore/restic/restic.rb]
         line: require_relative '../../tm/lib/nebula_backup_ids'
+    needs:
+      remotes/datastore/restic/restic.rb: [Restic#initialize/2]
 
   # Owners' backups keep to their limits, a VM keeps its repository, and a restore in place replaces all disks or none.
   - name: owner_backup
-    enabled: "{{ __one_backups }}"
+    enabled: "{{ __one_backups and 'owner_backup' | nebula.ha.works_around }}"
     since: "7.4"
     files: [remotes/tm/lib/nebula_owner_backup.rb]
     edits:
       - paths: [remotes/tm/lib/tm_action.rb]
         line: require_relative 'nebula_owner_backup'
+    needs:
+      remotes/tm/lib/tm_action.rb: [Action#initialize]
+      remotes/tm/shared/prebackup_live: [lib/tm_action, '^vmid += ARGV\[4\]']
+      remotes/tm/shared/restore: [lib/tm_action, '^disk_id += ARGV\[4\]']
+      remotes/tm/ceph/prebackup_live: [lib/tm_action, '^vmid += ARGV\[4\]']
+      remotes/tm/ceph/restore: [lib/tm_action, '^disk_id += ARGV\[4\]']
 
   # The rsync driver takes neither UEFI variables nor TPM state for a disk when it merges increments.
   - name: rsync_flatten
+    switch: uefi_backup
     enabled: "{{ __one_backups and 'uefi_backup' | nebula.ha.works_around }}"
     since: "7.4"
     edits:
@@ -279,6 +374,8 @@ __patches_table:
     edits:
       - paths: [remotes/datastore/restic/restic.rb]
         line: require_relative '../../tm/lib/nebula_restic_prune'
+    needs:
+      remotes/datastore/restic/restic.rb: [Restic#restic/2, Restic#remove_snapshots, Restic#safe_get/2, 'restic "forget ', '@repo_id']
 
   # A node's frequent probes run only when they have something to report.
   - name: idle_probes
@@ -288,6 +385,9 @@ __patches_table:
       - paths: [remotes/im/kvm.d/monitord-client.rb, remotes/im/qemu.d/monitord-client.rb]
         line: require_relative '../lib/nebula_idle_probes'
         before: ^xml_txt = STDIN\.read$
+    needs:
+      remotes/im/kvm.d/monitord-client.rb: [ProbeRunner#run_probes/0]
+      remotes/im/lib/probe_db.rb: [VirtualMachineDB.load_conf/3]
 
   # Only a VM with PCI devices has its node probed when it starts or stops.
   - name: pci_probes
@@ -305,16 +405,22 @@ __patches_table:
     edits:
       - paths: [remotes/im/lib/probe_db.rb]
         line: require_relative 'nebula_missing_vms'
+    needs:
+      remotes/im/lib/probe_db.rb: [VirtualMachineDB#to_status/0, VirtualMachineDB#vm_db_to_status/2, LAST_SYNC]
 
   # A VM's load is forecast every five minutes.
   - name: forecast_cache
+    switch: idle_probes
     enabled: "{{ 'idle_probes' | nebula.ha.works_around }}"
     since: "7.4"
     files: [remotes/im/lib/nebula_forecast_cache.rb]
     edits:
       - paths: [remotes/im/lib/kvm.rb]
         line: require_relative 'nebula_forecast_cache'
+    needs:
+      remotes/im/lib/kvm.rb: [Domain#predictions/0]
 
+__patches_packages: [opennebula, opennebula-common, opennebula-libs, opennebula-tools]
 __patches_snapshots: /usr/local/lib/nebula-ha/vm-snapshots
 __patches_shared_drivers: [remotes/tm/shared, remotes/tm/qcow2]
 __patches_files: >-

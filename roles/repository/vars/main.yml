@@ -1,6 +1,8 @@
 ---
 # The release that preflight selected. Without preflight, the role tracks the series.
-__repository_release: "{{ repository_version | nebula.ha.release_source(ansible_facts['one_release'] | default('')) }}"
+__repository_release: >-
+  {{ repository_version | nebula.ha.release_source(ansible_facts['one_release'] | default(''), __repository_offer.offer | default({}),
+  ansible_facts['source_release'] | default('')) }}
 # Whether the Node.js package is needed, for FireEdge.
 __repository_node_js: "{{ 'web' | nebula.ha.of_series == 'fireedge' }}"
 __repository_folder: "{{ __repository_release.folder }}"

@@ -49,6 +49,14 @@ def test_patch_is_disabled_by_the_name_of_its_workaround(tables):
     assert [patch.name for patch in tables["off"] if patch.enabled and patch.name in NAMES] == []
 
 
+def test_every_patch_that_may_not_apply_has_a_switch_and_checks_its_target(tables):
+    assert [patch.name for patch in tables["off"] if patch.enabled and (patch.edits or patch.needs)] == []
+    for patch in tables["on"]:
+        assert not patch.edits or (patch.switch or patch.name) in NAMES
+        appended = {path for edit in patch.edits if not (edit.after or edit.before) for path in edit.paths}
+        assert appended <= set(patch.needs), patch.name
+
+
 @pytest.mark.parametrize("host", ["on", "off"])
 def test_every_file_that_a_patch_loads_is_installed(tables, host):
     patches = [patch for patch in tables[host] if patch.enabled]

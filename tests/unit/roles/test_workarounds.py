@@ -33,12 +33,12 @@ OFF: dict[str, Any] = {
     "fe3": ["return_guard", "oned_stop", "sunstone_routes", "logs", "qemu_parallel", "datastore_guard"],
 }
 OFF["fe3"] += ["restricted_attributes", "disk_guard", "log_access", "fireedge_commands", "showback"]
-OFF["fe3"] += ["purge_index", "scan_indexes", "keep_applied", "api_gate", "oned_start"]
+OFF["fe3"] += ["owner_backup", "purge_index", "scan_indexes", "keep_applied", "api_gate", "oned_start"]
 OFF["fe3"] += ["fireedge_consoles", "fireedge_workers", "fireedge_updates"]
 
 # test_patches.py tests the workarounds that are only rows in the table of patches.
 IN_PLAY = set(NAMES) - {row.name for row in TABLE if row.roles == ("patches",) or "backup" in row.roles}
-IN_PLAY -= {"datastore_capacity"}
+IN_PLAY -= {"datastore_capacity", "volatile_disks"}
 VARIABLES = {"one_version": "7.4", "vm_logs_web_servers": ["web1"]}
 
 
@@ -76,6 +76,7 @@ class HostConfig:
             for section in given.get("files", [{}])[0].get("sections", [])
             if section["name"] == "VM_RESTRICTED_ATTR" and section.get("state") != "absent"
         }
+        self.admin_operations = dict(calls)["oned_conf"]["files"][0]["admin_operations"]
         self.patches = {row["name"]: row.get("enabled") for row in dict(calls)["patches"]["table"]}
         for _module, given in calls:
             found = given.get("files")
@@ -119,6 +120,7 @@ class HostConfig:
             "fireedge_workers": ("/worker_pool.js" in self.text("fireedge.service.d/nebula-ha.conf"),),
             "fireedge_updates": ("/live_updates.js" in self.text("fireedge.service.d/nebula-ha.conf"),),
             "disk_guard": (self.patches["disk_guard"], "TEMPLATE_ID" in self.restricted),
+            "owner_backup": (self.admin_operations == [],),
             "showback": (
                 "calculate --start" in self.text("service.d/nebula-showback.conf"),
                 "Persistent=false" in self.text("timer.d/nebula-showback.conf"),

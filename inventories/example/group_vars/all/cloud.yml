@@ -167,7 +167,7 @@ one_timezone: Etc/UTC
 # one_ntp_servers: [ntp1.example.org, ntp2.example.org]
 
 # --- OpenNebula packages ---
-# A series or an exact release, in quotes (example). By default a new cloud gets the newest release and then keeps it.
+# A series or an exact release, in quotes (example). By default a new cloud gets the newest tested release and then keeps it.
 # one_version: '7.4'
 
 # upstream, the URL of an apt mirror, or the absolute path of a flat repository on the hosts.

@@ -18,7 +18,7 @@
       register: __frontend_before
 
     - name: Restart the next front-end
-      ansible.builtin.include_tasks: parts/turn.yml
+      ansible.builtin.include_tasks: parts/{{ 'update' if inventory_hostname in step.outdated else 'turn' }}.yml
       when: inventory_hostname == __frontend_next
 
     - name: Wait until the zone is healthy after the restart

@@ -1,5 +1,11 @@
 ---
 # Starts all stopped zone members in parallel.
+# If one does not work with the new release, the next run rolls it back.
+- name: Save the release of stopped front-ends
+  nebula.ha.release_rollback:
+    state: saved
+  when: inventory_hostname in step.outdated
+
 - name: Upgrade OpenNebula on stopped front-ends
   ansible.builtin.include_tasks: parts/upgrade.yml
   when: inventory_hostname in step.outdated
@@ -23,6 +29,11 @@
     missing: "{{ step.missing }}"
   delegate_to: "{{ step.seed }}"
   run_once: true
+
+- name: Delete the saved release of the started front-ends
+  nebula.ha.release_rollback:
+    state: absent
+  when: inventory_hostname in step.outdated
 
 # An interrupted run may have replaced these servers' databases. The leader would resume replication where their old logs ended, and may
 # have purged those records.

@@ -2,12 +2,16 @@
 """The life of a patch: installed by the module, lost in an update, reported by health, restored before oned starts."""
 
 import errno
+import json
+import shutil
 from unittest import mock
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.patches import restore
 from ansible_collections.nebula.ha.plugins.module_utils._health.checks.patches import probe_patches
-from ansible_collections.nebula.ha.plugins.module_utils._opennebula.patches import Edit, insert_line, remove_line
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula.patch_installer import TABLE, check_release
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula.patches import Edit, Patch, insert_line, remove_line
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula.ruby_outline import find_methods
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -16,6 +20,8 @@ ORIGINAL, PATCHED = b"# caf\xe9\nstart\nrun\n", b"# caf\xe9\nstart\nload\nrun\n"
 EDIT = {"paths": ["remotes/driver"], "line": "load", "after": "^start$"}
 FIX = {"name": "fix", "files": ["remotes/new/fix"], "edits": [EDIT]}
 OTHER = {"name": "other", "edits": [{"paths": ["remotes/driver"], "line": "last"}]}
+RUBY = "class Store\n  def save(name, options = { a: 1, b: 2 })\n    upload\n  end\nend\n"
+NEEDS = {"remotes/driver": ["Store#save/2", "upload$"]}
 
 
 @pytest.fixture
@@ -139,3 +145,57 @@ def test_lines_with_one_anchor_are_idempotent_and_reversible(head, tail, anchor)
     edited = insert_line(insert_line(text, first, lines), second, lines)
     assert insert_line(edited, first, lines) == insert_line(edited, second, lines) == edited != text
     assert remove_line(remove_line(edited, "x1"), "x2") == text
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "cause"),
+    [
+        (RUBY, "", "does not define Store#save"),
+        ("Store", "Other", "does not define Store#save"),
+        ("def ", "def self.", "does not define Store#save"),
+        ("name, ", "name, host,\n    ", "with 3 parameters, instead of 2"),
+        ("upload", "# upload", "has no code that matches upload$"),
+    ],
+)
+def test_appended_line_counts_only_with_the_code_that_it_overrides(install, driver, tmp_path, old, new, cause):
+    guard = {**OTHER, "needs": NEEDS, "guard": True}
+    for copy in COPIES:
+        (tmp_path / copy / "driver").write_text(RUBY)
+    assert not install(guard)["failed"]
+    driver.write_text(driver.read_text().replace(old, new))
+    assert cause in install(guard)["msg"]
+    assert (probe_patches({}, str(tmp_path)), restore.main([], str(tmp_path))) == ({"missing": ["other"]}, 1)
+    assert not install({**guard, "enabled": False})["failed"]
+
+
+def test_rows_stay_readable_for_the_programs_of_an_earlier_release(install, tmp_path):
+    install({**OTHER, "needs": NEEDS})
+    (row,) = json.loads((tmp_path / TABLE[1:]).read_text())["patches"]
+    assert set(row) == {"name", "files", "edits", "enabled", "since", "guard"}
+
+
+@pytest.mark.parametrize(("mode", "missing"), [(0o750, []), (0o700, []), (0o640, ["fix"]), (0o757, ["fix"])])
+def test_tightened_mode_is_kept_while_the_owner_can_use_the_file(install, driver, tmp_path, mode, missing):
+    install(FIX)
+    (driver.parent / "new/fix").chmod(mode)
+    assert (probe_patches({}, str(tmp_path)), install(FIX)["changed"]) == ({"missing": missing}, bool(missing))
+
+
+def test_new_release_is_compared_with_the_installed_one(driver, tmp_path):
+    driver.write_text(RUBY)
+    new = shutil.copytree(driver.parent, tmp_path / "new" / COPIES[0])
+    arguments = ([Patch("fix", {}, [], needs=NEEDS)], str(tmp_path / "new"), str(tmp_path))
+    (new / "driver").write_text(RUBY.replace("upload", "# A comment\n    upload") + "other\n")
+    assert check_release(*arguments) == ([], [])
+    (new / "driver").write_text(RUBY.replace("upload", "check && upload"))
+    assert check_release(*arguments) == ([], ["fix (Store#save/2 in remotes/driver)"])
+    (new / "VERSION").unlink()
+    assert check_release(*arguments)[0] == ["No patch applies: /var/lib/one/remotes/VERSION is missing."]
+
+
+@given(st.lists(st.sampled_from(["a", "*b", "c = {}", "d = [1, 2]", "e = f(1, 2)"])), st.sampled_from([", ", ",\n  "]))
+def test_methods_belong_to_their_innermost_class(parameters, separator):
+    code = (
+        f"module A::B\n  class C\n    def x({separator.join(parameters)})\n    end\n  end\n  def y?\n  end\nend\ndef z"
+    )
+    assert {name: one.parameters for name, one in find_methods(code).items()} == {"C#x": len(parameters), "B#y?": 0}

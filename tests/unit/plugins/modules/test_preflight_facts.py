@@ -419,3 +419,15 @@ def test_every_file_with_proxy_settings_is_detected(run, root):
         assert not is_detected()
         Path(path).write_text(text)
         assert is_detected()
+
+
+def test_traces_of_an_update_are_reported(run, root):
+    for path, text in {
+        "etc/apt/sources.list.d/opennebula.sources": "URIs: http://192.0.2.1/repo/7.4.0/Debian/13\n",
+        "var/tmp/one/VERSION": "7.4.1\n",
+        "var/lib/nebula-ha-rollback/packages.json": "{}",
+    }.items():
+        (root / path).parent.mkdir(parents=True, exist_ok=True)
+        (root / path).write_text(text)
+    facts = run("preflight_facts", root=str(root))["ansible_facts"]
+    assert (facts["source_release"], facts["drivers_version"], facts["update_unfinished"]) == ("7.4.0", "7.4.1", True)

@@ -39,9 +39,9 @@ def signing_key(directory: Path) -> Iterator[Path]:
 
 
 def build_package(directory: Path, version: str) -> None:
-    """Build an empty package."""
+    """Build a package of the files in DIRECTORY/opennebula-VERSION, if there are any."""
     source = directory / f"opennebula-{version}"
-    (source / "DEBIAN").mkdir(parents=True)
+    (source / "DEBIAN").mkdir(parents=True, exist_ok=True)
     fields = {"Package": "opennebula", "Version": version, "Architecture": "all", "Maintainer": "Test <t@example.org>"}
     lines = [f"{name}: {value}\n" for name, value in {**fields, "Description": "nothing"}.items()]
     (source / "DEBIAN/control").write_text("".join(lines))
@@ -53,7 +53,7 @@ def publish(directory: Path, versions: Sequence[str], home: Path) -> None:
     pool, dist = directory / "pool", directory / "dists/stable"
     index = dist / "opennebula/binary-amd64"
     index.mkdir(parents=True)
-    pool.mkdir()
+    pool.mkdir(exist_ok=True)
     for version in versions:
         build_package(pool, version)
     packages = run("apt-ftparchive", "packages", "pool", cwd=directory)

@@ -119,3 +119,12 @@ def test_users_text_reaches_the_node_unchanged(tmp_path, monkeypatch):
     monkeypatch.setenv("PATH", str(tmp_path), prepend=":")
     text = "it's $HOME\nEOT\n`date` \\ ü"
     assert driver.run_on("node1", ["cat"], text) == f"{text}\n"
+
+
+@pytest.mark.parametrize(("patch", "vm"), [("snapshot_pause", build_vm()), ("disk_switch", build_vm(snapshot=REVERT))])
+def test_action_on_ceph_is_refused_without_its_patch(perform, monkeypatch, patch, vm):
+    monkeypatch.setattr(driver, "is_switched_off", lambda name: name == patch)
+    with pytest.raises(DiskError, match=shown(patch)):
+        perform(vm)
+    assert perform(build_vm(snapshot={**REVERT, "ACTION": "DELETE"})) == ["node delete"]
+    assert perform(build_vm([FILE])) == ["snapshot_create uuid"]

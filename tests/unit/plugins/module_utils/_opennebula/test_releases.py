@@ -54,7 +54,7 @@ def test_release_is_read_from_a_package_version(version: str, found: str) -> Non
 
 
 def test_release_maps_to_its_upstream_repository_directories() -> None:
-    assert list_directories(None) == [NEWEST.name]
+    assert list_directories(None) == [NEWEST.name, NEWEST.tested_releases[-1]]
     assert (
         list_directories(release("6.10"))
         == list_directories(release("6.10.0.1"))
@@ -118,7 +118,8 @@ def test_all_hosts_get_one_release_and_never_a_downgrade(
     if current is None:
         # A new cloud gets the newest release that every host can install.
         common = [one for one in offers[next(iter(offers))] if all(one in offer for offer in offers.values())]
-        assert chosen == max(common, default=None)
+        tested = [one for one in common if not desired and str(one) in NEWEST.tested_releases]
+        assert chosen == max(tested or common, default=None)
         return
     assert chosen is not None and chosen >= current
     if chosen != current:

@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import pytest
+from ansible_collections.nebula.ha.plugins.filter.release_source import release_source
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.releases import PackageHost
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.releases import (
     Offer,
@@ -42,8 +43,8 @@ def test_missing_release_is_reported_once_for_all_hosts() -> None:
     (reported,) = error_messages(PackageSettings("6.10.5", "upstream"), fe1=missing, fe2=missing)
     assert reported == (
         "fe1, fe2: one_version is '6.10.5': https://downloads.opennebula.io/repo/6.10.5/Debian/12 offers 6.10.0.1, "
-        "but not 6.10.5; set it to one of these, or leave it empty for the newest; other releases require a "
-        "subscription token, stored in the vault as one_enterprise_token."
+        "but not 6.10.5; set it to one of these, or leave it empty for the newest tested one; other releases "
+        "require a subscription token, stored in the vault as one_enterprise_token."
     )
 
 
@@ -140,8 +141,7 @@ def test_a_running_cloud_never_gets_packages_of_another_series(version: str) -> 
 def test_error_points_to_the_repository_directory_that_has_the_release() -> None:
     deployed = {"fe1": PackageHost({"opennebula": "6.10.4-1"}, frontend=True, zone=True), "node1": NEW_HOST}
     older = Offer(UPSTREAM, ["6.10.5-1"], ["6.10.4-1"])
-    (finding,) = select_release(PackageSettings(source="upstream"), deployed, {"node1": older}).faults
-    assert "which is in a separate directory; set it to '6.10.4'" in finding.sentence
+    assert select_release(PackageSettings(source="upstream"), deployed, {"node1": older}).faults == []
     own = Offer(UPSTREAM.replace("6.10", "6.10.4"), [], ["6.10.4-1"], problem="404 Not Found")
     (finding,) = select_release(PackageSettings("6.10.4", "upstream"), deployed, {"node1": own}).faults
     assert finding.fix == f"set it to {UPSTREAM}"
@@ -160,7 +160,9 @@ def test_only_hosts_that_need_packages_query_the_repository() -> None:
     facts = {"system": "debian", "release": "12", "opennebula": {"packages": {}}}
     found = {"fe1": facts, "lb1": facts, "node1": {**facts, "release": "10"}, "web1": facts}
     parts = {"fe1": ["frontends"], "lb1": ["balancers"], "node1": ["nodes"], "web1": ["one_web_hosts"]}
-    assert plan_queries("", select_package_hosts(found, parts), found) == {"fe1": ["7.4"], "web1": ["7.4"]}
+    assert plan_queries("", select_package_hosts(found, parts), found) == {
+        name: ["7.4", "7.4.0"] for name in ("fe1", "web1")
+    }
     outside = select_package_hosts({"web1": facts}, parts, {"fe1": "6.10.4-1", "fe2": ""})
     assert plan_queries("", outside, {"web1": facts}) == {"web1": ["6.10", "6.10.4"]}
     assert (
@@ -202,3 +204,27 @@ def test_release_is_kept_while_a_front_end_is_absent() -> None:
     (refusal,) = keep_release(PackageSettings("6.10.5"), hosts, offers, ["fe1"]).faults
     assert refusal.fix == "set it to '6.10.0.1' for now"
     assert not keep_release(PackageSettings("6.10.0.1"), hosts, offers, ["fe1"]).faults
+
+
+@pytest.mark.parametrize(
+    ("version", "offer", "release", "directory", "advice"),
+    [
+        ("", Offer(UPSTREAM, ["7.4.0-1", "7.4.9-1"], ["7.4.0-1"]), "7.4.0", "7.4", "also has 7.4.9"),
+        ("", Offer(UPSTREAM, ["7.4.9-1"], ["7.4.0-1"]), "7.4.0", "7.4.0", "also has 7.4.9"),
+        ("", Offer(UPSTREAM, ["7.4.9-1"]), "7.4.9", "7.4", "not been tested with OpenNebula 7.4.9"),
+        ("7.4", Offer(UPSTREAM, ["7.4.0-1", "7.4.9-1"]), "7.4.9", "7.4", "not been tested"),
+        ("7.4.9", Offer(UPSTREAM, ["7.4.9-1"]), "7.4.9", "7.4.9", "not been tested"),
+    ],
+)
+def test_new_cloud_prefers_a_tested_release(
+    version: str, offer: Offer, release: str, directory: str, advice: str
+) -> None:
+    choice = select_release(PackageSettings(version), {"fe1": NEW_HOST}, {"fe1": offer})
+    (message,) = choice.advice
+    assert (str(choice.release), choice.faults, advice in message) == (release, [], True)
+    assert release_source(version, release, vars(offer))["folder"] == directory
+    # Later runs keep the directory without a query, give a new host the same release, and repeat no advice.
+    assert release_source(version, release, {}, directory)["folder"] == directory
+    hosts = {"fe1": PackageHost({"opennebula": f"{release}-1"}, frontend=True), "node1": NEW_HOST}
+    later = select_release(PackageSettings(version), hosts, {"node1": offer})
+    assert (later.release, later.faults, later.advice) == (choice.release, [], [])

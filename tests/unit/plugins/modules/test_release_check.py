@@ -1,0 +1,40 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The module release_check downloads a release with the real apt, and tries the patches on it."""
+
+import pytest
+
+from .upstream import TOKEN, publish, serve, signing_key
+
+GUARD = {"name": "guard", "files": ["lib/guard.rb"], "needs": {"remotes/example.rb": ["Driver#deploy"]}}
+METHODS = {"7.4.1-1": "deploy", "7.4.10-1": "start"}
+
+
+@pytest.fixture(scope="module")
+def site(tmp_path_factory):
+    root = tmp_path_factory.mktemp("upstream")
+    for version, method in METHODS.items():
+        drivers = root / f"repo/pool/opennebula-{version}/var/lib/one/remotes"
+        drivers.mkdir(parents=True)
+        (drivers / "VERSION").write_text(version)
+        (drivers / "example.rb").write_text(f"class Driver\n  def {method}\n  end\nend\n")
+    with signing_key(root / "repo") as home:
+        publish(root / "repo", list(METHODS), home)
+    with serve(root) as address:
+        yield f"{address}/enterprise"
+
+
+@pytest.mark.parametrize(
+    ("options", "error"),
+    [
+        ({"release": "7.4.1"}, ""),
+        ({"release": "7.4.10"}, "guard does not apply: /var/lib/one/remotes/example.rb does not define Driver#deploy"),
+        ({"release": "7.4.10", "table": [{**GUARD, "enabled": False}]}, ""),
+        ({"release": "7.4.2"}, "the repository lacks them"),
+        ({"release": "7.4.1", "packages": ["opennebula", "opennebula-libs"]}, "opennebula-libs"),
+    ],
+)
+def test_release_is_refused_unless_all_enabled_patches_apply(run, site, options, error):
+    source = {"address": site, "key": f"{site}/repo2.key", "token": TOKEN, "token_for": site}
+    result = run("release_check", check=True, **{**source, "packages": ["opennebula"], "table": [GUARD], **options})
+    assert result["failed"] == bool(error), result
+    assert error in result.get("msg", "")

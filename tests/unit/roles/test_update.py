@@ -1,0 +1,91 @@
+# SPDX-License-Identifier: Apache-2.0
+"""An update of OpenNebula on simulated hosts: its check, its rollback, and the nodes' drivers."""
+
+import pytest
+import yaml
+
+from tests.unit.plugins.plugin_utils._raft.test_planner import endpoint, healthy
+from tests.unit.roles.simulated_hosts import ROOT, role_play, run_play
+
+HOSTS = {f"fe{number}": {"one_address": f"10.0.0.{number}"} for number in (1, 2, 3)}
+FACTS = """
+- hosts: frontends
+  gather_facts: false
+  tags: [always]
+  tasks:
+    - ansible.builtin.set_fact:
+        cacheable: true
+        distribution: Debian
+        distribution_major_version: "13"
+        one_release: 7.4.1
+        packages: {opennebula: []}
+        packages_outdated: "{{ outdated | default(['opennebula']) }}"
+        update_unfinished: "{{ unfinished | default(false) }}"
+        drivers_version: "{{ drivers | default('') }}"
+    - ansible.builtin.group_by: {key: nodes}
+"""
+LATER = "- {hosts: frontends, gather_facts: false, tags: [always], tasks: [ansible.builtin.ping: {}]}\n"
+HEALTHY, FAILED = {"leader": {"name": "fe1"}}, {"failed": True, "msg": "It is broken."}
+RESULTS = {
+    "zone_health": [HEALTHY],
+    "stat": [{"stat": {"exists": False}}],
+    "command": [{"rc": 0, "stdout": "", "stderr": ""}],
+    "release_rollback": [{"packages": {"opennebula": "7.4.0-1"}}],
+}
+
+
+def run_frontends(directory, hosts, own_results, *, outdated, status):
+    results = {"all": RESULTS}
+    for rank, name in enumerate(hosts):
+        member = {**healthy(rank, 3), "stale": outdated, "outdated": outdated}
+        results[name] = {"zone_member": [{"member": member}], **own_results.get(name, {})}
+    play = FACTS + role_play("frontend") + "  any_errors_fatal: true\n" + LATER
+    return run_play(directory, play, hosts, results, "--tags=service", status=status, frontend_zone_name="")
+
+
+def list_steps(calls, name):
+    modules = ("release_rollback", "systemd_service", "apt", "unit_started", "ping")
+    return [given.get("state", module) for host, module, given in calls if host == name and module in modules]
+
+
+def test_refused_release_ends_a_check_run_for_all_hosts(tmp_path):
+    plays = yaml.safe_load((ROOT / "playbooks/site_steps/checks.yml").read_text())
+    play = yaml.safe_dump([{**one, "become": False} for one in plays if "update" in one["name"]])
+    hosts = {**HOSTS, "fe1": {"outdated": []}}
+    calls = run_play(tmp_path, FACTS + play + LATER, hosts, {"all": {"release_check": [FAILED]}}, "--check", status=2)
+    ((host, _module, given),) = calls
+    assert (host, given["release"], given["packages"]) == ("fe2", "7.4.1", ["opennebula"])
+    assert given["address"].endswith("/repo/7.4/Debian/13")
+    assert given["table"][0]["enabled"] is True
+
+
+@pytest.mark.parametrize("failure", [{"unit_started": [FAILED, {}]}, {"zone_health": [HEALTHY, FAILED]}])
+def test_failed_front_end_is_rolled_back_and_the_others_are_untouched(tmp_path, failure):
+    calls = run_frontends(tmp_path, HOSTS, {"fe2": failure}, outdated=True, status=2)
+    steps = ["saved", "stopped", "latest", "unit_started", "stopped", "restored", "unit_started"]
+    assert [list_steps(calls, name) for name in HOSTS] == [[], steps, []]
+    assert "7.4.0-1 again. The cause: It is broken. The rolling restart was" in (tmp_path / "output").read_text()
+
+
+def test_each_front_end_is_confirmed_before_the_next_is_updated(tmp_path):
+    calls = run_frontends(tmp_path, HOSTS, {}, outdated=True, status=0)
+    copies = [(host, given["state"]) for host, module, given in calls if module == "release_rollback"]
+    assert copies == [(name, state) for name in ("fe2", "fe3", "fe1") for state in ("saved", "absent")]
+    assert next(given["missing"] for _, _, given in calls if "missing" in given) == [endpoint(0), endpoint(2)]
+
+
+def test_unfinished_update_is_kept_only_if_the_front_end_works(tmp_path):
+    hosts = {name: {**own, "outdated": [], "unfinished": name != "fe1"} for name, own in HOSTS.items()}
+    calls = run_frontends(tmp_path, hosts, {"fe3": {"zone_health": [FAILED]}}, outdated=False, status=0)
+    assert list_steps(calls, "fe2") == ["absent", "ping"]
+    assert list_steps(calls, "fe3")[:3] == ["stopped", "restored", "unit_started"]
+    assert [host for host, module, given in calls if module == "zone_member" and given["outdated"]] == ["fe3"]
+
+
+def test_only_nodes_with_other_drivers_get_a_copy_and_its_version_last(tmp_path):
+    hosts = {name: {**HOSTS[name], "drivers": one} for name, one in (("fe1", "7.4.1"), ("fe2", "7.4.0"), ("fe3", ""))}
+    play = FACTS + role_play("kvm_node")
+    calls = run_play(tmp_path, play, hosts, {"all": RESULTS}, kvm_node_stage="drivers", outdated=[])
+    assert [(host, *given["argv"][-3::2]) for host, module, given in calls if module == "command"] == [
+        ("fe1", f"--{rule}=/VERSION", "fe2:/var/tmp/one/") for rule in ("exclude", "include")
+    ]
