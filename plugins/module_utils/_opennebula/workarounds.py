@@ -209,5 +209,8 @@ TABLE = (
     Workaround(66, "pages get no live updates", "7.4.0", ("fireedge",), "fireedge_updates"),
     Workaround(67, "starting VMs wait for each other's firewall rules", "all", ("patches",), "rule_batches"),
     Workaround(68, "a new cloud schedules no VM for five minutes", "all", ("datastore",), "datastore_capacity"),
+    Workaround(69, "oned can crash if a host's first NUMA node has no cores", "all", ("patches",), "numa_cores"),
+    Workaround(70, "the scheduler stops with some hundred pending VMs", "7.4.0", ("patches",), "scheduler_queue"),
+    Workaround(71, "a guest cannot scale its service or act on its VMs", "7.4.0", ("balancer",), "onegate_json"),
 )
 NAMES = tuple(sorted(workaround.name for workaround in TABLE if workaround.name))

@@ -35,6 +35,7 @@ __balancer_keepalived_files:
 __balancer_web: "{{ 'web' | nebula.ha.of_series }}"
 # The API gates' port for users, or 0 if requests go around them.
 __balancer_api_gate_port: "{{ 2651 if 'api_gate' | nebula.ha.works_around else 0 }}"
+__balancer_onegate_json: "{{ 'onegate_json' | nebula.ha.works_around }}"
 __balancer_socket: /run/haproxy/admin.sock
 
 __balancer_san: >-

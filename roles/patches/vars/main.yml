@@ -120,6 +120,29 @@ __patches_table:
       lib/ruby/opennebula/template.rb: [Template#allocate, Template#update]
       lib/ruby/opennebula/virtual_machine_ext.rb: [VirtualMachineExt.extend_object/1, 'REMOVE_VNET_ATTRS =']
 
+  # The scheduler's driver keeps reading while it places VMs.
+  - name: scheduler_queue
+    enabled: "{{ 'scheduler_queue' | nebula.ha.works_around }}"
+    since: "7.4"
+    files: [lib/ruby/nebula_scheduler_queue.rb]
+    edits:
+      - paths: [lib/mads/one_sched.rb]
+        line: require 'nebula_scheduler_queue'
+        before: ^opts = GetoptLong
+    needs:
+      lib/mads/one_sched.rb: [SchedulerDriver#place/2, SchedulerDriver#optimize/2, 'SchedulerDriver\.new.*\.start_driver']
+      lib/ruby/OpenNebulaDriver.rb: [OpenNebulaDriver#start_driver/0, 'trigger_action\(\w+, \w+, \*']
+
+  # A host whose first NUMA node has no cores reports no topology. Omitting only that node would leave it in the others' distances.
+  - name: numa_cores
+    enabled: "{{ 'numa_cores' | nebula.ha.works_around }}"
+    edits:
+      - paths: [remotes/im/kvm-probes.d/host/system/numa_host.rb, remotes/im/qemu-probes.d/host/system/numa_host.rb]
+        line: nodes.clear if nodes.dig(nodes.keys.min_by(&:to_i), 'cores') == []
+        before: ^nodes\.each\b
+    needs:
+      remotes/im/kvm-probes.d/host/system/numa_host.rb: ['nodes\[\w+\]\[''cores''\] = \[\]']
+
   # New volatile disks are RBD images instead of files in CephFS.
   - name: volatile_disks
     enabled: "{{ __one_cephfs and 'volatile_disks' | nebula.ha.works_around }}"

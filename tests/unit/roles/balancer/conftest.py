@@ -49,6 +49,7 @@ class Balancer:
             **{f"balancer_{name}_port": self.ports[name] for name in ("api", "api_read", "flow", "gate")},
             "__balancer_acme": "",
             "__balancer_api_gate_port": 0,
+            "__balancer_onegate_json": True,
             "__balancer_web": "sunstone",
             "balancer_web_servers": hosts,
             "balancer_web_server_port": free_port(),
