@@ -9,11 +9,12 @@
 
 # `onehost sync` would also rewrite the host's template, and could drop a fencing record. VERSION goes last, because it tells the next run
 # that the copy is incomplete. The retries are for a new leader's own copy, which deletes this one's temporary files.
+# The running state probe keeps its database among the drivers.
 - name: Copy the drivers of a new release to the node
   ansible.builtin.command:
     argv: >-
       {{ ['runuser', '--user=oneadmin', '--', 'rsync', '--recursive', '--copy-links', '--perms', '--checksum', '--delay-updates',
-      '--delete-after', '--timeout=120', '--itemize-changes', '--exclude=*pycache*', item,
+      '--delete-after', '--timeout=120', '--itemize-changes', '--exclude=*pycache*', '--exclude=/im/status_*.db*', item,
       '/var/lib/one/remotes/', kvm_node_name ~ ':/var/tmp/one/'] }}
     chdir: /
   loop: [--exclude=/VERSION, --include=/VERSION]

@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """An update of OpenNebula on simulated hosts: its check, its rollback, and the nodes' drivers."""
 
+import subprocess
+
 import pytest
 import yaml
 
@@ -67,11 +69,19 @@ def test_failed_front_end_is_rolled_back_and_the_others_are_untouched(tmp_path, 
     assert "7.4.0-1 again. The cause: It is broken. The rolling restart was" in (tmp_path / "output").read_text()
 
 
+@pytest.mark.parametrize("failure", [{"release_rollback": [{}, FAILED]}, {"unit_started": [FAILED]}])
+def test_failed_rollback_ends_the_run_for_all_hosts(tmp_path, failure):
+    own = {"unit_started": [FAILED, {}], **failure}
+    calls = run_frontends(tmp_path, HOSTS, {"fe2": own}, outdated=True, status=2)
+    assert list_steps(calls, "fe1") == list_steps(calls, "fe3") == []
+
+
 def test_each_front_end_is_confirmed_before_the_next_is_updated(tmp_path):
     calls = run_frontends(tmp_path, HOSTS, {}, outdated=True, status=0)
     copies = [(host, given["state"]) for host, module, given in calls if module == "release_rollback"]
     assert copies == [(name, state) for name in ("fe2", "fe3", "fe1") for state in ("saved", "absent")]
     assert next(given["missing"] for _, _, given in calls if "missing" in given) == [endpoint(0), endpoint(2)]
+    assert [host for host, _, given in calls if "multi-user.target.wants" in str(given)] == ["fe2", "fe3", "fe1"]
 
 
 def test_unfinished_update_is_kept_only_if_the_front_end_works(tmp_path):
@@ -89,3 +99,9 @@ def test_only_nodes_with_other_drivers_get_a_copy_and_its_version_last(tmp_path)
     assert [(host, *given["argv"][-3::2]) for host, module, given in calls if module == "command"] == [
         ("fe1", f"--{rule}=/VERSION", "fe2:/var/tmp/one/") for rule in ("exclude", "include")
     ]
+    for name in ("new/VERSION", "new/im/probe", "node/im/obsolete", "node/im/status_kvm_0.db"):
+        (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
+        (tmp_path / name).touch()
+    for command in (given["argv"][3:-2] for _host, module, given in calls if module == "command"):
+        subprocess.run([*command, "new/", "node/"], cwd=tmp_path, check=True)
+    assert {path.name for path in (tmp_path / "node").rglob("*")} == {"VERSION", "im", "probe", "status_kvm_0.db"}

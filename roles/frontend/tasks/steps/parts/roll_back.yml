@@ -17,11 +17,5 @@
     name: opennebula
     wait: "{{ __frontend_start_timeout_s }}"
 
-# The packages' scripts may have stopped the web interface, and the run ends before its role.
-- name: Start OpenNebula's other enabled services
-  ansible.builtin.shell:
-    executable: /bin/bash
-    cmd: >-
-      set -o pipefail; find /etc/systemd/system/multi-user.target.wants -name 'opennebula-*' -xtype f -printf '%f '
-      | xargs --no-run-if-empty systemctl start --no-block
-  changed_when: true
+- name: Start the services that the packages have stopped
+  ansible.builtin.import_tasks: other_services.yml

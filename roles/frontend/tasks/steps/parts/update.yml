@@ -48,3 +48,6 @@
 - name: Delete the saved release
   nebula.ha.release_rollback:
     state: absent
+
+- name: Start the services that the packages have stopped
+  ansible.builtin.import_tasks: other_services.yml
