@@ -87,7 +87,7 @@ TABLE = (
         21,
         "users must log in again on another web host or after a restart",
         "from 7.2",
-        ("fireedge",),
+        ("fireedge", "health"),
         "fireedge_sessions",
     ),
     Workaround(22, "a VM's log has gaps or is missing", "all", ("vm_logs", "fireedge"), "vm_logs"),

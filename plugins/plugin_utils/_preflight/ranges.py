@@ -58,6 +58,7 @@ RANGES: Mapping[str, Range] = {
     "import_vm_cpus": NON_NEGATIVE,
     "import_vm_memory_mb": NON_NEGATIVE,
     "kvm_node_reserved_memory_mb": NON_NEGATIVE,
+    "kvm_node_tracked_connections": Range(0, 2**26),
     "kvm_node_wait_s": NON_NEGATIVE,
     "logs_rotate_count": NON_NEGATIVE,
     "logs_vm_keep_days": NON_NEGATIVE,

@@ -63,6 +63,7 @@ health_cloud:
   vm_failover_mode: "{{ vm_failover_mode | default('report') }}"
   has_backups: "{{ __one_backups }}"
   has_alerts: "{{ __health_has_alerts }}"
+  session_hosts: "{{ __health_session_hosts }}"
 
 # Hosts that are being removed and are not evaluated.
 health_leaving: "{{ 'one_leaving' | nebula.ha.setting }}"

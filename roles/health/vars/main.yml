@@ -50,6 +50,9 @@ __health_login:
   port: "{{ health_cloud.web_port }}"
   name: "{{ ('' if 'one_acme_directory' | nebula.ha.setting else health_cloud.service_name) or __health_login_address }}"
   ca: "{{ health_ca_certificate }}"
+__health_session_hosts: >-
+  {{ __one_web_hosts | reject('in', health_leaving) | sort
+  if groups['caches'] | default([]) and 'fireedge_sessions' | nebula.ha.works_around else [] }}
 
 __health_ceph_cluster:
   monitors: "{{ (inventory_hostname | nebula.ha.ceph_layout).monitors | list }}"

@@ -10,6 +10,9 @@ kvm_node_of: host
 # Additional settings for /etc/libvirt/qemu.conf, with values in that file's syntax.
 kvm_node_qemu_conf: {}
 
+# Minimum size of the connection tracking table. With 0, it is 16,384 entries per GiB of memory, up to 4,194,304.
+kvm_node_tracked_connections: 0
+
 # Directories outside /var/lib/one/datastores that AppArmor lets VMs use, such as the target of a symlinked datastore.
 kvm_node_storage_paths: []
 

@@ -19,6 +19,10 @@ argument_specs:
         description: Additional settings for /etc/libvirt/qemu.conf, with values in that file's syntax.
         type: dict
         default: {}
+      kvm_node_tracked_connections:
+        description: Minimum size of the connection tracking table. With 0, it is 16,384 entries per GiB of memory, up to 4,194,304.
+        type: int
+        default: 0
       kvm_node_storage_paths:
         description: Directories outside /var/lib/one/datastores that AppArmor lets VMs use, such as the target of a symlinked datastore.
         type: list

@@ -4,3 +4,4 @@
 - libvirtd-ro.socket
 - libvirtd-admin.socket
 - libvirtd
+- nebula-conntrack

@@ -38,3 +38,13 @@
     files:
       /etc/tmpfiles.d/nebula-node.conf: "{{ lookup('ansible.builtin.file', 'tmpfiles.conf', rstrip=false) }}"
   tags: [configure]
+
+- name: Size the connection tracking table
+  nebula.ha.service:
+    files:
+      /usr/local/lib/nebula-ha/size-conntrack: "{{ lookup('ansible.builtin.file', 'size-conntrack', rstrip=false) }}"
+      /etc/systemd/system/nebula-conntrack.service: "{{ lookup('nebula.ha.template', 'nebula-conntrack.service.j2') }}"
+    units:
+      nebula-conntrack:
+        restart: [/usr/local/lib/nebula-ha/size-conntrack, /etc/systemd/system/nebula-conntrack.service]
+  tags: "{{ 'configure service' | nebula.ha.step_tags }}"

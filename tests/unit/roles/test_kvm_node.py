@@ -203,3 +203,26 @@ def test_migration_settings_reach_the_drivers_and_their_copy_on_a_node(tmp_path,
     ((_host, module, given),) = calls
     assert (module, given["auto_converge"], given["bandwidth_mb"]) == ("kvmrc", True, bandwidth)
     assert [path.split("/")[2] for path in given["paths"]] == ["lib", "tmp"]
+
+
+@pytest.mark.parametrize(
+    ("memory_gib", "given", "container", "expected"),
+    [
+        (8, 0, False, 262144),
+        (64, 0, False, 2**20),
+        (2048, 0, False, 2**22),
+        (8, 9000000, False, 9000000),
+        (64, 0, True, 262144),
+    ],
+)
+def test_connection_tracking_table_grows_with_the_memory(calls, tmp_path, memory_gib, given, container, expected):
+    files = next(one["files"] for _host, _module, one in calls if "nebula-conntrack" in one.get("units", ()))
+    script = files["/usr/local/lib/nebula-ha/size-conntrack"]
+    for directory in ("/proc/sys/net/netfilter/", "/proc/", "/run/systemd/"):
+        script = script.replace(directory, "./")
+    settings = [tmp_path / f"nf_conntrack_{name}" for name in ("max", "buckets")]
+    for path in settings + [tmp_path / "container"] * container:
+        path.write_text("262144\n")
+    (tmp_path / "meminfo").write_text(f"MemTotal:   {memory_gib * 2**20} kB\nMemFree: 1 kB\n")
+    subprocess.run(["sh", "-c", script, "sh", str(given)], cwd=tmp_path, check=True)
+    assert [int(path.read_text()) for path in settings] == [expected] * 2

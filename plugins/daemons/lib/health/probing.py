@@ -26,7 +26,8 @@ INTERVAL_S = 20.0
 SLOW_S = {
     **dict.fromkeys(("blocklist", "capacity", "ceph", "cephfs", "share"), 60.0),
     **dict.fromkeys(("certificate", "login", "names", "networks", "package", "web_interface"), 120.0),
-    **dict.fromkeys(("bonds", "raid"), 60.0),
+    **dict.fromkeys(("bonds", "conntrack", "raid"), 60.0),
+    "scheduler": 120.0,
     **dict.fromkeys(("ceph_crashes", "clock"), 300.0),
     "mail": 600.0,
     "smart": 900.0,
@@ -67,7 +68,7 @@ def read_own_session(config: Config) -> str:
 
 def is_due(name: str, age: float, result: Mapping[str, Any] | None) -> bool:
     """Return whether a probe that last ran `age` seconds ago runs in this round."""
-    failed = result is not None and result["failure"] is not None
+    failed = result is not None and (result["failure"] is not None or "refused_by" in result)
     if name == "protection" and result and result.get("status"):
         return age >= len(result["status"]["vms"]) / VMS_PER_S
     if name == "mail" and result and (failed or result.get("temporary")):

@@ -16,7 +16,9 @@ import json
 import re
 import socket
 import ssl
-from collections.abc import Iterator, Mapping
+import time
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
 from typing import Callable
 
 from ..._api.client import CredentialsError, read_session
@@ -24,7 +26,7 @@ from ..._opennebula.series import series_of
 from .. import probes
 from ..cloud_view import Checks, Problem, View
 from ..model import ProbeResult
-from ..problems import ADVICE, FATAL, RUN, WARNING, YOU, row
+from ..problems import ADVICE, FATAL, RUN, WARNING, YOU, listed, row
 from .cache import verify_memcached
 
 LOOPBACK = "127.0.0.1"
@@ -37,6 +39,8 @@ SHARED = r"7\.4\.0-"
 GUACD_PORT = 4822
 # The value of ssl.VERIFY_X509_PARTIAL_CHAIN, which Python defines only from 3.10 on.
 PARTIAL_CHAIN = 0x80000
+# The load balancers' cookie, whose value selects a web host.
+STICKY = re.compile(r"(?<=nebula-web=)[^;]+")
 JSON = {"Content-Type": "application/json"}
 CSRF_TOKEN = re.compile(r"csrftoken\s*=\s*['\"]([^'\"]+)['\"]")
 # A request that needs no credentials and only shows that oned responds.
@@ -118,6 +122,12 @@ KINDS = {
         "Upgrade to a nebula.ha release that supports this FireEdge version. Until then, "
         "users must log in again if their web host fails.",
     ),
+    "web_session_unshared": row(
+        WARNING,
+        RUN,
+        "a session is not valid on every web host",
+        "Run nebula.ha.site. If this persists, read /var/log/one/fireedge.log on these hosts.",
+    ),
     "web_logout_failed": row(ADVICE, YOU, "logout fails", *STEPS["logout"]),
 }
 
@@ -181,18 +191,21 @@ def probe_login(options: probes.Options) -> probes.ProbeValues | None:
     """Log in to the web interface from a front-end, as oneadmin."""
     if not options["login"]:
         return None
-    return log_in(**options["login"], auth_file=options["auth_file"], timeout=options["timeout"])
+    sharing = options.get("session_hosts", ())
+    return log_in(**options["login"], auth_file=options["auth_file"], timeout=options["timeout"], sharing=sharing)
 
 
 # Sends one request to the web interface: (login stage, method, path, headers, body) -> (status, headers, body).
 Requester = Callable[..., "tuple[int, http.client.HTTPMessage, str]"]
 
 
-def log_in(address: str, port: int, name: str, ca: str, auth_file: str, timeout: float) -> probes.ProbeValues:
+def log_in(
+    address: str, port: int, name: str, ca: str, auth_file: str, timeout: float, sharing: Sequence[str] = ()
+) -> probes.ProbeValues:
     """Log in as a user would, over verified TLS, fetch a protected page, and log out (Sunstone only).
 
     `ca` is trusted in addition to the system's trust store. In the result, `step` is the stage reached and `interface`
-    the server that responded.
+    the server that responded. A FireEdge session is also tried on the web hosts in `sharing`.
     """
     try:
         session = read_session(auth_file)
@@ -229,7 +242,9 @@ def log_in(address: str, port: int, name: str, ca: str, auth_file: str, timeout:
         # An error page may be HAProxy's, so it does not identify the interface.
         interface = _infer_interface()
     try:
-        (_visit_fireedge if interface == FIREEDGE else _visit_sunstone)(request, session)
+        if interface == FIREEDGE:
+            return {"step": "done", **_try_elsewhere(request, _visit_fireedge(request, session), sharing, timeout)}
+        _visit_sunstone(request, session)
     except probes.ProbeError as error:
         raise probes.ProbeError(str(error), interface=interface, **error.values) from None
     return {"step": "done"}
@@ -255,8 +270,8 @@ def _visit_sunstone(request: Requester, session: str) -> None:
     _accept("logout", "POST /logout", status)
 
 
-def _visit_fireedge(request: Requester, session: str) -> None:
-    """Log in to FireEdge and make an authenticated call.
+def _visit_fireedge(request: Requester, session: str) -> str:
+    """Log in to FireEdge, make an authenticated call, and return the cookies.
 
     Do not log out: a user's sessions share one token, so that would end the sessions of people and of other front-ends.
     """
@@ -268,6 +283,29 @@ def _visit_fireedge(request: Requester, session: str) -> None:
     if status == http.HTTPStatus.UNAUTHORIZED:
         raise probes.ProbeError("the login succeeded, but the next API call requires a login again", step="page")
     _accept("login", "GET /fireedge/api/user/info", status)
+    return _cookie(headers)
+
+
+def _try_elsewhere(request: Requester, cookie: str, hosts: Sequence[str], timeout: float) -> probes.ProbeValues:
+    """Name the web hosts that keep refusing a session. Other checks report those that fail in another way."""
+    if not (issuer := STICKY.search(cookie)):
+        return {}
+    deadline, refusing = time.monotonic() + timeout, []
+
+    def refuses(host: str) -> bool:
+        with suppress(probes.ProbeError):
+            moved = {"Cookie": STICKY.sub(host, cookie)}
+            status, headers, _body = request("page", "GET", "/fireedge/api/user/info", moved)
+            # The load balancer replaces a host that is down or drained.
+            return status == http.HTTPStatus.UNAUTHORIZED and headers["X-Served-By"] == host
+        return False
+
+    # A login takes a moment to spread, so only a repeated refusal counts. Hung hosts must not make the login time out.
+    suspects = [host for host in hosts if host != issuer[0] and time.monotonic() < deadline and refuses(host)]
+    while suspects and time.monotonic() < deadline:
+        time.sleep(timeout / 20)
+        refusing = suspects = list(filter(refuses, suspects))
+    return {"issuer": issuer[0], "refused_by": refusing} if refusing else {}
 
 
 def _accept(step: str, what: str, status: int) -> None:
@@ -317,6 +355,15 @@ def logins(view: View) -> Iterator[Problem]:
             yield view.problem("web_unsteady", host, "frontends", message, KINDS["web_unsteady"].steps.index(advice))
 
 
+def sessions(view: View) -> Iterator[Problem]:
+    """Report a session that other web hosts refuse, unless the cause is known."""
+    found = [host for host in view.of("frontends") if host.value("login", "refused_by")]
+    if found and not {"logins_apart", "web_without_cache"} & {problem.code for problem in web_hosts(view)}:
+        issuer, others = (found[0].value("login", name) for name in ("issuer", "refused_by"))
+        message = f"A session from {issuer} is refused by {listed(others)}: users must log in again if {issuer} fails."
+        yield view.problem("web_session_unshared", None, "sunstones", message)
+
+
 def _classify_failure(result: ProbeResult) -> str:
     """Return the key in STEPS for a failed login. A probe that exceeded its time limit reports no stage."""
     step = result.values.get("step")
@@ -330,7 +377,7 @@ def _advice(code: str, interface: str) -> int:
 
 CHECKS = Checks(
     KINDS,
-    problems=(web_hosts, logins),
+    problems=(web_hosts, logins, sessions),
     probes=(
         probes.Probe("web_interface", probe_interface, of="sunstone"),
         probes.Probe("web", probe_web, of="sunstone"),

@@ -37,6 +37,7 @@ from ..probing import LOOPBACK, http_responder, run_probe
 
 # Makes the host fe3 report FireEdge as its web interface, as on OpenNebula 7.4.
 FIREEDGE = probe_returns("fe3", "web_interface", name="fireedge")
+REFUSED = probe_returns("fe2", "login", issuer="fe1", refused_by=["fe3"])
 
 CASES = {
     "a web host is dead": Case(
@@ -108,6 +109,15 @@ CASES = {
     ),
     "the session is lost": Case(
         login_fails("page"), {"web_session_lost": [None]}, "no_service", ("fe1", "healthy", "")
+    ),
+    "another web host refuses the session": Case(
+        REFUSED, {"web_session_unshared": [None]}, "degraded", ("fe1", "healthy", ""), ["from fe1 is refused by fe3"]
+    ),
+    "a web host without a cache refuses the session": Case(
+        all_of(REFUSED, probe_fails("fe3", "web_cache")),
+        {"web_without_cache": ["fe3"]},
+        "degraded",
+        ("fe1", "healthy", ""),
     ),
     "the logout fails": Case(login_fails("logout"), {"web_logout_failed": [None]}, "healthy", ("fe1", "healthy", "")),
     "FireEdge refuses the login from one front-end": Case(
@@ -334,6 +344,31 @@ def test_start_page_failure_after_a_login_is_reported_as_a_lost_session(sunstone
     monkeypatch.setattr(web.probes, "package", {"opennebula": "6.10.5-1"}.get)
     port = sunstone(do_GET=lambda handler: handler.respond(500, "Internal Server Error"))
     assert log_in(port, certificate.read_text(), auth)["step"] == "page"
+
+
+@pytest.mark.parametrize(
+    ("statuses", "served_by", "expected"),
+    [
+        ([200], "fe3", {}),
+        ([401, 200], "fe3", {}),
+        ([503], "fe3", {}),
+        ([401], "fe2", {}),
+        ([401] * 99, "fe3", {"issuer": "fe1", "refused_by": ["fe3"]}),
+    ],
+)
+def test_session_is_tried_on_the_other_web_hosts(sunstone, certificate, auth, statuses, served_by, expected):
+    responses = iter(statuses)
+
+    def route(handler):
+        if handler.headers["Cookie"] == f"{FireEdge.TOKEN}; nebula-web=fe3":
+            return handler.respond(next(responses), "", **{"X-Served-By": served_by})
+        return FireEdge.do_GET(handler)
+
+    port = sunstone(handler_class=FireEdge, do_GET=route)
+    login = {"address": LOOPBACK, "port": port, "name": LOOPBACK, "ca": certificate.read_text()}
+    result = run_probe(web.probe_login, login=login, auth_file=auth, session_hosts=["fe1", "fe3"], timeout=4)
+    assert result == {"step": "done", "failure": None, **expected}
+    assert expected or not list(responses)
 
 
 def test_slow_response_is_not_a_connection_failure(auth):
