@@ -35,6 +35,10 @@ options:
     description: Path of the user-supplied certificate. Empty if the cloud's CA issued the certificate.
     type: str
     default: ""
+  new_release:
+    description: Whether this run has installed or updated OpenNebula, after which the drill is suggested.
+    type: bool
+    default: false
 seealso:
   - plugin: nebula.ha.cloud_health
     plugin_type: filter
@@ -68,6 +72,7 @@ def next_steps(
     certificate: str = "",
     templates: Iterable[str] = (),
     acme: str = "",
+    new_release: bool = False,
 ) -> list[str]:
     """Return login instructions and commands that work in the shell from which this run was started."""
     arguments = context.CLIARGS
@@ -92,6 +97,7 @@ def next_steps(
             acme,
         ),
         templates,
+        new_release,
     )
 
 

@@ -24,6 +24,7 @@ def drill(inventory: Path, page: Path, *variables: str) -> Run:
 def assert_nothing_is_left(site: Site) -> None:
     assert "nebula-drill" not in site.call("one.vmpool.info", ALL_OWNERS, ALL, ALL, ALL)
     assert "nebula-drill" not in site.call("one.imagepool.info", ALL_OWNERS, ALL, ALL)
+    assert "nebula-drill" not in site.call("one.userpool.info")
     hosts = ET.fromstring(site.call("one.hostpool.info"))
     assert {(host.findtext("STATE"), host.findtext("TEMPLATE/RESERVED_CPU", "")) for host in hosts} <= {
         ("1", ""),
@@ -45,8 +46,8 @@ def test_failover_drill_passes_on_a_healthy_cloud_and_restarts_no_vm(
 ) -> None:
     boots = {guest: ask(guest, "record").split()[1] for guest in spread(site)}
     done = drill(inventory, tmp_path / "drill.html").must_succeed()
-    figures += done.debug_lines[-6:-1]
-    assert (tmp_path / "drill.html").read_text().count(">Passed<") == 5
+    figures += done.debug_lines[-7:-1]
+    assert (tmp_path / "drill.html").read_text().count(">Passed<") == 6
     assert {guest: ask(guest, "record").split()[1] for guest in boots} == boots
     assert [site.running(guest.name).node for guest in boots] == [guest.node for guest in boots]
     assert_nothing_is_left(site)

@@ -14,7 +14,7 @@ from ...module_utils._api.client import read_session
 from ...module_utils._opennebula.paths import ONE_AUTH
 from ..lib.cloud.config import ZoneConfig
 from ..lib.cloud.guest import Guest, report_step
-from . import node, outage
+from . import features, node, outage, tenant
 
 # The role drill writes the settings here, and creates or awaits the files that mark the phases of a fault.
 DIRECTORY = Path("/run/nebula-drill")
@@ -23,7 +23,7 @@ SETTINGS, WATCHING, INJECTED, ISOLATED = (
 )
 
 
-def _execute(step: str, target: str) -> float | None:
+def _execute(step: str, target: str, skipped: list[str]) -> float | None:
     """Run a step, and return the time that it has measured."""
     settings = json.loads(SETTINGS.read_text(encoding="utf-8"))
     config = ZoneConfig(settings["name"], settings["frontends"])
@@ -39,6 +39,8 @@ def _execute(step: str, target: str) -> float | None:
         finally:
             WATCHING.unlink(missing_ok=True)
             INJECTED.unlink(missing_ok=True)
+    if step == "tenant":
+        return features.check_all(config, outage.Api(**settings["api"]), features.Options(**settings[step]), skipped)
     if step == "failover":
         try:
             return node.await_failover(config, target, settings["timeout"])
@@ -56,13 +58,15 @@ def _execute(step: str, target: str) -> float | None:
             marker.unlink(missing_ok=True)
         node.release(config)
         Guest(config).delete()
+        tenant.delete(config)
     return None
 
 
 def main(arguments: list[str]) -> int:
     """Run a step."""
     parser = argparse.ArgumentParser(description="A step of nebula.ha.drill (internal).")
-    parser.add_argument("step", choices=["watch", "reserve", "place", "failover", "return", "clean"])
+    parser.add_argument("step", choices=["watch", "reserve", "place", "failover", "return", "tenant", "clean"])
     parser.add_argument("node", nargs="?", default="")
     options = parser.parse_args(arguments)
-    return report_step(partial(_execute, options.step, options.node))
+    skipped: list[str] = []
+    return report_step(partial(_execute, options.step, options.node, skipped), skipped)

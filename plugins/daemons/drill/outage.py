@@ -11,7 +11,9 @@ import ssl
 import time
 import xmlrpc.client
 from collections.abc import Callable
+from contextlib import closing
 from dataclasses import dataclass
+from typing import Any
 from xml.parsers.expat import ExpatError
 
 from ...module_utils._api.client import MERGE, SERVER_USER
@@ -23,6 +25,12 @@ INTERVAL_S, CALL_TIMEOUT_S = 0.2, 2.0
 STEADY = 15
 # The value of ssl.VERIFY_X509_PARTIAL_CHAIN, which Python defines only from 3.10 on.
 PARTIAL_CHAIN = 0x80000
+# A fault code of xmlrpc-c.
+NO_SUCH_METHOD = -506
+
+
+class UnknownMethodError(CloudError):
+    """This release of OpenNebula does not have a method."""
 
 
 @dataclass(frozen=True)
@@ -34,22 +42,39 @@ class Api:
     name: str
     ca: str
 
-    def write(self, session: str) -> bool:
-        """Make a write that changes nothing, and return whether it was acknowledged."""
+    def connect(self, timeout: float) -> http.client.HTTPConnection:
+        """Open a connection with TLS."""
         context = ssl.create_default_context(cadata=self.ca.encode("ascii", "ignore").decode() or None)
         context.verify_flags |= PARTIAL_CHAIN
-        connection = http.client.HTTPConnection(self.name, self.port, CALL_TIMEOUT_S)
-        body = xmlrpc.client.dumps((session, SERVER_USER, "", MERGE), "one.user.update")
+        connection = http.client.HTTPConnection(self.name, self.port, timeout)
+        plain = socket.create_connection((self.address, self.port), timeout)
+        connection.sock = context.wrap_socket(plain, server_hostname=self.name)
+        return connection
+
+    def call(self, session: str, method: str, *arguments: Any, timeout: float = CALL_TIMEOUT_S) -> Any:
+        """Return a method's result, or raise CloudError."""
+        body = xmlrpc.client.dumps((session, *arguments), method)
         try:
-            plain = socket.create_connection((self.address, self.port), CALL_TIMEOUT_S)
-            connection.sock = context.wrap_socket(plain, server_hostname=self.name)
-            connection.request("POST", "/RPC2", body.encode(), {"Content-Type": "text/xml"})
-            (result,), _method = xmlrpc.client.loads(connection.getresponse().read())
-        except (OSError, http.client.HTTPException, xmlrpc.client.Error, ExpatError):
+            with closing(self.connect(timeout)) as connection:
+                connection.request("POST", "/RPC2", body.encode(), {"Content-Type": "text/xml"})
+                (result,), _method = xmlrpc.client.loads(connection.getresponse().read())
+        except (OSError, http.client.HTTPException, xmlrpc.client.Error, ExpatError) as error:
+            if isinstance(error, xmlrpc.client.Fault) and error.faultCode == NO_SUCH_METHOD:
+                raise UnknownMethodError(f"OpenNebula has no method {method}") from None
+            raise CloudError(f"{method} to {self.address} failed: {error}") from None
+        if not isinstance(result, list):
+            raise CloudError(f"The response to {method} does not have oned's format")
+        if result[0] is not True:
+            raise CloudError(result[1])
+        return result[1]
+
+    def write(self, session: str) -> bool:
+        """Make a write that changes nothing, and return whether it was acknowledged."""
+        try:
+            self.call(session, "one.user.update", SERVER_USER, "", MERGE)
+        except CloudError:
             return False
-        finally:
-            connection.close()
-        return isinstance(result, list) and result[0] is True
+        return True
 
 
 def ping(address: str) -> bool:

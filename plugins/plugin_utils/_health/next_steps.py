@@ -84,17 +84,24 @@ class Secrets:
 
 
 def next_lines(
-    verdict: Mapping[str, Any], start: Start, secrets: Secrets = Secrets(), templates: Iterable[str] = ()
+    verdict: Mapping[str, Any],
+    start: Start,
+    secrets: Secrets = Secrets(),
+    templates: Iterable[str] = (),
+    new_release: bool = False,
 ) -> list[str]:
     """Return the report's closing lines: release, certificate, login and suggested commands.
 
-    `templates` lists the names of VM templates.
+    `templates` lists the names of VM templates. `new_release` is whether this run has installed or updated OpenNebula.
     """
     serves = verdict["state"] != "no_service"
     steps = [*(_login(verdict, start, secrets) if serves else ()), *_advised(verdict, start)]
     for template in list(templates)[:1] if verdict["leader"] else ():
         first = start.command(verdict["leader"], f"onetemplate instantiate {shlex.quote(template)} --name first")
         steps.append((f"Start a VM from the template {template}:", [first]))
+    if verdict["healthy"] and new_release:
+        drill = start.playbook("drill", "-e drill_steps=tenant")
+        steps.append(("Check everyday operations and the guards on this release, without an outage:", [drill]))
     if verdict["healthy"]:
         page = start.playbook("health", "-e health_report=cloud.html")
         steps.append(("Save this report as an HTML page with a diagram:", [page]))

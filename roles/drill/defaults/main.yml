@@ -12,6 +12,7 @@ drill_steps:
   - fencing
   - restore
   - alert
+  - tenant
 
 # The node to evacuate and fence. By default the last one that is not the leader.
 drill_node: ""

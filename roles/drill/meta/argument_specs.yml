@@ -13,8 +13,8 @@ argument_specs:
         description: The steps to run.
         type: list
         elements: str
-        choices: [leader, balancer, gateway, fencing, restore, alert]
-        default: [leader, balancer, gateway, fencing, restore, alert]
+        choices: [leader, balancer, gateway, fencing, restore, alert, tenant]
+        default: [leader, balancer, gateway, fencing, restore, alert, tenant]
       drill_node:
         description: The node to evacuate and fence. By default the last one that is not the leader.
         type: str

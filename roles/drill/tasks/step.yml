@@ -10,12 +10,13 @@
   ansible.builtin.import_tasks: record.yml
 
 - name: Inject the fault, and undo it
-  ansible.builtin.include_tasks: "{{ 'stop' if __drill_step in __drill_units else __drill_step }}.yml"
+  ansible.builtin.include_tasks:
+    file: "{{ 'stop' if __drill_step in __drill_units else 'test_vm' if __drill_step in __drill_vm_commands else __drill_step }}.yml"
 
 - name: Record the measurement
   ansible.builtin.import_tasks: record.yml
 
-- name: Check that the cloud has tolerated the fault
+- name: Check that the cloud has passed the step
   ansible.builtin.fail:
     msg: >-
       The drill failed at '{{ __drill_titles[__drill_step] }}': {{ __drill_outcome.error }} Run nebula.ha.health. See {{ __drill_page }}

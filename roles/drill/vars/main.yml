@@ -23,6 +23,7 @@ __drill_titles:
   fencing: Evacuate a node, and cut it off with a test VM until it is fenced
   restore: Back up, delete and restore a test VM
   alert: Send a test alert
+  tenant: Use a test VM as a temporary user, and check the guards
 __drill_measures:
   leader: without writes
   balancer: without writes
@@ -30,6 +31,10 @@ __drill_measures:
   fencing: until the VM ran on another node
   restore: until the restored VM ran
   alert: until the delivery
+  tenant: for all checks
+__drill_vm_commands:
+  restore: [/usr/bin/python3, -B, "{{ __drill_program }}/restore.py"]
+  tenant: "{{ __drill_command + ['tenant'] }}"
 __drill_units:
   leader: [opennebula]
   balancer: [keepalived, haproxy]
@@ -45,6 +50,7 @@ __drill_skip_reasons:
     else '' if (__health_result.protection or {}).mode | default('act') == 'act' else 'vm_failover_mode is not act.' }}
   restore: "{{ '' if __one_backups and __drill_nodes else 'The cloud has no backups of VMs.' }}"
   alert: "{{ '' if __drill_integrations else 'The cloud has no receiver of alerts.' }}"
+  tenant: "{{ 'The cloud has no node.' if not __drill_nodes else '' if __drill_balancers else 'The cloud has no load balancer.' }}"
 __drill_requested: "{{ drill_steps | lower | regex_findall('[a-z]+') if drill_steps is string else drill_steps }}"
 __drill_planned: >-
   {{ __drill_skip_reasons | dict2items | rejectattr('value') | map(attribute='key') | select('in', __drill_requested) | list }}
@@ -65,5 +71,6 @@ __drill_targets:
   fencing: "{{ drill_node or __drill_nodes | reject('equalto', __health_result.leader) | list | last | default('') }}"
   restore: ""
   alert: ""
+  tenant: ""
 # A front-end that the fault does not affect.
 __drill_observer: "{{ __drill_frontends | reject('equalto', __drill_target) | first }}"

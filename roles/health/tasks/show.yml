@@ -4,6 +4,12 @@
     msg: "{{ __health_lines[health_format] }}"
   run_once: true
   vars:
+    # Preflight has read these facts before the run's changes.
+    __health_new_release: >-
+      {{ not ansible_check_mode and groups['nodes'] | default([]) | length > 0 and (
+      false in groups['frontends'] | map('extract', hostvars) | map(attribute='__preflight_facts.facts.opennebula.ours', default=true)
+      or 'opennebula' in groups['frontends'] | map('extract', hostvars) | map(attribute='ansible_facts.packages_outdated', default=[])
+      | flatten) }}
     __health_lines:
       json: "{{ __health_result | nebula.ha.cloud_report('.json') }}"
       table: >-
@@ -11,7 +17,8 @@
         else 'The cloud is not adopted yet: a run without --check adopts it.'] if __health_undeployed
         else __health_result | nebula.ha.health_table
         + __health_result | nebula.ha.next_steps(inventory_dir, 'one_certificate' | nebula.ha.setting,
-        {} if health_failures else 'one_templates' | nebula.ha.setting, acme='one_acme_directory' | nebula.ha.setting)
+        {} if health_failures else 'one_templates' | nebula.ha.setting, acme='one_acme_directory' | nebula.ha.setting,
+        new_release=__health_new_release)
         + groups['frontends'] | map('extract', hostvars) | selectattr('__backup_warning.msg', 'defined')
         | map(attribute='__backup_warning.msg') | list }}
 

@@ -8,7 +8,7 @@ from __future__ import annotations
 import hashlib
 import json
 import shlex
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from xml.etree.ElementTree import Element
 
 from ....module_utils._api.client import CallError, CredentialsError
@@ -57,14 +57,16 @@ class Guest:
         """Start the VM on a host, or where the scheduler puts it."""
         zone = self._zone
         attributes = {"NAME": NAME, "CPU": "0.1", "MEMORY": "128", "NEBULA_HA_FAILOVER": "YES", BACKUP_ATTRIBUTE: "NO"}
-        disk = {"IMAGE_ID": str(self._create_image(zone, host))}
+        disk = {"IMAGE_ID": str(self.create_image(host, CONTENTS))}
         template = serialize_template([*attributes.items(), (ATTRIBUTE, "YES"), ("DISK", disk)])
         vm = int(zone.call("one.vm.allocate", template, host is not None))
         if host is not None:
             zone.call("one.vm.deploy", vm, host, False, -1, "")
         return self.await_running(vm)
 
-    def _create_image(self, zone: Zone, host: int | None) -> int:
+    def create_image(self, host: int | None, contents: bytes) -> int:
+        """Create the image in a datastore that a host can use, and return its ID."""
+        zone = self._zone
         datastores = zone.datastores()
         cluster = None if host is None else zone.read("one.host.info", host).findtext("CLUSTER_ID")
         usable = [
@@ -74,7 +76,7 @@ class Guest:
         ]
         target = min(usable, key=lambda oid: not is_in_ceph(datastores[oid]), default=DEFAULT_DATASTORE)
         path = (
-            run(remote(zone.frontend, 'file=$(mktemp -p /var/tmp) && cat >"$file" && echo "$file"'), given=CONTENTS)
+            run(remote(zone.frontend, 'file=$(mktemp -p /var/tmp) && cat >"$file" && echo "$file"'), given=contents)
             .decode()
             .split()[-1]
         )
@@ -127,12 +129,12 @@ def _is_drill(zone: Zone, vm: int) -> bool:
     return bool(zone.record(vm).findtext(f"USER_TEMPLATE/{ATTRIBUTE}"))
 
 
-def report_step(step: Callable[[], float | None]) -> int:
-    """Run a step of the drill, print its time or its error as JSON, and return the exit status."""
+def report_step(step: Callable[[], float | None], skipped: Sequence[str] = ()) -> int:
+    """Run a step of the drill, print its error or its time and skipped checks as JSON, and return the exit status."""
     try:
         seconds = step()
     except (CloudError, CallError, CredentialsError) as error:
         print(json.dumps({"error": end_sentence(str(error))}))
         return 1
-    print(json.dumps({"error": "", "seconds": seconds and round(seconds, 1)}))
+    print(json.dumps({"error": "", "seconds": seconds and round(seconds, 1), "skipped_checks": skipped}))
     return 0

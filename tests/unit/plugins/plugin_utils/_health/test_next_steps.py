@@ -36,6 +36,11 @@ def test_next_steps_begin_with_the_login_instructions() -> None:
     ]
 
 
+def test_drill_is_suggested_for_a_new_release() -> None:
+    lines = next_lines(Scenario().evaluate().as_dict(), START, SECRETS, new_release=True)
+    assert "ansible-playbook -i inventories/mine nebula.ha.drill -e drill_steps=tenant" in commands(lines)
+
+
 def test_acme_certificate_needs_no_import_into_browsers() -> None:
     secrets = Secrets(authority=SECRETS.authority, acme="https://ca.example.org/dir")
     lines = next_lines(Scenario().evaluate().as_dict(), START, secrets)
