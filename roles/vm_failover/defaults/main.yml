@@ -16,7 +16,8 @@ vm_failover_node_timeout_s: "{{ vm_failover_silence_s }}"
 # Its former name
 vm_failover_silence_s: 8
 
-# Seconds that a node gets to boot before it is fenced again. After a site-wide power cut, a late node gets two thirds of that.
+# Seconds that a node gets to boot before it is fenced again. After a site-wide power cut, a node is fenced if it is still down two thirds
+# of that time after the first one has booted.
 vm_failover_boot_timeout_s: 900
 
 # How many nodes may fail at once. If more do, a network failure is assumed and nothing is fenced.

@@ -32,7 +32,8 @@ argument_specs:
         type: raw
       vm_failover_boot_timeout_s:
         description: >-
-          Seconds that a node gets to boot before it is fenced again. After a site-wide power cut, a late node gets two thirds of that.
+          Seconds that a node gets to boot before it is fenced again. After a site-wide power cut, a node is fenced if it is still down
+          two thirds of that time after the first one has booted.
         type: int
         default: 900
       vm_failover_max_failed_nodes:
