@@ -10,7 +10,7 @@ from __future__ import annotations
 import re
 import sys
 import textwrap
-from collections.abc import Iterable
+from collections.abc import Mapping
 from itertools import takewhile
 from pathlib import Path
 from typing import Any
@@ -38,6 +38,7 @@ from tools import role_defaults
 
 ROOT = Path(__file__).resolve().parent.parent
 HEALTH = ROOT / "docs" / "health.md"
+HEALTH_CODES = ROOT / "tools" / "health_codes.yml"
 ZONE_HEALTH = ROOT / "plugins" / "modules" / "zone_health.py"
 REFERENCE = ROOT / "docs" / "reference.md"
 INSTALL = ROOT / "docs" / "install.md"
@@ -136,21 +137,20 @@ def rendered(readme: str, role: Path) -> str:
     return replaced(replaced(readme, "## Variables", table(role)), "## Ports", port_table(role))
 
 
-def code_table(codes: Iterable[str], meaning: str) -> str:
+def code_table(meanings: Mapping[str, str]) -> str:
     """Render a table of these problem codes."""
-    rows = []
-    for code in codes:
-        kind = checks.KINDS[code]
-        said = problems.KINDS.get(code, kind).meaning
-        rows.append(f"| `{code}` | {kind.severity.value} | {said} |")
-    return "\n".join([f"| Code | Severity | {meaning} |", "|---|---|---|", *rows])
+    rows = [f"| `{code}` | {checks.KINDS[code].severity.value} | {meaning} |" for code, meaning in meanings.items()]
+    return "\n".join(["| Code | Severity | Meaning |", "|---|---|---|", *rows])
 
 
 def health(text: str) -> str:
     """Update docs/health.md with every problem code."""
-    cloud = [code for code in checks.KINDS if code not in problems.KINDS]
-    text = replaced(text, "## Zone problem codes", code_table(problems.KINDS, "Meaning"))
-    return replaced(text, "## Host and service problem codes", code_table(cloud, "Host status"))
+    zone = {code: kind.meaning for code, kind in problems.KINDS.items()}
+    cloud = yaml.safe_load(HEALTH_CODES.read_text(encoding="utf-8"))
+    if different := cloud.keys() ^ (checks.KINDS.keys() - zone.keys()):
+        raise ValueError(f"Add or remove these codes in {HEALTH_CODES}: {', '.join(sorted(different))}")
+    text = replaced(text, "## Zone problem codes", code_table(zone))
+    return replaced(text, "## Host and service problem codes", code_table(cloud))
 
 
 def returned(source: str) -> str:

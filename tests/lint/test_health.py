@@ -3,6 +3,9 @@
 
 from __future__ import annotations
 
+import pytest
+
+from plugins.module_utils._health.checks import KINDS
 from plugins.module_utils._health.problems import CODES
 from tools import role_docs
 
@@ -18,6 +21,12 @@ def test_outdated_table_of_health_problems_is_detected() -> None:
         assert f"| `{code}` |" in text
     changed = text.replace("| `candidate` | warning |", "| `candidate` | fatal |")
     assert changed != text == role_docs.health(changed)
+
+
+def test_new_problem_code_needs_a_meaning(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setitem(KINDS, "fan_failed", KINDS["disk_worn"])
+    with pytest.raises(ValueError, match=r"health_codes\.yml: fan_failed"):
+        role_docs.health("")
 
 
 def test_zone_health_module_documents_every_problem_code() -> None:
