@@ -1,4 +1,4 @@
-"""A simulation of 60 days of the scheduling code, which also yields the sizing table in docs/backup.md."""
+"""A simulation of 60 days of the scheduling code, which also yields the sizing table in the role's README."""
 
 import math
 from dataclasses import dataclass, field
@@ -16,7 +16,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._backup.schedule import 
 
 from .samples import DAY, HOUR, START
 
-DOCS = Path(__file__).parents[5] / "docs/backup.md"
+DOCS = Path(__file__).parents[5] / "roles/backup/README.md"
 SCHEDULE, DAYS, CHANGE = ["02:00"], 60, 0.02
 KIB, MIB, GB = 2**10, 2**20, 10**9
 # Assumed: the bytes per second at which a node exports a disk, and at which restic reads the export; the share of
