@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import re
 import subprocess
+from fnmatch import fnmatch
 from pathlib import Path
 
 import pytest
@@ -21,6 +22,8 @@ LINK = re.compile(r"\]\((?!https?://)([^)\s#]*)(?:#([^)\s]+))?\)")
 MAKE_TARGET = re.compile(r"(?:^[$#] |`|&& )make ([a-z-]+)", re.MULTILINE)
 PLAYBOOK = re.compile(r"ansible-playbook [^`\n]*?nebula\.ha\.(\w+)")
 FENCED = re.compile(r"^```.*?^```\n", re.MULTILINE | re.DOTALL)
+# ansible-galaxy always leaves out galaxy.yml.
+UNSHIPPED = ["galaxy.yml", *yaml.safe_load((ROOT / "galaxy.yml").read_text(encoding="utf-8"))["build_ignore"]]
 
 
 def read(name: str) -> str:
@@ -56,6 +59,23 @@ def test_broken_link_is_detected() -> None:
         "#nothing",
         "docs/install.md#nothing",
     ]
+
+
+def is_shipped(path: Path) -> bool:
+    """Return whether the tarball has a path. ansible-galaxy matches it, and each directory above it, with fnmatch."""
+    relative = path.resolve().relative_to(ROOT)
+    return not any(fnmatch(str(one), pattern) for one in (relative, *relative.parents) for pattern in UNSHIPPED)
+
+
+def test_pages_in_the_tarball_link_only_to_its_files() -> None:
+    links = [
+        (name, path)
+        for name in PAGES
+        if is_shipped(ROOT / name)
+        for path, _anchor in LINK.findall(FENCED.sub("", read(name)))
+    ]
+    assert links and not is_shipped(ROOT / "docs/../lab/README.md")
+    assert [(name, path) for name, path in links if not is_shipped((ROOT / name).parent / path)] == []
 
 
 def test_documented_make_targets_and_playbooks_exist() -> None:
