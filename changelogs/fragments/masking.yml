@@ -1,5 +1,5 @@
 ---
 security_fixes:
-  - With ansible-core 2.22, credentials in URLs and in further settings of OpenNebula are masked in the hosts' journals, as they are with 2.19.
+  - With ansible-core 2.22, credentials in URLs and in further settings of OpenNebula are masked in the hosts' journals, as with 2.19.
 bugfixes:
   - With ansible-core 2.22, names such as ``oneadmin`` are no longer replaced by ``$REDACTED$`` in the output of ``site``.
