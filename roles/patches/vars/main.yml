@@ -85,6 +85,11 @@ __patches_table:
       - paths: [lib/mads/one_auth_mad.rb]
         line: require 'nebula_server_tokens'
         before: ^auth_driver = AuthDriver\.new
+    needs:
+      lib/mads/one_auth_mad.rb: [AuthDriver#authN/6, '@authN_protocols\.include\?', 'Base64\.decode64\(secret\)']
+      lib/ruby/opennebula/server_cipher_auth.rb: [ServerCipherAuth.new_driver/0, ServerCipherAuth#authenticate/3]
+      # The patch replaces this script for valid tokens, and would skip a check that a release adds around the call.
+      remotes/auth/server_cipher/authenticate: ['\.new_driver\n.*\.authenticate\(\w+, \w+, \w+\)\nrescue', '^if rc == true\n +exit 0']
 
   # A VM's firewall rules are added in batches. The role vm_filter has the rule for sudo.
   - name: rule_batches
@@ -93,6 +98,8 @@ __patches_table:
     edits:
       - paths: [remotes/vnm/command.rb]
         line: require_relative 'nebula_rule_batches'
+    needs:
+      remotes/vnm/command.rb: [Commands#run!/0, class Commands < Array, sudo -n iptables]
 
   # restic reaches an S3 repository through the HTTP proxy.
   - name: restic_proxy
@@ -414,12 +421,15 @@ __patches_table:
 
   # Only a VM with PCI devices has its node probed when it starts or stops.
   - name: pci_probes
+    switch: idle_probes
     enabled: "{{ 'idle_probes' | nebula.ha.works_around }}"
     since: "7.4"
     edits:
       - paths: [remotes/vgpu]
         line: if [ -f "$VM" ] && [ "$(grep -c '<PCI>' "$VM")" = 0 ]; then update_pci_info() { :; }; fi
         before: ^case "\$ACTION" in$
+    needs:
+      remotes/vgpu: ['^function update_pci_info\b', '^VM="\$2"$']
 
   # The state probe never reports a VM that has ended as running.
   - name: missing_vms

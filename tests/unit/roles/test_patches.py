@@ -53,6 +53,7 @@ def test_every_patch_that_may_not_apply_has_a_switch_and_checks_its_target(table
     assert [patch.name for patch in tables["off"] if patch.enabled and (patch.edits or patch.needs)] == []
     for patch in tables["on"]:
         assert not patch.edits or (patch.switch or patch.name) in NAMES
+        assert patch.needs or not (patch.edits and patch.files), patch.name
         appended = {path for edit in patch.edits if not (edit.after or edit.before) for path in edit.paths}
         assert appended <= set(patch.needs), patch.name
 
