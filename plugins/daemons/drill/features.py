@@ -77,6 +77,8 @@ class Checks:
     def _create_network(self, cluster: int) -> int:
         zone = self._zone
         base = {"NAME": self._tenant.name, "VN_MAD": "fw", "BRIDGE": NAME, "DHCP": "YES"}
+        # The role host_network makes the drivers keep empty bridges.
+        base["CONF"] = "keep_empty_bridge=false"
         addresses = {"TYPE": "IP4", "IP": ADDRESS, "SIZE": "1", "NETWORK_MASK": "255.255.255.0"}
         network = int(zone.call("one.vn.allocate", serialize_template([*base.items(), ("AR", addresses)]), cluster))
         wait_for(lambda: number(zone.read("one.vn.info", network), "STATE") == READY, "the test network", TIMEOUT_S)

@@ -165,6 +165,7 @@ def list_skipped(off=(), backups=True):
 
 def test_working_cloud_passes_all_checks(cloud):
     assert list_skipped() == []
+    assert "keep_empty_bridge=false" in next(call[1] for call in cloud.writes if call[0] == "one.vn.allocate")
 
 
 @pytest.mark.parametrize(
