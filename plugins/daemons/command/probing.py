@@ -16,7 +16,7 @@ from typing import Any
 
 from ...module_utils._health import checks
 from ...module_utils._health.checks import bmc_access
-from ...module_utils._health.probes import ProbeError, Probes, ProbeValues, describe_timeout, run_probes
+from ...module_utils._health.probes import CRASHED, ProbeError, Probes, ProbeValues, describe_timeout, run_probes
 from ...module_utils._health.store import Entry, Moment, Store
 from ...module_utils._monitoring.config import ALERTMANAGER_FILE
 from ..lib.health.config import Config
@@ -92,7 +92,7 @@ def _await_result(name: str, store: Store, path: Path) -> ProbeValues | None:
         fcntl.flock(lock, fcntl.LOCK_SH)
         entry = store.read(name)
     if entry is None:
-        raise ProbeError("the probe exited without a result")
+        raise ProbeError(CRASHED)
     result = entry.result
     if result and (failure := result.pop("failure")):
         raise ProbeError(failure, **result)

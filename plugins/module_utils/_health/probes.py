@@ -33,6 +33,7 @@ Probes = dict[str, tuple[Callable[[], Optional[ProbeValues]], float]]
 CHUNK_TIMEOUT = 0.5
 TIMED_OUT = "timed out"
 NO_RESPONSE = "no response within"
+CRASHED = "the probe exited without a result"
 # Links and time sources get this long to come up after a boot.
 BOOT_GRACE_S = 180
 DPKG_STATUS = "/var/lib/dpkg/status"
@@ -42,9 +43,9 @@ DPKG_STATUS = "/var/lib/dpkg/status"
 class Probe:
     """A probe. It runs on hosts for which machine_info gets the option `of`, or on all hosts if `of` is empty.
 
-    `ask` receives that option's values, `settings` and `timeout`, and returns None if the probe does not apply. `times`
-    is the probe's time limit as a multiple of the timeout. A probe whose failure can be fatal sets `confirm`, so that
-    one slow response of a busy host is not reported as an outage.
+    `ask` receives that option's values, `names`, `settings` and `timeout`, and returns None if the probe does not
+    apply. `times` is its time limit as a multiple of the timeout. A probe whose failure can be fatal sets `confirm`, so
+    that one slow response of a busy host is not reported as an outage.
     """
 
     name: str
@@ -95,7 +96,7 @@ def run_probes(probes: Probes, abandoned: dict[str, int] | None = None) -> dict[
             results[name] = describe_timeout(seconds)
             continue
         os.waitpid(pid, 0)
-        response = json.loads(text) if text else {"failure": "the probe exited without a result"}
+        response = json.loads(text) if text else {"failure": CRASHED}
         if response is not None:
             results[name] = response
     return results

@@ -25,8 +25,10 @@ from .._system.atomic_file import write_atomically
 DIRECTORY = "/run/nebula-status"
 # systemd 252 and 257 keep a link here for each running unit, whose target changes with each start.
 INVOCATIONS = "/run/systemd/units"
+# The cloud's units, except those that a timer or a request starts.
 SERVICES = re.compile(
-    r"invocation:(opennebula|nebula-(?!status@|leader-services)|ceph|chrony|haproxy|keepalived|libvirt|maria|memcached)"
+    r"invocation:(?!nebula-(status@|leader-services|logs)|opennebula-(showback|ssh-socks-cleaner))"
+    r"(opennebula|nebula-|ceph|chrony|haproxy|keepalived|libvirt|maria|memcached)"
 )
 # Others know of a failure before the next probe: the health agent, the HA manager and HAProxy.
 NOTICES = (LEADER_MARKER, "/run/nebula-vm-failover/waits", "/var/lib/nebula-vm-failover/events.json")

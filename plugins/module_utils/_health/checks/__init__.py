@@ -90,7 +90,7 @@ def probes(params: Mapping[str, Any]) -> Probes:
     for probe in (probe for checks in CHECKS for probe in checks.probes):
         own = params[probe.of] if probe.of else params
         if own is not None:
-            options = {**params["settings"], **own, "timeout": timeout}
+            options = {"names": params.get("names", ()), **params["settings"], **own, "timeout": timeout}
             ask, seconds = partial(probe.ask, options), timeout * probe.times
             if probe.confirm:
                 ask, seconds = partial(confirm_timeout, ask), 2 * seconds

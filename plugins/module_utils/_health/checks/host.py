@@ -72,7 +72,9 @@ def interface_addresses(text: str) -> list[str]:
 def reach(view: View) -> Iterator[Problem]:
     """Report hosts that are unreachable or could not be probed."""
     for host in view.machines:
-        for probe, what in UNREPORTED.items():
+        # A check may ignore a failure that another one explains, but nothing explains a crash.
+        crashed = {name: f"the probe `{name}`" for name in host.looks if host.failed(name) == probes.CRASHED}
+        for probe, what in {**crashed, **UNREPORTED}.items():
             why = host.failed(probe)
             if why is not None:
                 yield view.problem("machine_unknown", host, None, f"Cannot read {what} on {host.name}: {why}.")

@@ -115,7 +115,10 @@ def test_status_uses_the_results_of_monitoring_until_one_is_overdue():
 
 
 @pytest.mark.usefixtures("monitoring")
-@pytest.mark.parametrize(("unit", "valid"), [("haproxy", False), ("nebula-status@1", True), ("user@0", True)])
+@pytest.mark.parametrize(
+    ("unit", "valid"),
+    [("haproxy", False), ("nebula-status@1", True), ("opennebula-ssh-socks-cleaner", True), ("user@0", True)],
+)
 def test_start_of_a_cloud_service_outdates_the_results(tmp_path, unit, valid):
     (tmp_path / f"invocation:{unit}.service").symlink_to("1f")
     assert bool(recall()) == valid

@@ -7,7 +7,9 @@ from pathlib import Path
 
 import pytest
 from ansible_collections.nebula.ha.plugins.module_utils._api.model import ServerState
+from ansible_collections.nebula.ha.plugins.module_utils._health import checks
 from ansible_collections.nebula.ha.plugins.module_utils._health.checks import node
+from ansible_collections.nebula.ha.plugins.module_utils._health.options import spec
 
 from tests.support.doubles.pools import Node, Pools
 from tests.unit.plugins.module_utils._api import zones
@@ -139,6 +141,12 @@ def test_nodes_are_evaluated_from_the_leaders_host_pool_if_available() -> None:
     assert scenario.evaluate().codes() == ("node_missing",)
 
 
+def test_crashed_probe_is_reported_although_its_check_ignores_failures() -> None:
+    scenario = Scenario()
+    scenario.fail("fe2", "hosts", run_probe(lambda: {}["names"])["failure"])
+    assert scenario.evaluate().codes() == ("machine_unknown",)
+
+
 def test_hosts_probe_fails_without_credentials_or_oned(auth: str, tmp_path: Path) -> None:
     oned = {"address": LOOPBACK, "port": 1}
     assert "does not exist" in run_probe(node.probe_hosts, **oned, auth_file=str(tmp_path / "no"))["failure"]
@@ -148,7 +156,9 @@ def test_hosts_probe_fails_without_credentials_or_oned(auth: str, tmp_path: Path
 def test_hosts_probe_resolves_only_names_outside_the_inventory(auth: str) -> None:
     with Pools(nodes=[Node(0, "192.0.2.1", hostname="node1"), Node(1, "192.0.2.2")]) as oned:
         oned.sessions = {Path(auth).read_text().strip()}
-        result = run_probe(node.probe_hosts, address=LOOPBACK, port=oned.port, auth_file=auth, names=["192.0.2.2"])
+        frontend = {"address": LOOPBACK, "port": oned.port, "auth_file": auth}
+        given = {**dict.fromkeys(spec()), "settings": {}, "timeout": 30, "frontend": frontend, "names": ["192.0.2.2"]}
+        result = checks.probes(given)["hosts"][0]()
     assert [(one["hostname"], list(one["addresses"])) for one in result["records"]] == [
         ("node1", ["192.0.2.1"]),
         ("", []),

@@ -1,0 +1,4 @@
+---
+bugfixes:
+  - Health reports nodes that OpenNebula lacks, has disabled or cannot monitor. The probe for this always crashed, which went unreported.
+    Any probe that crashes now gives ``machine_unknown``.
