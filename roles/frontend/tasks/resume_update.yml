@@ -9,8 +9,11 @@
   register: __frontend_resumed
   failed_when: false # the next task acts on it
 
+# If this oned responds but too few others do, the release cannot be judged yet. Its copy stays until the plan has started them.
 - name: Roll back the unfinished update
-  when: __frontend_resumed.msg is defined
+  when:
+    - __frontend_resumed.msg is defined
+    - not 0 < __frontend_resumed.answering | default(0) < __frontend_resumed.quorum | default(0)
   block:
     - name: Return to the saved release
       ansible.builtin.import_tasks: steps/parts/roll_back.yml
@@ -26,3 +29,4 @@
 - name: Delete the saved release of the unfinished update
   nebula.ha.release_rollback:
     state: absent
+  when: __frontend_resumed.msg is not defined

@@ -53,6 +53,11 @@
         loop_var: step
         label: "{{ step.do }} {{ step.name | default(step.hosts | join(', ')) }}"
 
+    - name: Delete the saved release of an update that has waited for a quorum
+      nebula.ha.release_rollback:
+        state: absent
+      when: __frontend_resumed.msg is defined and not __frontend_plan.again
+
     - name: Prepare the database of a new zone
       ansible.builtin.include_tasks: schema.yml
       when: __frontend_plan.bootstrap and not ansible_check_mode

@@ -6,7 +6,7 @@ import subprocess
 import pytest
 import yaml
 
-from tests.unit.plugins.plugin_utils._raft.test_planner import endpoint, healthy
+from tests.unit.plugins.plugin_utils._raft.test_planner import endpoint, healthy, stopped
 from tests.unit.roles.simulated_hosts import ROOT, role_play, run_play
 
 HOSTS = {f"fe{number}": {"one_address": f"10.0.0.{number}"} for number in (1, 2, 3)}
@@ -90,6 +90,22 @@ def test_unfinished_update_is_kept_only_if_the_front_end_works(tmp_path):
     assert list_steps(calls, "fe2") == ["absent", "ping"]
     assert list_steps(calls, "fe3")[:3] == ["stopped", "restored", "unit_started"]
     assert [host for host, module, given in calls if module == "zone_member" and given["outdated"]] == ["fe3"]
+
+
+def test_unfinished_update_is_not_rolled_back_for_the_others_absence(tmp_path):
+    hosts = {name: {**own, "outdated": [], "unfinished": True} for name, own in HOSTS.items()}
+    own = {name: {"zone_health": [{**FAILED, "answering": count, "quorum": 2}]} for count, name in enumerate(hosts)}
+    calls = run_frontends(tmp_path, hosts, own, outdated=False, status=0)
+    assert [name for name in hosts if "restored" in list_steps(calls, name)] == ["fe1", "fe3"]
+    assert list_steps(calls, "fe2") == ["ping"]
+
+
+def test_undecided_update_is_confirmed_once_the_plan_has_started_the_others(tmp_path):
+    hosts = {name: {**own, "outdated": [], "unfinished": name == "fe1"} for name, own in HOSTS.items()}
+    own = {f"fe{rank + 1}": {"zone_member": [{"member": stopped(rank)}]} for rank in (1, 2)}
+    own["fe1"] = {"zone_health": [{**FAILED, "answering": 1, "quorum": 2}, HEALTHY]}
+    calls = run_frontends(tmp_path, hosts, own, outdated=False, status=0)
+    assert (list_steps(calls, "fe1"), list_steps(calls, "fe2")) == (["absent", "ping"], ["unit_started", "ping"])
 
 
 def test_only_nodes_with_other_drivers_get_a_copy_and_its_version_last(tmp_path):
