@@ -38,7 +38,7 @@
           tmpdir: "{{ __fireedge_uploads }}"
     units:
       opennebula-guacd:
-        restart: [/etc/systemd/system/opennebula-guacd.service.d/nebula-ha.conf]
+        restart: [/etc/systemd/system/opennebula-guacd.service.d/nebula-ha.conf, /var/lib/dpkg/info/opennebula-guacd.list]
       opennebula-fireedge:
         restart: "{{ __fireedge_startup_files }}"
     stopped: >-

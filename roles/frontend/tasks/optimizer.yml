@@ -25,13 +25,14 @@
       typing-extensions in /usr/lib/one/python. Install OpenNebula packages that include them, or set one_rebalance to off.
   when: __frontend_one_drs.rc | default(0) != 0
 
+# A package's script may take the rights of others from the drivers.
 - name: Install the guarded optimizer
   nebula.ha.text_files:
     directories:
-      /var/lib/one/remotes/scheduler/nebula_drs: {owner: oneadmin, group: oneadmin}
+      /var/lib/one/remotes/scheduler/nebula_drs: {owner: oneadmin, group: oneadmin, mode: "0750"}
     files:
       /var/lib/one/remotes/scheduler/nebula_drs/optimize:
         content: "{{ lookup('ansible.builtin.file', 'drs_guard.py', rstrip=false) }}"
         owner: oneadmin
         group: oneadmin
-        mode: "0755"
+        mode: "0750"

@@ -46,6 +46,7 @@ def test_web_host_gets_credentials_from_a_reachable_front_end(calls: list[Call])
 def test_fireedge_listens_on_the_sunstone_port_and_uses_the_loopback_proxy(calls: list[Call]) -> None:
     (service,) = select_calls(calls, "web1", "service")
     assert service["packages"] == ["opennebula-fireedge", "opennebula", "opennebula-guacd", "nodejs"]
+    assert all(f"/var/lib/dpkg/info/{name}.list" in unit["restart"] for name, unit in service["units"].items())
     assert service["settings"] == {
         "/etc/one/fireedge-server.conf": {
             "settings": {

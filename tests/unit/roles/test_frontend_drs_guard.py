@@ -148,4 +148,6 @@ def test_drs_guard_is_installed_before_oned_conf_refers_to_it(tmp_path):
     switched = {name: given["files"][0]["rebalancing"] for name, module, given in calls if module == "oned_conf"}
     assert switched == {"on": True, "off": False}
     assert {name for name, _module, given in calls if "/nebula_drs" in str(given)} == {"on"}
+    installed = next(given for _name, _module, given in calls if "/nebula_drs" in str(given))
+    assert {one["mode"] for kind in ("directories", "files") for one in installed[kind].values()} == {"0750"}
     assert [module for name, module, _given in calls if name == "on"][-2:] == ["oned_conf", "zone_schema"]
