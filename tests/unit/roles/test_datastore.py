@@ -121,3 +121,15 @@ def test_disk_type_becomes_rbd_only_on_own_cephfs(tmp_path, cephfs, version, in_
         # Any of these would change existing disks at their VM's next migration.
         assert not {"DRIVER", "TM_MAD", "DISK_TYPE_SHARED"} & set(template)
         assert (template["DISK_TYPE"], template["POOL_NAME"]) == ("RBD", "one")
+
+
+def test_new_volatile_disks_are_files_again_without_their_workaround(tmp_path):
+    variables = {
+        "__one_cephfs": True,
+        "datastore_stage": "zone",
+        "one_datastore_source": "CephFS",
+        "one_version": "7.4",
+    }
+    hosts = {"fe1": {"one_ceph_monitors": ["192.0.2.1"], "one_workarounds_off": "volatile_disks,datastore_capacity"}}
+    calls = run_play(tmp_path, role_play("datastore"), hosts, {"all": {}}, "--extra-vars", json.dumps(variables))
+    assert (calls[0][2]["measure"], calls[1][2]["template"]["DISK_TYPE"]) == (False, "FILE")

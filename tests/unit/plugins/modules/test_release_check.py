@@ -1,6 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """The module release_check downloads a release with the real apt, and tries the patches on it."""
 
+import shutil
+import tempfile
+
 import pytest
 
 from .upstream import TOKEN, publish, serve, signing_key
@@ -10,7 +13,7 @@ METHODS = {"7.4.1-1": "deploy", "7.4.10-1": "start"}
 
 
 @pytest.fixture(scope="module")
-def site(tmp_path_factory):
+def root(tmp_path_factory):
     root = tmp_path_factory.mktemp("upstream")
     for version, method in METHODS.items():
         drivers = root / f"repo/pool/opennebula-{version}/var/lib/one/remotes"
@@ -19,6 +22,11 @@ def site(tmp_path_factory):
         (drivers / "example.rb").write_text(f"class Driver\n  def {method}\n  end\nend\n")
     with signing_key(root / "repo") as home:
         publish(root / "repo", list(METHODS), home)
+    return root
+
+
+@pytest.fixture(scope="module")
+def site(root):
     with serve(root) as address:
         yield f"{address}/enterprise"
 
@@ -38,3 +46,12 @@ def test_release_is_refused_unless_all_enabled_patches_apply(run, site, options,
     result = run("release_check", check=True, **{**source, "packages": ["opennebula"], "table": [GUARD], **options})
     assert result["failed"] == bool(error), result
     assert error in result.get("msg", "")
+
+
+def test_packages_in_a_local_directory_are_checked_too(run, root):
+    # apt's own user cannot read pytest's directories.
+    with tempfile.TemporaryDirectory() as public:
+        shutil.copytree(root / "repo", public, dirs_exist_ok=True)
+        source = {"address": f"file://{public}", "key": f"{public}/repo2.key"}
+        result = run("release_check", release="7.4.10", packages=["opennebula"], table=[GUARD], **source)
+    assert "does not define Driver#deploy" in result["msg"]

@@ -2,14 +2,18 @@
 """The preloads for API calls, workers and consoles."""
 
 import base64
+import http.client
 import json
+import os
 import re
 import socket
 import threading
 from concurrent.futures import ThreadPoolExecutor
+from types import SimpleNamespace
 from urllib.parse import unquote, urlencode
 
 import pytest
+from ansible_collections.nebula.ha.plugins.daemons.drill import console
 
 from tests.support.pace import TIMEOUT_S, wait_until
 from tests.unit.roles.fireedge.mock_cloud import BALANCER, CLIENT, is_listening, result, run_cloud, vm_record
@@ -163,6 +167,16 @@ def test_outdated_token_opens_no_console(cloud, cookie, now):
     cloud.vm_info = lambda _: now
     with open_console(cloud, token) as browser:
         assert browser.recv(1) in (b"", b"\x88")  # a WebSocket's closing frame
+
+
+@pytest.mark.skipif("FIREEDGE_TREE" not in os.environ, reason="needs FireEdge")
+def test_drill_sees_the_screen_that_guacd_sends(cloud):
+    web = SimpleNamespace(connect=lambda timeout: http.client.HTTPConnection("127.0.0.1", cloud.port, timeout))
+    with ThreadPoolExecutor() as pool:
+        checked = pool.submit(console.check, web, "carol", "password", 1)
+        with accept_as_guacd(cloud)[0] as guacd:
+            guacd.sendall(b"5.ready,1.$;4.size,1.0,3.720,3.400;")
+            checked.result()
 
 
 def test_damaged_token_opens_no_console(cloud, cookie):

@@ -1,11 +1,13 @@
 """The shell code that the patches add to the scripts of OpenNebula's drivers, run with fake programs."""
 
 import os
+import shutil
 import subprocess
 
 import pytest
+from ansible_collections.nebula.ha.plugins.daemons.backup import vm_backups
 
-from .test_drivers import ruby
+from .test_drivers import FILES, ruby
 
 
 def run_script(directory, script, **programs):
@@ -137,3 +139,28 @@ def test_ceph_script_holds_a_lock_that_is_removed_with_the_directory_of_its_vm(t
     (tmp_path / "7/disk-switch.json").touch()
     refused = run_script(tmp_path, script)
     assert (refused.returncode, refused.stdout) == (1, "")
+
+
+@pytest.mark.parametrize("enabled", [True, False])
+def test_driver_and_service_stage_whole_disks_without_changed_blocks(tmp_path, monkeypatch, enabled):
+    library = shutil.copytree(FILES, tmp_path / "lib")
+    if not enabled:
+        (library / "nebula_restic_blocks.rb").unlink()
+    for name in ("EXPORT", "UPLOAD", "BLOCKS"):
+        monkeypatch.setattr(vm_backups, name, library / getattr(vm_backups, name).name)
+    script = ruby(f"""
+        module TransferManager; module Ceph
+            class VM; end
+            class Disk
+                def initialize = (@vm_backup_config, @ceph_env = {{ :mode => :full }}, '')
+                def backup_cmds(*) = {{}}
+                def rm_snaps_sh(*) = ''
+            end
+        end; end
+        require '{library}/nebula_ceph_script'
+        NebulaCephScript::UPLOADER = NebulaCephScript::UPLOADER.drop(1)
+        datastore = Hash.new('YES')
+        def datastore.cmd_confinement(command, _directory) = command
+        print TransferManager::Ceph::Disk.new.backup_cmds('7', datastore, true)[:export]
+    """)
+    assert ("backup_rbd.rb" not in script) == vm_backups.read_support({}).changed_blocks == enabled

@@ -112,6 +112,19 @@ def test_next_backup_deletes_the_image_that_a_former_leader_kept_open(tmp_path, 
         assert guest.read() == disks
 
 
+@pytest.mark.parametrize("off", ["disk_switch", "snapshot_pause"])
+def test_restore_in_place_needs_the_workaround_disk_switch(monkeypatch, off):
+    for name in ("InPlaceRestore", "Repository", "in_place_plan", "_is_own"):
+        monkeypatch.setattr(driver, name, Mock())
+    monkeypatch.setattr(driver, "is_switched_off", lambda name: name == off)
+    monkeypatch.setattr(driver.datastore, "find", lambda *_: 9)
+    zone = Mock(vm=lambda _id: Mock(driver="shared"), vms=list, datastores=lambda: {9: None})
+    zone.read.return_value = ET.fromstring("<IMAGE><DATASTORE_ID>9</DATASTORE_ID></IMAGE>")
+    with pytest.raises(CloudError, match=off) if off == "disk_switch" else contextlib.nullcontext():
+        driver.restore(Mock(), zone, 7, 3, -1, -1)
+    assert driver.InPlaceRestore.called == (off != "disk_switch")
+
+
 def with_snapshot(disk):
     record = vm(7, disks=DISKS)
     record.append(ET.fromstring(f"<SNAPSHOTS><DISK_ID>{disk}</DISK_ID><SNAPSHOT/></SNAPSHOTS>"))
