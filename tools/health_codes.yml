@@ -88,7 +88,8 @@ ceph_blocklisted: A running host is fenced in Ceph, and cannot use disks there.
 ceph_full: Less than 5% of the Ceph pool is free.
 node_missing: A node of the inventory is not registered in OpenNebula.
 node_error: OpenNebula fails to monitor a node, and schedules no VMs there.
-node_unmonitored: A node is disabled, offline or not probed yet, and gets no VMs.
+node_unmonitored: A node has not been probed yet, and gets no VMs.
+node_disabled: A node is disabled or offline, so it gets no VMs and is not fenced.
 hypervisor_down: libvirt does not respond, so a node's VMs cannot be managed.
 failover_waits: The HA manager [needs an operator](vm-ha.md#why-did-my-vm-not-fail-over) to continue.
 names_lost: A host cannot resolve a node's name, and so cannot send VMs there.

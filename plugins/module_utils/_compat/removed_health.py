@@ -52,7 +52,8 @@ def haproxy(path: str, timeout: float) -> ProbeValues:
 
 
 def hosts(address: str, port: int, auth_file: str, timeout: float) -> ProbeValues:
-    return checks.node.probe_hosts({"address": address, "port": port, "auth_file": auth_file, "timeout": timeout})
+    options = {"address": address, "port": port, "auth_file": auth_file, "timeout": timeout, "names": ()}
+    return checks.node.probe_hosts(options)
 
 
 def knock(address: str, port: int, timeout: float) -> ProbeValues:

@@ -100,11 +100,16 @@ def find_records(records: Iterable[Record], node: Node) -> list[Record]:
     return [record for record in records if is_node(record, node)]
 
 
-def find_duplicates(records: Sequence[Record], node: Node, names: Collection[str]) -> list[Record]:
-    """Return all records of a node that seems to have several. `names` are those of all nodes."""
+def find_likely(records: Sequence[Record], node: Node, names: Collection[str]) -> list[Record]:
+    """Return the records that seem to be the node. `names` are those of all nodes."""
     reported = tuple(record.hostname for record in records if record.name == node.name)
     node = replace(node, hostnames=(*node.hostnames, *reported))
-    found = [one for one in _exclude_others(records, node, names) if is_node(one, node) or _reports_hostname(one, node)]
+    return [one for one in _exclude_others(records, node, names) if is_node(one, node) or _reports_hostname(one, node)]
+
+
+def find_duplicates(records: Sequence[Record], node: Node, names: Collection[str]) -> list[Record]:
+    """Return all records of a node that seems to have several."""
+    found = find_likely(records, node, names)
     return found if len(found) > 1 else []
 
 

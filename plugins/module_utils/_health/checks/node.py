@@ -6,13 +6,21 @@
 from __future__ import annotations
 
 import socket
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping
 from dataclasses import asdict
 from typing import Any
 
 from ..._api.client import CallError, Client, CredentialsError, endpoint_url, read_session
 from ..._api.model import HostState, host_dict, parse_hosts
-from ..._opennebula.host_names import Node, Record, advise_deletion, find_duplicates, parse_records, resolve_records
+from ..._opennebula.host_names import (
+    Node,
+    Record,
+    advise_deletion,
+    find_duplicates,
+    find_likely,
+    parse_records,
+    resolve_records,
+)
 from ..._punctuation import end_sentence
 from .. import probes
 from ..cloud_view import Checks, Problem, View
@@ -41,9 +49,10 @@ KINDS = {
         RUN,
         "not MONITORED",
         "Wait about 10 s for the first monitoring probe, then check: onehost show {id}",
-        "onehost enable {id}",
         after=("machine_unreachable",),
     ),
+    # The operator's choice, which nebula.ha.site keeps, must not fail that playbook.
+    "node_disabled": row(ADVICE, YOU, "disabled in OpenNebula", "onehost enable {id}", after=("machine_unreachable",)),
     "hypervisor_down": row(WARNING, RUN, "libvirt unresponsive", "On {name}: systemctl restart libvirtd", down=True),
     "failover_waits": row(
         WARNING,
@@ -114,9 +123,9 @@ def nodes(view: View) -> Iterator[Problem]:
         if why is not None:
             message = f"libvirt on {machine.name} does not respond: {why}."
             yield view.problem("hypervisor_down", machine, "nodes", message)
-        if hosts is None:
+        if hosts is None or not machine.asked:
             continue
-        host = _host_of(machine, hosts)
+        host = _host_of(view, machine)
         if host is None:
             message = f"{machine.name} is not registered in OpenNebula: no VMs are scheduled on it."
             yield view.problem("node_missing", machine, "nodes", message)
@@ -128,12 +137,15 @@ def nodes(view: View) -> Iterator[Problem]:
             yield view.problem("node_error", machine, "nodes", message, host=host["name"])
         elif not state.monitored:
             message = f"{machine.name} is {state.name} in OpenNebula: no VMs are scheduled on it."
-            yield view.problem("node_unmonitored", machine, "nodes", message, int(state.disabled), id=host["id"])
+            code = "node_disabled" if state.disabled else "node_unmonitored"
+            yield view.problem(code, machine, "nodes", message, id=host["id"])
 
 
 def duplicates(view: View) -> Iterator[Problem]:
     """Report nodes that are registered more than once."""
     for machine, records in _find_duplicates(view):
+        if not machine.asked:
+            continue
         message = (
             f"{machine.name} is registered as {' and '.join(map(str, records))}: its capacity is counted more than "
             "once, and VMs under another name than the inventory's are not protected."
@@ -152,6 +164,7 @@ def failover(view: View) -> Iterator[Problem]:
 def unknown_hosts(view: View) -> Iterator[Problem]:
     """Report OpenNebula hosts that are not in the inventory."""
     ours = {value for machine in view.of("nodes") for value in (machine.name, machine.address)}
+    ours |= {host["name"] for machine in view.of("nodes") if (host := _host_of(view, machine))}
     ours |= {record.name for _machine, records in _find_duplicates(view) for record in records}
     for host in _hosts(view) or ():
         if host["name"] not in ours:
@@ -175,7 +188,7 @@ def names(view: View) -> Iterator[Problem]:
 
 def summarize_state(view: View, machine: Host) -> str:
     """Summarize a node's state in OpenNebula and its number of VMs."""
-    host = _host_of(machine, _hosts(view) or ())
+    host = _host_of(view, machine)
     return "runs libvirt" if host is None else f"{host['state']}, {counted(len(host['vms']), 'VM')}"
 
 
@@ -196,8 +209,14 @@ def _hosts(view: View, key: str = "hosts") -> list[Mapping[str, Any]] | None:
     return None
 
 
-def _host_of(machine: Host, hosts: Sequence[Mapping[str, Any]]) -> Mapping[str, Any] | None:
-    return next((host for name in (machine.name, machine.address) for host in hosts if host["name"] == name), None)
+def _host_of(view: View, machine: Host) -> Mapping[str, Any] | None:
+    """Return a node's entry in the host pool, where kvm_node_name may have given it another name."""
+    hosts = {host["name"]: host for host in _hosts(view) or ()}
+    if named := hosts.get(machine.name) or hosts.get(machine.address):
+        return named
+    records = [Record(**values) for values in _hosts(view, "records") or ()]
+    found = find_likely(records, Node(machine.name, (machine.address,)), {one.name for one in view.of("nodes")})
+    return hosts.get(found[0].name) if found else None
 
 
 CHECKS = Checks(

@@ -7,6 +7,7 @@ from pathlib import Path
 
 import pytest
 from ansible_collections.nebula.ha.plugins.module_utils._api.model import ServerState
+from ansible_collections.nebula.ha.plugins.module_utils._compat import removed_health
 from ansible_collections.nebula.ha.plugins.module_utils._health import checks
 from ansible_collections.nebula.ha.plugins.module_utils._health.checks import node
 from ansible_collections.nebula.ha.plugins.module_utils._health.options import spec
@@ -64,10 +65,16 @@ CASES = {
     ),
     "a node is OFFLINE": Case(
         host_pool(NODES[0], host("node2", 1, "OFFLINE")),
-        {"node_unmonitored": ["node2"]},
-        "degraded",
-        ("node2", "degraded", "not MONITORED"),
+        {"node_disabled": ["node2"]},
+        "healthy",
+        ("node2", "healthy", "OFFLINE, 0 VMs"),
         ["onehost enable 1"],
+    ),
+    "a node is DISABLED": Case(
+        host_pool(NODES[0], host("node2", 1, "DISABLED")),
+        {"node_disabled": ["node2"]},
+        "healthy",
+        ("node2", "healthy", "DISABLED, 0 VMs"),
     ),
     "a node is in ERROR without a message": Case(
         host_pool(NODES[0], host("node2", 1, "MONITORING_ERROR")),
@@ -141,6 +148,30 @@ def test_nodes_are_evaluated_from_the_leaders_host_pool_if_available() -> None:
     assert scenario.evaluate().codes() == ("node_missing",)
 
 
+@pytest.mark.parametrize(
+    ("record", "codes"),
+    [
+        ({"addresses": [ADDRESS["node2"]]}, ()),
+        ({"addresses": ["203.0.113.2"], "hostname": "node2"}, ()),
+        ({"addresses": ["203.0.113.2"], "hostname": "other"}, ("node_missing", "host_unknown")),
+    ],
+)
+def test_node_with_another_name_is_recognized_by_address_or_host_name(record: dict, codes: tuple[str, ...]) -> None:
+    scenario, records = Scenario(), [{"id": 1, "name": "kvm2", **record}]
+    scenario.probes("fe1")["hosts"].update(hosts=[NODES[0], host("kvm2", 1)], records=records)
+    assert scenario.evaluate().codes() == codes
+
+
+@pytest.mark.parametrize(
+    "case", ["a node is not registered", "a node is in ERROR", "a node is also registered by its FQDN"]
+)
+def test_node_outside_the_limit_is_not_evaluated(case: str) -> None:
+    scenario = Scenario()
+    CASES[case].inject(scenario)
+    scenario.results.update(node1=None, node2=None)
+    assert scenario.evaluate().codes() == ()
+
+
 def test_crashed_probe_is_reported_although_its_check_ignores_failures() -> None:
     scenario = Scenario()
     scenario.fail("fe2", "hosts", run_probe(lambda: {}["names"])["failure"])
@@ -159,6 +190,7 @@ def test_hosts_probe_resolves_only_names_outside_the_inventory(auth: str) -> Non
         frontend = {"address": LOOPBACK, "port": oned.port, "auth_file": auth}
         given = {**dict.fromkeys(spec()), "settings": {}, "timeout": 30, "frontend": frontend, "names": ["192.0.2.2"]}
         result = checks.probes(given)["hosts"][0]()
+        assert removed_health.hosts(**frontend, timeout=30)["hosts"] == result["hosts"]
     assert [(one["hostname"], list(one["addresses"])) for one in result["records"]] == [
         ("node1", ["192.0.2.1"]),
         ("", []),
