@@ -9,3 +9,5 @@
 
     - name: Configure the exporters, Prometheus and Alertmanager
       ansible.builtin.import_role: {name: nebula.ha.monitoring, rolespec_validate: false}
+      vars:
+        __monitoring_follows_cli: true # which has just selected the same probes

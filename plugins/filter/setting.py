@@ -59,7 +59,9 @@ def setting(context: Any, name: str) -> Any:
     if hosts:
         leaving = _read_given(context, "one_leaving")
         staying = [host for host in hosts if host not in leaving]
-        implied = read_implied(staying, context["hostvars"], lambda other: _read_given(context, other))
+        # Each access to hostvars collects all variables of a host, and only the monitors' addresses need them.
+        hostvars = context["hostvars"] if name == "one_ceph_monitors" else {host: {} for host in staying}
+        implied = read_implied(staying, hostvars, lambda other: _read_given(context, other))
         if name in implied:
             return implied[name]
     return _read_given(context, VARIABLES.get(name, name))

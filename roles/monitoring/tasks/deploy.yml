@@ -4,6 +4,7 @@
     name: nebula.ha.health
     tasks_from: options.yml
     rolespec_validate: false
+  when: health_probe_options is undefined or not __monitoring_follows_cli
   tags: [always]
 
 - name: Install and start the monitoring services

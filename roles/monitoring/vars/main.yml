@@ -1,6 +1,7 @@
 ---
 __monitoring_program: /usr/local/lib/nebula-ha/monitoring
 __monitoring_directory: /etc/nebula-ha/monitoring
+__monitoring_follows_cli: false
 __monitoring_address: "{{ 'one_address' | nebula.ha.setting }}"
 __monitoring_frontends: "{{ 'frontends' | nebula.ha.staying }}"
 __monitoring_evaluates: "{{ inventory_hostname in __monitoring_frontends }}"

@@ -38,9 +38,10 @@ __one_step_tags: [install, configure, service]
 __one_part_tags: [hosts, storage, caches, frontends, nodes, web, balancers, resources, backups, monitoring]
 
 # The members that preflight has left out of this run. Hosts that are being removed take no part in preflight.
-__one_absent: >-
-  {{ __preflight_machines.absent | default([]) if 'leaving' not in group_names
-  else groups['all'] | map('extract', hostvars) | map(attribute='__preflight_machines.absent', default=[]) | flatten | unique }}
+__one_absent: "{{ __preflight_machines.absent | default([]) if 'leaving' not in group_names else __one_absent_for_others }}"
+# Separate, because Ansible compiles __one_absent for each role and host.
+__one_absent_for_others: >-
+  {{ groups['all'] | map('extract', hostvars) | map(attribute='__preflight_machines.absent', default=[]) | flatten | unique }}
 __one_keeps_absent: false
 __one_absent_frontends: "{{ __one_absent | select('in', groups['frontends'] | default([])) }}"
 __one_absent_ceph_hosts: "{{ __one_absent | select('in', groups['ceph_hosts'] | default([])) }}"

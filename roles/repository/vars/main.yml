@@ -10,7 +10,7 @@ __repository_token_for: "{{ repository_enterprise_url if repository_source == 'u
 # Matches a line in apt's sources that refers to this repository.
 __repository_source_pattern: "^\\s*(deb|URIs:).*{{ repository_uri | regex_replace('^[a-z]+:/*') | regex_escape }}"
 # Whether the host has no OpenNebula packages yet, and whether it needs any from the repository.
-__repository_is_new_host: "{{ ansible_facts['packages'] | default({}) | select('match', 'opennebula') | length == 0 }}"
+__repository_is_new_host: "{{ ' opennebula' not in ' ' ~ ansible_facts['packages'] | default({}) | join(' ') }}"
 __repository_needed: >-
   {{ __repository_is_new_host or ansible_facts['packages_outdated'] | default([]) | length > 0 }}
 # onecfg manages the files of hosts that have oned's package. preflight_facts looks for the marker.

@@ -57,6 +57,13 @@ def test_datastore_settings_are_derived_from_the_managed_ceph_cluster() -> None:
     assert [setting(with_nfs, name) for name in IMPLIED[2:]] == ["ceph", "nas:/one", "nfs"]
 
 
+@pytest.mark.parametrize("name", IMPLIED[1:])
+def test_storage_settings_without_addresses_do_not_read_other_hosts(name: str) -> None:
+    context = build_context()
+    context["hostvars"].clear()
+    assert setting(context, name) == setting(build_context(), name)
+
+
 @pytest.mark.parametrize("groups", [{}, {"ceph_hosts": []}])
 def test_cloud_without_ceph_hosts_keeps_its_declared_storage_settings(groups: dict[str, list[str]]) -> None:
     variables = build_context(groups, one_ceph_monitors="192.0.2.71", one_ceph_key="given")
