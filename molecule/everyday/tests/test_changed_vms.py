@@ -57,6 +57,7 @@ def test_disks_of_one_instant_are_restored_across_a_dropped_connection(site: Sit
     first, second = (int(vm.read_mark(disk)) for disk in DISKS)
     assert second < later, "the guest wrote on after the snapshots, and the restore has undone that"
     assert first - second in (0, 1)
+    assert not list(site.lab.folder.glob(f"backup-server/srv/backups/vms/{vm.id}/locks/*"))
 
 
 def test_restore_spares_a_disk_that_has_inherited_an_id(site: Site, vm: Vm, image: int) -> None:

@@ -18,11 +18,11 @@ from pathlib import Path
 from typing import NamedTuple
 
 from ....module_utils._system.ssh_command import ssh_command
-from ...lib.cloud.system import SERVICE_USER, CloudError, Command, start
+from ...lib.cloud.system import SERVICE_USER, CloudError, Command, run, start
 from ...lib.cloud.transfer import IDLE_BYTES, SAMPLE_S, STALL_S, StallWatch, transfer
 from ...lib.cloud.writer import STREAMER
 from ..config import SERVER
-from ..restic import Repository
+from ..restic import OPEN_S, Repository
 from . import qcow2_map
 
 # restic runs as root, who reads the mount. oneadmin has the SSH key and knows the server's.
@@ -31,7 +31,7 @@ SFTP = " ".join([*AS_ONEADMIN, *ssh_command(SERVER, "-s", "sftp")])
 # The mount is in a namespace of its own and restic ends with this program, so a killed restore leaves neither.
 ISOLATED = ("setpriv", "--pdeathsig=INT", "unshare", "--mount", "--propagation=slave", "--uts")
 # oneadmin's `restic unlock` would remove the lock of a process on the same host that it cannot signal.
-RENAMED = ("sh", "-ec", 'hostname nebula-restore; exec "$@"', "sh")
+RENAMED = ("sh", "-ec", 'hostname "restore-$(hostname | cut -c-56)"; exec "$@"', "sh")
 # Read at once, because `site` may replace this program's files during a long restore.
 MAPPER = Path(qcow2_map.__file__).read_text(encoding="utf-8")
 TITLE = "Reading the backup"
@@ -62,11 +62,22 @@ def mount(repository: Repository) -> Iterator[str]:
         yield directory
 
 
+def unlock(repository: Repository) -> None:
+    """Remove the locks of this host's mounts that lost their connection, which would block deletions."""
+    # A repository that is read-only can still be restored from.
+    with contextlib.suppress(CloudError):
+        run(_isolate(repository, "unlock"), timeout=OPEN_S)
+
+
+def _isolate(repository: Repository, action: str, *arguments: str) -> Command:
+    command = repository.command(action, "--no-cache", f"--option=sftp.command={SFTP}", *arguments)
+    return replace(command, arguments=[*ISOLATED, *RENAMED, *command.arguments], as_oneadmin=False)
+
+
 @contextlib.contextmanager
 def _mount(repository: Repository, *options: str) -> Iterator[str]:
     with tempfile.TemporaryDirectory(prefix="nebula-restore-", dir="/run") as point:
-        command = repository.command("mount", "--no-cache", f"--option=sftp.command={SFTP}", *options, point)
-        command = replace(command, arguments=[*ISOLATED, *RENAMED, *command.arguments], as_oneadmin=False)
+        command = _isolate(repository, "mount", *options, point)
         with start([command]) as running:
             (stage,), deadline = running.stages, time.monotonic() + STALL_S
             try:

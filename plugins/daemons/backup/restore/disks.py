@@ -76,6 +76,7 @@ class Copier:
                 if isinstance(error, CallError):
                     self.zone = self._reconnect()
                 wait_for(self._is_repository_up, f"the repository ({error})", STALL_S)
+                chain.unlock(self._repository)
 
     def _reconnect(self) -> Zone:
         return self.zone

@@ -71,6 +71,7 @@ class Cloud:
         patch(in_place, "directory_of", lambda _vm: self.home)
         patch(in_place, "Contents", lambda _repository, wanted: self.backups[wanted.image.id])
         patch(in_place.chain, "mount", lambda _repository: contextlib.nullcontext(""))
+        patch(in_place.chain, "unlock", lambda _repository: None)
         patch(in_place.Chain, "read", lambda files: files[0][1:])
         patch(in_place.InPlaceRestore, "_copy", lambda _self, data, _disk, name: self.pool.add(name, data))
         patch(stopped_vms.datastore, "find", lambda *_: 100)

@@ -110,6 +110,7 @@ def cloud(tmp_path, saved, monkeypatch):
     monkeypatch.setattr(Repository, "identify", lambda _self: "id")
     monkeypatch.setattr(Repository, "command", lambda *words: Command(["cat", f"{tmp_path}/{words[-2]}{words[-1]}"]))
     monkeypatch.setattr(chain, "mount", lambda _repository: contextlib.nullcontext(tmp_path))
+    monkeypatch.setattr(chain, "unlock", lambda _repository: None)
     monkeypatch.setattr(target, "TOOLS", {})
     for name, value in {
         "BATCH": 2 * MIB,
