@@ -25,7 +25,7 @@ from contextlib import suppress
 from http import HTTPStatus
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from socketserver import TCPServer
-from typing import Any, Callable
+from typing import Any, Callable, NamedTuple
 from urllib.parse import parse_qs
 
 from ...module_utils._raft.leadership import NEVER
@@ -40,6 +40,8 @@ MAX_CONNECTIONS = 256
 MAX_CLIENT_CONNECTIONS = 24
 # Threads that wait for a further connection, because starting one is much of the cost of a health check.
 SPARE_THREADS = 4
+# Load balancers and peers repeat a few requests byte for byte, so each is parsed only once.
+MAX_PARSED = 128
 MAX_WAIT_MS = 1000
 # Seconds by which a tick may run early if the main thread is already awake for a client.
 TICK_SLACK = 0.05
@@ -49,11 +51,29 @@ CHECK_INTERVAL_SECONDS = 2.5
 STATE = "X-Haproxy-Server-State"
 
 NOT_HTTP = "not an HTTP/1.x request"
-_FORBIDDEN_BODY = b'{"reason": "this address is not allowed"}\n'
-FORBIDDEN = (
-    b"HTTP/1.1 403 Forbidden\r\nContent-Type: application/json\r\nContent-Length: %d\r\n"
-    b"Cache-Control: no-store\r\nConnection: close\r\n\r\n%s" % (len(_FORBIDDEN_BODY), _FORBIDDEN_BODY)
-)
+_STATUS_LINES = {status.value: f"HTTP/1.1 {status.value} {status.phrase}" for status in HTTPStatus}
+
+
+def _format_response(response: Response, close: bool, with_body: bool = True) -> bytes:
+    status, content_type, body = response
+    head = (
+        f"{_STATUS_LINES[status]}\r\nContent-Type: {content_type}\r\nContent-Length: {len(body)}\r\n"
+        f"Cache-Control: no-store\r\nConnection: {'close' if close else 'keep-alive'}\r\n\r\n"
+    )
+    return head.encode("ascii") + (body if with_body else b"")
+
+
+FORBIDDEN = _format_response((403, JSON, b'{"reason": "this address is not allowed"}\n'), close=True)
+
+
+class _Request(NamedTuple):
+    """A valid request. `check` names a load balancer's health check, and is empty for other clients."""
+
+    command: str
+    close: bool
+    path: str
+    max_wait: float
+    check: str
 
 
 class RequestTooLarge(Exception):
@@ -85,17 +105,35 @@ class _RequestReader(io.BufferedIOBase):
         while not (length := self._buffer.find(b"\n", 0, self._remaining) + 1):
             if len(self._buffer) > self._remaining:
                 raise RequestTooLarge
-            left = self._deadline - time.monotonic()
-            if left <= 0:
-                raise socket.timeout
-            self._connection.settimeout(left)
-            data = self._connection.recv(MAX_REQUEST_BYTES)
-            if not data:
-                raise ConnectionAbortedError
-            self._buffer += data
+            self._receive()
         line, self._buffer = self._buffer[:length], self._buffer[length:]
         self._remaining -= length
         return line
+
+    def peek_input(self) -> bytes:
+        """Return the unread input, and wait for some if there is none."""
+        if not self._buffer:
+            self._receive()
+        return self._buffer
+
+    def skip_input(self) -> None:
+        """Discard what `peek_input` has returned."""
+        self._buffer = b""
+
+    @property
+    def consumed(self) -> int:
+        """The number of bytes that `readline` has returned for this request."""
+        return MAX_REQUEST_BYTES - self._remaining
+
+    def _receive(self) -> None:
+        left = self._deadline - time.monotonic()
+        if left <= 0:
+            raise socket.timeout
+        self._connection.settimeout(left)
+        data = self._connection.recv(MAX_REQUEST_BYTES)
+        if not data:
+            raise ConnectionAbortedError
+        self._buffer += data
 
 
 class _Handler(BaseHTTPRequestHandler):
@@ -114,10 +152,16 @@ class _Handler(BaseHTTPRequestHandler):
 
     def handle_one_request(self) -> None:
         self.command, self.request_version = "", self.default_request_version
-        try:
-            super().handle_one_request()
-        except RequestTooLarge:
-            self.send_error(HTTPStatus.REQUEST_HEADER_FIELDS_TOO_LARGE)
+        self._input = self.rfile.peek_input()
+        if request := self.server.parsed.get(self._input):
+            self.rfile.skip_input()
+            self.command, self.close_connection = request.command, request.close
+            self._respond(request)
+        else:
+            try:
+                super().handle_one_request()
+            except RequestTooLarge:
+                self.send_error(HTTPStatus.REQUEST_HEADER_FIELDS_TOO_LARGE)
         self.rfile.next_request()
 
     def parse_request(self) -> bool:
@@ -147,15 +191,24 @@ class _Handler(BaseHTTPRequestHandler):
         state, _mark, details = self.headers.get(STATE, "").partition(";")
         max_wait = _parse_wait(query) if state.startswith("DOWN") else 0.0
         # The first two fields name this server and the load balancer. The others vary between checks.
-        balancer = self.client_address[0], ";".join(details.split(";")[:2])
-        response = self.server.respond(path, max_wait, self.rfile.has_input)
+        request = _Request(self.command, self.close_connection, path, max_wait, ";".join(details.split(";")[:2]))
+        # Otherwise the input was only a part of this request, or included the next.
+        if self.rfile.consumed == len(self._input):
+            if len(self.server.parsed) >= MAX_PARSED:
+                self.server.parsed.clear()
+            self.server.parsed[self._input] = request
+        self._respond(request)
+
+    def _respond(self, request: _Request) -> None:
+        balancer = self.client_address[0], request.check
+        response = self.server.respond(request.path, request.max_wait, self.rfile.has_input)
         # A draining agent exits once no check passes, so a failed check is recorded only after the response is sent.
-        if details and response[0] == 200:
+        if request.check and response[0] == 200:
             self.server.record_check(balancer, time.monotonic())
         try:
             self._send(response)
         finally:
-            if details and response[0] != 200:
+            if request.check and response[0] != 200:
                 self.server.record_check(balancer, NEVER)
 
     def do_HEAD(self) -> None:
@@ -173,21 +226,12 @@ class _Handler(BaseHTTPRequestHandler):
 
     def _reject(self, status: int, reason: str) -> None:
         self.close_connection = True
-        self.request_version = self.default_request_version
         self._send((status, JSON, json.dumps({"reason": reason}).encode("ascii") + b"\n"))
 
     def _send(self, response: Response) -> None:
         """Send a response in one write, which the client must accept within REQUEST_SECONDS."""
-        status, content_type, body = response
-        self.wfile = io.BytesIO()
-        self.send_response_only(status)
-        self.send_header("Content-Type", content_type)
-        self.send_header("Content-Length", str(len(body)))
-        self.send_header("Cache-Control", "no-store")
-        self.send_header("Connection", "close" if self.close_connection else "keep-alive")
-        self.end_headers()
         self.request.settimeout(REQUEST_SECONDS)
-        self.request.sendall(self.wfile.getvalue() + (b"" if self.command == "HEAD" else body))
+        self.request.sendall(_format_response(response, self.close_connection, self.command != "HEAD"))
 
 
 class HttpServer(ThreadingHTTPServer):
@@ -213,6 +257,7 @@ class HttpServer(ThreadingHTTPServer):
         self._clients: dict[socket.socket, str] = {}
         self._clients_lock = threading.Lock()
         self._spare: list[queue.SimpleQueue[tuple[Any, Any]]] = []
+        self.parsed: dict[bytes, _Request] = {}
         # One event for each pending long poll.
         self._waiting: set[threading.Event] = set()
         # The time at which each load balancer's health check last passed.
@@ -239,6 +284,9 @@ class HttpServer(ThreadingHTTPServer):
 
     def serve(self) -> None:
         """Accept connections forever. Ticks run in this thread, so systemd's watchdog also covers the server."""
+        # handle_request would build a selector for each connection.
+        listener = select.poll()
+        listener.register(self.socket, select.POLLIN)
         while True:
             now = time.monotonic()
             if now >= self._due - TICK_SLACK:
@@ -246,15 +294,27 @@ class HttpServer(ThreadingHTTPServer):
                 with self._endpoints_lock:
                     self._tick()
                 self.wake()
-            self.timeout = max(self._due - time.monotonic(), 0.0)
-            self.handle_request()
+            if listener.poll(max(self._due - time.monotonic(), 0.0) * 1000):
+                self._accept()
+
+    def _accept(self) -> None:
+        try:
+            request, client_address = self.get_request()
+        except OSError:
+            return
+        if self.verify_request(request, client_address):
+            self.process_request(request, client_address)
+        else:
+            self.shutdown_request(request)
 
     def respond(self, path: str, max_wait: float, interrupted: Callable[[], bool]) -> Response:
         """Return the response for a path. A 503 is delayed until the last tick within `max_wait` seconds."""
+        if not max_wait:
+            with self._endpoints_lock:
+                return self._endpoints(path)
         until = time.monotonic() + max_wait
         changed = threading.Event()
-        if max_wait:
-            self._waiting.add(changed)
+        self._waiting.add(changed)
         try:
             while True:
                 with self._endpoints_lock:
@@ -274,7 +334,7 @@ class HttpServer(ThreadingHTTPServer):
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         # Accept a connection only once data has arrived, which saves one wakeup per health check.
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_DEFER_ACCEPT, 1)
-        self.socket.settimeout(REQUEST_SECONDS)
+        self.socket.setblocking(False)
         TCPServer.server_bind(self)
 
     def verify_request(self, request: Any, client_address: Any) -> bool:

@@ -137,7 +137,7 @@ def read_session(path: str) -> str:
     return session
 
 
-def _parse_reply(document: bytes) -> Any:
+def _parse_reply(document: bytes) -> xmlrpc.client.Unmarshaller:
     """Parse an XML-RPC response. xmlrpc.client.loads would make a Python call for each escaped character of a pool."""
     target = xmlrpc.client.Unmarshaller()
     # Without an encoding, it takes the text as expat has decoded it.
@@ -147,7 +147,7 @@ def _parse_reply(document: bytes) -> Any:
     parser.StartElementHandler, parser.EndElementHandler = target.start, target.end
     parser.CharacterDataHandler = target.data
     parser.Parse(document, True)
-    return target.close()
+    return target
 
 
 # An idle oned sends its agent the same small response several times a second.
@@ -155,7 +155,8 @@ _parse_small_reply = functools.lru_cache(maxsize=8)(_parse_reply)
 
 
 def _reply(document: bytes) -> Any:
-    return _parse_small_reply(document) if len(document) < CACHED_BYTES else _parse_reply(document)
+    # close() raises a fault, such as the response to each knock, and the cache would not keep an exception.
+    return (_parse_small_reply if len(document) < CACHED_BYTES else _parse_reply)(document).close()
 
 
 @functools.lru_cache(maxsize=64)

@@ -4,13 +4,17 @@
 from __future__ import annotations
 
 import contextlib
+import random
 import socket
 import struct
 import time
+from http import client
+from unittest import mock
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.health_agent.http_server import (
     MAX_CLIENT_CONNECTIONS,
+    MAX_PARSED,
     MAX_REQUEST_BYTES,
 )
 
@@ -232,3 +236,32 @@ def test_agent_assumes_haproxy_sees_it_as_up_until_its_last_200_expires_or_it_se
     http.leads = False
     assert b" 503 " in http.send(long_poll_request("0", "UP").replace(b"HTTP/1.1", b"HTTP/1.0"))
     assert not http.server.is_considered_up(time.monotonic())
+
+
+def test_repeated_check_is_parsed_once_and_gets_the_current_state() -> None:
+    http, check = RunningServer(), long_poll_request("0", "UP").replace(b"HTTP/1.1", b"HTTP/1.0")
+    with mock.patch.object(client, "parse_headers", wraps=client.parse_headers) as parse:
+        for leads in (True, False, True):
+            http.leads = leads
+            assert (b" 200 " if leads else b" 503 ") in http.send(check)
+            assert http.server.is_considered_up(time.monotonic()) is leads
+    assert parse.call_count == 1
+    assert b" 403 " in http.send(check, source="127.0.0.2")
+
+
+def test_repeated_input_gets_the_same_responses_in_bounded_memory() -> None:
+    http, rng = RunningServer(), random.Random(1)
+    for number in range(4 * MAX_PARSED):
+        method, path = rng.choice(("GET", "HEAD", "POST")), rng.choice(("/a", "/b", "/leader"))
+        data = rng.choice((b"", b"", GET)) + f"{method} {path}?{number} HTTP/1.0\r\n\r\n".encode()
+        assert http.send(data) == http.send(data) != b""
+        assert len(http.server.parsed) <= MAX_PARSED
+
+
+def test_start_of_a_request_is_not_taken_for_an_earlier_request(http: RunningServer) -> None:
+    for path, status in ((b"a", b" 200 "), (b"b", b" 404 ")):
+        with http.open() as connection:
+            connection.sendall(GET + b"GET /")
+            read_response(connection)
+            connection.sendall(path + b" HTTP/1.0\r\n\r\n")
+            assert status in read_until_closed(connection)

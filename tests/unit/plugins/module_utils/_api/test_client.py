@@ -6,6 +6,7 @@ import ssl
 import subprocess
 import sys
 import time
+import xmlrpc.client
 from collections.abc import Callable
 from pathlib import Path
 
@@ -300,3 +301,12 @@ def test_api_client_and_zone_evaluation_run_without_ansible(tmp_path: Path) -> N
         check=True,
     )
     assert done.stdout.split() == ["no_service", "False"]
+
+
+def test_repeated_fault_is_parsed_once_and_raised_each_time() -> None:
+    document = xmlrpc.client.dumps(xmlrpc.client.Fault(-506, "unknown")).encode()
+    client_module._parse_small_reply.cache_clear()
+    for _call in range(3):
+        with pytest.raises(xmlrpc.client.Fault, match="-506"):
+            client_module._reply(document)
+    assert client_module._parse_small_reply.cache_info().hits == 2
