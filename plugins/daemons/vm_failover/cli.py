@@ -14,7 +14,7 @@ import traceback
 
 from ...module_utils._opennebula.paths import ONE_AUTH
 from ..lib.journal import ERROR, log
-from .config import CONFIG, Config
+from .config import CALL_TIMEOUT_S, CONFIG, Config
 
 # The exit status for an invalid command line, and for `reaches` without an answer.
 USAGE = 2
@@ -111,21 +111,24 @@ def _become_owner(path: str) -> None:
 
 def _run_on_frontend(options: argparse.Namespace, config: Config) -> int:
     from ...module_utils._api.client import CallError, Client, CredentialsError, read_session
-    from . import commands
-    from .service import CALL_TIMEOUT_S, HaManager
 
     auth = os.environ.get("VM_FAILOVER_AUTH", ONE_AUTH)
     try:
         if options.command is None:
+            from .service import HaManager
+
             HaManager(config, lambda: read_session(auth)).run()
         oned = Client(config.endpoint, read_session(auth), CALL_TIMEOUT_S)
-        if options.command == "is-off":
-            return commands.is_off(config, oned, options.node)
-        _become_owner(auth)
         if options.command == "status":
             from . import status
 
+            _become_owner(auth)
             return status.show(config, oned, options.json, options.peer_timeout or status.PEER_TIMEOUT_S)
+        from . import commands
+
+        if options.command == "is-off":
+            return commands.is_off(config, oned, options.node)
+        _become_owner(auth)
         if options.command == "finish-network":
             return commands.finish_networks(config, oned, options.vms)
         if options.command == "shutdown":

@@ -14,6 +14,7 @@ from .agent.protocol import PORT
 from .ceph import Ceph
 from .decide.state import Policy
 
+CALL_TIMEOUT_S = 10.0
 CONFIG = "/etc/nebula-ha/vm-failover.json"
 RUNTIME_DIRECTORY = "/run/nebula-vm-failover"
 # Messages for the operator, which the health report reads.

@@ -26,7 +26,7 @@ from .act.network_steps import NetworkSteps
 from .act.node_steps import NodeSteps
 from .act.step_down import StepDown
 from .act.vm_steps import CLAIMS, VmSteps
-from .config import Config
+from .config import CALL_TIMEOUT_S, Config
 from .decide.faults import describe_fault
 from .decide.fencing import manual_fencing_hint, suspects
 from .decide.head_start import HeadStarts
@@ -50,7 +50,6 @@ MIN_PAUSE_S = 0.1
 FAST_POLL_S, FAST_S = 0.3, 5.0
 # The other front-ends need about this long to answer, so they are asked before a node's timeout ends.
 CONFIRM_S = 3.0
-CALL_TIMEOUT_S = 10.0
 # The zone is read at every poll for BUSY_S after anything has changed, and otherwise every IDLE_S.
 BUSY_S = 90.0
 IDLE_S = 10.0

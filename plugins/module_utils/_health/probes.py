@@ -10,6 +10,7 @@ returns.
 
 from __future__ import annotations
 
+import codecs
 import contextlib
 import http.client
 import json
@@ -79,6 +80,8 @@ def run_probes(probes: Probes, abandoned: dict[str, int] | None = None) -> dict[
     A caller that repeats probes passes the same `abandoned` each time. It holds the process group of each probe that
     timed out. Such a probe fails without a new process until that group has exited, or blocked ones would pile up.
     """
+    # Each child that connects anywhere would import this, which costs as much as its fork.
+    codecs.lookup("idna")
     start = time.monotonic()
     abandoned = {} if abandoned is None else abandoned
     for name in [name for name, pid in abandoned.items() if _has_exited(pid)]:

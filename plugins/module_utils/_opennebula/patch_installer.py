@@ -11,6 +11,7 @@ import stat
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import asdict, dataclass, field, replace
+from functools import cache
 
 from .._system import safe_paths
 from .._system.safe_paths import DIRECTORY_MODE, Access
@@ -105,6 +106,12 @@ def _read(path: str) -> File | None:
     return File(found[0].decode("utf-8", "surrogateescape"), Access.from_status(found[1])) if found else None
 
 
+def _resolve(top: str, relative: str) -> str:
+    # A driver may be a link to another. oneadmin owns them, so safe_paths judges a link out of the tree.
+    real = os.path.relpath(os.path.realpath(f"{top}/{relative}"), os.path.realpath(top))
+    return f"{top}/{relative if real.startswith(os.pardir) else real}"
+
+
 def _is_tightened(found: Access, wanted: Access) -> bool:
     """Return whether only the group and others have lost rights, which a package's script may take from the drivers."""
     return found.uid == wanted.uid and found.mode | (wanted.mode & ~stat.S_IRWXU) == wanted.mode
@@ -116,18 +123,19 @@ class _Draft:
     def __init__(self, trees: Mapping[str, str]) -> None:
         self.trees = trees
         self.files: dict[str, File | None] = {}
+        # Many patches name the same files, and health makes a plan every 20 s.
+        self.read_original = cache(_read)
+        self._resolve = cache(_resolve)
 
     def locate(self, name: str) -> Iterator[str]:
         """Yield the path for a name in the table, unless it is in a tree that only front-ends have."""
         tree, _slash, relative = name.partition("/")
         if top := self.trees.get(tree):
-            # A driver may be a link to another. oneadmin owns them, so safe_paths judges a link out of the tree.
-            real = os.path.relpath(os.path.realpath(f"{top}/{relative}"), os.path.realpath(top))
-            yield f"{top}/{relative if real.startswith(os.pardir) else real}"
+            yield self._resolve(top, relative)
 
     def read(self, path: str) -> File | None:
         """Return a file with the changes so far."""
-        return self.files[path] if path in self.files else _read(path)
+        return self.files[path] if path in self.files else self.read_original(path)
 
     def find_needed(self, patch: Patch) -> dict[str, str]:
         """Return the code that a patch relies on, by need and file, or raise PatchError."""
@@ -219,7 +227,7 @@ def plan_host(table: Table, former: Sequence[Patch] = (), root: str = "") -> Pla
                     plan.missing.add(patch.name)
             except (PatchError, OSError) as error:
                 plan.faults.append(Fault(patch, str(error)))
-        changes = (Change(path, _read(path), file) for path, file in draft.files.items())
+        changes = (Change(path, draft.read_original(path), file) for path, file in draft.files.items())
         plan.changes += [change for change in changes if change.before != change.after]
     # Drivers run meanwhile, so a file must exist for as long as a line loads it.
     plan.changes.sort(key=lambda change: (change.after is None, change.before is not None))

@@ -11,7 +11,7 @@ from dataclasses import dataclass, field
 from functools import lru_cache
 from typing import Any
 
-from .ruby_outline import find_methods, strip_comments
+from .ruby_outline import Method, find_methods, strip_comments
 
 _METHOD = re.compile(r"([A-Z]\w*[#.]\w+[?!]?)(?:/(\d+))?")
 
@@ -60,15 +60,20 @@ def _parse_version(text: str) -> list[int]:
     return [int(number) for number in re.findall(r"\d+", text)]
 
 
-# Health asks about the same files with every probe.
+@lru_cache(maxsize=128)
+def _outline(text: str) -> tuple[str, Mapping[str, Method]]:
+    code = strip_comments(text)
+    return code, find_methods(code)
+
+
+# A front-end that is also a node has each driver twice.
 @lru_cache(maxsize=128)
 def find_needed(text: str, *needs: str) -> Sequence[str]:
     """Return the code that meets each need, or raise PatchError.
 
     A need is a Ruby method such as `Class#name`, with `/2` if it must have two parameters, or a regular expression.
     """
-    code = strip_comments(text)
-    methods, found = find_methods(code), []
+    (code, methods), found = _outline(text), []
     for need in needs:
         if named := _METHOD.fullmatch(need):
             name, count = named.groups()
@@ -86,7 +91,7 @@ def find_needed(text: str, *needs: str) -> Sequence[str]:
 
 def remove_line(text: str, line: str) -> str:
     """Return the text without a line."""
-    return re.sub(rf"(?m)^{re.escape(line)}(\n|\Z)", "", text)
+    return re.sub(rf"(?m)^{re.escape(line)}(\n|\Z)", "", text) if line in text else text
 
 
 def insert_line(text: str, edit: Edit, own_lines: Collection[str]) -> str:
@@ -98,7 +103,8 @@ def insert_line(text: str, edit: Edit, own_lines: Collection[str]) -> str:
     pattern = edit.after or edit.before
     if not pattern:
         return text if edit.line in lines else "\n".join([*lines, edit.line, ""])
-    anchors = [number for number, line in enumerate(lines) if line not in own_lines and re.search(pattern, line)]
+    matches = re.compile(pattern).search
+    anchors = [number for number, line in enumerate(lines) if matches(line) and line not in own_lines]
     if len(anchors) != 1:
         raise PatchError(f"has {len(anchors)} lines that match {pattern}, instead of one")
     position = anchors[0] + bool(edit.after)

@@ -12,6 +12,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._health.checks.patches i
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.patch_installer import TABLE, check_release
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.patches import Edit, Patch, insert_line, remove_line
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.ruby_outline import find_methods
+from ansible_collections.nebula.ha.plugins.module_utils._system import safe_paths
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -199,3 +200,11 @@ def test_methods_belong_to_their_innermost_class(parameters, separator):
         f"module A::B\n  class C\n    def x({separator.join(parameters)})\n    end\n  end\n  def y?\n  end\nend\ndef z"
     )
     assert {name: one.parameters for name, one in find_methods(code).items()} == {"C#x": len(parameters), "B#y?": 0}
+
+
+def test_each_probe_reads_a_driver_once(install, driver, tmp_path):
+    install(FIX, OTHER)
+    for _probe in range(2):
+        with mock.patch.object(safe_paths, "read_file", wraps=safe_paths.read_file) as read:
+            assert probe_patches({}, str(tmp_path)) == {"missing": []}
+        assert read.call_args_list.count(mock.call(str(driver))) == 1

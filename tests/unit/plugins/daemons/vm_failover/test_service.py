@@ -3,6 +3,8 @@
 
 from __future__ import annotations
 
+import sys
+
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.lib import events, ssh
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover import account
@@ -280,3 +282,14 @@ def test_forced_probes_of_a_returned_node_are_rate_limited(site, monkeypatch):
     monkeypatch.setattr(site.cloud, "_host_status", lambda number, _status: number)
     site.poll(12)
     assert site.cloud.calls.count("host.status") == 2
+
+
+def test_status_command_does_not_import_the_manager(site, monkeypatch):
+    (site.directory / "auth").write_text(SESSION)
+    monkeypatch.setenv("VM_FAILOVER_CONFIG", str(site.directory / "config"))
+    monkeypatch.setenv("VM_FAILOVER_AUTH", str(site.directory / "auth"))
+    monkeypatch.setattr("threading.excepthook", None)
+    package = main.__module__.rpartition(".")[0]
+    monkeypatch.setitem(sys.modules, f"{package}.service", None)
+    monkeypatch.setattr(f"{package}.status.show", lambda *_arguments: 0)
+    assert main(["status"]) == 0

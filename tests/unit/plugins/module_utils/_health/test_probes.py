@@ -5,6 +5,8 @@ from __future__ import annotations
 
 import os
 import random
+import subprocess
+import sys
 import time
 from collections.abc import Callable
 from pathlib import Path
@@ -127,3 +129,13 @@ def test_package_versions_agree_with_dpkg_query(tmp_path, monkeypatch):
     rows = probes.output("dpkg-query", f"--admindir={tmp_path}", "-Wf", "${Package} ${db:Status-Status} ${Version}\n")
     expected = {name: version for name, state, version in map(str.split, rows.splitlines()) if state == "installed"}
     assert {f"p{number}": found for number in range(40) if (found := probes.package(f"p{number}"))} == expected != {}
+
+
+def test_probes_inherit_the_codec_for_host_names():
+    script = f"""
+import sys
+sys.path = {sys.path!r}
+from {probes.__name__} import run_probes
+assert run_probes(dict(one=(lambda: dict(loaded="encodings.idna" in sys.modules), {TIMEOUT_S})))["one"]["loaded"]
+"""
+    subprocess.run([sys.executable, "-Sc", script], check=True)
