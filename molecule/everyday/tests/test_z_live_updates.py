@@ -13,7 +13,7 @@ from tests.support.everyday.pages import Pages
 from tests.support.zone.api import wait_for
 
 LIMIT_S = 2
-SHOWS = "[...document.querySelectorAll('tr')].some((row) => /%s.*%s/i.test(row.textContent))"
+SHOWS = r"/%s\s*%s/i.test(document.body.textContent)"
 # The page takes the time itself, because WebDriver is slow.
 WATCH = """
     window.shownAt = 0
