@@ -6,8 +6,8 @@
   vars:
     # Preflight has read these facts before the run's changes.
     __health_new_release: >-
-      {{ not ansible_check_mode and groups['nodes'] | default([]) | length > 0 and (
-      false in groups['frontends'] | map('extract', hostvars) | map(attribute='__preflight_facts.facts.opennebula.ours', default=true)
+      {{ not ansible_check_mode and groups['nodes'] | default([]) | length > 0 and
+      (false in groups['frontends'] | map('extract', hostvars) | map(attribute='__preflight_facts.facts.opennebula.ours', default=true)
       or 'opennebula' in groups['frontends'] | map('extract', hostvars) | map(attribute='ansible_facts.packages_outdated', default=[])
       | flatten) }}
     __health_lines:
