@@ -9,17 +9,7 @@
   any_errors_fatal: true
   tasks:
     - name: Try the patches on the new packages
-      ansible.builtin.include_role:
-        name: nebula.ha.repository
-        tasks_from: check.yml
-        rolespec_validate: false
-        apply:
-          tags: [always]
-      when: >-
-        inventory_hostname == ansible_play_hosts | map('extract', hostvars) | selectattr('ansible_facts.packages_outdated', 'defined')
-        | selectattr('ansible_facts.packages_outdated', 'contains', 'opennebula') | map(attribute='inventory_hostname')
-        | first | default('')
-      tags: [always]
+      ansible.builtin.import_role: {name: nebula.ha.repository, tasks_from: check.yml, rolespec_validate: false}
 
 # Before any change, so that an interrupted run leaves the record too.
 - name: Record the absent hosts

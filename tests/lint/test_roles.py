@@ -97,8 +97,7 @@ def test_playbooks_that_reuse_the_deployment_roles_leave_argument_validation_to_
     for play in read_plays(f"{playbook}.yml"):
         assert "roles" not in play
         for task in play.get("tasks", []):
-            role = task.get("ansible.builtin.import_role") or task["ansible.builtin.include_role"]
-            assert role["rolespec_validate"] is False
+            assert task["ansible.builtin.import_role"]["rolespec_validate"] is False
 
 
 @pytest.mark.parametrize("role", ROLES, ids=lambda role: role.name)

@@ -1,4 +1,14 @@
 ---
-# Called by site on one front-end that is due for an update. The role patches has the table, and reads the source from this role.
+# One front-end that is due for an update suffices. The role patches has the table, and reads the source from this role.
 - name: Check the new release's packages
-  ansible.builtin.import_role: {name: nebula.ha.patches, tasks_from: check.yml, rolespec_validate: false}
+  ansible.builtin.include_role:
+    name: nebula.ha.patches
+    tasks_from: check.yml
+    rolespec_validate: false
+    apply:
+      tags: [always]
+  when: >-
+    inventory_hostname == ansible_play_hosts | map('extract', hostvars) | selectattr('ansible_facts.packages_outdated', 'defined')
+    | selectattr('ansible_facts.packages_outdated', 'contains', 'opennebula') | map(attribute='inventory_hostname')
+    | first | default('')
+  tags: [always]

@@ -71,7 +71,8 @@ def test_probe_receives_global_settings_and_the_options_of_its_role(run: Run, mo
     result = run(
         "machine_info", timeout=99, settings={"limit": 3, "port": 4}, cache={"address": "127.0.0.1", "port": 5}
     )
-    assert result["looks"] == {"it": {"limit": 3, "address": "127.0.0.1", "port": 5, "timeout": 99, "failure": None}}
+    options = {"names": [], "limit": 3, "address": "127.0.0.1", "port": 5, "timeout": 99}
+    assert result["looks"] == {"it": {**options, "failure": None}}
 
 
 def test_zero_probe_timeout_is_rejected(run: Run) -> None:
