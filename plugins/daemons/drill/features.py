@@ -209,5 +209,5 @@ def check_all(config: ZoneConfig, api: Api, options: Options, skipped: list[str]
         except (CloudError, CallError) as error:
             failures.append(end_sentence(f"Check {name}: {error}"))
     if failures:
-        raise CloudError(" ".join(failures))
+        raise CloudError(" ".join(failures).removesuffix("."))
     return time.monotonic() - began
