@@ -117,6 +117,9 @@ def restore(module: AnsibleModule, state: Path, root: str) -> None:
         if added := sorted(list_packages(root).keys() - saved):
             run(*dpkg, "--force-remove-reinstreq", "--remove", *added)
         run(*dpkg, "--force-overwrite,breaks", "--install", *(state.with_name(f"{name}.deb") for name in saved))
+        # dpkg drops a package without files of its own while the others' dependencies do not match its version.
+        if dropped := sorted(saved.keys() - list_packages(root).keys()):
+            run(*dpkg, "--install", *(state.with_name(f"{name}.deb") for name in dropped))
     finally:
         service_policy.remove(f"{root}/", module.warn)
     run("tar", "--extract", "--file", state.with_name(ARCHIVE), f"--directory={root}/")
