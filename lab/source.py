@@ -9,6 +9,7 @@ from __future__ import annotations
 import contextlib
 import hashlib
 import json
+import re
 import shutil
 import sys
 import tempfile
@@ -178,6 +179,11 @@ def publish_folder(packages: Path, target: Path, origin: str) -> None:
     for path in target.iterdir():
         path.chmod(0o644)  # apt reads the files as an unprivileged user
     stamp.write_text(mark)
+
+
+def replace_packages(packages: Path, target: Path) -> None:
+    """Publish other packages in a repository. It keeps its origin, because apt refuses a change of it."""
+    publish_folder(packages, target, re.findall(r"(?m)^Origin: (.*)", (target / "Release").read_text())[0])
 
 
 def sign(target: Path) -> None:

@@ -11,7 +11,7 @@ import pytest
 
 from lab.hosts.plan import Lab
 from lab.molecule import releases
-from lab.source import publish_folder
+from lab.source import replace_packages
 from tests.support.client import trial
 from tests.support.client.evaluation import find_avoidable_failures
 from tests.support.drift.play import ROOT, Run, run
@@ -42,7 +42,7 @@ def changes(lab: Lab, inventory: Path, tmp_path_factory: pytest.TempPathFactory)
 
     def release(number: int) -> Run:
         name = f"7.4.{number}"
-        publish_folder(releases.build(name, tmp_path_factory.mktemp("release")), lab.repository, origin=name)
+        replace_packages(releases.build(name, tmp_path_factory.mktemp("release")), lab.repository)
         return play("site", "frontends", one_version=name)
 
     ways = (

@@ -15,7 +15,7 @@ from testinfra.host import Host
 from lab.hosts import machines
 from lab.hosts.plan import Lab
 from lab.molecule import releases
-from lab.source import publish_folder
+from lab.source import replace_packages
 from tests.support.client.evaluation import compare_writes
 from tests.support.client.open_connections import held
 from tests.support.client.rpc import call
@@ -178,7 +178,7 @@ def publish_faulty(release: str, files: Mapping[str, str], lab: Lab, directory: 
     """Publish a release with these files in place of the cloud's own, and return the option that declares it."""
     packages = releases.build(release, directory)
     releases.replace_files(packages, files)
-    publish_folder(packages, lab.repository, origin="a later release")
+    replace_packages(packages, lab.repository)
     return f"--extra-vars=one_version={release}"
 
 
@@ -240,7 +240,7 @@ def upgrade(
 ) -> RollingChange:
     """Publish a later release of the series, and declare it."""
     packages = releases.build(NEXT_RELEASE, tmp_path_factory.mktemp("release"))
-    publish_folder(packages, lab.repository, origin="a later release")
+    replace_packages(packages, lab.repository)
     declared[:] = DECLARED
     before = term(zone)
     step = under_writes(zone, "released-", NAMES, lambda: run("playbooks/site.yml", inventory, *DECLARED))

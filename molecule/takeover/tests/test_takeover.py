@@ -21,7 +21,7 @@ import pytest
 from testinfra.host import Host as Machine
 
 from lab.molecule import releases
-from lab.source import publish_folder
+from lab.source import replace_packages
 from tests.support.backup.steps import ask, restore, terminate
 from tests.support.client.web import open_browser
 from tests.support.drift.fingerprints import differences, fingerprint
@@ -215,7 +215,7 @@ def customized(request, zone, lab, standin, tmp_path_factory) -> None:
             published = releases.build(LATER, tmp_path_factory.mktemp("release"))
             for package in lab.repository.glob("*.deb"):
                 shutil.copy(package, published)
-            publish_folder(published, lab.repository, origin="two releases")
+            replace_packages(published, lab.repository)
 
     if not FIRST_FORMAT:
         request.getfixturevalue("before" if HYPERCONVERGED else "guest")
