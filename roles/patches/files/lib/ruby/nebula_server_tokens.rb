@@ -1,10 +1,10 @@
 # frozen_string_literal: true
 
+# Written by nebula.ha.patches (docs/upstream.md, server_tokens).
+# Runs OpenNebula's own check of a server token inside the driver, instead of in a new Ruby process. Nothing is cached.
 require 'base64'
 require 'opennebula/server_cipher_auth'
 
-# Written by nebula.ha.patches (docs/upstream.md, server_tokens).
-# Runs OpenNebula's own check of a server token inside the driver, instead of in a new Ruby process. Nothing is cached.
 module NebulaServerTokens
 
     # The packaged script still handles every token that is not accepted here, and logs the reason.

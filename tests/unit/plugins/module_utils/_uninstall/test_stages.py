@@ -290,3 +290,10 @@ def test_every_configuration_directory_of_the_roles_is_covered():
     covered = (*files.SEARCHED, *files.UNMARKED, *files.WITH_BLOCKS, "etc/nebula-ha", "etc/one")
     assert written
     assert [name for name in written if not name.startswith(covered) and not name.startswith("usr/share/OVMF")] == []
+
+
+@pytest.mark.parametrize("pattern", ["patches/files/lib/*/*", "sunstone/files/nebula_*.rb"])
+def test_files_that_the_roles_add_to_opennebulas_libraries_are_recognized(pattern):
+    added = sorted(ROLES.glob(pattern))
+    assert added
+    assert [path.name for path in added if not files.has_header(path)] == []
