@@ -81,4 +81,8 @@ def describe_plan(original: Original, frontends: int, virtual_ip: str, db_passwo
         )
     if original.mariadb and original.db_password != db_password:
         lines.append("The database password is replaced with the vault's.")
+    lines.append(
+        "serveradmin's password is replaced. The API gate refuses a portal or another program that uses a server "
+        "account, unless one_server_accounts has its address."
+    )
     return lines

@@ -96,6 +96,7 @@ def test_check_mode_returns_the_pauses_and_saves_nothing(stage: Run, tmp_path: P
     plan = " ".join(stage(state="saved", check=True)["plan"])
     assert "one front-end at a time" in plan and "The API pauses once" in plan
     assert f"{VIRTUAL_IP} stays on its host until keepalived" in plan
+    assert "serveradmin's password is replaced" in plan and "one_server_accounts" in plan
     assert not (tmp_path / "saved").exists()
 
 
