@@ -288,6 +288,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._opennebula.releases imp
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.series import SERIES
 from ansible_collections.nebula.ha.plugins.module_utils._system.dpkg import installed, is_unfinished, was_interrupted
 from ansible_collections.nebula.ha.plugins.module_utils._system.facts import can_write, collect_facts, read
+from ansible_collections.nebula.ha.plugins.module_utils._system.hidden_options import HiddenOptions
 from ansible_collections.nebula.ha.plugins.module_utils._system.membership import parse_members, read_missed
 from ansible_collections.nebula.ha.plugins.module_utils._system.proxy_files import has_proxy_settings
 
@@ -552,9 +553,15 @@ def update_facts(root: str) -> dict[str, Any]:
     }
 
 
+class Module(HiddenOptions, AnsibleModule):
+    """Hides the source, whose URL may have a login."""
+
+    hidden = ("source",)
+
+
 def main() -> None:
     """Gather the facts and exit."""
-    module = AnsibleModule(
+    module = Module(
         argument_spec={
             "address": {"type": "str"},
             "floating_address": {"type": "str", "default": ""},

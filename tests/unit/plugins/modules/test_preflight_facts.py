@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.nebula.ha.plugins.module_utils._system.proxy_files import CURLRC, RESTIC_DRIVER
 from ansible_collections.nebula.ha.plugins.modules import preflight_facts
 
@@ -47,6 +48,17 @@ def test_facts_describe_a_fresh_host(run: Run, root: Path) -> None:
     assert facts["opennebula"]["oneadmin_password_fits"] is None
     assert facts["memory_mb"] > 100 and facts["free_mb"]["/var/lib"] > 0
     assert facts["addresses"] is None or "127.0.0.1" in facts["addresses"]
+
+
+@pytest.mark.parametrize("login", ["alice:s3cret", "s3cret"])
+def test_login_of_a_mirror_is_neither_logged_nor_returned(
+    run: Run, root: Path, monkeypatch: pytest.MonkeyPatch, login: str
+) -> None:
+    logged = []
+    monkeypatch.setattr(AnsibleModule, "log", lambda _self, *args, **more: logged.append((args, more)))
+    result = run("preflight_facts", root=str(root), source=f"https://{login}@mirror.example.org/one")
+    assert str(root) in str(logged) and not result["failed"]
+    assert "s3cret" not in f"{result} {logged}"
 
 
 def test_facts_describe_a_deployed_front_end(run: Run, root: Path) -> None:
