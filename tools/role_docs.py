@@ -173,14 +173,12 @@ def playbook_rows() -> list[str]:
     return rows
 
 
-def role_rows() -> list[str]:
-    """List every role with the short description from its argument spec."""
-    rows = []
-    for role in roles():
-        specs = load_entry_points(role)
-        said = sentence(next(iter(specs.values()))["short_description"]) + ("" if "main" in specs else " (internal)")
-        rows.append(f"| [`{role.name}`](../roles/{role.name}/README.md) | {said} |")
-    return rows
+def role_links() -> str:
+    """Link to every role's README."""
+    return ",\n".join(
+        f"[`{role.name}`](../roles/{role.name}/README.md){'' if 'main' in load_entry_points(role) else ' (internal)'}"
+        for role in roles()
+    )
 
 
 def plugin_rows(folder: str) -> list[str]:
@@ -208,13 +206,13 @@ def reference(text: str) -> str:
     """Update docs/reference.md with every playbook, role, public plugin and former name."""
     tables = {
         "Playbooks": ("Playbook", playbook_rows()),
-        "Roles": ("Role", role_rows()),
         "Modules": ("Module", plugin_rows("modules")),
         "Filters": ("Filter", plugin_rows("filter")),
         "Callbacks": ("Callback", plugin_rows("callback")),
     }
     for heading, (kind, rows) in tables.items():
         text = replaced(text, f"## {heading}", "\n".join([f"| {kind} | Description |", "|---|---|", *rows]))
+    text = replaced(text, "## Roles", role_links())
     return replaced(text, "## Former names", former_table())
 
 
