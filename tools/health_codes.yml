@@ -95,7 +95,8 @@ failover_waits: The HA manager [needs an operator](vm-ha.md#why-did-my-vm-not-fa
 names_lost: A host cannot resolve a node's name, and so cannot send VMs there.
 node_duplicate: A node is registered twice, so its capacity counts twice.
 host_unknown: OpenNebula has a host that the group `nodes` lacks.
-conntrack_nearly_full: A node's [connection table](../roles/kvm_node/README.md#connection-tracking) is 80% full. A full one drops new connections.
+conntrack_nearly_full: >-
+  A node's [connection table](../roles/kvm_node/README.md#connection-tracking) is 80% full. A full one drops new connections.
 scheduler_stalled: VMs are pending, but [none was placed](../roles/health/README.md#scheduler) for 10 minutes.
 vm_filter_down: A node has not loaded its filter, so VMs can spoof addresses.
 vm_unfiltered: Some VMs have no spoofing filter, such as those started before it.
