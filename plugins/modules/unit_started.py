@@ -13,7 +13,7 @@ description:
   - A start can legitimately take long. For example, the start guard of a returning front-end delays oned until the
     other servers have confirmed which log records are committed. C(systemctl start) would block silently, while this
     module fails after O(wait) seconds with the unit's status text.
-  - The module keeps waiting if the service exits during startup and systemd restarts it.
+  - By default, the module keeps waiting if the service exits during startup and systemd restarts it.
   - Changed unit files are reloaded first.
   - An error carries the last lines of the unit's journal.
 version_added: 0.4.0
@@ -48,6 +48,11 @@ options:
     description: Seconds to wait for the unit to become active. A timeout does not cancel the start.
     type: int
     default: 120
+  fail_on_crash_loop:
+    description: Fail as soon as systemd has restarted the service three times.
+    type: bool
+    default: false
+    version_added: 0.7.0
 seealso:
   - module: nebula.ha.unit_info
 """
@@ -88,6 +93,7 @@ def main() -> None:
             "state": {"type": "str", "choices": ["started", *VERBS], "default": "started"},
             "enabled": {"type": "bool"},
             "wait": {"type": "int", "default": 120},
+            "fail_on_crash_loop": {"type": "bool", "default": False},
         },
         supports_check_mode=True,
     )
@@ -100,7 +106,7 @@ def main() -> None:
     if module.params["state"] in VERBS and before.get("ActiveState") not in ("inactive", "failed"):
         run_systemctl(module, VERBS[module.params["state"]], name)
         changed = True
-    started = start_unit(module, name, before, module.params["wait"])
+    started = start_unit(module, name, before, module.params["wait"], module.params["fail_on_crash_loop"])
     module.exit_json(changed=changed or started, seconds=round(time.monotonic() - began, 1))
 
 

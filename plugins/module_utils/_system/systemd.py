@@ -159,7 +159,9 @@ def enable_unit(module: Module, name: str, unit: Mapping[str, str], wanted: bool
     return True
 
 
-def start_unit(module: Module, name: str, unit: Mapping[str, str], wait: Optional[float]) -> bool:
+def start_unit(
+    module: Module, name: str, unit: Mapping[str, str], wait: Optional[float], fail_on_crash_loop: bool = False
+) -> bool:
     """Start a unit and wait until it is active, or fail with its status. Return whether that is a change.
 
     If `wait` is None, only request the start.
@@ -175,12 +177,17 @@ def start_unit(module: Module, name: str, unit: Mapping[str, str], wait: Optiona
     run_systemctl(module, "start", "--no-block", name)
     if wait is None:
         return True
+    first = unit
     while True:
         unit = unit_state(module, name)
         if unit.get("ActiveState") == "active":
             return True
         if unit.get("ActiveState") == "failed":
             fail_with_journal(module, f"{name} failed to start ({unit.get('Result')}).", [name])
+        # systemd resets its count of restarts at some point after a manual start.
+        first = min(first, unit, key=lambda state: int(state.get("NRestarts") or 0))
+        if fail_on_crash_loop and crashed(first, unit):
+            fail_with_journal(module, f"{name} has exited {CRASHES} times during its start.", [name])
         if time.monotonic() - began >= wait:
             status = unit.get("StatusText") or f"See 'systemctl status {name}'."
             advice = "systemd keeps trying; run the playbook again when the service is up."

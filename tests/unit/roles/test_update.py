@@ -66,6 +66,7 @@ def test_failed_front_end_is_rolled_back_and_the_others_are_untouched(tmp_path, 
     calls = run_frontends(tmp_path, HOSTS, {"fe2": failure}, outdated=True, status=2)
     steps = ["saved", "stopped", "latest", "unit_started", "stopped", "restored", "unit_started"]
     assert [list_steps(calls, name) for name in HOSTS] == [[], steps, []]
+    assert [given.get("fail_on_crash_loop") for _, module, given in calls if module == "unit_started"] == [True, None]
     assert "7.4.0-1 again. The cause: It is broken. The rolling restart was" in (tmp_path / "output").read_text()
 
 

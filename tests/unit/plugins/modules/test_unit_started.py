@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from typing import Any
 
 import pytest
@@ -17,15 +17,16 @@ GUARD = "Waiting for a quorum to confirm unapplied record 4: fe2 and fe3 do not 
 def systemd(monkeypatch: pytest.MonkeyPatch) -> Systemd:
     """Provide a function that sets a unit's states, one per poll, and returns the list of systemctl commands."""
 
-    def prepare(*states: str, **more: str) -> list[str]:
+    def prepare(*states: str, restarts: Sequence[int] = (), **more: str) -> list[str]:
         commands: list[str] = []
-        left = list(states)
+        left, counts = list(states), iter(restarts)
 
         def run_command(_module: Any, command: list[str]) -> tuple[int, str, str]:
             if command[1] != "show":
                 commands.append(" ".join(command[1:]))
                 return 0, "", ""
             properties = {"LoadState": "loaded", "ActiveState": left.pop(0) if len(left) > 1 else left[0], **more}
+            properties["NRestarts"] = str(next(counts, 0))
             return 0, "".join(f"{name}={value}\n" for name, value in properties.items()), ""
 
         monkeypatch.setattr(AnsibleModule, "get_bin_path", lambda *_arguments, **_more: "/bin/systemctl")
@@ -85,6 +86,21 @@ def test_permanent_start_failure_is_reported(run: Run, systemd: Systemd) -> None
     result = run("unit_started", name="opennebula")
     assert result["failed"]
     assert "failed to start (start-limit-hit)" in result["msg"]
+
+
+@pytest.mark.parametrize("restarts", [(0, 0, 1, 2, 3), (7, 7, 0, 2, 3)])
+def test_crash_loop_ends_the_wait_only_on_request(run: Run, systemd: Systemd, restarts: Sequence[int]) -> None:
+    states = ("inactive", *["activating"] * 4, "active")
+    systemd(*states, restarts=restarts)
+    result = run("unit_started", name="opennebula", fail_on_crash_loop=True)
+    assert result["msg"] == "opennebula has exited 3 times during its start."
+    systemd(*states, restarts=restarts)
+    assert run("unit_started", name="opennebula")["changed"] is True
+
+
+def test_earlier_restarts_and_two_new_ones_are_no_crash_loop(run: Run, systemd: Systemd) -> None:
+    systemd("inactive", *["activating"] * 3, "active", restarts=(7, 7, 0, 2, 2))
+    assert run("unit_started", name="opennebula", fail_on_crash_loop=True)["changed"] is True
 
 
 @pytest.mark.parametrize(("state", "verb"), [("restarted", "restart"), ("reloaded", "reload")])

@@ -19,6 +19,8 @@
   nebula.ha.unit_started:
     name: opennebula
     wait: "{{ __frontend_start_timeout_s }}"
+    # An update can be rolled back, and the zone lacks this server until then.
+    fail_on_crash_loop: "{{ inventory_hostname in step.outdated }}"
   when: inventory_hostname not in step.staged
 
 - name: Try the operator's staged settings
