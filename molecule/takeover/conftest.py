@@ -9,12 +9,13 @@ from pathlib import Path
 
 import pytest
 
+from lab.guest import shell
 from lab.hosts.inventory import read_lab
 from lab.hosts.plan import Lab
 from lab.molecule import earlier
 from tests.support.guests.cloud import Site, hyperconverged_resources, provide, resources
 from tests.support.new_inventory import Operator, get_source
-from tests.support.takeover import FIRST_FORMAT, FROM_INIT, once
+from tests.support.takeover import FIRST_FORMAT, FROM_INIT, SELF_SERVICE, once
 
 FORMAT = Path(__file__).resolve().parent / f"format{earlier.selected_format()}"
 
@@ -61,7 +62,7 @@ def deployed(lab: Lab, inventory: Path, declared: tuple[str, ...]) -> None:
     """Run the earlier release's site.yml before any other fixture reads a host."""
 
     def deploy() -> None:
-        provide(lab)
+        provide(lab, shell.built() if SELF_SERVICE else None)
         earlier.run("site", inventory, *declared)
 
     once(lab, "deployed", deploy)

@@ -23,6 +23,8 @@ FIRST_FORMAT = earlier.selected_format() == 1
 HYPERCONVERGED = earlier.selected_format() >= 3
 # From format 4 on, `init` writes the inventory. On a real OpenNebula, the VM belongs to a tenant.
 FROM_INIT = earlier.selected_format() >= 4
+# From format 5 on, that tenant also has a VM with a snapshot, a public address and a backup of changed blocks.
+SELF_SERVICE = earlier.selected_format() >= 5
 
 
 def once(lab: Lab, name: str, stage: Callable[[], Result]) -> Result:
@@ -40,6 +42,19 @@ class Backup:
     id: str
     listing: str
     records: str
+
+
+@dataclasses.dataclass
+class Published:
+    """The tenant's VM in a private network: its public address, the ID of its boot, and what she can return to."""
+
+    id: int
+    address: str
+    boot: str
+    snapshot: int
+    snapshot_checksum: str
+    backup: int
+    backup_checksum: str
 
 
 @dataclasses.dataclass

@@ -26,6 +26,8 @@ from tests.support.backup.steps import ask, restore, terminate
 from tests.support.client.web import open_browser
 from tests.support.drift.fingerprints import differences, fingerprint
 from tests.support.drift.play import Run, run
+from tests.support.everyday import backups, gateways, snapshots
+from tests.support.everyday.tenant import Tenant, Vm
 from tests.support.guests import qemu
 from tests.support.guests.client import Client, parse, wrong
 from tests.support.guests.cloud import POWEROFF, TEMPLATE, Guest, Site
@@ -33,7 +35,17 @@ from tests.support.guests.hyperconverged import HEALING_INTERVAL_S, TIMEOUT_S, c
 from tests.support.guests.trial import REQUEST_TIMEOUT_S, served
 from tests.support.installed import run_site
 from tests.support.members.steps import check, under_writes
-from tests.support.takeover import FIRST_FORMAT, FROM_INIT, HYPERCONVERGED, Backup, Before, Takeover, once
+from tests.support.takeover import (
+    FIRST_FORMAT,
+    FROM_INIT,
+    HYPERCONVERGED,
+    SELF_SERVICE,
+    Backup,
+    Before,
+    Published,
+    Takeover,
+    once,
+)
 from tests.support.tenants import users
 from tests.support.zone.api import wait_for
 
@@ -73,6 +85,9 @@ OWN = {
 # Without shared storage, an image is stored only on the front-end that led when it was created.
 IMAGE = "/var/lib/one/datastores/1/image-of-{}"
 CEPHFS_FILE = "/var/lib/one/datastores/users-file"
+# The tenant's data lies behind the guest's records.
+DATA_START_MIB, DATA_MIB = 8, 32
+CHECKSUM = f"dd if=/dev/vda bs=1M skip={DATA_START_MIB} count={DATA_MIB} iflag=direct status=none | md5sum"
 # Read every part of a control-plane backup with the installed program's code. Print the saved database's users.
 READ_BACKUP = """
 export PYTHONPATH=$(echo /usr/local/lib/nebula-ha/backup/lib-*)
@@ -146,6 +161,19 @@ def make_backup(site: Site) -> str:
     return site.shell("one3", "nebula-backup list", 120)
 
 
+def log_in(owner: Site) -> Tenant:
+    """Log in to the web interface as the tenant."""
+    return Tenant(owner, users.list_ids(owner, "user")["alice"])
+
+
+def overwrite(address: str, mib: int) -> str:
+    """Replace the start of the tenant's data, and return the checksum of all of it."""
+    write = f"dd if=/dev/urandom of=/dev/vda bs=1M seek={DATA_START_MIB} count={mib} conv=notrunc,fsync status=none"
+    checksum = gateways.run(address, f"{write} && {CHECKSUM}", 300)
+    assert re.fullmatch(r"[0-9a-f]{32} +-", checksum), checksum
+    return checksum
+
+
 @pytest.fixture(scope="module")
 def owner(site: Site, standin: bool) -> Site:
     """The cloud as the VM's owner sees it."""
@@ -168,7 +196,42 @@ def guest(site: Site, owner: Site) -> Guest:
 
 
 @pytest.fixture(scope="module")
-def backup(site: Site, guest: Guest, backup_server: object) -> Backup:
+def published(site: Site, owner: Site, standin: bool, backup_server: object) -> Published | None:
+    """The tenant's second VM. Its disk, its snapshot and each of its backups have different data."""
+    if standin or not SELF_SERVICE:
+        return None
+
+    def prepare() -> Published:
+        tenant, size = log_in(owner), DATA_START_MIB + DATA_MIB
+        network = once(site.lab, "network", lambda: gateways.create_network(site, tenant))
+        vm = Vm(tenant, once(site.lab, "private", lambda: tenant.create("published", NIC={"NETWORK_ID": network}).id))
+        once(site.lab, "alias", lambda: gateways.publish(vm))
+        address = gateways.await_public_address(vm)
+        once(site.lab, "resized", lambda: vm.change("PUT", "diskresize", disk=0, size=str(size)))
+        gateways.expect(address, "cat /sys/block/vda/size", str(size * 2048))
+        in_snapshot, snapshot = overwrite(address, DATA_MIB), snapshots.take(vm)
+        overwrite(address, DATA_MIB)
+        backups.back_up(site, vm)
+        in_backup, image = overwrite(address, 1), backups.back_up(site, vm)
+        assert 0 < backups.count_read(site, vm, 0) < DATA_MIB * 2**20 / 2
+        overwrite(address, DATA_MIB)
+        boot = gateways.run(address, "cat /run/boot")
+        assert boot
+        return Published(vm.id, address, boot, snapshot, in_snapshot, image, in_backup)
+
+    return once(site.lab, "published", prepare)
+
+
+@pytest.fixture
+def published_vm(owner: Site, published: Published | None, takeover: Takeover) -> Vm:
+    """That VM, after a new login of its owner."""
+    if published is None:
+        pytest.skip("needs format 5 or later, and a real OpenNebula (ONE_SOURCE)")
+    return Vm(log_in(owner), published.id)
+
+
+@pytest.fixture(scope="module")
+def backup(site: Site, guest: Guest, backup_server: object, published: object) -> Backup:
     """Make a backup that has the user `earlier`, and then replace that user with `later`."""
 
     def back_up() -> Backup:
@@ -377,9 +440,12 @@ class TestHyperconverged:
         assert describe_ceph(site) == before.ceph
         assert wait_for(lambda: ceph(site, "health")["status"], "HEALTH_OK".__eq__, 120) == "HEALTH_OK"
 
-    def test_vm_is_protected_by_ha_after_the_collection_upgrade(self, report: dict[str, Any], guest: Guest) -> None:
+    def test_vm_is_protected_by_ha_after_the_collection_upgrade(
+        self, report: dict[str, Any], guest: Guest, published: Published | None
+    ) -> None:
+        running = [guest.number, *([published.id] if published else [])]
         assert report["healthy"], report["problems"]
-        assert {vm["id"]: vm["state"] for vm in report["protection"]["vms"]} == {guest.number: "protected"}
+        assert {vm["id"]: vm["state"] for vm in report["protection"]["vms"]} == dict.fromkeys(running, "protected")
 
     def test_powered_off_vm_stays_off_during_the_collection_upgrade(self, before: Before, site: Site) -> None:
         found = site.guests()[before.stopped.name]
@@ -403,6 +469,23 @@ class TestHyperconverged:
     ) -> None:
         assert site.shell("one2", "nebula-backup list", 120) == backup.listing
         assert 0 < report["backups"]["saved"] < takeover.began
+
+    def test_tenants_vm_keeps_running_at_its_public_address(self, published_vm: Vm, published: Published) -> None:
+        assert gateways.await_public_address(published_vm) == published.address
+        gateways.expect(published.address, "cat /run/boot", published.boot)
+
+    def test_tenant_reverts_to_the_earlier_releases_snapshot(self, published_vm: Vm, published: Published) -> None:
+        snapshots.revert(published_vm, published.snapshot)
+        gateways.expect(published.address, CHECKSUM, published.snapshot_checksum)
+
+    def test_tenant_restores_the_earlier_releases_changed_blocks(self, published_vm: Vm, published: Published) -> None:
+        """A restore deletes the VM's snapshots, so it follows the revert."""
+        published_vm.act("poweroff-hard", POWEROFF)
+        request = {"id": published.id, "imageId": published.backup, "incrementId": -1, "diskId": -1}
+        published_vm.owner.send("POST", "vm/restore", **request)
+        published_vm.wait_for_state(POWEROFF)
+        published_vm.act("resume")
+        gateways.expect(published.address, CHECKSUM, published.backup_checksum)
 
     def test_backup_made_by_the_earlier_release_is_readable_after_a_new_backup(
         self, backup: Backup, site: Site
