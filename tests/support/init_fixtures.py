@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 from collections.abc import Mapping
 from pathlib import Path
 
@@ -16,7 +17,8 @@ from tests.support.new_inventory import Operator, get_source
 
 @pytest.fixture(scope="session")
 def inventory() -> Path:
-    return ROOT / "molecule/first-install/inventory"
+    """The lab's inventory. NEBULA_INVENTORY selects another cloud from `init`, such as that of `takeover`."""
+    return ROOT / os.environ.get("NEBULA_INVENTORY", "molecule/first-install/inventory")
 
 
 @pytest.fixture(scope="session")
