@@ -12,6 +12,7 @@ import pytest
 from tests.support.client.browser import Visitor
 from tests.support.drift.play import ROOT
 from tests.support.everyday import storage
+from tests.support.everyday.gateways import run_from_manual
 from tests.support.everyday.pages import DIALOG, Pages, button, named, text
 from tests.support.everyday.tenant import Tenant, Vm
 from tests.support.guests.cloud import POWEROFF, RUNNING, TEMPLATE, Site
@@ -135,9 +136,13 @@ def test_tenant_makes_a_backup_and_restores_it(pages: Pages, tenant: Tenant, vm:
     assert vm.read_mark() == mark
 
 
-def test_tenant_sees_the_guests_screen(pages: Pages, browser: Visitor, tenant: Tenant) -> None:
-    """The lab's template has no screen. This VM shows its firmware's messages."""
-    vm = Vm(tenant, tenant.api.call("one.vm.allocate", "CPU=0.1\nMEMORY=32\nGRAPHICS=[TYPE=VNC,LISTEN=0.0.0.0]"))
+def test_tenant_adds_a_screen_and_opens_the_console(pages: Pages, browser: Visitor, tenant: Tenant, vm: Vm) -> None:
+    """The manual's "Open a console". The lab's template has no screen."""
+    vm.act("poweroff-hard", POWEROFF)
+    run_from_manual(tenant, "GRAPHICS", {" 7": f" {vm.id}"}, "web-interface.md")
     vm.wait_for_state(RUNNING)
-    browser.driver.get(f"{tenant.url}/fireedge/sunstone/guacamole/{vm.id}/vnc")
+    pages.open_vm(vm)
+    pages.choose(button("Console"), "VNC")
+    _pages, console = wait_for(lambda: browser.driver.window_handles, lambda found: len(found) == 2, 60, 1)
+    browser.driver.switch_to.window(console)
     assert wait_for(lambda: browser.driver.execute_script(HAS_PICTURE), bool, 120, 1)

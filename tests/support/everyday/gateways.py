@@ -14,7 +14,7 @@ from tests.support.guests.cloud import RUNNING, TEMPLATE, Site
 from tests.support.zone.api import wait_for
 
 GATEWAY, FIRST, SECOND, THIRD = "10.101.0.1", "10.101.0.10", "10.101.0.11", "10.101.0.12"
-MANUAL = Path(__file__).resolve().parents[3] / "docs/gateways.md"
+MANUAL = Path(__file__).resolve().parents[3] / "docs"
 
 
 def run(address: str, script: str, timeout: float = 20) -> str:
@@ -34,9 +34,9 @@ def forward(address: str, script: str) -> str:
     return f"timeout 10 wget -qO- --post-data='{script}' http://{address}/cgi-bin/shell || echo unreachable"
 
 
-def run_from_manual(user: Tenant, words: str, replacements: Mapping[str, str]) -> None:
+def run_from_manual(user: Tenant, words: str, replacements: Mapping[str, str], page: str = "gateways.md") -> None:
     """Run the manual's code block that has these words on a front-end, with the lab's values for its examples."""
-    (script,) = (block for block in re.findall(r"(?s)```sh\n(.*?)```", MANUAL.read_text()) if words in block)
+    (script,) = (block for block in re.findall(r"(?s)```sh\n(.*?)```", (MANUAL / page).read_text()) if words in block)
     for example, value in replacements.items():
         assert example in script
         script = script.replace(example, value)
