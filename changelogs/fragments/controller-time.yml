@@ -1,3 +1,0 @@
----
-minor_changes:
-  - Playbooks start sooner and need less CPU time on the controller.
