@@ -23,7 +23,7 @@ from tests.support.client.web import find_start_page
 from tests.support.drift.play import Run, run
 from tests.support.members.steps import Step, Zone, check, settled, under_writes, writing
 from tests.support.zone import api, database
-from tests.support.zone.raft import leader
+from tests.support.zone.raft import leader, problems
 
 NAMES = ("fe1", "fe2", "fe3")
 NEXT_RELEASE = "7.4.1"
@@ -189,6 +189,20 @@ def observe(machines: Mapping[str, Host]) -> tuple[dict[str, str], list[str]]:
     return pids, packages + [machines[name].file("/etc/one/oned.conf").sha256sum for name in NAMES]
 
 
+def wait_until_caught_up(zone: Zone, seconds: float) -> list[str]:
+    """Wait for a healthy zone in which all have the commits so far. Under writes, the latest indexes rarely agree."""
+    goal = max(one.commit for one in api.servers(zone.endpoints(NAMES), zone.session).values() if one)
+
+    def find_problems() -> list[str]:
+        servers = api.servers(zone.endpoints(NAMES), zone.session)
+        for endpoint, one in servers.items():
+            if one and one.commit >= goal:
+                servers[endpoint] = dataclasses.replace(one, index=goal, commit=goal)
+        return problems(servers)
+
+    return api.wait_for(find_problems, lambda found: not found, seconds)
+
+
 @pytest.mark.parametrize("mode", [["--check"], []], ids=["check", "run"])
 def test_release_that_a_guard_does_not_fit_is_refused_while_all_oned_run(
     mode: list[str], machines: Mapping[str, Host], lab: Lab, inventory: Path, tmp_path: Path
@@ -219,7 +233,7 @@ def test_release_whose_oned_does_not_start_is_rolled_back(
     def play() -> Run:
         failed = run("playbooks/site.yml", inventory, *declared, option)
         assert "was rolled back, and it runs OpenNebula 7.4.0" in " ".join(failed.failures)
-        assert api.wait_until_healthy(zone.endpoints(NAMES), zone.session, 60) == []
+        assert wait_until_caught_up(zone, 60) == []
         new_pids, restored = observe(machines)
         assert (restored, sum(new_pids[name] != pids[name] for name in NAMES)) == (installed, 1)
         return run("playbooks/site.yml", inventory, *declared)
