@@ -277,8 +277,8 @@ def _check_privacy(group: Collection[_Member], common: str) -> Iterator[tuple[in
         conflict = overlapping.get(own.network) or next(strangers, None)
         other = conflict or next((one for one in networks.values() if one.network != own.network), None)
         if own.port and other:
-            fix = OWN_BRIDGE
-            if own.settings.get("VLAN_ID") == other.settings.get("VLAN_ID") is not None:
+            fix, vlan = OWN_BRIDGE, own.settings.get("VLAN_ID")
+            if vlan is not None and vlan == other.settings.get("VLAN_ID"):
                 fix = "give it another VLAN_ID and, if the network exists, an unused name as BRIDGE"
                 if own.port != other.port and own.settings["VN_MAD"] == "802.1Q":
                     fix = "set BRIDGE to an unused name and, if both PHYDEVs reach the same VLAN, change VLAN_ID"
