@@ -58,7 +58,7 @@ KINDS = {
         YOU,
         "Ceph full",
         "Add a disk to each host and run nebula.ha.site. To delete images or VMs instead, first run "
-        "`ceph osd set-full-ratio 0.97`, and set it back to 0.95 afterwards.",
+        "`ceph osd set-full-ratio 0.96`, and set it back to 0.95 afterwards.",
     ),
     "ceph_nearly_full": row(
         WARNING,

@@ -45,7 +45,8 @@ KINDS = {
         WARNING,
         YOU,
         "shared storage not writable",
-        "Make UID and GID 9869 the owner of the storage's root directory, and check that it is not exported read-only.",
+        # With a full pool, ceph-fuse 18.2 also denies permission.
+        "Check that the storage is neither full nor read-only, and that UID and GID 9869 own its root directory.",
     ),
     "share_full": row(WARNING, YOU, "shared storage full", "Delete unused images, or enlarge the shared storage."),
     "share_nfs3": row(
