@@ -31,14 +31,18 @@ from .adoption import has_zone
 from .findings import Finding, format_value
 
 VERSION, SOURCE, KEY, TOKEN = "one_version", "one_source", "one_source_key", "one_enterprise_token"
+CEPH_URLS = ("one_ceph_repository", "one_ceph_repository_key")
 
 
 def warn_about_source(values: Mapping[str, Any]) -> List[str]:
     """Warn about a password in a repository URL, which every local user can read in apt's sources."""
+    fixes = {
+        **dict.fromkeys((SOURCE, KEY), f"store user:password in the vault as {TOKEN}"),
+        **dict.fromkeys(CEPH_URLS, "put the login into a file in /etc/apt/auth.conf.d on the Ceph hosts"),
+    }
     return [
-        f"{variable} contains a password, which all users on the hosts can read: remove it from the URL, and store "
-        f"user:password in the vault as {TOKEN}."
-        for variable in (SOURCE, KEY)
+        f"{variable} contains a password, which all users on the hosts can read: remove it from the URL, and {fix}."
+        for variable, fix in fixes.items()
         if re.match(r"\w+://[^/]*@", str(values.get(variable)))
     ]
 

@@ -10,6 +10,8 @@
   nebula.ha.text_files:
     files:
       /etc/apt/sources.list.d/nebula-ha-ceph.sources: "{{ lookup('nebula.ha.template', 'ceph.sources.j2') }}"
+  # The old or the new URL may contain a login.
+  diff: false
 
 # Runs every time, because an interrupted run may have written the source without fetching its lists.
 - name: Update apt's package lists

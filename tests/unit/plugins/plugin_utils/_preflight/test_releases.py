@@ -190,6 +190,13 @@ def test_password_in_a_source_url_gets_a_warning(variable: str) -> None:
     assert "one_enterprise_token" in message and "kX3vR8mQ2pLw" not in message
 
 
+@pytest.mark.parametrize("variable", ["one_ceph_repository", "one_ceph_repository_key"])
+def test_password_in_a_ceph_url_gets_a_warning(variable: str) -> None:
+    assert warn_about_source({variable: "https://mirror.example.org/ceph@squid"}) == []
+    (message,) = warn_about_source({variable: "https://user:kX3vR8mQ2pLw@mirror.example.org/ceph"})
+    assert message.startswith(f"{variable} ") and "auth.conf.d" in message and "kX3vR8mQ2pLw" not in message
+
+
 def test_enterprise_token_is_rejected_over_http() -> None:
     values = {"one_enterprise_token": "user:kX3vR8mQ2pLw", "one_source": "http://repo.example.com/one"}
     (finding,) = check_release_settings(values)
