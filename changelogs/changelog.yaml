@@ -13,9 +13,10 @@ releases:
           virtual IP. Existing zones can be adopted.
         - Virtual networks, images, templates and datastores that are declared in
           the inventory.
-      release_summary: Deploys and operates a highly available OpenNebula cloud on
-        three or more hosts. Early builds with this version number support only OpenNebula
-        6.10, and lack Ceph, VM failover, ``maintain`` and declared resources.
+      release_summary: Released on 2026-12-25. Deploys and operates a highly available
+        OpenNebula cloud on three or more hosts. Early builds with this version number
+        support only OpenNebula 6.10, and lack Ceph, VM failover, ``maintain`` and
+        declared resources.
     release_date: '2026-12-25'
   0.5.0:
     changes:
@@ -103,9 +104,10 @@ releases:
           calls it.
         - site - errors of a service that does not start include the last lines of
           its logs.
-      release_summary: 'Adds hyperconverged Ceph, an HA manager for VMs, monitoring,
-        backups and host networking. There are no releases 0.2 to 0.4: plugins that
-        name them in ``version_added`` were in later builds of 0.1.0.'
+      release_summary: 'Released on 2026-12-29. Adds hyperconverged Ceph, an HA manager
+        for VMs, monitoring, backups and host networking. There are no releases 0.2
+        to 0.4: plugins that name them in ``version_added`` were in later builds of
+        0.1.0.'
       removed_features:
         - plugin_utils - remove ``built_modules``. The ``preload`` callback ignores
           its option ``compiled``; delete ``~/.ansible/nebula.ha``.
@@ -189,10 +191,10 @@ releases:
         - service, text_files - set owners and modes, and accept ``secret_files``
           and ``directories``.
         - site - a run without changes is faster.
-      release_summary: 'Fixes vulnerabilities that any OpenNebula user could exploit:
-        update soon. Adds an HTTP proxy, alerts to chat services, a default CPU model
-        and standard names for variables. Former names keep working, and ``site``
-        takes over a cloud of any earlier version while its VMs run.'
+      release_summary: 'Released on 2026-12-30. Fixes vulnerabilities that any OpenNebula
+        user could exploit: update soon. Adds an HTTP proxy, alerts to chat services,
+        a default CPU model and standard names for variables. Former names keep working,
+        and ``site`` takes over a cloud of any earlier version while its VMs run.'
       security_fixes:
         - frontend, backup - any user could copy another user's backup into an image,
           and run commands as oneadmin through an image's ``PATH`` and other attributes.
@@ -345,11 +347,11 @@ releases:
           and ``restore_file`` get single files.
         - site - run without a host that is down, while quorum holds (``docs/server-down.md``).
           Each part has a tag, such as ``resources``.
-      release_summary: 'Fixes vulnerabilities that any OpenNebula user could exploit:
-        update soon. Read the next two sections, then run ``ansible-playbook -i inventories/mine
-        nebula.ha.site`` without tags. It restarts oned, one front-end at a time,
-        while the VMs run. To turn on a feature under "Major Changes", set its variables
-        in ``group_vars/all/cloud.yml`` and run ``site`` again.'
+      release_summary: 'Released on 2027-01-01. Fixes vulnerabilities that any OpenNebula
+        user could exploit: update soon. Read the next two sections, then run ``ansible-playbook
+        -i inventories/mine nebula.ha.site`` without tags. It restarts oned, one front-end
+        at a time, while the VMs run. To turn on a feature under "Major Changes",
+        set its variables in ``group_vars/all/cloud.yml`` and run ``site`` again.'
       security_fixes:
         - Any user could run commands as oneadmin, and read other users' images, disks
           and VM logs and a node's files, through a VM's or an image's attributes
@@ -357,8 +359,8 @@ releases:
           **and those that remain open**.
         - Backups - tenants could delete scheduled backups, and take other users'
           VMs out of the schedule with a backup job. Groups that ``site`` created
-          can no longer create such jobs; for others, see ``docs/tenants.md``. A powered-off VM's backup obeyed a qcow2
-          header that the guest wrote to a raw disk.
+          can no longer create such jobs; for others, see ``docs/tenants.md``. A powered-off
+          VM's backup obeyed a qcow2 header that the guest wrote to a raw disk.
         - 'Security groups have no effect with the driver ``bridge``, which ``init``
           used to propose. **Set** ``VN_MAD: fw`` for ``lan`` in ``one_networks``.
           Existing NICs keep their driver: replace those of the VMs that health names
@@ -370,3 +372,88 @@ releases:
     fragments:
       - 0.7.0.yml
     release_date: '2027-01-01'
+  0.8.0:
+    changes:
+      breaking_changes:
+        - Backups of earlier releases - **a VM's last writes before it was undeployed,
+          stopped or suspended were not saved**, though health counted it as backed
+          up. The next round uploads all such VMs, so leave room in the repository.
+        - Backups of earlier releases - a running VM's disks were saved at different
+          instants, so **data that spans disks may be inconsistent**. A guest with
+          several Ceph disks or ``FS_FREEZE`` now pauses briefly, and a failed freeze
+          is reported in its log.
+        - Backups that earlier releases restored - a restore in place could **overwrite
+          a newer disk** that had the ID of a detached one. A directory from NTFS
+          silently lacked its ACLs and some files, and one on NFS came back empty.
+          These now fail with the cause; the NTFS archive is still written.
+        - Compatibility - existing backups stay restorable, but earlier releases cannot
+          restore new backups of VMs.
+        - 'DHCP - a NIC''s own ``GATEWAY`` and ``DNS`` take precedence. If you have
+          changed them in a network, older NICs get the former values at their next
+          start or migration, and **may lose their router**. Health lists those VMs:
+          detach each NIC, and attach it with ``--ip``.'
+        - Firewalls - in any of your own, open TCP ports 2651 and 2652 of the front-ends
+          to the cloud's hosts.
+        - OpenNebula's API - before ``site``, list the address of any portal that
+          uses a server account in ``one_server_accounts``. ``system.multicall`` and
+          requests of over 4 MiB are refused. Sunstone 6.10 cannot select other zones.
+        - Playbooks refuse an argument of ``-e`` that Ansible has cut at a space or
+          altered at a backslash, and show the JSON form.
+      bugfixes:
+        - backup - an owner's backup without the volatile disks no longer counts in
+          health. A restore in place survives a dropped connection.
+        - backup - an owner's first backup or a grown disk no longer uploads the whole
+          VM again. Pruning runs daily, without a limit of 32 GiB.
+        - fireedge - VNC consoles work on dedicated web hosts.
+        - frontend - a leader whose database hangs or is read-only hands over, and
+          an oned that starts slowly no longer deposes the leader.
+        - frontend - after a power cut, a former leader that started slowly could
+          skip a committed write (``record_skipped``).
+        - gateway - take no address of a host or router, and report failures in ``UPLINK_STATUS``.
+        - health - report nodes that are missing, disabled or not monitored, and any
+          probe that crashes. A node registered twice fails ``site``.
+        - patches - a patch counts as applied only if the code that it overrides exists,
+          and each has a switch in ``one_workarounds_off``.
+        - patches - hundreds of pending VMs do not stop the scheduler, guests can
+          scale services, and oned survives a NUMA node without cores.
+        - site - a new cloud's first VM does not stay pending. With ansible-core 2.22,
+          ``oneadmin`` is not shown as ``$REDACTED$``.
+        - vm_failover - an HA manager that hangs is restarted, and no VM counts as
+          protected meanwhile.
+      minor_changes:
+        - drill - the step ``tenant`` checks DHCP, a security group, a console, a
+          snapshot, a backup and the main guards, without an outage.
+        - fireedge - requests are faster, open pages show new states, and sessions
+          are shared on releases after 7.4.0.
+        - health - report hung processes, a stalled scheduler, unshared web sessions
+          and a nearly full connection tracking table.
+        - nebula-ha - ``audit`` lists changes, refusals and failed logins. ``status``
+          uses recent results unless you give ``--fresh``.
+        - networks - preflight and health compare VM networks with the hosts and with
+          each other. DHCP serves ``ROUTES`` and follows ``METRIC``.
+        - site - a new cloud gets the newest tested OpenNebula. An update is checked
+          before any host changes, rolls back a front-end that does not become healthy,
+          and copies the new drivers to the nodes.
+        - site, health - need less CPU time. Add ``internal_poll_interval = 0.02``
+          to your ``ansible.cfg`` (``docs/install.md``).
+        - vm_failover - VMs start faster, and those with the highest ``NEBULA_HA_PRIORITY``
+          get a head start.
+      release_summary: 'Released on 2027-01-02. Fixes vulnerabilities that any OpenNebula
+        user could exploit, and faults of backups: update soon. Read the next two
+        sections, then run ``nebula.ha.site`` without tags, and ``nebula.ha.backup``.
+        oned restarts on one front-end at a time, while the VMs run.'
+      security_fixes:
+        - Any user could act as an administrator, forge the attributes of their VMs
+          and images, add others' VMs to a backup job, and remove a NIC's bandwidth
+          limits. Requests now pass an API gate, which also slows password guessing.
+          ``SECURITY.md`` says **what to check**.
+        - FireEdge's cookies revealed a server token, and a console could connect
+          to another VM.
+        - 'The secrets that OpenNebula generates are weak. ``site`` replaces serveradmin''s
+          password once, which ends all web sessions: update your own copies of it.
+          If untrusted users have accounts, also run ``nebula.ha.passwords``.'
+        - URLs - a login in ``one_source`` reached the hosts' journals, as did credentials
+          in other URLs and further settings with ansible-core 2.22.
+    fragments:
+      - 0.8.0.yml
+    release_date: '2027-01-02'

@@ -39,6 +39,7 @@ options:
     description: Whether this run has installed or updated OpenNebula, after which the drill is suggested.
     type: bool
     default: false
+    version_added: 0.8.0
 seealso:
   - plugin: nebula.ha.cloud_health
     plugin_type: filter

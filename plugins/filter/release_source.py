@@ -27,10 +27,12 @@ options:
   offer:
     description: The host's result of M(nebula.ha.repository_offer), if it has queried the repository.
     type: dict
+    version_added: 0.8.0
   configured:
     description: The release whose own directory is the host's apt source, if any. It stays unless there is an offer.
     type: str
     default: ""
+    version_added: 0.8.0
 """
 
 EXAMPLES = r"""

@@ -61,7 +61,7 @@ options:
       - A new driver resets a system datastore's capacity, and no VM is scheduled until oned's next periodic probe.
     type: bool
     default: false
-    version_added: 0.7.0
+    version_added: 0.8.0
   wait:
     description:
       - Seconds to wait for oned to respond, and again for the change to become visible.

@@ -119,7 +119,7 @@ options:
         description: The reverse of O(files[].owner_operations).
         type: list
         elements: str
-        version_added: 0.7.0
+        version_added: 0.8.0
       owner_operations:
         description:
           - Operations to move from C(VM_ADMIN_OPERATIONS) to C(VM_MANAGE_OPERATIONS), unless O(files[].overrides) sets

@@ -47,12 +47,14 @@ options:
         description: The workaround that turns the patch off, if it has another name.
         type: str
         default: ""
+        version_added: 0.8.0
       needs:
         description: >-
           Lists of what the patch overrides or relies on, by path. An item is a Ruby method such as C(Class#name) or
           C(Class.name), followed by C(/2) if it must have two parameters, or else a regular expression.
         type: dict
         default: {}
+        version_added: 0.8.0
       files:
         description: Paths of new files from O(sources). One with a shebang is executable.
         type: list

@@ -124,12 +124,15 @@ ansible_facts:
     update_unfinished:
       description: Whether an update of OpenNebula was neither confirmed nor rolled back.
       type: bool
+      version_added: 0.8.0
     source_release:
       description: The release whose own directory is apt's source for OpenNebula, or an empty string.
       type: str
+      version_added: 0.8.0
     drivers_version:
       description: The version of a node's copy of the drivers, or an empty string.
       type: str
+      version_added: 0.8.0
     adopting:
       description: Whether the host has a zone that this collection did not create, or an unfinished adoption.
       type: bool
@@ -190,10 +193,12 @@ facts:
       description: The virtual networks in the local database. Null if they cannot be read.
       type: list
       elements: dict
+      version_added: 0.8.0
     clusters:
       description: The C(id) and C(name) of each cluster in the local database, once for each C(host).
       type: list
       elements: dict
+      version_added: 0.8.0
     hardware:
       description: The host's MAC addresses. Null if they could not be listed.
       type: list

@@ -9,7 +9,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: release_check
 short_description: Check that the patches apply to a release of OpenNebula
-version_added: 0.7.0
+version_added: 0.8.0
 author:
   - Nebula HA contributors (@nebula-ha)
 description:

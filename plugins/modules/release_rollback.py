@@ -9,7 +9,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: release_rollback
 short_description: Save a host's release of OpenNebula, and return to it
-version_added: 0.7.0
+version_added: 0.8.0
 author:
   - Nebula HA contributors (@nebula-ha)
 description:

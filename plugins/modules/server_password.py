@@ -9,7 +9,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: server_password
 short_description: Check or replace serveradmin's password
-version_added: 0.7.0
+version_added: 0.8.0
 author:
   - Nebula HA contributors (@nebula-ha)
 description:

@@ -52,7 +52,7 @@ options:
     description: Fail as soon as systemd has restarted the service three times.
     type: bool
     default: false
-    version_added: 0.7.0
+    version_added: 0.8.0
 seealso:
   - module: nebula.ha.unit_info
 """

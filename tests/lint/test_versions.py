@@ -40,6 +40,12 @@ def test_changelog_and_manual_name_the_collection_version() -> None:
     assert f"nebula-ha-{version}.tar.gz" in text("docs/install.md")
 
 
+def test_notes_of_each_release_begin_with_its_date() -> None:
+    """antsibull-changelog records the date, but does not print it."""
+    for release in load("changelogs/changelog.yaml")["releases"].values():
+        assert release["changes"]["release_summary"].startswith(f"Released on {release['release_date']}. ")
+
+
 def test_ansible_core_version_is_the_same_in_all_files() -> None:
     assert load("meta/runtime.yml")["requires_ansible"] == VERSIONS["ansible_core"]
     assert f"ansible-core=={VERSIONS['ansible_core_tested']} " in text("requirements.txt")
