@@ -68,7 +68,8 @@ def _check_nics(network: Network) -> Iterator[Flaw]:
     if vms := sorted(set(network.deviating)):
         names = ", ".join(map(str, vms[:_MAX_VMS])) + (f" and {len(vms) - _MAX_VMS} more" if vms[_MAX_VMS:] else "")
         problem = f"these VMs get another GATEWAY or DNS than the network's, because their NICs have their own: {names}"
-        yield Flaw(problem, "unless that is intended, detach those NICs and attach them again")
+        kept = "with their addresses (--ip), aliases and security groups"
+        yield Flaw(problem, f"unless that is intended, detach those NICs and attach them again {kept}")
 
 
 def _check_ranges(network: Network, hosts: Hosts) -> Iterator[Flaw]:
