@@ -377,7 +377,8 @@ releases:
       breaking_changes:
         - Backups of earlier releases - **a VM's last writes before it was undeployed,
           stopped or suspended were not saved**, though health counted it as backed
-          up. The next round uploads all such VMs, so leave room in the repository.
+          up. The next round stages each such VM in the shared system datastore and
+          uploads it, so leave room there and in the repository.
         - Backups of earlier releases - a running VM's disks were saved at different
           instants, so **data that spans disks may be inconsistent**. A guest with
           several Ceph disks or ``FS_FREEZE`` now pauses briefly, and a failed freeze
@@ -388,15 +389,17 @@ releases:
           These now fail with the cause; the NTFS archive is still written.
         - Compatibility - existing backups stay restorable, but earlier releases cannot
           restore new backups of VMs.
-        - 'DHCP - a NIC''s own ``GATEWAY`` and ``DNS`` take precedence. If you have
+        - DHCP - a NIC's own ``GATEWAY`` and ``DNS`` take precedence. If you have
           changed them in a network, older NICs get the former values at their next
-          start or migration, and **may lose their router**. Health lists those VMs:
-          detach each NIC, and attach it with ``--ip``.'
+          start or migration, and **may lose their router**. Health lists those VMs,
+          and ``docs/dhcp.md`` has the remedy.
         - Firewalls - in any of your own, open TCP ports 2651 and 2652 of the front-ends
           to the cloud's hosts.
         - OpenNebula's API - before ``site``, list the address of any portal that
-          uses a server account in ``one_server_accounts``. ``system.multicall`` and
-          requests of over 4 MiB are refused. Sunstone 6.10 cannot select other zones.
+          uses serveradmin or another server account in ``one_server_accounts``. ``system.multicall``
+          and requests of over 4 MiB are refused, and **tenants cannot edit a NIC
+          in the web interface**; ``roles/api_gate/README.md`` has all rules. Sunstone
+          6.10 cannot select other zones.
         - Playbooks refuse an argument of ``-e`` that Ansible has cut at a space or
           altered at a backslash, and show the JSON form.
       bugfixes:
@@ -413,7 +416,7 @@ releases:
         - health - report nodes that are missing, disabled or not monitored, and any
           probe that crashes. A node registered twice fails ``site``.
         - patches - a patch counts as applied only if the code that it overrides exists,
-          and each has a switch in ``one_workarounds_off``.
+          and more patches have a switch in ``one_workarounds_off``.
         - patches - hundreds of pending VMs do not stop the scheduler, guests can
           scale services, and oned survives a NUMA node without cores.
         - site - a new cloud's first VM does not stay pending. With ansible-core 2.22,
@@ -426,7 +429,7 @@ releases:
         - fireedge - requests are faster, open pages show new states, and sessions
           are shared on releases after 7.4.0.
         - health - report hung processes, a stalled scheduler, unshared web sessions
-          and a nearly full connection tracking table.
+          and a nearly full connection tracking table, which ``site`` enlarges.
         - nebula-ha - ``audit`` lists changes, refusals and failed logins. ``status``
           uses recent results unless you give ``--fresh``.
         - networks - preflight and health compare VM networks with the hosts and with
@@ -434,14 +437,15 @@ releases:
         - site - a new cloud gets the newest tested OpenNebula. An update is checked
           before any host changes, rolls back a front-end that does not become healthy,
           and copies the new drivers to the nodes.
-        - site, health - need less CPU time. Add ``internal_poll_interval = 0.02``
+        - site, health - need less CPU time. Add ``internal_poll_interval`` and ``interpreter_python``
           to your ``ansible.cfg`` (``docs/install.md``).
         - vm_failover - VMs start faster, and those with the highest ``NEBULA_HA_PRIORITY``
           get a head start.
       release_summary: 'Released on 2027-01-02. Fixes vulnerabilities that any OpenNebula
         user could exploit, and faults of backups: update soon. Read the next two
-        sections, then run ``nebula.ha.site`` without tags, and ``nebula.ha.backup``.
-        oned restarts on one front-end at a time, while the VMs run.'
+        sections, then run ``nebula.ha.site`` without tags and with all hosts up,
+        and ``nebula.ha.backup``. oned restarts on one front-end at a time, while
+        the VMs run.'
       security_fixes:
         - Any user could act as an administrator, forge the attributes of their VMs
           and images, add others' VMs to a backup job, and remove a NIC's bandwidth
@@ -449,11 +453,12 @@ releases:
           ``SECURITY.md`` says **what to check**.
         - FireEdge's cookies revealed a server token, and a console could connect
           to another VM.
-        - 'The secrets that OpenNebula generates are weak. ``site`` replaces serveradmin''s
-          password once, which ends all web sessions: update your own copies of it.
-          If untrusted users have accounts, also run ``nebula.ha.passwords``.'
+        - The secrets that OpenNebula generates are weak. ``site`` replaces serveradmin's
+          password once, which ends all web sessions. If untrusted users have accounts,
+          also run ``nebula.ha.passwords``. Then update your own copies of it from
+          ``/var/lib/one/.one/sunstone_auth``.
         - URLs - a login in ``one_source`` reached the hosts' journals, as did credentials
-          in other URLs and further settings with ansible-core 2.22.
+          in other URLs and further settings with ansible-core 2.22. Change them.
     fragments:
       - 0.8.0.yml
     release_date: '2027-01-02'
