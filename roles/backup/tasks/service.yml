@@ -32,5 +32,8 @@
   ansible.builtin.debug:
     msg: "Backups will fail. {{ __backup_check.stderr | default('The repository does not respond.', true) }}"
   register: __backup_warning  # the role health repeats it
-  when: __backup_check.rc | default(0) != 0
+  when:
+    - __backup_check.rc | default(0) != 0
+    # The new hosts are about to become that cloud.
+    - not (restore_cloud | default(false) | bool and 'another cloud' in __backup_check.stderr | default(''))
   tags: [service]

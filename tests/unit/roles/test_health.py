@@ -14,6 +14,7 @@ from ..plugins.module_utils._health.clouds import Scenario
 from .simulated_hosts import run_play
 
 REPORT = Path(__file__).resolve().parents[3] / "roles/health/tasks/report.yml"
+BACKUP_TASKS = REPORT.parents[2] / "backup/tasks/service.yml"
 PLAY = """
 - hosts: frontends
   gather_facts: false
@@ -67,10 +68,24 @@ def test_checks_are_repeated_until_the_cloud_settles_or_the_deadline_passes(tmp_
 
 def test_report_repeats_why_backups_will_fail(tmp_path):
     (play,) = yaml.safe_load(PLAY)
-    play["tasks"].insert(0, yaml.safe_load((REPORT.parents[2] / "backup/tasks/service.yml").read_text())[-1])
+    play["tasks"].insert(0, yaml.safe_load(BACKUP_TASKS.read_text())[-1])
     hosts = {
         "fe1": {"one_address": "10.0.0.1", "__backup_check": {"rc": 0}},
         "fe2": {"one_address": "10.0.0.2", "__backup_check": {"rc": 1, "stderr": "Add the key."}},
     }
     run_play(tmp_path, yaml.safe_dump([play]), hosts, {"all": {"zone_health": [Scenario().zone()]}})
     assert (tmp_path / "output").read_text().count("Backups will fail. Add the key.") == 2
+
+
+def test_whole_cloud_restore_expects_the_backups_of_another_cloud(tmp_path):
+    (play,) = yaml.safe_load(PLAY)
+    play["tasks"] = yaml.safe_load(BACKUP_TASKS.read_text())[-1:]
+    foreign = {"rc": 1, "stderr": "The repository holds the backups of another cloud."}
+    hosts = {
+        "new": {"__backup_check": foreign},
+        "restored": {"__backup_check": foreign, "restore_cloud": "true"},
+        "keyless": {"__backup_check": {"rc": 1, "stderr": "Add the key."}, "restore_cloud": "true"},
+    }
+    check = "(__backup_warning is skipped) == (inventory_hostname == 'restored')"
+    play["tasks"].append({"ansible.builtin.assert": {"that": check}})
+    run_play(tmp_path, yaml.safe_dump([play]), hosts, {"all": {}})
