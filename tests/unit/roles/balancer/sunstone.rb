@@ -24,6 +24,8 @@ module OpenNebula
     end
   end
 
+  class Client; end
+
   class Image
     def self.build_xml; end
   end
@@ -32,6 +34,8 @@ module OpenNebula
     value.is_a?(Error)
   end
 end
+
+class CloudAuth; end
 
 # A zone that reports its Raft term to authorized clients only.
 class Zone
