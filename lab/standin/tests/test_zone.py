@@ -125,7 +125,7 @@ def test_first_start_writes_credentials_and_a_restart_keeps_them(solo: Oned) -> 
     assert sizes == {"one_key": 65, "sunstone_auth": 77, "oneflow_auth": 77, "onegate_auth": 77}
     assert {stat.S_IMODE(path.stat().st_mode) for path in made.iterdir() if path.name != "one_auth"} == {0o600}
     before = {path: path.read_bytes() for path in made.iterdir()}
-    assert (made.parent / ".lock").read_text().strip() == str(solo.process and solo.process.pid)
+    assert (made.parent / ".lock").read_text() == ""
     assert solo.stop() == 0
     assert not (made.parent / ".lock").exists()
     solo.start()
