@@ -405,9 +405,24 @@ def server_accounts(value: Any) -> Mapping[str, List[str]]:
         found = {text(name): [] if empty(sources) else ip_networks(sources) for name, sources in value.items()}
     except InvalidValueError:
         raise error from None
-    if any(source.endswith("/0") for sources in found.values() for source in sources):
+    entries = [ipaddress.ip_network(source, strict=False) for sources in found.values() for source in sources]
+    if any(entry.prefixlen == 0 for entry in entries):
         raise InvalidValueError("it would let every user act for others", "list only the portal's own addresses")
+    if wide := find_widened([source for sources in found.values() for source in sources]):
+        listed = " and ".join(f"{source} means all of {network}" for source, network in wide.items())
+        fix = f"for one portal, write only its address, as in [{next(iter(wide)).partition('/')[0]}]"
+        raise InvalidValueError(f"{listed}, where every sender could act as an administrator", fix)
     return found
+
+
+def find_widened(sources: List[str]) -> Mapping[str, str]:
+    """Map each host address with a prefix length, as `ip address` prints it, to the network that it stands for."""
+    networks = {source: ipaddress.ip_network(source, strict=False) for source in sources}
+    return {
+        source: str(network)
+        for source, network in networks.items()
+        if ipaddress.ip_address(source.partition("/")[0]).packed != network.network_address.packed
+    }
 
 
 def ip_networks(value: Any) -> List[str]:

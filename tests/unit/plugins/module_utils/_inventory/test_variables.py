@@ -159,8 +159,21 @@ def test_any_disk_input_gives_single_devices_or_is_rejected(raw: Any) -> None:
         assert isinstance(found, InvalidSetting) or all(re.fullmatch(rf"{prefix}/dev/[^*\s]+", one) for one in found)
 
 
-@pytest.mark.parametrize("raw", ["billing:s3cret", {"billing": "s3cret"}, {"billing": ["0.0.0.0/0"]}])
+@pytest.mark.parametrize("raw", ["billing:s3cret", {"billing": "s3cret"}, {"billing": ["0.0.0.0/0"]}, {"a": "::/00"}])
 def test_server_account_needs_addresses_and_its_error_quotes_no_password(raw):
     found = read("one_server_accounts", raw)
     assert isinstance(found, InvalidSetting)
     assert "s3cret" not in found.fault.sentence
+
+
+@pytest.mark.parametrize("source", ["192.0.2.201/24", "192.0.2.201/255.255.255.0", "192.0.2.201/31", "2001:db8::c9/64"])
+def test_portal_address_with_a_prefix_length_is_refused_and_the_advised_form_is_accepted(source):
+    sentence = read("one_server_accounts", {"billing": ["198.51.100.0/28", source]}).fault.sentence
+    assert f"{source} means all of" in sentence
+    advised = re.search(r"as in \[(.*)\]", sentence)[1]
+    assert read("one_server_accounts", {"billing": [advised]}) == {"billing": [source.partition("/")[0]]}
+
+
+@pytest.mark.parametrize("source", ["192.0.2.200/29", "192.0.2.201/32", "2001:db8::/64", "fe80::1%eno1"])
+def test_portals_may_have_a_true_network(source):
+    assert read("one_server_accounts", {"billing": [source]}) == {"billing": [source]}
