@@ -50,6 +50,8 @@ class Caller(NamedTuple):
     user: str
     session: str
     group: int | None = None
+    # The server account of a portal that acts for the user.
+    account: str = ""
 
 
 class Admission:
@@ -72,7 +74,8 @@ class Admission:
         name, colon, secret = session.partition(":")
         # oned accepts a server account only with a second colon, but a password may have one too.
         if ":" in secret and self._may_use(client, name):
-            return await self._admit_server(session)
+            is_ours = client.is_service and name == SERVICE_ACCOUNT
+            return (await self._admit_server(session))._replace(account="" if is_ours else name)
         if not client.is_oneflow:
             await self._wait_for_turn(client, name, secret)
         if ":" in secret and await self._may_be_server(name):

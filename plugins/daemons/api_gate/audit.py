@@ -37,6 +37,8 @@ class Entry:
     # A call stays unknown if its response is lost.
     result: str = "unknown"
     message: str = ""
+    # The server account that acted for the user.
+    account: str = ""
 
     def add_call(self, call: Call) -> None:
         """Note the action and its object."""

@@ -115,7 +115,7 @@ class Proxy:
             method, exchange.session = call.method, call.string(0)
             entry.add_call(call)
             caller = await self.admission.admit_session(exchange.client, exchange.session)
-            entry.user = caller.user
+            entry.user, entry.account = caller.user, caller.account
             call = await self.admission.admit_call(caller, call)
         except Refusal as refusal:
             self._record_refusal(exchange, refusal)
@@ -134,7 +134,7 @@ class Proxy:
         try:
             body = await _read_body(request)
             caller = await self.admission.admit_session(exchange.client, exchange.session)
-            entry.user = caller.user
+            entry.user, entry.account = caller.user, caller.account
             oneflow.check_body(entry, body)
         except Refusal as refusal:
             self._record_refusal(exchange, refusal)

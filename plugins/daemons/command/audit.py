@@ -46,7 +46,7 @@ class Query(NamedTuple):
         return (
             self.since <= entry["time"]
             and (self.until is None or entry["time"] <= self.until)
-            and self.user in (None, entry["user"])
+            and self.user in (None, entry["user"], entry["account"] or None)
             and self.result in (None, entry["result"])
             and (self.vm is None or f"vm {self.vm}" in entry["objects"])
         )
@@ -64,6 +64,8 @@ def parse_line(line: bytes) -> Entry | None:
         return {
             "time": float(found["time"]),
             **{name: str(found[name])[:TEXT_LENGTH] for name in TEXT_FIELDS},
+            # Earlier releases did not record it.
+            "account": str(found.get("account", ""))[:TEXT_LENGTH],
             "objects": [str(one)[:TEXT_LENGTH] for one in found["objects"]],
         }
     except (ValueError, KeyError, TypeError):
@@ -120,6 +122,18 @@ def merge(responses: Responses) -> list[Entry]:
     return sorted(found, key=itemgetter("time"), reverse=True)
 
 
+def describe_period(since: float, until: float | None) -> str:
+    """Return how --since and --until were read, or an empty string if neither is given."""
+    if not since and until is None:
+        return ""
+    start = f"from {_format_time(since)} " if since else ""
+    return f"Period: {start}until {'now' if until is None else _format_time(until)}, local time."
+
+
+def _format_time(moment: float) -> str:
+    return time.strftime("%Y-%m-%d %H:%M:%S", time.localtime(moment))
+
+
 def format_entries(entries: Sequence[Entry]) -> list[str]:
     """Return a table, in local time."""
     rows = [TITLES, *map(_format_cells, entries)]
@@ -129,11 +143,12 @@ def format_entries(entries: Sequence[Entry]) -> list[str]:
 
 def _format_cells(entry: Entry) -> tuple[str, ...]:
     cells = (
-        time.strftime("%Y-%m-%d %H:%M:%S", time.localtime(entry["time"])),
+        _format_time(entry["time"]),
         # With spaces, a name could imitate the next columns.
         entry["user"].replace(" ", "?"),
         entry["address"],
-        entry["via"],
+        # A front-end that is not updated yet sends no account.
+        ":".join(filter(None, (entry["via"], entry.get("account")))),
         entry["action"],
         ", ".join(entry["objects"]),
         ": ".join(filter(None, (entry["result"], entry["message"]))),

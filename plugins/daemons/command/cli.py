@@ -20,6 +20,8 @@ from typing import NamedTuple, NoReturn
 FAILED = 3
 UNIT_S = {"": 1, "s": 1, "m": 60, "min": 60, "h": 3600, "d": 86400, "w": 604800}
 UNIT_S |= {word + end: UNIT_S[word[0]] for word in ("second", "minute", "hour", "day", "week") for end in ("", "s")}
+# As in systemd.time(7), where M is a month and m a minute.
+UNIT_S |= dict.fromkeys(("M", "month", "months"), 2629800) | dict.fromkeys(("y", "year", "years"), 31557600)
 MAX_S = 3650 * 86400
 MAX_ENTRIES = 10000
 RESULTS = ("ok", "failed", "refused", "login_failed", "unknown")
@@ -55,8 +57,10 @@ class Parser(argparse.ArgumentParser):
 
 def parse_duration(text: str) -> float:
     """Convert a duration such as 90, 30m or 2d to seconds."""
-    found = re.fullmatch(r"(\d+(?:\.\d+)?) *([a-z]*)", text.strip().lower())
-    seconds = float(found[1]) * UNIT_S.get(found[2], 0) if found else 0
+    found = re.fullmatch(r"(\d+(?:\.\d+)?) *([A-Za-z]*)", text.strip())
+    if found and re.fullmatch(r"(19|20)\d{6}", found[0]):
+        raise argparse.ArgumentTypeError(f"{text!r} is not a duration but a date: write one such as 2h or 7d")
+    seconds = float(found[1]) * UNIT_S.get(found[2], UNIT_S.get(found[2].lower(), 0)) if found else 0
     if not 1 <= seconds <= MAX_S:
         raise argparse.ArgumentTypeError(f"{text!r} is not a duration from 1s to 3650d, such as 30s, 15m, 2h or 7d")
     return seconds
@@ -65,13 +69,17 @@ def parse_duration(text: str) -> float:
 def parse_time(text: str) -> float:
     """Convert an age, or a date or time of day, to a Unix time. Without an offset, it is local."""
     typed, today = text.strip().lower(), date.today()
-    with contextlib.suppress(argparse.ArgumentTypeError):
-        return time.time() - parse_duration(typed.removesuffix("ago"))
+    # A long number without a unit may be a year, a time of day or a date. Ages such as 3600 are whole minutes.
+    if not re.fullmatch(r"[\d.]{4,}", typed) or (re.fullmatch(r"\d{4,7}", typed) and int(typed) % 60 == 0):
+        with contextlib.suppress(argparse.ArgumentTypeError):
+            return time.time() - parse_duration(re.sub(r"(?i)ago\s*$", "", text))
     typed = re.sub(r"(?<!\S)(?=\d:)", "0", typed)
     typed = re.sub(r"^(?=\d\d:)", "today ", typed)
     typed = typed.replace("today", str(today)).replace("yesterday", str(today - timedelta(days=1)))
-    with contextlib.suppress(ValueError, OverflowError):
-        return datetime.fromisoformat(re.sub(r" ?(z|utc)$", "+00:00", typed)).timestamp()
+    # fromisoformat takes any character after the date as a separator, even a digit or the sign of an offset.
+    if re.match(r"(\d{4}-\d\d-\d\d|(19|20)\d{6})($|[ t_])", typed):
+        with contextlib.suppress(ValueError, OverflowError):
+            return datetime.fromisoformat(re.sub(r" ?(z|utc)$", "+00:00", typed)).timestamp()
     raise argparse.ArgumentTypeError(f"{text!r} is not a time such as 2h, yesterday, 14:30 or '2027-01-31 14:30'")
 
 
@@ -110,7 +118,7 @@ def build_parser() -> Parser:
     status.add_argument("--fresh", action="store_true", help="run the checks even if recent results show no problem")
     events = commands.add_parser("events", help="show what the cloud did lately")
     audit = commands.add_parser("audit", help="show who did what: changes, refusals and failed logins")
-    audit.add_argument("--user", metavar="NAME", help="only this user's calls")
+    audit.add_argument("--user", metavar="NAME", help="only the calls of this user or server account")
     audit.add_argument("--vm", type=_parse_vm, metavar="ID", help="only calls on this VM")
     audit.add_argument("--result", choices=RESULTS, metavar="RESULT", help=f"one of {', '.join(RESULTS)}")
     audit.add_argument("--since", default=0, type=parse_time, metavar="TIME", help="such as 2h, today or 2027-01-31")

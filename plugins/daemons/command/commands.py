@@ -111,6 +111,8 @@ def show_audit(config: Config, options: Namespace) -> int:
     else:
         lines = audit.format_entries(shown) if shown else ["No entries were found."]
         print("\n".join(map(make_printable, lines)), flush=True)
+        if period := audit.describe_period(options.since, options.until):
+            print(period, file=sys.stderr)
     if truncated:
         print(f"The list is cut after the newest {options.limit}. Use --limit, --until or a filter.", file=sys.stderr)
     return _warn_of_missing(failures)

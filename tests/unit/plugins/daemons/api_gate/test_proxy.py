@@ -45,6 +45,15 @@ def test_change_is_recorded_with_its_user_address_and_objects(gate, oned):
     assert last(gate, "changes") == ("alice", "127.0.0.9", "oneflow", "service.action recover", ["service 4"], "ok")
 
 
+def test_only_a_portals_call_is_recorded_with_its_server_account(gate, oned):
+    gate.call("one.vm.action", "billing:alice:token", "terminate", 12, client="192.0.2.201")
+    gate.flow("DELETE", "/service/4", "billing:alice:token", client="192.0.2.201")
+    gate.call("one.vm.action", "serveradmin:alice:token", "terminate", 12, service=True)
+    gate.call("one.vm.action", "alice:right", "terminate", 12)
+    recorded = [(entry["user"], entry["account"]) for entry in gate.read_log("changes")[-4:]]
+    assert recorded == [("alice", "billing"), ("alice", "billing"), ("alice", ""), ("alice", "")]
+
+
 def test_failures_are_recorded_apart_and_without_secrets(gate, oned):
     gate.call("one.vm.info", "alice:wrong-hunter2", 12)
     assert last(gate, "refusals")[3:] == ("login", ["vm 12"], "login_failed")

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """nebula-ha audit, from the command line through the responder to log files."""
 
+import argparse
 import json
 import random
 import time
@@ -14,7 +15,7 @@ ENTRY = {"user": "alice", "address": "192.0.2.7", "via": "api", "action": "vm.ac
 
 
 def entry(at, **changes):
-    return {"time": at, **ENTRY, "result": "ok", "message": "", **changes}
+    return {"time": at, **ENTRY, "result": "ok", "message": "", "account": "", **changes}
 
 
 def write(path, *entries):
@@ -56,8 +57,24 @@ def test_logs_of_all_front_ends_are_merged_and_a_cut_is_reported(run, tmp_path):
     _status, out, err = run("--vm=12", "--limit=1", "--json")
     assert json.loads(out) == {"entries": [entry(2, user="bob", host="fe2")], "missing": {}, "truncated": True}
     assert "cut after the newest 1" in err
-    assert run("--since=1h") == run("--user=al") == (0, "No entries were found.\n", "")
+    assert run("--since=1h")[:2] == run("--user=al")[:2] == (0, "No entries were found.\n")
     assert run("--since=1h", "--until=2h")[0] == 3
+
+
+def test_call_of_a_portal_names_its_account_and_is_found_by_both_names(run, tmp_path):
+    earlier_release = {key: value for key, value in entry(1).items() if key != "account"}
+    write(tmp_path / "fe1/changes.jsonl", earlier_release, entry(2, account="billing"))
+
+    def list_ways(option):
+        return [line.split()[2:5:2] for line in run(option)[1].splitlines()[1:]]
+
+    assert list_ways("--vm=12") == list_ways("--user=alice") == [["alice", "api:billing"], ["alice", "api"]]
+    assert list_ways("--user=billing") == [["alice", "api:billing"]]
+
+
+def test_period_is_stated(run):
+    assert run("--since=20261231")[2] == "Period: from 2026-12-31 00:00:00 until now, local time.\n"
+    assert run("--until=20261231T1430")[2] == "Period: until 2026-12-31 14:30:00, local time.\n"
 
 
 def test_missing_front_end_is_named_and_the_others_are_shown(run, tmp_path):
@@ -133,6 +150,12 @@ def test_times_are_read_as_typed():
     for text, expected in {
         "2h": time.time() - 7200,
         "3 Days ago": time.time() - 3 * 86400,
+        "90": time.time() - 90,
+        "86400": time.time() - 86400,
+        "6m": time.time() - 360,
+        "6M": time.time() - 182.625 * 86400,
+        "1 year ago": time.time() - 365.25 * 86400,
+        "20261231": datetime(2026, 12, 31).timestamp(),
         "today": midnight.timestamp(),
         "9:30": midnight.replace(hour=9, minute=30).timestamp(),
         "yesterday 9:00": (midnight - timedelta(hours=15)).timestamp(),
@@ -141,6 +164,17 @@ def test_times_are_read_as_typed():
         "2001-09-09T03:46:40+02:00": 1e9,
     }.items():
         assert cli.parse_time(text) == pytest.approx(expected, abs=30), text
+
+
+@pytest.mark.parametrize("text", ["2026", "1430", "261231", "31122026", "20261331", "202612311430", "31.12"])
+def test_number_that_may_be_a_date_is_not_read_as_an_age(text):
+    with pytest.raises(argparse.ArgumentTypeError, match="is not a time"):
+        cli.parse_time(text)
+
+
+def test_date_is_no_duration():
+    with pytest.raises(argparse.ArgumentTypeError, match="but a date"):
+        cli.parse_duration("20261231")
 
 
 @pytest.mark.parametrize("option", ["--since=soon", "--since=2027-02-30", "--since=", "--vm=web", "--limit=10001"])
