@@ -16,6 +16,7 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 from pathlib import Path, PurePosixPath
 
+from ..lib import disk_formats
 from ..lib.cloud import diff_stream
 from ..lib.cloud.config import DATASTORES
 from . import formats, ovf, proxmox, unpack
@@ -69,7 +70,7 @@ def open_source(request: Request) -> Source:
     path = Path(request.source)
     directory, kind = Directory(path.parent), path.suffix.lower()
     file = directory.find([path.name], "The source")
-    if ".ova" in map(str.lower, path.suffixes[-2:]) and (content := formats.recognize(file.read(16))) in (
+    if ".ova" in map(str.lower, path.suffixes[-2:]) and (content := disk_formats.recognize(file.read(16))) in (
         "gzip",
         "xz",
         "zstd",
@@ -94,13 +95,17 @@ def open_source(request: Request) -> Source:
         return _open_disks(directory, file, proxmox.parse(decode_text(file.read_text()), path.stem), request)
     name = PurePosixPath(path.stem if kind == ".gz" else path.name)
     if not request.format and name.suffix.lower() not in (*FORMATS, ".img"):
-        content = formats.recognize(file.read(formats.HEADER_SIZE))
+        content = disk_formats.recognize(file.read(disk_formats.HEADER_SIZE))
         remedy = f"Give an .ova, .ovf or .conf file, or set import_vm_format to one of {', '.join(FORMATS.values())}"
         if content not in (*FORMATS.values(), "gzip"):
             raise InputError(f"{path.name} is compressed with {content}. Decompress it")
         raise InputError(f"The name of {path.name} does not tell its format. {remedy}")
     named = formats.from_name(path.name)
-    if request.format == "raw" and named != "raw" and named == formats.recognize(file.read(formats.HEADER_SIZE)):
+    if (
+        request.format == "raw"
+        and named != "raw"
+        and named == disk_formats.recognize(file.read(disk_formats.HEADER_SIZE))
+    ):
         raise InputError(
             f"import_vm_format is raw, but {path.name} is {named} by its name and contents. "
             f"Use `-e import_vm_format={named}`"

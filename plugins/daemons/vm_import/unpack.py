@@ -15,9 +15,9 @@ import zlib
 from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
 
+from ..lib import disk_formats
 from ..lib.cloud.system import MIB
 from ..lib.workspace import measure
-from . import formats
 from .files import File
 from .model import InputError
 
@@ -46,7 +46,7 @@ class _Concatenation(io.RawIOBase):
 def read_blocks(chunks: Sequence[File], report: Report = lambda _file, _done: None) -> Iterator[bytes]:
     """Yield the joined and decompressed contents of a disk's files."""
     joined = _Concatenation(chunks, report)
-    gzipped = formats.recognize(chunks[0].read(formats.SECTOR)) == "gzip"
+    gzipped = disk_formats.recognize(chunks[0].read(disk_formats.SECTOR)) == "gzip"
     stream = gzip.GzipFile(fileobj=joined, mode="rb") if gzipped else joined
     try:
         while block := stream.read(MIB):

@@ -16,11 +16,12 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 
+from ..lib import disk_formats
 from ..lib.cloud.system import CloudError, Command, run
 from ..lib.cloud.transfer import transfer
+from ..lib.disk_formats import FLATTEN, HEADER_SIZE, SECTOR
 from . import formats, unpack
 from .files import Directory, File
-from .formats import FLATTEN, HEADER_SIZE, SECTOR
 from .model import FORMATS, DescriptionError, Disk, InputError, decode_text
 
 MAX_SIZE = 64 * 2**40
@@ -28,12 +29,6 @@ MAX_SIZE = 64 * 2**40
 WINDOW = 64 * 2**30
 # The exit statuses of `qemu-img check` for no errors, leaked clusters, and a format without checks.
 USABLE = (0, 3, 63)
-DRIVER_OPTIONS: dict[str, dict[str, object]] = {
-    "qcow2": {"backing": None},
-    "vmdk": {"backing": None},
-    # For most creators of a VHD, QEMU 7.2 takes the size from the geometry, which cuts off the end of the disk.
-    "vhd": {"driver": "vpc", "force_size_calc": "current_size"},
-}
 
 
 @dataclass(frozen=True)
@@ -56,7 +51,7 @@ class Part:
         size = -(-self.file.size // SECTOR) * SECTOR
         node = {"driver": "raw", "offset": self.file.offset, "size": size, "file": node}
         if self.format != "raw":
-            node = {"driver": self.format, "file": node, **DRIVER_OPTIONS.get(self.format, {})}
+            node = disk_formats.describe_node(self.format, node)
         return f"json:{json.dumps(node)}"
 
     def list_data(self) -> list[tuple[int, int]]:
@@ -98,7 +93,8 @@ def _read_ends(file: File) -> tuple[bytes, bytes]:
 
 
 def _open_part(file: File, image_format: str) -> Part:
-    formats.check_header(file.name, image_format, *_read_ends(file), file.size)
+    if fault := disk_formats.find_fault(image_format, *_read_ends(file), file.size):
+        raise InputError(f"{file.name} {fault}")
     part = Part(file, image_format)
     try:
         return replace(part, size=int(json.loads(run(_qemu_img(part, "info")))["virtual-size"]))
@@ -109,7 +105,7 @@ def _open_part(file: File, image_format: str) -> Part:
 
 def _open_extents(directory: Directory, descriptor: File) -> Iterator[Part]:
     text, start = descriptor.read_text(), 0
-    if formats.has_parent(text):
+    if disk_formats.has_parent(text):
         raise InputError(f"{descriptor.name} is a snapshot, which depends on a parent disk. {FLATTEN}")
     for line in re.findall(r"^[ \t]*(?:RW|RDONLY|NOACCESS) .*", decode_text(text), re.MULTILINE):
         found = re.fullmatch(r'\w+ +([0-9]{1,15}) +(?:FLAT|VMFS) +"([^"]+)"(?: +([0-9]{1,15}))?', line.strip())
@@ -152,7 +148,7 @@ def _select_format(file: File, disk: Disk, requested: str) -> str:
     # A file with exactly the disk's size has no room for a container's metadata, so any header is the guest's.
     if not file.size or (declared == "raw" and file.size in (disk.size, disk.capacity)):
         return declared
-    return formats.select(file.name, declared, requested, formats.recognize(*_read_ends(file)))
+    return formats.select(file.name, declared, requested, disk_formats.recognize(*_read_ends(file)))
 
 
 def _check_size(volume: Volume, disk: Disk, least: int) -> Volume:
@@ -181,12 +177,12 @@ def open_volume(directory: Directory, disk: Disk, requested_format: str = "") ->
     file, header, declared = files[0], files[0].read(HEADER_SIZE), _declare_format(files[0], disk)
     # In a raw disk, the signature of gzip could be the guest's data.
     may_be_gzipped = disk.gzipped or file.name.lower().endswith(".gz") or declared != "raw"
-    if len(files) > 1 or (may_be_gzipped and formats.recognize(header) == "gzip"):
+    if len(files) > 1 or (may_be_gzipped and disk_formats.recognize(header) == "gzip"):
         # What begins like a raw disk can still end like a fixed VHD.
-        if (content := formats.recognize(next(unpack.read_blocks(files), b"")[:HEADER_SIZE])) != "raw":
+        if (content := disk_formats.recognize(next(unpack.read_blocks(files), b"")[:HEADER_SIZE])) != "raw":
             formats.select(file.name, declared, requested_format, content)
         return Volume(disk.capacity or disk.size or sum(one.size for one in files), files=files, packed=True)
-    if formats.is_vmdk_descriptor(header) and _select_format(file, disk, requested_format) == "vmdk":
+    if disk_formats.is_vmdk_descriptor(header) and _select_format(file, disk, requested_format) == "vmdk":
         parts = tuple(_open_extents(directory, file))
         files = tuple(dict.fromkeys([file, *(directory.find([part.file.name], "An extent") for part in parts)]))
         return _check_size(Volume(sum(part.size for part in parts), parts, files), disk, disk.size)

@@ -4,16 +4,15 @@
 import gzip
 import hashlib
 import os
-import random
 import re
 import shlex
 import subprocess
 import tarfile
-from contextlib import ExitStack, suppress
+from contextlib import ExitStack
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.lib import workspace
-from ansible_collections.nebula.ha.plugins.daemons.vm_import import formats, unpack
+from ansible_collections.nebula.ha.plugins.daemons.vm_import import unpack
 from ansible_collections.nebula.ha.plugins.daemons.vm_import.model import InputError, Request
 
 from .samples import describe, drive, item
@@ -169,13 +168,3 @@ def test_descriptor_in_an_ova_is_corrected_as_advised(tmp_path):
     refuse(path, "If you have edited it")
     path.with_suffix(".mf").write_text(path.with_suffix(".mf").read_text().partition("\n")[2])
     assert read_disk(path) == DATA
-
-
-@pytest.mark.parametrize("name", formats.SIGNATURES)
-def test_random_header_is_recognized_and_then_accepted_or_refused(name):
-    generator, (offset, signature) = random.Random(1), formats.SIGNATURES[name]
-    for length in range(0, 600, 7):
-        header = bytes(offset) + signature + generator.randbytes(length)
-        assert formats.recognize(header) == name
-        with suppress(InputError):
-            formats.check_header("a", name, header, b"", len(header))
