@@ -20,6 +20,7 @@ from ...module_utils._api.xml_names import without_namespaces
 from . import rules
 from .accounts import ADMIN_GROUP, SERVICE_ACCOUNT, Directory, ServerSession, read_groups
 from .calls import AUTHENTICATION, Call, Refusal
+from .imports import Imports
 from .throttle import Throttle
 from .upstream import NotForwarded, Upstream
 
@@ -62,6 +63,7 @@ class Admission:
         self._declared = {
             name: [ipaddress.ip_network(source, strict=False) for source in declared[name]] for name in declared
         }
+        self.imports = Imports()
         self._throttle = Throttle()
         self._delayed = asyncio.Semaphore(MAX_DELAYED)
         self._lookups = asyncio.Semaphore(MAX_DELAYED)
@@ -98,6 +100,10 @@ class Admission:
             own = {vm.findtext("ID", "") for vm in ElementTree.fromstring(without_namespaces(pool))}
             return rules.check_backup_job(call, own)
         return call
+
+    def note_import(self, caller: Caller, call: Call) -> None:
+        """Remember who is creating an image, for the datastore guard."""
+        self.imports.note(call, lambda: self._is_administrator(caller))
 
     def count_failure(self, client: Client, session: str) -> None:
         """Count a failed login for the alert. A service's expired token is no guess."""

@@ -65,6 +65,8 @@ class Proxy:
         is_own = self.for_services and not any(name in request.headers for name in ("Authorization", "User-Agent"))
         if request.path == "/status" and is_own:
             return web.json_response({**await self.admission.summarize(), "audit_error": self.log.error})
+        if request.path == "/importing" and is_own:
+            return web.json_response(await self.admission.imports.has_tenants(await request.text()))
         if request.path == "/changes" and is_own:
             return self._list_changes()
         is_call = request.path.endswith("/RPC2")
@@ -120,6 +122,7 @@ class Proxy:
         except Refusal as refusal:
             self._record_refusal(exchange, refusal)
             return web.Response(body=calls.encode_refusal(method, refusal), content_type="text/xml", charset="utf-8")
+        self.admission.note_import(caller, call)
         async with self.oned.send("POST", "/RPC2", {"Content-Type": "text/xml"}, calls.encode(call)) as response:
             start = await _read_start(response)
             if not (entry.is_read and calls.has_succeeded(start)):

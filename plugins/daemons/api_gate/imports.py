@@ -1,0 +1,33 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Tell the datastore guard whether a tenant is creating an image. oned has it measured without naming the user."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Awaitable, Callable
+
+from .calls import Call
+
+IsAdministrator = Callable[[], Awaitable[bool]]
+
+
+class Imports:
+    """The new images whose calls are with oned."""
+
+    def __init__(self) -> None:
+        self._calls: dict[asyncio.Task[object], tuple[str, IsAdministrator]] = {}
+
+    def note(self, call: Call, is_administrator: IsAdministrator) -> None:
+        """Remember a call, as it is forwarded, until the current task ends."""
+        if call.method == "one.image.allocate" and (task := asyncio.current_task()):
+            self._calls[task] = call.string(1), is_administrator
+            task.add_done_callback(self._calls.pop)
+
+    async def has_tenants(self, text: str) -> bool:
+        """Return whether the template of a tenant's call contains a text."""
+        for template, is_administrator in list(self._calls.values()):
+            if text in template and not await is_administrator():
+                return True
+        return False
