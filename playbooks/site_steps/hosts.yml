@@ -11,6 +11,8 @@
       ansible.builtin.import_role: {name: nebula.ha.http_proxy, rolespec_validate: false}
     - name: Configure packages, host names and time
       ansible.builtin.import_role: {name: nebula.ha.common, rolespec_validate: false}
+    - name: Install the programs' code
+      ansible.builtin.import_role: {name: nebula.ha.runtime, rolespec_validate: false}
     - name: Require synchronized clocks
       ansible.builtin.import_role: {name: nebula.ha.preflight, rolespec_validate: false}
       vars:

@@ -11,3 +11,7 @@
       ansible.builtin.import_role: {name: nebula.ha.monitoring, rolespec_validate: false}
       vars:
         __monitoring_follows_cli: true # which has just selected the same probes
+
+    # The last programs have been restarted.
+    - name: Delete the code of earlier versions
+      ansible.builtin.import_role: {name: nebula.ha.runtime, rolespec_validate: false}

@@ -3,6 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The programs that run on hosts, one sub-package each, and their library lib.
 
-The lookup nebula.ha.program installs a program with the modules that it imports.
+The role runtime installs them as one tree, and the lookup nebula.ha.program returns a program's launchers.
 Imports within the collection must be relative, because the top-level package is called nebula_ha on hosts.
 """

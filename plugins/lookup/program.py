@@ -14,12 +14,11 @@ author:
 extends_documentation_fragment:
   - nebula.ha.internal
 description:
-  - Returns a private copy of a program in C(plugins/daemons), for the C(files) of M(nebula.ha.service). This lookup is
-    internal to the collection's roles.
-  - The entry modules and everything that they import from the collection go into a subdirectory of O(directory) that is
-    named after their checksum. The program's data files go into O(directory) itself.
-  - The launchers come last and name that subdirectory. An update therefore takes effect atomically, and an interrupted
-    one leaves the previous version in use.
+  - Returns the launchers and data files of a program in C(plugins/daemons), for the C(files) of M(nebula.ha.service).
+    This lookup is internal to the collection's roles.
+  - A launcher points into the tree of M(nebula.ha.runtime), and changes only with the code that its module imports.
+  - If O(directory) is not below C(/usr/local/lib/nebula-ha), the result also has a private copy of that code, in a
+    subdirectory that is named after its checksum. It needs no tree, which check mode must not install.
 options:
   _terms:
     description: The program, which is the name of a package in C(plugins/daemons).
@@ -51,91 +50,55 @@ RETURN = r"""
 _raw:
   description:
     - File contents by path, in the order in which they must be written.
-    - The first path is C(nebula_ha/__init__.py) in the subdirectory that holds this version.
+    - A private copy comes first, beginning with C(nebula_ha/__init__.py). The launchers come last.
   type: list
   elements: dict
 """
 
-import hashlib
-import json
-import os
-import re
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Mapping
 from functools import cache
-from pathlib import Path
 from typing import Any
 
 from ansible.errors import AnsibleLookupError
 from ansible.plugins.lookup import LookupBase
+from ansible_collections.nebula.ha.plugins.module_utils._runtime.layout import BASE, ROOT, checksum, render_launcher
+from ansible_collections.nebula.ha.plugins.plugin_utils._runtime.sources import PLUGINS, Sources
 
-PLUGINS = Path(__file__).parents[1]
-# The lookup runs for every host, and this pattern is many times faster than Python's parser.
-RELATIVE_IMPORT = re.compile(r"from (\.+)([\w.]*) import (\([^)]*\)|.*)")
 SHEBANG = "#!/usr/bin/python3 -I\n"
-LAUNCHER = """\
+PRIVATE_LAUNCHER = """\
 # Written by nebula.ha
 import sys
 
 sys.path.insert(0, {library!r})
 
-from nebula_ha.daemons.{program}.{module} import main
+from nebula_ha.daemons.{module} import main
 
 raise SystemExit(main(sys.argv[1:]))
 """
 
 
-def find_imports(name: str, source: str, list_directory: Callable[[str], list[str]]) -> Iterator[str]:
-    """Yield the files that a module imports with relative imports. All paths are relative to plugins/."""
-    for dots, module, imported in RELATIVE_IMPORT.findall(source):
-        base = [*name.split("/")[: -len(dots)], *filter(None, module.split("."))]
-        # An imported name may be a submodule.
-        members = re.findall(r"(\w+)(?: as \w+)?", re.sub("#.*", "", imported))
-        for *parents, last in (base, *([*base, member] for member in members)):
-            for directory, file in ((parents, f"{last}.py"), ([*parents, last], "__init__.py")):
-                if file in list_directory("/".join(directory)):
-                    yield "/".join([*directory, file])
-
-
-def collect_modules(entries: Iterable[Path]) -> dict[str, str]:
-    """Return the source of the entry modules, their imports and their packages, by path below plugins/."""
-
-    @cache
-    def list_directory(name: str) -> list[str]:
-        path = f"{PLUGINS}/{name}"
-        return os.listdir(path) if os.path.isdir(path) else []
-
-    sources: dict[str, str] = {}
-    pending = [str(entry.relative_to(PLUGINS)) for entry in entries]
-    while pending:
-        name = pending.pop()
-        if name not in sources:
-            *parents, file = name.split("/")
-            # Ansible's own plugin directories have no __init__.py.
-            exists = file in list_directory("/".join(parents))
-            sources[name] = (PLUGINS / name).read_text(encoding="utf-8") if exists else ""
-            pending += find_imports(name, sources[name], list_directory)
-            pending += ("/".join([*parents[:depth], "__init__.py"]) for depth in range(len(parents) + 1))
-    return dict(sorted(sources.items()))
-
-
 def program_files(
     program: str, directory: str, launchers: Mapping[str, str], executable: bool = False
 ) -> dict[str, str]:
-    """Return a program's files by path on the host: modules, then data files, then launchers."""
-    package = PLUGINS / "daemons" / program
-    entries = [package / f"{module}.py" for module in launchers.values()]
-    if not entries or not all(entry.is_file() for entry in entries):
-        raise AnsibleLookupError(f"launchers must name modules in {package}, but names {list(launchers.values())}.")
-    modules = collect_modules(entries)
-    library = f"{directory}/lib-{hashlib.sha256(json.dumps(modules).encode()).hexdigest()[:12]}"
-    files = {f"{library}/nebula_ha/{name}": source for name, source in modules.items()}
+    """Return a program's files by path on the host: a private copy if it needs one, data files, then launchers."""
+    package, sources = PLUGINS / "daemons" / program, Sources(PLUGINS)
+    if not launchers or not all(sources.is_entry_module(package / f"{name}.py") for name in launchers.values()):
+        raise AnsibleLookupError(
+            f"launchers must name modules in {package} that define main(), but names {list(launchers.values())}."
+        )
+    modules = {path: f"{program}.{name}" for path, name in launchers.items()}
+    if directory.startswith(f"{BASE}/"):
+        files = {}
+        scripts = {path: render_launcher(sources.name_entry(module), ROOT) for path, module in modules.items()}
+    else:
+        code = sources.collect(modules.values())
+        library = f"{directory}/lib-{checksum(code)}"
+        files = {f"{library}/{name}": source.decode() for name, source in code.items()}
+        scripts = {path: PRIVATE_LAUNCHER.format(library=library, module=module) for path, module in modules.items()}
     for path in sorted(package.iterdir()):
         if path.is_file() and path.suffix not in (".py", ".pyc") and not path.name.startswith("."):
             files[f"{directory}/{path.name}"] = path.read_text(encoding="utf-8")
-    for launcher, module in launchers.items():
-        script = LAUNCHER.format(library=library, program=program, module=module)
-        files[launcher] = SHEBANG + script if executable else script
-    return files
+    return files | {path: SHEBANG + script if executable else script for path, script in scripts.items()}
 
 
 @cache

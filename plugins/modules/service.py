@@ -19,6 +19,7 @@ description:
   - A service that runs with outdated files is not restarted. It is listed in RV(restart) or RV(reload), so that a role
     can restart one host at a time. This is determined from file and unit timestamps, so the next run completes an
     interrupted one.
+  - If O(files) has launchers of P(nebula.ha.program#lookup) whose code the host lacks, M(nebula.ha.runtime) runs first.
   - Files below C(/etc/sysctl.d), C(/etc/tmpfiles.d) and C(/usr/local/share/ca-certificates) take effect at once.
   - In check mode, RV(missing) lists the packages that would be installed. If there are any, the units are not
     inspected.
@@ -70,8 +71,13 @@ options:
       - Set C(started) to V(false) to leave a unit's running state unchanged, C(enabled) to V(false) to disable it at
         boot, or C(wait) to V(false) to request its start without waiting.
       - Set C(at_once) to V(true) to restart or reload a unit in this task, if it needs no coordination between hosts.
+        A unit that has a launcher among its C(restart) files still restarts on one host at a time.
     type: dict
     default: {}
+  has_turn:
+    description: No other host is restarting its programs. The action plugin sets this.
+    type: bool
+    default: false
   stopped:
     description:
       - Units to stop and disable, unless they are in O(units). Units that do not exist are ignored.
@@ -127,6 +133,15 @@ reload:
   returned: success
   type: list
   elements: str
+needs_runtime:
+  description: Tells the action plugin to install the runtime, and to run the module again.
+  returned: if a launcher's code is missing or differs
+  type: bool
+needs_turn:
+  description: The units that the action plugin must restart when it is this host's turn.
+  returned: success
+  type: list
+  elements: str
 """
 
 import glob
@@ -134,10 +149,13 @@ import os
 import pwd
 import re
 import shutil
+from pathlib import Path
 from typing import Any, Collection, Dict, Iterable, List, Mapping, Sequence, Tuple
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.service_conf import write_settings
+from ansible_collections.nebula.ha.plugins.module_utils._runtime.layout import ROOT, read_entry
+from ansible_collections.nebula.ha.plugins.module_utils._runtime.tree import provides
 from ansible_collections.nebula.ha.plugins.module_utils._system.declared_files import (
     ARGUMENT_SPEC,
     CONTENT_OPTIONS,
@@ -272,12 +290,16 @@ def main() -> None:
             "settings": {"type": "dict", "default": {}},
             "users": {"type": "list", "elements": "str", "default": []},
             "units": {"type": "dict", "default": {}},
+            "has_turn": {"type": "bool", "default": False},
             "stopped": {"type": "list", "elements": "str", "default": []},
         },
         supports_check_mode=True,
     )
     declared = read_declaration(module)
     files, validate, units = declared.files, module.params["validate"], module.params["units"]
+    launchers = {path: entry for path, file in files.items() if (entry := read_entry(file.content))}
+    if launchers and not module.check_mode and not provides(Path(ROOT), launchers.values()):
+        module.exit_json(changed=False, needs_runtime=True)
     missing_packages = find_missing_packages(module, module.params["packages"])
     if missing_packages:
         early = declared.without(validate)
@@ -310,12 +332,15 @@ def main() -> None:
         if name not in restart and outdated(states[name], units[name].get("reload", []), CHANGED, predicted)
     ]
     refreshed = [name for name in restart + reload if units[name].get("at_once")]
-    for name in refreshed:
+    has_turn = module.params["has_turn"] or module.check_mode
+    waiting = [name for name in refreshed if not has_turn and launchers.keys() & units[name].get("restart", [])]
+    for name in (name for name in refreshed if name not in waiting):
         run_systemctl(module, "restart" if name in restart else "reload", name)
     newly_started = [name for name in units if ensure_started(module, name, states[name], units[name])]
     module.exit_json(
         changed=bool(changes.written or removed or applied or users or newly_started or stopped or refreshed),
         missing=[],
+        needs_turn=waiting,
         removed=removed,
         started=newly_started,
         restart=[name for name in restart if name not in refreshed],

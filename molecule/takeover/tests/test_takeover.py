@@ -90,7 +90,7 @@ DATA_START_MIB, DATA_MIB = 8, 32
 CHECKSUM = f"dd if=/dev/vda bs=1M skip={DATA_START_MIB} count={DATA_MIB} iflag=direct status=none | md5sum"
 # Read every part of a control-plane backup with the installed program's code. Print the saved database's users.
 READ_BACKUP = """
-export PYTHONPATH=$(echo /usr/local/lib/nebula-ha/backup/lib-*)
+export PYTHONPATH=/usr/local/lib/nebula-ha/runtime/current
 cd / && python3 -B - <<END
 from nebula_ha.daemons.backup import catalog, config, database, restic
 from nebula_ha.daemons.lib.cloud import system

@@ -4,8 +4,6 @@
   nebula.ha.service:
     packages: "{{ api_gate_packages }}"
     files: "{{ __api_gate_code | combine(__api_gate_files) }}"
-    obsolete:
-      - "{{ __api_gate_directory }}/lib-*"
     units:
       nebula-api-gate.socket:
         at_once: true

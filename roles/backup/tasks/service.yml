@@ -10,7 +10,6 @@
       {{ __backup_uploader_files
       | combine(__backup_service.files if __backup_frontend else {}, __backup_ssh.files if __backup_sftp else {}) }}
     secret_files: "{{ (__backup_service.secrets if __backup_frontend else {}) | combine(__backup_ssh.secrets if __backup_sftp else {}) }}"
-    obsolete: ["{{ __backup_program }}/lib-*", "{{ __backup_uploader }}/lib-*"]
     units: "{{ __backup_service.units if __backup_frontend else {} }}"
   tags: "{{ 'install configure service' | nebula.ha.step_tags }}"
 

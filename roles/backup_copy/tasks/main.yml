@@ -22,7 +22,11 @@
       /etc/nebula-backup-copy/ssh_key:
         content: "{{ __backup_copy_access.private_key }}"
         owner: "{{ __backup_copy_user }}"
-    obsolete: ["{{ __backup_copy_program }}/lib-*"]
     units:
       nebula-backup-copy.timer: {}
   tags: "{{ 'install configure service' | nebula.ha.step_tags }}"
+
+- name: Delete the code of earlier versions
+  ansible.builtin.import_role:
+    name: nebula.ha.runtime
+    rolespec_validate: false

@@ -76,8 +76,6 @@
     directories: "{{ {__balancer_acme_settings: {'mode': '0700'}} }}"
     files: "{{ __balancer_acme_files }}"
     secret_files: "{{ {__balancer_acme_settings ~ '/config.json': lookup('nebula.ha.template', 'acme.json.j2')} }}"
-    obsolete:
-      - "{{ __balancer_acme_program }}/lib-*"
     units:
       nebula-acme.service:
         at_once: true

@@ -21,7 +21,6 @@
     files: >-
       {{ {'/etc/ceph/ceph.conf': lookup('nebula.ha.template', 'ceph.conf.j2')}
       | combine(__ceph_cluster_files if inventory_hostname in ceph_cluster_hosts else {}) }}
-    obsolete: ["{{ __ceph_cluster_program }}/lib-*"]
     # The monitors start in parallel, because none has a quorum alone.
     units: "{{ {'ceph-mon@' ~ inventory_hostname ~ '.service': {}} if __ceph_cluster_info.monitor | default('') else {} }}"
     # Health reads the crash reports itself. ceph-crash would also post the 23 false ones that Ceph 18's manager writes at each start.

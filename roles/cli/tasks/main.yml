@@ -10,8 +10,6 @@
   nebula.ha.service:
     packages: "{{ ['bash-completion'] if 'frontends' in group_names else [] }}"
     files: "{{ __cli_code | combine(__cli_files, __cli_frontend_files if 'frontends' in group_names else {}) }}"
-    obsolete:
-      - "{{ __cli_directory }}/lib-*"
     units:
       nebula-status.socket:
         at_once: true

@@ -3,7 +3,6 @@
 - name: Start the CephFS client
   nebula.ha.service:
     files: "{{ __datastore_cephfs_files }}"
-    obsolete: ["{{ __datastore_cephfs_directory }}/lib-*"]
     units:
       nebula-cephfs: {}
 

@@ -29,7 +29,6 @@
 - name: Install the drill's program
   nebula.ha.service:
     files: "{{ __drill_files }}"
-    obsolete: ["{{ __drill_program }}/lib-*"]
   when: inventory_hostname in __drill_frontends
 
 - name: Initialize the report

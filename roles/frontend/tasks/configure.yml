@@ -12,10 +12,6 @@
     files: >-
       {{ __frontend_guard_files | combine(__frontend_patcher_files, __frontend_supervisor_files,
       {__frontend_drop_in: lookup('nebula.ha.template', 'unit.conf.j2')}) }}
-    obsolete:
-      - "{{ __frontend_guard | dirname }}/lib-*"
-      - "{{ __frontend_patcher | dirname }}/lib-*"
-      - "{{ __frontend_supervisor | dirname }}/lib-*"
 
 # Before oned.conf names the optimizer, because the scheduler driver does not start without it.
 - name: Prepare rebalancing

@@ -14,6 +14,5 @@
       {{ __frontend_ldap_files.files | combine(lookup('nebula.ha.program', 'login_guard', directory=__frontend_login_guard | dirname,
       launchers={__frontend_login_guard: 'relay'}, executable=true)) }}
     secret_files: "{{ __frontend_ldap_files.secret_files }}"
-    obsolete: ["{{ __frontend_login_guard | dirname }}/lib-*"]
   vars:
     __frontend_ldap_files: "{{ 'one_ldap' | nebula.ha.setting | nebula.ha.ldap_files }}"

@@ -13,7 +13,6 @@
     packages: >-
       {{ (['nftables'] if __gateway_tunnels else []) + (['conntrack', 'dnsmasq-base', 'keepalived'] if __gateway_routes else []) }}
     files: "{{ __gateway_tunnel_files | combine(__gateway_files if __gateway_routes else {}) if __gateway_tunnels else {} }}"
-    obsolete: ["{{ __gateway_directory }}/lib-*"]
     units: "{{ __gateway_tunnel_units | combine(__gateway_units if __gateway_routes else {}) if __gateway_tunnels else {} }}"
     stopped: [nebula-gateway-vrrp.service, nebula-gateway.service, nebula-segments.service]
   register: __gateway_services

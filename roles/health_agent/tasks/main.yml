@@ -5,7 +5,6 @@
     users: ["{{ __health_agent_user }}"]
     files: "{{ __health_agent_files }}"
     obsolete:
-      - "{{ __health_agent_directory }}/lib-*"
       - "{{ __health_agent_directory }}/health_agent"
     units: "{{ __health_agent_units }}"
     stopped: [nebula-fence.path]

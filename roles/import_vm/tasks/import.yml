@@ -2,7 +2,6 @@
 - name: Install the import program
   nebula.ha.service:
     files: "{{ __import_vm_files }}"
-    obsolete: ["{{ __import_vm_program }}/lib-*"]
 
 - name: Import the VM
   nebula.ha.restore_job:

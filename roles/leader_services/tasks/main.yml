@@ -12,7 +12,6 @@
     packages: "{{ leader_services_packages }}"
     files: "{{ __leader_services_files }}"
     obsolete:
-      - "{{ __leader_services_directory }}/lib-*"
       - "{{ __leader_services_old_library }}"
     settings:
       /etc/one/oneflow-server.conf:

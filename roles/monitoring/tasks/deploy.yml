@@ -19,8 +19,6 @@
     secret_files: "{{ __monitoring_server_secrets if __monitoring_servers else {} }}"
     validate:
       /etc/nebula-ha/monitoring/alertmanager.yml: amtool check-config %s
-    obsolete:
-      - "{{ __monitoring_program }}/lib-*"
     units: "{{ __monitoring_exporter_units | combine(__monitoring_server_units if __monitoring_servers else {}) }}"
     stopped: "{{ [] if __monitoring_servers else __monitoring_server_units | list }}"
   tags: "{{ 'install configure service' | nebula.ha.step_tags }}"

@@ -32,17 +32,16 @@ __monitoring_server_secrets:
     group: nebula-alertmanager
     mode: "0640"
 
-__monitoring_sources: "{{ [__monitoring_program ~ '/prober', __monitoring_directory ~ '/exporter.json'] }}"
 __monitoring_exporter_units:
   nebula-node-exporter.service:
     at_once: true
     restart: [/etc/systemd/system/nebula-node-exporter.service]
   nebula-probes.service:
     at_once: true
-    restart: "{{ __monitoring_sources + ['/etc/systemd/system/nebula-probes.service'] }}"
+    restart: ["{{ __monitoring_program }}/prober", /etc/nebula-ha/monitoring/exporter.json, /etc/systemd/system/nebula-probes.service]
   nebula-exporter.service:
     at_once: true
-    restart: "{{ __monitoring_sources + ['/etc/systemd/system/nebula-exporter.service'] }}"
+    restart: ["{{ __monitoring_program }}/exporter", /etc/nebula-ha/monitoring/exporter.json, /etc/systemd/system/nebula-exporter.service]
 __monitoring_server_units:
   nebula-alertmanager.service:
     at_once: true

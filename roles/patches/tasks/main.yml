@@ -4,7 +4,6 @@
     files: >-
       {{ lookup('nebula.ha.program', 'vm_snapshots', directory=__patches_snapshots, executable=true,
       launchers={__patches_snapshots ~ '/driver': 'driver', __patches_snapshots ~ '/node': 'node'}) }}
-    obsolete: ["{{ __patches_snapshots }}/lib-*"]
   when: group_names | intersect(['frontends', 'nodes']) | length > 0
   tags: [configure]
 

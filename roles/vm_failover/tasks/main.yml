@@ -5,7 +5,6 @@
     files: "{{ __vm_failover_code | combine(__vm_failover_files) if __vm_failover_started else {} }}"
     secret_files: "{{ {__vm_failover_config: __vm_failover_config_file} if __vm_failover_started else {} }}"
     obsolete:
-      - "{{ __vm_failover_directory }}/lib-*"
       - "{{ __vm_failover_directory }}/vm_failover"
       - "{{ __vm_failover_directory }}/zone"
     units: "{{ __vm_failover_units }}"

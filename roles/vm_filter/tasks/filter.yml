@@ -17,8 +17,5 @@
       {{ (__vm_filter_node_files if __vm_filter_is_node else {})
       | combine(__vm_filter_frontend_files if __vm_filter_is_frontend else {})
       | combine(dict(__vm_filter_hook_directories | map('regex_replace', '$', '/nebula-ha') | product([__vm_filter_hook]))) }}
-    obsolete: >-
-      {{ ([__vm_filter_directory ~ '/lib-*'] if __vm_filter_is_node else [])
-      + ([__vm_filter_sync | dirname ~ '/lib-*'] if __vm_filter_is_frontend else []) }}
     units: "{{ __vm_filter_units }}"
   tags: "{{ 'install configure service' | nebula.ha.step_tags }}"

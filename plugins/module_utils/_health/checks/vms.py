@@ -15,6 +15,7 @@ from typing import Any
 
 from ..._opennebula.paths import LEADER_MARKER
 from ..._punctuation import end_sentence
+from ..._runtime.layout import read_entry
 from .. import manager_progress, probes
 from ..cloud_view import Checks, Problem, View
 from ..problems import ADVICE, RUN, WARNING, YOU, row
@@ -125,7 +126,8 @@ def _has_status_command() -> bool:
     """Look at the files, because earlier releases start a second manager when given unknown arguments."""
     path = Path(PROGRAM, "__main__.py")
     launcher = path.read_text(encoding="utf-8") if path.exists() else ""
-    return any(one.name in launcher and any(one.rglob("vm_failover/status.py")) for one in Path(PROGRAM).glob("lib-*"))
+    copies = (one for one in Path(PROGRAM).glob("lib-*") if one.name in launcher)
+    return bool(read_entry(launcher)) or any(any(one.rglob("vm_failover/status.py")) for one in copies)
 
 
 def defuse(values: dict[str, Any]) -> dict[str, Any]:

@@ -1,29 +1,26 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The lookup nebula.ha.program, and the roles' removal of earlier versions."""
+"""The lookup nebula.ha.program."""
 
 from __future__ import annotations
 
 import ast
 import os
-import shutil
+import re
 import subprocess
 import sys
 from pathlib import Path
 
 import pytest
-import yaml
 from ansible.errors import AnsibleLookupError
 
 from plugins.lookup import program
-from plugins.lookup.program import PLUGINS, RELATIVE_IMPORT, program_files
+from plugins.lookup.program import PLUGINS, program_files
+from plugins.module_utils._runtime.cleanup import LAUNCHERS, MAX_LAUNCHER_BYTES
+from plugins.module_utils._runtime.layout import BASE, read_entry
+from plugins.plugin_utils._runtime.archive import Archive
+from plugins.plugin_utils._runtime.sources import RELATIVE_IMPORT, find_imports
 from tests.support.programs import write
 
-ENTRIES = {
-    "health_agent": ["cli"],
-    "vm_failover": ["cli"],
-    "leader_services": ["reconcile", "lost_uploads"],
-    "vm_logs": ["forwarder"],
-}
 PROGRAMS = sorted({path.parent.name for path in PLUGINS.glob("daemons/*/__init__.py")} - {"lib"})
 
 
@@ -51,7 +48,7 @@ def test_import_regex_finds_every_relative_import() -> None:
 def test_submodules_are_found_in_every_form_of_import():
     source = "from . import (\n    a as b,  # c\n    d,\n)\ndef f():\n    from ..e.f import g\n"
     files = {"top/own": ["a.py", "b.py", "c.py"], "top/own/d": ["__init__.py"], "top/e": ["f.py"]}
-    found = program.find_imports("top/own/cli.py", source, lambda directory: files.get(directory, []))
+    found = find_imports("top/own/cli.py", source, lambda directory: files.get(directory, []))
     assert list(found) == ["top/own/a.py", "top/own/d/__init__.py", "top/e/f.py"]
 
 
@@ -90,28 +87,20 @@ def test_program_runs_its_previous_version_after_an_interrupted_update(
     assert outputs == ["1 1\n"] * (len(outputs) - 1) + ["2 2\n"]
 
 
-def test_roles_remove_only_earlier_versions_of_their_programs(tmp_path: Path) -> None:
-    """Apply each role's cleanup patterns to a copy of the directories that an earlier release installed."""
-    host = tmp_path / "host"
-    directories = ("health-agent", "vm-failover", "leader-services", "vm-logs")
-    stale = ["health-agent/health_agent", "health-agent/zone", "vm-failover/vm_failover", "vm-failover/zone"]
-    stale += [f"{directory}/lib-0" for directory in directories]
-    write({f"{host}/{name}/old.py": "" for name in [*stale, "other/lib-0"]})
-    plays = []
-    for name in ENTRIES:
-        role = PLUGINS.parent / "roles" / name
-        variables = yaml.safe_load((role / "vars/main.yml").read_text().replace("/usr/local/lib/nebula-ha", str(host)))
-        tasks = yaml.safe_load((role / "tasks/main.yml").read_text())
-        obsolete = next(task["nebula.ha.service"]["obsolete"] for task in tasks if "nebula.ha.service" in task)
-        install = {"nebula.ha.service": {"files": f"{{{{ __{name}_code }}}}", "obsolete": obsolete}}
-        plays.append({"hosts": "all", "gather_facts": False, "vars": variables, "tasks": [install]})
-    (tmp_path / "play.yml").write_text(yaml.safe_dump(plays))
-    playbook = shutil.which("ansible-playbook", path=Path(sys.executable).parent)
-    command = [playbook, "--inventory=localhost,", "--connection=local", tmp_path / "play.yml"]
-    environment = {**os.environ, "ANSIBLE_CONFIG": str(PLUGINS.parent / "ansible.cfg")}
-    done = subprocess.run(command, env=environment, capture_output=True, text=True, check=False)
-    assert done.returncode == 0, done.stdout + done.stderr
-    assert list(host.rglob("old.py")) == [host / "other/lib-0/old.py"]
-    assert [len(list(host.glob(f"{directory}/lib-*"))) for directory in directories] == [1] * 4
-    assert os.access(host / "vm-failover/ipmitool", os.X_OK)
-    assert subprocess.check_output([sys.executable, "-BS", host / "vm_logs", "known", host, "fe1"]) == b"{}\n"
+def test_program_below_the_base_directory_has_only_launchers_and_data_files() -> None:
+    directory = f"{BASE}/vm-failover"
+    files = program_files("vm_failover", directory, {f"{directory}/run": "cli"}, executable=True)
+    assert list(files) == [f"{directory}/ipmitool", f"{directory}/run"]
+    assert read_entry(files[f"{directory}/run"]) in Archive().imports
+    assert len(files[f"{directory}/run"]) < MAX_LAUNCHER_BYTES
+
+
+def test_roles_put_every_launcher_where_the_cleanup_finds_it() -> None:
+    """The tree of a launcher elsewhere would be deleted while the launcher needs it."""
+    texts = [path.read_text() for path in PLUGINS.parent.glob("roles/*/*/*.yml")]
+    own = [text for text in texts if "nebula.ha.program" in text]
+    paths = {path for text in own for path in re.findall(r"/usr/(?:local/)?(?:s?bin|lib/nebula-ha)/[\w./-]+", text)}
+    places = [os.path.normpath(f"{BASE}/{pattern}") for pattern in LAUNCHERS]
+    assert "/usr/local/bin/nebula-ha" in paths
+    assert [path for path in paths - {"/usr/bin/python3"} if not any(map(Path(path).match, places))] == []
+    assert [text for text in texts if "/lib-*" in text] == []

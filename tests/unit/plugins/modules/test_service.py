@@ -10,6 +10,7 @@ from typing import Any
 
 import pytest
 from ansible.module_utils.basic import AnsibleModule
+from ansible_collections.nebula.ha.plugins.module_utils._runtime.layout import render_launcher
 from ansible_collections.nebula.ha.plugins.modules import service
 
 from .conftest import Run
@@ -291,3 +292,19 @@ def test_validator_output_is_hidden_for_a_secret(run, tmp_path):
     path = tmp_path / "key"
     result = run("service", secret_files={str(path): "hunter2"}, validate={str(path): "sh -c 'cat %s; false'"})
     assert result["failed"] and "hunter2" not in str(result) and not path.exists()
+
+
+def test_program_restarts_only_in_its_turn_which_a_killed_run_leaves_due(run, host, tmp_path, monkeypatch):
+    monkeypatch.setattr(service, "provides", lambda _root, _entries: True)
+    launcher, conf = str(tmp_path / "run"), str(tmp_path / "conf")
+    host.add_unit("gate")
+    host.add_unit("other")
+    files = {launcher: render_launcher("gate.cli-0", "/opt"), conf: ""}
+    units = {"gate": {"at_once": True, "restart": [launcher]}, "other": {"at_once": True, "restart": [conf]}}
+    assert run("service", files=files, units=units)["needs_turn"] == ["gate"]
+    assert host.calls == ["restart other"]
+    del units["other"]
+    assert run("service", files=files, units=units)["needs_turn"] == ["gate"]
+    assert run("service", files=files, units=units, check=True)["needs_turn"] == []
+    assert run("service", units=units, has_turn=True)["changed"]
+    assert host.calls == ["restart other", "restart gate"]

@@ -14,6 +14,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._health.checks import vm
 from ansible_collections.nebula.ha.plugins.module_utils._health.reports.page import cloud_page
 from ansible_collections.nebula.ha.plugins.module_utils._health.reports.terminal import cloud_lines
 from ansible_collections.nebula.ha.plugins.module_utils._health.vm_protection import VmStatus
+from ansible_collections.nebula.ha.plugins.module_utils._runtime.layout import render_launcher
 
 from ..clouds import GROUPS, Scenario, all_of, probe_fails, probe_returns
 from ..messages import assert_well_formed
@@ -130,6 +131,8 @@ def test_vm_protection_probe_queries_the_ha_manager_only_on_the_leader_and_if_th
         assert vms.probe_protection({"vm_failover_mode": mode}) is vms.probe_manager({"vm_failover_mode": mode}) is None
     assert not calls
     assert vms.probe_protection({}) == {"status": {"vms": [{"name": "{ { 1 }}{ % x %}?"}]}}
+    (tmp_path / "__main__.py").write_text(render_launcher("vm_failover.cli-0", "/opt"))
+    assert "status" in vms.probe_protection({})
 
 
 def test_no_vm_is_protected_while_the_zone_commits_no_writes():

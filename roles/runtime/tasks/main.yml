@@ -1,0 +1,4 @@
+---
+- name: Install the runtime and delete unused versions
+  nebula.ha.runtime:
+  tags: [configure]
