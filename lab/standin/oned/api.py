@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import functools
 import hashlib
+import re
 import secrets
 import subprocess
 import time
@@ -15,7 +16,7 @@ from xml.etree import ElementTree
 from . import VERSION
 from .raft import TERMS, Quirks, Replicate, Response
 from .release import RELEASE
-from .store import Store, quote
+from .store import TABLES, Store, quote
 from .template import Template, TemplateError, body, cdata, element, merge, of_element, parse
 from .wire import Scalar
 
@@ -722,6 +723,16 @@ def system_version(_: Request) -> Scalar:
 def system_sql(request: Request) -> Scalar:
     request.node.write(request.text(0))
     return 0
+
+
+def system_sqlquery(request: Request) -> Scalar:
+    """Answer a query for one column with an alias, which is all that the API gate asks."""
+    sql = request.text(0)
+    column = re.fullmatch(r"SELECT \S+ AS (\w+) FROM (\w+) .*", sql)
+    if not column or column[2] not in TABLES:
+        raise Refused(ACTION, "The test double does not know this query.")
+    rows = "".join(f"<ROW>{element(column[1], str(row[0]))}</ROW>" for row in request.node.store.rows(sql))
+    return f"<SQL_COMMAND>{element('QUERY', sql)}<RESULT>{rows}</RESULT></SQL_COMMAND>"
 
 
 def system_config(request: Request) -> Scalar:

@@ -39,6 +39,7 @@ def _write(wants: str, run: Handler, admin: bool = True) -> Method:
 
 METHODS: dict[str, Method] = {
     "one.system.sql": _write("sb", api.system_sql),
+    "one.system.sqlquery": Method("s", api.system_sqlquery, leader=True, admin=True),
     "one.zone.info": _read("i?b", api.zone_info),
     "one.zonepool.info": _read("", api.zonepool_info),
     "one.zone.raftstatus": _read("", api.zone_raft_status, admin=True),

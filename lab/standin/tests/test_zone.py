@@ -461,3 +461,13 @@ def test_leader_keeps_its_followers_while_its_database_hangs(trio: list[Oned], m
         assert writer.is_alive()
         assert [server.raft()["TERM"] for server in trio if server is not leader] == [term, term]
     writer.join()
+
+
+def test_query_counts_a_users_documents(solo: Oned) -> None:
+    def count() -> int:
+        answer = solo.call("one.system.sqlquery", "SELECT COUNT(*) AS N FROM document_pool WHERE uid = 0")
+        return int(ElementTree.fromstring(answer[1]).findtext("RESULT/ROW/N", ""))
+
+    before = count()
+    document(solo, "counted")
+    assert count() == before + 1
