@@ -34,6 +34,8 @@ class Gate:
             "hosts": ["127.0.0.1"],
             "server_accounts": {},
             "auth_file": str(directory / "one_auth"),
+            "oned_conf": str(directory / "oned.conf"),
+            "objects_per_user": 1000,
             "log_directory": str(directory),
         }
         (directory / "config.json").write_text(json.dumps(config | settings))

@@ -9,22 +9,28 @@ import asyncio
 import contextlib
 import ipaddress
 import math
+import re
 import secrets
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import AsyncIterator, Awaitable, Callable, Mapping, Sequence
+from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, NamedTuple
 from xml.etree import ElementTree
 
 from ...module_utils._api.xml_names import without_namespaces
-from . import rules
-from .accounts import ADMIN_GROUP, SERVICE_ACCOUNT, Directory, ServerSession, read_groups
+from . import calls, ciphertext, rules
+from .accounts import SERVICE_ACCOUNT, Directory, ServerSession, read_groups
 from .calls import AUTHENTICATION, Call, Refusal
 from .imports import Imports
+from .inspection import Inspection
+from .locks import Locks
+from .lookups import SELF, Lookups
+from .schema import SchemaFile
 from .throttle import Throttle
 from .upstream import NotForwarded, Upstream
 
-SELF, OWN, ALL = -1, -3, -1
+OWN, ALL = -3, -1
 # A delayed attempt occupies one of the load balancer's connections.
 MAX_DELAYED = 16
 ADMISSION_AGE_S, STATUS_AGE_S = 10.0, 60.0
@@ -55,11 +61,45 @@ class Caller(NamedTuple):
     account: str = ""
 
 
+@dataclass(frozen=True)
+class Admitted:
+    """A call to forward."""
+
+    call: Call
+    lookups: Lookups
+    locks: contextlib.AsyncExitStack
+    # The attributes of the response that only administrators see.
+    secret_names: re.Pattern[str] | None = None
+
+    async def finish(self, start: bytes, read_rest: Callable[[], Awaitable[bytes]] | None) -> bytes:
+        """Release the locks once oned has answered, and return what the caller may see of the response's start.
+
+        A response that may contain secrets is read to its end.
+        """
+        await self.locks.aclose()
+        if self.secret_names is None or not calls.has_succeeded(start):
+            return start
+        if read_rest is None:
+            masked = ciphertext.mask(start, self.secret_names)
+            return start if masked == start or await self.lookups.is_administrator() else masked
+        if await self.lookups.is_administrator():
+            return start
+        return ciphertext.mask(start + await read_rest(), self.secret_names)
+
+
 class Admission:
     """The gate's decisions, and what it remembers for them."""
 
-    def __init__(self, oned: Upstream, auth_file: Path, declared: Mapping[str, Sequence[str]]) -> None:
+    def __init__(
+        self,
+        oned: Upstream,
+        auth_file: Path,
+        declared: Mapping[str, Sequence[str]],
+        oned_conf: Path,
+        objects_per_user: int,
+    ) -> None:
         self._oned, self._auth_file = oned, auth_file
+        self._schema, self._objects_per_user, self._locks = SchemaFile(oned_conf), objects_per_user, Locks()
         self._declared = {
             name: [ipaddress.ip_network(source, strict=False) for source in declared[name]] for name in declared
         }
@@ -88,22 +128,32 @@ class Admission:
             )
         return Caller(name if colon else "", session)
 
-    async def admit_call(self, caller: Caller, call: Call) -> Call:
-        """Return the call to forward, or raise Refusal."""
+    @contextlib.asynccontextmanager
+    async def admit_call(self, caller: Caller, call: Call) -> AsyncIterator[Admitted]:
+        """Yield the call to forward, or raise Refusal."""
+        lookups, schema = Lookups(self._oned, self._auth_file, caller.session, caller.group), self._schema.read()
+        call = await self._apply_rules(caller, call, lookups)
+        action = call.method.removeprefix("one.")
+        async with contextlib.AsyncExitStack() as held:
+            if calls.is_read(action):
+                kind = action.partition(".")[0].removesuffix("pool")
+                yield Admitted(call, lookups, held, ciphertext.find_secret_names(kind, schema))
+            else:
+                call = await Inspection(lookups, schema, self._objects_per_user, self._locks, held).check(call)
+                self.imports.note(call, lookups.is_administrator)
+                yield Admitted(call, lookups, held)
+
+    async def _apply_rules(self, caller: Caller, call: Call, lookups: Lookups) -> Call:
         if call.string(0) != caller.session:
             call = call.with_string(0, caller.session)
         call = rules.check_login_token(rules.check_text(call), lambda: secrets.token_hex(32))
-        if (refusal := rules.find_privilege(call)) and not await self._is_administrator(caller):
+        if (refusal := rules.find_privilege(call)) and not await lookups.is_administrator():
             raise refusal
-        if call.method in rules.BACKUP_JOB_TEMPLATES and not await self._is_administrator(caller):
+        if call.method in rules.BACKUP_JOB_TEMPLATES and not await lookups.is_administrator():
             pool = await self._oned.read("one.vmpool.info", caller.session, OWN, ALL, ALL, ALL)
             own = {vm.findtext("ID", "") for vm in ElementTree.fromstring(without_namespaces(pool))}
             return rules.check_backup_job(call, own)
         return call
-
-    def note_import(self, caller: Caller, call: Call) -> None:
-        """Remember who is creating an image, for the datastore guard."""
-        self.imports.note(call, lambda: self._is_administrator(caller))
 
     def count_failure(self, client: Client, session: str) -> None:
         """Count a failed login for the alert. A service's expired token is no guess."""
@@ -143,9 +193,6 @@ class Admission:
 
     async def _read_groups(self, session: str) -> frozenset[int]:
         return read_groups(await self._oned.read("one.user.info", session, SELF), session.partition(":")[2])
-
-    async def _is_administrator(self, caller: Caller) -> bool:
-        return caller.group in (None, ADMIN_GROUP) and ADMIN_GROUP in await self._read_groups(caller.session)
 
     async def _may_be_server(self, name: str) -> bool:
         if name == SERVICE_ACCOUNT:

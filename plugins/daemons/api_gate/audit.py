@@ -14,13 +14,12 @@ from dataclasses import dataclass, field
 from logging.handlers import RotatingFileHandler
 from pathlib import Path
 
-from .calls import AUTHENTICATION, AUTHORIZATION, NOT_FOUND, Call, Result
+from .calls import AUTHENTICATION, AUTHORIZATION, NOT_FOUND, Call, Result, is_read
 
 MIB = 1024 * 1024
 ROTATED_FILES = 9
 MAX_NAME_LENGTH = 128
 ERROR_AGE_S = 600
-_READ = re.compile(r"system\..*|.*\.(info\w*|monitoring|accounting|showback|raftstatus|version|config)")
 # The methods that return the ID of a new object of another kind.
 _CREATES = {"template.instantiate": "vm", "vntemplate.instantiate": "vn", "vm.disksaveas": "image", "vn.reserve": "vn"}
 
@@ -73,7 +72,7 @@ class Entry:
     @property
     def is_read(self) -> bool:
         """Whether the action changes nothing."""
-        return not self.action.startswith("system.sql") and _READ.fullmatch(self.action) is not None
+        return is_read(self.action)
 
 
 class _File(RotatingFileHandler):

@@ -21,6 +21,7 @@ from . import documents
 AUTHENTICATION, AUTHORIZATION, NOT_FOUND, INVALID = 0x100, 0x200, 0x400, 0x1000
 # system.multicall would hide further calls from the rules.
 _METHOD = re.compile(r"one(\.\w{1,32}){2,3}|system\.(listMethods|method(Exist|Help|Signature))", re.ASCII)
+_READ = re.compile(r"system\..*|.*\.(info\w*|monitoring|accounting|showback|raftstatus|version|config)")
 _INTEGERS = ("int", "i4", "i8")
 _SUCCESS = re.compile(rb"<data>\s*<value>\s*<boolean>1<")
 
@@ -56,9 +57,20 @@ class Call:
         """Return an integer parameter, if there is one."""
         return next((int(value.text) for value in self.values[index : index + 1] if value.kind in _INTEGERS), None)
 
+    def is_true(self, index: int) -> bool:
+        """Return whether a boolean parameter is given and set."""
+        return any(value.kind == "boolean" and value.text != "0" for value in self.values[index : index + 1])
+
     def with_string(self, index: int, text: str) -> Call:
         """Return the call with another value for one parameter."""
         return replace(self, values=(*self.values[:index], Value("string", text), *self.values[index + 1 :]))
+
+
+def to_value(parameter: int | str) -> Value:
+    """Return a parameter for a call of the gate's own."""
+    if isinstance(parameter, str):
+        return Value("string", parameter)
+    return Value("boolean" if isinstance(parameter, bool) else "i4", str(int(parameter)))
 
 
 class Result(NamedTuple):
@@ -67,6 +79,11 @@ class Result(NamedTuple):
     success: bool
     value: Any = None
     code: int = 0
+
+
+def is_read(action: str) -> bool:
+    """Return whether a method, named without `one.`, changes nothing."""
+    return not action.startswith("system.sql") and _READ.fullmatch(action) is not None
 
 
 def decode(body: bytes) -> Call:

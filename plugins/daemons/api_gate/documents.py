@@ -19,7 +19,8 @@ class DocumentError(Exception):
 class _Builder:
     """expat's handlers. Unlike ElementTree's, they keep an empty CDATA section, with which oned clears an attribute."""
 
-    def __init__(self) -> None:
+    def __init__(self, is_limited: bool) -> None:
+        self._is_limited = is_limited
         self.top = Element("")
         self._open = [self.top]
         self._text: list[str] = []
@@ -27,7 +28,7 @@ class _Builder:
 
     def start(self, name: str, _attributes: object) -> None:
         self._count += 1
-        if self._count > MAX_ELEMENTS or len(self._open) > MAX_DEPTH:
+        if self._is_limited and (self._count > MAX_ELEMENTS or len(self._open) > MAX_DEPTH):
             raise DocumentError(f"has more than {MAX_ELEMENTS} elements or {MAX_DEPTH} levels")
         self._open.append(SubElement(self._open[-1], name))
         self._text.clear()
@@ -44,9 +45,9 @@ class _Builder:
         raise DocumentError("has a document type declaration")
 
 
-def read(document: bytes | str) -> Element:
+def read(document: bytes | str, is_limited: bool = True) -> Element:
     """Return a document's elements and the text of its leaves. oned uses nothing else."""
-    builder = _Builder()
+    builder = _Builder(is_limited)
     parser = expat.ParserCreate()
     parser.buffer_text = True
     parser.StartElementHandler = builder.start

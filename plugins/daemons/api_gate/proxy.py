@@ -15,7 +15,7 @@ import aiohttp
 from aiohttp import web
 
 from . import calls, oneflow
-from .admission import Admission, Client
+from .admission import Admission, Admitted, Client
 from .audit import MIB, AuditLog, Entry
 from .calls import Refusal
 from .changes import Changes
@@ -118,13 +118,17 @@ class Proxy:
             entry.add_call(call)
             caller = await self.admission.admit_session(exchange.client, exchange.session)
             entry.user, entry.account = caller.user, caller.account
-            call = await self.admission.admit_call(caller, call)
+            async with self.admission.admit_call(caller, call) as admitted:
+                return await self._forward_call(exchange, admitted)
         except Refusal as refusal:
             self._record_refusal(exchange, refusal)
             return web.Response(body=calls.encode_refusal(method, refusal), content_type="text/xml", charset="utf-8")
-        self.admission.note_import(caller, call)
-        async with self.oned.send("POST", "/RPC2", {"Content-Type": "text/xml"}, calls.encode(call)) as response:
+
+    async def _forward_call(self, exchange: Exchange, admitted: Admitted) -> web.StreamResponse:
+        entry, body = exchange.entry, calls.encode(admitted.call)
+        async with self.oned.send("POST", "/RPC2", {"Content-Type": "text/xml"}, body) as response:
             start = await _read_start(response)
+            start = await admitted.finish(start, None if response.content.at_eof() else response.content.read)
             if not (entry.is_read and calls.has_succeeded(start)):
                 entry.add_result(calls.read_result(start))
                 self._record(exchange)

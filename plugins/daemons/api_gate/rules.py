@@ -65,6 +65,11 @@ def refuse_text(subject: str) -> Refusal:
     return Refusal(f"{subject[:140]} contains {CDATA_END}, which OpenNebula cannot store. Put a space before the >.")
 
 
+def takes_template(call: Call) -> bool:
+    """Return whether oned may read a call's text as a template."""
+    return not (_RAW.fullmatch(call.method) or _LITERAL.fullmatch(call.method))
+
+
 def check_text(call: Call) -> Call:
     """Return the call with its XML template as it was parsed, or refuse text that oned would not store as typed."""
     if _RAW.fullmatch(call.method):

@@ -32,7 +32,8 @@ LONG_CALLS_S, LAST_CALLS_S, POLL_S = 45.0, 15.0, 0.05
 async def serve(config: dict[str, Any], public: socket.socket, services: socket.socket, stop: asyncio.Event) -> None:
     """Serve both ports until `stop` is set, and then finish the accepted requests."""
     oned, flow = Upstream("oned", config["oned"], only_post=True), Upstream("OneFlow", config["oneflow"])
-    admission = Admission(oned, Path(config["auth_file"]), config["server_accounts"])
+    auth_file, oned_conf = Path(config["auth_file"]), Path(config["oned_conf"])
+    admission = Admission(oned, auth_file, config["server_accounts"], oned_conf, int(config["objects_per_user"]))
     log = AuditLog(Path(config["log_directory"]))
     running: set[asyncio.Task[web.StreamResponse]] = set()
     changes = Changes()

@@ -6,14 +6,15 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncIterator
+import re
+from collections.abc import AsyncIterator, Collection
 from contextlib import asynccontextmanager
 from types import SimpleNamespace
 
 import aiohttp
 
 from . import calls
-from .calls import Call, Refusal, Value
+from .calls import Call, Refusal
 
 # The load balancers end a request sooner. This only frees the connections to a service that hangs.
 TIMEOUT = aiohttp.ClientTimeout(total=None, sock_read=3600)
@@ -65,7 +66,11 @@ class Upstream:
 
     async def read(self, method: str, session: str, *numbers: int) -> str:
         """Ask oned for a document that a rule needs."""
-        call = Call(method, (Value("string", session), *(Value("i4", str(number)) for number in numbers)))
+        return str((await self.ask(method, session, *numbers)).value)
+
+    async def ask(self, method: str, *parameters: int | str, tolerated: Collection[int] = ()) -> calls.Result:
+        """Return a result with a document or with one of the tolerated error codes, or raise Refusal."""
+        call = Call(method, tuple(map(calls.to_value, parameters)))
         try:
             async with self.send("POST", "/RPC2", {"Content-Type": "text/xml"}, calls.encode(call)) as response:
                 result = await asyncio.to_thread(calls.read_result, await response.read())
@@ -73,9 +78,11 @@ class Upstream:
             raise NotForwarded(f"oned did not answer {method}") from None
         if result.code == calls.AUTHENTICATION:
             raise Refusal("The user name or password is wrong.", calls.AUTHENTICATION)
-        if not result.success or not isinstance(result.value, str):
-            raise Refusal(f"The request cannot be checked, because {method} has failed.")
-        return result.value
+        if not (result.success or result.code in tolerated) or not isinstance(result.value, str):
+            # Clients recognize this text, with which oned refuses calls during an election.
+            reason = re.search(r" Cannot process request, [a-z ]{1,60}$", str(result.value))
+            raise Refusal(f"The request cannot be checked, because {method} has failed.{reason[0] if reason else ''}")
+        return result
 
     async def close(self) -> None:
         """Close all connections."""

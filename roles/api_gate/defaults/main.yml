@@ -6,6 +6,9 @@ api_gate_packages:
   - python3-aiohttp
   - python3-zmq
 
+# Number of objects of one kind, such as VM templates, that a user outside the group oneadmin may own.
+api_gate_objects_per_user: 1000
+
 # Address of the gate, oned and OneFlow on this host.
 api_gate_address: "{{ 'one_address' | nebula.ha.setting }}"
 

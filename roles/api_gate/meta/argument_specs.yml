@@ -13,6 +13,11 @@ argument_specs:
         default:
           - python3-aiohttp
           - python3-zmq
+      api_gate_objects_per_user:
+        description: >-
+          Number of objects of one kind, such as VM templates, that a user outside the group oneadmin may own.
+        type: int
+        default: 1000
       api_gate_address:
         description: Address of the gate, oned and OneFlow on this host. Defaults to C(one_address).
         type: str

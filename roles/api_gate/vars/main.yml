@@ -14,6 +14,8 @@ __api_gate_config:
   hosts: "{{ __api_gate_hosts }}"
   server_accounts: "{{ 'one_server_accounts' | nebula.ha.setting }}"
   auth_file: /var/lib/one/.one/one_auth
+  oned_conf: /etc/one/oned.conf
+  objects_per_user: "{{ api_gate_objects_per_user | int }}"
   log_directory: /var/log/nebula-api-gate
 __api_gate_files:
   /etc/nebula-ha/api-gate.json: "{{ __api_gate_config | to_nice_json }}\n"

@@ -24,12 +24,15 @@ USERS = {
     "alice": ("core", [100, 101]),
     "zoé": ("core", [100]),
 }
+# The objects that the gate finds when it checks a write.
+STORED_IDS = (1, 3, 7)
 
 
 def describe_user(name, driver, groups):
     token = "<LOGIN_TOKEN><TOKEN>scoped</TOKEN><EGID>100</EGID></LOGIN_TOKEN>"
     ids = "".join(f"<ID>{group}</ID>" for group in groups)
-    return f"<USER><GROUPS>{ids}</GROUPS><NAME>{name}</NAME><AUTH_DRIVER>{driver}</AUTH_DRIVER>{token}</USER>"
+    identity = f"<ID>{len(name)}</ID><GROUPS>{ids}</GROUPS><NAME>{name}</NAME>"
+    return f"<USER>{identity}<AUTH_DRIVER>{driver}</AUTH_DRIVER>{token}</USER>"
 
 
 class Handler(http.server.BaseHTTPRequestHandler):
@@ -62,6 +65,10 @@ class Handler(http.server.BaseHTTPRequestHandler):
             result = [True, describe_user(name, *users[name]), 0]
         elif method == "one.vmpool.info":
             result = [True, "<VM_POOL><VM><ID>7</ID></VM><VM><ID>8</ID></VM></VM_POOL>", 0]
+        elif method == "one.system.sqlquery" and "COUNT" in arguments[0]:
+            result = [True, "<SQL_COMMAND><RESULT><ROW><N>0</N></ROW></RESULT></SQL_COMMAND>", 0]
+        elif method in ("one.vm.info", "one.backupjob.info", "one.template.info") and arguments[0] in STORED_IDS:
+            result = [True, "<OBJECT><ID>7</ID></OBJECT>", 0]
         else:
             self.server.received.append((method, session, *arguments))
             assert self.server.released.wait(TIMEOUT_S)

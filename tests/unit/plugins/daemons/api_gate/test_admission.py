@@ -142,3 +142,16 @@ def test_status_names_the_undeclared_server_accounts(gate, oned):
 def test_status_is_not_served_to_a_program_that_acts_for_a_user(gate):
     for headers in ({}, {"User-Agent": "curl/8"}, {"Authorization": "Basic"}):
         assert (b"guessing" in gate.send(b"", "/status", "GET", service=True, headers=headers)[1]) == (not headers)
+
+
+@pytest.mark.parametrize("padding", [0, 200_000])
+def test_datastores_secret_is_hidden_in_a_response_of_any_length(gate, oned, padding):
+    oned.result = [True, f"<POOL>{' ' * padding}<RESTIC_PASSWORD><![CDATA[marker]]></RESTIC_PASSWORD></POOL>", 0]
+    assert gate.call("one.datastorepool.info", "alice:right")[1] == oned.result[1].replace("marker", "***")
+    assert gate.call("one.datastorepool.info", "oneadmin:right") == oned.result
+
+
+def test_oversized_write_is_refused_by_every_way(gate, oned):
+    for way in ({}, {"service": True}, {"service": True, "path": "/onegate/RPC2"}):
+        assert "512 KiB" in gate.call("one.vm.update", "oneadmin:right", 7, f"A={'x' * 600_000}", 1, **way)[1]
+    assert oned.received == []

@@ -95,7 +95,7 @@ def test_call_is_not_forwarded_if_a_rule_lacks_its_facts(gate, oned):
 @pytest.mark.parametrize("chunked", [False, True])
 def test_size_limit(gate, oned, chunked):
     for size, expected in ((4_000_000, b"<boolean>1"), (4_200_000, b"larger than 4 MiB")):
-        body = xmlrpc.client.dumps(("alice:right", f"A={'x' * size}"), "one.template.allocate").encode()
+        body = xmlrpc.client.dumps(("alice:right", "x" * size), "one.vmpool.infoset").encode()
         assert expected in gate.send([body] if chunked else body)[1]
 
 

@@ -1,0 +1,262 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Check a write against the stored objects: their size, their number and their encrypted values.
+
+The decisions are in sizes.py, copies.py, variables.py, counts.py and ciphertext.py. Locks are taken in one order: a
+user's pool, the call's object, the source template, the VM's owner, a user's security groups.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from contextlib import AsyncExitStack
+from copy import deepcopy
+from dataclasses import dataclass
+from xml.etree.ElementTree import Element, SubElement
+
+from . import ciphertext, copies, counts, documents, sizes, templates, variables
+from .accounts import ADMIN_GROUP
+from .calls import AUTHORIZATION, NOT_FOUND, Call, Refusal
+from .locks import Locks
+from .lookups import SELF, Lookups, Stored
+from .schema import Schema
+from .sizes import Write
+
+ALL = -1
+MAX_RULE_NETWORKS = 100
+# A follower learns of a new object with the leader's next heartbeat.
+REPLICATION_POLLS, POLL_S = 8, 0.2
+# Another zone's records, which this one cannot refuse without leaving the federation.
+_REPLICATION = ("one.zone.fedreplicate", "one.zone.replicate")
+_ADDS_RANGES = ("one.vn.add_ar", "one.vn.reserve", "one.vn.allocate", "one.vntemplate.instantiate")
+
+
+@dataclass
+class Inspection:
+    """The checks of one call. `held` keeps their locks."""
+
+    lookups: Lookups
+    schema: Schema
+    objects_per_user: int
+    locks: Locks
+    held: AsyncExitStack
+
+    async def check(self, call: Call) -> Call:
+        """Return the call to forward, or raise Refusal."""
+        if call.method in _REPLICATION:
+            return call
+        write = Write.parse(call)
+        await self._check_count(call, write)
+        if write.verb == "instantiate" and write.kind in sizes.INSTANCES:
+            result = await self._check_instance(call, write)
+        else:
+            call, result = await self._check_change(call, write), write.template
+        if "^" in write.name:
+            await self._refuse_user(Refusal("A name cannot contain ^."))
+        if call.method in _ADDS_RANGES or (write.kind == "secgroup" and write.verb in ("allocate", "clone", "update")):
+            await self._check_groups(write, result)
+        return call
+
+    async def _refuse_user(self, refusal: Refusal | None) -> None:
+        if refusal and not await self.lookups.is_administrator():
+            raise refusal
+
+    async def _check_count(self, call: Call, write: Write) -> None:
+        pool = counts.find_pool(call)
+        if pool is None or _find_reservation(write) is not None or await self.lookups.is_administrator():
+            return
+        account, new_owner = await self.lookups.read_account(), counts.find_new_owner(call)
+        owner = account.number if new_owner is None else new_owner
+        await self.held.enter_async_context(self.locks.write((pool, owner)))
+        pool.check(sum(await self.lookups.query(pool.write_query(owner, account.groups))), self.objects_per_user)
+
+    async def _check_change(self, call: Call, write: Write) -> Call:
+        """Check a call that creates an object from its own text, or changes one."""
+        reservation = _find_reservation(write)
+        for number in sorted({one for one in (write.target, reservation) if one is not None}):
+            await self.held.enter_async_context(self.locks.write((write.kind, number)))
+        masked = ciphertext.list_masked(write.template, ciphertext.find_secret_names(write.kind, self.schema))
+        stored = Stored(Element(""))
+        needs_stored = masked or ciphertext.find(write.template, self.schema) or self._has_faults(write)
+        if (write.kind, write.verb) == ("vm", "updateconf"):
+            stored = await self._read_existing("vm", write.target)
+        elif write.target is not None and (write.accumulates or needs_stored):
+            stored = await self.lookups.read_object(write.kind, write.target)
+        await self._check_values(write, stored)
+        if masked and write.kind in ciphertext.INFRASTRUCTURE:
+            ciphertext.unmask(masked, stored.document if write.verb == "update" else Element(""))
+            call = call.with_string(2, documents.write(write.template))
+        if len(stored.document) and write.accumulates:
+            before = sizes.measure_object(stored.document)
+            growth = sizes.measure_growth(write, stored.document) + await self._expand_change(write, stored.document)
+            sizes.check(before + growth, before)
+        else:
+            sizes.check(sizes.measure_new(write) + await self._expand_change(write, stored.document))
+        if reservation is not None:
+            target = (await self.lookups.read_object("vn", reservation)).document
+            sizes.check(sizes.measure_object(target) + sizes.measure_growth(write, target) + copies.MAX_COPIED_BYTES)
+        return call
+
+    def _has_faults(self, write: Write) -> bool:
+        return any(copies.find_faults(write.kind, write.template, self.schema))
+
+    async def _check_values(self, write: Write, stored: Stored) -> None:
+        """Refuse a user's new values that oned would decrypt or multiply. Those that are stored already pass."""
+        known = templates.list_sections(stored.document) if stored.is_readable else Element("")
+        is_merged = write.verb in ("update", "instantiate") and write.kind in copies.SOURCES
+        result = templates.merge(known, write.template) if is_merged else write.template
+        await self._refuse_user(copies.find_new_fault(write.kind, result, known, self.schema))
+        own = ciphertext.find(known, self.schema)
+        for value, path in ciphertext.find(write.template, self.schema).items():
+            is_saved = write.kind == "template" and write.verb != "instantiate"
+            if value not in own and not (is_saved and await self._owns(value)):
+                await self._refuse_user(ciphertext.refuse(path))
+
+    async def _owns(self, value: str) -> bool:
+        """Return whether one of the caller's templates or VMs has this encrypted value."""
+        account = await self.lookups.read_account()
+        if account.is_administrator or not ciphertext.BASE64.fullmatch(value):
+            return account.is_administrator
+        for kind in ("template", "vm"):
+            condition = f"uid = {account.number} AND INSTR(body, '{value}') > 0"
+            sql = f"SELECT oid AS N FROM {kind}_pool WHERE {condition} LIMIT 3"  # the value is Base64
+            for number in await self.lookups.query(sql):
+                stored = await self.lookups.read_as_oneadmin(f"one.{kind}.info", number)
+                if value in ciphertext.find(templates.list_sections(stored), self.schema):
+                    return True
+        return False
+
+    async def _expand_change(self, write: Write, stored: Element) -> int:
+        if (write.kind, write.verb) == ("vm", "allocate"):
+            return await self._expand(write.template, write.template, _find_owner(write.template))
+        if (write.kind, write.verb) != ("vm", "updateconf"):
+            return 0
+        changed = sizes.list_changed_context(write, stored)
+        vm = templates.merge(templates.list_sections(stored), changed)
+        vm.extend([*templates.select(stored, "NAME", "SNAPSHOTS"), *write.template])
+        return await self._expand(changed, vm, int(stored.findtext("UID", "")))
+
+    async def _check_instance(self, call: Call, write: Write) -> Element:
+        """Check a call that creates an object from a stored template, and return the object's template."""
+        kind = "vntemplate" if write.kind == "vntemplate" else "template"
+        router = await self._read_source("vrouter", call.number(1)) if write.kind == "vrouter" else Stored(Element(""))
+        number = call.number(sizes.INSTANCES[write.kind][0])
+        source = await self._read_source(kind, number)
+        await self._check_values(write, source)
+        base = sizes.read_section(source.document, "TEMPLATE")
+        result = templates.merge(base, write.template)
+        result.extend(sizes.read_section(router.document, "TEMPLATE"))
+        size, before = (sizes.HEADER_BYTES + sizes.measure(template) for template in (result, base))
+        if counts.find_pool(call):
+            # The result is stored as a template or a network too.
+            sizes.check(size, before)
+        if kind == "template":
+            SubElement(result, "NAME").text = write.name
+            if ciphertext.find(base, self.schema):
+                result = _decrypt(result, base, await self._read_decrypted(number))
+            size += await self._expand(result, result, _find_owner(result))
+        sizes.check(size, before + sizes.INSTANCE_BYTES)
+        return result
+
+    async def _read_source(self, kind: str, number: int | None) -> Stored:
+        await self.held.enter_async_context(self.locks.read((kind, number)))
+        stored = await self._read_existing(kind, number)
+        if not stored.is_readable:
+            raise Refusal(f"Not authorized to perform USE {kind.upper()} [{number}].", AUTHORIZATION)
+        return stored
+
+    async def _read_existing(self, kind: str, number: int | None) -> Stored:
+        """Read an object without which the call cannot be checked."""
+        if number is None:
+            raise Refusal(f"The call has no ID of a {kind}.")
+        for _attempt in range(REPLICATION_POLLS):
+            if len((stored := await self.lookups.read_object(kind, number)).document):
+                return stored
+            await asyncio.sleep(POLL_S)
+        raise Refusal(f"Error getting {kind} [{number}].", NOT_FOUND)
+
+    async def _read_decrypted(self, number: int | None) -> Element:
+        """Read a template as oned expands it: an encrypted value may be a variable."""
+        extended, decrypted = False, True
+        stored = await self.lookups.read_as_oneadmin("one.template.info", number or 0, extended, decrypted)
+        return sizes.read_section(stored, "TEMPLATE")
+
+    async def _expand(self, template: Element, vm: Element, owner: int) -> int:
+        """Return the bytes that a template's variables add."""
+        user = Element("")
+        if variables.uses_user(template):
+            number = (await self.lookups.read_account()).number if owner == SELF else owner
+            await self.held.enter_async_context(self.locks.read(("user", number)))
+            user = (await self.lookups.read_object("user", number)).document
+        expansion = variables.Expansion(vm, user, self.schema, sizes.MAX_OBJECT_BYTES)
+        expansion.add(template)
+        await self._refuse_user(expansion.refusal)
+        return expansion.growth
+
+    async def _check_groups(self, write: Write, template: Element) -> None:
+        """Treat a user's security groups as one object, because a VM can get the rules of all."""
+        account = await self.lookups.read_account()
+        named = Element("")
+        if write.kind == "secgroup" and write.target is not None:
+            named = (await self.lookups.read_object("secgroup", write.target)).document
+        owner = int(named.findtext("UID") or account.number) if write.verb == "update" else account.number
+        own = sizes.read_section(named, "TEMPLATE")
+        pool: dict[str, Element] = {}
+        if owner != account.number or not account.is_administrator:
+            await self.held.enter_async_context(self.locks.write(("secgroups", owner)))
+            pool = await self._read_groups(owner)
+        if write.verb == "update":
+            pool[str(write.target)] = own
+        changed = dict(pool)
+        if write.verb == "update":
+            changed[str(write.target)] = template if write.replaces else templates.merge(own, template)
+        elif write.kind == "secgroup":
+            changed["new"] = own if write.verb == "clone" else template
+        ranges = await self._count_ranges(copies.list_rule_networks([*pool.values(), *changed.values()]))
+        before = copies.measure_groups(pool.values(), ranges)
+        if write.kind != "secgroup":
+            # The new ranges go to the named network, or to one that does not exist yet.
+            grown = write.target if write.verb == "add_ar" else _find_reservation(write)
+            added = max(len(list(templates.select(template, "AR"))), 1)
+            ranges = {number: count + added * (number == grown or not count) for number, count in ranges.items()}
+        subject = "The rules of the owner's security groups, which VMs copy for each address range,"
+        sizes.check(copies.measure_groups(changed.values(), ranges), before, subject)
+
+    async def _read_groups(self, owner: int) -> dict[str, Element]:
+        """Return a user's security groups. An administrator's count one by one."""
+        user = await self.lookups.read_as_oneadmin("one.user.info", owner)
+        if any(group.text == str(ADMIN_GROUP) for group in user.iterfind("GROUPS/ID")):
+            return {}
+        pool = await self.lookups.read_as_oneadmin("one.secgrouppool.info", owner, ALL, ALL)
+        return {group.findtext("ID", ""): sizes.read_section(group, "TEMPLATE") for group in pool}
+
+    async def _count_ranges(self, networks: set[int]) -> dict[int, int]:
+        if len(networks) > MAX_RULE_NETWORKS:
+            await self._refuse_user(Refusal(f"A user's security groups may name {MAX_RULE_NETWORKS} networks."))
+        ranges = {}
+        for number in networks:
+            # Unlike a single network's document, the pool's has no leases.
+            pool = await self.lookups.read_as_oneadmin("one.vnpool.info", -2, number, number)
+            ranges[number] = len(pool.findall("VNET/AR_POOL/AR"))
+        return ranges
+
+
+def _find_reservation(write: Write) -> int | None:
+    """Return the existing network that a reservation extends."""
+    return templates.read_number(write.template, "NETWORK_ID") if write.verb == "reserve" else None
+
+
+def _find_owner(template: Element) -> int:
+    owner = templates.read_number(template, "AS_UID")
+    return SELF if owner is None else owner
+
+
+def _decrypt(template: Element, stored: Element, decrypted: Element) -> Element:
+    """Return a copy of a template, with the plain text in place of the stored template's encrypted values."""
+    pairs = zip(templates.list_values(stored), templates.list_values(decrypted))
+    plain = {(path, before.text): after.text for (path, before), (_path, after) in pairs}
+    result = deepcopy(template)
+    for path, element in templates.list_values(result):
+        element.text = plain.get((path, (element.text or "").strip()), element.text)
+    return result

@@ -1,0 +1,95 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What the checks of one call ask oned. Nothing is asked before a check needs it, and nothing outlives the call."""
+
+from __future__ import annotations
+
+import asyncio
+from pathlib import Path
+from typing import NamedTuple
+from xml.etree.ElementTree import Element
+
+from . import documents
+from .accounts import ADMIN_GROUP, read_groups
+from .calls import AUTHENTICATION, AUTHORIZATION, NOT_FOUND, Refusal
+from .upstream import Upstream
+
+SELF = -1
+THREAD_LENGTH = 16 * 1024
+
+
+class Account(NamedTuple):
+    """An authenticated caller."""
+
+    number: int
+    groups: frozenset[int]
+    is_administrator: bool
+
+
+class Stored(NamedTuple):
+    """An object's document, which is empty if the object does not exist."""
+
+    document: Element
+    # A user may be allowed to change an object but not to read it.
+    is_readable: bool = False
+
+
+class Lookups:
+    """The facts for one call. oneadmin's session is used only after oned has accepted the caller's."""
+
+    def __init__(self, oned: Upstream, auth_file: Path, session: str, group: int | None) -> None:
+        self._oned, self._auth_file, self._session, self._group = oned, auth_file, session, group
+        self._account: Account | None = None
+        self._is_authenticated = False
+
+    async def read_account(self) -> Account:
+        """Return the caller, or raise Refusal."""
+        if self._account is None:
+            user = await self._oned.read("one.user.info", self._session, SELF)
+            groups = read_groups(user, self._session.partition(":")[2])
+            is_administrator = self._group in (None, ADMIN_GROUP) and ADMIN_GROUP in groups
+            self._account = Account(int((await _parse(user)).findtext("ID", "")), groups, is_administrator)
+            self._is_authenticated = True
+        return self._account
+
+    async def is_administrator(self) -> bool:
+        """Return whether the session has the group oneadmin."""
+        return (await self.read_account()).is_administrator
+
+    async def read_object(self, kind: str, number: int) -> Stored:
+        """Read an object that the call names."""
+        method = f"one.{kind}.info"
+        result = await self._oned.ask(method, self._session, number, tolerated=(AUTHORIZATION, NOT_FOUND))
+        self._is_authenticated = True
+        if result.success:
+            return Stored(await _parse(result.value), is_readable=True)
+        return Stored(await self.read_as_oneadmin(method, number) if result.code == AUTHORIZATION else Element(""))
+
+    async def read_as_oneadmin(self, method: str, *parameters: int | str) -> Element:
+        """Return a document, which is empty if its object does not exist."""
+        if not self._is_authenticated:
+            await self.read_account()
+        try:
+            session = self._auth_file.read_text("utf-8").strip()
+            result = await self._oned.ask(method, session, *parameters, tolerated=(NOT_FOUND,))
+        except (OSError, Refusal) as error:
+            # A failed login here is not the caller's.
+            if isinstance(error, Refusal) and error.code != AUTHENTICATION:
+                raise
+            raise Refusal("The request cannot be checked, because the API gate cannot log in.") from None
+        return await _parse(result.value) if result.success else Element("")
+
+    async def query(self, sql: str) -> list[int]:
+        """Return the numbers in the column N of a query, which the leader answers."""
+        result = await self.read_as_oneadmin("one.system.sqlquery", sql)
+        return [int(cell.text or "") for cell in result.iterfind("RESULT/ROW/N")]
+
+
+async def _parse(document: str) -> Element:
+    try:
+        if len(document) < THREAD_LENGTH:
+            return documents.read(document, is_limited=False)
+        return await asyncio.to_thread(documents.read, document, is_limited=False)
+    except documents.DocumentError as error:
+        raise Refusal(f"The request cannot be checked, because a stored object {error}.") from None
