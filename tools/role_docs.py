@@ -252,7 +252,7 @@ def sizes(text: str) -> str:
     ]
     lines = [
         "In MiB. A host needs the sum of its parts. A [Ceph host](ceph.md#requirements) must meet both memory sums.",
-        "A host that is already deployed needs half the disk space.",
+        "Half the disk space is for `/usr` and the rest for `/var`, of which `/var/log` needs up to 400.",
         "",
         "| Part | Memory | Memory on a Ceph host | Free disk |",
         "|---|---|---|---|",

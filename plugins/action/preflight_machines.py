@@ -105,12 +105,11 @@ class ActionModule(ActionBase):
         future = host_network.foresee(found, args["plans"])
         findings += host_network.check_plans(args["plans"])
         findings += host_network.check_dedicated_addresses(future, settings.dedicated, settings.parts)
-        networks = self._value(variables, "one_networks", {})
+        networks = settings.networks
         findings += check_networks(networks, future, settings.addresses, settings.parts, settings.dedicated)
         # The new hosts of a restore have no zone yet, but the inventory's networks were in use.
         restoring = boolean(variables.get("restore_cloud", False), strict=False)
-        placed = {name: str(variables["hostvars"][name].get("kvm_node_cluster") or "") for name in settings.parts}
-        network_faults, network_advice = check_vm_networks(networks, future, settings, restoring, placed)
+        network_faults, network_advice = check_vm_networks(networks, future, settings, restoring, settings.clusters)
         findings += network_faults
         findings += check_rebalancing_series(self._value(variables, "one_rebalance", ""), settings.version)
         leaving = self._value(variables, "one_leaving", ())
@@ -129,9 +128,13 @@ class ActionModule(ActionBase):
         own = variables["inventory_hostname"]
         typed = TypedNames(variables["groups"], {own: variables["hostvars"][own]})
         advice = (
-            [] if findings else [*collect_host_warnings(found, settings), *choice.advice, *ceph_advice, *local_data]
+            []
+            if findings
+            else [*collect_host_warnings(found, settings, limits), *choice.advice, *ceph_advice, *local_data]
         )
         advice += [] if findings else [*host_network.warn_about_leases(found, settings.addresses), *network_advice]
+        subnets = (settings.addresses, *settings.dedicated.values())
+        advice += [] if findings else host_network.warn_about_mtus(future, subnets)
         skew = check_clocks(found, limits.clock_tolerance)
         if findings:
             # A wrong clock can cause other errors, such as a repository that is not valid yet.
@@ -249,6 +252,9 @@ class ActionModule(ActionBase):
         def value(name: str, default: Any) -> Any:
             return self._value(variables, name, default)
 
+        def of_hosts(variable: str, default: str) -> dict[str, str]:
+            return {name: str(variables["hostvars"][name].get(variable) or default) for name in parts}
+
         subnets = {network: subnet for network in NETWORKS if (subnet := value(f"one_{network}_subnet", ""))}
         return Settings(
             version=str(value("one_version", "")),
@@ -266,6 +272,9 @@ class ActionModule(ActionBase):
             subnet=value("one_subnet", ""),
             subnets=subnets,
             ntp_servers=value("one_ntp_servers", ()),
+            clusters=of_hosts("kvm_node_cluster", ""),
+            emulation=of_hosts("kvm_node_emulation", "auto"),
+            networks=value("one_networks", {}),
             dedicated={
                 network: {name: address_on(network, name, variables["hostvars"][name]) for name in parts}
                 for network in subnets

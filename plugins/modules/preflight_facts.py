@@ -62,6 +62,13 @@ options:
       - Root directory of the file system to inspect.
     type: path
     default: /
+  groups:
+    description:
+      - The host's inventory groups. On a host without a cloud, apt is asked what their packages would remove.
+    type: list
+    elements: str
+    default: []
+    version_added: 0.9.0
   clock_only:
     description:
       - Whether to read only the clock, which leaves the facts of an earlier call as they are.
@@ -177,6 +184,44 @@ facts:
     free_mb:
       description: Free disk space in MiB, by directory.
       type: dict
+    mounts:
+      description: By directory, its mount C(point), its C(device), and which of the C(options) noexec and ro it has.
+      type: dict
+      version_added: 0.9.0
+    architecture:
+      description: dpkg's architecture, such as V(amd64).
+      type: str
+      version_added: 0.9.0
+    kvm:
+      description: Whether C(/dev/kvm) is C(present), the CPU's C(flag), and the C(platform) (metal, vm or container).
+      type: dict
+      version_added: 0.9.0
+    machine_id:
+      description: A hash of the machine ID. Empty if there is none.
+      type: str
+      version_added: 0.9.0
+    proxmox:
+      description: Whether Proxmox VE is installed.
+      type: bool
+      version_added: 0.9.0
+    removals:
+      description: The manually installed packages that apt would remove for those of O(groups).
+      type: list
+      elements: str
+      version_added: 0.9.0
+    listeners:
+      description: The listening sockets of other software, with C(program) and C(unit). Null if they cannot be listed.
+      type: list
+      elements: dict
+      version_added: 0.9.0
+    accounts:
+      description: For each account that a package creates, who has its name and its ID.
+      type: dict
+      version_added: 0.9.0
+    sshd:
+      description: sshd's settings for a login of oneadmin from O(address). Null if they cannot be read.
+      type: dict
+      version_added: 0.9.0
     leased:
       description: The host's IP addresses that expire, as those from DHCP do.
       type: list
@@ -262,6 +307,7 @@ facts:
 """
 
 import glob
+import hashlib
 import json
 import os
 import re
@@ -269,6 +315,7 @@ import select
 import socket
 import struct
 import time
+from functools import partial
 from typing import Any, Dict, List, Optional
 from xml.etree.ElementTree import ParseError
 
@@ -276,7 +323,7 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.nebula.ha.plugins.module_utils._adoption.original import MARKER as ADOPTION_MARKER
 from ansible_collections.nebula.ha.plugins.module_utils._api.model import DocumentError, parse_zone
 from ansible_collections.nebula.ha.plugins.module_utils._database.mariadb import NO_TLS
-from ansible_collections.nebula.ha.plugins.module_utils._network.packet_filter import foreign_filters
+from ansible_collections.nebula.ha.plugins.module_utils._network.packet_filter import HOOKS, foreign_filters
 from ansible_collections.nebula.ha.plugins.module_utils._network.vm_networks import describe_interfaces, parse_networks
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.installation import (
     DATASTORES,
@@ -291,10 +338,12 @@ from ansible_collections.nebula.ha.plugins.module_utils._opennebula.passwords im
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.releases import outdated, own_packages
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.releases import parse as parse_release
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.series import SERIES
+from ansible_collections.nebula.ha.plugins.module_utils._system import inspection
 from ansible_collections.nebula.ha.plugins.module_utils._system.dpkg import installed, is_unfinished, was_interrupted
 from ansible_collections.nebula.ha.plugins.module_utils._system.facts import can_write, collect_facts, read
 from ansible_collections.nebula.ha.plugins.module_utils._system.hidden_options import HiddenOptions
 from ansible_collections.nebula.ha.plugins.module_utils._system.membership import parse_members, read_missed
+from ansible_collections.nebula.ha.plugins.module_utils._system.prerequisites import DIRECTORIES, list_packages
 from ansible_collections.nebula.ha.plugins.module_utils._system.proxy_files import has_proxy_settings
 
 # These files show that this collection set up the host. The roles write them before the data that they mark.
@@ -321,7 +370,8 @@ ARP_SECONDS = 0.7
 # Time to keep listening after the first reply, in case a second host claims the address.
 ARP_OTHERS_SECONDS = 0.1
 ARP = 0x0806
-DISK_PATHS = ("/var/lib", "/var/log", "/var/tmp")  # noqa: S108 - only checked for free space
+# os-release does not tell Proxmox VE from Debian, and apt's lists may be missing.
+PROXMOX_PACKAGES = ("proxmox-ve", "pve-manager")
 
 
 def os_release(text: str) -> Dict[str, str]:
@@ -396,17 +446,35 @@ def probe_arp(interface: str, address: str) -> Optional[List[str]]:
     return sorted(found)
 
 
-def firewalls(module: AnsibleModule) -> List[Dict[str, Any]]:
-    """Return the host's firewalls that this collection does not manage."""
+def run_tool(module: AnsibleModule, name: str, *arguments: str) -> str:
+    """Return a program's output in the C locale, or an empty string if the program is missing or fails."""
+    program = module.get_bin_path(name)
+    if program is None:
+        return ""
+    code, out, _error = module.run_command([program, *arguments], environ_update={"LC_ALL": "C"})
+    return str(out) if code == 0 else ""
 
-    def run_tool(name: str, *arguments: str) -> str:
-        program = module.get_bin_path(name)
-        code, out, _error = module.run_command([program, *arguments]) if program else (1, "", "")
-        return out if code == 0 else ""
 
-    return foreign_filters(
-        [run_tool("iptables-save"), run_tool("ip6tables-save")], run_tool("nft", "--json", "list", "ruleset")
-    )
+def inspect_running_system(module: AnsibleModule, in_service: bool) -> Dict[str, Any]:
+    """Return the facts that come from the system's own tools. apt takes seconds, so only a new host asks it."""
+    run = partial(run_tool, module)
+    saved = [run("iptables-save"), run("ip6tables-save")]
+    architecture = run("dpkg", "--print-architecture").strip()
+    groups = () if in_service else module.params["groups"]
+    return {
+        "architecture": architecture,
+        "firewalls": foreign_filters(saved, run("nft", "--json", "list", "ruleset"), HOOKS),
+        "listeners": inspection.list_listeners(run),
+        "accounts": inspection.describe_accounts(),
+        "sshd": inspection.describe_sshd(run, module.params["address"] or ""),
+        "removals": inspection.list_removals(run, list_packages(groups), architecture) if groups else [],
+    }
+
+
+def hash_machine_id(root: str) -> str:
+    """Return a hash of the machine ID, which machine-id(5) calls confidential."""
+    found = read(os.path.join(root, "etc/machine-id")).strip()
+    return hashlib.sha256(f"nebula.ha {found}".encode()).hexdigest()[:16] if len(found) == 32 else ""
 
 
 def is_mounted(path: str, mountinfo: str) -> bool:
@@ -577,6 +645,7 @@ def main() -> None:
             "db_password": {"type": "str", "no_log": True},
             "release": {"type": "str", "default": ""},
             "root": {"type": "path", "default": "/"},
+            "groups": {"type": "list", "elements": "str", "default": []},
             "clock_only": {"type": "bool", "default": False},
         },
         supports_check_mode=True,
@@ -586,7 +655,7 @@ def main() -> None:
         module.exit_json(changed=False, facts={"epoch": time.time()})
     root = params["root"]
     release = os_release(read(os.path.join(root, "etc/os-release")))
-    free_space = {path: free_mb(path) for path in DISK_PATHS}
+    free_space = {one.path: free_mb(one.path) for one in DIRECTORIES if not one.executed_by}
     rows = package_rows(module)
     packages = installed_packages(rows)
     own = {name: packages[name][0]["version"] for name in own_packages(packages)}
@@ -606,6 +675,7 @@ def main() -> None:
     interface = next((link["ifname"] for link in found or [] if params["address"] in addresses(link)), "")
     virtual_ip = params["floating_address"]
     system = collect_facts(root)
+    deployed = os.path.isdir(os.path.join(root, CLOUD_MARK))
     facts = {
         "system": release.get("ID", ""),
         "release": release.get("VERSION_ID", ""),
@@ -620,7 +690,11 @@ def main() -> None:
         "hardware": None if found is None else [link["address"] for link in found if link.get("address")],
         "floating_answers": probe_arp(interface, virtual_ip) if virtual_ip and interface else None,
         "share": gather_storage_facts(params["share"]),
-        "firewalls": firewalls(module) if root == "/" else [],
+        "mounts": inspection.describe_file_systems(read("/proc/self/mountinfo")),
+        "kvm": inspection.describe_kvm(root, bool(system["virtualization_type"]), system["bare_metal"]),
+        "machine_id": hash_machine_id(root),
+        "proxmox": any(name in packages for name in PROXMOX_PACKAGES),
+        **(inspect_running_system(module, deployed or bool(own)) if root == "/" else {"firewalls": []}),
         "database": database,
         "opennebula": {
             "version": next((packages[name][0]["version"] for name in NEBULA_PACKAGES if name in packages), None),
@@ -644,7 +718,7 @@ def main() -> None:
         "members": parse_members(read(os.path.join(root, "etc/hosts"))),
         "missed": read_missed(root),
         "clock": {"settable": not system["virtualization_type"], "servers": ntp_servers(root)},
-        "deployed": os.path.isdir(os.path.join(root, CLOUD_MARK)),
+        "deployed": deployed,
         "source_is_standin": is_standin(params["source"]),
         "epoch": time.time(),
     }

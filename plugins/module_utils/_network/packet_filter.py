@@ -4,7 +4,7 @@
 """Parse a host's third-party firewalls and determine whether they definitely drop a packet. No I/O.
 
 iptables-save supplies the rules of ufw and iptables, and nft's JSON output those of firewalld and nftables. Both are
-converted to filters: dicts with an input chain and the chains reachable from it. An unsupported condition may or may
+converted to filters: dicts with a base chain and the chains reachable from it. An unsupported condition may or may
 not match, so its rule counts if it accepts and is ignored if it drops.
 """
 
@@ -14,6 +14,7 @@ import ipaddress
 import json
 import shlex
 from dataclasses import dataclass
+from fnmatch import fnmatchcase
 from typing import Any, Dict, Iterator, List, Mapping, Optional, Sequence, Tuple
 
 # A rule has conditions as (key, negated, values) under "if", an action under "do" and a target chain under "to".
@@ -21,6 +22,9 @@ Rule = Dict[str, Any]
 Chains = Dict[str, List[Rule]]
 
 OWN_TABLE_PREFIX = "nebula_ha_"
+# OpenNebula's chains for security groups, which can have thousands of rules.
+SECURITY_GROUPS = ("opennebula", "one-")
+HOOKS = ("input", "forward", "output")
 FAMILIES = {"ip": (4,), "ip6": (6,), "inet": (4, 6)}
 VRRP = "112"
 UNKNOWN = ["unknown", False, []]
@@ -30,6 +34,7 @@ _OPTIONS = {
     "-s": "source",
     "-p": "protocol",
     "-i": "interface",
+    "-o": "interface",
     "--dport": "port",
     "--dports": "port",
     "--ctstate": "state",
@@ -43,15 +48,17 @@ _NO_CONDITION_STATEMENTS = ("counter", "log", "comment", "mangle")
 
 @dataclass(frozen=True)
 class Packet:
-    """The first packet of an inbound connection. A `source` of None means any client."""
+    """The first packet of a connection. A `source` of None means any client."""
 
     version: int
     source: Optional[str]
     protocol: str
     port: Optional[int]
+    # The bridge that the packet crosses. None means any interface but the loopback.
+    bridge: Optional[str] = None
 
 
-def foreign_filters(saved: Sequence[str], ruleset: str) -> List[Dict[str, Any]]:
+def foreign_filters(saved: Sequence[str], ruleset: str, hooks: Sequence[str] = ("input",)) -> List[Dict[str, Any]]:
     """Return the filters that can drop packets, from iptables-save, ip6tables-save and `nft --json list ruleset`."""
     found: List[Dict[str, Any]] = []
     for family, text in zip(("ip", "ip6"), saved):
@@ -59,7 +66,7 @@ def foreign_filters(saved: Sequence[str], ruleset: str) -> List[Dict[str, Any]]:
     # Rules of iptables-nft appear in both outputs, but nft cannot decode their conditions.
     known = {(item["family"], item["table"]) for item in found if item.pop("shared")}
     found += [item for item in _nft_filters(ruleset) if (item["family"], item["table"]) not in known]
-    return [item for item in found if _can_drop(item)]
+    return [item for item in found if item["hook"] in hooks and _can_drop(item)]
 
 
 def _can_drop(item: Mapping[str, Any]) -> bool:
@@ -79,27 +86,30 @@ def _reachable(chains: Chains, start: str) -> Chains:
 
 
 def _parse_iptables_filters(family: str, text: str) -> Iterator[Dict[str, Any]]:
-    """Yield a filter for each INPUT chain in the output of iptables-save."""
+    """Yield a filter for each chain on one of HOOKS in the output of iptables-save."""
     shared = "(nf_tables)" in text.split("\n", 1)[0]
-    table, policy, chains = "", "", {}  # type: str, str, Chains
+    table, policies, chains = "", {}, {}  # type: str, Dict[str, str], Chains
     for line in text.splitlines():
         if line.startswith("*"):
-            table, policy, chains = line[1:].strip(), "", {}
-        elif line.startswith(":INPUT "):
-            policy = line.split()[1].lower()
-        elif line.startswith("-A "):
+            table, policies, chains = line[1:].strip(), {}, {}
+        elif line.startswith(tuple(f":{hook.upper()} " for hook in HOOKS)):
+            name, policy = line[1:].split()[:2]
+            policies[name] = policy.lower()
+        elif line.startswith("-A ") and not line[3:].startswith(SECURITY_GROUPS):
             _add, name, *words = shlex.split(line)
             chains.setdefault(name, []).append(_parse_iptables_rule(words))
-        elif line == "COMMIT" and policy and table != "nat":
-            yield {
-                "name": "ufw" if any(name.startswith("ufw") for name in chains) else "iptables",
-                "family": family,
-                "table": table,
-                "entry": "INPUT",
-                "policy": policy,
-                "chains": _reachable(chains, "INPUT"),
-                "shared": shared,
-            }
+        elif line == "COMMIT" and table != "nat":
+            for entry, policy in policies.items():
+                yield {
+                    "name": "ufw" if any(name.startswith("ufw") for name in chains) else "iptables",
+                    "family": family,
+                    "table": table,
+                    "hook": entry.lower(),
+                    "entry": entry,
+                    "policy": policy,
+                    "chains": _reachable(chains, entry),
+                    "shared": shared,
+                }
 
 
 def _parse_iptables_rule(words: List[str]) -> Rule:
@@ -129,7 +139,7 @@ def _parse_iptables_rule(words: List[str]) -> Rule:
 
 
 def _nft_filters(ruleset: str) -> Iterator[Dict[str, Any]]:
-    """Yield a filter for each nftables chain on the input hook, except this collection's own."""
+    """Yield a filter for each nftables chain on one of HOOKS, except this collection's own."""
     try:
         items = json.loads(ruleset)["nftables"]
     except (ValueError, KeyError, TypeError):
@@ -150,13 +160,14 @@ def _nft_filters(ruleset: str) -> Iterator[Dict[str, Any]]:
             rules += _nft_rules(rule.get("expr", []), named)
     for item in items:
         chain = item.get("chain", {})
-        if (chain.get("type"), chain.get("hook")) != ("filter", "input") or chain["family"] not in FAMILIES:
+        if chain.get("type") != "filter" or chain.get("hook") not in HOOKS or chain["family"] not in FAMILIES:
             continue
         if not chain["table"].startswith(OWN_TABLE_PREFIX):
             yield {
                 "name": "firewalld" if chain["table"] == "firewalld" else "nftables",
                 "family": chain["family"],
                 "table": chain["table"],
+                "hook": chain["hook"],
                 "entry": chain["name"],
                 "policy": chain.get("policy", "accept"),
                 "chains": _reachable(tables.get((chain["family"], chain["table"]), {}), chain["name"]),
@@ -209,9 +220,13 @@ def _nft_key(left: Any) -> str:
         return "port"
     if payload.get("field") == "saddr" and payload["protocol"] in FAMILIES:
         return "source"
+    if (payload.get("protocol"), payload.get("field")) == ("ip", "protocol"):
+        return "protocol"
+    if meta in ("iif", "iifname", "oif", "oifname"):
+        return "interface"
     if left.get("ct", {}).get("key") in ("state", "status"):
         return str(left["ct"]["key"])
-    return {"l4proto": "protocol", "iif": "interface", "iifname": "interface", "nfproto": "family"}.get(meta, "")
+    return {"l4proto": "protocol", "nfproto": "family"}.get(meta, "")
 
 
 def _nft_values(right: Any, sets: Mapping[str, Any]) -> Optional[List[str]]:
@@ -284,10 +299,17 @@ def _match_condition(key: str, values: Sequence[str], packet: Packet) -> Optiona
     if key == "family":
         return f"ipv{packet.version}" in values
     if key == "interface":
-        return False if list(values) == ["lo"] else None
+        return _match_interface(values, packet.bridge)
     if key == "destination":
         return "LOCAL" in values
     return None
+
+
+def _match_interface(values: Sequence[str], bridge: Optional[str]) -> Optional[bool]:
+    if bridge is None:
+        return False if list(values) == ["lo"] else None
+    # iptables writes the wildcard as +.
+    return any(fnmatchcase(bridge, value.replace("+", "*")) for value in values)
 
 
 def _contains_address(value: str, source: str) -> bool:

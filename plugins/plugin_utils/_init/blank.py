@@ -11,8 +11,10 @@ from typing import Any
 from ansible_collections.nebula.ha.plugins.module_utils._ceph.disks import GIB
 from ansible_collections.nebula.ha.plugins.module_utils._network.ports import map_host_groups
 
+from .._preflight.host_network import warn_about_mtus
+from .._preflight.host_platform import warn_about_emulation
 from .disks import Disks, select_disks
-from .layout import FRONTENDS, OSD_MEMORY_MB, Layout, has_kvm, plan_with_ceph, plan_without_ceph
+from .layout import FRONTENDS, OSD_MEMORY_MB, Layout, plan_with_ceph, plan_without_ceph
 from .model import Host, Member, Proposal, ProposalError, Setting
 from .names import name_hosts
 from .subnet import is_on_vpn, list_shared
@@ -84,8 +86,9 @@ def _review_hosts(hosts: Mapping[str, Host], layout: Layout) -> list[str]:
         f"{host.target} ({host.hostname}) to {name}" for name, host in hosts.items() if name != host.hostname
     ]:
         questions.append(f"Host names must be valid and unique, so nebula.ha.site will rename {', '.join(renamed)}.")
-    if emulated := [name for name in layout.groups["nodes"] if not has_kvm(hosts[name])]:
-        questions.append(f"{', '.join(emulated)}: VMs will be emulated and very slow. Enable VT-x or AMD-V.")
+    facts = {name: host.facts for name, host in hosts.items()}
+    questions += warn_about_emulation({name: facts[name] for name in layout.groups["nodes"]})
+    questions += warn_about_mtus(facts, [{name: str(host.address.ip) for name, host in hosts.items()}])
     if tunneled := [name for name, host in hosts.items() if is_on_vpn(host.address.ip, host.hardware)]:
         questions.append(
             f"{', '.join(tunneled)}: one_subnet is on a VPN. The virtual IP and VMs need one that carries Ethernet, "

@@ -58,6 +58,8 @@ def check_proposal(proposal: Proposal, generated: Iterable[str]) -> list[str]:
             parts=map_host_groups(proposal.groups),
             subnet=values["one_subnet"],
             ports=values,
+            emulation=dict.fromkeys(addresses, shared.get("kvm_node_emulation", "auto")),
+            networks=values.get("one_networks", {}),
         )
         findings = check_hosts({name: member.host.facts for name, member in proposal.members.items()}, settings)
     secrets = [shared.get(name) for name in SECRETS]

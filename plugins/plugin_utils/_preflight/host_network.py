@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from typing import Any, Dict, Iterator, List, Mapping, Sequence, Tuple
+from typing import Any, Dict, Iterable, Iterator, List, Mapping, Sequence, Tuple
 
 from ansible_collections.nebula.ha.plugins.module_utils._host_network.declaration import (
     MANAGEMENT,
@@ -83,6 +83,25 @@ def warn_about_leases(found: Mapping[str, Mapping[str, Any]], addresses: Mapping
         "that gets another address drops out of the cloud."
     )
     return [message] if leased else []
+
+
+def warn_about_mtus(found: Mapping[str, Mapping[str, Any]], subnets: Iterable[Mapping[str, str]]) -> List[str]:
+    """Warn about each subnet in which the hosts' MTUs differ. A subnet is given as each host's address in it."""
+    warnings = []
+    for addresses in subnets:
+        places: Dict[int, List[str]] = {}
+        for name, address in addresses.items():
+            for device, interface in (found.get(name, {}).get("interfaces") or {}).items():
+                if address in interface["addresses"] and interface.get("mtu"):
+                    places.setdefault(interface["mtu"], []).append(f"{name} ({device})")
+        if len(places) > 1:
+            summary = "; ".join(f"{mtu} on {', '.join(names)}" for mtu, names in sorted(places.items()))
+            warnings.append(
+                f"Warning: the hosts' MTUs differ within one subnet: {summary}. Large UDP packets, such as those of "
+                "VXLAN and monitoring, are lost on the way to a smaller MTU. Give all of them the MTU of their switch "
+                "ports, in one_interfaces or in the hosts' own network configuration."
+            )
+    return warnings
 
 
 def foresee(

@@ -37,6 +37,11 @@ class Settings:
     subnets: Mapping[str, str] = field(default_factory=dict)
     dedicated: Mapping[str, Mapping[str, str]] = field(default_factory=dict)
     ntp_servers: Sequence[str] = ()
+    # Each node's kvm_node_cluster and kvm_node_emulation.
+    clusters: Mapping[str, str] = field(default_factory=dict)
+    emulation: Mapping[str, str] = field(default_factory=dict)
+    # The declared VM networks.
+    networks: Mapping[str, Any] = field(default_factory=dict)
 
     @property
     def series(self) -> Series:

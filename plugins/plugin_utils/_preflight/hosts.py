@@ -28,7 +28,10 @@ from .adoption import (
     warn_about_weak_passwords,
 )
 from .cloud import PRIVATE_NETWORKS
+from .file_systems import EXHAUSTED_MB, check_space, divide_space
 from .findings import Finding, format_value
+from .host_needs import check_needs, is_in_service
+from .host_platform import warn_about_clones
 from .host_settings import Settings
 from .other_firewall import check_firewalls
 
@@ -43,6 +46,7 @@ MEMORY_MB = {"system": 150, "frontends": 750, "one_web_hosts": 300, "nodes": 350
 DISK_MB = {"system": 300, "frontends": 1900, "one_web_hosts": 850, "nodes": 700, "caches": 100, "balancers": 100}
 # The part of DISK_MB that OpenNebula's logs can use under the rotation rules of the logs role.
 LOGS_MB = {"frontends": 200, "one_web_hosts": 150}
+JOURNAL_MB = 50
 
 
 @dataclass(frozen=True)
@@ -77,7 +81,8 @@ def check_hosts(found: Mapping[str, Mapping[str, Any]], settings: Settings, limi
     }
     for name, facts in found.items():
         findings += _check_system(name, facts, settings)
-        findings += _check_capacity(name, facts, settings, limits)
+        findings += _check_memory(name, facts, settings, limits)
+        findings += _check_disk_space(name, facts, settings, limits, EXHAUSTED_MB if _is_installed(facts) else None)
         findings += _check_host_address(name, facts, settings.addresses.get(name))
         findings += _check_version(
             name, packaged(str(facts.get("opennebula", {}).get("version") or "")), parse(settings.version)
@@ -86,6 +91,7 @@ def check_hosts(found: Mapping[str, Mapping[str, Any]], settings: Settings, limi
         findings += _check_mounted_storage(name, facts, settings)
         if not facts.get("deployed"):
             findings += check_firewalls(name, facts.get("firewalls") or (), settings.network)
+    findings += check_needs(found, settings)[0]
     findings += check_installations(found, settings, known)
     findings += _check_image_storage(found, settings)
     findings += _check_virtual_ip(found, settings)
@@ -146,7 +152,9 @@ def _validate_system(facts: Mapping[str, Any], settings: Settings, name: str) ->
     return ""
 
 
-def collect_host_warnings(found: Mapping[str, Mapping[str, Any]], settings: Settings) -> List[str]:
+def collect_host_warnings(
+    found: Mapping[str, Mapping[str, Any]], settings: Settings, limits: Limits = Limits()
+) -> List[str]:
     """Return warnings about hosts that work but could be improved.
 
     On a deployed cloud, an unsupported operating system or a blocking firewall is only a warning, because the cloud is
@@ -169,6 +177,13 @@ def collect_host_warnings(found: Mapping[str, Mapping[str, Any]], settings: Sett
             if facts.get("deployed")
             for finding in check_firewalls(name, facts.get("firewalls") or (), settings.network)
         ]
+        + [f"Warning: {finding.sentence}" for finding in check_needs(found, settings)[1]]
+        + [
+            f"Warning: {finding.sentence}"
+            for name, facts in found.items()
+            for finding in _check_disk_space(name, facts, settings, limits)
+        ]
+        + warn_about_clones(found)
         + _warn_about_untested(found, settings)
         + _warn_about_mixed_frontends(found, settings)
         + _warn_about_mixed_nodes(found, settings)
@@ -253,30 +268,35 @@ def _warn_about_moved_frontends(found: Mapping[str, Mapping[str, Any]], settings
     return [message]
 
 
-def _check_capacity(name: str, facts: Mapping[str, Any], settings: Settings, limits: Limits) -> List[Finding]:
-    findings = []
-    parts = settings.parts.get(name, ())
-    subject = f"the host's groups ({', '.join(parts) or 'none'})"
-    monitors = "frontends" in parts and monitoring.runs_servers(settings.ports)
-    subject += " and monitoring" if monitors else ""
+def _runs_monitoring(name: str, settings: Settings) -> bool:
+    return settings.in_group(name, "frontends") and monitoring.runs_servers(settings.ports)
+
+
+def _check_memory(name: str, facts: Mapping[str, Any], settings: Settings, limits: Limits) -> List[Finding]:
+    parts, monitors = settings.parts.get(name, ()), _runs_monitoring(name, settings)
     memory, needed = facts.get("memory_mb"), limits.needed(limits.memory_mb, parts) + monitors * monitoring.MEMORY_MB
-    if memory is not None and memory < needed:
-        problem = f"{subject} require at least {needed} MiB"
-        findings.append(Finding("memory", f"{memory} MiB", name, problem, "add memory to the host"))
-    # Directories on one file system share its free space, so report them together.
-    paths_by_space: Dict[int, List[str]] = {}
-    needed = limits.needed(limits.disk_mb, parts) + monitors * monitoring.DISK_MB
-    if facts.get("deployed") or has_zone(facts):
-        # Packages, database and logs already occupy their part.
-        needed //= 2
-    for path, free in sorted(facts.get("free_mb", {}).items()):
-        if free < needed:
-            paths_by_space.setdefault(free, []).append(path)
-    for free, paths in paths_by_space.items():
-        problem = f"{subject} require at least {needed} MiB"
-        fix = "free up space or enlarge the disk"
-        findings.append(Finding(f"free space in {', '.join(paths)}", f"{free} MiB", name, problem, fix))
-    return findings
+    if memory is None or memory >= needed:
+        return []
+    subject = f"the host's groups ({', '.join(parts) or 'none'})" + " and monitoring" * monitors
+    problem = f"{subject} require at least {needed} MiB"
+    return [Finding("memory", f"{memory} MiB", name, problem, "add memory to the host")]
+
+
+def _is_installed(facts: Mapping[str, Any]) -> bool:
+    return is_in_service(facts) or has_zone(facts)
+
+
+def _check_disk_space(
+    name: str, facts: Mapping[str, Any], settings: Settings, limits: Limits, below_mb: Optional[int] = None
+) -> List[Finding]:
+    parts = settings.parts.get(name, ())
+    needs = divide_space(
+        limits.needed(limits.disk_mb, parts),
+        JOURNAL_MB + limits.needed(LOGS_MB, parts),
+        _runs_monitoring(name, settings) * monitoring.DISK_MB,
+        _is_installed(facts),
+    )
+    return list(check_space(name, facts, needs, below_mb))
 
 
 def _check_host_address(name: str, facts: Mapping[str, Any], address: Any) -> List[Finding]:

@@ -1,19 +1,26 @@
 # Copyright: Nebula HA contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Report third-party firewalls that block required ports, which this collection's rules cannot reopen. No I/O."""
+"""Report third-party firewalls that block required traffic, which this collection's rules cannot reopen. No I/O."""
 
 from __future__ import annotations
 
 import ipaddress
 from dataclasses import dataclass, field
-from typing import Any, Dict, Iterator, List, Mapping, Sequence, Tuple
+from typing import Any, Dict, Iterator, List, Mapping, Optional, Sequence, Tuple
 
 from ansible_collections.nebula.ha.plugins.module_utils._network.packet_filter import Packet, drops
 from ansible_collections.nebula.ha.plugins.module_utils._network.ports import GROUPS, SYSTEM, Port, listening
+from ansible_collections.nebula.ha.plugins.module_utils._resources.attributes import get_string
 
 from .._network.firewall import rules
 from .findings import Finding
+
+# The network drivers that add no rule to iptables, and those whose traffic does not cross a Linux bridge.
+UNFILTERED_DRIVERS = ("bridge", "dummy")
+SWITCHED_DRIVERS = ("ovswitch", "ovswitch_vxlan")
+# Any port will do, because VMs may use all of them.
+VM_PORT = 54321
 
 
 @dataclass(frozen=True)
@@ -45,6 +52,7 @@ class Network:
 
 def check_firewalls(name: str, filters: Sequence[Mapping[str, Any]], network: Network) -> List[Finding]:
     """Return an error for each firewall found by preflight_facts that drops required traffic."""
+    filters = _select(filters, "input")
     needed = list(_list_required_connections(name, network)) if filters else []
     findings = []
     for item in filters:
@@ -71,6 +79,84 @@ def check_firewalls(name: str, filters: Sequence[Mapping[str, Any]], network: Ne
     return findings
 
 
+def _select(filters: Sequence[Mapping[str, Any]], hook: str) -> List[Mapping[str, Any]]:
+    return [item for item in filters if item.get("hook", "input") == hook]
+
+
+def _locate(item: Mapping[str, Any]) -> str:
+    return f"{item['family']} {item['table']} {item['entry']}"
+
+
+def check_outbound(name: str, filters: Sequence[Mapping[str, Any]], network: Network) -> List[Finding]:
+    """Return an error for each firewall that drops the host's connections to the other hosts."""
+    filters = _select(filters, "output")
+    # One peer stands for all with the same groups.
+    peers = {tuple(parts): peer for peer, parts in network.parts.items() if peer != name} if filters else {}
+    own = {book.get(name) for book in (network.addresses, *network.dedicated.values())}
+    needed = [one for peer in peers.values() for one in _list_required_connections(peer, network) if one[1] in own]
+    findings = []
+    for item in filters:
+        closed = [(ports, source) for ports, source, packet in needed if drops(item, packet)]
+        if not closed:
+            continue
+        template = {
+            "ufw": "ufw allow out to {}",
+            "iptables": "iptables -I OUTPUT -d {} -j ACCEPT",
+            "nftables": f"nft insert rule {_locate(item)} ip daddr {{}} accept",
+        }.get(item["name"], "")
+        subnets = dict.fromkeys(network.find_subnet(source) for _ports, source in closed)
+        commands = " && ".join(f"sudo {template.format(subnet)}" for subnet in subnets)
+        advice = f"allow the traffic with `{commands}`" if template else "allow the traffic"
+        problem = f"it blocks outgoing traffic to other hosts on {', '.join(dict(closed))}"
+        findings.append(Finding("firewall", item["name"], name, problem, f"{advice}, {_FOLLOW_UP[item['name']]}"))
+    return findings
+
+
+def check_forwarding(name: str, filters: Sequence[Mapping[str, Any]], networks: Mapping[str, Any]) -> List[Finding]:
+    """Return an error for each firewall that drops VMs' traffic, which br_netfilter sends through the forward hook."""
+    drivers = {one: get_string(given, "VN_MAD") for one, given in networks.items()}
+    bridges: Dict[str, Optional[str]] = {
+        one: get_string(given, "BRIDGE") or "onebr0"
+        for one, given in networks.items()
+        if drivers[one] not in SWITCHED_DRIVERS
+    }
+    findings = []
+    for item in _select(filters, "forward"):
+        # For security groups, OpenNebula appends a rule that accepts bridged traffic before this policy applies.
+        shared = item["name"] in ("iptables", "ufw") and item["table"] == "filter"
+        dropped, by_rule = [], False
+        for network, bridge in (bridges if networks else {"": None}).items():
+            packet = Packet(4, None, "tcp", VM_PORT, bridge)
+            explicit = drops({**item, "policy": "accept"}, packet)
+            if explicit or (drops(item, packet) and (not shared or drivers.get(network) in UNFILTERED_DRIVERS)):
+                dropped.append(network)
+                by_rule |= explicit
+        if dropped:
+            problem = f"its chain {item['entry']} drops the VMs' traffic, which it also sees within a bridge"
+            fix = _suggest_forwarding(item, dropped if shared and not by_rule else [], by_rule)
+            findings.append(Finding("firewall", item["name"], name, problem, fix))
+    return findings
+
+
+def _suggest_forwarding(item: Mapping[str, Any], unfiltered: Sequence[str], by_rule: bool) -> str:
+    """Suggest no accepting rule for iptables or ufw, where it would precede and so disable the security groups."""
+    kind, listing = item["name"], f"iptables -t {item['table']}"
+    fixes = [f"set VN_MAD: fw for {', '.join(unfiltered)} in one_networks"] if unfiltered else []
+    if kind == "nftables":
+        rule = f"""nft 'insert rule {_locate(item)} meta iifkind "bridge" meta oifkind "bridge" accept'"""
+        fixes.append(f"allow the traffic with `sudo {rule}`, {_FOLLOW_UP[kind]}")
+    elif kind == "iptables" and by_rule:
+        fixes.append(f"delete the DROP or REJECT rule that `sudo {listing} -S FORWARD` leads to, {_FOLLOW_UP[kind]}")
+    elif kind == "iptables":
+        fixes.append(
+            f"run `sudo {listing} -P FORWARD ACCEPT` and make the change persistent: Docker sets DROP again at boot "
+            "unless a file in /etc/sysctl.d has net.ipv4.ip_forward = 1"
+        )
+    else:
+        fixes.append(_FOLLOW_UP[kind].removeprefix("or "))
+    return ", or ".join(fixes)
+
+
 def _list_required_connections(name: str, network: Network) -> Iterator[Tuple[str, str, Packet]]:
     """Yield a host's required connections: port label, source address (empty for users) and a sample packet."""
     own = ipaddress.ip_address(network.addresses[name]).version
@@ -94,7 +180,7 @@ def _list_required_connections(name: str, network: Network) -> Iterator[Tuple[st
 def _suggest_commands(item: Mapping[str, Any], subnets: Sequence[str], ports: Sequence[str]) -> str:
     """Return advice with the commands that allow the subnets and open the public ports in a firewall."""
     kind, port_list = item["name"], ",".join(ports)
-    place = f"{item['family']} {item['table']} {item['entry']}"
+    place = _locate(item)
     family = "ip6" if ":" in "".join(subnets) else "ip"
     program = "ip6tables" if item["family"] == "ip6" else "iptables"
     allow_subnet, open_ports = {

@@ -14,9 +14,9 @@
       /etc/libvirt/qemu.conf:
         block: "{{ __kvm_node_settings.items() | map('join', ' = ') | join('\n') }}"
         mode: "0600"
-      # libvirt treats hosts with the same SMBIOS UUID as one host and refuses to migrate between them.
+      # libvirt refuses to migrate between hosts with one UUID. Some boards share an SMBIOS UUID, and clones a machine ID.
       /etc/libvirt/libvirtd.conf:
-        block: host_uuid_source = "machine-id"
+        block: host_uuid = "{{ inventory_hostname | to_uuid }}"
         mode: "0644"
     # libvirt compiles these rules into a VM's profile when the VM starts, so no reload is needed.
     apparmor: "{{ {'apparmor_vm_rules' | nebula.ha.of_system: lookup('nebula.ha.template', 'apparmor.j2')} }}"

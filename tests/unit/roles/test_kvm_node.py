@@ -2,6 +2,7 @@
 """Migration address, AppArmor rules and UEFI firmware paths of a node on each system."""
 
 import os
+import re
 import subprocess
 from contextlib import ExitStack
 
@@ -51,6 +52,12 @@ def qemu_conf(calls, host):
 )
 def test_migration_uses_the_inventory_address_unless_the_user_sets_another(calls, host, expected):
     assert [line for line in qemu_conf(calls, host) if line.startswith("migration_")] == expected
+
+
+def test_each_node_has_its_own_uuid_even_if_it_is_a_clone(calls):
+    blocks = {options(calls, host)["settings"]["/etc/libvirt/libvirtd.conf"]["block"] for host in HOSTS}
+    assert len(blocks) == len(HOSTS)
+    assert all(re.fullmatch(r'host_uuid = "[-0-9a-f]{36}"', block) for block in blocks)
 
 
 def test_vms_shut_down_in_parallel_with_their_host(calls):

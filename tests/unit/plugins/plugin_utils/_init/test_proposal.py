@@ -341,3 +341,24 @@ def test_hosts_that_are_reached_by_vpn_get_the_cloud_on_their_lan():
 def test_proposed_network_applies_security_groups_and_has_dhcp():
     lan = cloud(plan(rented(1500)))["one_networks"]["lan"]
     assert (lan["VN_MAD"], lan["DHCP"]) == ("fw", True)
+
+
+def test_arm_hosts_are_refused():
+    assert "needs x86-64" in refusal(three(facts={"architecture": "arm64"}, cpu_flags=[]))
+
+
+def test_node_without_kvm_is_named_with_the_cause():
+    on, off = ({"kvm": {"present": present, "flag": "svm", "platform": "metal"}} for present in (True, False))
+    mixed = [host(11, on), host(12, on), host(13, off)]
+    assert "one3: KVM: the CPU has AMD-V (SVM), but /dev/kvm is missing" in refusal(mixed)
+    assert cloud(plan(mixed, kvm_node_emulation="qemu"))["kvm_node_emulation"] == "qemu"
+    (remark,) = (one for one in plan(three(facts=off)).questions if "emulated" in one)
+    assert remark.startswith("one1, one2, one3: ") and "firmware" in remark
+
+
+def test_differing_mtus_get_a_remark():
+    found = [
+        host(number, {"interfaces": {"eno1": {"addresses": [f"192.0.2.{number}"], "mtu": mtu}}})
+        for number, mtu in ((11, 9000), (12, 9000), (13, 1500))
+    ]
+    assert any("1500 on one3 (eno1)" in one for one in plan(found).questions)

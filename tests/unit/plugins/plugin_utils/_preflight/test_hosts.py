@@ -180,8 +180,8 @@ def test_host_left_by_an_interrupted_first_run_passes() -> None:
         ({"system": "ubuntu", "release": "20.04"}, "system", "not packaged"),
         ({"init": ""}, "init", "services require systemd"),
         ({"memory_mb": 500}, "memory", "require at least 900 MiB"),
-        ({"free_mb": {"/var/lib": 10, "/var/log": 9000}}, "free space in /var/lib", "2200 MiB"),
-        ({"free_mb": {"/var/lib": 10, "/var/log": 10}}, "free space in /var/lib, /var/log", "2200 MiB"),
+        ({"free_mb": {"/var/lib": 10, "/var/log": 9000}}, "free space in /var/lib", "520 MiB"),
+        ({"free_mb": {"/var/lib": 10, "/var/log": 10}}, "free space in /var/lib, /var/log", "770 MiB"),
         ({"addresses": ["127.0.0.1", "10.0.0.1"]}, "one_address", "no interface"),
         ({"database__names": ["shop", "opennebula"]}, "MariaDB", "another application"),
         ({"opennebula__sqlite": True}, "OpenNebula", "did not create it"),
@@ -255,7 +255,7 @@ def test_facts_that_could_not_be_gathered_are_not_errors() -> None:
 
 
 def test_deployed_host_needs_less_free_space() -> None:
-    free_space = {"free_mb": {"/var/lib": 1200}}
+    free_space = {"free_mb": {"/var/lib": 400}}
     assert [finding.variable for finding in check_front_end(**free_space)] == ["free space in /var/lib"]
     assert check_front_end(deployed=True, **free_space) == []
 
@@ -265,7 +265,7 @@ def test_memory_and_disk_limits_are_configurable() -> None:
     assert [finding.variable for finding in check_hosts(found, SETTINGS, Limits(memory_mb={"system": 5000}))] == [
         "memory"
     ]
-    assert check_hosts(found, SETTINGS, Limits(disk_mb={"frontends": 30000}))[0].value == "20000 MiB"
+    assert check_hosts(found, SETTINGS, Limits(disk_mb={"frontends": 90000}))[0].value == "20000 MiB"
 
 
 def check_offsets(**offsets: float) -> list[Finding]:

@@ -8,13 +8,25 @@ omitted.
 from __future__ import annotations
 
 import json
+import subprocess
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
 import pytest
-from ansible_collections.nebula.ha.plugins.module_utils._network.packet_filter import Packet, drops, foreign_filters
+from ansible_collections.nebula.ha.plugins.module_utils._network.packet_filter import (
+    HOOKS,
+    Packet,
+    drops,
+    foreign_filters,
+)
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.series import NEWEST
-from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.other_firewall import Network, check_firewalls
+from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.other_firewall import (
+    Network,
+    check_firewalls,
+    check_forwarding,
+    check_outbound,
+)
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
@@ -152,3 +164,85 @@ def test_first_matching_rule_decides_in_iptables_and_nft(rules: list[Any], polic
     packet = Packet(4, source, "tcp", 2633)
     for filters in (foreign_filters([saved, ""], ""), foreign_filters(["", ""], chain(policy, *listed))):
         assert any(drops(item, packet) for item in filters) == ((decision or policy) == "drop")
+
+
+OWN_RULES = """
+table inet filter {
+    chain input {
+        type filter hook input priority filter; policy drop;
+        ct state established,related accept
+        iif lo accept
+        ip saddr 192.0.2.0/24 accept
+    }
+    chain forward {
+        type filter hook forward priority filter; policy drop;
+        iifname "wg0" accept
+    }
+    chain output {
+        type filter hook output priority filter; policy drop;
+        oif lo accept
+        ip protocol { tcp, udp, icmp } ct state new,established,related accept
+    }
+}
+"""
+DOCKER = """\
+*filter
+:INPUT ACCEPT [0:0]
+:FORWARD DROP [0:0]
+:OUTPUT ACCEPT [0:0]
+-A FORWARD -j DOCKER-USER
+-A FORWARD -o docker0 -m conntrack --ctstate RELATED,ESTABLISHED -j ACCEPT
+-A FORWARD -i docker0 ! -o docker0 -j ACCEPT
+-A DOCKER-USER -j RETURN
+COMMIT
+"""
+
+
+def lan(driver: str) -> dict[str, Any]:
+    return {"lan": {"VN_MAD": [driver], "BRIDGE": ["br0"]}}
+
+
+def load_rules(*findings: Any) -> list[dict[str, Any]]:
+    """Return the filters of OWN_RULES from a real nft, after following the advice of the findings."""
+    advice = [finding.fix.split("`")[1].replace("sudo ", "") for finding in findings]
+    script = " && ".join(["nft --file -", *advice, "nft --json list ruleset"])
+    ruleset = subprocess.check_output(["unshare", "--net", "sh", "-c", script], input=OWN_RULES, text=True)
+    return list(foreign_filters(["", ""], ruleset, HOOKS))
+
+
+def test_forward_chain_that_drops_vm_traffic_is_reported_until_the_advice_is_followed() -> None:
+    filters = load_rules()
+    assert check_firewalls("node1", filters, NETWORK) == []
+    (finding,) = check_forwarding("node1", filters, lan("fw"))
+    assert finding.sentence.startswith("node1: firewall is nftables: its chain forward drops the VMs' traffic")
+    assert check_forwarding("node1", load_rules(finding), lan("fw")) == []
+    assert check_forwarding("node1", filters, lan("ovswitch")) == []
+
+
+def test_output_chain_that_drops_vrrp_is_reported_until_the_advice_is_followed() -> None:
+    network = replace(NETWORK, parts={**PARTS, "fe2": PARTS["fe1"]})
+    (finding,) = check_outbound("fe1", load_rules(), network)
+    assert "it blocks outgoing traffic to other hosts on vrrp;" in finding.sentence
+    assert check_outbound("fe1", load_rules(finding), network) == []
+    assert check_outbound("node1", load_rules(), network) == []
+
+
+def test_policy_of_docker_matters_only_without_security_groups() -> None:
+    def check(saved: str, driver: str) -> list[Any]:
+        return list(check_forwarding("node1", foreign_filters([saved, ""], "", HOOKS), lan(driver)))
+
+    assert check(DOCKER, "fw") == []
+    (finding,) = check(DOCKER, "bridge")
+    assert finding.fix.startswith("set VN_MAD: fw for lan in one_networks, or run `sudo iptables -t filter -P FORWARD")
+    assert check(DOCKER.replace("FORWARD DROP", "FORWARD ACCEPT"), "bridge") == []
+    (rule,) = check(DOCKER.replace("COMMIT", "-A FORWARD -j REJECT --reject-with icmp-host-prohibited\nCOMMIT"), "fw")
+    assert rule.fix.startswith("delete the DROP or REJECT rule")
+
+
+def test_rules_of_libvirt_and_of_security_groups_are_no_obstacle() -> None:
+    rules = (
+        "-A FORWARD -o virbr0 -j REJECT\n-A FORWARD -j opennebula\n-A opennebula -j one-7-0-i\n-A one-7-0-i -j DROP\n"
+    )
+    filters = foreign_filters([f"*filter\n:FORWARD ACCEPT [0:0]\n{rules}COMMIT\n", ""], "", HOOKS)
+    assert "one-7" not in str(filters)
+    assert check_forwarding("node1", filters, lan("bridge")) == check_forwarding("node1", filters, {}) == []

@@ -1,0 +1,1 @@
+../../../../plugin_utils/_preflight/host_logins.py
