@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Written by nebula.ha.fireedge: connects a console only to the VM for which it was requested (docs/upstream.md, fireedge_consoles).
+// Written by nebula.ha.fireedge: connects a console only to the VM for which it was requested, and without files (docs/upstream.md, fireedge_consoles).
 //
 // A console's token is sealed with the VM's ID and the user's session. At each connection, the user must still see the VM, and a VNC port
 // must belong to it. Each tunnel has a port that this process holds until the console closes.
@@ -16,6 +16,8 @@ const { current, deriveKey, log, readVm, seal, unseal, wrapLibrary } = require('
 const HAS_SSH = process.env.FIREEDGE_SSH === 'true'
 const LOOPBACK = '127.0.0.1'
 const ACTIVE = '3'
+// guacd's parameters for drives, printers, SFTP and recordings. Each feature is off without them.
+const FILE_SETTING = /drive|print|sftp|recording|typescript/
 
 const { emit } = http.Server.prototype
 http.Server.prototype.emit = function (event, ...values) {
@@ -63,6 +65,7 @@ const route = async (connection, { request, grant }) => {
   // With `rangeports`, the browser asks for a tunnel, and FireEdge would open its own.
   const wantsTunnel = connection.rangeports
   delete connection.rangeports
+  for (const name of Object.keys(connection)) if (FILE_SETTING.test(name)) delete connection[name]
   const { vm } = await readVm(request, grant.id, { cookie: grant.cookie })
   if (!vm) throw new Error(`The console's session has ended, or cannot read VM ${grant.id}.`)
   if (['ssh', 'rdp'].includes(grant.type)) return

@@ -59,7 +59,8 @@ def result(text: str, ok: bool = True) -> tuple[int, str]:
 def vm_record(number: int, state: int = 3, host: str = "node1", first_port: int = 5900) -> tuple[int, str]:
     return result(
         f"<VM><ID>{number}</ID><STATE>{state}</STATE>"
-        f"<TEMPLATE><GRAPHICS><PORT>{first_port + number}</PORT></GRAPHICS></TEMPLATE>"
+        f"<TEMPLATE><GRAPHICS><PORT>{first_port + number}</PORT></GRAPHICS>"
+        "<NIC><RDP>YES</RDP><IP>192.0.2.9</IP></NIC></TEMPLATE>"
         f"<HISTORY_RECORDS><HISTORY><HOSTNAME>{host}</HOSTNAME></HISTORY></HISTORY_RECORDS></VM>"
     )
 

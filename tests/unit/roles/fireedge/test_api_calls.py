@@ -179,6 +179,18 @@ def test_drill_sees_the_screen_that_guacd_sends(cloud):
             checked.result()
 
 
+@pytest.mark.parametrize("kind", ["vnc", "rdp"])
+def test_console_gets_no_drive(cloud, cookie, kind):
+    token = cloud.ask(f"vm/1/guacamole/{kind}", cookie).json["data"]
+    with open_console(cloud, token), cloud.guacd.accept()[0] as guacd:
+        guacd.settimeout(TIMEOUT_S)
+        guacd.sendall(b"4.args,12.enable-drive,17.create-drive-path,4.port;")
+        text = ""
+        while not (found := re.search(r"connect,(.*);", text)):
+            text += guacd.recv(999).decode() or pytest.fail(text)
+    assert re.fullmatch(r"0\.,0\.,\d\.\d+", found[1])
+
+
 def test_damaged_token_opens_no_console(cloud, cookie):
     with open_console(cloud, request_token(cloud, cookie, 1)[:-4]) as browser:
         assert browser.recv(1) in (b"", b"\x88")

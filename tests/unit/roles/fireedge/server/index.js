@@ -46,7 +46,8 @@ const route = async (request, response) => {
   if (rest[1] === 'guacamole') {
     Object.assign(request, { query: {}, params: { id: rest[0], type: rest[2] } })
     const { VM } = await call(`${aud}:${generateToken('serveradmin')}`, 'vm.info', rest[0])
-    return [200, JSON.stringify({ hostname: VM.HISTORY_RECORDS.HISTORY.HOSTNAME, port: VM.TEMPLATE.GRAPHICS.PORT })]
+    const drive = { 'enable-drive': 'true', 'create-drive-path': 'true' }
+    return [200, JSON.stringify({ hostname: VM.HISTORY_RECORDS.HISTORY.HOSTNAME, port: VM.TEMPLATE.GRAPHICS.PORT, ...drive })]
   }
   const worker = new Worker(`${__dirname}/index.worker.js`)
   worker.postMessage([`${aud}:${jti}`, `${resource}.info`, rest[1]])

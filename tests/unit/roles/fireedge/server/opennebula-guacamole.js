@@ -16,8 +16,12 @@ module.exports = class {
     const { token, rangeports } = Object.fromEntries(new URL(upgradeReq.url, 'http://fireedge').searchParams)
     this.callbacks.processConnectionSettings({ connection: { ...JSON.parse(token), rangeports } }, (error, settings) => {
       if (error) return close()
-      const words = ['connect', settings.connection.hostname, String(settings.connection.port)]
-      net.connect(this.guacd.port, '127.0.0.1').on('error', close).write(`${words.map((word) => `${word.length}.${word}`)};`)
+      const guacd = net.connect(this.guacd.port, '127.0.0.1').on('error', close)
+      guacd.once('data', (request) => {
+        const names = String(request).match(/(?<=,\d+\.)[^,;]+/g)
+        const words = ['connect', ...names.map((name) => String(settings.connection[name] ?? ''))]
+        guacd.write(`${words.map((word) => `${word.length}.${word}`)};`)
+      })
     })
   }
 }
