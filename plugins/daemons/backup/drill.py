@@ -42,8 +42,8 @@ def _read_disk(zone: Zone, vm: int) -> bytes:
     datastore = zone.datastores()[image.datastore]
     if is_in_ceph(datastore):
         return run(rbd(datastore, "export", "--no-progress", image.source, "-"))
-    script = 'copy=$(mktemp); trap \'rm "$copy"\' EXIT; qemu-img convert -U -O raw "$0" "$copy"; cat "$copy"'
-    return run(Command(["sh", "-ec", script, image.source], as_oneadmin=True, title="qemu-img"))
+    script = 'copy=$(mktemp); trap \'rm "$copy"\' EXIT; qemu-img convert -U -f "$1" -O raw "$0" "$copy"; cat "$copy"'
+    return run(Command(["sh", "-ec", script, image.source, image.format or "raw"], as_oneadmin=True, title="qemu-img"))
 
 
 def main(_arguments: list[str]) -> int:
