@@ -180,7 +180,7 @@ TABLE = (
     Workaround(
         55, "a slow or failed start of oned deposes the leader repeatedly", "6.10.5, 7.4.0", ("frontend",), "oned_start"
     ),
-    Workaround(56, "a console can show another VM", "7.4.0", ("fireedge",), "fireedge_consoles"),
+    Workaround(56, "a console can reach another VM, or a host's files", "7.4.0", ("fireedge",), "fireedge_consoles"),
     Workaround(57, "each request of the web interface starts a process", "7.4.0", ("fireedge",), "fireedge_workers"),
     Workaround(
         58, "a guest that is paused for a snapshot is reported as suspended", "all", ("patches",), "snapshot_pause"
@@ -212,5 +212,7 @@ TABLE = (
     Workaround(69, "oned can crash if a host's first NUMA node has no cores", "all", ("patches",), "numa_cores"),
     Workaround(70, "the scheduler stops with some hundred pending VMs", "7.4.0", ("patches",), "scheduler_queue"),
     Workaround(71, "a guest cannot scale its service or act on its VMs", "7.4.0", ("balancer",), "onegate_json"),
+    Workaround(72, "a guest decides in which format the drivers read its disk", "all", ("patches",), "disk_formats"),
+    Workaround(73, "a service can act on other users' VMs", "all", ("patches",), "service_owner"),
 )
 NAMES = tuple(sorted(workaround.name for workaround in TABLE if workaround.name))

@@ -71,7 +71,12 @@ __leader_services_http_units:
     enabled: false
     started: false
     at_once: true
-    restart: [/etc/one/oneflow-server.conf, /var/lib/dpkg/info/opennebula-flow.list]
+    restart:
+      - /etc/one/oneflow-server.conf
+      - /var/lib/dpkg/info/opennebula-flow.list
+      # The patch service_owner.
+      - /usr/lib/one/ruby/nebula_service_owner.rb
+      - /usr/lib/one/ruby/opennebula/flow/service_pool.rb
   gate:
     enabled: false
     started: false

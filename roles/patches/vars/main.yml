@@ -50,6 +50,55 @@ __patches_table:
       lib/mads/one_vmm_exec.rb: [ExecDriver#deploy/2, '^exec_driver = ExecDriver\.new']
       lib/ruby/VirtualMachineDriver.rb: [VirtualMachineDriver#decode/1]
 
+  # The drivers' calls of qemu-img name a disk's recorded format.
+  - name: disk_formats
+    enabled: "{{ 'disk_formats' | nebula.ha.works_around }}"
+    guard: true
+    files:
+      - lib/ruby/nebula_disk_formats.rb
+      - remotes/datastore/nebula_image_format.sh
+      - remotes/nebula_bin/qemu-img
+      - remotes/nebula_bin/ssh
+      - remotes/nebula_bin/systemd-run
+    edits:
+      - paths: [lib/mads/one_tm.rb]
+        line: require 'nebula_disk_formats'; TransferManagerDriver.prepend(NebulaDiskFormats::Transfers)
+        before: ^if __FILE__ ==
+      - paths: [lib/mads/one_vmm_exec.rb]
+        line: require 'nebula_disk_formats'; VmmAction.prepend(NebulaDiskFormats::Migrations)
+        before: ^exec_driver =
+      - paths: [remotes/datastore/fs/clone, remotes/datastore/fs/export, remotes/datastore/fs/snap_flatten]
+        line: . "$DRIVER_PATH/../nebula_image_format.sh" || exit
+        after: ^DRV_ACTION=
+      # An import or a restore that has been converted to raw stays raw. It ends on the front-end or on a bridge host.
+      - paths: [remotes/datastore/fs/cp]
+        line: if [ "$CONVERT/$DRIVER" = yes/raw ]; then NEBULA_FORMAT=raw; . "$DRIVER_PATH/../nebula_image_format.sh" || exit; fi
+        before: ^ +FORMAT=\$\(\$QEMU_IMG info
+      - paths: [remotes/datastore/fs/cp]
+        line: if [ "$DRIVER/$CONVERT" = raw/yes ]; then NEBULA_FORMAT=raw; . "$DRIVER_PATH/../nebula_image_format.sh" || exit; fi
+        before: ^ +FORMAT=\$\(ssh_monitor_and_log
+      - paths: [lib/sh/scripts_common.sh]
+        line: PATH=${NEBULA_BIN:+$NEBULA_BIN:}$PATH
+        after: ^export PATH=
+    needs:
+      lib/mads/one_tm.rb: [TransferManagerDriver#do_transfer_action/3, 'LocalCommand\.run']
+      lib/mads/one_vmm_exec.rb: [VmmAction#run, '@main_action =', '@xml_data +=', 'VmmAction\.new\(.*:migrate']
+      lib/ruby/CommandManager.rb: ['Open3\.popen3', '"ssh ']
+      lib/ruby/ssh_stream.rb: ['Open3(::|\.)popen3', ' -s ;']
+      lib/sh/scripts_common.sh: ['QEMU_IMG:-qemu-img', 'SSH:-ssh', '\$SSH \$1 bash -s']
+      remotes/tm/lib/tm_action.rb: ["'bash -s'"]
+
+  # A OneFlow service acts only on what its owner owns. The role leader_services restarts OneFlow.
+  - name: service_owner
+    enabled: "{{ 'service_owner' | nebula.ha.works_around }}"
+    guard: true
+    files: [lib/ruby/nebula_service_owner.rb]
+    edits:
+      - paths: [lib/ruby/opennebula/flow/service_pool.rb]
+        line: require_relative '../../nebula_service_owner'
+    needs:
+      lib/ruby/opennebula/flow/service_pool.rb: [ServicePool#initialize/2, ServicePool#get/3, ServicePool#each, '@cloud_auth =']
+
   # Only the TPM's state is taken from the archive TPM_STATE.
   - name: tpm_state
     enabled: "{{ 'tpm_state' | nebula.ha.works_around }}"

@@ -95,7 +95,7 @@ def test_node_can_stop_a_ceph_action_of_a_vm_with_snapshots(tables, tmp_path, mo
 @pytest.mark.skipif("ONE_FILES" not in os.environ, reason="needs OpenNebula's files")
 def test_table_applies_to_opennebula_and_can_be_removed(tables, tmp_path):
     source, root = os.environ["ONE_FILES"], str(tmp_path)
-    for name in ("/usr/lib/one/mads", "/usr/lib/one/ruby", "/var/lib/one/remotes"):
+    for name in ("/usr/lib/one/mads", "/usr/lib/one/ruby", "/usr/lib/one/sh", "/var/lib/one/remotes"):
         shutil.copytree(source + name, root + name, symlinks=True)
     shutil.copytree(root + installer.FRONTEND["remotes"], root + installer.NODE["remotes"])
     table = installer.Table(tables["on"], node=True)
