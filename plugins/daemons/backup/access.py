@@ -78,6 +78,11 @@ def _probe_s3(config: Config) -> str:
     return ""
 
 
+def advise_key(config: Config) -> str:
+    """Return how to install the cloud's SSH key on the server."""
+    return f"add this line to ~{config.location.user}/.ssh/authorized_keys there: {config.public_key}"
+
+
 def explain(config: Config, error: str) -> str:
     """Add the remedy to an error from opening the repository."""
     location, message = config.location, f"Cannot open {config.repository}: {error}"
@@ -85,8 +90,8 @@ def explain(config: Config, error: str) -> str:
         return f"one_backup_password is not the password of {config.repository}"
     if location.kind != S3 and "Permission denied (" in error:
         return (
-            f"{location.host} rejects the SSH key that is derived from one_backup_password. Check that "
-            f"password, or add this line to ~{location.user}/.ssh/authorized_keys there: {config.public_key}"
+            f"{location.host} rejects the cloud's SSH key. If it accepted the key before, check one_backup_password, "
+            f"from which it is derived. Otherwise, {advise_key(config)}"
         )
     for pattern, remedy in (_S3_REMEDIES if location.kind == S3 else _SFTP_REMEDIES).items():
         if re.search(pattern, error, re.IGNORECASE):

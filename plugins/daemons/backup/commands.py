@@ -15,7 +15,7 @@ from ..lib.cloud.system import CloudError, UnresponsiveError
 from ..lib.cloud.transfer import Progress
 from ..lib.cloud.zone import Zone
 from . import catalog, datastore
-from .access import explained_errors
+from .access import advise_key, explained_errors
 from .backup_run import open_repository
 from .config import Config
 from .images import IMAGE
@@ -34,7 +34,11 @@ def check(config: Config) -> Iterator[str]:
     try:
         repository_id = open_repository(config, create=False)[1]
     except CloudError as error:
-        if isinstance(error, UnresponsiveError) or state.location == config.location_digest:
+        is_new = state.location != config.location_digest
+        if is_new and str(error).endswith(advice := advise_key(config)):
+            # The role looks for the first words.
+            raise UnresponsiveError(f"One step remains for backups to {config.location.host}: {advice}") from None
+        if isinstance(error, UnresponsiveError) or not is_new:
             raise
         repository_id = open_repository(config, create=True)[1]
         yield f"{config.repository} was created."

@@ -27,9 +27,11 @@
   failed_when: false
   tags: [service]
 
-- name: Report why backups will fail
+- name: Report what backups still need
   ansible.builtin.debug:
-    msg: "Backups will fail. {{ __backup_check.stderr | default('The repository does not respond.', true) }}"
+    msg: >-
+      {{ '' if 'One step remains' in __backup_check.stderr | default('') else 'Backups will fail. '
+      }}{{ __backup_check.stderr | default('The repository does not respond.', true) }}
   register: __backup_warning  # the role health repeats it
   when:
     - __backup_check.rc | default(0) != 0

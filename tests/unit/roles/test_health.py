@@ -72,8 +72,10 @@ def test_report_repeats_why_backups_will_fail(tmp_path):
     hosts = {
         "fe1": {"one_address": "10.0.0.1", "__backup_check": {"rc": 0}},
         "fe2": {"one_address": "10.0.0.2", "__backup_check": {"rc": 1, "stderr": "Add the key."}},
+        "fe3": {"one_address": "10.0.0.3", "__backup_check": {"rc": 1, "stderr": "One step remains."}},
     }
     run_play(tmp_path, yaml.safe_dump([play]), hosts, {"all": {"zone_health": [Scenario().zone()]}})
+    assert "fail. One step remains" not in (tmp_path / "output").read_text()
     assert (tmp_path / "output").read_text().count("Backups will fail. Add the key.") == 2
 
 

@@ -55,6 +55,15 @@ def test_rejected_ssh_key_error_shows_the_key_and_the_authorized_keys_path(serve
     assert fail_to_open().endswith("~backup/.ssh/authorized_keys there: the-public-key")
 
 
+def test_key_for_a_new_repository_is_a_step_and_not_a_fault(server, monkeypatch):
+    monkeypatch.setattr(commands, "Zone", lambda _config: SimpleNamespace(attributes=dict))
+    with pytest.raises(CloudError, match=r"^One step remains for backups to \S+: add this line .* the-public-key$"):
+        list(commands.check(CONFIG))
+    monkeypatch.setattr(commands.State, "parse", lambda _text: SimpleNamespace(location=CONFIG.location_digest))
+    with pytest.raises(CloudError, match="check one_backup_password"):
+        list(commands.check(CONFIG))
+
+
 def test_unreachable_sftp_server_is_contacted_once_and_reported_once(server, tmp_path, monkeypatch):
     server.stop()
     monkeypatch.setattr(commands, "Zone", lambda _config: SimpleNamespace(attributes=dict))
