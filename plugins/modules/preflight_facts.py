@@ -294,8 +294,8 @@ facts:
       version_added: 0.7.0
     clock:
       description: >-
-        Whether the host can set its clock (settable), and the NTP servers that this collection has given to chrony
-        (servers, null before the first run).
+        Whether the host can set its clock (settable), the NTP servers that this collection has given to chrony
+        (servers, null before the first run), and those of a time service that chrony will replace (replaced).
       type: dict
       version_added: 0.7.0
     deployed:
@@ -316,6 +316,7 @@ import socket
 import struct
 import time
 from functools import partial
+from pathlib import Path
 from typing import Any, Dict, List, Optional
 from xml.etree.ElementTree import ParseError
 
@@ -345,6 +346,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._system.hidden_options i
 from ansible_collections.nebula.ha.plugins.module_utils._system.membership import parse_members, read_missed
 from ansible_collections.nebula.ha.plugins.module_utils._system.prerequisites import DIRECTORIES, list_packages
 from ansible_collections.nebula.ha.plugins.module_utils._system.proxy_files import has_proxy_settings
+from ansible_collections.nebula.ha.plugins.module_utils._system.time_servers import list_replaced_servers
 
 # These files show that this collection set up the host. The roles write them before the data that they mark.
 DATABASE_MARK = "etc/mysql/mariadb.conf.d/90-opennebula.cnf"
@@ -717,7 +719,11 @@ def main() -> None:
         },
         "members": parse_members(read(os.path.join(root, "etc/hosts"))),
         "missed": read_missed(root),
-        "clock": {"settable": not system["virtualization_type"], "servers": ntp_servers(root)},
+        "clock": {
+            "settable": not system["virtualization_type"],
+            "servers": ntp_servers(root),
+            "replaced": list_replaced_servers(Path(root)),
+        },
         "deployed": deployed,
         "source_is_standin": is_standin(params["source"]),
         "epoch": time.time(),

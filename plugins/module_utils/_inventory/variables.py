@@ -9,13 +9,16 @@ have Windows line endings. Each reader returns the same value for all these form
 
 from __future__ import annotations
 
+import contextlib
 import difflib
+import functools
 import ipaddress
 import math
 import re
 import unicodedata
 import zoneinfo
 from dataclasses import dataclass
+from pathlib import Path
 from typing import Any, Callable, List, Mapping, Tuple
 from urllib.parse import quote, unquote_to_bytes, urlsplit
 
@@ -287,9 +290,20 @@ def rebalancing_policy(value: Any) -> str:
         return word(value)
 
 
+@functools.lru_cache(maxsize=1)
+def _list_former_zones() -> Mapping[str, str]:
+    """Map names such as US/Eastern to the current ones. Debian 13 has them only in tzdata-legacy, but lists them."""
+    for directory in map(Path, zoneinfo.TZPATH):
+        with contextlib.suppress(OSError):
+            current = {"UTC", "GMT", *(directory / "zone.tab").read_text("utf-8").split()}
+            links = re.findall(r"(?m)^L (\S+) (\S+)", (directory / "tzdata.zi").read_text("utf-8"))
+            return {name: target for target, name in links if name not in current}
+    return {}
+
+
 def time_zone(value: Any) -> str:
     """Read a time zone name. It is validated only if the controller has a time zone database."""
-    found = text(value)
+    found = _list_former_zones().get(text(value), text(value))
     try:
         zoneinfo.ZoneInfo(found)
     except (LookupError, ValueError, OSError):

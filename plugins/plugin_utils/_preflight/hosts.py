@@ -191,6 +191,7 @@ def collect_host_warnings(
         + warn_about_weak_passwords(found, settings)
         + warn_about_hook_address(found, settings)
         + _warn_about_hung_cephfs(found, settings)
+        + _warn_about_time_servers(found, settings)
         + _warn_about_sunstone_sessions(settings)
     )
 
@@ -421,6 +422,20 @@ def _check_virtual_ip(found: Mapping[str, Mapping[str, Any]], settings: Settings
         problem = f"it is in use by a host that is not one of the load balancers ({', '.join(sorted(foreign_macs))})"
         findings.append(Finding(variable, value, None, problem, fix))
     return findings
+
+
+def _warn_about_time_servers(found: Mapping[str, Mapping[str, Any]], settings: Settings) -> List[str]:
+    """Warn before chrony, with the distribution's pool, replaces a service that has the site's own servers."""
+    clocks = {name: facts["clock"] for name, facts in found.items() if facts.get("clock", {}).get("replaced")}
+    losing = {name: clock["replaced"] for name, clock in clocks.items() if clock["settable"]}
+    if settings.ntp_servers or not losing:
+        return []
+    servers = ", ".join(dict.fromkeys(f'"{server}"' for own in losing.values() for server in own))
+    message = (
+        f"{', '.join(losing)}: nebula.ha.site replaces the time service with chrony, which asks public servers. "
+        f"To keep the current ones, set one_ntp_servers: [{servers}]"
+    )
+    return [message]
 
 
 def awaits_time_sync(found: Mapping[str, Mapping[str, Any]], settings: Settings) -> bool:
