@@ -5,8 +5,11 @@
 
 from __future__ import annotations
 
+import os
 import secrets
 import shutil
+import stat
+import tempfile
 from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
@@ -136,11 +139,25 @@ def read_public_key(private_key: str | None) -> str:
     return next((" ".join(path.read_text(errors="replace").split()[:2]) for path in paths if path.is_file()), "")
 
 
+def require_file_modes(directory: Path) -> None:
+    """Raise ProposalError, and delete the directory, if its file system makes every file executable."""
+    with tempfile.NamedTemporaryFile(dir=directory) as probe:
+        mode = stat.S_IMODE(os.fstat(probe.fileno()).st_mode)
+    # Ansible would run an executable password file as a script.
+    if mode & stat.S_IXUSR:
+        shutil.rmtree(directory)
+        raise ProposalError(
+            f"Files in {directory.parent} get the mode {mode:o}, as on a Windows drive, so Ansible could not read the "
+            "vault's password. Choose a Linux file system, as in -e init_inventory=~/cloud"
+        )
+
+
 def write(directory: Path, proposal: Proposal) -> None:
     """Write the inventory. The role `secrets` completes the vault."""
     if directory.exists():
         shutil.rmtree(directory)
     (directory / "group_vars/all").mkdir(parents=True)
+    require_file_modes(directory)
     (directory / "hosts.yml").write_text(render.render_hosts(proposal), encoding="utf-8")
     (directory / "group_vars/all/cloud.yml").write_text(render.render_cloud(proposal), encoding="utf-8")
     if proposal.secrets:
