@@ -17,7 +17,12 @@ description:
 extends_documentation_fragment:
   - nebula.ha.attributes.read_only
   - nebula.ha.internal
-options: {}
+options:
+  disks:
+    description: Devices to report even if they are neither disks nor partitions.
+    type: list
+    elements: str
+    default: []
 """
 
 EXAMPLES = r"""
@@ -44,6 +49,9 @@ facts:
     links:
       description: The interfaces by name, with their C(kind), C(mtu), static C(addresses) and C(leased) addresses.
       type: dict
+    unused_nics:
+      description: The speed in Mbit/s of each Ethernet NIC that is not configured, or 0 if it is unknown.
+      type: dict
     gateways:
       description: The gateways of the default routes.
       type: list
@@ -57,7 +65,7 @@ facts:
       type: list
       elements: str
     disks:
-      description: The whole disks, with their stable C(name), and their state in C(device).
+      description: The disks and partitions, with their stable C(name), and their state in C(device).
       type: list
       elements: dict
     labelled:
@@ -69,12 +77,13 @@ facts:
 import json
 import os
 from dataclasses import asdict
+from pathlib import Path
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.nebula.ha.plugins.module_utils._ceph import devices
 from ansible_collections.nebula.ha.plugins.module_utils._ceph.discovery import list_disks
-from ansible_collections.nebula.ha.plugins.module_utils._host_network.links import parse_links
+from ansible_collections.nebula.ha.plugins.module_utils._host_network.links import Links, parse_links
 from ansible_collections.nebula.ha.plugins.module_utils._system.facts import read
 
 CPU_FLAGS = {"vmx", "svm", "sse2", "sse4_2"}
@@ -101,22 +110,49 @@ def list_gateways(routes: list[dict[str, Any]]) -> list[str]:
     return [hop["gateway"] for hop in hops if "gateway" in hop]
 
 
+def read_timezone(etc: Path) -> str:
+    """Return the zone that /etc/localtime links to. If that is a copy, /etc/timezone may name it."""
+    if (etc / "localtime").is_symlink():
+        return os.readlink(etc / "localtime").partition("zoneinfo/")[2]
+    return read(str(etc / "timezone")).strip()
+
+
+def list_unused_nics(links: Links, sysfs: Path) -> dict[str, int]:
+    """Return the speed of each unconfigured NIC. One that is down may have a cable, unlike one without a carrier."""
+    parents, found = {link.parent for link in links.values()}, {}
+    for name, link in links.items():
+        entry = sysfs / name
+        if link.kind or link.master or link.addresses or link.leased or name in parents:
+            continue
+        # A BMC's link to its host is a USB NIC.
+        is_usb = any(part.startswith("usb") for part in entry.resolve().parts)
+        is_virtual = not (entry / "device").exists() or (entry / "device/physfn").exists()
+        is_ethernet = devices.read_attribute(entry / "type") == "1" and not (entry / "phy80211").exists()
+        if is_ethernet and not is_usb and not is_virtual and devices.read_attribute(entry / "carrier") != "0":
+            found[name] = max(int(devices.read_attribute(entry / "speed") or 0), 0)
+    return found
+
+
 def main() -> None:
     """Gather the facts and exit."""
-    module = AnsibleModule(argument_spec={}, supports_check_mode=True)
+    module = AnsibleModule(
+        argument_spec={"disks": {"type": "list", "elements": "str", "default": []}}, supports_check_mode=True
+    )
     links = parse_links(query_ip(module, "-details", "address", "show"))
+    disks = list_disks(named=module.params["disks"])
     facts = {
         "hostname": os.uname().nodename,
-        "timezone": os.readlink("/etc/localtime").partition("zoneinfo/")[2] if os.path.islink("/etc/localtime") else "",
+        "timezone": read_timezone(Path("/etc")),
         "cpu_flags": sorted(CPU_FLAGS.intersection(read("/proc/cpuinfo").split())),
         "links": {
             name: {"kind": link.kind, "mtu": link.mtu, "addresses": link.addresses, "leased": link.leased}
             for name, link in links.items()
         },
+        "unused_nics": list_unused_nics(links, Path("/sys/class/net")),
         "gateways": list_gateways(query_ip(module, "-4", "route", "show")),
         "neighbors": [entry["dst"] for entry in query_ip(module, "-4", "neighbor", "show") if "lladdr" in entry],
         "dns": list_dns_servers("\n".join(map(read, RESOLVER_FILES))),
-        "disks": [{**asdict(disk), "device": asdict(devices.inspect(disk.name))} for disk in list_disks()],
+        "disks": [{**asdict(disk), "device": asdict(devices.inspect(disk.name))} for disk in disks],
         "labelled": [asdict(device) for device in devices.find_labelled()],
     }
     module.exit_json(changed=False, facts=facts)

@@ -13,7 +13,8 @@ def disk(name: str, size_gib: float = 960, contents: str = "", busy: bool = Fals
     """Return a disk of init_facts, by default a blank SSD."""
     stable = f"/dev/disk/by-id/ata-{name}"
     device = {"path": f"/dev/{name}", "size": int(size_gib * GIB), "contents": contents, "busy": busy}
-    defaults = {"wwid": "", "rotational": False, "removable": False}
+    device.update({key: other.pop(key) for key in ("holders", "unwritable") if key in other})
+    defaults = {"wwid": "", "rotational": False, "removable": False, "whole": True}
     return {"name": stable, "aliases": [stable, f"/dev/{name}"], "device": device, **defaults, **other}
 
 
@@ -29,6 +30,7 @@ def hardware(number: int, **changes: Any) -> dict[str, Any]:
         "timezone": "Etc/UTC",
         "cpu_flags": ["sse2", "sse4_2", "vmx"],
         "links": {"lo": link(), "eno1": link(f"192.0.2.{number}/24")},
+        "unused_nics": {},
         "gateways": ["192.0.2.1"],
         "neighbors": [],
         "dns": ["192.0.2.2"],

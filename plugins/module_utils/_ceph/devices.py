@@ -43,11 +43,26 @@ def inspect(name: str) -> Device:
         if holders and _is_used(Path(path).name):
             # Releasing the holders would not free a disk with a mounted partition.
             holders = tuple(replace(holder, busy=True) for holder in holders)
-        return Device(path, size, contents, is_busy(path), parse_label(head[:LABEL_SIZE]), holders=holders)
+        label, unwritable = parse_label(head[:LABEL_SIZE]), _explain_unwritable(BLOCK_DEVICES / Path(path).name)
+        return Device(path, size, contents, is_busy(path), label, holders=holders, unwritable=unwritable)
     except FileNotFoundError:
         return Device(path, error="it does not exist")
     except (OSError, subprocess.CalledProcessError) as error:
         return Device(path, error=f"it cannot be read ({getattr(error, 'strerror', None) or error})")
+
+
+def read_attribute(path: Path) -> str:
+    """Return a file of sysfs, or an empty string if the device does not have it."""
+    try:
+        return path.read_text(errors="replace").strip()
+    except OSError:
+        return ""
+
+
+def _explain_unwritable(entry: Path) -> str:
+    if read_attribute(entry / "queue/zoned") == "host-managed":
+        return "it is a zoned disk, which takes only sequential writes"
+    return "it is read-only" if read_attribute(entry / "ro") == "1" else ""
 
 
 def _find_holders(device: str) -> Iterator[Holder]:

@@ -35,6 +35,8 @@ class Device:
     error: str = ""
     # The devices that are built on this one, each before those that it is built on.
     holders: tuple[Holder, ...] = ()
+    # Why Ceph could not write to the device.
+    unwritable: str = ""
 
     @classmethod
     def load(cls, values: Mapping[str, Any]) -> Device:
@@ -109,7 +111,7 @@ def plan_disks(
         device = named[name]
         if paths[device.path] != name:
             refusals.append(Refusal(name, f"it is the same device as {paths[device.path]}", "list it once"))
-        elif refusal := _find_obstacle(host, name, device, cluster, name in wipe):
+        elif refusal := find_obstacle(host, name, device, cluster, name in wipe):
             refusals.append(refusal)
     # The paths of a multipath device that is about to be erased show its label, too.
     erased = {named[name].label for name in unused}
@@ -127,9 +129,12 @@ def plan_disks(
     return Plan(kept, tuple(name for name in unused if named[name].contents), tuple(unused))
 
 
-def _find_obstacle(host: str, name: str, device: Device, cluster: Cluster, wipe: bool) -> Refusal | None:
+def find_obstacle(host: str, name: str, device: Device, cluster: Cluster, wipe: bool) -> Refusal | None:
+    """Return why a device cannot get an OSD. init, preflight and the role all judge a disk by this."""
     if device.error:
         return Refusal(name, device.error, "name a disk that lsblk shows on this host, best from /dev/disk/by-id")
+    if device.unwritable:
+        return Refusal(name, device.unwritable, "name another disk")
     option = f"-e one_ceph_wipe={host}:{name}"
     if device.holders:
         return Refusal(name, *explain_holders(device.holders, option))

@@ -59,9 +59,15 @@ def explain_holders(holders: Sequence[Holder], wipe: str) -> tuple[str, str]:
     problem = f"it is held by {' and '.join(dict.fromkeys(map(str, holders)))}"
     if any(one.busy for one in holders):
         return f"{problem}, and is in use by a mount, swap or a program", "name a spare disk"
-    if any(one.kind not in _RELEASE for one in holders):
-        return problem, f"if its data is obsolete, stop what holds it, then run once with {wipe}"
+    if commands := format_release(holders):
+        return problem, f"if that data is obsolete, run `{commands}` as root on the host, then run once with {wipe}"
+    return problem, f"if its data is obsolete, stop what holds it, then run once with {wipe}"
+
+
+def format_release(holders: Sequence[Holder]) -> str:
+    """Return the commands that release a disk from its holders, or an empty string if there are no safe ones."""
+    if any(one.busy or one.kind not in _RELEASE for one in holders):
+        return ""
     # A volume group can be deactivated only when nothing is left on any of its volumes.
     steps = dict.fromkeys(_RELEASE[one.kind].format(shlex.quote(one.name)) for one in reversed(holders))
-    commands = " && ".join(reversed(list(steps)))
-    return problem, f"if that data is obsolete, run `{commands}` as root on the host, then run once with {wipe}"
+    return " && ".join(reversed(list(steps)))

@@ -29,6 +29,12 @@ def select_monitors(hosts: Sequence[str]) -> list[str]:
     return list(hosts[: 5 if len(hosts) >= 5 else REPLICAS])
 
 
+def estimate_capacity(sizes: Collection[int]) -> int:
+    """Return how much a pool can store on hosts with these total disk sizes. A host holds at most one replica."""
+    ascending = sorted(sizes)
+    return min(sum(ascending[: max(len(sizes) - full, 0)]) // (REPLICAS - full) for full in range(REPLICAS))
+
+
 def imply_settings(values: Mapping[str, Any], monitors: Sequence[str]) -> dict[str, Any]:
     """Return the settings that follow from the cluster, given the INPUTS and the monitors' addresses."""
     secret, shared = values.get("one_ceph_secret"), values.get("one_datastore_source")

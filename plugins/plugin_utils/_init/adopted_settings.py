@@ -17,6 +17,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._opennebula.survey impor
 from .._preflight.adoption import PROTECTION, SECRETS_IN_USE, shorten, uses_sqlite
 from .._preflight.cloud import SOFT_MOUNT_OPTIONS
 from .._settings.role_specs import ROLES, load_options
+from .clock import add_time_zone
 from .model import Host, Proposal, Setting
 
 UPSTREAM = re.compile(r"https?://(downloads|enterprise)\.opennebula\.(io|org|systems)/")
@@ -32,6 +33,7 @@ def add_settings(proposal: Proposal, existing: Sequence[Host], zone: ZoneSurvey,
     """Add the cloud's variables and secrets. `existing` are its front-ends, and `given` the user's variables."""
     proposal.settings["one_adopt"] = Setting(True, "Take over the existing cloud: see docs/adopt.md.")
     _add_names(proposal, existing, zone)
+    add_time_zone(proposal, existing[:1], given)
     _add_passwords(proposal, existing)
     _add_addresses(proposal, existing[0], zone, given)
     if not given.get("one_source"):
@@ -54,7 +56,6 @@ def _add_names(proposal: Proposal, existing: Sequence[Host], zone: ZoneSurvey) -
         "one_zone_name": zone.name,
         "one_db_name": database.get("DB_NAME"),
         "one_db_user": database.get("USER"),
-        "one_timezone": "" if first.hardware["timezone"] == "UTC" else first.hardware["timezone"],
     }
     options = load_options(ROLES / "one")
     for variable, value in found.items():

@@ -9,10 +9,12 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from ansible_collections.nebula.ha.plugins.module_utils._ceph.disks import GIB
+from ansible_collections.nebula.ha.plugins.module_utils._ceph.layout import REPLICAS, estimate_capacity
 from ansible_collections.nebula.ha.plugins.module_utils._network.ports import map_host_groups
 
 from .._preflight.host_network import warn_about_mtus
 from .._preflight.host_platform import warn_about_emulation
+from .clock import add_time_zone
 from .disks import Disks, select_disks
 from .layout import FRONTENDS, OSD_MEMORY_MB, Layout, plan_with_ceph, plan_without_ceph
 from .model import Host, Member, Proposal, ProposalError, Setting
@@ -32,7 +34,7 @@ def propose_blank(hosts: Sequence[Host], given: Mapping[str, Any]) -> Proposal:
         disks = select_disks(named, given.get("one_ceph_disks", ()))
         layout = plan_with_ceph(named, disks, given)
         _add_ceph(proposal, layout, disks)
-        storage = f"Ceph on {len(layout.disks)} of them"
+        storage = f"Ceph on {len(layout.disks)} of them, which can store {_review_capacity(proposal, layout, disks)}"
     else:
         layout = plan_without_ceph(named)
         storage = "your shared storage" if given.get("one_datastore_source") else "no shared storage"
@@ -45,9 +47,7 @@ def propose_blank(hosts: Sequence[Host], given: Mapping[str, Any]) -> Proposal:
         proposal.questions.append(f"{named[name].target} is left out: it lacks VT-x or AMD-V, and a disk for Ceph.")
     proposal.summary = f"A new cloud on {len(proposal.members)} hosts, with {storage}."
     proposal.settings["vm_failover_mode"] = Setting("act", "Restart VMs after a crash, and those of a failed node.")
-    zones = {host.hardware["timezone"] for host in hosts}
-    if len(zones) == 1 and not zones & {"", "UTC", "Etc/UTC"}:
-        proposal.settings["one_timezone"] = Setting(zones.pop(), "The hosts' current time zone.")
+    add_time_zone(proposal, hosts, given)
     proposal.questions += _review_hosts(named, layout)
     return proposal
 
@@ -61,16 +61,18 @@ def _add_ceph(proposal: Proposal, layout: Layout, disks: Mapping[str, Disks]) ->
         chosen = layout.disks.get(name, [])
         if chosen:
             sizes = ", ".join(f"{own.usable[disk].size / GIB:.0f} GiB" for disk in chosen)
-            proposal.members[name].variables["one_ceph_disks"] = Setting(
-                chosen, f"Ceph overwrites these disks: {sizes}."
-            )
+            in_use = f"In use, and left alone: {', '.join(own.in_use)}. " if own.in_use else ""
+            comment = f"{in_use}Ceph overwrites these disks: {sizes}."
+            proposal.members[name].variables["one_ceph_disks"] = Setting(chosen, comment)
         wipes += [f"{name}:{disk}" for disk in chosen if own.usable[disk].contents]
         left = {disk: "the host's memory or CPU does not allow it" for disk in own.usable if disk not in chosen}
         proposal.questions += [
             f"{name}: Ceph does not get {disk}, because {reason}."
             for disk, reason in {**left, **own.unusable}.items()
-            if reason != "it is in use"
+            if disk not in own.in_use
         ]
+    if any(own.on_request for own in disks.values()):
+        proposal.questions.append("To choose Ceph's disks yourself, name all of them: -e one_ceph_disks=DISK,DISK")
     if slow := [name for name in layout.disks if disks[name].rotational]:
         proposal.questions.append(f"{', '.join(slow)}: Ceph gets disks that report as hard disks, and will be slow.")
     if wipes:
@@ -78,6 +80,19 @@ def _add_ceph(proposal: Proposal, layout: Layout, disks: Mapping[str, Disks]) ->
             "Some of the named disks hold data, so nebula.ha.site refuses them. To erase them, run it once with "
             f"-e one_ceph_wipe={','.join(wipes)}"
         )
+
+
+def _review_capacity(proposal: Proposal, layout: Layout, disks: Mapping[str, Disks]) -> str:
+    """Return the pool's usable size, and remark on it if most of the blank disks' space stays unused."""
+    sizes = {name: sum(disks[name].usable[disk].size for disk in chosen) for name, chosen in layout.disks.items()}
+    usable, blank = estimate_capacity(sizes.values()), sum(own.blank_size for own in disks.values())
+    if usable * REPLICAS < blank / 2:
+        shares = ", ".join(f"{size / GIB:.0f} GiB on {name}" for name, size in sizes.items())
+        proposal.questions.append(
+            f"Most of the {blank / GIB:.0f} GiB of blank disks stays unused. Ceph gets {shares}, and keeps {REPLICAS} "
+            "replicas on different hosts. For a larger pool, give it more space, and about as much on each host."
+        )
+    return f"about {usable / GIB:.0f} GiB"
 
 
 def _review_hosts(hosts: Mapping[str, Host], layout: Layout) -> list[str]:

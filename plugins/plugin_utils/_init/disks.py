@@ -10,15 +10,25 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
-from ansible_collections.nebula.ha.plugins.module_utils._ceph.disks import GIB, MIN_SIZE, Cluster, Device, plan_disks
+from ansible_collections.nebula.ha.plugins.module_utils._ceph.disks import (
+    GIB,
+    Cluster,
+    Device,
+    find_obstacle,
+    plan_disks,
+)
+from ansible_collections.nebula.ha.plugins.module_utils._ceph.holders import format_release
 from ansible_collections.nebula.ha.plugins.module_utils._ceph.layout import REPLICAS
 
 from .model import Host
 
 # udev builds these links from a disk's model and serial number.
 _SERIAL_LINK = re.compile(r"/dev/disk/by-id/(ata-|nvme-(?!eui\.|uuid\.|nvme\.))")
-_EMPTY_WWN_LINK = re.compile(r"/dev/disk/by-id/(wwn-0x5?|nvme-eui\.)0+$")
+_EMPTY_WWN_LINK = re.compile(r"/dev/disk/by-id/(wwn-0x5?|nvme-eui\.)0+(-part\d+)?$")
 _SHARED = "it is visible on several hosts, or on several paths without multipathd"
+_NEW_CLUSTER = Cluster("new", ())
+# A cache or boot module is below this size, and this many times smaller than a disk beside it.
+MODULE_SIZE, MODULE_RATIO = 64 * GIB, 20
 
 # An item of `disks` in the result of init_facts.
 Disk = Mapping[str, Any]
@@ -33,6 +43,10 @@ class Disks:
     rotational: bool = False
     # The unusable disks that the user can safely choose by naming them.
     on_request: list[str] = field(default_factory=list)
+    # The unusable disks that the system uses, which need no remark.
+    in_use: list[str] = field(default_factory=list)
+    # The bytes of all disks that could be used, including hard disks that are left out.
+    blank_size: int = 0
 
 
 def select_disks(hosts: Mapping[str, Host], named: Sequence[str] = ()) -> dict[str, Disks]:
@@ -45,33 +59,45 @@ def select_disks(hosts: Mapping[str, Host], named: Sequence[str] = ()) -> dict[s
 
 
 def _select(name: str, host: Host, named: Sequence[str], everywhere: Sequence[Disk], allow_rotational: bool) -> Disks:
-    disks = Disks()
+    disks, largest = Disks(), 0
     present = sorted(host.hardware["disks"], key=lambda disk: -disk["device"]["size"])
     for path in named:
         # An ID belongs to one host, and any other path applies to all.
         if not any(path in disk["aliases"] for disk in (everywhere if "/by-id/" in path else present)):
-            disks.unusable[path] = "it is not a whole disk of this host"
+            disks.unusable[path] = "it is not a block device of this host"
     for disk in present:
-        device = Device.load(disk["device"])
-        if named and not set(named) & set(disk["aliases"]):
+        device, path = Device.load(disk["device"]), _choose_path(disk, present, everywhere)
+        refusal = find_obstacle(name, path, device, _NEW_CLUSTER, wipe=True)
+        is_spare = disk["whole"] or not (refusal or device.contents)
+        if not (set(named) & set(disk["aliases"]) if named else is_spare):
             continue
-        path = _choose_path(disk, present, everywhere)
-        reason = disk.get("unwritable") or _find_obstacle(device)
-        if not reason and not named:
-            reason = _SHARED if _count_paths(disk, everywhere) > 1 else _find_doubt(disk, device)
+        reason = refusal.problem if refusal else ""
+        if commands := format_release(device.holders):
+            reason += f"; if that data is obsolete, run `{commands}` as root on the host"
+            disks.on_request.append(path)
+        elif named and refusal:
+            reason += f"; {refusal.fix}"
+        elif any(holder.busy for holder in device.holders) if device.holders else device.busy:
+            disks.in_use.append(path)
+        elif not reason and not named:
+            reason = _SHARED if _count_paths(disk, everywhere) > 1 else _find_doubt(disk, device, largest)
             if reason not in ("", _SHARED):
                 disks.on_request.append(path)
+        if not reason:
+            largest = max(largest, device.size)
+            disks.blank_size += device.size
         if not reason and disk["rotational"] and not allow_rotational:
             reason = "it is a hard disk, which would slow down the SSDs"
+            disks.on_request.append(path)
         if reason:
             disks.unusable[path] = reason
         else:
             disks.usable[path] = device
             disks.rotational |= disk["rotational"]
     labelled = [Device.load(device) for device in host.hardware["labelled"]]
-    for refusal in plan_disks(name, disks.usable, labelled, Cluster("new", ()), list(disks.usable)).refusals:
+    for refusal in plan_disks(name, disks.usable, labelled, _NEW_CLUSTER, list(disks.usable)).refusals:
         del disks.usable[refusal.name]
-        disks.unusable[refusal.name] = refusal.problem
+        disks.unusable[refusal.name] = f"{refusal.problem}; {refusal.fix}"
     return disks
 
 
@@ -100,16 +126,12 @@ def _choose_path(disk: Disk, present: Sequence[Disk], everywhere: Sequence[Disk]
     return paths[0]
 
 
-def _find_obstacle(device: Device) -> str:
-    if device.error:
-        return device.error
-    if device.busy or device.holders:
-        return "it is in use"
-    return f"it is smaller than {MIN_SIZE // GIB} GiB" if device.size < MIN_SIZE else ""
-
-
-def _find_doubt(disk: Disk, device: Device) -> str:
-    """Return why a disk is used only if the user names it."""
+def _find_doubt(disk: Disk, device: Device, largest: int) -> str:
+    """Return why a disk is used only if the user names it. `largest` is the size of the host's largest blank disk."""
     if disk["removable"]:
         return "it is a USB or removable device"
-    return f"it holds {device.contents}" if device.contents else ""
+    if device.contents:
+        return f"it holds {device.contents}"
+    if device.size < min(MODULE_SIZE, largest / MODULE_RATIO):
+        return f"it has only {device.size / GIB:.0f} GiB, like a cache or boot module"
+    return "" if disk["whole"] else "it is a partition, which shares its disk"

@@ -10,7 +10,6 @@ from typing import Any
 
 from ansible_collections.nebula.ha.plugins.module_utils._inventory.former_names import VARIABLES as RENAMED
 from ansible_collections.nebula.ha.plugins.module_utils._inventory.former_names import CurrentNames
-from ansible_collections.nebula.ha.plugins.module_utils._inventory.redaction import is_sensitive, redact
 
 from .._preflight.findings import SECRETS, InvalidSetting
 from .._preflight.spelling import warn_about_variables
@@ -46,8 +45,6 @@ _ONE_RUN_PREFIXES = (
     "recover_",
     "one_ceph_wipe",
 )
-# These may hold a secret, but are what users edit most.
-_RESOURCES = ("one_networks", "one_images", "one_templates")
 
 
 def select(names: Sequence[str]) -> list[str]:
@@ -71,9 +68,3 @@ def normalize(values: Mapping[str, Any]) -> dict[str, Any]:
         )
     # The readers convert resources to OpenNebula's notation, so keep those as typed.
     return {**found, **{name: value for name, value in values.items() if isinstance(value, Mapping) and name in found}}
-
-
-def is_secret(name: str, value: Any) -> bool:
-    """Return whether a variable belongs in the vault."""
-    by_name = (is_sensitive(name) or name in SECRETS) and name not in _RESOURCES
-    return bool(value) and (by_name or redact(str(value)) != str(value))

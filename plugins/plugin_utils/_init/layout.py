@@ -80,9 +80,8 @@ def plan_with_ceph(hosts: Mapping[str, Host], disks: Mapping[str, Disks], given:
     advice = f"Ceph needs {REPLICAS} hosts with a blank disk and enough memory."
     if any(one.on_request and not one.usable for one in disks.values()):
         paths = ",".join(dict.fromkeys(path for one in disks.values() for path in one.usable or one.on_request[:1]))
-        advice += (
-            f" To use disks that are removable or hold obsolete data, name all disks: `-e one_ceph_disks={paths}`."
-        )
+        advice += " To use partitions, or disks that are removable or hold obsolete data, name all disks: "
+        advice += f"`-e one_ceph_disks={paths}`."
     raise ProposalError(*lacking, f"{advice} {_OTHER_STORAGE}")
 
 
@@ -95,7 +94,7 @@ def _list_lacks(host: Host, disks: Disks, groups: Sequence[str], monitor: bool, 
     """Return why a host cannot run an OSD."""
     lacks = []
     if not disks.usable:
-        reasons = "; ".join(f"{name}: {reason}" for name, reason in disks.unusable.items())
+        reasons = ". ".join(f"{name}: {reason}" for name, reason in disks.unusable.items())
         lacks.append(f"has no blank disk ({reasons or 'no disk was found'})")
     needed = reserve_memory(groups, monitor, 1, target) + VM_MB
     if host.facts["memory_mb"] < needed:

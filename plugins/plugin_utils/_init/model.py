@@ -55,6 +55,12 @@ class ProposalError(Exception):
         self.problems = problems
 
 
+class Reference(str):
+    """An expression that names a variable of the vault. Ansible renders it, unlike all other text."""
+
+    __slots__ = ()
+
+
 @dataclass(frozen=True)
 class Setting:
     """A variable's value, and the comment above it."""

@@ -14,9 +14,11 @@ from .addresses import choose_virtual_ip, list_candidates, list_known, list_rang
 from .adoption import propose_adoption
 from .blank import propose_blank
 from .checks import check_proposal
-from .given import is_secret
+from .clock import add_time_servers
 from .model import Host, Proposal, ProposalError, Request, Setting
 from .resources import add_resources
+from .storage_network import add_storage_network
+from .vault import is_secret, move_secrets
 
 
 def propose(hosts: Sequence[Host], request: Request) -> Proposal:
@@ -37,12 +39,15 @@ def propose(hosts: Sequence[Host], request: Request) -> Proposal:
     if proposal.groups.get("balancers") and "one_virtual_ip" not in own:
         used.add(_add_virtual_ip(proposal, hosts, request, used))
     proposal.settings.update(own)
+    add_time_servers(proposal)
     if not installed:
+        add_storage_network(proposal, request.given)
         add_resources(proposal, hosts, request, used)
     _add_given(proposal, request)
     generated = [*list_passwords(proposal), "one_backup_password"]
     if problems := proposal.problems or check_proposal(proposal, generated):
         raise ProposalError(*problems)
+    move_secrets(proposal)
     return proposal
 
 
@@ -91,12 +96,10 @@ def _add_virtual_ip(proposal: Proposal, hosts: Sequence[Host], request: Request,
 
 
 def _add_given(proposal: Proposal, request: Request) -> None:
-    """Let the user's variables replace the proposed ones, and move all secrets to the vault."""
+    """Let the user's variables replace the proposed ones."""
     for name, value in request.given.items():
         # The disks are written per host, by their stable names. An empty value selects the proposed one.
         if name != "one_ceph_disks" and not (value == "" and name in proposal.settings):
             proposed = proposal.settings.get(name, Setting(None))
             proposal.settings[name] = proposed if proposed.value == value else Setting(value)
-    for name, setting in list(proposal.settings.items()):
-        if is_secret(name, setting.value):
-            proposal.secrets[name] = proposal.settings.pop(name).value
+            proposal.secrets.pop(name, None)

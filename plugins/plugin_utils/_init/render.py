@@ -15,7 +15,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._inventory.redaction imp
 from ansible_collections.nebula.ha.plugins.module_utils._network.ports import map_host_groups
 
 from .addresses import list_ranges
-from .model import Proposal, Setting
+from .model import Proposal, Reference, Setting
 
 WIDTH = 120
 _TEMPLATE = re.compile(r"\{[{%#]|^#jinja2:")
@@ -28,6 +28,8 @@ class _Dumper(yaml.SafeDumper):
         return True
 
     def represent_data(self, data: Any) -> yaml.Node:
+        if isinstance(data, Reference):
+            return self.represent_scalar("tag:yaml.org,2002:str", str(data), style='"')
         if isinstance(data, str):
             tag = "!unsafe" if _TEMPLATE.search(data) else "tag:yaml.org,2002:str"
             return self.represent_scalar(tag, data)
@@ -98,8 +100,12 @@ def describe(proposal: Proposal) -> list[str]:
         lines.append(f"{name} ({member.host.address.ip} on {member.host.interface}): {', '.join(groups.get(name, ()))}")
         if disks := member.variables.get("one_ceph_disks"):
             lines += [f"  {disks.comment}", *(f"    {disk}" for disk in disks.value)]
+        if interfaces := member.variables.get("one_interfaces"):
+            lines.append(f"  {interfaces.comment}")
     values = {name: setting.value for name, setting in proposal.settings.items()}
     lines += ["", f"Subnet:     {values['one_subnet']}"]
+    if values.get("one_storage_subnet"):
+        lines.append(f"Storage:    {values['one_storage_subnet']}")
     if values.get("one_virtual_ip"):
         lines.append(f"Virtual IP: {values['one_virtual_ip']}")
     lines += [f"VMs:        {first} to {last}" for first, last in list_ranges(values.get("one_networks", {}))]

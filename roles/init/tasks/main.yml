@@ -5,6 +5,7 @@
 
 - name: Read the disks and the network
   nebula.ha.init_facts:
+    disks: "{{ 'one_ceph_disks' | nebula.ha.setting | default([], true) }}"
   register: __init_hardware
 
 - name: Read the existing cloud

@@ -27,7 +27,7 @@ def test_options_are_written_after_an_interrupted_run_and_never_overwritten(tmp_
     (tmp_path / "key.pub").write_text("ssh-ed25519 AAAA a comment\n")
     (tmp_path / "site.yml").write_text(
         "mirror: /srv/repo\none_source: '{{ mirror }}'\none_images: {own: {PATH: /srv/own.qcow2}}\n"
-        "one_db_password: !unsafe 'Zq8rT2{{vLx9Kp4mWn'\n"
+        "one_db_password: !unsafe 'Zq8rT2{{vLx9Kp4mWn'\none_users: {alice: {PASSWORD: Zq8rT2-alice}}\n"
     )
     options = ("-uadmin", f"--private-key={tmp_path / 'key'}", f"-e@{tmp_path / 'site.yml'}", "-einit_confirm=yes")
     assert "Zq8rT2" not in init(tmp_path, *options, "-vvv", "--diff")
@@ -40,6 +40,7 @@ def test_options_are_written_after_an_interrupted_run_and_never_overwritten(tmp_
     assert (
         vault.count("one_db_password") == 1 and "!unsafe 'Zq8rT2{{vLx9Kp4mWn'" in vault and "one_ceph_secret" in vault
     )
+    assert "vault_users_alice_password: Zq8rT2-alice" in vault and "alice" in cloud["one_users"]
     before = (variables / "vault.yml").read_bytes()
     assert "exists and is not empty" in init(tmp_path, *options, status=2)
     assert (variables / "vault.yml").read_bytes() == before and not (tmp_path / ".mine.partial").exists()

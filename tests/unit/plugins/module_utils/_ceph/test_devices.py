@@ -6,12 +6,13 @@ from __future__ import annotations
 import errno
 import json
 import os
+from dataclasses import replace
 from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
 from ansible_collections.nebula.ha.plugins.module_utils._ceph import devices
-from ansible_collections.nebula.ha.plugins.module_utils._ceph.disks import Device
+from ansible_collections.nebula.ha.plugins.module_utils._ceph.disks import Cluster, Device, plan_disks
 from ansible_collections.nebula.ha.plugins.module_utils._ceph.label import Label
 
 from .recorded import FSID, LABEL, UUID
@@ -110,3 +111,15 @@ def test_search_for_bluestore_labels_skips_rbd_devices(disk: Path, monkeypatch: 
 
     monkeypatch.setattr(devices, "open", open_copy, raising=False)
     assert devices.find_labelled() == [Device("/dev/cciss/c0d0", label=Label(UUID, FSID, 1))]
+
+
+@pytest.mark.parametrize(
+    ("file", "text", "problems"),
+    [("ro", "1", ["read-only"]), ("queue/zoned", "host-managed", ["zoned"]), ("queue/zoned", "host-aware", [])],
+)
+def test_read_only_and_host_managed_disks_are_refused(disk, file, text, problems):
+    (disk.parent / "sys/disk/queue").mkdir(parents=True)
+    (disk.parent / "sys/disk" / file).write_text(f"{text}\n")
+    named = {"/dev/sdb": replace(devices.inspect(str(disk)), size=2**40)}
+    found = [refusal.problem for refusal in plan_disks("one1", named, [], Cluster(FSID)).refusals]
+    assert len(found) == len(problems) and all(map(str.__contains__, found, problems))

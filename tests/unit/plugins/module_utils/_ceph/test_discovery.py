@@ -26,7 +26,6 @@ def add(root, name, files, *links, bus="pci0000:00/ata1", node=True):
 def test_server_disks_get_their_most_stable_name(tmp_path):
     add(tmp_path, "nvme0n1", {**PHYSICAL, "wwid": "eui.01"}, "by-id/nvme-M_1", "by-id/nvme-eui.01", "by-path/pci-1")
     add(tmp_path, "sda", {**PHYSICAL, "queue/rotational": 1}, "by-id/lvm-pv-uuid-a", "by-id/ata-MODEL_SERIAL_1")
-    add(tmp_path, "sda1", {**PHYSICAL, "partition": 1}, "by-id/ata-MODEL_SERIAL_1-part1")
     add(tmp_path, "sdb", PHYSICAL, "by-id/usb-Stick", bus="pci0000:00/usb2/2-1")
     add(tmp_path, "sr0", PHYSICAL, "by-id/ata-DVD")
     add(tmp_path, "vda", {"device/wwid": "t10.QEMU"}, "by-path/virtio-pci-5")
@@ -66,8 +65,18 @@ def test_sata_disk_in_a_hot_swap_bay_is_not_removable_media(tmp_path):
     assert [disk.removable for disk in list_disks(tmp_path)] == [False, True, True]
 
 
-def test_read_only_and_host_managed_disks_are_unwritable(tmp_path):
-    add(tmp_path, "sda", {**PHYSICAL, "ro": 1})
-    add(tmp_path, "sdb", {**PHYSICAL, "queue/zoned": "host-managed"})
-    add(tmp_path, "sdc", {**PHYSICAL, "queue/zoned": "host-aware"})
-    assert [bool(disk.unwritable) for disk in list_disks(tmp_path)] == [True, True, False]
+def test_partition_has_the_properties_of_its_disk(tmp_path):
+    add(tmp_path, "sda", {**PHYSICAL, "wwid": "naa.50", "queue/rotational": 1}, "by-id/wwn-0x50")
+    add(tmp_path, "sda3", {"partition": 3}, "by-id/wwn-0x50-part3", bus="pci0000:00/ata1/sda")
+    assert [(disk.name, disk.wwid, disk.rotational, disk.whole) for disk in list_disks(tmp_path)] == [
+        ("/dev/disk/by-id/wwn-0x50", "naa.50", True, True),
+        ("/dev/disk/by-id/wwn-0x50-part3", "naa.50-part3", True, False),
+    ]
+
+
+def test_any_named_device_is_listed_with_that_name(tmp_path):
+    add(tmp_path, "dm-1", {"dm/uuid": "LVM-a", "dm/name": "vg-osd"})
+    (tmp_path / "dev/vg").mkdir()
+    (tmp_path / "dev/vg/osd").symlink_to("../dm-1")
+    (disk,) = list_disks(tmp_path, ["/dev/vg/osd", "/dev/missing"])
+    assert (disk.aliases, disk.whole) == (["/dev/mapper/vg-osd", "/dev/vg/osd", "/dev/dm-1"], False)

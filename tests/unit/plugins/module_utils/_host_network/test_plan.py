@@ -433,3 +433,10 @@ def test_networkd_keeps_the_settings_of_an_existing_device(declared: str, existi
     host.apply(declared=f"x: {{{declared}, ports: eno2}}")
     written = " ".join(host.files[f"{PREFIX}x.netdev"].split())
     assert f"MACAddress={MAC}" in written and written.endswith(expected)
+
+
+@pytest.mark.parametrize("files", [{MAIN: INSTALLED}, {}])
+def test_unused_nic_gets_the_storage_address_beside_the_bridge(files):
+    links = FakeHost(files).apply("br0", "eno2: {networks: [storage]}").links
+    assert (links["eno2"].addresses, links["eno2"].up) == (("198.51.100.11/24",), True)
+    assert links["br0"].addresses == ("192.0.2.11/24",)
