@@ -52,7 +52,7 @@ class Inspection:
             result = await self._check_instance(call, write)
         else:
             call, result = await self._check_change(call, write), write.template
-        if "^" in write.name:
+        if "^" in write.name and "snapshot" not in write.verb:
             await self._refuse_user(Refusal("A name cannot contain ^."))
         if call.method in _ADDS_RANGES or (write.kind == "secgroup" and write.verb in ("allocate", "clone", "update")):
             await self._check_groups(write, result)

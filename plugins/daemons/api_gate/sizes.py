@@ -19,8 +19,11 @@ from .copies import KIB
 
 MAX_OBJECT_BYTES = 512 * KIB
 MAX_WORD_BYTES = 8 * KIB
+# A persistent image takes its snapshots into each VM that uses it.
+MAX_NAME_LENGTH = 256
 # Room for what oned adds: an object's header, a snapshot's or a range's fields, and an entry for each leased address.
 HEADER_BYTES, ENTRY_BYTES, LEASE_BYTES = 2 * KIB, KIB // 2, 24
+NUMA_NODE_BYTES = 128
 # A VM may be this much larger than its template, so that a template near or above the limit stays usable.
 INSTANCE_BYTES = 32 * KIB
 _KINDS = re.compile(
@@ -37,7 +40,7 @@ _WORD_VERBS = re.compile(
 INSTANCES = {"template": (1, 2, 4), "vntemplate": (1, 2, 3), "vrouter": (3, 4, 6)}
 # These are created from a name and other words, not from a template.
 _NAMED_KINDS = ("cluster", "group", "host", "user")
-_NAMES = {"rename": 2, "clone": 2, "disksaveas": 3}
+_NAMES = {"rename": 2, "clone": 2, "disksaveas": 3, "disksnapshotcreate": 3, "disksnapshotrename": 4}
 # oned reports these with an object, but stores them elsewhere or in a shorter form.
 _NOT_STORED = ("HISTORY_RECORDS", "MONITORING")
 _GENERATED = re.compile(r"(ETH|PCI|DISK)[0-9]")
@@ -67,6 +70,8 @@ class Write:
             sources, name = [call.string(INSTANCES[kind][2])], call.string(INSTANCES[kind][1])
         elif (kind, verb) == ("user", "allocate"):
             name = call.string(1)
+        if len(name) > MAX_NAME_LENGTH:
+            raise Refusal(f"A name may have at most {MAX_NAME_LENGTH} characters.")
         template = Element("TEMPLATE")
         if rules.takes_template(call):
             template.extend([attribute for text in sources for attribute in templates.read(text)])
@@ -83,9 +88,15 @@ class Write:
 
 
 def measure(template: Element) -> int:
-    """Return the bytes of a template, with room for what its devices get from images and networks."""
-    devices = sum(attribute.tag in copies.DEVICES and attribute.text is None for attribute in template)
-    return templates.measure(template) + devices * copies.MAX_COPIED_BYTES
+    """Return the bytes of a template, with room for what oned adds to a VM for each device and each socket."""
+    devices = [one.tag for one in templates.select(template, *copies.DEVICES) if one.text is None]
+    defaults = sum(map(templates.measure, templates.select(template, "NIC_DEFAULT")))
+    # oned reads the number without a sign.
+    sockets = sum(
+        (templates.read_number(one, "SOCKETS") or 0) % 2**32 for one in templates.select(template, "TOPOLOGY")
+    )
+    room = len(devices) * copies.MAX_COPIED_BYTES + (len(devices) - devices.count("DISK")) * defaults
+    return templates.measure(template) + room + sockets * NUMA_NODE_BYTES
 
 
 def measure_object(stored: Element) -> int:
@@ -100,7 +111,7 @@ def measure_object(stored: Element) -> int:
 def measure_new(write: Write) -> int:
     """Return the bytes that a call needs by itself, or raise Refusal."""
     if _WORD_VERBS.fullmatch(write.verb) and write.text_bytes > MAX_WORD_BYTES:
-        raise Refusal(f"A name, password or token may have at most {MAX_WORD_BYTES // KIB} KiB.")
+        raise Refusal(f"A password, token or option may have at most {MAX_WORD_BYTES // KIB} KiB.")
     is_template = write.verb == "update" or (write.verb == "allocate" and write.kind not in _NAMED_KINDS)
     return HEADER_BYTES + max(measure(write.template), 0 if is_template else write.text_bytes)
 

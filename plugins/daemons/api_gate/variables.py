@@ -28,8 +28,9 @@ _VARIABLE = re.compile(
     r"(?P<next>[^$])?",
     re.ASCII | re.DOTALL,
 )
-# The longest values that oned itself gives.
-_BUILT_IN = {"NAME": 160, "UNAME": 256, "GNAME": 128} | dict.fromkeys(("VMID", "UID", "GID", "TEMPLATE_ID"), 10)
+# The longest values that oned itself gives. In FILES_DS, FILE becomes an image's path and name.
+_NUMBERS = ("VMID", "UID", "GID", "TEMPLATE_ID")
+_BUILT_IN = {"NAME": 160, "UNAME": 256, "GNAME": 128, "FILE": 384, **dict.fromkeys(_NUMBERS, 10)}
 _GAP = "\0"
 _SPLIT = re.compile(r"[@\0]\^[_\0]+\^[@\0]")
 _PART_OF_SEPARATOR = re.compile(r"\A\s*[@_]?\^|\^[@_]?\s*\Z")

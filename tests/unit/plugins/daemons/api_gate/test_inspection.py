@@ -148,7 +148,6 @@ def test_parallel_appends_stay_within_the_limit(oned):
         ("vm.attach", 9, f"DISK=[{fill('B', 8)}]"),
         ("vm.schedadd", 9, f"SCHED_ACTION=[{fill('ARGS', 8)}]"),
         ("vm.snapshotcreate", 9, "x" * 8000),
-        ("vm.disksnapshotrename", 9, 0, 0, "x" * 8000),
         ("vm.exec", 9, "cat", "x" * 8000),
         ("vm.future", 9, 1, fill("B", 8)),
         ("vmgroup.roleadd", 9, f"ROLE=[{fill('B', 8)}]"),
@@ -176,6 +175,10 @@ def test_object_that_its_owner_cannot_read_is_limited_too(oned):
 def test_size_is_that_of_the_stored_form(oned):
     oned.refuses(TOO_LARGE, "document.allocate", "ATTRIBUTE=1\n" * 15_000, 1)
     oned.refuses(TOO_LARGE, "vm.allocate", "DISK=[IMAGE_ID=1]\n" * 300)
+    oned.refuses(TOO_LARGE, "vm.allocate", f"NIC_DEFAULT=[{fill('A', 20)}]" + "NIC=[A=1]" * 30, user="oneadmin")
+    oned.refuses(TOO_LARGE, "vm.allocate", "TOPOLOGY=[PIN_POLICY=CORE,SOCKETS=50000]")
+    oned.refuses(TOO_LARGE, "vm.allocate", f'CONTEXT=[FILES_DS="{"$FILE[IMAGE_ID=1] " * 2000}"]')
+    oned.refuses("at most 256 characters", "vm.disksnapshotrename", 9, 0, 0, "x" * 300)
     oned.refuses(TOO_LARGE, "system.sql", "x" * 600_000, False, user="oneadmin")
     oned.refuses("at most 8 KiB", "user.login", "alice", "x" * 9000, 60, -1)
 
