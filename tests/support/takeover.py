@@ -25,6 +25,8 @@ HYPERCONVERGED = earlier.selected_format() >= 3
 FROM_INIT = earlier.selected_format() >= 4
 # From format 5 on, that tenant also has a VM with a snapshot, a public address and a backup of changed blocks.
 SELF_SERVICE = earlier.selected_format() >= 5
+# From format 6 on, the API gates keep an audit log, and a backup's source has a label.
+AUDITED = earlier.selected_format() >= 6
 
 
 def once(lab: Lab, name: str, stage: Callable[[], Result]) -> Result:

@@ -36,6 +36,7 @@ from tests.support.guests.trial import REQUEST_TIMEOUT_S, served
 from tests.support.installed import run_site
 from tests.support.members.steps import check, under_writes
 from tests.support.takeover import (
+    AUDITED,
     FIRST_FORMAT,
     FROM_INIT,
     HYPERCONVERGED,
@@ -161,6 +162,12 @@ def make_backup(site: Site) -> str:
     return site.shell("one3", "nebula-backup list", 120)
 
 
+def read_audit(site: Site, guest: Guest) -> set[tuple[Any, ...]]:
+    """Return the calls on a VM that the API gates have recorded."""
+    entries = json.loads(site.shell("one3", f"nebula-ha audit --json --vm {guest.number}", 120))["entries"]
+    return {tuple(entry[key] for key in ("time", "host", "user", "address", "action", "result")) for entry in entries}
+
+
 def log_in(owner: Site) -> Tenant:
     """Log in to the web interface as the tenant."""
     return Tenant(owner, users.list_ids(owner, "user")["alice"])
@@ -261,6 +268,12 @@ def before(site: Site, guest: Guest, mailbox: object, backup: Backup) -> Before:
 
 
 @pytest.fixture(scope="module")
+def audited(site: Site, before: Before) -> set[tuple[Any, ...]]:
+    """The earlier release's audit entries of the VM that was powered off."""
+    return once(site.lab, "audited", lambda: read_audit(site, before.stopped))
+
+
+@pytest.fixture(scope="module")
 def customized(request, zone, lab, standin, tmp_path_factory) -> None:
     """Use and customize the earlier release's cloud as users do."""
 
@@ -282,6 +295,8 @@ def customized(request, zone, lab, standin, tmp_path_factory) -> None:
 
     if not FIRST_FORMAT:
         request.getfixturevalue("before" if HYPERCONVERGED else "guest")
+    if AUDITED:
+        request.getfixturevalue("audited")
     once(lab, "customized", customize)
 
 
@@ -469,6 +484,20 @@ class TestHyperconverged:
     ) -> None:
         assert site.shell("one2", "nebula-backup list", 120) == backup.listing
         assert 0 < report["backups"]["saved"] < takeover.began
+
+    @pytest.mark.skipif(not AUDITED, reason="this format has no audit log")
+    def test_audit_log_keeps_the_earlier_releases_entries_and_gets_new_ones(
+        self, audited: set[tuple[Any, ...]], before: Before, site: Site
+    ) -> None:
+        assert audited
+        site.call("one.vm.update", before.stopped.number, 'NOTE = "after the takeover"', 1)
+        assert audited < wait_for(lambda: read_audit(site, before.stopped), audited.__lt__, 30)
+
+    @pytest.mark.skipif(not AUDITED, reason="this format has no labels")
+    def test_tenants_backup_keeps_its_label(self, published_vm: Vm, published: Published) -> None:
+        """A later test restores this backup, which the label locates."""
+        image = published_vm.owner.api.call("one.image.info", published.backup)
+        assert re.search(r"<SOURCE>(<!\[CDATA\[)?[0-9a-f]{8}_t\d+", image), image
 
     def test_tenants_vm_keeps_running_at_its_public_address(self, published_vm: Vm, published: Published) -> None:
         assert gateways.await_public_address(published_vm) == published.address
