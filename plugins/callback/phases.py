@@ -16,8 +16,10 @@ description:
   - A phase in which no task runs is shown as skipped.
   - Successful tasks are not listed. On a terminal, the phase's line shows the running task.
   - A failure is reported in one message that names the host, the task and the cause.
+  - A run that fails ends with the errors of its failed hosts and the next step. A failure of a task with the variable
+    C(nebula_explained) is not among them, because a message or an earlier error explains it.
   - Messages of C(ansible.builtin.debug) tasks are printed verbatim at the end of their play. Identical messages from
-    several hosts are printed once. The messages of the last phase appear at the very end of the output.
+    several hosts are printed once. The messages of the last phase appear after the summary.
   - With the task variable C(nebula_progress), a message is printed at once, unless it repeats the previous one.
   - An unreachable host that tasks ignore is reported once in a phase.
   - C(--diff) shows differences, and C(-v) lists every task that made a change.
@@ -39,6 +41,10 @@ NAME_WIDTH = 44
 OUTPUT_LINES = 20
 PHASE = "nebula_phase"
 PROGRESS = "nebula_progress"
+EXPLAINED = "nebula_explained"
+# Ansible's message for a task that fails only by its own condition, until or failed_when.
+NO_REASON = "Unknown error."
+NEXT_STEP = "Next step: correct the cause of this error, then run the playbook again."
 
 
 def identify_phase(play: Any) -> object:
@@ -82,7 +88,10 @@ def cause_lines(result: Mapping[str, Any]) -> list[str]:
     """Return why a task failed: the module's message, then any command output that it does not already contain."""
     if "censored" in result:
         return ["the result is hidden, because it may contain a secret (no_log)"]
-    lines = message_lines(result.get("msg") or "the module gave no reason")
+    lines = message_lines(result.get("msg") or NO_REASON)
+    if "".join(lines).endswith(NO_REASON):
+        attempts = result.get("attempts")
+        lines = ["it gave up after %s" % count(attempts, "attempt") if attempts else "its result is not as expected"]
     for key in ("module_stderr", "stderr", "module_stdout", "stdout"):
         text = str(result.get(key) or "").strip()
         if text and text not in "\n".join(lines):
@@ -98,6 +107,14 @@ def failure_lines(
     where = " for %s" % item if item is not None else ""
     ending = " (ignored)" if ignored else ""
     return ['%s: the task "%s" failed%s: %s%s' % (host, task, where, cause[0], ending)] + cause[1:]
+
+
+def merge_errors(errors: Mapping[str, list[str]]) -> list[str]:
+    """Format each host's error lines, which begin with its name. Hosts with the same error share one copy."""
+    hosts: dict[str, list[str]] = {}
+    for host, lines in errors.items():
+        hosts.setdefault("\n".join(lines).removeprefix(host), []).append(host)
+    return [", ".join(sorted(names)) + text for text, names in hosts.items()]
 
 
 class CallbackModule(CallbackBase):
@@ -120,6 +137,10 @@ class CallbackModule(CallbackBase):
         self._name = ""
         self._line_open = False  # the phase's line is unterminated and nothing was printed after it
         self._messages: list[list[str]] = []
+        # The lines of each host's last failure, and the hosts whose failure nothing but a summary has followed.
+        self._errors: dict[str, list[str]] = {}
+        self._visible: set[str] = set()
+        self._failed_items: dict[str, list[str]] = {}
         self._all_changed = 0
         self._all_hosts: set[str] = set()
         self._reset(clock())
@@ -200,6 +221,7 @@ class CallbackModule(CallbackBase):
             return
         self._finish_phase()
         self._print_messages()
+        self._visible.clear()
         self._phase = identity
         self._number += 1
         self._name = play.vars.get(PHASE) or play.get_name().strip() or "play"
@@ -239,30 +261,34 @@ class CallbackModule(CallbackBase):
     def v2_runner_on_failed(self, result: Any, ignore_errors: bool = False) -> None:
         self._ran = True
         self._warn(result)
-        if not ignore_errors:
-            self._failed.add(result.host.name)
+        host, explained = result.host.name, result.task.vars.get(EXPLAINED)
+        lines = self._failed_items.pop(host, [])
         if not result.result.get("results"):  # failed loop items were already reported individually
-            self._print(
-                failure_lines(result.host.name, result.task_name, result.result, ignored=ignore_errors),
-                color=C.COLOR_ERROR,
-            )
+            lines = failure_lines(host, result.task_name, result.result, ignored=ignore_errors)
+            self._print_error(lines, C.COLOR_ERROR, after_messages=not explained)
+        if not ignore_errors:
+            self._failed.add(host)
+            self._keep_error(host, [] if explained else lines)
 
     def v2_runner_item_on_failed(self, result: Any) -> None:
         item = self._get_item_label(result.result)
         ignored = bool(result.task_fields.get("ignore_errors"))
-        self._print(
-            failure_lines(result.host.name, result.task_name, result.result, item, ignored), color=C.COLOR_ERROR
-        )
+        lines = failure_lines(result.host.name, result.task_name, result.result, item, ignored)
+        self._failed_items.setdefault(result.host.name, []).extend(lines)
+        self._print_error(lines, C.COLOR_ERROR)
 
     def v2_runner_on_unreachable(self, result: Any) -> None:
         self._ran = True
-        if not result.task_fields.get("ignore_unreachable"):
-            self._failed.add(result.host.name)
-        elif result.host.name in self._unreachable:
+        host, ignored = result.host.name, result.task_fields.get("ignore_unreachable")
+        if ignored and host in self._unreachable:
             return
-        self._unreachable.add(result.host.name)
+        self._unreachable.add(host)
         reason = " ".join(message_lines(result.result.get("msg") or "no reason was given"))
-        self._print(["%s could not be reached: %s" % (result.host.name, reason)], color=C.COLOR_UNREACHABLE)
+        lines = ["%s could not be reached: %s" % (host, reason)]
+        self._print_error(lines, C.COLOR_UNREACHABLE, after_messages=not ignored)
+        if not ignored:
+            self._failed.add(host)
+            self._keep_error(host, lines)
 
     def v2_on_file_diff(self, result: Any) -> None:
         changes = result.result.get("results") or [result.result]
@@ -285,6 +311,23 @@ class CallbackModule(CallbackBase):
         )
         self._print([summary], color=C.COLOR_ERROR if failed_hosts else C.COLOR_OK)
         self._print_messages()
+        errors = {host: lines for host, lines in self._errors.items() if lines and host in failed_hosts}
+        if not self._visible.issuperset(errors):
+            self._print(["", *merge_errors(errors)], color=C.COLOR_ERROR)
+        if errors:
+            self._print([NEXT_STEP])
+
+    # Errors
+
+    def _print_error(self, lines: list[str], color: str, after_messages: bool = True) -> None:
+        if after_messages:
+            self._print_messages()
+        self._print(lines, color=color)
+
+    def _keep_error(self, host: str, lines: list[str]) -> None:
+        """Keep a host's error for the end of the run. It replaces an earlier one, which a rescue has handled."""
+        self._errors[host] = lines
+        self._visible.add(host)
 
     # Task messages and warnings
 
@@ -301,10 +344,12 @@ class CallbackModule(CallbackBase):
     def _print_progress(self, lines: list[str]) -> None:
         if lines != self._progress:
             self._progress = lines
+            self._visible.clear()
             self._print(lines)
 
     def _print_messages(self) -> None:
         for lines in self._messages:
+            self._visible.clear()
             self._print(lines)
         self._messages = []
 

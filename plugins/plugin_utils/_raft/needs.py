@@ -218,7 +218,7 @@ def _bootstrap(members: Sequence[Member], authority: Optional[Member], replace: 
     )
     plan.stop = [member.name for member in others if member.unit in RUNS]
     plan.why.append(
-        f"No leader was ever elected: {seed.name} creates the zone, and the others get its database and credentials."
+        f"This is a new zone: {seed.name} creates it, and the others get its database and credentials."
         if authority is None
         else f"{seed.name} has a database in use: it becomes the first server of its zone, and the others join."
         if alone

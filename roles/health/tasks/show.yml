@@ -20,14 +20,19 @@
         {} if health_failures else 'one_templates' | nebula.ha.setting, acme='one_acme_directory' | nebula.ha.setting,
         new_release=__health_new_release)
         + groups['frontends'] | map('extract', hostvars) | selectattr('__backup_warning.msg', 'defined')
-        | map(attribute='__backup_warning.msg') | list }}
+        | map(attribute='__backup_warning.msg') | list
+        + (['', 'This run is incomplete: it has failed on ' ~ __health_failed_hosts | join(', ') ~ '.'] if __health_failed_hosts else []) }}
+    __health_failed_hosts: "{{ ansible_play_hosts_all | reject('in', ansible_play_hosts + __one_absent) }}"
 
 # Fail, so that the playbook's exit status reflects the cloud's health.
 - name: Check that the cloud is healthy
   ansible.builtin.fail:
-    msg: "{{ ([__health_result.sentence] + health_failures) | join('\n') }}"
+    msg: "{{ __health_result.sentence }}"
   when:
+    - health_failures | length == 0 # a later task reports them, after the report
     - not __health_result.healthy
     - not __health_undeployed
     - not __health_only_absence
   run_once: true
+  vars:
+    nebula_explained: true

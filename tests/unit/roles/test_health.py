@@ -91,3 +91,12 @@ def test_whole_cloud_restore_expects_the_backups_of_another_cloud(tmp_path):
     check = "(__backup_warning is skipped) == (inventory_hostname == 'restored')"
     play["tasks"].append({"ansible.builtin.assert": {"that": check}})
     run_play(tmp_path, yaml.safe_dump([play]), hosts, {"all": {}})
+
+
+def test_report_ends_with_the_hosts_that_failed_earlier(tmp_path):
+    """Only the callback phases repeats their errors, and the report of the other hosts may be healthy."""
+    failure = {"ansible.builtin.fail": {}, "when": "inventory_hostname == 'fe2'"}
+    plays = [{"hosts": "frontends", "gather_facts": False, "tasks": [failure]}, *yaml.safe_load(PLAY)]
+    hosts = {"fe1": {"one_address": "10.0.0.1"}, "fe2": {"one_address": "10.0.0.2"}}
+    run_play(tmp_path, yaml.safe_dump(plays), hosts, {"all": {"zone_health": [Scenario().zone()]}}, status=2)
+    assert "This run is incomplete: it has failed on fe2." in (tmp_path / "output").read_text()

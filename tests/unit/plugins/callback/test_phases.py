@@ -136,7 +136,49 @@ def test_failed_run_shows_host_task_and_cause(tmp_path: Path) -> None:
     assert 'ob2: the task "Check the subnet" failed: one_subnet is missing.\n' in text
     assert 'ob1: the task "Try" failed for b: no b (ignored)\n' in text
     assert "One or more items failed" not in text
-    assert text.rstrip().endswith("failed on ob2")
+    assert text.endswith(f"failed on ob2\n{phases.NEXT_STEP}\n")
+    assert text.count("one_subnet is missing") == 1
+
+
+def fail_on(hosts: str, message: str) -> dict[str, object]:
+    return {"name": "Check", "ansible.builtin.fail": {"msg": message}, "when": f"inventory_hostname in '{hosts}'"}
+
+
+REPORT = {"name": "Report", "ansible.builtin.debug": {"msg": "The report."}}
+VERDICT = {**fail_on("ob1 ob2", "Degraded."), "run_once": True, "vars": {"nebula_explained": True}}
+
+
+def test_error_of_an_earlier_phase_follows_the_report(tmp_path: Path) -> None:
+    rescued = {"block": [fail_on("ob1", "Handled.")], "rescue": [{"ansible.builtin.assert": {"that": True}}]}
+    loop = {**fail_on("ob2", "No {{ item }}."), "loop": ["disk"]}
+    status, text = run(tmp_path, [play("Hosts", rescued, loop), play("Health", REPORT, VERDICT)])
+    assert status == 2
+    assert text.endswith(f'The report.\n\nob2: the task "Check" failed for disk: No disk.\n{phases.NEXT_STEP}\n')
+
+
+def test_report_precedes_a_later_error(tmp_path: Path) -> None:
+    _status, text = run(tmp_path, [play("Health", REPORT, fail_on("ob1", "No image."))])
+    assert re.findall("The report|No image|Next step", text) == ["The report", "No image", "Next step"]
+
+
+def test_report_that_explains_the_failure_stays_last(tmp_path: Path) -> None:
+    """Scripts read health's JSON from the last line."""
+    status, text = run(tmp_path, [play("Health", REPORT, VERDICT)])
+    assert status == 2
+    assert text.endswith("\nThe report.\n")
+
+
+def test_hosts_share_an_identical_error() -> None:
+    errors = {"ob2": ["ob2: full", "  /var"], "ob1": ["ob1: full", "  /var"], "ob3": ["ob3: slow"]}
+    assert phases.merge_errors(errors) == ["ob1, ob2: full\n  /var", "ob3: slow"]
+
+
+def test_failed_condition_is_not_an_unknown_error(tmp_path: Path) -> None:
+    stat = {"name": "Look", "ansible.builtin.stat": {"path": str(tmp_path)}}
+    wait = {**stat, "until": "false", "retries": 1, "delay": 0, "ignore_errors": True}
+    _status, text = run(tmp_path, [play("Zone", wait, {**stat, "failed_when": True}, hosts="ob1")])
+    assert "failed: it gave up after 1 attempt" in text
+    assert "Unknown error" not in text
 
 
 def test_no_log_task_leaks_nothing(tmp_path: Path) -> None:
