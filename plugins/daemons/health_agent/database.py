@@ -19,6 +19,7 @@ import pymysql
 from pymysql.constants import CR, ER
 
 from ...module_utils._api.model import DatabaseState, LogFacts
+from ...module_utils._raft.large_records import list_suspects
 from .config import Database
 from .state import AgentState, DatabaseStatus
 
@@ -35,6 +36,7 @@ CHUNK_MIN, CHUNK_INITIAL, CHUNK_MAX = 500, 2000, 5000
 # Upper bound of real log indexes. It excludes the marker -1, which reads as 2^64 - 1 in an unsigned column.
 INDEX_LIMIT = 2**63 - 1
 STATEMENT_TIMEOUT = 1969
+ZLIB_BUFFER_TOO_SMALL = 1258
 CONNECTION_ERRORS = (CR.CR_CONNECTION_ERROR, CR.CR_CONN_HOST_ERROR, CR.CR_SERVER_GONE_ERROR, CR.CR_SERVER_LOST, 0)
 
 Query = Callable[[str], Sequence[Sequence[Any]]]
@@ -249,6 +251,7 @@ class DatabaseProbe:
         self._connection = Connection(self._config, self._timeout)
         self._log = LogScanner(self._query)
         self._log_due = 0.0
+        self._suspects: tuple[int, ...] = ()
 
     def __call__(self) -> None:
         """Make one test write and scan one chunk of the log."""
@@ -261,6 +264,7 @@ class DatabaseProbe:
         if state is DatabaseState.OK:
             agent.database = DatabaseStatus(state, "", polled)
             self._read_log(polled)
+            self._find_large_record()
         else:
             agent.database = replace(agent.database, state=state, detail=detail)
 
@@ -317,6 +321,26 @@ class DatabaseProbe:
         self._agent.log = self._log.facts()
         self._agent.log_read = polled
         self._agent.swept = self._log.position
+
+    def _find_large_record(self) -> None:
+        """Check whether this server or a peer has stalled at a large record. Each stall is examined once."""
+        agent = self._agent
+        logs = [peer.machine.log for peer in agent.peers if peer.machine and peer.machine.stall]
+        suspects = list_suspects(filter(None, [*logs, agent.log if agent.stall else None]))
+        if suspects != self._suspects:
+            self._suspects = suspects
+            agent.large_record = next(filter(self._is_large, suspects), 0)
+
+    def _is_large(self, index: int) -> bool:
+        """Ask the view that decompresses a record into a limited buffer. A damaged record gives another warning."""
+        try:
+            rows = self._query(f"SELECT failed FROM `{self._config.schema}`.large_records WHERE log_index = {index}")
+            return any(row[0] for row in rows) and any(
+                warning[1] == ZLIB_BUFFER_TOO_SMALL for warning in self._query("SHOW WARNINGS")
+            )
+        except (pymysql.MySQLError, QueryTimeout, OSError):
+            # The stall is still reported, without its cause.
+            return False
 
     def _query(self, sql: str) -> Sequence[Sequence[Any]]:
         try:

@@ -131,6 +131,7 @@ class Endpoints:
             agent.start,
             agent.overtaken,
             stall=agent.stall,
+            large_record=agent.large_record,
         )
 
     def sample(self, now: float) -> None:

@@ -88,6 +88,8 @@ class AgentState:
         self.swept: int | None = None
         # The symptom of stalled commits, or an empty string.
         self.stall = ""
+        # The index of a large record in the local log at which a server has stalled, or 0.
+        self.large_record = 0
         self.disk = DiskStatus()
         self.held: StartDelay | None = None
         # Whether oned, and whether this agent, is shutting down gracefully.

@@ -65,7 +65,9 @@ def _copy_sqlite(source: str, target: str) -> None:
 
 
 def _dump_mariadb(module: Any, target: str) -> None:
-    options = [*NO_TLS, f"--socket={module.params['socket']}", "--single-transaction", module.params["database"]]
+    options = [*NO_TLS, f"--socket={module.params['socket']}", "--single-transaction"]
+    # The role database has not raised the client's limit yet.
+    options += ["--max-allowed-packet=1G", module.params["database"]]
     code, _out, error = module.run_command(["bash", "-o", "pipefail", "-c", DUMP, "dump", target, *options])
     if code != 0:
         raise OSError(error.strip())

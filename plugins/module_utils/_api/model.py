@@ -216,6 +216,7 @@ class HostFacts:
     start: str = ""  # start ID, which changes whenever oned restarts
     overtaken: tuple[str, ...] = ()  # start IDs of deposed leaders whose oned must stop
     stall: str = ""  # the symptom, if the server has stopped applying new records
+    large_record: int = 0  # the index of a large record in this log at which a server has stalled
 
     @property
     def writable(self) -> bool:
@@ -518,7 +519,7 @@ def parse_host_facts(value: Any) -> HostFacts:
     """Parse host facts from decoded JSON."""
     fields = _Fields(value, "machine")
     log = fields.part("log")
-    # Older agents do not report `held`, `stall`, the log's terms or start IDs.
+    # Older agents do not report `held`, `stall`, `large_record`, the log's terms or start IDs.
     held = fields.part("held") if fields.has("held") else None
     return HostFacts(
         database=fields.one_of("database", DatabaseState),
@@ -540,6 +541,7 @@ def parse_host_facts(value: Any) -> HostFacts:
         start=fields.text("start") if fields.has("start") else "",
         overtaken=fields.texts("overtaken") if fields.has("overtaken") else (),
         stall=fields.text("stall") if fields.has("stall") else "",
+        large_record=fields.integer("large_record") if fields.has("large_record") else 0,
     )
 
 
@@ -568,6 +570,7 @@ def host_facts_dict(machine: HostFacts) -> dict[str, Any]:
         "start": machine.start,
         "overtaken": list(machine.overtaken),
         "stall": machine.stall,
+        "large_record": machine.large_record,
     }
 
 

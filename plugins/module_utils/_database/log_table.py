@@ -1,13 +1,14 @@
 # Copyright: Nebula HA contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Find and replace the Raft log records that the local MariaDB rejects, or that oned cannot read."""
+"""Find and replace the Raft log records that the local MariaDB rejects, or that oned cannot read. Find large ones."""
 
 from __future__ import annotations
 
 import contextlib
-from typing import Any, Iterator, List, Optional, Sequence, Type
+from typing import Any, Iterator, List, Optional, Sequence, Tuple, Type
 
+from .._raft.large_records import LARGE, is_large
 from .._raft.rejected_records import DUPLICATE, NOTHING, OWN_ERRORS, TRIABLE, Record, described, packed, unpacked
 from .._raft.unreadable_records import Unreadable, is_readable
 
@@ -15,6 +16,8 @@ from .._raft.unreadable_records import Unreadable, is_readable
 TRIED = 5000
 # Number of records that a scan of the whole log holds in memory.
 CHUNK = 1000
+# The highest ratio that zlib achieves.
+MAX_COMPRESSION = 1032
 # Upper bound of real log indexes. It excludes the marker -1, which reads as 2^64 - 1 in an unsigned column.
 ABOVE = 2**63 - 1
 
@@ -86,6 +89,36 @@ class LogTable:
         ):
             yield from (Unreadable(row[0], row[1], bool(row[2])) for row in rows if not is_readable(row[3]))
             below = rows[-1][0]
+
+    def find_large_records(self, applied: int) -> List[int]:
+        """Return the large records from index `applied` on, unless the log ends there.
+
+        A leader that has missed a follower's answer keeps sending a record that the follower has applied.
+        """
+        if not self._rows(f"SELECT 1 FROM logdb WHERE log_index > {applied} AND log_index < {ABOVE} LIMIT 1"):
+            return []
+        candidates = self._rows(
+            f"SELECT log_index FROM logdb WHERE log_index >= {applied} AND log_index < {ABOVE} "
+            f"AND LENGTH(sqlcmd) > {LARGE // MAX_COMPRESSION} ORDER BY log_index"
+        )
+        return [
+            int(index)
+            for (index,) in candidates
+            if any(is_large(row[0]) for row in self._rows(f"SELECT sqlcmd FROM logdb WHERE log_index = {index}"))
+        ]
+
+    def find_large_objects(self) -> List[Tuple[int, str, int]]:
+        """Return the size, table and ID of the objects whose every change is a large record, largest first."""
+        tables = self._rows(
+            "SELECT table_name FROM information_schema.columns WHERE table_schema = DATABASE() "
+            "AND column_name IN ('oid', 'body') GROUP BY table_name HAVING COUNT(*) = 2"
+        )
+        found = [
+            (int(size), table, int(number))
+            for table in (_text(row[0]) for row in tables)
+            for size, number in self._rows(f"SELECT LENGTH(body), oid FROM `{table}` WHERE LENGTH(body) > {LARGE}")
+        ]
+        return sorted(found, reverse=True)
 
     def rewrite(self, record: Unreadable, stored: str) -> None:
         """Replace a record's statement, unless a new leader has replaced the record."""

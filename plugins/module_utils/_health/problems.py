@@ -81,6 +81,7 @@ def row(
 
 FATAL, WARNING, ADVICE = Severity.FATAL, Severity.WARNING, Severity.ADVICE
 RUN, YOU = Repair.RUN, Repair.YOU
+RAISE_LIMITS = "Run nebula.ha.recover, which raises both limits and names the large objects."
 
 # Reports list problems in this order.
 KINDS: dict[str, Kind] = {
@@ -127,6 +128,7 @@ KINDS: dict[str, Kind] = {
         RUN,
         "The zone has a leader and a quorum, but commits no writes.",
         "Run nebula.ha.recover, which repairs unreadable log records, and replaces the leader if that is not enough.",
+        RAISE_LIMITS,
     ),
     "two_leaders": row(
         WARNING,
@@ -247,6 +249,7 @@ KINDS: dict[str, Kind] = {
         "A follower no longer applies the writes that the leader commits.",
         "Run nebula.ha.recover. If the problem remains, list {name} in frontend_replace_databases for one run of "
         "nebula.ha.site.",
+        RAISE_LIMITS,
     ),
     "lagging": row(
         WARNING,

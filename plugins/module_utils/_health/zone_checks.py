@@ -144,7 +144,7 @@ def storing(view: View) -> Iterator[Problem]:
 def applying(view: View) -> Iterator[Problem]:
     """Report a log record that the leader's database rejects and that blocks all later writes."""
     index = None if view.leader is None else view.leader.refuses
-    if index is None:
+    if index is None or index == view.large_record:
         return
     logs = [(member.name, member.machine.log) for member in view.distinct if member.machine is not None]
     names = listed([name for name, log in logs if log is not None and log.waiting == index])
@@ -160,14 +160,19 @@ def find_stalls(view: View, known: Sequence[Problem]) -> Iterator[Problem]:
     """Report the servers that have stopped applying records, unless a known problem explains that."""
     if view.leader is None or any(item.severity is Severity.FATAL for item in known):
         return
-    stalls = {member.name: member.machine.stall for member in view.distinct if member.machine and member.machine.stall}
+    cause, step = "", 0
+    if view.large_record:
+        cause = f"log record {view.large_record} is too large for Raft's timeout or MariaDB's max_allowed_packet"
+        step = 1
+    stalls = {member.name: cause or member.stall for member in view.distinct if member.stall}
     if symptom := stalls.get(view.leader.name):
-        yield view.problem("commits_stalled", None, f"The leader {view.leader.name} commits no writes: {symptom}.")
+        message = f"The leader {view.leader.name} commits no writes: {symptom}."
+        yield view.problem("commits_stalled", None, message, step)
         return
     explained = {item.server for item in known if item.code in STALL_CAUSES}
     for name, symptom in stalls.items():
         if name not in explained:
-            yield view.problem("replication_stalled", name, f"{name} applies no new writes: {symptom}.")
+            yield view.problem("replication_stalled", name, f"{name} applies no new writes: {symptom}.", step)
 
 
 # Membership checks
@@ -342,6 +347,9 @@ def _behind(view: View, member: Member, leader: Member, index: int) -> Iterator[
             else f"ends at index {index}, but the leader's begins at {log.oldest}"
         )
         yield view.problem("out_of_window", member.name, f"The log of {member.name} {why}: it cannot catch up.")
+    elif view.large_record and member.stall:
+        # find_stalls() has the cause.
+        return
     elif member.state is ServerState.FOLLOWER and (newest - index > view.max_lag or stalled):
         yield view.problem(
             "lagging",
@@ -416,6 +424,9 @@ def check_hosts(view: View) -> Iterator[Problem]:
 def _skipped(view: View, member: Member, log: LogFacts | None) -> Iterator[Problem]:
     name = member.name
     if log is None or log.skipped_count == 0:
+        return
+    if member.stall and log.waiting == min(log.skipped, default=0) == view.large_record:
+        # The record is overdue, not skipped, and find_stalls() reports it.
         return
     if log.waiting is not None and view.leader is not None and view.leader.refuses is not None:
         # applying() reports this once for the whole zone.

@@ -73,6 +73,11 @@ class Member:
         return self.machine is None or self.machine.writable
 
     @property
+    def stall(self) -> str:
+        """The symptom, if the server has stopped applying new records."""
+        return "" if self.machine is None else self.machine.stall
+
+    @property
     def refuses(self) -> int | None:
         """The index of a rejected record that stalls the server. None for versions that continue past such records."""
         log = None if self.machine is None else self.machine.log
@@ -159,6 +164,8 @@ class View:
         self.only = next(iter(self.distinct), None)
         self.only_name = self.name_of(source) if self.only is None else self.only.name
         self.solo = self._solo()
+        # The index of a large record at which a server has stalled, or 0.
+        self.large_record = min(filter(None, (facts.large_record for facts in machines.values())), default=0)
 
     def answer(self, endpoint: str) -> ServerResponse:
         """Return the response of an endpoint, or a failure if it was not polled."""

@@ -2,6 +2,7 @@ SELECT
     CAST(@@global.bind_address AS CHAR) AS bind_address,
     @@global.tx_isolation AS isolation,
     CAST(@@global.max_connections AS CHAR) AS max_connections,
+    @@global.max_allowed_packet AS max_packet,
     EXISTS (SELECT 1 FROM information_schema.schemata WHERE schema_name = %(name)s) AS has_database,
     EXISTS (
         SELECT 1 FROM mysql.global_priv

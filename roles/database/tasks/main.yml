@@ -42,6 +42,11 @@
   when: __database_restart
   tags: [service]
 
+- name: Raise MariaDB's limit for statements without a restart
+  ansible.builtin.import_tasks: packet.yml
+  when: __database_available and not ansible_check_mode and __database_row.max_packet | int < __database_max_packet
+  tags: [configure]
+
 - name: Create OpenNebula's database and database user
   ansible.builtin.include_tasks:
     file: grants.yml

@@ -1,4 +1,7 @@
 ---
+# MariaDB's maximum, and that of oned's requests. oned retries a larger statement forever, and applies no later one.
+__database_max_packet: 1073741824
+
 # Whether MariaDB can be queried. It may not be installed yet in check mode, and may be stopped with --skip-tags service.
 __database_available: >-
   {{ (not ansible_check_mode or __database_service.missing | length == 0) and __database_unit.state | default('active') == 'active' }}

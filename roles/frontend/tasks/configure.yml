@@ -39,6 +39,11 @@
 - name: Patch OpenNebula
   ansible.builtin.include_role: {name: nebula.ha.patches, rolespec_validate: false}
 
+- name: Find objects that need longer Raft timeouts
+  nebula.ha.zone_size_info:
+    database: "{{ frontend_db_name }}"
+  register: __frontend_sizes
+
 # SERVER_ID is not set here. The zone assigns it, and it is written when the server joins.
 # The operator's settings are only staged. Each front-end applies them in its own restart.
 - name: Write oned.conf, monitord.conf and defaultrc

@@ -9,25 +9,48 @@
   throttle: 1
   when: __frontend_discovered.member.database.populated
 
-- name: Replace a leader that still commits nothing
-  when: inventory_hostname == __frontend_plan.leader and not ansible_check_mode
+- name: Get the running servers to apply their logs
+  vars:
+    # The state of the servers whose oned runs, even if it is too busy to answer. site.yml repairs those that need a database copy.
+    __frontend_active: >-
+      {{ ansible_play_hosts | reject('in', __frontend_plan.join | map(attribute='name'))
+      | map('extract', hostvars, ['__frontend_discovered', 'member']) | selectattr('unit', 'in', ['active', 'activating'])
+      | selectattr('database.applied', 'defined') | selectattr('database.formed') }}
+    __frontend_applied: "{{ __frontend_active | map(attribute='database.applied') }}"
   block:
-    - name: Wait until the leader commits writes
-      nebula.ha.zone_health:
-        agent_port: "{{ 'one_health_port' | nebula.ha.setting }}"
-      register: __frontend_commits
-      until: "'commits_stalled' not in __frontend_commits.codes | default([])"
-      retries: 10
-      delay: 3
-  rescue:
-    # SIGKILL, because during a graceful stop oned would apply its uncommitted records on the next leader's heartbeat. systemd
-    # restarts it through the start guard.
-    - name: Kill the stalled leader's oned # noqa: command-instead-of-module
-      ansible.builtin.command: systemctl kill --kill-who=main --signal=KILL opennebula.service
-      changed_when: true
-      when: "'commits_stalled' in __frontend_commits.codes | default([])"
+    - name: Find large log records that a server still needs
+      nebula.ha.zone_size_info:
+        database: "{{ frontend_db_name }}"
+        applied: "{{ __frontend_applied | min }}"
+      register: __frontend_sizes
+      when: inventory_hostname in __frontend_active | map(attribute='name')
 
-    - name: Wait until the zone has a new leader
-      nebula.ha.zone_health:
-        wait: "{{ frontend_health_timeout_s }}"
-        until: leader
+    - name: Raise the limits for large log records
+      ansible.builtin.include_tasks: large_records.yml
+      when:
+        - __frontend_large_records | length > 0
+        - inventory_hostname in __frontend_active | map(attribute='name')
+
+    - name: Replace a leader that still commits nothing
+      when: inventory_hostname == __frontend_plan.leader and not ansible_check_mode and __frontend_large_records | length == 0
+      block:
+        - name: Wait until the leader commits writes
+          nebula.ha.zone_health:
+            agent_port: "{{ 'one_health_port' | nebula.ha.setting }}"
+          register: __frontend_commits
+          until: "'commits_stalled' not in __frontend_commits.codes | default([]) or __frontend_commits.attempts >= 10"
+          retries: 10
+          delay: 3
+
+        - name: Restart the stalled leader
+          ansible.builtin.include_tasks: steps/parts/kill.yml
+          when: "'commits_stalled' in __frontend_commits.codes | default([])"
+
+        - name: Check that the next leader commits writes
+          ansible.builtin.include_tasks: await_record.yml
+          vars:
+            __frontend_awaited: "{{ __frontend_discovered.member.database.applied + 1 }}"
+            __frontend_advice: >-
+              A restart of the leader has not helped. Read /var/log/one/oned.log, and see 'Writes hang although the zone has a leader' in
+              docs/runbook.md.
+          when: "'commits_stalled' in __frontend_commits.codes | default([])"

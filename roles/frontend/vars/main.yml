@@ -45,9 +45,10 @@ __frontend_settings:
     LIMIT_PURGE: "{{ frontend_limit_purge }}"
     LOG_RETENTION: "{{ frontend_log_retention }}"
     LOG_PURGE_TIMEOUT: "{{ frontend_log_purge_timeout }}"
-    ELECTION_TIMEOUT_MS: "{{ frontend_election_timeout_ms }}"
+    ELECTION_TIMEOUT_MS: >-
+      {{ frontend_election_timeout_ms | int + (frontend_rank | int * __frontend_long_step_ms if __frontend_long else 0) }}
     BROADCAST_TIMEOUT_MS: "{{ frontend_broadcast_timeout_ms }}"
-    XMLRPC_TIMEOUT_MS: "{{ frontend_xmlrpc_timeout_ms }}"
+    XMLRPC_TIMEOUT_MS: "{{ __frontend_long_call_ms if __frontend_long else frontend_xmlrpc_timeout_ms }}"
   # Raft hooks can hang oned's shutdown and are not needed: the load balancers own the virtual IP, and the leader_services role manages the
   # leader's services.
   RAFT_LEADER_HOOK: ~
@@ -56,6 +57,18 @@ __frontend_settings:
   ONEGATE_ENDPOINT: "{{ frontend_onegate_endpoint or none }}"
   DATASTORE_MAD:
     EXECUTABLE: "{{ __frontend_guard if 'datastore_guard' | nebula.ha.works_around else 'one_datastore' }}"
+
+# Large objects and records need a long call timeout. A vote request to a dead server takes as long, so the election timeouts
+# move apart: two candidates that overlap would refuse each other in every round.
+__frontend_long_call_ms: 10000
+__frontend_long_step_ms: 11000
+__frontend_long: >-
+  {{ (__frontend_large_objects + __frontend_large_records) | length > 0
+  and 0 < frontend_xmlrpc_timeout_ms | int < __frontend_long_call_ms }}
+# All servers need the same timers, also one whose database is new or behind.
+__frontend_all_sizes: "{{ frontend_hosts | map('extract', hostvars) | map(attribute='__frontend_sizes', default={}) }}"
+__frontend_large_objects: "{{ __frontend_all_sizes | map(attribute='objects', default=[]) | flatten }}"
+__frontend_large_records: "{{ __frontend_all_sizes | map(attribute='records', default=[]) | flatten }}"
 
 __frontend_drop_in: /etc/systemd/system/opennebula.service.d/nebula-ha.conf
 # The module zone_member also knows this path, because a new guard takes effect when oned restarts.

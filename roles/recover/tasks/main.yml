@@ -31,3 +31,14 @@
     - "'recover_missing' in groups"
     - not __frontend_plan.lost
     - groups['recover_missing'] is subset(__frontend_plan.gone | map(attribute='name'))
+
+# site.yml cannot change the zone without the failed front-end, and its output would hide the error.
+- name: Check that no front-end has failed
+  ansible.builtin.fail:
+    msg: "The repair has failed on {{ __recover_failed | join(', ') }}, so nebula.ha.site was not run."
+  vars:
+    __recover_failed: "{{ ansible_play_hosts_all | reject('in', ansible_play_hosts + groups['recover_missing'] | default([])) }}"
+    nebula_explained: true
+  when: __recover_failed | length > 0
+  run_once: true
+  any_errors_fatal: true

@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import configparser
 from pathlib import Path
 from typing import Any
 
@@ -11,7 +12,7 @@ import yaml
 from ansible_collections.nebula.ha.plugins.module_utils._database.mariadb import NO_TLS
 
 from tests.unit.plugins.plugin_utils._raft.test_planner import healthy
-from tests.unit.roles.simulated_hosts import ROOT, run_play
+from tests.unit.roles.simulated_hosts import ROOT, role_play, run_play
 
 PLAY = """
 - name: Run both roles on simulated hosts
@@ -27,6 +28,7 @@ STATE = {
     "bind_address": "127.0.0.1",
     "isolation": "READ-COMMITTED",
     "max_connections": "200",
+    "max_packet": 2**30,
     "has_database": 1,
     "has_user": 1,
     "has_rights": 1,
@@ -57,6 +59,23 @@ def test_only_the_database_with_outdated_settings_restarts(tmp_path: Path, conne
     assert stale == {"fe1": False, "fe2": connections != "200", "fe3": False}
     restarts = [host for host, _module, given in calls if given.get("name") == "mariadb" and "state" in given]
     assert restarts == ([] if connections == "200" else ["fe2"])
+
+
+def test_packet_limit_is_raised_without_a_restart(tmp_path: Path) -> None:
+    results = {
+        "all": {"service": [{"missing": []}], "mariadb_query": [{"query_result": [[STATE]]}]},
+        "old": {"mariadb_query": [{"query_result": [[{**STATE, "max_packet": 2**24}]]}]},
+    }
+    calls = run_play(tmp_path, role_play("database"), {"old": {}, "new": {}}, results)
+    assert [(host, module, given["value"]) for host, module, given in calls[4:]] == [
+        ("old", "mariadb_variables", 2**30)
+    ]
+    options = configparser.ConfigParser()
+    options.read_string(*calls[0][2]["files"].values())
+    limits = [
+        options.getint(program, "max_allowed_packet") for program in ("mariadbd", "mariadb-client", "mariadb-dump")
+    ]
+    assert limits == [2**30] * 3
 
 
 def test_agent_grants_are_reapplied_when_mariadb_restarts() -> None:

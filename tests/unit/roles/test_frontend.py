@@ -198,7 +198,7 @@ def test_no_server_is_removed_while_another_servers_state_is_unreadable(tmp_path
     assert "zone_server" not in (tmp_path / "calls").read_text()
 
 
-def test_frontend_role_makes_only_seven_module_calls_per_host_if_nothing_changes(tmp_path: Path) -> None:
+def test_frontend_role_makes_only_eight_module_calls_per_host_if_nothing_changes(tmp_path: Path) -> None:
     members = [healthy(rank, 3) for rank in range(3)]
     hosts = {member["name"]: {"one_address": f"10.0.0.{rank + 1}"} for rank, member in enumerate(members)}
     results = {"all": {}, **{member["name"]: {"zone_member": [{"member": member}]} for member in members}}
@@ -209,6 +209,7 @@ def test_frontend_role_makes_only_seven_module_calls_per_host_if_nothing_changes
         "stat",
         "service",
         "patches",
+        "zone_size_info",
         "oned_conf",
         "zone_schema",
         "zone_member",

@@ -18,8 +18,8 @@ def test_one_ldap_installs_the_guard_and_its_removal_restores_the_earlier_config
     results = {"all": {"stat": [{"stat": {"exists": False}}]}, "former": {"stat": [{"stat": {"exists": True}}]}}
     calls = run_play(tmp_path, role_play("frontend"), hosts, results, "--tags=configure", "--diff", "-v")
     assert {host: [module for name, module, _given in calls if name == host][2:] for host in hosts} == {
-        "new": ["command", "service", "service", "patches", "oned_conf", "zone_schema"],
-        "former": ["service", "patches", "oned_conf", "command", "file", "zone_schema"],
+        "new": ["command", "service", "service", "patches", "zone_size_info", "oned_conf", "zone_schema"],
+        "former": ["service", "patches", "zone_size_info", "oned_conf", "command", "file", "zone_schema"],
     }
     written = [given for name, module, given in calls if (name, module) == ("new", "service")][-2]
     assert written["packages"] == ["python3-ldap3"]

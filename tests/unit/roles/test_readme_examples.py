@@ -24,7 +24,7 @@ FACTS = {
     "ansible_ssh_host_key_ed25519_public": "HOSTKEY",
     "ansible_ssh_host_key_ed25519_public_keytype": "ssh-ed25519",
 }
-DATABASE = {"bind_address": "", "isolation": "", "max_connections": "1"}
+DATABASE = {"bind_address": "", "isolation": "", "max_connections": "1", "max_packet": 2**30}
 GRANTS = {"has_database": 0, "has_user": 0, "has_rights": 0, "has_anonymous": 0}
 BLANK_HOST = {
     "setup": {"ansible_facts": FACTS},

@@ -25,7 +25,7 @@ PLAY = """
     - nebula.ha.web
 """
 INSTALLING = ("service_policy", "apt")
-DATABASE = {"bind_address": "", "isolation": "", "max_connections": "1"}
+DATABASE = {"bind_address": "", "isolation": "", "max_connections": "1", "max_packet": 2**30}
 GRANTS = {"has_database": 1, "has_user": 1, "has_rights": 1, "has_anonymous": 0}
 # MariaDB runs with outdated settings, and FireEdge needs a restart.
 RESULTS = {

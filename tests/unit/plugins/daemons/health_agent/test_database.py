@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
@@ -12,15 +13,22 @@ import pytest
 from ansible_collections.nebula.ha.plugins.daemons.health_agent import database as agent_database
 from ansible_collections.nebula.ha.plugins.daemons.health_agent.config import parse
 from ansible_collections.nebula.ha.plugins.daemons.health_agent.database import LogScanner, QueryTimeout
-from ansible_collections.nebula.ha.plugins.daemons.health_agent.state import AgentState
+from ansible_collections.nebula.ha.plugins.daemons.health_agent.state import AgentState, PeerStatus
 from ansible_collections.nebula.ha.plugins.module_utils._api.model import (
     DatabaseState,
+    HostFacts,
     LogFacts,
+    ServerResponse,
 )
+from ansible_collections.nebula.ha.plugins.module_utils._raft.large_records import LARGE
+from ansible_collections.nebula.ha.plugins.module_utils._raft.rejected_records import packed
+from jinja2 import Template
 
 from lab.standin.tests.zone import Database
 from tests.support.pace import wait_until
 from tests.unit.plugins.daemons.health_agent.components import Log, settings
+
+GRANTS = Path(__file__).resolve().parents[5] / "roles/health_agent/templates/health-agent.sql.j2"
 
 
 def scan(scanner: LogScanner, term: int = 5) -> LogFacts | None:
@@ -265,3 +273,37 @@ def test_table_lock_of_a_dump_is_a_fault_but_row_locks_are_not(log: Log, databas
     probe()
     log.sql("UNLOCK TABLES")
     assert agent.database.fault
+
+
+@pytest.mark.parametrize(
+    ("stored", "found"),
+    [(packed("x" * (LARGE + 1)), 10), (packed("x" * LARGE), 0), (packed("x" * LARGE)[:200], 0), (None, 0)],
+    ids=["large", "at the limit", "truncated", "missing"],
+)
+def test_stall_at_a_large_record_is_found_with_the_roles_grants(
+    log: Log, databases: list[Database], stored: str | None, found: int
+) -> None:
+    log.records(1, 10, "10")
+    log.sql(f"UPDATE logdb SET sqlcmd = {'NULL' if stored is None else repr(stored)} WHERE log_index = 10")
+    log.sql("CREATE TABLE system_attributes (name TEXT, body TEXT)")
+    log.sql("CREATE USER IF NOT EXISTS agent@localhost")
+    names = {"health_agent_database": f"{log.name}_own", "health_agent_zone_database": log.name}
+    grants = Template(GRANTS.read_text()).render(**names, __health_agent_user="agent")
+    for statement in re.sub("--.*", "", grants).split(";")[:-1]:
+        log.sql(statement)
+    where = {"socket": str(databases[0].socket), "user": "agent", "schema": f"{log.name}_own", "zone_schema": log.name}
+    agent = AgentState(parse(settings(database=where, timeouts={"database": 60}), ""), 0.0)
+    probe = agent_database.DatabaseProbe(agent)
+    wait_until("the log's bounds", lambda: probe() or agent.log)
+    assert agent.large_record == 0
+    agent.stall = "record 10 is overdue"
+    probe()
+    assert agent.large_record == found
+    agent.stall = ""
+    probe()
+    assert agent.large_record == 0
+    # A follower that cannot receive the record.
+    follower = HostFacts(log=LogFacts(1, 9, 9), stall="record 10 is overdue")
+    agent.peers = [PeerStatus(agent.own, ServerResponse(""), follower)]
+    probe()
+    assert agent.large_record == found

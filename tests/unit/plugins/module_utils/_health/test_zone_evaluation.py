@@ -575,6 +575,20 @@ SITUATIONS: dict[str, tuple[list[ServerResponse], list[ExpectedServer], Health, 
         "fe1",
         {"replication_stalled": ["fe3"]},
     ),
+    "a record is too large to apply": (
+        [up(n, LEADER if n == 0 else FOLLOWER, Z3, index=101, version="6.10.0.1") for n in range(3)],
+        [],
+        Health.NO_SERVICE,
+        "fe1",
+        {"commits_stalled": [None]},
+    ),
+    "a record is too large to reach one follower": (
+        [up(0, LEADER, Z3, index=900), up(1, FOLLOWER, Z3, index=900), up(2, FOLLOWER, Z3)],
+        [],
+        Health.DEGRADED,
+        "fe1",
+        {"replication_stalled": ["fe3"]},
+    ),
     "a dead database explains a follower's stall": (
         [up(0, LEADER, Z3, index=106), up(1, FOLLOWER, Z3), up(2, FOLLOWER, Z3)],
         [],
@@ -864,6 +878,12 @@ EXTRA_INPUTS: dict[str, dict[str, Any]] = {
     "other credentials on the only running follower": {"machines": host_facts(HEALTHY_HOST, OTHER_CREDENTIALS)},
     "the leader commits nothing": {"machines": host_facts(STALLED, HEALTHY_HOST, STALLED)},
     "a follower applies nothing": {"machines": host_facts(HEALTHY_HOST, HEALTHY_HOST, STALLED)},
+    "a record is too large to apply": {
+        "machines": host_facts(*[replace(STALLED, log=LogFacts(1, 101, 100, (101,), 1), large_record=101)] * 3)
+    },
+    "a record is too large to reach one follower": {
+        "machines": host_facts(replace(HEALTHY_HOST, large_record=101), HEALTHY_HOST, STALLED)
+    },
     "a dead database explains a follower's stall": {
         "machines": host_facts(HEALTHY_HOST, HEALTHY_HOST, STALLED_DATABASE)
     },
@@ -1033,6 +1053,13 @@ def test_problem_codes_in_source_match_declared_codes() -> None:
 def assert_readable(health: ZoneHealth) -> None:
     assert_well_formed(health.as_dict(), health_lines(health.as_dict()), "server")
     assert health.as_dict()["problems"] == [problem.as_dict() for problem in health.problems]
+
+
+@pytest.mark.parametrize("name", ["a record is too large to apply", "a record is too large to reach one follower"])
+def test_large_record_is_named_and_no_database_is_to_be_replaced(name: str) -> None:
+    (problem,) = evaluate_situation(name).problems
+    assert "log record 101 is too large" in problem.sentence
+    assert problem.next_step.startswith("Run nebula.ha.recover, which raises both limits")
 
 
 def test_report_of_two_leaders_names_the_stale_one() -> None:
