@@ -11,6 +11,7 @@
     python tools/bench.py blocks          a backup of changed blocks beside the VM's first; needs ONE_SOURCE
     python tools/bench.py snapshot        a guest's pause for a snapshot and a backup on Ceph; needs ONE_SOURCE
     python tools/bench.py gate            calls through the API gate beside direct ones; needs ONE_SOURCE
+    python tools/bench.py fairness        a tenant's write beside a busy or stalling client; needs ONE_SOURCE
     python tools/bench.py web             requests of the web interface beside their API calls; needs ONE_SOURCE
     python tools/bench.py dozen           a host with twelve VMs loses power, and one with one; needs ONE_SOURCE
     python tools/bench.py aged            the slowest write in a new cloud and after three years; needs ONE_SOURCE
@@ -62,6 +63,7 @@ STEPS = {
     "blocks": "everyday",
     "snapshot": "everyday",
     "gate": "everyday-soak",
+    "fairness": "everyday",
     "web": "everyday",
 }
 # The timing profile that molecule deploys comes first, because each further profile costs a run of site.yml.
@@ -81,6 +83,8 @@ BACKUP_READ_SHARE, BACKUP_TIME_SHARE, BACKUP_TIMED_BYTES = 0.1, 0.2, 2 * 2**30
 AGED_EXTRA_S = 1.0
 # The targets for the API gate, beside direct calls.
 GATE_EXTRA_MS, GATE_THROUGHPUT, GATE_MIB = 5, 0.8, 60
+# The target for a write beside a busy or stalling client, as a multiple of its time alone.
+FAIRNESS_RATIO = 3
 # The target for a request of the web interface, as a multiple of its API call.
 WEB_RATIO = 3
 # The target for a guest's pause during a snapshot or a backup, whatever the size of its disks.
@@ -342,6 +346,18 @@ def gate() -> bool:
     return passed and fast and bool(peak <= GATE_MIB)
 
 
+def fairness() -> bool:
+    """Measure a write beside other clients. Return whether all tests passed and the target was met."""
+    passed, (record,) = trials("fairness", {"PYTEST_ADDOPTS": "-k 'test_0_install or test_fairness'"})
+    ratios = {name: one["median_ms"] / record["alone"]["median_ms"] for name, one in record.items()}
+    rows = [["OTHER CLIENT", "MEDIAN MS", "LONGEST MS", "RATIO"]]
+    rows += [
+        [name, str(one["median_ms"]), str(one["longest_ms"]), f"{ratios[name]:.1f}"] for name, one in record.items()
+    ]
+    print(f"\nA tenant's write (target: {FAIRNESS_RATIO} times as long as alone)", *aligned(rows), sep="\n")
+    return passed and all(ratio <= FAIRNESS_RATIO for ratio in ratios.values())
+
+
 def web() -> bool:
     """Measure requests of the web interface. Return whether all tests passed and the target was met."""
     passed, (record,) = trials("web", {"PYTEST_ADDOPTS": "-k 'test_0_install or test_web_cost'"})
@@ -417,7 +433,20 @@ def suite() -> bool:
 
 def main(arguments: Sequence[str]) -> int:
     """Run the selected benchmark."""
-    for benchmark in (gateway, suite, planned, hyperconverged, backup, blocks, snapshot, dozen, aged, gate, web):
+    for benchmark in (
+        gateway,
+        suite,
+        planned,
+        hyperconverged,
+        backup,
+        blocks,
+        snapshot,
+        dozen,
+        aged,
+        gate,
+        fairness,
+        web,
+    ):
         if list(arguments) == [benchmark.__name__]:
             return 0 if benchmark() else 1
     if list(arguments) in (["scale"], ["failover"]):

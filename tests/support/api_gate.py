@@ -33,6 +33,7 @@ class Gate:
             "oneflow": oneflow,
             "hosts": ["127.0.0.1"],
             "server_accounts": {},
+            "connections": 50,
             "auth_file": str(directory / "one_auth"),
             "oned_conf": str(directory / "oned.conf"),
             "objects_per_user": 1000,

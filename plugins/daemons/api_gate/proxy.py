@@ -8,21 +8,24 @@ from __future__ import annotations
 import asyncio
 import ipaddress
 import time
-from collections.abc import Awaitable, Callable, Collection
+from collections.abc import AsyncIterator, Collection
+from contextlib import asynccontextmanager
 from dataclasses import dataclass, field
 
 import aiohttp
 from aiohttp import web
 
 from . import calls, oneflow
-from .admission import Admission, Admitted, Client
+from .admission import Admission, Admitted, Caller, Client
+from .arrivals import BODY_S, Arrivals
 from .audit import MIB, AuditLog, Entry
-from .calls import Refusal
+from .calls import Call, Refusal
 from .changes import Changes
+from .throttle import RefusalPace
+from .turns import Lane, Overload, Turns
 from .upstream import ERRORS, NotForwarded, Upstream
 
 MAX_REQUEST_BYTES = 4 * MIB
-BODY_TIMEOUT_S = 60
 CHUNK_BYTES = 64 * 1024
 
 
@@ -34,6 +37,8 @@ class Exchange:
     client: Client
     entry: Entry
     session: str = ""
+    method: str = ""
+    size: int = 0
 
 
 @dataclass
@@ -47,16 +52,21 @@ class Proxy:
     hosts: Collection[str]
     running: set[asyncio.Task[web.StreamResponse]]
     for_services: bool
-    changes: Changes = field(default_factory=Changes)
+    changes: Changes
+    turns: Turns
+    arrivals: Arrivals
+    pace: RefusalPace = field(default_factory=RefusalPace)
 
     def build(self) -> web.Application:
         """Return the port's application."""
-        application = web.Application(client_max_size=MAX_REQUEST_BYTES + 1)
+        application = web.Application()
         application.router.add_route("*", "/{path:.*}", self._route)
         application.on_response_prepare.append(_close_connection)
         return application
 
     async def _route(self, request: web.Request) -> web.StreamResponse:
+        if request.transport and request.content.is_eof():
+            self.arrivals.forget(request.transport)
         if self.for_services and request.remote not in self.hosts:
             return web.Response(status=403, text="This port is for the cloud's own services.\n")
         if request.path == "/alive":
@@ -74,7 +84,7 @@ class Proxy:
             return web.Response(status=405, headers={"Allow": "POST"})
         client = self._identify(request, is_call)
         exchange = Exchange(request, client, Entry(client.address, client.via))
-        task = asyncio.create_task(self._serve(exchange, self._pass_call if is_call else self._pass_to_flow))
+        task = asyncio.create_task(self._serve(exchange, is_call))
         self.running.add(task)
         task.add_done_callback(self.running.discard)
         # aiohttp 3.8 cancels the handler of a client that disconnects, whose change must still be recorded.
@@ -98,63 +108,109 @@ class Proxy:
             return Client(address, "web", is_service="X-Nebula-Typed" not in request.headers)
         return Client(address, "api" if is_call else "oneflow", is_service=False)
 
-    async def _serve(
-        self, exchange: Exchange, forward: Callable[[Exchange], Awaitable[web.StreamResponse]]
-    ) -> web.StreamResponse:
+    async def _serve(self, exchange: Exchange, is_call: bool) -> web.StreamResponse:
         try:
-            return await forward(exchange)
+            return await (self._pass_call if is_call else self._pass_to_flow)(exchange)
+        except Refusal as refusal:
+            self._record_refusal(exchange, refusal)
+            response = _refuse_call(exchange.method, refusal) if is_call else _refuse_flow(refusal)
         except NotForwarded as error:
             text = f"The request was not forwarded, because {error}. Retry in a moment.\n"
             return web.Response(status=503, text=text, headers={"Retry-After": "1", "X-Reached": "nobody"})
         except ERRORS:
             self._record(exchange)
             return web.Response(status=502, text="The response was lost. Check whether the action was applied.\n")
+        await asyncio.sleep(self.pace.reserve(exchange.client.address, time.monotonic()))
+        return response
 
     async def _pass_call(self, exchange: Exchange) -> web.StreamResponse:
-        entry, method = exchange.entry, ""
-        try:
-            call = calls.decode(await _read_body(exchange.request))
-            method, exchange.session = call.method, call.string(0)
-            entry.add_call(call)
-            caller = await self.admission.admit_session(exchange.client, exchange.session)
-            entry.user, entry.account = caller.user, caller.account
-            async with self.admission.admit_call(caller, call) as admitted:
-                return await self._forward_call(exchange, admitted)
-        except Refusal as refusal:
-            self._record_refusal(exchange, refusal)
-            return web.Response(body=calls.encode_refusal(method, refusal), content_type="text/xml", charset="utf-8")
+        entry = exchange.entry
+        call = await self._read_call(exchange)
+        exchange.method, exchange.session = call.method, call.string(0)
+        entry.add_call(call)
+        caller = await self._admit_session(exchange)
+        lane = self.turns.reads if entry.is_read else self.turns.writes
+        async with self._turn(lane, exchange, caller), self.admission.admit_call(caller, call) as admitted:
+            return await self._forward_call(exchange, caller, admitted)
 
-    async def _forward_call(self, exchange: Exchange, admitted: Admitted) -> web.StreamResponse:
-        entry, body = exchange.entry, calls.encode(admitted.call)
+    async def _forward_call(self, exchange: Exchange, caller: Caller, admitted: Admitted) -> web.StreamResponse:
+        body = calls.encode(admitted.call)
         async with self.oned.send("POST", "/RPC2", {"Content-Type": "text/xml"}, body) as response:
             start = await _read_start(response)
             start = await admitted.finish(start, None if response.content.at_eof() else response.content.read)
-            if not (entry.is_read and calls.has_succeeded(start)):
-                entry.add_result(calls.read_result(start))
-                self._record(exchange)
+            self._note_result(exchange, caller, start)
             return await _relay(exchange.request, response, start)
+
+    def _note_result(self, exchange: Exchange, caller: Caller, start: bytes) -> None:
+        if exchange.entry.is_read and calls.has_succeeded(start):
+            result = calls.Result(True)
+        else:
+            result = calls.read_result(start)
+            exchange.entry.add_result(result)
+            self._record(exchange)
+        self.turns.learn(caller.session, exchange.method, result)
 
     async def _pass_to_flow(self, exchange: Exchange) -> web.StreamResponse:
         request, entry = exchange.request, exchange.entry
         exchange.session = oneflow.read_session(request.headers.get("Authorization", ""))
         oneflow.describe(entry, request.method, request.path)
-        try:
-            body = await _read_body(request)
-            caller = await self.admission.admit_session(exchange.client, exchange.session)
-            entry.user, entry.account = caller.user, caller.account
+        body = await self._read_body(exchange)
+        caller = await self._admit_session(exchange)
+        async with self.turns.take_for_parsing(exchange.client, exchange.size):
             oneflow.check_body(entry, body)
-        except Refusal as refusal:
-            self._record_refusal(exchange, refusal)
-            return web.Response(status=oneflow.status_of(refusal), text=str(refusal))
         # As JSON, because Sinatra would consume a form.
         headers = {"Content-Type": "application/json", **oneflow.write_session(caller.session)}
-        async with self.flow.send(request.method, "/" + request.path_qs.lstrip("/"), headers, body) as response:
+        async with (
+            self._turn(self.turns.flow, exchange, caller),
+            self.flow.send(request.method, "/" + request.path_qs.lstrip("/"), headers, body) as response,
+        ):
             start = await _read_start(response)
             # Health checks send no credentials.
             if caller.session:
                 entry.add_result(oneflow.read_result(response.status, start))
                 self._record(exchange)
             return await _relay(request, response, start)
+
+    async def _read_call(self, exchange: Exchange) -> Call:
+        body = await self._read_body(exchange)
+        async with self.turns.take_for_parsing(exchange.client, exchange.size):
+            return calls.decode(body)
+
+    async def _read_body(self, exchange: Exchange) -> bytes:
+        request, transport, body = exchange.request, exchange.request.transport, bytearray()
+        too_large = f"The request is larger than {MAX_REQUEST_BYTES // MIB} MiB."
+        if (request.content_length or 0) > MAX_REQUEST_BYTES:
+            raise Refusal(too_large)
+        if transport and not request.content.is_eof():
+            self.arrivals.expect(transport, exchange.client.address, BODY_S)
+        try:
+            async for chunk in request.content.iter_any():
+                body += chunk
+                if len(body) > MAX_REQUEST_BYTES:
+                    raise Refusal(too_large)
+                if transport:
+                    self.arrivals.add_bytes(transport, len(chunk))
+        except (OSError, web.RequestPayloadError):
+            # aiohttp keeps the error, and with it this frame, until the garbage collector runs.
+            body.clear()
+            raise Refusal("The request is incomplete.") from None
+        if transport:
+            self.arrivals.forget(transport)
+        exchange.size = len(body)
+        return bytes(body)
+
+    async def _admit_session(self, exchange: Exchange) -> Caller:
+        caller = await self.admission.admit_session(exchange.client, exchange.session)
+        exchange.entry.user, exchange.entry.account = caller.user, caller.account
+        return caller
+
+    @asynccontextmanager
+    async def _turn(self, lane: Lane, exchange: Exchange, caller: Caller) -> AsyncIterator[None]:
+        async with self.turns.take(lane, exchange.client, caller, exchange.size) as has_waited:
+            # The client may have sent the request again.
+            if has_waited and exchange.request.transport is None:
+                raise NotForwarded("its client has left")
+            yield
 
     def _record_refusal(self, exchange: Exchange, refusal: Refusal) -> None:
         entry = exchange.entry
@@ -179,16 +235,14 @@ async def _close_connection(_request: web.Request, response: web.StreamResponse)
     response.headers["Connection"] = "close"
 
 
-async def _read_body(request: web.Request) -> bytes:
-    too_large = Refusal(f"The request is larger than {MAX_REQUEST_BYTES // MIB} MiB.")
-    if (request.content_length or 0) > MAX_REQUEST_BYTES:
-        raise too_large
-    try:
-        return await (request.read() if request.content.is_eof() else asyncio.wait_for(request.read(), BODY_TIMEOUT_S))
-    except web.HTTPRequestEntityTooLarge:
-        raise too_large from None
-    except (asyncio.TimeoutError, OSError, web.RequestPayloadError):
-        raise Refusal("The request is incomplete.") from None
+def _refuse_call(method: str, refusal: Refusal) -> web.Response:
+    return web.Response(body=calls.encode_refusal(method, refusal), content_type="text/xml", charset="utf-8")
+
+
+def _refuse_flow(refusal: Refusal) -> web.Response:
+    if isinstance(refusal, Overload):
+        return web.Response(status=429, text=str(refusal), headers={"Retry-After": "1"})
+    return web.Response(status=oneflow.status_of(refusal), text=str(refusal))
 
 
 async def _read_start(response: aiohttp.ClientResponse) -> bytes:

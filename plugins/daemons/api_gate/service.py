@@ -17,16 +17,18 @@ from aiohttp import web
 
 from ..lib.systemd import Systemd
 from .admission import Admission
+from .arrivals import Arrivals
 from .audit import AuditLog
 from .changes import Changes
 from .proxy import Proxy
+from .turns import Turns
 from .upstream import Upstream
 
 # systemd passes the sockets in the order of the socket unit.
 PUBLIC_FD, SERVICE_FD = 3, 4
 BACKLOG = 1024
 WATCHDOG_INTERVAL_S = 2.0
-LONG_CALLS_S, LAST_CALLS_S, POLL_S = 45.0, 15.0, 0.05
+LONG_CALLS_S, LAST_CALLS_S, LAST_ARRIVALS_S, POLL_S = 45.0, 15.0, 2.0, 0.05
 
 
 async def serve(config: dict[str, Any], public: socket.socket, services: socket.socket, stop: asyncio.Event) -> None:
@@ -38,12 +40,13 @@ async def serve(config: dict[str, Any], public: socket.socket, services: socket.
     running: set[asyncio.Task[web.StreamResponse]] = set()
     changes = Changes()
     following = asyncio.create_task(changes.follow(config["events"])) if config.get("events") else None
-    runners = []
+    turns, arrivals = Turns(Path(config["auth_file"]), int(config["connections"])), Arrivals()
+    loop, hosts, runners = asyncio.get_running_loop(), frozenset(config["hosts"]), []
     for listener in (public, services):
-        proxy = Proxy(oned, flow, admission, log, frozenset(config["hosts"]), running, listener is services, changes)
+        proxy = Proxy(oned, flow, admission, log, hosts, running, listener is services, changes, turns, arrivals)
         runners.append(web.AppRunner(proxy.build(), access_log=None, auto_decompress=False))
         await runners[-1].setup()
-        await web.SockSite(runners[-1], listener, backlog=BACKLOG).start()
+        await loop.create_server(arrivals.watch(runners[-1]), sock=listener, backlog=BACKLOG)
     await stop.wait()
 
     # Keep accepting during a long call, because the next process starts only after this one.
@@ -54,7 +57,8 @@ async def serve(config: dict[str, Any], public: socket.socket, services: socket.
     if running:
         await asyncio.wait(running, timeout=LAST_CALLS_S)
     for listener in (public, services):
-        asyncio.get_running_loop().remove_reader(listener)
+        loop.remove_reader(listener)
+    loop.call_later(LAST_ARRIVALS_S, arrivals.close_all)
     # aiohttp's own shutdown would close the connections whose request it has not read yet.
     deadline = time.monotonic() + LAST_CALLS_S
     idle_polls = 0

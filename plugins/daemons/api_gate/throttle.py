@@ -1,7 +1,7 @@
 # Copyright: Nebula HA contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Slow down and count the guessing of passwords. No I/O.
+"""Slow down and count the guessing of passwords, and slow down clients that retry refused requests. No I/O.
 
 Each pair of client address and user has its own budget, so guesses never affect another pair. Only a password that the
 pair has not sent before uses it up: a script with an outdated password slows nobody. Once the budget is spent, the
@@ -24,6 +24,7 @@ MAX_PAIRS = 10_000
 REMEMBERED = 8
 WINDOW_S = 600.0
 ALERT_COUNT = 20
+FREE_REFUSALS, REFUSAL_INTERVAL_S, REFUSAL_DELAY_S = 50, 0.05, 1.0
 # A generated login token cannot be guessed.
 _TOKEN = re.compile(r"[0-9a-f]{64}")
 
@@ -81,3 +82,19 @@ class Throttle:
                 if count >= ALERT_COUNT
             ],
         }
+
+
+class RefusalPace:
+    """The rate of refusals by address. Immediate refusals would let a script's retries occupy the gate."""
+
+    def __init__(self) -> None:
+        self._full_at: OrderedDict[str, float] = OrderedDict()
+
+    def reserve(self, address: str, now: float) -> float:
+        """Return the seconds that a refusal must wait."""
+        full_at = max(self._full_at.pop(address, now), now)
+        is_spent = full_at - now >= FREE_REFUSALS * REFUSAL_INTERVAL_S
+        self._full_at[address] = full_at if is_spent else full_at + REFUSAL_INTERVAL_S
+        if len(self._full_at) > MAX_PAIRS:
+            self._full_at.popitem(last=False)
+        return REFUSAL_DELAY_S if is_spent else 0.0

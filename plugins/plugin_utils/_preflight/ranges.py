@@ -73,6 +73,7 @@ RANGES: Mapping[str, Range] = {
     "vm_failover_restarts": Range(1, 8),
     # HAProxy, systemd and oned read 0 as unlimited.
     "balancer_api_connections": NON_NEGATIVE,
+    "balancer_client_connections": NON_NEGATIVE,
     "frontend_stop_timeout_s": NON_NEGATIVE,
     "frontend_xmlrpc_timeout_ms": NON_NEGATIVE,
     "leader_services_stop_timeout_s": NON_NEGATIVE,

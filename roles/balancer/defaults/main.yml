@@ -78,8 +78,12 @@ balancer_check_interval_ms: 400
 # Maximum number of concurrent client connections.
 balancer_connections: 4000
 
-# Maximum number of concurrent calls from this load balancer to one oned, on each of the two API ports. Further calls are queued. A quarter
-# of oned's limit leaves capacity for calls forwarded by followers and for Raft.
+# Maximum number of connections, and of requests in progress, from one address. Further requests get status 429. Raise it if hundreds of
+# users share an address; 0 means no limit.
+balancer_client_connections: "{{ balancer_connections | int // 4 }}"
+
+# Maximum number of concurrent reads, and of writes, that an API gate sends to its oned. Without the gates, that of calls from this load
+# balancer on each API port. Further calls are queued. The rest of oned's limit is for calls forwarded by followers and for Raft.
 balancer_api_connections: "{{ ['one_rpc_connections' | nebula.ha.setting // 4, 1] | max }}"
 
 # Seconds that a call which has not reached any server waits for a new leader.

@@ -1,4 +1,5 @@
--- Written by nebula.ha.balancer: holds a request until there is one leader with a free connection, and detects drained web hosts.
+-- Written by nebula.ha.balancer: holds a request until there is one leader with a free connection, shares OneGate among VMs, and
+-- detects drained web hosts.
 --
 -- http-request lua.wait_for_leader BACKEND MAX_CONNECTIONS TIMEOUT
 -- txn.waits is set while a request is held. It stays set if the request must not be sent: its client has left, or HAProxy is stopping.
@@ -21,6 +22,11 @@ end
 -- Before HAProxy 3.1, fetches return booleans as numbers, and 0 is true in Lua.
 local function is_true(value)
     return value == true or value == 1
+end
+
+-- The number of requests in progress that a table tracks under a key.
+local function count(txn, table_name, key)
+    return txn.c:table_conn_cur(key, table_name) or 0
 end
 
 local loaded_at = milliseconds()
@@ -58,7 +64,10 @@ core.register_action("wait_for_leader", { "http-req" }, function(txn, backend, m
     end
     txn:set_var("txn.waits", true)
     -- Evaluated once, so that a new request never displaces a waiting one.
+    -- An address with few requests may still wait, so that a busy one cannot take every place. The table has IPv6 keys.
+    local address = txn.f:req_hdr("X-Forwarded-For"):gsub("^[%d.]+$", "::ffff:%0")
     local overloaded = txn.f:fe_conn() > tonumber(max_connections)
+        and count(txn, "client_requests", address) > tonumber(max_connections) / 100
     while not is_true(txn.f:stopping()) do
         local now = milliseconds()
         local refused = math.abs(txn.f:date(0, "ms") - (txn:get_var("proc.refused") or 0)) < REFUSED_MS
@@ -76,6 +85,65 @@ core.register_action("wait_for_leader", { "http-req" }, function(txn, backend, m
         core.msleep(POLL_MS)
     end
 end, 3)
+
+-- http-request lua.wait_for_share
+-- Holds a request for OneGate while its VM or its address has its share in progress. The VMs of a private network have one address.
+-- txn.vm and txn.address are the keys to track. txn.crowded marks a request that gets no turn.
+local PER_VM, PER_ADDRESS = 2, 6
+local WAITING_PER_VM, WAITING_PER_ADDRESS, SHARE_WAIT_MS = 16, 256, 20000
+-- A longer body may still be incomplete, so it must not take the turn of a short one.
+local BUFFERED_BYTES = 8192
+-- By key, when each waiting request last polled.
+local waiting = {}
+local swept_at = loaded_at
+
+local function count_waiting(key, now)
+    local total = 0
+    for request, polled in pairs(waiting[key] or {}) do
+        if now - polled > ABANDONED_MS then
+            waiting[key][request] = nil
+        else
+            total = total + 1
+        end
+    end
+    if total == 0 then
+        waiting[key] = nil
+    end
+    return total
+end
+
+local function mark_waiting(key, request, now)
+    waiting[key] = waiting[key] or {}
+    waiting[key][request] = now
+end
+
+core.register_action("wait_for_share", { "http-req" }, function(txn)
+    local is_long = txn.f:req_hdr_cnt("Transfer-Encoding") > 0 or (txn.f:req_hdr_val("Content-Length") or 0) > BUFFERED_BYTES
+    local address = txn.f:req_hdr("X-Forwarded-For") .. (is_long and " long" or "")
+    -- The token, because anybody can name a VM's ID.
+    local vm = address .. " " .. txn.c:crc32(txn.f:req_fhdr("X-OneGate-Token") or "")
+    txn:set_var("txn.address", address)
+    txn:set_var("txn.vm", vm)
+    local began, request = milliseconds(), {}
+    if began - swept_at > SHARE_WAIT_MS then
+        swept_at = began
+        for key in pairs(waiting) do
+            count_waiting(key, began)
+        end
+    end
+    local has_room = count_waiting(vm, began) < WAITING_PER_VM and count_waiting(address, began) < WAITING_PER_ADDRESS
+    while count(txn, "onegate_requests", vm) >= PER_VM or count(txn, "onegate_requests", address) >= PER_ADDRESS do
+        local now = milliseconds()
+        if now - began >= (has_room and SHARE_WAIT_MS or ABANDONED_MS) then
+            return txn:set_var("txn.crowded", true)
+        end
+        if has_room then
+            mark_waiting(vm, request, now)
+            mark_waiting(address, request, now)
+        end
+        core.msleep(POLL_MS)
+    end
+end, 0)
 
 -- Whether the web host in the browser's persistence cookie is being drained.
 core.register_fetches("drained", function(txn)

@@ -98,11 +98,16 @@ argument_specs:
         description: Maximum number of concurrent client connections.
         type: int
         default: 4000
+      balancer_client_connections:
+        description: >-
+          Maximum number of connections, and of requests in progress, from one address. Further requests get status 429. Raise it if
+          hundreds of users share an address; 0 means no limit. Defaults to a quarter of O(balancer_connections).
+        type: int
       balancer_api_connections:
         description: >-
-          Maximum number of concurrent calls from this load balancer to one oned, on each of the two API ports. Further calls are queued. A
-          quarter of oned's limit leaves capacity for calls forwarded by followers and for Raft. Defaults to a quarter of
-          C(one_rpc_connections).
+          Maximum number of concurrent reads, and of writes, that an API gate sends to its oned. Without the gates, that of calls from this
+          load balancer on each API port. Further calls are queued. The rest of oned's limit is for calls forwarded by followers and for
+          Raft. Defaults to a quarter of C(one_rpc_connections).
         type: int
       balancer_leader_wait_s:
         description: Seconds that a call which has not reached any server waits for a new leader. Defaults to C(one_leader_wait_s).

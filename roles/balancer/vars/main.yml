@@ -49,6 +49,8 @@ __balancer_check_wait_ms: "{{ __balancer_check_timeout_ms | int - 100 }}"
 # The pause before the next check after a failed one, and between checks of a server that is not the leader.
 __balancer_recheck_ms: 100
 __balancer_connect_ms: 500
+# Concurrent requests of one address for the status page.
+__balancer_status_requests: 32
 # Seconds that uploads wait for a restarting web host or Sunstone, with one connection attempt per second.
 __balancer_upload_wait_s: 30
 # The HAProxy backends for each value of balancer_drain_backend. Consoles track the web backend.

@@ -13,7 +13,9 @@ from tests.support.api_gate import Gate
 from tests.support.ports import free_port
 from tests.unit.roles.balancer.conftest import running_balancer
 from tests.unit.roles.balancer.proxy import wait_until
+from tests.unit.roles.balancer.test_client_shares import BUSY, Clients
 from tests.unit.roles.balancer.test_loopback_proxy import Web
+from tests.unit.roles.balancer.test_wait_for_leader import count_held
 
 CALL = xmlrpc.client.dumps(("alice:right", 3), "one.image.delete")
 SERVER_CALL = xmlrpc.client.dumps(("serveradmin:alice:token", 3), "one.image.delete")
@@ -79,3 +81,19 @@ def test_gate_of_a_follower_in_the_quorum_replaces_the_leaders(cloud):
     cloud.gates["fe3"].close()
     assert cloud.balancer.request("api_read", CALL).status == cloud.web.request("oned", CALL)[0] == 503
     assert len(receivers(cloud)) == 3
+
+
+def test_stalled_bodies_and_a_busy_user_leave_the_leader_to_others_at_their_address(cloud):
+    oned = cloud.zone["fe1"].oned
+    oned.behavior = "late"
+    with Clients(cloud.balancer) as clients:
+        for _ in range(60):
+            clients.send("api", BUSY, "x" * 20_000, Content_Length="100000")
+            clients.send("api", BUSY, CALL)
+        wait_until("all requests are in", lambda: count_held(cloud.balancer, "api") == 120)
+        clients.send("api", BUSY, CALL.replace("alice", "oneadmin"))
+        wait_until("oned has the operator's call", lambda: "oneadmin" in str(oned.received), 9)
+    wait_until("only the forwarded calls are left", lambda: count_held(cloud.balancer, "api") <= 9)
+    oned.release.set()
+    assert cloud.balancer.request("api", CALL).status == 200
+    assert len(oned.received) <= 10

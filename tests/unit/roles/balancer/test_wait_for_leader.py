@@ -184,7 +184,8 @@ def test_clock_jump_does_not_extend_the_wait(tmp_path: Path) -> None:
 def test_broken_lua_script_only_stops_haproxy_from_holding_calls_for_a_leader(tmp_path: Path) -> None:
     """If the Lua script fails, HAProxy still serves calls, and answers 503 at once without a leader."""
     broken = tmp_path / "broken.lua"
-    broken.write_text('core.register_action("wait_for_leader", { "http-req" }, function(txn) error("broken") end, 3)\n')
+    action = 'core.register_action("wait_for_%s", { "http-req" }, function(txn) error("broken") end, %d)\n'
+    broken.write_text(action % ("leader", 3) + action % ("share", 0))
     with running_balancer(tmp_path, balancer_leader_wait_s=HOLD_S, __balancer_lua=str(broken)) as balancer:
         assert balancer.request("api", "served").status == 200
         balancer.zone.set_leaders()

@@ -7,7 +7,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from plugins.daemons.api_gate.throttle import Throttle
+from plugins.daemons.api_gate.throttle import RefusalPace, Throttle
 
 HERE = "192.0.2.7"
 
@@ -57,3 +57,10 @@ def test_one_password_for_many_users_raises_an_alert_for_ten_minutes():
         throttle.add_failure(HERE, f"user{user}", "summer", 0)
     assert throttle.summarize(599)["guessing"] == [{"address": HERE, "user": "user0", "count": 20}]
     assert throttle.summarize(600)["guessing"] == []
+
+
+def test_only_an_address_with_a_stream_of_refusals_waits_for_them():
+    pace = RefusalPace()
+    delays = [pace.reserve("192.0.2.1", 0.0) for _ in range(1000)]
+    assert (any(delays[:40]), all(delays[60:])) == (False, True)
+    assert pace.reserve("192.0.2.2", 0.0) == pace.reserve("192.0.2.1", 1.0) == 0
