@@ -61,3 +61,11 @@ def test_failed_installation_is_not_recorded_as_done(bootstrap):
     bootstrap()
     assert bootstrap("0") == (1, [LOCKED, "ansible-core==0"])
     assert bootstrap() == (0, [LOCKED])
+
+
+def test_checkout_whose_files_are_all_executable_gets_a_warning(bootstrap, tmp_path, capfd):
+    bootstrap()
+    assert "WSL" not in capfd.readouterr().err
+    (tmp_path / ".cache/bootstrap.lock").chmod(0o777)
+    assert bootstrap()[0] == 0
+    assert "home directory in WSL" in capfd.readouterr().err

@@ -123,7 +123,7 @@ def erase(path: str) -> None:
     """Remove all signatures from a device and its partitions, and zero its ends. Raise OSError if it is in use."""
     partitions = [f"/dev/{name}" for name in _list_partitions(Path(path).name)]
     for target in (*filter(os.path.exists, partitions), path):
-        done = subprocess.run(["wipefs", "--all", target], capture_output=True, text=True, check=False)
+        done = subprocess.run(["wipefs", "--all", target], capture_output=True, errors="replace", check=False)
         if done.returncode:
             raise OSError(done.stderr.strip())
     with open(os.open(path, os.O_WRONLY | os.O_EXCL), "wb") as device:
@@ -135,9 +135,10 @@ def erase(path: str) -> None:
 
 
 def _list_signatures(path: str) -> list[str]:
-    output = subprocess.run(["wipefs", "--no-act", "--json", path], capture_output=True, text=True, check=True).stdout
+    output = subprocess.run(["wipefs", "--no-act", "--json", path], capture_output=True, check=True).stdout
     found = []
-    for item in json.loads(output or "{}").get("signatures", ()):
+    # wipefs prints a label's bytes, which may be in any encoding.
+    for item in json.loads(output.decode(errors="replace") or "{}").get("signatures", ()):
         if item["type"] in ("gpt", "dos", "PMBR"):
             found.append("a partition table")
         else:

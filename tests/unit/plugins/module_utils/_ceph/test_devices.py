@@ -123,3 +123,8 @@ def test_read_only_and_host_managed_disks_are_refused(disk, file, text, problems
     named = {"/dev/sdb": replace(devices.inspect(str(disk)), size=2**40)}
     found = [refusal.problem for refusal in plan_disks("one1", named, [], Cluster(FSID)).refusals]
     assert len(found) == len(problems) and all(map(str.__contains__, found, problems))
+
+
+def test_label_may_be_in_latin_1(disk):
+    install_wipefs(disk, r"""printf '{"signatures": [{"type": "ext4", "label": "B\374ro"}]}'""")
+    assert devices.inspect(str(disk)).contents == "ext4 data labelled B\ufffdro"
