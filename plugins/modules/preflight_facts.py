@@ -209,6 +209,10 @@ facts:
       type: list
       elements: str
       version_added: 0.9.0
+    restrictions:
+      description: Settings that turn off something that the cloud needs, such as C(masked_units), by kind.
+      type: dict
+      version_added: 0.9.0
     listeners:
       description: The listening sockets of other software, with C(program) and C(unit). Null if they cannot be listed.
       type: list
@@ -346,6 +350,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._system.hidden_options i
 from ansible_collections.nebula.ha.plugins.module_utils._system.membership import parse_members, read_missed
 from ansible_collections.nebula.ha.plugins.module_utils._system.prerequisites import DIRECTORIES, list_packages
 from ansible_collections.nebula.ha.plugins.module_utils._system.proxy_files import has_proxy_settings
+from ansible_collections.nebula.ha.plugins.module_utils._system.restrictions import find_restrictions
 from ansible_collections.nebula.ha.plugins.module_utils._system.time_servers import list_replaced_servers
 
 # These files show that this collection set up the host. The roles write them before the data that they mark.
@@ -694,6 +699,7 @@ def main() -> None:
         "share": gather_storage_facts(params["share"]),
         "mounts": inspection.describe_file_systems(read("/proc/self/mountinfo")),
         "kvm": inspection.describe_kvm(root, bool(system["virtualization_type"]), system["bare_metal"]),
+        "restrictions": find_restrictions(root),
         "machine_id": hash_machine_id(root),
         "proxmox": any(name in packages for name in PROXMOX_PACKAGES),
         **(inspect_running_system(module, deployed or bool(own)) if root == "/" else {"firewalls": []}),

@@ -36,6 +36,13 @@ options:
     description: The file for O(known_hosts), which belongs to root.
     type: path
     default: /etc/ssh/ssh_known_hosts
+  key_only:
+    description:
+      - Whether to replace a password field of C(!) with C(*). Both admit no password, but sshd without PAM takes the
+        former for a locked account and refuses its keys too.
+    type: bool
+    default: false
+    version_added: 0.9.0
   author:
     description: Name included in the marker comments of O(known_hosts).
     type: str
@@ -65,6 +72,7 @@ written:
 """
 
 import os
+import re
 from functools import partial
 
 from ansible.module_utils.basic import AnsibleModule
@@ -78,13 +86,16 @@ from ansible_collections.nebula.ha.plugins.module_utils._system.marked_blocks im
 from ansible_collections.nebula.ha.plugins.module_utils._system.safe_paths import read_file
 from ansible_collections.nebula.ha.plugins.module_utils._system.text_file import (
     MODE,
+    Changes,
     TextFile,
+    make_diff,
     read_or_empty,
     reporting_errors,
     update_file,
 )
 
 KEY_BITS = 4096
+SHADOW = "/etc/shadow"
 
 
 def read_regular_file(module: AnsibleModule, path: str) -> str:
@@ -117,6 +128,14 @@ def derive_public_key(module: AnsibleModule, path: str) -> str:
     return " ".join(out.split()[:2])
 
 
+def admit_keys(module: AnsibleModule, user: str, changes: Changes) -> None:
+    """Unlock an account that has never had a password. One whose password was locked stays so."""
+    if re.search(rf"(?m)^{re.escape(user)}:![!*]?:", read_or_empty(SHADOW)):
+        changes.add(SHADOW, make_diff(SHADOW, f"{user}:!\n", f"{user}:*\n"))
+        if not module.check_mode:
+            module.run_command([module.get_bin_path("usermod", required=True), "--password", "*", user], check_rc=True)
+
+
 def main() -> None:
     """Correct the private key, then the public key, then the known hosts."""
     module = AnsibleModule(
@@ -125,6 +144,7 @@ def main() -> None:
             "path": {"type": "path", "required": True},
             "known_hosts": {"type": "dict", "default": {}},
             "known_hosts_path": {"type": "path", "default": "/etc/ssh/ssh_known_hosts"},
+            "key_only": {"type": "bool", "default": False},
             "author": {"type": "str", "required": True},
         },
         supports_check_mode=True,
@@ -142,6 +162,8 @@ def main() -> None:
             update_file(module, f"{path}.pub", TextFile(entry.content, entry.find_access()), changes)
     edit = partial(set_blocks, blocks=params["known_hosts"], author=params["author"])
     edit_file(module, params["known_hosts_path"], MODE, edit, changes)
+    if params["key_only"]:
+        admit_keys(module, params["user"], changes)
     module.exit_json(changed=bool(changes.written), public_key=public, written=changes.written, diff=changes.diff)
 
 

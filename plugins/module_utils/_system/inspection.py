@@ -25,7 +25,7 @@ OWN_UNITS = ("nebula-", "opennebula", "ceph-", "machine-qemu", "libvirtd")
 WILDCARDS = ("*", "0.0.0.0")  # noqa: S104
 SSHD_KEYWORDS = (
     *("allowusers", "denyusers", "allowgroups", "denygroups", "pubkeyauthentication", "authenticationmethods"),
-    *("authorizedkeysfile", "forcecommand", "chrootdirectory", "usedns"),
+    *("authorizedkeysfile", "forcecommand", "chrootdirectory", "usedns", "usepam"),
 )
 
 
@@ -117,6 +117,8 @@ def list_removals(run: Run, packages: Sequence[str], architecture: str) -> list[
     names = ",".join(f"?exact-name({name})" for name in packages)
     wanted = f"?and(?or(?architecture({architecture}),?architecture(all)),?or({names}))"
     uncached = ("--option=Dir::Cache::pkgcache=", "--option=Dir::Cache::srcpkgcache=")
-    plan = run("apt-get", *uncached, "--simulate", "--no-install-recommends", "--no-upgrade", "install", wanted)
-    removed = set(re.findall(r"(?m)^Remv ([^\s:]+)", plan)) - set(SUPERSEDED)
+    # --simulate would also order the installation, which takes several times as long.
+    options = ("--print-uris", "--yes", "--no-install-recommends", "--no-upgrade")
+    plan = re.search(r"will be REMOVED:\n((?: .*\n)+)", run("apt-get", *uncached, *options, "install", wanted))
+    removed = set(re.findall(r" ([^\s:*]+)", plan[1] if plan else "")) - set(SUPERSEDED)
     return sorted(removed & set(run("apt-mark", *uncached, "showmanual").split())) if removed else []

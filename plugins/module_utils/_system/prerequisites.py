@@ -60,6 +60,22 @@ DIRECTORIES = (
     DRIVERS,
 )
 
+# The system's files that the roles, or the packages' scripts, edit.
+EDITED_FILES = ("/etc/fstab", "/etc/group", "/etc/hostname", "/etc/hosts", "/etc/passwd", "/etc/shadow")
+# The kernel modules that load on demand, and the packaged units that the roles start, by the groups that need them.
+KERNEL_MODULES = {
+    "nf_tables": GROUPS,
+    "fuse": ("frontends", "nodes"),
+    **dict.fromkeys(("br_netfilter", "bridge", "ip_set", "nf_conntrack", "tun"), ("nodes",)),
+}
+UNITS = {
+    "haproxy.service": ("balancers",),
+    "keepalived.service": ("balancers",),
+    "mariadb.service": ("frontends",),
+    "memcached.service": ("caches",),
+    **dict.fromkeys(("libvirtd.service", "libvirtd.socket", "libvirtd-ro.socket", "virtlogd.socket"), ("nodes",)),
+}
+
 # The packages of each group. A test compares them with the roles' defaults.
 _COMMON = ("ca-certificates", "logrotate", "nftables", "tzdata")
 _PACKAGES = {

@@ -13,7 +13,8 @@ from .file_systems import check_mount_options
 from .findings import Finding
 from .host_logins import check_accounts, check_logins
 from .host_platform import check_architecture, check_kvm, check_software
-from .host_ports import check_ports
+from .host_ports import check_ports, find_shielded
+from .host_restrictions import check_restrictions
 from .host_settings import Settings
 from .other_firewall import check_forwarding, check_outbound
 
@@ -33,6 +34,7 @@ CHECKS = (
     check_logins,
     check_ports,
     check_mount_options,
+    check_restrictions,
     _check_traffic,
 )
 
@@ -46,6 +48,8 @@ def check_needs(found: Mapping[str, Facts], settings: Settings) -> tuple[list[Fi
     """Return the errors and the warnings. What a host in service has is a warning, also on a host that joins it."""
     results = [(one, True) for name, facts in found.items() for check in CHECKS for one in check(name, facts, settings)]
     results += check_kvm(found, settings)
+    new = {name: facts for name, facts in found.items() if not facts.get("deployed")}
+    results += [(one, False) for name, facts in new.items() for one in find_shielded(name, facts, settings)]
     tolerated = {(one.variable, one.problem) for one, _error in results if is_in_service(found[one.host or ""])}
     errors = [one for one, error in results if error and (one.variable, one.problem) not in tolerated]
     return _merge(errors), _merge(one for one, _error in results if one not in errors)

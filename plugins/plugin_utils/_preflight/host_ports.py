@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import Any
 
-from ansible_collections.nebula.ha.plugins.module_utils._network.ports import SYSTEM, Claim, claims
+from ansible_collections.nebula.ha.plugins.module_utils._network.ports import SYSTEM, Claim, claims, listening
 
 from .findings import Finding
 from .host_settings import Settings
@@ -32,6 +32,23 @@ def check_ports(name: str, facts: Mapping[str, Any], settings: Settings) -> Iter
             if port.variable not in ("", "one_rpc_port"):
                 fix += f", or set {port.variable} to a free port"
             yield Finding(f"port {claim.number}/{listener['protocol']}", "", name, problem, fix)
+
+
+def find_shielded(name: str, facts: Mapping[str, Any], settings: Settings) -> Iterator[Finding]:
+    """Report each program within a port range of the cloud, which the role firewall will close to other clients."""
+    ranges = [
+        port for port in settings.series.ports if port.last and listening(port, set(settings.parts.get(name, ())))
+    ]
+    for listener in facts.get("listeners") or ():
+        number = listener["port"]
+        if listener["protocol"] != "tcp" or listener["address"].startswith("127.") or listener["program"] == "sshd":
+            continue
+        if port := next((one for one in ranges if (one.number or 0) <= number <= (one.last or 0)), None):
+            problem = (
+                f"{describe_listener(listener)} listens on it, and the cloud's firewall will restrict the range "
+                f"{port.number}-{port.last} ({port.purpose})"
+            )
+            yield Finding(f"port {number}/tcp", "", name, problem, "list its clients in one_trusted_sources")
 
 
 def _blocks(listener: Listener, claim: Claim) -> bool:

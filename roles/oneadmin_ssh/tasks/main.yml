@@ -13,6 +13,7 @@
   nebula.ha.ssh_client:
     user: oneadmin
     path: /var/lib/one/.ssh/id_rsa
+    key_only: "{{ __preflight_facts.facts.sshd.usepam | default([]) == ['no'] }}"
     author: nebula.ha.oneadmin_ssh
     known_hosts: "{{ __oneadmin_ssh_play_hosts | nebula.ha.ssh_blocks('known_hosts', hostvars) | combine(__oneadmin_ssh_removed_blocks) }}"
   register: __oneadmin_ssh_pair

@@ -2,6 +2,7 @@
 """A user's key pair and the known hosts, with the real ssh-keygen."""
 
 import getpass
+import os
 import stat
 import subprocess
 
@@ -74,3 +75,17 @@ def test_known_hosts_keeps_other_lines_and_hosts(apply, tmp_path):
     apply(known_hosts={"a": "a key", "b": "b key"})
     apply(known_hosts={"a": ""})
     assert (tmp_path / "known").read_text() == "own line\n# BEGIN b, written by x\nb key\n# END b, written by x\n"
+
+
+@pytest.mark.parametrize(("field", "unlocked"), [("!", True), ("!*", True), ("*", False), ("!$y$made-up", False)])
+def test_account_without_a_password_is_unlocked_for_keys(apply, tmp_path, monkeypatch, field, unlocked):
+    user, log = getpass.getuser(), tmp_path / "log"
+    (tmp_path / "shadow").write_text(f"other:!:1::::::\n{user}:{field}:1::::::\n")
+    (tmp_path / "usermod").write_text(f'#!/bin/sh\necho "$@" >>{log}\n')
+    (tmp_path / "usermod").chmod(0o755)
+    monkeypatch.setenv("PATH", f"{tmp_path}:{os.environ['PATH']}")
+    monkeypatch.setattr(ssh_client, "SHADOW", str(tmp_path / "shadow"))
+    apply()
+    assert (apply(key_only=True, check=True)["changed"], log.exists()) == (unlocked, False)
+    assert (apply(key_only=True)["changed"], log.exists()) == (unlocked, unlocked)
+    assert not unlocked or log.read_text() == f"--password * {user}\n"

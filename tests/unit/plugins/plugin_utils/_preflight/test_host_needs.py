@@ -266,3 +266,10 @@ def test_mtus_are_compared_within_each_subnet():
     assert compare(1500, 1500, 1500) == []
     (warning,) = compare(9000, 9000, 1500)
     assert "1500 on one3 (eno1); 9000 on one1 (eno1), one2 (eno1)" in warning
+
+
+def test_exporter_that_the_firewall_will_cut_off_gets_a_warning_before_the_first_run():
+    exporter = {"listeners": [SSHD, listener(9100, "node_exporter", ""), listener(9200, "java", "", "127.0.0.1")]}
+    assert errors(**exporter) == warnings(deployed=True, **exporter) == warnings(only("caches"), **exporter) == []
+    (warning,) = warnings(**exporter)
+    assert "one3: port 9100/tcp: node_exporter listens" in warning and "one_trusted_sources" in warning

@@ -1,0 +1,1 @@
+../../../../plugin_utils/_preflight/host_restrictions.py
