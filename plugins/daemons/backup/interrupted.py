@@ -30,7 +30,7 @@ CLEAN_UP = """
 rm -rf {directory}/backup
 pgrep -f '{pattern}' >/dev/null && echo busy && exit
 virsh="virsh --connect qemu:///system"
-$virsh domjobinfo one-{id} 2>/dev/null | grep -q 'Operation: *Backup' && $virsh domjobabort one-{id}
+LC_ALL=C $virsh domjobinfo one-{id} 2>/dev/null | grep -q 'Operation: *Backup' && $virsh domjobabort one-{id}
 true
 """
 

@@ -20,6 +20,8 @@
       - --option=Dir::Etc::sourceparts=-
       - --option=APT::Get::List-Cleanup=false
       - --option=APT::Update::Error-Mode=any
+  environment:
+    LC_ALL: C
   changed_when: true
   register: __repository_update
   # apt-get does not wait for the lists lock, which apt-daily can hold for minutes on a freshly booted host.

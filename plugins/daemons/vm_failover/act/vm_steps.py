@@ -203,7 +203,7 @@ def _key(step: Step, guest: Guest) -> tuple[Action, int, int]:
 def _abort_backup_job(step: Step, guest: Guest) -> None:
     """End the job that an orphaned backup has left in libvirt, which would reject the VM's next backup or migration."""
     domain = f"one-{guest.id}"
-    has_job = f"{ssh.VIRSH} domjobinfo {domain} | grep -q 'Operation: *Backup'"
+    has_job = f"LC_ALL=C {ssh.VIRSH} domjobinfo {domain} | grep -q 'Operation: *Backup'"
     ssh.run(step.node.name, f"{has_job} && {ssh.VIRSH} domjobabort {domain}")
 
 
