@@ -174,6 +174,7 @@ SOAK = [
     Step("contract-whole", python("-m", "tests.contract"), alone=True),
     *(scenario(name, suffix="soak", markers=EVERY) for name in WITH_SOAK_TESTS),
     scenario("everyday", suffix="soak", markers=EVERY),
+    scenario("first-install", suffix="soak", markers=EVERY),
     scenario("own-kernel", "NEBULA_SNAPSHOT=converged", suffix="soak", markers=EVERY),
     scenario("control-plane-failover", "DRILL_PROFILES=fast", suffix="fast", markers=EVERY),
     scenario("interrupted-deploy", "KILLED_TRIALS=20", suffix="often"),

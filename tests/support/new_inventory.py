@@ -49,11 +49,20 @@ class Operator:
         return self.lab.folder / "inventory"
 
     @property
+    def sudo_password(self) -> Path:
+        """The file with the password of the user admin, which only hardened hosts have."""
+        return self.lab.folder / "sudo-password"
+
+    @property
     def endpoints(self) -> dict[str, str]:
         return {host.name: f"http://{host.address}:2633/RPC2" for host in self.lab.hosts}
 
     def init(self, **variables: object) -> Run:
         """Write a new inventory from the hosts' addresses, what the lab requires, and these variables."""
+        return self.try_init(**variables).must_succeed()
+
+    def try_init(self, **variables: object) -> Run:
+        """Run `init`, which may refuse the hosts."""
         shutil.rmtree(self.inventory, ignore_errors=True)
         given = {
             "init_inventory": str(self.inventory),
@@ -68,8 +77,9 @@ class Operator:
             **variables,
         }
         addresses = Path("".join(f"{host.address}," for host in self.lab.hosts))
-        options = (f"--user={USER}", f"--private-key={self.lab.key}", f"--extra-vars={json.dumps(given)}")
-        return self._run("init", addresses, *options).must_succeed()
+        user = "admin" if self.sudo_password.exists() else USER
+        options = (f"--user={user}", f"--private-key={self.lab.key}", f"--extra-vars={json.dumps(given)}")
+        return self._run("init", addresses, *options)
 
     def init_with_guest(self, **variables: object) -> Run:
         """Accept the proposal, with the lab's guest for Debian's cloud image, which the lab cannot download."""
@@ -84,6 +94,8 @@ class Operator:
     def _run(self, playbook: str, inventory: Path, *options: str) -> Run:
         """Run a playbook, and append its messages, changes and failures to a log in tests/output."""
         access.close_masters(self.lab.masters)  # a shared connection to a host that has lost power would hang
+        if self.sudo_password.exists():
+            options += (f"--become-password-file={self.sudo_password}",)
         with pytest.MonkeyPatch.context() as environment:
             environment.delenv("ANSIBLE_VAULT_PASSWORD_FILE", raising=False)  # belongs to the lab's own inventory
             environment.setenv("ANSIBLE_CONFIG", str(self.checkout / "ansible.cfg"))

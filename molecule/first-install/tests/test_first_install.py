@@ -2,6 +2,11 @@
 
 from __future__ import annotations
 
+import re
+import secrets
+import shlex
+from pathlib import Path
+
 import pytest
 
 from tests.support.backup.steps import ask, terminate
@@ -32,6 +37,22 @@ def deploy(operator: Operator) -> None:
 @pytest.fixture
 def deployed(operator: Operator) -> cloud.Site:
     return operator.connect()
+
+
+@pytest.mark.soak
+def test_0_hardened_hosts_are_refused_until_the_advice_is_followed(operator: Operator) -> None:
+    """The later stages then run on these hosts."""
+    password, script = secrets.token_hex(8), (Path(__file__).parents[1] / "harden.sh").read_text()
+    for machine in operator.machines.values():
+        machine.check_output(f"echo {password} | sh -c {shlex.quote(script)}")
+    operator.sudo_password.write_text(password)
+    refusal = "\n".join(operator.try_init().failures)
+    assert "AllowUsers" in refusal and "mounted with noexec" in refusal, refusal
+    commands = set(re.findall(r"`([^`]*sudo [^`]*)`", refusal))
+    assert len(commands) == 2, refusal
+    for machine in operator.machines.values():
+        machine.check_output(" && ".join(commands))
+        assert "noexec" in machine.mount_point("/var/tmp").options  # noqa: S108
 
 
 def test_1_init_writes_an_inventory_for_blank_hosts(operator: Operator) -> None:
