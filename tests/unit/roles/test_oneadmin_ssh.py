@@ -19,9 +19,11 @@ def test_check_mode_predicts_the_ssh_key_of_a_new_host(tmp_path):
     }
     play = role_play("oneadmin_ssh").replace("gather_facts: false", "gather_facts: true")
     hosts = {"old": {"one_address": "192.0.2.1"}, "new": {"one_address": "192.0.2.2"}}
+    hosts["old"]["__preflight_facts"] = {"facts": {"sshd": {"usepam": ["no"]}}}
     calls = run_play(tmp_path, play, hosts, results, "--check", oneadmin_ssh_packages=["common"], one_leaving=["gone"])
     old, new = ({module: given for host, module, given in calls if host == name} for name in hosts)
     assert (list(old), list(new)) == (["setup", "ssh_client", "text_blocks"], ["setup", "stat", "ssh_client"])
+    assert (old["ssh_client"]["key_only"], new["ssh_client"]["key_only"]) == (True, False)
     assert old["ssh_client"]["known_hosts"] == {
         "old": "old,192.0.2.1 ssh-rsa AAAh\n",
         "new": "new,192.0.2.2 ssh-rsa AAAh\n",

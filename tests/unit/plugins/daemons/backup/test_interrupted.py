@@ -1,5 +1,6 @@
 """The backups that died with an earlier leader are failed, and no other operation is."""
 
+import subprocess
 from dataclasses import replace
 from unittest.mock import Mock, call
 
@@ -43,3 +44,14 @@ def test_abandoned_restore_ends_once_with_the_result_that_its_disks_show(monkeyp
     for _poll in range(interrupted.POLLS + 1):
         recovery.poll()
     assert [one.args[2] for one in zone.call.call_args_list if one.args[0] == "one.vm.recover"] == recoveries
+
+
+def test_backup_job_is_aborted_on_a_node_with_another_language(tmp_path):
+    (tmp_path / "virsh").write_text(
+        '#!/bin/sh\ncase $3,$LC_ALL in domjobinfo,C) echo "Operation: Backup";; '
+        'domjobinfo,*) echo "Vorgang: Sicherung";; *) echo "$3 $4";; esac\n'
+    )
+    (tmp_path / "virsh").chmod(0o755)
+    script = interrupted.CLEAN_UP.format(directory=tmp_path, pattern="no-such-process", id=7)
+    environment = {"PATH": f"{tmp_path}:/usr/bin:/bin", "LANG": "de_DE.UTF-8"}
+    assert subprocess.check_output(["sh"], input=script, env=environment, text=True) == "domjobabort one-7\n"
