@@ -22,6 +22,9 @@ main(sys.argv[1:])
 
 
 class Gate:
+    # Python statements that run first in the gate's process, to scale a limit down.
+    prelude = ""
+
     def __init__(self, directory: Path, oned: str, oneflow: str, address="127.0.0.1", ports=(), **settings) -> None:
         self.directory, self.address = directory, address
         self.public, self.services = ports or (free_port(address), free_port(address))
@@ -43,7 +46,7 @@ class Gate:
         self.start()
 
     def start(self) -> None:
-        command = [sys.executable, "-c", LAUNCHER, self.directory / "config.json"]
+        command = [sys.executable, "-c", self.prelude + LAUNCHER, self.directory / "config.json"]
         self.process = subprocess.Popen(command, cwd=ROOT, stdin=self._sockets[0], stdout=self._sockets[1])
 
     def read_status(self) -> dict:

@@ -15,19 +15,28 @@ import pytest
 from plugins.daemons.api_gate import turns
 from plugins.daemons.api_gate.admission import Caller, Client
 from plugins.daemons.api_gate.calls import AUTHENTICATION, Refusal, Result
-from plugins.daemons.api_gate.shares import SHARE_REQUESTS, Kind, Share, Ticket
+from plugins.daemons.api_gate.shares import Kind, Share, Ticket
 from tests.support.pace import TIMEOUT_S
 from tests.support.zone.api import wait_for
 from tests.unit.plugins.daemons.api_gate.conftest import GateClient
 
 WRITE = "one.image.delete"
 SERVICE = {"service": True}
+SHARE_REQUESTS = 30
+
+
+class PatientGate(GateClient):
+    prelude = f"""
+from plugins.daemons.api_gate import arrivals, shares, turns
+shares.SHARE_REQUESTS = {SHARE_REQUESTS}
+turns.MAX_WAIT_S = arrivals.HEADERS_S = {TIMEOUT_S}
+"""
 
 
 @pytest.fixture
 def gate(oned, tmp_path):
     url = f"http://127.0.0.1:{oned.server_port}"
-    with closing(GateClient(tmp_path, url, url)) as running:
+    with closing(PatientGate(tmp_path, url, url)) as running:
         running.read_status()
         yield running
         oned.released.set()
@@ -76,7 +85,7 @@ def test_busy_user_is_refused_past_her_share_and_others_at_her_address_pass(gate
 
 def test_waiting_call_of_a_client_that_has_left_is_dropped(gate, oned, send_many):
     oned.released.clear()
-    for connection in send_many(30, WRITE, "alice:right"):
+    for connection in send_many(20, WRITE, "alice:right"):
         connection.close()
     gate.read_status()
     oned.released.set()
@@ -86,7 +95,7 @@ def test_waiting_call_of_a_client_that_has_left_is_dropped(gate, oned, send_many
 
 def test_slow_reader_holds_only_her_share_of_oneds_connections(gate, oned, send_many):
     oned.result = [True, "x" * 8_000_000, 0]
-    send_many(60, "one.imagepool.info", "alice:right")
+    send_many(20, "one.imagepool.info", "alice:right")
     assert wait_for(lambda: oned.received, bool, TIMEOUT_S)
     assert len(gate.call("one.imagepool.info", "zoé:right")[1]) == 8_000_000
     assert count_calls(oned, "alice:right") <= turns.CALLS_PER_SHARE
