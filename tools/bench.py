@@ -17,6 +17,7 @@
     python tools/bench.py aged            the slowest write in a new cloud and after three years; needs ONE_SOURCE
     python tools/bench.py scale           the HA manager with 50 nodes and 2,000 VMs; needs no lab
     python tools/bench.py failover        a simulated node with 30 VMs and a dead BMC fails and returns; needs no lab
+    python tools/bench.py imports         users' confined imports of images beside the driver's; needs ONE_SOURCE
     python tools/bench.py gateway         100 gateways between namespaces: idle cost, throughput, failover; needs no lab
     python tools/bench.py suite           make test, compared with the commit LONG_SUITE
     python tools/bench.py site [LAYOUT]   site.yml without changes, compared with a baseline; see bench_site.py
@@ -65,6 +66,7 @@ STEPS = {
     "gate": "everyday-soak",
     "fairness": "everyday",
     "web": "everyday",
+    "imports": "everyday-soak",
 }
 # The timing profile that molecule deploys comes first, because each further profile costs a run of site.yml.
 PROFILES = "default:10,fast:10,upstream:3"
@@ -87,6 +89,8 @@ GATE_EXTRA_MS, GATE_THROUGHPUT, GATE_MIB = 5, 0.8, 60
 FAIRNESS_RATIO = 3
 # The target for a request of the web interface, as a multiple of its API call.
 WEB_RATIO = 3
+# The target for a confined import, as a multiple of the driver's.
+IMPORT_RATIO = 1.3
 # The target for a guest's pause during a snapshot or a backup, whatever the size of its disks.
 SNAPSHOT_PAUSE_S = 2.0
 # The targets for a failover of twelve VMs: the last one's seconds, and those of the most important against a single VM.
@@ -367,6 +371,15 @@ def web() -> bool:
     return passed and all(request <= WEB_RATIO * call for request, call in record.values())
 
 
+def imports() -> bool:
+    """Measure the import of users' images. Return whether all tests passed and the target was met."""
+    passed, (record,) = trials("imports", {"PYTEST_ADDOPTS": "-k 'test_0_install or test_images_cost'"})
+    rows = [["IMAGE", "CONFINED S", "DRIVER S", "RATIO"]]
+    rows += [[image, str(ours), str(theirs), f"{ours / theirs:.2f}"] for image, (ours, theirs) in record.items()]
+    print(f"\nImports of images (target: {IMPORT_RATIO} times the driver's)", *aligned(rows), sep="\n")
+    return passed and all(ours <= IMPORT_RATIO * theirs for ours, theirs in record.values())
+
+
 def simulate(module: str) -> int:
     """Measure the HA manager in a network namespace, where it may ping and can reach nothing but its mocks."""
     script = 'ip link set lo up && echo 0 0 >/proc/sys/net/ipv4/ping_group_range && exec "$0" -m "$1"'
@@ -446,6 +459,7 @@ def main(arguments: Sequence[str]) -> int:
         gate,
         fairness,
         web,
+        imports,
     ):
         if list(arguments) == [benchmark.__name__]:
             return 0 if benchmark() else 1

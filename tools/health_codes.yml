@@ -115,6 +115,7 @@ bmc_failed: A front-end cannot query a node's BMC, nor fence with it.
 bmc_mismatch: A BMC reports its running node as off, so failover could run VMs twice.
 services_missing: A service such as OneFlow or OneGate does not respond on the leader.
 services_elsewhere: A follower runs a service that only the leader should.
+image_imports_down: A front-end cannot start the sandboxes for users' images, so it would refuse them as the leader.
 patch_missing: OpenNebula's files lack a workaround, as after a package update. Run `site`.
 ldap_unavailable: No server of a directory works, so its users cannot log in.
 ldap_server_failed: Logins skip a failed directory server, and use another.

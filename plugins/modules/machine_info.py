@@ -269,7 +269,7 @@ looks:
       login, issuers, ldap, failover, bmcs, ha_manager, protection and mail (front-end), libvirt and vm_filter (node),
       monitoring, backup, patches, and share, cephfs, ceph, blocklist and ceph_cluster (storage).
     - Where they apply, there are also raid, bonds, smart, api_gate, gateway, segments, networks, clock, conntrack,
-      scheduler and ceph_crashes.
+      scheduler, image_sandboxes and ceph_crashes.
     - The probe missed lists the hosts that were absent in a run, if there are any.
     - The probe processes lists the hung processes, if there are any.
   returned: always

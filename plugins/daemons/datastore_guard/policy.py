@@ -18,6 +18,7 @@ from xml.etree.ElementTree import Element, ParseError, fromstring
 ADMINISTRATOR = "0"
 # The backup service sets this restricted attribute.
 RETENTION = "IMAGE/TEMPLATE/NEBULA_HA_RETAINED"
+BACKUP_ORIGIN = "IMAGE/TEMPLATE/FROM_BACKUP_DS"
 BACKUP_DRIVERS = ("restic", "rsync")
 BACKUP_SCHEME = re.compile(r"(restic|rsync)[+:]")
 # INCREMENT:SNAPSHOT. restic accepts any prefix of an ID, with which a user could find IDs digit by digit.
@@ -94,10 +95,10 @@ class Policy:
 
     def _check_copy(self, root: Element) -> None:
         url = _check_path(root)
-        datastore = url["datastore"] if url else root.findtext("IMAGE/TEMPLATE/FROM_BACKUP_DS")
-        if ADMINISTRATOR in (root.findtext("IMAGE/UID"), root.findtext("IMAGE/GID")):
+        datastore = url["datastore"] if url else root.findtext(BACKUP_ORIGIN)
+        if is_administrators(root):
             return
-        _check_local_file(root)
+        check_local_file(root)
         if datastore is None:
             return
         user = root.findtext("IMAGE/UNAME")
@@ -105,6 +106,11 @@ class Policy:
         grants = (grant for grant in self._expiry if (grant.user, grant.datastore) == (user, datastore))
         if not any(snapshots <= grant.snapshots for grant in grants):
             raise RefusedError("An image cannot be copied from a backup directly. Use oneimage restore.")
+
+
+def is_administrators(root: Element) -> bool:
+    """Return whether an image belongs to oneadmin or to that group."""
+    return ADMINISTRATOR in (root.findtext("IMAGE/UID"), root.findtext("IMAGE/GID"))
 
 
 def _parse(request: str) -> Element:
@@ -145,7 +151,7 @@ def _check_path(root: Element) -> re.Match[str] | None:
     return url
 
 
-def _check_local_file(root: Element) -> None:
+def check_local_file(root: Element) -> None:
     """Admit a host's file only if it is an upload, or in a directory that the operator has added to SAFE_DIRS."""
     path = _read_attribute(root, "PATH")
     # An operator who has changed the default of RESTRICTED_DIRS offers the other directories on purpose.

@@ -11,6 +11,7 @@ from __future__ import annotations
 import base64
 import binascii
 import os
+import re
 import subprocess
 import sys
 import syslog
@@ -19,12 +20,14 @@ import time
 from collections.abc import Callable, Sequence
 from concurrent.futures import Future
 from contextlib import suppress
+from functools import partial
 from pathlib import Path
 from typing import IO, cast
 from xml.etree.ElementTree import Element, ParseError, fromstring, tostring
 
+from ...module_utils._system.sandbox import SandboxError
 from ..lib import workspace
-from . import staging
+from . import imports, sources, staging
 from .policy import BACKUP_SCHEME, Policy, RefusedError, RetainedError
 from .scratch import Scratch
 from .staging import Result
@@ -62,6 +65,7 @@ class Relay:
         self._requests, self._scratch = requests, scratch
         self._request_lock, self._response_lock = threading.Lock(), threading.Lock()
         self._workspaces = threading.Semaphore(MAX_WORKSPACES)
+        self._imports = imports.Imports()
         self._pending: dict[tuple[str, str], Future[Result]] = {}
 
     def relay_requests(self) -> None:
@@ -93,7 +97,7 @@ class Relay:
             sys.stdout.buffer.flush()
 
     def _intercept(self, line: bytes) -> bool:
-        """Take over a request if it needs a workspace."""
+        """Take over a request if it needs a workspace or a sandbox."""
         try:
             action, image, payload = line.decode("ascii").split()
             request = fromstring(base64.b64decode(payload).decode("utf-8", "replace"))
@@ -102,30 +106,45 @@ class Relay:
         # Only the leader monitors datastores, so it cleans up after its predecessor.
         if action == "MONITOR" and staging.is_local(request):
             _spawn(workspace.sweep, Path(request.findtext("DATASTORE/BASE_PATH", "")))
-        if attribute := staging.select_attribute(action, request):
-            _spawn(self._stage, action, image, request, attribute)
-        return bool(attribute)
+        is_taken = sources.needs_sandbox(action, request) or bool(staging.select_attribute(action, request))
+        if is_taken:
+            _spawn(self._answer, action, image, request)
+        return is_taken
 
-    def _stage(self, action: str, image: str, request: Element, attribute: str) -> None:
+    def _answer(self, action: str, image: str, request: Element) -> None:
+        drive = partial(self._drive, action, image)
+        try:
+            if not sources.needs_sandbox(action, request):
+                result = drive(request)
+            elif action == "STAT":
+                result = self._imports.measure(request, drive)
+            else:
+                result = self._imports.copy(request, image, drive)
+        except (RefusedError, SandboxError, OSError, ValueError, re.error) as error:
+            syslog.syslog(syslog.LOG_WARNING, f"Refused {action} {image}: {error}")
+            result = Result(False, str(error))
+        self._respond(f"{action} {'SUCCESS' if result.succeeded else 'FAILURE'} {image} {result.text}\n".encode())
+        if action == "CP":
+            staging.delete_upload(request)
+
+    def _drive(self, action: str, image: str, request: Element) -> Result:
+        """Have the driver carry out a request, in a workspace if it needs one."""
+
         def submit(changed: Element) -> Future[Result]:
             response = self._pending[action, image] = Future()
             payload = base64.b64encode(tostring(changed, encoding="unicode").encode()).decode()
             self._forward(f"{action} {image} {payload}\n".encode())
             return response
 
+        if not (attribute := staging.select_attribute(action, request)):
+            return submit(request).result()
         began = time.monotonic()
-        try:
-            with self._workspaces:
-                result = staging.run(request, image, attribute, submit)
-            restores = BACKUP_SCHEME.match(request.findtext("IMAGE/PATH", ""))
-            if restores and not result.succeeded and self._scratch.last_eviction > began:
-                result = Result(False, workspace.describe_shortage(self._scratch.path))
-        except (RefusedError, OSError) as error:
-            syslog.syslog(syslog.LOG_WARNING, f"Refused {action} {image}: {error}")
-            result = Result(False, str(error))
-        self._respond(f"{action} {'SUCCESS' if result.succeeded else 'FAILURE'} {image} {result.text}\n".encode())
-        if action == "CP":
-            staging.delete_upload(request)
+        with self._workspaces:
+            result = staging.run(request, image, attribute, submit)
+        restores = BACKUP_SCHEME.match(request.findtext("IMAGE/PATH", ""))
+        if restores and not result.succeeded and self._scratch.last_eviction > began:
+            return Result(False, workspace.describe_shortage(self._scratch.path))
+        return result
 
 
 def _sweep_local_datastores() -> None:

@@ -32,6 +32,7 @@ REMOTES = "/var/lib/one/remotes"
 UPLOADS = f"{DEFAULT_DIRECTORY}/sunstone"
 BASE_PATH, STAGING_DIR, BRIDGE_LIST = "BASE_PATH", "TEMPLATE/STAGING_DIR", "TEMPLATE/BRIDGE_LIST"
 SSH = ssh_command("--", connect_s=60, alive_s=30, shared=False)
+LOCALHOST = "localhost"
 HEARTBEAT_S = 10.0
 COMMAND_NOT_FOUND = 127
 # Read at startup, because an update deletes this version's files before oned restarts.
@@ -47,11 +48,21 @@ class Result(NamedTuple):
     text: str
 
 
-def _read(request: Element, name: str) -> str:
+class Plan(NamedTuple):
+    """A workspace's parent directory, its place for messages, and the command that provides it."""
+
+    parent: str
+    place: str
+    command: list[str]
+
+
+def read(request: Element, name: str) -> str:
+    """Return a value of the request's datastore."""
     return request.findtext(f"DATASTORE/{name}", "").strip()
 
 
-def _write(request: Element, name: str, value: str) -> None:
+def write(request: Element, name: str, value: str) -> None:
+    """Set a value of the request's datastore."""
     element = request
     for tag in ("DATASTORE", *name.split("/")):
         child = element.find(tag)
@@ -61,13 +72,13 @@ def _write(request: Element, name: str, value: str) -> None:
 
 def is_local(request: Element) -> bool:
     """Return whether the driver writes straight into the datastore's directory on this host."""
-    mounts_itself = _read(request, "TEMPLATE/NFS_AUTO_ENABLE").lower() == "yes"
-    return _read(request, "DS_MAD") == "fs" and not _read(request, BRIDGE_LIST) and not mounts_itself
+    mounts_itself = read(request, "TEMPLATE/NFS_AUTO_ENABLE").lower() == "yes"
+    return read(request, "DS_MAD") == "fs" and not read(request, BRIDGE_LIST) and not mounts_itself
 
 
 def select_attribute(action: str, request: Element) -> str:
     """Return the attribute that names the directory in which an action writes; empty if it needs no workspace."""
-    driver = _read(request, "DS_MAD")
+    driver = read(request, "DS_MAD")
     # For a saved disk, MKFS only chooses the name.
     if action == "MKFS" and request.findtext("IMAGE/FORMAT") == "save_as":
         return ""
@@ -75,7 +86,7 @@ def select_attribute(action: str, request: Element) -> str:
         return BASE_PATH if action in ("CP", "MKFS", "CLONE") else ""
     formats = action == "MKFS" and driver == "ceph" and request.findtext("IMAGE/FS")
     copies = action == "CP" and driver in ("ceph", "fs")
-    return STAGING_DIR if (formats or copies) and _read(request, BRIDGE_LIST) else ""
+    return STAGING_DIR if (formats or copies) and read(request, BRIDGE_LIST) else ""
 
 
 def _ask_driver(file: str, script: str, *arguments: str) -> str:
@@ -84,36 +95,44 @@ def _ask_driver(file: str, script: str, *arguments: str) -> str:
     return subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False).stdout.strip()
 
 
-def _read_setting(request: Element, name: str) -> str:
+def read_setting(request: Element, name: str) -> str:
     """Return a datastore's attribute, or the Ceph driver's default for it."""
-    if (value := _read(request, f"TEMPLATE/{name}")) or _read(request, "DS_MAD") != "ceph":
+    if (value := read(request, f"TEMPLATE/{name}")) or read(request, "DS_MAD") != "ceph":
         return value
     return _ask_driver("etc/datastore/ceph/ceph.conf", f'echo "${name}"')
 
 
 def _pin_bridge(request: Element, image: str) -> str:
     """Choose a host as the driver would, and leave it no other."""
-    host = _read(request, BRIDGE_LIST)
+    host = read(request, BRIDGE_LIST)
     if len(host.split()) > 1:
         host = _ask_driver("datastore/libfs.sh", 'BRIDGE_LIST=$1; get_destination_host "$2"', host, image)
     if not host:
         raise RefusedError("All hosts in the datastore's BRIDGE_LIST are offline, disabled or in error.")
-    _write(request, BRIDGE_LIST, host)
+    write(request, BRIDGE_LIST, host)
     return host
 
 
-def _plan(request: Element, image: str, attribute: str) -> tuple[str, list[str]]:
-    """Return the workspace's parent directory, and the command that provides it."""
+def plan_here(parent: str, publish: bool) -> Plan:
+    """Return a workspace on this host. With `publish`, its files move to `parent` on success."""
+    return Plan(parent, parent, [sys.executable, "-I", "-c", PROGRAM, json.dumps([parent, publish, [], os.getpid()])])
+
+
+def name_rbd_image(request: Element, image: str) -> list[str]:
+    """Return the options with which rbd finds a new image of a Ceph datastore."""
+    access = read_access(lambda path: read(request, path), "TEMPLATE/")
+    return [*access, f"{read_setting(request, 'POOL_NAME')}/one-{image}"]
+
+
+def plan(request: Element, image: str, attribute: str) -> Plan:
+    """Return the workspace on the host that writes to the datastore."""
     if attribute == BASE_PATH:
-        parent = _read(request, BASE_PATH)
-        return parent, [sys.executable, "-I", "-c", PROGRAM, json.dumps([parent, True, []])]
-    parent, rbd = _read_setting(request, "STAGING_DIR") or DEFAULT_DIRECTORY, []
-    if _read(request, "DS_MAD") == "ceph":
-        rbd = read_access(lambda path: _read(request, path), "TEMPLATE/")
-        rbd.append(f"{_read_setting(request, 'POOL_NAME')}/one-{image}")
+        return plan_here(read(request, BASE_PATH), publish=True)
+    parent, host = read_setting(request, "STAGING_DIR") or DEFAULT_DIRECTORY, _pin_bridge(request, image)
+    rbd = name_rbd_image(request, image) if read(request, "DS_MAD") == "ceph" else []
     # Also for localhost, where the program then outlives a killed oned, as the driver's commands do.
-    command = shlex.join(["python3", "-I", "-c", PROGRAM, json.dumps([parent, False, rbd])])
-    return parent, [*SSH, _pin_bridge(request, image), command]
+    options = [parent, False, rbd, os.getpid() if host == LOCALHOST else 0]
+    return Plan(parent, host, [*SSH, host, shlex.join(["python3", "-I", "-c", PROGRAM, json.dumps(options)])])
 
 
 def _receive(output: IO[bytes]) -> dict[str, str]:
@@ -127,8 +146,19 @@ def _receive(output: IO[bytes]) -> dict[str, str]:
 
 def run(request: Element, image: str, attribute: str, submit: Callable[[Element], Future[Result]]) -> Result:
     """Have the driver carry out a request in a workspace, which is gone on return."""
-    parent, command = _plan(request, image, attribute)
-    lost = f"The connection to {_read(request, BRIDGE_LIST) or parent}, where the image is prepared, failed. Try again."
+
+    def begin(directory: str) -> Future[Result]:
+        if directory:
+            write(request, attribute, directory)
+        return submit(request)
+
+    return work_in(plan(request, image, attribute), begin)
+
+
+def work_in(space: Plan, begin: Callable[[str], Future[Result]]) -> Result:
+    """Keep a workspace until the work has ended that `begin` starts in it. Its path is empty if the host has none."""
+    parent, place, command = space
+    lost = f"The connection to {place}, where the image is prepared, failed. Try again."
     with _LOGINS:
         process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0)
         orders, output = cast(IO[bytes], process.stdin), cast(IO[bytes], process.stdout)
@@ -137,10 +167,9 @@ def run(request: Element, image: str, attribute: str, submit: Callable[[Element]
         if "name" not in offer:
             # An operator's own bridge host may lack Python.
             if process.wait() == COMMAND_NOT_FOUND:
-                return submit(request).result()
+                return begin("").result()
             raise RefusedError(offer.get("error", lost))
-        _write(request, attribute, f"{parent}/{offer['name']}")
-        response = submit(request)
+        response = begin(f"{parent}/{offer['name']}")
         with suppress(BrokenPipeError), orders:
             while not wait([response], HEARTBEAT_S).done:
                 orders.write(b"\n")

@@ -86,7 +86,10 @@ def must_yield(path: Path, parent: Path) -> bool:
     if measure(parent).spare >= 0:
         return False
     rivals = [*parent.glob(f"{PREFIX}*"), *parent.glob(f"{SCRATCH}/*")]
-    is_next = max(rivals, key=count_bytes, default=path) == path and all(one.suffix != DELETING for one in rivals)
+    # A rival that is renamed for its deletion meanwhile counts as empty, but still has its space.
+    is_next = max(rivals, key=count_bytes, default=path) == path and all(
+        one.suffix != DELETING and (one.suffix == LOCK or os.path.lexists(one)) for one in rivals
+    )
     # A rival may have made room meanwhile.
     space = measure(parent)
     return space.free < space.reserve * (1 if is_next else CRITICAL)
@@ -103,15 +106,18 @@ def find_users(path: Path) -> Iterator[int]:
                         yield int(pid)
 
 
-def discard(path: Path, block: bool = False) -> None:
-    """Delete a file or tree, and kill its users, which would keep the space. `block` prevents a new directory."""
+def discard(path: Path, block: bool = False, spared: int = 0) -> None:
+    """Delete a file or tree, and kill its users, which would keep the space. `block` prevents a new directory.
+
+    The process `spared` closes its files itself when the directory is gone.
+    """
     doomed = path if path.suffix == DELETING else path.with_name(path.name + DELETING)
     with suppress(FileNotFoundError):
         path.rename(doomed)
     if block:
         with suppress(OSError):
             path.touch()
-    for pid in find_users(doomed):
+    for pid in set(find_users(doomed)) - {spared}:
         with suppress(OSError):
             os.kill(pid, signal.SIGKILL)
     # The driver unpacks users' archives, whose directories may have any mode.
@@ -131,7 +137,7 @@ def sweep(parent: Path) -> None:
                 if path.suffix != LOCK and path.lstat().st_uid == os.getuid():
                     with os.fdopen(_open_lock(path)) as lock:
                         fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
-                        discard(path)
+                        discard(path, spared=os.getpid())
                         path.with_suffix(LOCK).unlink()
 
 
@@ -164,7 +170,7 @@ def _report(**values: str) -> None:
         os.write(1, f"{json.dumps(values)}\n".encode())
 
 
-def _supervise(directory: Path) -> bool:
+def _supervise(directory: Path, spared: int) -> bool:
     """Watch the free space until the guard has finished or is gone. Return whether the image is to be kept."""
     parent, heard, received, evicted = directory.parent, time.monotonic(), b"", False
     while True:
@@ -175,16 +181,16 @@ def _supervise(directory: Path) -> bool:
         elif time.monotonic() - heard > HEARTBEAT_TIMEOUT_S:
             break
         if not evicted and must_yield(directory, parent):
-            discard(directory, block=True)
+            discard(directory, block=True, spared=spared)
             evicted = True
     if evicted or must_yield(directory, parent):
-        discard(directory)
+        discard(directory, spared=spared)
         _report(error=describe_shortage(parent))
         return False
     return received == KEEP.encode()
 
 
-def provide(parent: Path, publish: bool, rbd: Sequence[str]) -> None:
+def provide(parent: Path, publish: bool, rbd: Sequence[str], spared: int = 0) -> None:
     """Provide a workspace. With `publish`, its files move to `parent` on success. `rbd` is removed on failure."""
     parent.mkdir(parents=True, exist_ok=True)
     sweep(parent)
@@ -202,21 +208,21 @@ def provide(parent: Path, publish: bool, rbd: Sequence[str]) -> None:
             fcntl.flock(lock, fcntl.LOCK_EX)
         directory.mkdir(0o700)
         _report(name=directory.name)
-        if _supervise(directory):
+        if _supervise(directory, spared):
             for file in list(directory.iterdir()) if publish else []:
                 file.rename(parent / file.name)
             undo = False
             _report(outcome=KEEP)
     finally:
-        discard(directory)
+        discard(directory, spared=spared)
         directory.with_suffix(LOCK).unlink(missing_ok=True)
         if undo:
             _remove_rbd_image(rbd)
 
 
 if __name__ == "__main__":
-    _parent, _publish, _rbd = json.loads(sys.argv[1])
+    _parent, *_options = json.loads(sys.argv[1])
     try:
-        provide(Path(_parent), _publish, _rbd)
+        provide(Path(_parent), *_options)
     except OSError as _error:
         _report(error=f"{_parent} on {socket.gethostname()} is unusable: {_error.strerror}. Tell your administrator.")

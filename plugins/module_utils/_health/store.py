@@ -27,7 +27,7 @@ DIRECTORY = "/run/nebula-status"
 INVOCATIONS = "/run/systemd/units"
 # The cloud's units, except those that a timer or a request starts.
 SERVICES = re.compile(
-    r"invocation:(?!nebula-(status@|leader-services|logs)|opennebula-(showback|ssh-socks-cleaner))"
+    r"invocation:(?!nebula-(status@|image-|leader-services|logs)|opennebula-(showback|ssh-socks-cleaner))"
     r"(opennebula|nebula-|ceph|chrony|haproxy|keepalived|libvirt|maria|memcached)"
 )
 # Others know of a failure before the next probe: the health agent, the HA manager and HAProxy.

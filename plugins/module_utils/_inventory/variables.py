@@ -25,6 +25,7 @@ from urllib.parse import quote, unquote_to_bytes, urlsplit
 from .._backup.location import parse_location
 from .._backup.schedule import parse_time, parse_times, parse_window
 from .._monitoring.config import IMPLICIT_TLS_PORT
+from .._network.destinations import parse_mirror
 from .._network.proxy import parse_network
 from .._opennebula.overrides import FILES, read_settings
 from .._opennebula.rebalancing import OFF
@@ -409,6 +410,18 @@ def proxy_exceptions(value: Any) -> List[str]:
     return list(dict.fromkeys(found))
 
 
+def mirrors(value: Any) -> List[str]:
+    """Read servers and networks. A URL stands for its host and port."""
+    found = []
+    for entry in texts(value):
+        try:
+            found.append(parse_mirror(entry))
+        except ValueError:
+            fix = "write it without wildcards, as in http://mirror.example.org, 192.0.2.9:8080 or 198.51.100.0/24"
+            raise InvalidValueError(f"{entry.rpartition('@')[2]} is not a server or a network", fix) from None
+    return list(dict.fromkeys(found))
+
+
 def server_accounts(value: Any) -> Mapping[str, List[str]]:
     """Read the networks from which each account may act for other users."""
     # The error quotes no value, which may be the account's password.
@@ -506,6 +519,7 @@ BY_NAME: Mapping[str, Reader] = {
     "one_version": release,
     "one_http_proxy": proxy_url,
     "one_no_proxy": proxy_exceptions,
+    "one_image_mirrors": mirrors,
     "one_zone_name": title,
     "one_address": address,
     "one_virtual_ip": address,

@@ -1,2 +1,4 @@
 ---
 - opennebula
+- nebula-image-download.socket
+- nebula-image-convert.socket

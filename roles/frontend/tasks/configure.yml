@@ -1,6 +1,6 @@
 ---
 # Before oned.conf names the guard, because oned does not start without it.
-- name: Write oneadmin's password, oned's systemd drop-in and the datastore guard
+- name: Write oneadmin's password, oned's systemd drop-in, and the datastore guard with its sandboxes
   nebula.ha.service:
     directories:
       /var/lib/one/.one: {owner: oneadmin, group: oneadmin, mode: "0700"}
@@ -9,9 +9,21 @@
         content: "oneadmin:{{ frontend_oneadmin_password }}\n"
         owner: oneadmin
         group: oneadmin
+      # It has the HTTP proxy's password.
+      /etc/nebula-ha/image-imports.json:
+        content: "{{ lookup('nebula.ha.template', 'image-imports.json.j2') }}"
+        group: oneadmin
+        mode: "0640"
     files: >-
-      {{ __frontend_guard_files | combine(__frontend_patcher_files, __frontend_supervisor_files,
+      {{ __frontend_guard_files | combine(__frontend_sandbox_files, __frontend_patcher_files, __frontend_supervisor_files,
       {__frontend_drop_in: lookup('nebula.ha.template', 'unit.conf.j2')}) }}
+    units:
+      nebula-image-download.socket:
+        at_once: true
+        restart: [/etc/systemd/system/nebula-image-download.socket]
+      nebula-image-convert.socket:
+        at_once: true
+        restart: [/etc/systemd/system/nebula-image-convert.socket]
 
 # Before oned.conf names the optimizer, because the scheduler driver does not start without it.
 - name: Prepare rebalancing

@@ -76,6 +76,20 @@ __frontend_guard: /usr/local/lib/nebula-ha/datastore-guard/datastore_guard
 __frontend_guard_files: >-
   {{ lookup('nebula.ha.program', 'datastore_guard', directory=__frontend_guard | dirname, launchers={__frontend_guard: 'relay'},
   executable=true) }}
+__frontend_sandbox: /usr/local/lib/nebula-ha/image-sandbox/service
+__frontend_sandbox_files: >-
+  {{ lookup('nebula.ha.program', 'image_sandbox', directory=__frontend_sandbox | dirname, launchers={__frontend_sandbox: 'service'})
+  | combine(__frontend_sandbox_units) }}
+__frontend_sandbox_units:
+  /etc/systemd/system/nebula-image.slice: "{{ lookup('nebula.ha.template', 'nebula-image.slice.j2') }}"
+  /etc/systemd/system/nebula-image-download.socket: >-
+    {{ lookup('nebula.ha.template', 'nebula-image.socket.j2', template_vars={'job': 'download'}) }}
+  /etc/systemd/system/nebula-image-download@.service: >-
+    {{ lookup('nebula.ha.template', 'nebula-image@.service.j2', template_vars={'job': 'download'}) }}
+  /etc/systemd/system/nebula-image-convert.socket: >-
+    {{ lookup('nebula.ha.template', 'nebula-image.socket.j2', template_vars={'job': 'convert'}) }}
+  /etc/systemd/system/nebula-image-convert@.service: >-
+    {{ lookup('nebula.ha.template', 'nebula-image@.service.j2', template_vars={'job': 'convert'}) }}
 __frontend_patcher: /usr/local/lib/nebula-ha/patches/restore
 __frontend_patcher_files: >-
   {{ lookup('nebula.ha.program', 'patches', directory=__frontend_patcher | dirname, launchers={__frontend_patcher: 'restore'}) }}

@@ -21,6 +21,12 @@ one_http_proxy: ""
 # Domains, addresses and networks that are reached without the proxy. Loopback and the cloud's own addresses always are.
 one_no_proxy: []
 
+# The proxy refuses internal destinations itself, so it gets the names in users' image URLs instead of checked addresses.
+one_http_proxy_filters: false
+
+# Internal servers from which users may download images, as URLs, names or addresses with an optional port, or networks.
+one_image_mirrors: []
+
 # Accept the test double of the lab in place of OpenNebula.
 one_allow_standin: false
 

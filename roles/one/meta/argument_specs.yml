@@ -38,6 +38,15 @@ argument_specs:
         type: list
         elements: str
         default: []
+      one_http_proxy_filters:
+        description: The proxy refuses internal destinations itself, so it gets the names in users' image URLs instead of checked addresses.
+        type: bool
+        default: false
+      one_image_mirrors:
+        description: Internal servers from which users may download images, as URLs, names or addresses with an optional port, or networks.
+        type: list
+        elements: str
+        default: []
       one_allow_standin:
         description: Accept the test double of the lab in place of OpenNebula.
         type: bool

@@ -18,6 +18,7 @@ def write_settings(operator: Operator) -> None:
     """Declare two tenants and backups. No scheduled backup falls into the scenario."""
     settings = {
         "one_groups": GROUPS,
+        "one_image_mirrors": [str(operator.lab.gateway)],
         "one_gateway_uplinks": ["lan"],
         "one_backup_repository": f"sftp://backup@{operator.lab.gateway}:{BACKUP_PORT}//srv/backups",
         "one_backup_schedule": f"{(time.gmtime().tm_hour + 12) % 24}:00",

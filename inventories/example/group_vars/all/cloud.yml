@@ -59,6 +59,11 @@ one_virtual_ip: 192.0.2.10
 # one_http_proxy: http://proxy.example.org:3128
 # one_no_proxy: [example.org, 10.0.0.0/8]
 
+# Internal servers from which users may download images (example).
+# one_image_mirrors: [http://192.0.2.9:8080]
+# If the HTTP proxy refuses internal destinations itself:
+# one_http_proxy_filters: true
+
 # --- Storage (docs/storage.md; examples) ---
 # Shared storage for front-ends and nodes, writable by 9869:9869. NFS:
 # one_datastore_source: 192.0.2.60:/export/one

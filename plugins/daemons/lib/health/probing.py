@@ -28,7 +28,7 @@ SLOW_S = {
     **dict.fromkeys(("certificate", "login", "names", "networks", "package", "web_interface"), 120.0),
     **dict.fromkeys(("bonds", "conntrack", "raid"), 60.0),
     "scheduler": 120.0,
-    **dict.fromkeys(("ceph_crashes", "clock"), 300.0),
+    **dict.fromkeys(("ceph_crashes", "clock", "image_sandboxes"), 300.0),
     "mail": 600.0,
     "smart": 900.0,
     # A BMC locks its account after repeated logins with a wrong password. Such errors are values, not failures.

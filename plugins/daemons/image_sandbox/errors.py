@@ -1,0 +1,10 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The sandbox's refusal."""
+
+from __future__ import annotations
+
+
+class ImageError(Exception):
+    """An image cannot be imported. The message is for its owner."""
