@@ -432,7 +432,7 @@ def _warn_about_time_servers(found: Mapping[str, Mapping[str, Any]], settings: S
         return []
     servers = ", ".join(dict.fromkeys(f'"{server}"' for own in losing.values() for server in own))
     message = (
-        f"{', '.join(losing)}: nebula.ha.site replaces the time service with chrony, which asks public servers. "
+        f"{', '.join(losing)}: chrony will replace the time service, and ask public servers. "
         f"To keep the current ones, set one_ntp_servers: [{servers}]"
     )
     return [message]
