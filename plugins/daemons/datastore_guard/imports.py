@@ -12,7 +12,6 @@ from __future__ import annotations
 import copy
 import fcntl
 import http.client
-import json
 import os
 import re
 import stat
@@ -25,14 +24,13 @@ from pathlib import Path
 from typing import Any
 from xml.etree.ElementTree import Element
 
-from ...module_utils._system.sandbox import CONVERT, DOWNLOAD, Job, SandboxError
+from ...module_utils._system.sandbox import CONVERT, DOWNLOAD, Job, SandboxError, read_settings
 from ..lib import disk_formats
 from ..lib.workspace import MIB
 from . import ceph, sources, staging
 from .policy import RefusedError, check_local_file
 from .staging import Result
 
-SETTINGS = "/etc/nebula-ha/image-imports.json"
 GATE_PORT, GATE_CONNECT_S, GATE_S = 2652, 2.0, 10.0
 # oned waits 90 s for a size.
 MEASURE_S, COPY_S = 60.0, 6 * 3600.0
@@ -42,11 +40,6 @@ MAX_COPIES, MAX_COPIES_PER_USER = 16, 3
 LITERAL = re.compile(r"[\w.:/-]{0,200}", re.ASCII)
 
 Drive = Callable[[Element], Result]
-
-
-def _read_settings() -> dict[str, Any]:
-    """Read the file for each image, so that a new mirror needs no restart of oned."""
-    return dict(json.loads(Path(SETTINGS).read_text(encoding="utf-8")))
 
 
 def _may_hold_tenants_call(gate: str, text: str) -> bool:
@@ -67,7 +60,7 @@ def _is_tenants(request: Element) -> bool:
     """Return whether a tenant may have caused a STAT, which oned sends while her call waits in an API gate."""
     text = LITERAL.findall(request.findtext("IMAGE/PATH", ""))[0]
     with ThreadPoolExecutor() as pool:
-        return any(pool.map(lambda gate: _may_hold_tenants_call(gate, text), _read_settings()["gates"]))
+        return any(pool.map(lambda gate: _may_hold_tenants_call(gate, text), read_settings()["gates"]))
 
 
 def _open_file(request: Element, path: str) -> int:
@@ -97,7 +90,7 @@ def _run(
                 files.callback(os.close, pipe)
                 with suppress(OSError):
                     fcntl.fcntl(pipe, fcntl.F_SETPIPE_SZ, MIB)
-                settings = _read_settings()
+                settings = read_settings()
                 settings |= {"mirrors": [*settings["mirrors"], *source.mirrors], "rate": sources.read_rate(request)}
                 download = jobs.enter_context(closing(Job(DOWNLOAD, seconds, watch)))
                 download.start({**settings, "action": "download", "url": source.location}, [pipe])

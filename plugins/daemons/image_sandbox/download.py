@@ -149,7 +149,7 @@ def _open(url: str, routes: Routes) -> http.client.HTTPResponse:
 def run(request: Mapping[str, Any], pipe: int) -> Iterator[dict[str, Any]]:
     """Yield the file's length if the server states it, copy the file, and yield again."""
     destinations = Destinations(*(tuple(request[name]) for name in ("hosts", "internal", "mirrors")))
-    routes = Routes(destinations, Proxy(request["proxy"], tuple(request["no_proxy"])), request["proxy_filters"])
+    routes = Routes(destinations, Proxy(request["proxy_url"], tuple(request["no_proxy"])), request["proxy_filters"])
     response = _open(request["url"], routes)
     yield {"length": response.length}
     began, copied = time.monotonic(), 0

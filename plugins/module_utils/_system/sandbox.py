@@ -17,6 +17,7 @@ from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
 DIRECTORY = "/run/nebula-image"
+SETTINGS = "/etc/nebula-ha/image-imports.json"
 DOWNLOAD, CONVERT = "download", "convert"
 MAX_MESSAGE = 2**17
 POLL_S = 0.1
@@ -24,6 +25,15 @@ POLL_S = 0.1
 
 class SandboxError(Exception):
     """A job has failed. The message is for the image's owner."""
+
+
+def read_settings() -> dict[str, Any]:
+    """Return the rules for downloads. They are read for each image, so that a new mirror needs no restart of oned."""
+    try:
+        with open(SETTINGS, encoding="utf-8") as file:
+            return dict(json.load(file))
+    except (OSError, ValueError):
+        raise SandboxError(f"{SETTINGS} is missing or damaged. Tell your administrator.") from None
 
 
 class Job:

@@ -29,7 +29,7 @@ def test_settings_name_the_clouds_addresses_and_only_the_download_has_a_network(
         "hosts": ["192.0.2.10", "192.0.2.11", "192.0.2.61", "203.0.113.11"],
         "internal": ["192.0.2.0/24", "198.51.100.0/24"],
         "mirrors": ["mirror.example.org:443", "192.0.2.9"],
-        "proxy": "http://proxy.example.org:3128",
+        "proxy_url": "http://proxy.example.org:3128",
         "proxy_filters": True,
     }
     units = [service["files"][f"/etc/systemd/system/nebula-image-{job}@.service"] for job in ("download", "convert")]

@@ -9,7 +9,7 @@ import os
 from collections.abc import Iterator
 from contextlib import ExitStack, closing
 
-from ..._system.sandbox import CONVERT, DOWNLOAD, Job, SandboxError
+from ..._system.sandbox import CONVERT, DOWNLOAD, Job, SandboxError, read_settings
 from .. import probes
 from ..cloud_view import Checks, Problem, View
 from ..problems import RUN, WARNING, row
@@ -33,6 +33,7 @@ def probe_sandboxes(options: probes.Options) -> probes.ProbeValues | None:
     with ExitStack() as cleanup:
         jobs = [cleanup.enter_context(closing(Job(name, 2 * options["timeout"]))) for name in (DOWNLOAD, CONVERT)]
         try:
+            read_settings()
             for job in jobs:
                 job.start({"action": "check"})
             for job in jobs:

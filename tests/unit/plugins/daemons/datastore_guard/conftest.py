@@ -42,7 +42,7 @@ from plugins.daemons.datastore_guard import imports, relay, staging
 from plugins.module_utils._system import sandbox
 top, sandbox.DIRECTORY, imports.GATE_PORT = sys.argv[1], sys.argv[2], int(sys.argv[3])
 staging.DEFAULT_DIRECTORY, staging.REMOTES, relay.DATASTORES = f"{top}/disk", top, f"{top}/none"
-imports.SETTINGS = f"{top}/settings.json"
+sandbox.SETTINGS = f"{top}/settings.json"
 relay.main([], f"{top}/driver")
 """
 PROGRAMS = {
@@ -132,7 +132,7 @@ class Importer:
 
     def configure(self, **settings):
         usual = {"gates": ["127.0.0.1"], "hosts": [], "internal": [], "mirrors": [self.mirror.endpoint]}
-        usual |= {"proxy": "", "no_proxy": [], "proxy_filters": False}
+        usual |= {"proxy_url": "", "no_proxy": [], "proxy_filters": False}
         (self.top / "settings.json").write_text(json.dumps(usual | settings))
 
     def offer(self, content, way="url"):

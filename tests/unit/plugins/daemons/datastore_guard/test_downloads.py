@@ -29,7 +29,7 @@ def test_internal_server_gets_no_request(importer, host, way):
     if way == "redirect":
         url = importer.offer((302, {"Location": url}, b""))
     if way == "proxy":
-        importer.configure(proxy=importer.internal.url, proxy_filters=True)
+        importer.configure(proxy_url=importer.internal.url, proxy_filters=True)
     assert f":{importer.internal.server_port} to one_image_mirrors" in importer.refuse(url, ["STAT"])
     assert importer.internal.requests == []
 
@@ -87,7 +87,7 @@ def test_https_works_with_any_certificate(importer, tmp_path):
 
 
 def test_proxy_gets_the_request_with_its_login(importer):
-    importer.configure(proxy=importer.internal.url.replace("//", "//me:secret@"), mirrors=["images.invalid"])
+    importer.configure(proxy_url=importer.internal.url.replace("//", "//me:secret@"), mirrors=["images.invalid"])
     importer.internal.pages["/image"] = DATA
     assert importer.create("http://images.invalid/image")[2].read_bytes() == DATA
     assert "HTTP status 404" in importer.ask("STAT", "https://images.invalid/image")[1]

@@ -215,6 +215,11 @@ def test_gate_without_a_clear_answer_may_hold_a_tenants_call(importer):
 def test_sandbox_that_is_missing_or_unconfined_refuses_and_fails_the_health_probe(importer, unconfined, monkeypatch):
     monkeypatch.setattr(health, "UNIT", "/")
     monkeypatch.setattr(sandbox, "DIRECTORY", importer.top / "sockets")
+    monkeypatch.setattr(sandbox, "SETTINGS", importer.top / "settings.json")
+    sandbox.SETTINGS.write_text("{")
+    with pytest.raises(ProbeError, match="is missing or damaged"):
+        health.probe_sandboxes({"timeout": 30})
+    importer.configure()
     assert health.probe_sandboxes({"timeout": 30}) == {}
     for directory, message in ((unconfined, "is not confined"), (importer.top, "socket is unavailable")):
         (importer.top / "sockets").unlink()
