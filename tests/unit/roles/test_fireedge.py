@@ -66,6 +66,15 @@ def test_only_front_ends_tunnel_consoles_through_ssh(calls: list[Call]) -> None:
         assert f"\nEnvironment=FIREEDGE_SSH={value}\n" in select_calls(calls, host, "service")[0]["files"][UNIT]
 
 
+def test_guacd_has_its_own_account_and_none_of_the_clouds_files(calls: list[Call]) -> None:
+    unit = select_calls(calls, "web1", "service")[0]["files"][UNIT.replace("fireedge", "guacd")]
+    settings = dict(re.findall(r"^(\w+)=(.*)$", unit, re.MULTILINE))
+    # The package's unit names oneadmin, and DynamicUser would use an account that exists.
+    assert [settings[name] for name in ("DynamicUser", "User", "Group")] == ["true", "nebula-guacd", "nebula-guacd"]
+    assert "/var/lib:ro" in settings["TemporaryFileSystem"].split()
+    assert settings["Environment"] == f"HOME=/run/{settings['RuntimeDirectory']}"
+
+
 def test_oned_is_stopped_on_web_only_hosts(calls: list[Call]) -> None:
     """Web hosts need OpenNebula's main package, which also installs oned and its units."""
     stopped = {host: select_calls(calls, host, "service")[0]["stopped"] for host in ("fe2", "web1")}
