@@ -77,7 +77,7 @@ def admin(site: Site) -> Tenant:
 def service(site: Site, tenant: Tenant) -> int:
     """A service with one VM, and a network of its own."""
     role = {"name": "web", "type": "vm", "template_id": tenant.find("template", TEMPLATE), "cardinality": 1}
-    role |= {"cooldown": 1, "min_vms": 1, "max_vms": 3, "shutdown_action": "terminate-hard"}
+    role |= {"cooldown": 1, "min_vms": 1, "max_vms": 3}
     template = {"name": "shop", "deployment": "straight", "roles": [role]}
     number = tenant.send("POST", "service_template", template=template)["DOCUMENT"]["ID"]
     networks = [{"own": {"reserve_from": tenant.find("vn", NETWORK), "extra": "SIZE=1"}}]
