@@ -17,19 +17,30 @@ WRAPPER = ROOT / "roles/patches/files/remotes/nebula_bin/qemu-img"
 ACTIONS = "amend|bitmap|check|commit|compare|convert|create|dd|info|map|measure|rebase|resize|snapshot"
 CALL = re.compile(rf"(?<!`)qemu-img(?:['\"],)? +['\"]?(?:{ACTIONS})\b[^;|&\n]*")
 # An `address` is a name in the form json:, which has the format in it.
-FORMAT = re.compile(r"[ '\"]-q?f\b|--image-opts|json:|\.address\b")
+FORMAT = re.compile(r"[ '\"]-q?f\b|--image-opts|--version|json:|\baddress\b")
 
 
 def find_calls(name: str, text: str) -> Iterator[str]:
     if not name.endswith(".py"):
         yield from CALL.findall(re.sub(r"(?m)^\s*#.*", "", text.replace("\\\n", "")))
         return
-    for node in ast.walk(ast.parse(text)):
+    nodes = list(ast.walk(ast.parse(text)))
+    # A function that only passes its arguments on is judged by its callers.
+    relays = {
+        node.name: relayed
+        for node in nodes
+        if isinstance(node, ast.FunctionDef) and node.args.vararg
+        if (relayed := f"'qemu-img', *{node.args.vararg.arg}") in ast.unparse(node)
+    }
+    for node in nodes:
+        if isinstance(node, ast.Call) and ast.unparse(node.func).removeprefix("self.") in relays:
+            yield ast.unparse(node)
         if isinstance(node, ast.Constant) and isinstance(node.value, str):
             yield from CALL.findall(node.value)
         words = node.args if isinstance(node, ast.Call) else node.elts if isinstance(node, ast.List) else []
         if any(isinstance(word, ast.Constant) and str(word.value).endswith("qemu-img") for word in words[:-1]):
-            yield ast.unparse(node)
+            call = ast.unparse(node)
+            yield from [] if any(relayed in call for relayed in relays.values()) else [call]
 
 
 def find_guesses(name: str, text: str) -> list[str]:
@@ -50,6 +61,7 @@ def test_no_call_lets_qemu_img_guess_a_format():
         ("a.py", 'run(\n"qemu-img",\naction,\npath)'),
         ("a.py", 'Command(["/usr/bin/qemu-img", "resize", path])'),
         ("a.py", 'f"qemu-img convert -O raw {path} copy; rm -f copy"'),
+        ("a.py", 'def img(*words): run("qemu-img", *words)\nimg("info", "-f", "raw", path)\nimg("info", path)'),
         ("a.rb", "system('qemu-img', 'check', path)"),
         ("a.sh", "qemu-img info disk | grep -f names"),
     ],
