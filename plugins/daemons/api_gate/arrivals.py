@@ -53,7 +53,8 @@ class Arrivals:
         arrival = _Arrival(address, asyncio.get_running_loop().call_later(seconds, self._close, transport))
         self._arrivals[transport] = self._by_address.setdefault(address, {})[transport] = arrival
         if len(self._arrivals) > MAX_CONNECTIONS:
-            self._close(next(iter(max(self._by_address.values(), key=len))))
+            largest = max(self._by_address.values(), key=len)
+            self._close(next(iter(largest)))
 
     def add_bytes(self, transport: asyncio.Transport, size: int) -> None:
         """Count a part of a body."""
