@@ -6,6 +6,6 @@ security_fixes:
     that is safe to retry.
 minor_changes:
   - >-
-    balancer - One address may hold ``balancer_client_connections`` connections, 1,000 by default. Raise it if hundreds of users come through
-    one proxy or NAT gateway.
+    balancer - One address may hold ``balancer_client_connections`` connections, 1,000 by default. Raise it if hundreds of users come
+    through one proxy or NAT gateway.
   - balancer - The API gates now apply ``balancer_api_connections``, so set it for the front-ends too.
