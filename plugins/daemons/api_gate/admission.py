@@ -12,7 +12,7 @@ import math
 import re
 import secrets
 import time
-from collections.abc import AsyncIterator, Awaitable, Callable, Mapping, Sequence
+from collections.abc import AsyncIterator, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, NamedTuple
@@ -71,20 +71,14 @@ class Admitted:
     # The attributes of the response that only administrators see.
     secret_names: re.Pattern[str] | None = None
 
-    async def finish(self, start: bytes, read_rest: Callable[[], Awaitable[bytes]] | None) -> bytes:
-        """Release the locks once oned has answered, and return what the caller may see of the response's start.
-
-        A response that may contain secrets is read to its end.
-        """
+    async def finish(self, start: bytes, is_whole: bool) -> ciphertext.Masker | None:
+        """Release the locks once oned has answered, and return the filter for a response that may contain secrets."""
         await self.locks.aclose()
         if self.secret_names is None or not calls.has_succeeded(start):
-            return start
-        if read_rest is None:
-            masked = ciphertext.mask(start, self.secret_names)
-            return start if masked == start or await self.lookups.is_administrator() else masked
-        if await self.lookups.is_administrator():
-            return start
-        return ciphertext.mask(start + await read_rest(), self.secret_names)
+            return None
+        if is_whole and ciphertext.mask(start, self.secret_names) == start:
+            return None
+        return None if await self.lookups.is_administrator() else ciphertext.Masker(self.secret_names)
 
 
 class Admission:

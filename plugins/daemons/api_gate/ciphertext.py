@@ -83,6 +83,26 @@ def mask(response: bytes, names: re.Pattern[str]) -> bytes:
     return re.sub(value, rb"\g<1>" + MASK.encode(), response, flags=re.DOTALL)
 
 
+class Masker:
+    """Apply `mask` to a response that arrives in parts, so that a large pool is never in memory."""
+
+    _OPENING, _END = b"&lt;![CDATA[", b"]]&gt;"
+    # More than an attribute's tag and the opening of its value.
+    _TAG_BYTES = 1024
+
+    def __init__(self, names: re.Pattern[str]) -> None:
+        self._names, self._held = names, b""
+
+    def feed(self, part: bytes, is_last: bool) -> bytes:
+        """Return what may be sent now. A value that is incomplete, or may be about to start, is held back."""
+        text = self._held + part
+        cut = len(text) if is_last else len(text) - len(text.rpartition(self._END)[2])
+        if text.find(self._OPENING, cut) < 0:
+            cut = max(cut, len(text) - self._TAG_BYTES)
+        self._held = text[cut:]
+        return mask(text[:cut], self._names)
+
+
 def list_masked(template: Element, names: re.Pattern[str] | None) -> dict[str, Element]:
     """Return the hidden values that a client has sent back, by path."""
     values = templates.list_values(template) if names else ()

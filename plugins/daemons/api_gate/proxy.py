@@ -21,6 +21,7 @@ from .arrivals import BODY_S, Arrivals
 from .audit import MIB, AuditLog, Entry
 from .calls import Call, Refusal
 from .changes import Changes
+from .ciphertext import Masker
 from .throttle import RefusalPace
 from .turns import Lane, Overload, Turns
 from .upstream import ERRORS, NotForwarded, Upstream
@@ -137,9 +138,9 @@ class Proxy:
         body = calls.encode(admitted.call)
         async with self.oned.send("POST", "/RPC2", {"Content-Type": "text/xml"}, body) as response:
             start = await _read_start(response)
-            start = await admitted.finish(start, None if response.content.at_eof() else response.content.read)
+            masker = await admitted.finish(start, response.content.at_eof())
             self._note_result(exchange, caller, start)
-            return await _relay(exchange.request, response, start)
+            return await _relay(exchange.request, response, start, masker)
 
     def _note_result(self, exchange: Exchange, caller: Caller, start: bytes) -> None:
         if exchange.entry.is_read and calls.has_succeeded(start):
@@ -252,20 +253,24 @@ async def _read_start(response: aiohttp.ClientResponse) -> bytes:
         return short.partial
 
 
-async def _relay(request: web.Request, response: aiohttp.ClientResponse, start: bytes) -> web.StreamResponse:
+async def _relay(
+    request: web.Request, response: aiohttp.ClientResponse, start: bytes, masker: Masker | None = None
+) -> web.StreamResponse:
     """Pass a response on, with only one chunk in memory."""
     headers = {"Content-Type": response.headers.get("Content-Type", "text/plain")}
     # The load balancers send a request again after a 503.
     status = 502 if response.status == 503 else response.status
     if response.content.at_eof():
-        return web.Response(status=status, body=start, headers=headers)
+        return web.Response(status=status, body=masker.feed(start, is_last=True) if masker else start, headers=headers)
     relayed = web.StreamResponse(status=status, headers=headers)
-    relayed.content_length = response.content_length
+    relayed.content_length = None if masker else response.content_length
     try:
         await relayed.prepare(request)
         while start:
-            await relayed.write(start)
+            await relayed.write(masker.feed(start, is_last=False) if masker else start)
             start = await response.content.read(CHUNK_BYTES)
+        if masker:
+            await relayed.write(masker.feed(b"", is_last=True))
     except ERRORS:
         if request.transport:
             request.transport.abort()

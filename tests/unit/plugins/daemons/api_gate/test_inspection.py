@@ -99,7 +99,8 @@ class Oned(Upstream):
             if verb == "update":
                 stored, new = self.objects[kind, parameters[0]], templates.read(admitted.call.string(2))
                 stored[0] = templates.merge(stored[0], new) if parameters[2] else new
-            return await admitted.finish(response, None)
+            masker = await admitted.finish(response, is_whole=True)
+            return masker.feed(response, is_last=True) if masker else response
 
     def call(self, *arguments, **options):
         return asyncio.run(self.pass_call(*arguments, **options))

@@ -35,6 +35,17 @@ def test_large_response_is_streamed(gate, oned):
     assert read_peak_mib(gate) - before < 15
 
 
+def test_large_response_with_secrets_is_streamed(oned, tmp_path):
+    url = f"http://127.0.0.1:{oned.server_port}"
+    item = f"<A><![CDATA[{'x' * 100_000}]]></A><RESTIC_PASSWORD><![CDATA[marker]]></RESTIC_PASSWORD>"
+    with closing(GateClient(tmp_path, url, url)) as gate:
+        gate.call("one.imagepool.info", "alice:right")
+        before = read_peak_mib(gate)
+        oned.result = [True, item * 150, 0]
+        assert gate.call("one.datastorepool.info", "alice:right")[1] == item.replace("marker", "***") * 150
+        assert read_peak_mib(gate) - before < 15
+
+
 def test_change_is_recorded_with_its_user_address_and_objects(gate, oned):
     gate.call("one.template.instantiate", "alice:right", 3, "web", False, "", client="192.0.2.7")
     gate.call("one.vm.info", "alice:right", 12)
