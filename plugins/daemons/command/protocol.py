@@ -19,10 +19,9 @@ from typing import Any
 
 from ...module_utils._health.probes import reason
 from ..lib.health.config import Config
-from .responder import SOURCE_PORTS
+from .ports import PORT, SOURCE_PORTS
 
 CONFIG = "/etc/nebula-ha/command.json"
-PORT = 2650
 BIND_ATTEMPTS = 50
 # Enough for one lost SYN, which Linux repeats after a second.
 CONNECT_S = 2.5

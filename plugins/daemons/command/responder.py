@@ -15,9 +15,8 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from ...module_utils._health.store import DIRECTORY, Moment, Store
+from .ports import SOURCE_PORTS
 
-# Some BMCs that share the host's NIC take the packets for the ports 623 and 664.
-SOURCE_PORTS = range(665, 1024)
 REQUEST_BYTES = 4096
 TRANSFER_S = 30.0
 

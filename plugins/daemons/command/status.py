@@ -14,7 +14,8 @@ from ...module_utils._health.problems import Health, Severity
 from ..lib.health import collector
 from ..lib.health.config import Config
 from ..lib.health.probing import INTERVAL_S, is_due
-from .protocol import PORT, Responses
+from .ports import PORT
+from .protocol import Responses
 
 UNKNOWN = "unknown"
 # As in Nagios plugins.
