@@ -271,7 +271,7 @@ looks:
     - Where they apply, there are also raid, bonds, smart, api_gate, gateway, segments, networks, clock, conntrack,
       scheduler, image_sandboxes and ceph_crashes.
     - The probe missed lists the hosts that were absent in a run, if there are any.
-    - The probe processes lists the hung processes, if there are any.
+    - The probe processes has the runtime's version, and lists any hung processes and faulty programs.
   returned: always
   type: dict
   sample:

@@ -72,8 +72,14 @@ from typing import Any, Dict, Iterable, List
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.nebula.ha.plugins.module_utils._runtime.cleanup import read_launchers, remove_unused
-from ansible_collections.nebula.ha.plugins.module_utils._runtime.layout import CURRENT, ENTRIES, ROOT, read_entry
-from ansible_collections.nebula.ha.plugins.module_utils._runtime.tree import Tree, read_current
+from ansible_collections.nebula.ha.plugins.module_utils._runtime.layout import (
+    CURRENT,
+    ENTRIES,
+    ROOT,
+    read_current,
+    read_entry,
+)
+from ansible_collections.nebula.ha.plugins.module_utils._runtime.tree import Tree
 from ansible_collections.nebula.ha.plugins.module_utils._system.hidden_options import HiddenOptions
 from ansible_collections.nebula.ha.plugins.module_utils._system.safe_paths import replace_link
 from ansible_collections.nebula.ha.plugins.module_utils._system.text_file import make_diff, reporting_errors

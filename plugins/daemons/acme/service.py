@@ -15,12 +15,13 @@ from collections.abc import Sequence
 from dataclasses import asdict, replace
 from pathlib import Path
 
+from ..lib import resident
 from ..lib.files import write_json
-from ..lib.systemd import Systemd
+from ..lib.journal import log
 from . import peers, pem
 from .dry_run import RETRY_S, DryRun, try_settings
 from .haproxy import Haproxy
-from .lego import order_certificate
+from .lego import TIMEOUT_S, order_certificate
 from .rules import Attempts, Certificate, is_due, may_order, rank
 from .system import AcmeError, Config, holds_address
 
@@ -117,7 +118,7 @@ class Renewer:
     def _install(self, certificate: Certificate) -> None:
         if not self.haproxy.is_serving(certificate):
             self.haproxy.serve(certificate)
-            print(f"HAProxy serves a certificate that is valid until {time.ctime(certificate.not_after)}", flush=True)
+            log(f"HAProxy serves a certificate that is valid until {time.ctime(certificate.not_after)}")
         if pem.load(self.installed) != certificate:
             self._save(self.installed, certificate.text)
 
@@ -137,7 +138,7 @@ class Renewer:
         attempts, certificate = self._read_attempts(), pem.load(self.installed)
         error = "; ".join(dict.fromkeys(filter(None, [attempts.error, *errors])))
         if error and error != self.logged:
-            print(error, flush=True)
+            log(error)
         self.logged = error
         status = {
             "time": time.time(),
@@ -153,7 +154,8 @@ class Renewer:
 
 def main(arguments: Sequence[str]) -> int:
     """Run the service with the given configuration file."""
-    config = Config(**json.loads(Path(arguments[0]).read_bytes()))
+    config = resident.read_config(arguments[0], Config)
+    resident.start(limit_s=2 * TIMEOUT_S)
     with peers.Server(config.address, config.port) as server:
         renewer = Renewer(config, server)
         renewer.offer(pem.load(renewer.installed))
@@ -162,8 +164,9 @@ def main(arguments: Sequence[str]) -> int:
         renewer.check_settings(retry=False)
         # At boot, keepalived waits for this, so that a host that was down has caught up before it gets users.
         renewer.synchronize()
-        Systemd().notify("READY=1")
+        resident.notify("READY=1")
         while True:
+            resident.beat()
             time.sleep(INTERVAL_S)
             renewer.check_settings(retry=True)
             renewer.run_once()

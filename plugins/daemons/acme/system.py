@@ -6,9 +6,10 @@
 from __future__ import annotations
 
 import os
-import subprocess
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
+
+from ..lib import process
 
 
 class AcmeError(Exception):
@@ -46,15 +47,7 @@ class Config:
 def run(command: Sequence[str], data: bytes = b"", env: Mapping[str, str] | None = None, timeout: float = 60) -> bytes:
     """Run a command and return its output. On failure, raise AcmeError with all that it wrote to stderr."""
     environment = {"PATH": os.environ.get("PATH", os.defpath), **(env or {})}
-    try:
-        done = subprocess.run(command, input=data, env=environment, timeout=timeout, capture_output=True, check=False)
-    except subprocess.TimeoutExpired:
-        raise AcmeError(f"{command[0]} did not finish within {timeout:g} s") from None
-    except OSError as error:
-        raise AcmeError(f"{command[0]} cannot be run: {error.strerror}") from None
-    if done.returncode:
-        raise AcmeError(done.stderr.decode(errors="replace").strip() or f"{command[0]} failed ({done.returncode})")
-    return done.stdout
+    return process.run(*command, stdin=data, env=environment, timeout=timeout, error=AcmeError).data
 
 
 def holds_address(address: str) -> bool:

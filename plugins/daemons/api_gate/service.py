@@ -6,7 +6,6 @@
 from __future__ import annotations
 
 import asyncio
-import json
 import signal
 import socket
 import time
@@ -15,7 +14,7 @@ from typing import Any
 
 from aiohttp import web
 
-from ..lib.systemd import Systemd
+from ..lib import resident
 from .admission import Admission
 from .arrivals import Arrivals
 from .audit import AuditLog
@@ -73,19 +72,21 @@ async def serve(config: dict[str, Any], public: socket.socket, services: socket.
 
 
 async def _run(config: dict[str, Any]) -> None:
-    stop, systemd = asyncio.Event(), Systemd()
+    stop = asyncio.Event()
     asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, stop.set)
     serving = asyncio.create_task(
         serve(config, socket.socket(fileno=PUBLIC_FD), socket.socket(fileno=SERVICE_FD), stop)
     )
     await asyncio.wait([serving], timeout=POLL_S)
     while not serving.done():
-        systemd.notify("READY=1", "WATCHDOG=1")
+        resident.notify("READY=1")
+        resident.beat()
         await asyncio.wait([serving], timeout=WATCHDOG_INTERVAL_S)
     serving.result()
 
 
 def main(arguments: list[str]) -> int:
     """Run the gate with the configuration file in the first argument."""
-    asyncio.run(_run(json.loads(Path(arguments[0]).read_text(encoding="utf-8"))))
+    resident.start(limit_s=30, watchdog=resident.Watchdog.LOOP)
+    asyncio.run(_run(resident.read_config(arguments[0], dict)))
     return 0

@@ -6,15 +6,16 @@
 from __future__ import annotations
 
 import os
-import threading
 import time
 from collections.abc import Callable
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
 from typing import NoReturn
 
 from ...module_utils._api.client import CallError, CredentialsError
 from ...module_utils._backup.schedule import STATUS_FILE
+from ..lib import resident
 from ..lib.cloud.zone import LeadershipLostError, Zone, read_term
 from ..lib.files import write_json
 from ..lib.journal import WARNING, log
@@ -53,12 +54,8 @@ class Service:
         """Run until the process is stopped, or a loop dies of an unexpected error. systemd then restarts it."""
         steps = (self.back_up, self.publish, self.recover, self.report, Verification(self._config).poll)
         optional = [Receipts(self._config).poll] if self._config.copies else []
-        threads = [threading.Thread(target=_repeat, args=(step,), daemon=True) for step in (*steps, *optional)]
-        for thread in threads:
-            thread.start()
-        while all(thread.is_alive() for thread in threads):
-            time.sleep(POLL_S)
-        raise SystemExit(1)
+        resident.start(limit_s=120)
+        resident.supervise(*(partial(_repeat, step) for step in (*steps, *optional)))
 
     def back_up(self) -> None:
         """Make a backup if this front-end leads and one is due."""

@@ -10,12 +10,12 @@ a guest that reboots would find no context.
 from __future__ import annotations
 
 import os
-import subprocess
 import time
 from collections.abc import Collection
 
 from ...module_utils._system.domain_files import CDROM, DomainFile, list_files
 from ..lib.journal import WARNING, log
+from ..lib.process import run
 
 POLL_S, RETRY_S = 1.0, 30.0
 VIRSH_TIMEOUT_S = 60.0
@@ -49,17 +49,9 @@ def reinsert(cd: DomainFile) -> bool:
     """Have QEMU open a CD again, and return whether it did."""
     command = ["virsh", "--connect=qemu:///system", "change-media", f"one-{cd.vm}", cd.target, respell(cd.path)]
     try:
-        subprocess.run(
-            [*command, "--update", "--live", "--force"],
-            capture_output=True,
-            text=True,
-            errors="replace",
-            check=True,
-            timeout=VIRSH_TIMEOUT_S,
-        )
-    except (OSError, subprocess.SubprocessError) as error:
-        reason = getattr(error, "stderr", "") or error
-        log(f"Cannot insert the CD {cd.target} of VM {cd.vm} again: {str(reason).strip()}", WARNING)
+        run(*command, "--update", "--live", "--force", timeout=VIRSH_TIMEOUT_S)
+    except OSError as error:
+        log(f"Cannot insert the CD {cd.target} of VM {cd.vm} again: {error}", WARNING)
         return False
     log(f"Inserted the CD {cd.target} of VM {cd.vm} again, because the shared storage was remounted.")
     return True

@@ -10,7 +10,6 @@ is tried only once in 30 minutes. A client that merely waits for Ceph is left al
 from __future__ import annotations
 
 import json
-import signal
 import socket
 import struct
 import subprocess
@@ -18,6 +17,7 @@ import threading
 from contextlib import suppress
 from typing import Any
 
+from ..lib import resident
 from ..lib.journal import WARNING, log
 from . import media
 
@@ -51,8 +51,11 @@ def main(arguments: list[str]) -> int:
     client = subprocess.Popen([*command, f"--admin-socket={path}"])
     threading.Thread(target=media.reinsert_all, args=(command[-1], stale), daemon=True).start()
     # systemd signals the client, which needs time to flush.
-    signal.signal(signal.SIGTERM, lambda _number, _frame: None)
+    resident.on_stop(lambda: None)
+    # systemd would end the client together with this process, while VMs have files open on it.
+    resident.start(limit_s=60, watchdog=resident.Watchdog.NONE)
     while True:
+        resident.beat()
         with suppress(subprocess.TimeoutExpired):
             return client.wait(POLL_S)
         if is_evicted(path):

@@ -16,16 +16,17 @@ import math
 import os
 import re
 import shlex
-import subprocess
 import sys
 import time
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from errno import EBUSY, ENOENT
+from functools import partial
 from xml.etree import ElementTree
 
 from ...module_utils._ceph.rbd_command import access_options, qemu_url, rbd_command
 from ...module_utils._system.ssh_command import ssh_command
+from ..lib import process
 
 # The exit status that tells the driver's script to continue.
 IS_FILE = 100
@@ -45,14 +46,8 @@ class TransferError(Exception):
     """An action failed. The message goes to the VM's log."""
 
 
-def run(*command: str, allowed: tuple[int, ...] = ()) -> subprocess.CompletedProcess[str]:
-    """Run a command. Raise TransferError unless its exit status is 0 or allowed."""
-    done = subprocess.run(
-        command, stdin=subprocess.DEVNULL, capture_output=True, text=True, errors="replace", check=False
-    )
-    if done.returncode not in (0, *allowed):
-        raise TransferError(done.stderr.strip() or f"{shlex.join(command)} exited with {done.returncode}.")
-    return done
+# The duration depends on the size of the disk.
+run = partial(process.run, timeout=None, error=TransferError)
 
 
 def run_on(host: str, *command: str) -> str:
@@ -74,9 +69,9 @@ class Image:
         """The image's name for qemu-img."""
         return qemu_url(access_options(self.user, conf=self.conf), self.name)
 
-    def rbd(self, *words: str, allowed: tuple[int, ...] = ()) -> subprocess.CompletedProcess[str]:
+    def rbd(self, *words: str, allowed: tuple[int, ...] = ()) -> process.Done:
         """Run rbd on this front-end."""
-        return run(*rbd_command(access_options(self.user, conf=self.conf), *words), allowed=allowed)
+        return run(*rbd_command(access_options(self.user, conf=self.conf), *words), accepted=allowed)
 
     def create(self, script: str, size: str, disk_format: str, ids: list[str]) -> None:
         """Have the driver's script make the disk as a sparse file on the node, and copy that into a new image."""

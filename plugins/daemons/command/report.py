@@ -9,15 +9,14 @@ import contextlib
 import io
 import json
 import re
-import subprocess
 import tarfile
 import time
 from collections.abc import Iterator, Mapping
 from pathlib import Path
 from typing import BinaryIO
 
-from ...module_utils._health.probes import reason
 from ...module_utils._system.journal import read_tail
+from ..lib import process
 from .redaction import Redactor, find_secrets
 
 ROOT = Path("/")
@@ -60,10 +59,10 @@ def read_secrets() -> Iterator[str]:
 
 def _run(*command: str) -> str:
     try:
-        done = subprocess.run(command, capture_output=True, timeout=COMMAND_S, check=False)
-    except (OSError, subprocess.TimeoutExpired) as error:
-        return f"{command[0]}: {reason(error)}\n"
-    return (done.stdout + done.stderr).decode(errors="replace")
+        done = process.run(*command, timeout=COMMAND_S, accepted=process.ANY_STATUS)
+    except OSError as error:
+        return f"{error}\n"
+    return done.stdout + done.stderr
 
 
 def _read(path: Path, redactor: Redactor) -> str:

@@ -18,9 +18,10 @@ from pathlib import Path
 from typing import Any
 
 from ...module_utils._network.gateway import STATUS
+from ..lib.process import run
 from .model import Config, Gateway, Segment
 from .render import build_announcement, render_dns, render_rules
-from .system import NAMESPACES, entered, ip, read_hosts, read_links, run
+from .system import NAMESPACES, entered, ip, read_hosts, read_links
 
 PREFIX = "nebula-gw-"
 # The interface groups over which the bridge ports of complete gateways are spread. A port forwards only once Linux has
@@ -173,7 +174,7 @@ class Router:
 def release_bridge(segment: Segment) -> None:
     """Delete a VLAN's or VXLAN's interfaces if nothing else uses them, as the driver does after the last VM."""
     alone = segment.port and list(read_links("master", segment.bridge)) == [segment.port]
-    if alone and not run("ip", "-oneline", "address", "show", "dev", segment.bridge, "scope", "global"):
+    if alone and not run("ip", "-oneline", "address", "show", "dev", segment.bridge, "scope", "global").stdout:
         ip(f"link delete {segment.port}", f"link delete {segment.bridge}")
 
 

@@ -19,10 +19,10 @@ from typing import Any
 
 from ...module_utils._network.gateway import SEGMENTS_READY
 from ...module_utils._network.vm_networks import VXLAN_PORT
+from ..lib import resident
 from ..lib.journal import WARNING, log
-from ..lib.systemd import Systemd
+from ..lib.process import run
 from .render import define_set
-from .system import run
 
 CONFIG = Path("/etc/nebula-ha/segments.json")
 TABLE = "inet nebula_ha_segments"
@@ -76,8 +76,8 @@ def render_rules(links: Rows, senders: list[str]) -> str:
 
 def converge(networks: Sequence[Sequence[str]], senders: list[str]) -> None:
     """Update the forwarding entries and the rules."""
-    links = json.loads(run("ip", "-json", "-details", "address"))
-    entries = json.loads(run("bridge", "-json", "fdb", "show", "state", "permanent"))
+    links = json.loads(run("ip", "-json", "-details", "address").stdout)
+    entries = json.loads(run("bridge", "-json", "fdb", "show", "state", "permanent").stdout)
     commands = "".join(f"{command}\n" for command in plan_flooding(links, entries, networks))
     run("nft", "-f", "-", stdin=render_rules(links, senders))
     run("bridge", "-force", "-batch", "-", stdin=commands)
@@ -85,7 +85,9 @@ def converge(networks: Sequence[Sequence[str]], senders: list[str]) -> None:
 
 def _await_change(events: socket.socket, timeout: float) -> None:
     """Return when the kernel has reported a change of a VLAN or VXLAN interface, or has been silent for `timeout`."""
+    resident.beat()
     while select.select([events], [], [], timeout)[0]:
+        resident.beat()
         try:
             message = events.recv(65536)
         except OSError:
@@ -97,7 +99,8 @@ def _await_change(events: socket.socket, timeout: float) -> None:
 
 def main(_arguments: list[str]) -> int:
     """Run the service."""
-    config, systemd = json.loads(CONFIG.read_bytes()), Systemd()
+    config: dict[str, Any] = resident.read_config(CONFIG, dict)
+    resident.start(limit_s=2 * REPAIR_S)
     with socket.socket(socket.AF_NETLINK, socket.SOCK_RAW, socket.NETLINK_ROUTE) as events:
         events.bind((0, _RTMGRP_LINK))
         while True:
@@ -109,5 +112,5 @@ def main(_arguments: list[str]) -> int:
                 _await_change(events, RETRY_S)
             else:
                 SEGMENTS_READY.touch()
-                systemd.notify("READY=1")
+                resident.notify("READY=1")
                 _await_change(events, REPAIR_S)

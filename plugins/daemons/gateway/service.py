@@ -21,9 +21,9 @@ from pathlib import Path
 from ...module_utils._api.client import CallError, CredentialsError
 from ...module_utils._network.gateway import STATUS
 from ...module_utils._system.mounts import find_nfs_servers
+from ..lib import resident
 from ..lib.files import write_json
 from ..lib.journal import WARNING, log
-from ..lib.systemd import Systemd
 from .model import Config, Gateway
 from .router import Router, list_existing, release_bridge, switch_ports
 from .system import read_links
@@ -44,7 +44,6 @@ class Service:
 
     def __init__(self, config: Config) -> None:
         self._config = config
-        self._systemd = Systemd()
         self._routers: dict[int, Router] = {}
         self._wanted = _read_saved()
         self._failed: dict[int, str] = {}
@@ -68,7 +67,8 @@ class Service:
             if check:
                 due = time.monotonic() + CHECK_S
             self._write_status()
-            self._systemd.notify("READY=1", "WATCHDOG=1")
+            resident.notify("READY=1")
+            resident.beat()
             zone.report(self._state, self._failed)
             failover.join(POLL_S)
 
@@ -125,7 +125,7 @@ class Service:
     @contextmanager
     def _attempt(self, network: int) -> Iterator[None]:
         """Confine an error to its gateway."""
-        self._systemd.notify("WATCHDOG=1")
+        resident.beat()
         try:
             yield
         except OSError as error:
@@ -204,5 +204,6 @@ def main(arguments: list[str]) -> int:
     if arguments == ["clean"]:
         clean()
         return 0
+    resident.start(limit_s=120, watchdog=resident.Watchdog.LOOP)
     Service(_read_config()).run()
     return 1

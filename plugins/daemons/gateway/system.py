@@ -1,37 +1,25 @@
 # Copyright: Nebula HA contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Run commands, and enter network namespaces."""
+"""Read and change interfaces, and enter network namespaces."""
 
 from __future__ import annotations
 
 import ctypes
 import json
 import os
-import subprocess
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
 from ...module_utils._network.vm_networks import Hosts, describe_interfaces
+from ..lib.process import run
 
 NAMESPACES = Path("/run/netns")
-TIMEOUT_S = 60
 _CLONE_NEWNET = 0x40000000
 # os.setns needs Python 3.12.
 _LIBC = ctypes.CDLL(None, use_errno=True)
-
-
-def run(*command: str, stdin: str = "", harmless: str = "") -> str:
-    """Return a command's output. Raise OSError if it fails, unless its message contains `harmless`."""
-    try:
-        result = subprocess.run(command, input=stdin, capture_output=True, text=True, timeout=TIMEOUT_S, check=False)
-    except subprocess.TimeoutExpired:
-        raise OSError(f"{command[0]} timed out") from None
-    if result.returncode and not (harmless and harmless in result.stderr):
-        raise OSError(f"{command[0]} failed: {' '.join(result.stderr.split())}")
-    return result.stdout
 
 
 def ip(*commands: str) -> None:
@@ -42,13 +30,13 @@ def ip(*commands: str) -> None:
 
 def read_links(*selection: str) -> dict[str, dict[str, Any]]:
     """Return the selected interfaces by name."""
-    links = json.loads(run("ip", "-json", "link", "show", *selection, harmless="does not exist") or "[]")
+    links = json.loads(run("ip", "-json", "link", "show", *selection, harmless="does not exist").stdout or "[]")
     return {link["ifname"]: link for link in links if link}
 
 
 def read_hosts(addresses: Iterable[str]) -> Hosts:
     """Return the cloud's addresses with this host's interfaces. Tenants read the names in their network's status."""
-    interfaces = describe_interfaces(json.loads(run("ip", "-json", "address")))
+    interfaces = describe_interfaces(json.loads(run("ip", "-json", "address").stdout))
     return Hosts(dict.fromkeys(addresses, "the cloud"), {"a front-end": interfaces})
 
 

@@ -6,16 +6,12 @@
 from __future__ import annotations
 
 import os
-import signal
-import threading
 import time
-import traceback
-from typing import Any
 
 from ...module_utils._api.client import CredentialsError, read_session
 from ...module_utils._api.model import endpoint_key
+from ..lib import resident
 from ..lib.journal import log
-from ..lib.systemd import Systemd
 from . import draining
 from .commits import CommitProbe
 from .config import Config, ConfigError, parse
@@ -40,14 +36,7 @@ DRAIN_TICK = 0.03
 READY_SECONDS = 3.0
 ALIVE_SECONDS = 2.0
 EX_TEMPFAIL = 75
-EX_SOFTWARE = 70
 EX_CONFIG = 78
-
-
-def _exit_on_crash(failure: Any) -> None:
-    """Exit when a probe thread crashes, so that systemd restarts the agent and no stale result is served forever."""
-    traceback.print_exception(failure.exc_type, failure.exc_value, failure.exc_traceback)
-    os._exit(EX_SOFTWARE)
 
 
 class HealthAgent:
@@ -85,7 +74,6 @@ class HealthAgent:
             Loop("quorum", QuorumProbe(agent, session, database.trigger), lambda _now: every.peers),
         ]
         self._fence = FenceProbe(agent)
-        self._systemd = Systemd()
         self._began = now
         self._ready = False
         self._alive_due = 0.0
@@ -124,8 +112,8 @@ class HealthAgent:
 
     def run(self) -> None:
         """Start the probes and serve requests until systemd stops the agent."""
-        signal.signal(signal.SIGTERM, lambda _number, _frame: self.drain())
-        threading.excepthook = _exit_on_crash
+        resident.on_stop(self.drain)
+        resident.start(limit_s=60, watchdog=resident.Watchdog.LOOP)
         for loop in self._loops:
             loop.start()
         self._server.serve()
@@ -138,7 +126,7 @@ class HealthAgent:
             if now - self._began < READY_SECONDS and not all(loop.has_run.is_set() for loop in self._loops):
                 return
             self._ready = True
-            self._systemd.notify("READY=1")
+            resident.notify("READY=1")
         self._fence()
         self._endpoints.sample(now)
         leading = self._endpoints.leading(now)
@@ -146,10 +134,10 @@ class HealthAgent:
         if changed or leading.role.value != self._role:
             self._role = leading.role.value
             log(leading.reason)
-            self._systemd.notify(f"STATUS={leading.reason}")
+            resident.notify(f"STATUS={leading.reason}")
         if now >= self._alive_due:
             self._alive_due = now + ALIVE_SECONDS
-            self._systemd.notify("WATCHDOG=1")
+            resident.beat()
             refused = self._oned.refused_since
             if refused is not None and now - refused > self._config.timeouts.refused:
                 # systemd passes credentials to a service only at startup.
@@ -162,7 +150,7 @@ def main(arguments: list[str]) -> int:
     if len(arguments) != 1:
         log("usage: python3 -I <directory> CONFIG.json")
         return EX_CONFIG
-    signal.signal(signal.SIGTERM, lambda _number, _frame: os._exit(0))
+    resident.on_stop(lambda: os._exit(0))
     credential = os.path.join(os.environ.get("CREDENTIALS_DIRECTORY", "/var/lib/one/.one"), "one_auth")
     try:
         with open(arguments[0], encoding="utf-8") as handle:

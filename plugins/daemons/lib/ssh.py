@@ -6,11 +6,11 @@
 from __future__ import annotations
 
 import shlex
-import subprocess
 from collections.abc import Collection
 from contextlib import suppress
 
 from ...module_utils._system.ssh_command import ssh_command
+from . import process
 
 SSH = ssh_command(connect_s=3, strict=True, configured=False)
 CLOSE = ssh_command("-O", "exit")
@@ -21,22 +21,11 @@ DESTROY_TIMEOUT_S = 120.0
 PID_DIRECTORY = "/run/libvirt/qemu"
 
 
-def run(
-    host: str, command: str, timeout: float = TIMEOUT_S, *, stdin: str | None = None
-) -> subprocess.CompletedProcess[str] | None:
+def run(host: str, command: str, timeout: float = TIMEOUT_S, *, stdin: str = "") -> process.Done | None:
     """Run a command on a host. Return None if it times out."""
-    try:
-        return subprocess.run(
-            [*SSH, host, command],
-            input=stdin,
-            capture_output=True,
-            text=True,
-            errors="replace",
-            check=False,
-            timeout=timeout,
-        )
-    except subprocess.TimeoutExpired:
-        return None
+    with suppress(TimeoutError):
+        return process.run(*SSH, host, command, stdin=stdin, timeout=timeout, accepted=process.ANY_STATUS)
+    return None
 
 
 def succeeds(host: str, command: str) -> bool:
@@ -50,9 +39,9 @@ def disconnect(node: str) -> None:
 
     With the SSH configuration of 6.10 and 7.4, the drivers would otherwise wait 30 s or more for a dead node.
     """
-    with suppress(subprocess.TimeoutExpired):
+    with suppress(TimeoutError):
         # No -F option, because oneadmin's SSH configuration has the path of the control socket.
-        subprocess.run([*CLOSE, node], capture_output=True, check=False, timeout=TIMEOUT_S)
+        process.run(*CLOSE, node, timeout=TIMEOUT_S, accepted=process.ANY_STATUS)
 
 
 def domains(node: str) -> set[str] | None:

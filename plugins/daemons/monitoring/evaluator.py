@@ -57,9 +57,6 @@ class Evaluator:
         self.page = render_status(snapshot, self._tracker.events, self._config.has_prometheus)
         self._save()
 
-    def run(self) -> None:
-        """Evaluate forever."""
-        while True:
-            began = time.monotonic()
-            self.publish(evaluate(self._config, collect(self._config), time.time()))
-            time.sleep(max(began + INTERVAL_S - time.monotonic(), 1.0))
+    def run_once(self) -> None:
+        """Evaluate the cloud."""
+        self.publish(evaluate(self._config, collect(self._config), time.time()))

@@ -18,9 +18,9 @@ from typing import Any, NamedTuple
 
 from ...module_utils._health.probes import ProbeError, reason
 from ...module_utils._monitoring.config import DIRECTORY
-from ..lib import events
+from ..lib import events, resident
 from ..lib.health.config import Config
-from .evaluator import Evaluator
+from .evaluator import INTERVAL_S, Evaluator
 from .graphs import PERIODS, query_graphs
 from .login import Logins, find_client
 
@@ -133,12 +133,9 @@ class Handler(BaseHTTPRequestHandler):
 
 
 def main(arguments: Sequence[str]) -> int:
-    """Serve forever. The evaluation has the main thread, so that a crash there restarts the service."""
+    """Serve forever, and on a front-end evaluate the cloud."""
     config = Config.read(*arguments)
     exporter = Exporter(config)
-    if config.name in config.frontends:
-        threading.Thread(target=exporter.serve_forever, daemon=True).start()
-        exporter.evaluator.run()
-    else:
-        exporter.serve_forever()
-    return 0
+    resident.start(limit_s=300)
+    threading.Thread(target=exporter.serve_forever, daemon=True).start()
+    resident.repeat(exporter.evaluator.run_once if config.name in config.frontends else lambda: None, INTERVAL_S)

@@ -20,6 +20,7 @@ from ...module_utils._api.client import (
 from ...module_utils._health import checks
 from ...module_utils._health.probes import ProbeError, Probes, ProbeValues, run_probes
 from ...module_utils._health.store import Moment, Store
+from ..lib import resident
 from ..lib.files import write_json
 from ..lib.health.config import Config
 from ..lib.health.probing import INTERVAL_S, SLOW_S, ZONE_TIMEOUT_S, is_due, probe_zone, read_own_session
@@ -106,8 +107,5 @@ class Prober:
 
 def main(arguments: Sequence[str]) -> int:
     """Probe forever."""
-    prober = Prober(Config.read(*arguments))
-    while True:
-        began = time.monotonic()
-        prober.run_once()
-        time.sleep(max(began + INTERVAL_S - time.monotonic(), 1.0))
+    resident.start(limit_s=300)
+    resident.repeat(Prober(Config.read(*arguments)).run_once, INTERVAL_S)

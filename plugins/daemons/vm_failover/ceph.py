@@ -8,7 +8,6 @@ from __future__ import annotations
 import json
 import re
 import socket
-import subprocess
 import sys
 from collections.abc import Iterable
 from contextlib import suppress
@@ -19,6 +18,7 @@ from typing import Any
 
 from ...module_utils._ceph.rbd_command import access_options, rbd_command
 from ...module_utils._fencing.ceph_blocklist import LIST_COMMAND, Blocklist
+from ..lib.process import run
 
 TIMEOUT_S = 15.0
 # A blocklist entry expires after an hour by default, and a node may stay cut off for months.
@@ -102,12 +102,5 @@ class Ceph:
         command = rbd_command(access_options(self.user, conf=self.conf), *arguments, program=program)
         if arguments == LIST_COMMAND and find_spec("rados"):
             command = [sys.executable, "-Ic", _QUERY, self.conf, self.user, " ".join(arguments)]
-        try:
-            done = subprocess.run(command, capture_output=True, text=True, check=False, timeout=timeout)
-        except subprocess.TimeoutExpired:
-            raise CephError(f"{program} timed out after {timeout:g} s") from None
-        except OSError as error:
-            raise CephError(str(error)) from None
-        if done.returncode not in accepted:
-            raise CephError((done.stderr.strip().splitlines() or [f"status {done.returncode}"])[-1])
+        done = run(*command, timeout=timeout, accepted=accepted, error=lambda why: CephError(why.splitlines()[-1]))
         return done.stdout

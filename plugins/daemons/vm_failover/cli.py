@@ -10,9 +10,9 @@ import os
 import pwd
 import sys
 import threading
-import traceback
 
 from ...module_utils._opennebula.paths import ONE_AUTH
+from ..lib import resident
 from ..lib.journal import ERROR, log
 from .config import CALL_TIMEOUT_S, CONFIG, Config
 
@@ -61,13 +61,6 @@ def parse_arguments(arguments: list[str]) -> argparse.Namespace:
     return parser.parse_args(arguments)
 
 
-def _exit_with_thread(failure: threading.ExceptHookArgs) -> None:
-    """End the process if one of its threads dies, so that systemd restarts it."""
-    traceback.print_exception(failure.exc_type, failure.exc_value, failure.exc_traceback)
-    sys.stderr.flush()
-    os._exit(1)
-
-
 def main(arguments: list[str]) -> int:
     """Run a service or a subcommand."""
     options, path = parse_arguments(arguments), os.environ.get("VM_FAILOVER_CONFIG", CONFIG)
@@ -81,7 +74,7 @@ def main(arguments: list[str]) -> int:
     except OSError as error:
         print(f"Cannot read the configuration: {error}. Run this as oneadmin.", file=sys.stderr)
         return USAGE
-    threading.excepthook = _exit_with_thread
+    threading.excepthook = resident.exit_with_thread
     if options.command == "reaches":
         from .observe.monitor import responds
 
@@ -117,6 +110,7 @@ def _run_on_frontend(options: argparse.Namespace, config: Config) -> int:
         if options.command is None:
             from .service import HaManager
 
+            resident.start(limit_s=60, watchdog=resident.Watchdog.LOOP)
             HaManager(config, lambda: read_session(auth)).run()
         oned = Client(config.endpoint, read_session(auth), CALL_TIMEOUT_S)
         if options.command == "status":

@@ -10,7 +10,6 @@ leader destroys the VMs that lost their disks and then removes the blocklist ent
 from __future__ import annotations
 
 import ctypes
-import json
 import os
 import signal
 import socket
@@ -21,7 +20,9 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 from enum import Enum
 from pathlib import Path
+from typing import Any
 
+from ..lib import resident
 from ..lib.journal import NOTICE, WARNING, log
 from .ceph import TIMEOUT_S, Ceph, CephError
 from .observe import addresses
@@ -233,7 +234,7 @@ def release(probe: CephProbe) -> None:
 
 def main(config: str, stopped: bool = False) -> None:
     """Run the guard, or clean up after it has stopped."""
-    values = json.loads(Path(config).read_text(encoding="utf-8"))
+    values: dict[str, Any] = resident.read_config(config, dict)
     # On a host that is also a front-end, the file may have lost its Ceph settings before the guard is stopped.
     probe = CephProbe(Ceph(**values["ceph"]) if values["ceph"] else Ceph("", "", ""), values.get("virtual_ips", ()))
     if stopped:
@@ -241,7 +242,9 @@ def main(config: str, stopped: bool = False) -> None:
         if os.environ.get("SERVICE_RESULT", "success") in ("success", "timeout"):
             release(probe)
         return
+    resident.start(limit_s=120)
     guard = Guard(values["frontends"], probe, HEAD_START * values["policy"]["silence"])
     while True:
         guard.poll()
+        resident.beat()
         time.sleep(POLL_S)

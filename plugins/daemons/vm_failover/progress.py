@@ -11,19 +11,19 @@ from pathlib import Path
 from typing import Any
 
 from ...module_utils._api.client import Client
-from ..lib.systemd import Systemd
+from ..lib import resident
 
 
 class Progress:
     """The signs of life of the thread that creates it. Other threads may go on while that one hangs."""
 
     def __init__(self, marker: Path) -> None:
-        self._marker, self._systemd, self._thread = marker, Systemd(), threading.get_ident()
+        self._marker, self._thread = marker, threading.get_ident()
 
     def report(self) -> None:
         """Give a sign of life."""
         if threading.get_ident() == self._thread:
-            self._systemd.notify("WATCHDOG=1")
+            resident.beat()
             # A full /run must not stop VM failover.
             with suppress(OSError):
                 self._marker.touch()

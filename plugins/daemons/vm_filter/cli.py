@@ -91,7 +91,7 @@ def serve_dhcp() -> None:
     """Serve the VMs' leases. A failure stops no VM: health reports it, and the leader's next call tries again."""
     failure = vm_filter.STATE / vm_filter.DHCP_FAILURE
     try:
-        node = Hosts(interfaces={"": describe_interfaces(json.loads(run("ip", "-json", "link")))})
+        node = Hosts(interfaces={"": describe_interfaces(json.loads(run("ip", "-json", "link").stdout))})
         dhcp_servers.serve(list(dhcp.adapt(plan(read_zone())[2], node)))
     except OSError as error:
         failure.write_text(str(error))
@@ -158,7 +158,7 @@ def collect_drops(nics: dict[str, Nic]) -> dict[str, str]:
     """Remember the wrong addresses in a file, because each load empties the sets."""
     path = vm_filter.STATE / "drops"
     before = {tap: drops.Drop(**one) for tap, one in json.loads(path.read_text()).items()} if path.exists() else {}
-    listings = [run("nft", "--json", "list", "set", "bridge", vm_filter.TABLE, name) for name in WRONG if nics]
+    listings = [run("nft", "--json", "list", "set", "bridge", vm_filter.TABLE, name).stdout for name in WRONG if nics]
     found = drops.update(before, (one for text in listings for one in drops.parse_set(text)), nics, time.monotonic())
     write_json(path, {tap: asdict(drop) for tap, drop in found.items()})
     return drops.describe(found, nics)

@@ -5,15 +5,12 @@
 
 from __future__ import annotations
 
-import subprocess
+from functools import partial
 
+from ..lib import process
 
-def run(*command: str, stdin: str = "") -> str:
-    """Return a command's output. Raise OSError if it fails."""
-    done = subprocess.run(command, input=stdin, text=True, errors="replace", capture_output=True, check=False)
-    if done.returncode:
-        raise OSError(f"{command[0]} failed: {done.stderr.strip()}")
-    return done.stdout
+# iptables waits for its lock, which the drivers of all starting VMs take in turn.
+run = partial(process.run, timeout=300)
 
 
 def run_script(script: str) -> None:

@@ -42,18 +42,19 @@ def read_rules(vm: Element) -> dict[str, list[Element]]:
 
 def list_taps() -> set[str]:
     """Return the tap devices that have early rules."""
-    return {match[2] for match in _CHAIN.finditer(run("iptables", "-w", "-t", "mangle", "-S"))}
+    return {match[2] for match in _CHAIN.finditer(run("iptables", "-w", "-t", "mangle", "-S").stdout)}
 
 
 def list_finished() -> set[str]:
     """Return the tap devices for which the driver has written its last rule."""
-    return set(re.findall(r"(?m)^-A (one-\d+-\d+)-o -j DROP$", run("ip6tables", "-w", "-S")))
+    return set(re.findall(r"(?m)^-A (one-\d+-\d+)-o -j DROP$", run("ip6tables", "-w", "-S").stdout))
 
 
 def replace(old: Collection[str], new: Mapping[str, Sequence[Element]]) -> None:
     """Remove the rules of some tap devices and add those of others, in one transaction for each IP version."""
     for version, program in _PROGRAMS.items() if old or new else ():
-        found = [one for one in _CHAIN.finditer(run(program, "-w", "-t", "mangle", "-S")) if one[2] in {*old, *new}]
+        rules = run(program, "-w", "-t", "mangle", "-S").stdout
+        found = [one for one in _CHAIN.finditer(rules) if one[2] in {*old, *new}]
         lines = [one[0].replace("-A", "-D", 1) for one in found if one[0].startswith("-A")]
         lines += [f"{action} {chain}" for chain in {one[1] for one in found} for action in ("-F", "-X")]
         lines += [line for tap, rules in new.items() for line in _render_chains(tap, rules, version)]

@@ -17,7 +17,7 @@ from xml.etree.ElementTree import Element, ParseError, fromstring
 from ...module_utils._api.client import ALL_OWNERS, MERGE, CallError, Client, CredentialsError, read_session
 from ...module_utils._api.model import template_text
 from ...module_utils._opennebula.paths import LEADER_MARKER, ONE_AUTH
-from ..lib import ssh
+from ..lib import resident, ssh
 from ..lib.journal import WARNING, log
 from .drops import PREFIX
 from .zone import read_zone
@@ -115,9 +115,12 @@ def main(arguments: Sequence[str]) -> int:
     parser.add_argument("nodes", nargs="*")
     options = parser.parse_args(arguments)
     oned = Client(options.endpoint, "", TIMEOUT_S)
+    resident.start(limit_s=600)
     while True:
+        resident.beat()
         publisher = Publisher(oned, options.nodes)
         while Path(LEADER_MARKER).exists():
+            resident.beat()
             try:
                 oned.session = read_session(ONE_AUTH)
                 publisher.poll(time.monotonic())

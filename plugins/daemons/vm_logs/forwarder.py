@@ -16,18 +16,19 @@ import fcntl
 import json
 import os
 import re
-import subprocess
 import sys
-import threading
 import time
 from collections import Counter
 from collections.abc import Iterable
+from functools import partial
 from pathlib import Path
 from typing import NoReturn
 
 from ...module_utils._system.atomic_file import write_atomically
 from ...module_utils._system.ssh_command import ssh_command
+from ..lib import resident
 from ..lib.journal import NOTICE, WARNING, log
+from ..lib.process import run
 
 Marks = dict[str, list[int]]
 
@@ -39,6 +40,8 @@ MAX_CHARACTERS = 2**20
 # Seconds between directory scans, and before retrying a web host after a failure.
 SCAN_S = 3
 RETRY_S = 15
+# The first transfer to a web host has all logs.
+SEND_S = 3600
 SSH = ssh_command(connect_s=5, alive_s=5, strict=True, configured=False)
 
 
@@ -122,6 +125,10 @@ def receive(directory: Path, sender: str, lines: Iterable[str]) -> None:
     write(directory / f".{sender}.json", json.dumps(kept) + "\n")
 
 
+class SendError(Exception):
+    """A web host cannot be reached, or has failed."""
+
+
 class WebHost:
     """A web host that receives logs. The list of logs that it already has is fetched once and cached."""
 
@@ -131,10 +138,7 @@ class WebHost:
         self._known: Marks | None = None
 
     def _call(self, task: str, text: str = "") -> str:
-        done = subprocess.run(
-            [*self._command, task, *self._arguments], input=text, capture_output=True, text=True, check=True
-        )
-        return done.stdout
+        return run(*self._command, task, *self._arguments, stdin=text, timeout=SEND_S, error=SendError).stdout
 
     def send(self, directory: Path) -> str:
         """Send new and changed logs. Return an error message, or an empty string on success."""
@@ -148,10 +152,9 @@ class WebHost:
                 lines = (json.dumps([name, marks[name], text]) for name, text in logs.items())
                 self._call("receive", "\n".join(lines))
                 self._known = marks
-        except subprocess.CalledProcessError as error:
+        except SendError as error:
             self._known = None
-            output: list[str] = error.stderr.strip().splitlines()
-            return output[-1] if output else f"status {error.returncode}"
+            return str(error).splitlines()[-1]
         return ""
 
 
@@ -167,12 +170,6 @@ def send_forever(directory: Path, name: str, host: WebHost) -> NoReturn:
         time.sleep(RETRY_S if failure else SCAN_S)
 
 
-def exit_on_crash(failure: threading.ExceptHookArgs) -> None:
-    """Exit when any thread crashes, so that systemd restarts the whole service."""
-    threading.__excepthook__(failure)
-    os._exit(1)
-
-
 def main(arguments: list[str]) -> int:
     """Run the subcommand send, known or receive."""
     task, log_directory, name, *hosts = arguments
@@ -182,10 +179,10 @@ def main(arguments: list[str]) -> int:
     elif task == "receive":
         receive(directory / "vms", name, sys.stdin)
     else:
-        threading.excepthook = exit_on_crash
+        resident.start(limit_s=120)
         # The launcher has the same path on every host, whichever release the host runs.
         here = [sys.executable, "-BS", sys.argv[0]]
-        for host in hosts:
-            there = WebHost(here if host == name else [*SSH, f"oneadmin@{host}", *here], log_directory, name)
-            threading.Thread(target=send_forever, args=(directory, host, there)).start()
+        commands = {host: here if host == name else [*SSH, f"oneadmin@{host}", *here] for host in hosts}
+        targets = {host: WebHost(command, log_directory, name) for host, command in commands.items()}
+        resident.supervise(*(partial(send_forever, directory, *target) for target in targets.items()))
     return 0

@@ -13,8 +13,7 @@ from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from pathlib import Path
 
-from .layout import ENTRIES, read_entry
-from .tree import read_current, read_entries
+from .layout import ENTRIES, read_current, read_entries, read_entry
 
 # Launchers are in the base directory, in a program's directory, or are commands.
 LAUNCHERS = ("*", "*/*", "../../bin/nebula-*", "../../sbin/nebula-*")

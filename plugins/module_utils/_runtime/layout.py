@@ -12,8 +12,11 @@ running the code that fits the old configuration.
 from __future__ import annotations
 
 import hashlib
+import os
 import re
 from collections.abc import Mapping
+from contextlib import suppress
+from pathlib import Path
 
 BASE = "/usr/local/lib/nebula-ha"
 ROOT = f"{BASE}/runtime"
@@ -67,3 +70,17 @@ def read_entry(text: str) -> str:
     """Return the entry that a launcher runs, or an empty string for any other file."""
     found = _ENTRY.search(text)
     return found[1] if found else ""
+
+
+def read_current(root: Path) -> str:
+    """Return the host's version, or an empty string."""
+    with suppress(OSError):
+        return os.readlink(root / CURRENT)
+    return ""
+
+
+def read_entries(tree: Path) -> set[str]:
+    """Return a tree's entries. An incomplete one has none."""
+    with suppress(OSError):
+        return set((tree / ENTRIES).read_text(encoding="ascii", errors="replace").split())
+    return set()

@@ -14,7 +14,7 @@ from pathlib import Path
 
 from .._system.safe_paths import DIRECTORY_MODE, Access, replace_file, set_directory_access
 from .._system.text_file import MODE
-from .layout import CURRENT, ENTRIES, checksum
+from .layout import CURRENT, ENTRIES, checksum, read_current, read_entries
 
 # Programs that run as root write it, and Python checks it against the source.
 BYTECODE = "__pycache__"
@@ -22,20 +22,6 @@ BYTECODE = "__pycache__"
 
 def _access(mode: int) -> Access:
     return Access(os.geteuid(), os.getegid(), mode)
-
-
-def read_current(root: Path) -> str:
-    """Return the host's version, or an empty string."""
-    with suppress(OSError):
-        return os.readlink(root / CURRENT)
-    return ""
-
-
-def read_entries(tree: Path) -> set[str]:
-    """Return a tree's entries. An incomplete one has none."""
-    with suppress(OSError):
-        return set((tree / ENTRIES).read_text(encoding="ascii", errors="replace").split())
-    return set()
 
 
 class Tree:

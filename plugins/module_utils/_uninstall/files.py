@@ -37,7 +37,7 @@ UNMARKED = (
     ),
     *("var/lib/nebula-ha-conversion", "var/lib/one/.nebula-logs.status", "var/lib/nebula-vm-filter"),
     *("run/nebula-vm-filter", "etc/sudoers.d/nebula-ha-vm-filter", "etc/sudoers.d/nebula-ha-backup"),
-    "var/cache/nebula-guestfs",
+    *("var/cache/nebula-guestfs", "run/nebula-alive"),
     *("var/tmp/nebula-scratch", "var/tmp/.nebula-staging-*", "run/nebula-image"),
 )
 # Files of others that get marked blocks. The block in /etc/hosts stays, because sudo resolves the host name.

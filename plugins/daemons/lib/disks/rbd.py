@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import json
 import re
-import subprocess
 import time
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
@@ -15,6 +14,7 @@ from errno import ENOENT, EROFS
 from xml.etree.ElementTree import Element
 
 from ....module_utils._ceph.rbd_command import qemu_url, rbd_command, read_access
+from .. import process
 
 # A rollback sends one small request per object, by default only ten at a time.
 CONCURRENCY = "--rbd-concurrent-management-ops=64"
@@ -32,15 +32,9 @@ class LockedError(DiskError):
 
 def run(*command: str, stdin: str = "", timeout: float | None = None, allowed: int = 0) -> str:
     """Return a command's output; none if it exits with the allowed status."""
-    try:
-        done = subprocess.run(
-            command, input=stdin, capture_output=True, encoding="utf-8", errors="replace", timeout=timeout, check=False
-        )
-    except subprocess.TimeoutExpired:
-        raise DiskError(f"{command[0]} did not finish within {timeout} s.") from None
+    done = process.run(*command, stdin=stdin, timeout=timeout, accepted=(allowed, EROFS), error=DiskError)
     if done.returncode not in (0, allowed):
-        kind = LockedError if done.returncode == EROFS else DiskError
-        raise kind(done.stderr.strip() or f"{command[0]} exited with {done.returncode}.")
+        raise LockedError(done.stderr.strip() or f"{command[0]} exited with {EROFS}")
     return "" if done.returncode else done.stdout
 
 

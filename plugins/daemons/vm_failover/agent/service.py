@@ -9,7 +9,6 @@ import ctypes
 import os
 import resource
 import secrets
-import signal
 import socket
 import subprocess
 import threading
@@ -21,9 +20,9 @@ from dataclasses import replace
 from functools import partial
 from pathlib import Path
 
+from ...lib import resident
 from ...lib.files import write_durably
 from ...lib.journal import ERROR, WARNING, log
-from ...lib.systemd import Systemd
 from ..config import Config
 from ..decide.faults import STORAGE_NAMES
 from ..guard import HELD
@@ -107,7 +106,6 @@ class Agent:
         self._watchdog = Watchdog(directory / "watchdog.json", lease, config.watchdog)
         self._slots = threading.BoundedSemaphore(MAX_CONNECTIONS)
         self._server = socket.create_server((config.addresses[config.name], config.agent_port), backlog=BACKLOG)
-        self._systemd = Systemd()
         self._shutdown_reported = False
         self._asked = time.monotonic()
 
@@ -157,7 +155,7 @@ class Agent:
         repeat(self._accept, 0.0)
         # At boot, libvirt starts only after this, so no VM runs under a recorded lease without the watchdog.
         self._tick()
-        self._systemd.notify("READY=1")
+        resident.notify("READY=1")
         # Event.wait holds a lock that the signal handler needs, in the same thread.
         while not stop.is_set():
             self._tick()
@@ -166,7 +164,7 @@ class Agent:
 
     def _tick(self) -> None:
         self._watchdog.feed(bool(self._domains.describe().running))
-        self._systemd.notify("WATCHDOG=1")
+        resident.beat()
 
     def _wait(self, finished: Callable[[], bool], seconds: float) -> bool:
         deadline = time.monotonic() + seconds
@@ -228,7 +226,7 @@ class Agent:
 def main(config: Config) -> None:
     """Run the agent as a systemd service."""
     stop = threading.Event()
-    signal.signal(signal.SIGTERM, lambda *_arguments: stop.set())
+    resident.on_stop(stop.set)
     # The agent must keep running while the host swaps, or after its root disk has failed.
     # Under a finite limit, locking would make the start of a thread fail.
     unlimited = resource.getrlimit(resource.RLIMIT_MEMLOCK)[0] == resource.RLIM_INFINITY
@@ -237,5 +235,6 @@ def main(config: Config) -> None:
     # Python 3.11.2 holds the GIL from vfork to exec (gh-104372), so a slow root disk would stop every thread.
     vars(subprocess)["_USE_VFORK"] = False
     agent = Agent(config, Path(os.environ.get("STATE_DIRECTORY", protocol.STATE_DIRECTORY)))
+    resident.start(limit_s=30, watchdog=resident.Watchdog.LOOP)
     agent.run(stop)
     agent.close()

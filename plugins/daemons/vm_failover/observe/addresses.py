@@ -11,7 +11,6 @@ from __future__ import annotations
 import json
 import re
 import shlex
-import subprocess
 import threading
 import time
 from collections.abc import Collection, Iterable, Mapping
@@ -20,7 +19,7 @@ from contextlib import suppress
 from dataclasses import asdict, dataclass, field, replace
 from pathlib import Path
 
-from ...lib import ssh
+from ...lib import process, ssh
 from ...lib.files import write_json
 from ...lib.journal import WARNING, log
 from ..ceph import Ceph
@@ -87,12 +86,12 @@ def probe(host: str, monitors: Iterable[str] = ()) -> HostAddresses | None:
     command = "ip -json address show || exit" + "".join(f"; ip -json route get {shlex.quote(ip)}" for ip in monitors)
     try:
         done = (
-            subprocess.run(["sh", "-c", command], capture_output=True, text=True, check=False, timeout=ssh.TIMEOUT_S)
+            process.run("sh", "-c", command, timeout=ssh.TIMEOUT_S, accepted=process.ANY_STATUS)
             if host == LOCAL
             else ssh.run(host, command)
         )
         return parse(done.stdout) if done else None
-    except (OSError, ValueError, subprocess.TimeoutExpired):
+    except (OSError, ValueError):
         return None
 
 

@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import subprocess
 import time
 from collections.abc import Sequence
 from concurrent.futures import Future, ThreadPoolExecutor
@@ -20,7 +19,7 @@ from ....module_utils._opennebula.driver_processes import (
     works_on_node,
 )
 from ....module_utils._placement.scheduler import Guest
-from ...lib import ssh
+from ...lib import process, ssh
 from .. import background
 from ..decide.desired import MIGRATING
 from ..decide.operations import find_site
@@ -94,17 +93,16 @@ def _find_idle(suspects: Sequence[_Suspect], frontends: Sequence[str]) -> dict[i
     return found
 
 
-def _parse_answer(done: subprocess.CompletedProcess[str] | None) -> list[Process]:
+def _parse_answer(done: process.Done | None) -> list[Process]:
     """Return a host's processes, or none if the query has failed."""
     return parse_processes(done.stdout) if done and not done.returncode else []
 
 
 def _list_local() -> list[Process]:
     try:
-        done = subprocess.run(COMMAND.split(), capture_output=True, check=True, timeout=ssh.TIMEOUT_S)
-    except (OSError, subprocess.SubprocessError):
+        return parse_processes(process.run(*COMMAND.split(), timeout=ssh.TIMEOUT_S).stdout)
+    except OSError:
         return []
-    return parse_processes(done.stdout.decode(errors="replace"))
 
 
 def _lacks_device(suspect: _Suspect) -> bool | None:

@@ -23,6 +23,7 @@ from ..cloud_view import Checks, Problem, View
 from ..model import Host
 from ..problems import WARNING, YOU, row
 from ..vm_protection import abridge
+from .runtime import read_runtime
 
 # With cgroup v2 and v1.
 SLICES = (Path("/sys/fs/cgroup/system.slice"), Path("/sys/fs/cgroup/systemd/system.slice"))
@@ -54,10 +55,15 @@ KINDS = {
 
 
 def probe_processes(_options: probes.Options) -> probes.ProbeValues | None:
+    """List the hung processes, and describe the runtime, for which a probe of its own would cost a fork."""
+    return {**read_runtime(), **_find_hung()} or None
+
+
+def _find_hung() -> probes.ProbeValues:
     """List the hung processes by unit. This takes time only if there is a suspect."""
     suspects = [(*process, seen) for process in _list_processes() if (seen := _observe(*process[1:]))]
     if not suspects:
-        return None
+        return {}
     time.sleep(WATCH_S)
     hung: dict[str, list[str]] = {}
     for unit, process, receives, seen in suspects:
@@ -66,7 +72,7 @@ def probe_processes(_options: probes.Options) -> probes.ProbeValues | None:
     # nebula-oned-start stops processes on purpose while oned starts.
     if ONED in hung and probes.units([ONED]).get(ONED) != "active":
         del hung[ONED]
-    return {"hung": hung} if hung else None
+    return {"hung": hung} if hung else {}
 
 
 def _list_processes() -> Iterator[tuple[str, Path, bool]]:

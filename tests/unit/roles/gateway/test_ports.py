@@ -6,7 +6,8 @@ from contextlib import ExitStack
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.gateway.router import Router, switch_ports
-from ansible_collections.nebula.ha.plugins.daemons.gateway.system import entered, ip, read_links, run
+from ansible_collections.nebula.ha.plugins.daemons.gateway.system import entered, ip, read_links
+from ansible_collections.nebula.ha.plugins.daemons.lib.process import run
 
 from tests.support.gateway.rig import Machine, wait_until
 
@@ -22,6 +23,6 @@ def test_all_ports_forward_soon_after_they_are_connected():
         ip(*(f"link add p{port} up type veth peer name {port} group {group}" for port, group in ports.items()))
         ip(*(f"link set {port} master br0" for port in ports))
         switch_ports(active=True)
-        wait_until(lambda: run("bridge", "link").count("state forwarding") == len(ports), 1.5)
+        wait_until(lambda: run("bridge", "link").stdout.count("state forwarding") == len(ports), 1.5)
         switch_ports(active=False)
         assert not read_links("up", "master", "br0")

@@ -12,7 +12,7 @@ site = simulated_site.site
 
 def test_watchdog_is_notified_within_a_leaders_poll_and_on_a_follower(site, monkeypatch):
     sent = []
-    monkeypatch.setattr(progress.Systemd, "notify", lambda _self, field: sent.append(field))
+    monkeypatch.setattr(progress.resident, "beat", lambda: sent.append("WATCHDOG=1"))
     site.manager.poll()
     assert len(sent) > 1
     sent.clear()

@@ -85,7 +85,8 @@ def test_only_changed_vm_logs_are_sent_to_the_web_hosts(directories: tuple[Path,
 def test_failure_to_send_vm_logs_is_reported_in_one_line(directories: tuple[Path, Path]) -> None:
     front, _web = directories
     (front / "7.log").write_text(line(1) * 5000)
-    for script, message in (("echo noise >&2; echo no route >&2; exit 255", "no route"), ("exit 3", "status 3")):
+    messages = {"echo noise >&2; echo no route >&2; exit 255": "no route", "exit 3": "sh failed with exit status 3"}
+    for script, message in messages.items():
         assert WebHost(["sh", "-c", script], "/nowhere", "fe1").send(front) == message
 
 

@@ -9,8 +9,8 @@ from ansible_collections.nebula.ha.plugins.daemons.lib.disks import rbd
 
 
 def roll_back(monkeypatch, *statuses):
-    run = Mock(side_effect=[Mock(returncode=status, stderr="rollback failed") for status in statuses])
-    monkeypatch.setattr(rbd.subprocess, "run", run)
+    run = Mock(side_effect=[Mock(returncode=status, stdout=b"", stderr=b"rollback failed") for status in statuses])
+    monkeypatch.setattr(rbd.process.subprocess, "run", run)
     monkeypatch.setattr(rbd, "RETRY_S", 0)
     rbd.Image("one/one-5").roll_back("nebula_vm_7")
     return run.call_count
