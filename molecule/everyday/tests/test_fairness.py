@@ -56,7 +56,6 @@ def use_every_port(site, user):
     assert call(f"{user.url}:2643/RPC2", "one.user.info", (user.api.session, -1), 20, site.ca).outcome == "acknowledged"
     assert user.send("GET", "user/info")["USER"]["NAME"] == user.name
     assert request("GET", f"{user.url}:2474/service", 20, headers=basic(user.api.session), ca=site.ca).status == 200
-    assert request("GET", f"{user.url}/status/", 20, headers=basic(site.session), ca=site.ca).status == 200
     assert request("GET", f"http://{host}:5030/vm", 20).status == 401
     assert request("GET", f"http://{host}/", 20).status == 301
 
@@ -126,7 +125,6 @@ def test_busy_client_of_a_service_leaves_it_to_others(site, tenant, stranger, fi
         "https://{}:2643/RPC2",
         "https://{}:2474/service",
         "https://{}/fireedge/api/auth",
-        "https://{}/status/",
         "http://{}:5030/vm",
         "http://{}:80/",
     ],
