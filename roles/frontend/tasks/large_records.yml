@@ -20,17 +20,6 @@
     # An interrupted run may have written the timers without a restart.
     __frontend_stale: >-
       {{ (__frontend_active if __frontend_active | map(attribute='name') | map('extract', hostvars, '__frontend_timers_written')
-      | select('changed') | length > 0 else __frontend_active | selectattr('stale')) | map(attribute='name') }}
-  when: not ansible_check_mode
-
-# site.yml, which runs next, restores the usual timers if the records leave no large object.
-- name: Check that the large records are applied
-  ansible.builtin.include_tasks: await_record.yml
-  vars:
-    # Records that only the killed leader had were never acknowledged, and the next writes take their indexes.
-    __frontend_awaited: "{{ (__frontend_applied + [__frontend_large_records | min]) | max }}"
-    __frontend_advice: >-
-      Read /var/log/one/oned.log. If the network or a server is too slow for Raft's call timeout of
-      {{ __frontend_settings.RAFT.XMLRPC_TIMEOUT_MS }} ms, set one_xmlrpc_timeout_ms higher and one_election_timeout_step_ms a second above
-      that, then run nebula.ha.recover again.
+      | select('changed') | length > 0 else __frontend_active | selectattr('stale'))
+      | selectattr('unit', 'eq', 'active') | map(attribute='name') }}
   when: not ansible_check_mode

@@ -32,7 +32,7 @@
         - inventory_hostname in __frontend_active | map(attribute='name')
 
     - name: Replace a leader that still commits nothing
-      when: inventory_hostname == __frontend_plan.leader and not ansible_check_mode and __frontend_large_records | length == 0
+      when: inventory_hostname == __frontend_plan.leader and not ansible_check_mode
       block:
         - name: Wait until the leader commits writes
           nebula.ha.zone_health:
@@ -54,3 +54,17 @@
               A restart of the leader has not helped. Read /var/log/one/oned.log, and see 'Writes hang although the zone has a leader' in
               docs/runbook.md.
           when: "'commits_stalled' in __frontend_commits.codes | default([])"
+
+    # site.yml, which runs next, restores the usual timers if the records leave no large object.
+    - name: Check that the large records are applied
+      ansible.builtin.include_tasks: await_record.yml
+      vars:
+        # Records that only the killed leader had were never acknowledged, and the next writes take their indexes.
+        __frontend_awaited: "{{ (__frontend_applied + [__frontend_large_records | min]) | max }}"
+        __frontend_advice: >-
+          Read /var/log/one/oned.log. If the network or a server is too slow for Raft's call timeout of
+          {{ __frontend_settings.RAFT.XMLRPC_TIMEOUT_MS }} ms, set one_xmlrpc_timeout_ms higher and one_election_timeout_step_ms a second
+          above that, then run nebula.ha.recover again.
+      when:
+        - __frontend_large_records | length > 0 and not ansible_check_mode
+        - inventory_hostname in __frontend_active | map(attribute='name')

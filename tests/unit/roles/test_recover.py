@@ -65,6 +65,13 @@ def test_stall_that_remains_ends_the_run_with_its_next_step(tmp_path: Path) -> N
     assert output.splitlines()[-1].startswith("Next step")
 
 
+def test_leader_that_stays_stalled_with_long_timers_is_restarted(tmp_path: Path) -> None:
+    """The last applied record is large, but it is not the cause."""
+    results = zone(40, 41, zone_size_info=[{"records": [40]}], oned_conf=[{"changed": False}])
+    results["fe1"]["zone_health"] = [{"codes": ["commits_stalled"]}]
+    assert list_killed(run_play(tmp_path, RECOVER, HOSTS, results)) == ["fe1"]
+
+
 def test_site_keeps_long_timers_on_all_servers_while_one_has_a_large_object(tmp_path: Path) -> None:
     results = zone(40, 40)
     results["fe2"]["zone_size_info"] = [{"objects": ["template 1 (6.0 MiB)"]}]
