@@ -6,10 +6,11 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping
-from ipaddress import IPv4Address, IPv4Network
+from ipaddress import IPv4Network
 from typing import Any
 
 from ansible_collections.nebula.ha.plugins.module_utils._network.ports import CEPH_HOSTS, CEPH_USERS, map_host_groups
+from ansible_collections.nebula.ha.plugins.module_utils._network.proxy import parse_network
 
 from .._network.dedicated import STORAGE, address_on
 from .addresses import list_known
@@ -77,8 +78,8 @@ def _choose_subnet(hosts: Collection[Host]) -> IPv4Network | None:
     """Return a private subnet that no host uses, and in which each can keep its number."""
     highest = max(int(host.address.ip) & int(host.address.hostmask) for host in hosts)
     prefix = min(24, 32 - (highest + 1).bit_length())
-    taken = [address.network for host in hosts for address in list_addresses(host.hardware)]
-    taken += [IPv4Network(IPv4Address(one)) for one in list_known(list(hosts)) if one.replace(".", "").isdigit()]
+    own = [address.network for host in hosts for address in list_addresses(host.hardware)]
+    taken = [*own, *(one for one in map(parse_network, list_known(list(hosts))) if isinstance(one, IPv4Network))]
     # Sites and Docker allocate from the start of these blocks.
     last = (IPv4Network((block[-1], prefix), strict=False) for block in _PRIVATE if block.prefixlen <= prefix)
     return next((subnet for subnet in last if not any(map(subnet.overlaps, taken))), None)

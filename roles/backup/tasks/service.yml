@@ -29,9 +29,9 @@
 
 - name: Report what backups still need
   ansible.builtin.debug:
-    msg: >-
-      {{ '' if 'One step remains' in __backup_check.stderr | default('') else 'Backups will fail. '
-      }}{{ __backup_check.stderr | default('The repository does not respond.', true) }}
+    msg: "{{ __backup_error if 'One step remains' in __backup_error else 'Backups will fail. ' ~ __backup_error }}"
+  vars:
+    __backup_error: "{{ __backup_check.stderr | default('The repository does not respond.', true) }}"
   register: __backup_warning  # the role health repeats it
   when:
     - __backup_check.rc | default(0) != 0

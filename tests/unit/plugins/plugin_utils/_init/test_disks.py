@@ -116,9 +116,10 @@ def test_offered_nics_get_the_storage_network():
 
 
 def test_offered_subnet_is_unused_and_has_room_for_the_hosts_numbers():
-    found = [host(n, links={"eno1": link(f"172.31.7.{n}/16")}, unused_nics={"eno2": 0}) for n in (11, 12, 13)]
+    shared = {"unused_nics": {"eno2": 0}, "dns": ["192.168.255.1", "8.8.8"]}
+    found = [host(n, links={"eno1": link(f"172.31.7.{n}/16")}, **shared) for n in (11, 12, 13)]
     option = find_option(describe(found), "one_storage_subnet")
-    assert cloud(plan(found, **option))["one_storage_subnet"] == "192.168.248.0/21"
+    assert cloud(plan(found, **option))["one_storage_subnet"] == "10.255.248.0/21"
 
 
 def test_nic_is_offered_only_if_ceph_can_use_it_on_all_hosts():
