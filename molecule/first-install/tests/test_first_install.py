@@ -48,7 +48,7 @@ def test_0_hardened_hosts_are_refused_until_the_advice_is_followed(operator: Ope
     operator.sudo_password.write_text(password)
     refusal = "\n".join(operator.try_init().failures)
     assert "AllowUsers" in refusal and "mounted with noexec" in refusal, refusal
-    commands = set(re.findall(r"`([^`]*sudo [^`]*)`", refusal))
+    commands = set(re.findall(r"(?:run|with) `((?:sudo|printf) [^`]*)`", refusal))
     assert len(commands) == 2, refusal
     for machine in operator.machines.values():
         machine.check_output(" && ".join(commands))

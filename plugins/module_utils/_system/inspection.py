@@ -31,14 +31,24 @@ SSHD_KEYWORDS = (
 
 def describe_file_systems(mountinfo: str) -> dict[str, dict[str, Any]]:
     """Return the mount of each directory. `mountinfo` has the format of proc_pid_mountinfo(5)."""
-    mounts = {words[4]: words for words in map(str.split, mountinfo.splitlines()) if len(words) > 5}
+    mounts = [words for words in map(str.split, mountinfo.splitlines()) if len(words) > 5]
     found = {}
     for directory in DIRECTORIES:
-        path = os.path.realpath(directory.path)
-        point = max((one for one in mounts if f"{path}/".startswith(f"{one.rstrip('/')}/")), key=len, default="")
-        if point:
-            options = [option for option in mounts[point][5].split(",") if option in ("noexec", "ro")]
-            found[directory.path] = {"point": point, "device": mounts[point][2], "options": options}
+        if mount := _find_mount(mounts, os.path.realpath(directory.path)):
+            options = [option for option in mount[5].split(",") if option in ("noexec", "ro")]
+            found[directory.path] = {"point": mount[4], "device": mount[2], "options": options}
+    return found
+
+
+def _find_mount(mounts: Sequence[list[str]], path: str) -> list[str]:
+    """Descend from parent to child as the kernel does, because the table also lists mounts that others hide."""
+    above = [one for one in reversed(mounts) if f"{path}/".startswith(f"{one[4].rstrip('/')}/")]
+    children = [one for one in above if not any(other[0] == one[1] for other in above if other is not one)]
+    found: list[str] = []
+    while children:
+        found = min(children, key=lambda one: len(one[4]))
+        above.remove(found)
+        children = [one for one in above if one[1] == found[0]]
     return found
 
 

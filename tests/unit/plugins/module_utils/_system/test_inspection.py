@@ -80,6 +80,20 @@ def test_directory_has_the_options_of_the_nearest_mount():
     assert inspection.describe_file_systems(table + exempt)[DRIVERS.path]["options"] == []
 
 
+@pytest.mark.parametrize("order", [1, -1])
+def test_hidden_mounts_do_not_count(order):
+    """Below a directory that is bound onto itself, each mount has a hidden copy, which a remount does not change."""
+    table = [
+        "20 1 253:0 / / ro shared:1 - ext4 /dev/mapper/old ro",
+        "21 20 253:1 / / rw shared:2 - ext4 /dev/mapper/root rw",
+        "22 21 253:1 /var/tmp /var/tmp rw,noexec shared:2 - ext4 /dev/mapper/root rw",
+        "23 22 253:1 /var/tmp/one /var/tmp/one rw shared:2 - ext4 /dev/mapper/root rw",
+        "24 21 253:1 /var/tmp/one /var/tmp/one rw,noexec shared:2 - ext4 /dev/mapper/root rw",
+    ]
+    found = inspection.describe_file_systems("\n".join(table[::order]))
+    assert [path for path, mount in found.items() if mount["options"]] == [os.path.dirname(DRIVERS.path)]
+
+
 def test_accounts_are_looked_up_by_name_and_by_id(monkeypatch):
     monkeypatch.setattr(inspection, "ACCOUNTS", (Account("root", 987654, ()), Account("no-such-user", 0, ())))
     found = inspection.describe_accounts()
