@@ -26,6 +26,7 @@ WILDCARDS = ("*", "0.0.0.0")  # noqa: S104
 SSHD_KEYWORDS = (
     *("allowusers", "denyusers", "allowgroups", "denygroups", "pubkeyauthentication", "authenticationmethods"),
     *("authorizedkeysfile", "forcecommand", "chrootdirectory", "usedns", "usepam"),
+    *("disableforwarding", "allowtcpforwarding", "permitopen"),
 )
 
 

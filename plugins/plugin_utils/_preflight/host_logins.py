@@ -21,6 +21,7 @@ Facts = Mapping[str, Any]
 CONFIG = "/etc/ssh/sshd_config"
 RELOAD = "sudo systemctl reload ssh"
 AUTHORIZED_KEYS = ".ssh/authorized_keys"
+CONSOLES = "127.0.0.1:*"
 
 
 def check_accounts(name: str, facts: Facts, settings: Settings) -> Iterator[Finding]:
@@ -68,7 +69,13 @@ def check_logins(name: str, facts: Facts, settings: Settings) -> Iterator[Findin
     peers = {host: own for host, own in settings.addresses.items() if sources & set(settings.parts.get(host, ()))}
     if peers:
         yield from _check_port(name, facts, settings.addresses.get(name, ""), ports[0].number or 0)
-        yield from _check_sshd(name, facts, peers)
+        yield from _check_sshd(name, facts, peers, "nodes" in groups and _tunnels_consoles(settings))
+
+
+def _tunnels_consoles(settings: Settings) -> bool:
+    """Return whether FireEdge runs on a front-end, where it reaches the VMs' consoles with `ssh -W`."""
+    shared = any({"frontends", "one_web_hosts"} <= set(groups) for groups in settings.parts.values())
+    return shared and settings.series.web == "fireedge"
 
 
 def _check_port(name: str, facts: Facts, address: str, number: int) -> Iterator[Finding]:
@@ -94,7 +101,7 @@ def _check_port(name: str, facts: Facts, address: str, number: int) -> Iterator[
     )
 
 
-def _check_sshd(name: str, facts: Facts, peers: Mapping[str, str]) -> Iterator[Finding]:
+def _check_sshd(name: str, facts: Facts, peers: Mapping[str, str], tunnels: bool) -> Iterator[Finding]:
     sshd, user = facts.get("sshd"), ONEADMIN.name
     if not sshd:
         return
@@ -123,10 +130,17 @@ def _check_sshd(name: str, facts: Facts, peers: Mapping[str, str]) -> Iterator[F
         ("ForceCommand", lacks("forcecommand", "none"), "none"),
         ("ChrootDirectory", lacks("chrootdirectory", "none"), "none"),
     )
+    forwarding = (
+        ("DisableForwarding", lacks("disableforwarding", "no"), "no"),
+        ("AllowTcpForwarding", lacks("allowtcpforwarding", "yes", "all", "local"), "local"),
+        ("PermitOpen", lacks("permitopen", "any", "*:*", CONSOLES), CONSOLES),
+    )
     wanted = {keyword: value for keyword, blocks, value in table if blocks}
+    action = "log in from the cloud's hosts to run OpenNebula's drivers" if wanted else "forward the VMs' consoles"
+    wanted |= {keyword: value for keyword, blocks, value in forwarding if blocks and tunnels}
     if wanted:
         current = " and ".join(f"`{keyword} {' '.join(sshd[keyword.lower()])}`" for keyword in wanted)
-        problem = f"with {current}, {user} cannot log in from the cloud's hosts to run OpenNebula's drivers"
+        problem = f"with {current}, {user} cannot {action}"
         # A Match block overrides the global settings, lists too, for this user alone.
         block = "".join(f"  {keyword} {value}\\n" for keyword, value in wanted.items())
         fix = f"run `printf '\\nMatch User {user}\\n{block}' | sudo tee -a {CONFIG} && {RELOAD}`"

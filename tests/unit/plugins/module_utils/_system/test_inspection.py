@@ -91,7 +91,7 @@ def test_hidden_mounts_do_not_count(order):
         "24 21 253:1 /var/tmp/one /var/tmp/one rw,noexec shared:2 - ext4 /dev/mapper/root rw",
     ]
     found = inspection.describe_file_systems("\n".join(table[::order]))
-    assert [path for path, mount in found.items() if mount["options"]] == [os.path.dirname(DRIVERS.path)]
+    assert [path for path, mount in found.items() if mount["options"]] == ["/var/tmp"]  # noqa: S108
 
 
 def test_accounts_are_looked_up_by_name_and_by_id(monkeypatch):

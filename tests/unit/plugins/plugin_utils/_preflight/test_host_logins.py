@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import re
 import subprocess
+from dataclasses import replace
 
 import pytest
 from ansible_collections.nebula.ha.plugins.module_utils._system.inspection import describe_sshd
@@ -12,7 +13,7 @@ from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.host_logins i
 
 from tests.support.backup.sftp_server import SSHD
 
-from .test_host_needs import ADDRESSES, SETTINGS, listener
+from .test_host_needs import ADDRESSES, SETTINGS, listener, only
 
 
 class Server:
@@ -26,11 +27,11 @@ class Server:
         command = ["unshare", "--user", SSHD, "-f", self.config, "-h", self.key, *arguments]
         return subprocess.check_output(command, text=True)
 
-    def check(self):
+    def check(self, settings=SETTINGS):
         sshd = describe_sshd(lambda _name, *words: self.dump(*words), ADDRESSES["one3"], str(self.config.parent))
         bound = re.findall(r"(?m)^listenaddress (?:0\.0\.0\.0|([\d.]+)):(\d+)", self.dump("-T"))
         sockets = [listener(int(port), "sshd", "", address) for address, port in bound]
-        return list(check_logins("one3", {"sshd": sshd, "listeners": sockets}, SETTINGS))
+        return list(check_logins("one3", {"sshd": sshd, "listeners": sockets}, settings))
 
     def follow(self, finding):
         command = finding.fix.split("`")[1].replace(RELOAD, "true").replace(CONFIG, str(self.config))
@@ -62,6 +63,8 @@ def server(tmp_path, key):
         ("AuthorizedKeysFile /etc/ssh/keys/%u", "AuthorizedKeysFile /etc/ssh/keys/%u"),
         ("ForceCommand /usr/bin/tlog-rec-session\nChrootDirectory /srv/jail", "ForceCommand"),
         ("AllowUsers admin\nMatch User upload\n  ForceCommand internal-sftp", "AllowUsers admin"),
+        ("DisableForwarding yes", "`DisableForwarding yes`, oneadmin cannot forward the VMs' consoles"),
+        ("AllowUsers admin\nAllowTcpForwarding no\nPermitOpen none", "`AllowTcpForwarding no` and `PermitOpen none`"),
         ("Port 2222", "port 22/tcp"),
         ("Port 2222\nListenAddress 0.0.0.0", "port 22/tcp"),
         ("ListenAddress 0.0.0.0:2222", "port 22/tcp"),
@@ -87,6 +90,7 @@ def test_advice_admits_oneadmin_and_changes_nothing_for_others(server, config, n
     [
         "",
         "Port 2222\nPort 22",
+        "AllowTcpForwarding local\nAllowAgentForwarding no",
         "AllowUsers admin\nAllowUsers one*",
         "AllowUsers admin oneadmin@192.0.2.0/24",
         "UseDNS yes\nAllowUsers oneadmin@one?",
@@ -99,3 +103,10 @@ def test_advice_admits_oneadmin_and_changes_nothing_for_others(server, config, n
 def test_settings_that_admit_oneadmin_pass(server, config):
     server.config.write_text(config)
     assert server.check() == []
+
+
+def test_forwarding_is_needed_only_where_consoles_are_tunneled(server):
+    server.config.write_text("DisableForwarding yes")
+    dedicated = {"one1": ("frontends",), "one2": ("one_web_hosts",), "one3": ("nodes",)}
+    for settings in (only("frontends"), replace(SETTINGS, version="6.10"), replace(SETTINGS, parts=dedicated)):
+        assert server.check(settings) == []
