@@ -66,6 +66,29 @@ def test_image_from_a_mirror_has_its_data(tenant: Tenant, vm: Vm, files: Path, m
     assert read_image(vm, create_image(tenant, name, TYPE="DATABLOCK", PATH=f"{mirror}/{name}", SHA1=sha1)) == MARK
 
 
+@pytest.mark.parametrize("original", ["default", "files"])
+def test_image_is_stored_through_a_bridge_host(
+    tenant: Tenant, site: Site, files: Path, mirror: str, original: str
+) -> None:
+    host = next(one.name for one in site.lab.of("frontends") if one.name != site.leader().name)
+    template = tenant.read("datastore", tenant.find("datastore", original)).findall("TEMPLATE/*")
+    settings = {one.tag: one.text for one in template} | {"NAME": tenant.name, "BRIDGE_LIST": host}
+    datastore = site.call("one.datastore.allocate", to_xml({**settings, "TYPE": "IMAGE_DS"}), -1)
+    try:
+        site.call("one.datastore.chown", datastore, tenant.id, -1)
+        tenant.wait("datastore", datastore, lambda found: found.findtext("FREE_MB") != "0")
+        image = tenant.wait_for_image(create_image(tenant, "bridged", tenant.name, PATH=f"{mirror}/vmdk"))
+        source, copy = image.findtext("SOURCE"), f"/var/tmp/{tenant.name}"
+        read = f"rbd export {source} {copy}" if original == "default" else f"qemu-img convert -f qcow2 {source} {copy}"
+        found = site.shell(host, f"{read}; sha256sum {copy}; rm {copy}").split()[0]
+        assert found == hashlib.sha256((files / "raw").read_bytes()).hexdigest()
+    finally:
+        for number in tenant.read("datastore", datastore).iterfind("IMAGES/ID"):
+            site.call("one.image.delete", int(number.text or ""))
+        tenant.wait("datastore", datastore, lambda found: found.find("IMAGES/ID") is None)
+        site.call("one.datastore.delete", datastore)
+
+
 def test_thin_image_of_500_gib_is_imported(tenant: Tenant, files: Path, mirror: str) -> None:
     qemu_img(files, "create", "-f", "qcow2", "thin", "500G")
     template = to_xml({"NAME": "thin", "TYPE": "DATABLOCK", "PATH": f"{mirror}/thin"})

@@ -47,7 +47,7 @@ def _setting(request: Element, name: str) -> str:
 def needs_sandbox(action: str, request: Element) -> bool:
     """Return whether a request that the policy has admitted may read a tenant's file. STAT names no user."""
     path = request.findtext("IMAGE/PATH", "")
-    if not path or request.findtext("DATASTORE/DS_MAD") in DRIVERS_WITHOUT_COPY:
+    if request.findtext("DATASTORE/DS_MAD") in DRIVERS_WITHOUT_COPY:
         return False
     # Each backup driver has URLs of its own, which the policy admits only after an authorized restore.
     from_backups = request.findtext("DATASTORE/TYPE") == BACKUP_DATASTORE or request.findtext(BACKUP_ORIGIN)
