@@ -7,7 +7,7 @@ breaking_changes:
   - >-
     Users cannot download images from private addresses or the cloud's networks, unless ``one_image_mirrors`` lists the server.
     Behind an HTTP proxy that needs host names, list the servers too, or set ``one_http_proxy_filters``.
-    Administrators' images and local marketplaces are not affected.
+    Local marketplaces, and users whose primary group is oneadmin, are not affected.
   - >-
     A user's image must be raw, ISO, qcow2, VMDK, VDI, VHD or VHDX. In a file datastore, the last four are stored as qcow2.
 minor_changes:

@@ -101,7 +101,9 @@ PORTS: Tuple[Port, ...] = (
         "one_rpc_port",
     ),
     Port("api_gate", "API gate", 2651, _TCP, OWN, ("frontends", "balancers"), "requests of users", ("frontends",)),
-    Port("api_gate", "API gate", 2652, _TCP, OWN, ("one_web_hosts",), "requests of services", ("frontends",)),
+    Port(
+        "api_gate", "API gate", 2652, _TCP, OWN, ("frontends", "one_web_hosts"), "requests of services", ("frontends",)
+    ),
     Port("frontend", "monitord", 4124, ("tcp", "udp"), ALL, ("nodes",), "monitoring data from nodes", ("frontends",)),
     Port("frontend", "hook manager", 2101, _TCP, LOOPBACK, (ITSELF,), "oned's events", ("frontends",)),
     Port("frontend", "hook manager", 2102, _TCP, LOOPBACK, (ITSELF,), "results of hooks", ("frontends",)),

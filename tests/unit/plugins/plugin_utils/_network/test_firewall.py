@@ -75,6 +75,7 @@ EVERYBODY = {*GROUPS["all"], "outsider"}
     [
         ("fe1", 2633, {"fe2", "fe3", "lb1", "lb2", "web1"}),
         ("fe1", 2640, {"fe2", "fe3", "lb1", "lb2", "web1"}),
+        ("fe1", 2652, {"fe2", "fe3", "web1"}),
         ("fe2", 4124, {"node1", "node2"}),
         ("fe2", 2474, {"lb1", "lb2", "web1"}),
         ("fe2", 5030, {"lb1", "lb2"}),
