@@ -94,6 +94,7 @@ node_error: OpenNebula fails to monitor a node, and schedules no VMs there.
 node_unmonitored: A node has not been probed yet, and gets no VMs.
 node_disabled: A node is disabled or offline, so it gets no VMs and is not fenced.
 hypervisor_down: libvirt does not respond, so a node's VMs cannot be managed.
+kvm_missing: A node has lost `/dev/kvm`, as after a reset of its firmware, so no VM starts on it.
 failover_waits: The HA manager [needs an operator](vm-ha.md#why-did-my-vm-not-fail-over) to continue.
 names_lost: A host cannot resolve a node's name, and so cannot send VMs there.
 node_duplicate: A node is registered twice, so its capacity counts twice.

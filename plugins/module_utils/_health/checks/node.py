@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import os
 import socket
 from collections.abc import Iterator, Mapping
 from dataclasses import asdict
@@ -54,6 +55,12 @@ KINDS = {
     # The operator's choice, which nebula.ha.site keeps, must not fail that playbook.
     "node_disabled": row(ADVICE, YOU, "disabled in OpenNebula", "onehost enable {id}", after=("machine_unreachable",)),
     "hypervisor_down": row(WARNING, RUN, "libvirt unresponsive", "On {name}: systemctl restart libvirtd", down=True),
+    "kvm_missing": row(
+        WARNING,
+        YOU,
+        "cannot start VMs",
+        "Enable VT-x or AMD-V (SVM) in the firmware of {name}. For the cause, run there: dmesg | grep -i kvm",
+    ),
     "failover_waits": row(
         WARNING,
         YOU,
@@ -70,6 +77,7 @@ KINDS = {
 
 # Written by the VM failover service on the leader.
 FAILOVER = "/run/nebula-vm-failover/waits"
+KVM_DEVICE = "/dev/kvm"
 
 
 # Probes
@@ -85,8 +93,9 @@ def probe_failover(_options: probes.Options) -> probes.ProbeValues | None:
 
 
 def probe_libvirt(options: probes.Options) -> probes.ProbeValues:
-    """Check that libvirt responds, and count the running VMs."""
-    return {"running": len(probes.output("virsh", "--connect", options["uri"], "list", "--name").split())}
+    """Check that libvirt responds, count the running VMs, and note a lack of KVM."""
+    running = len(probes.output("virsh", "--connect", options["uri"], "list", "--name").split())
+    return {"running": running, "lacks_kvm": not os.path.exists(KVM_DEVICE)}
 
 
 def probe_hosts(options: probes.Options) -> probes.ProbeValues:
@@ -130,6 +139,9 @@ def nodes(view: View) -> Iterator[Problem]:
             message = f"{machine.name} is not registered in OpenNebula: no VMs are scheduled on it."
             yield view.problem("node_missing", machine, "nodes", message)
             continue
+        if machine.value("libvirt", "lacks_kvm") and host["vm_mad"] == "kvm":
+            message = f"{machine.name} is registered with the driver kvm, but has no {KVM_DEVICE}: no VM starts on it."
+            yield view.problem("kvm_missing", machine, "nodes", message)
         state = HostState[host["state"]]
         if state.failed:
             why = (str(host.get("error") or "").strip() or "no error message").rstrip(".")

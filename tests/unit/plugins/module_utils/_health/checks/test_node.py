@@ -31,7 +31,20 @@ from ..probing import LOOPBACK, run_probe
 
 NODES = (host("node1", 0), host("node2", 1))
 ORIGINAL = {"id": 7, "name": "node1.example.org", "addresses": [ADDRESS["node1"]], "vms": [3]}
+
+
+def without_kvm(driver):
+    def inject(scenario):
+        host_pool(*({**one, "vm_mad": driver} for one in NODES))(scenario)
+        probe_returns("node1", "libvirt", lacks_kvm=True)(scenario)
+
+    return inject
+
+
 CASES = {
+    "the firmware has turned KVM off": Case(
+        without_kvm("kvm"), {"kvm_missing": ["node1"]}, "degraded", ("node1", "degraded", "cannot start VMs")
+    ),
     "a node is also registered by its FQDN": Case(
         probe_returns("fe1", "hosts", records=[ORIGINAL, {"id": 8, "name": "node1"}, {"id": 1, "name": "node2"}]),
         {"node_duplicate": ["node1"]},
@@ -130,6 +143,20 @@ def test_node_state_gives_the_expected_health_and_problems(case: str) -> None:
 
 def test_cases_cover_every_health_problem_code_and_its_suggested_fixes() -> None:
     assert_catalog_is_covered(CASES, node.KINDS)
+
+
+def test_emulating_node_needs_no_kvm() -> None:
+    scenario = Scenario()
+    without_kvm("qemu")(scenario)
+    assert scenario.evaluate().codes() == ()
+
+
+def test_libvirt_probe_notes_a_missing_kvm_device(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(node.probes, "output", lambda *_command: "one-7")
+    monkeypatch.setattr(node, "KVM_DEVICE", tmp_path / "kvm")
+    assert node.probe_libvirt({"uri": ""})["lacks_kvm"]
+    (tmp_path / "kvm").touch()
+    assert not node.probe_libvirt({"uri": ""})["lacks_kvm"]
 
 
 def test_nodes_are_evaluated_from_the_leaders_host_pool_if_available() -> None:
