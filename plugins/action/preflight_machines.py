@@ -275,6 +275,7 @@ class ActionModule(ActionBase):
             clusters=of_hosts("kvm_node_cluster", ""),
             emulation=of_hosts("kvm_node_emulation", "auto"),
             networks=value("one_networks", {}),
+            gateways=bool(value("one_gateway_uplinks", ())),
             dedicated={
                 network: {name: address_on(network, name, variables["hostvars"][name]) for name in parts}
                 for network in subnets

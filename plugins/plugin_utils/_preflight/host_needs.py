@@ -16,7 +16,7 @@ from .host_platform import check_architecture, check_kvm, check_software
 from .host_ports import check_ports, find_shielded
 from .host_restrictions import check_restrictions
 from .host_settings import Settings
-from .other_firewall import check_forwarding, check_outbound
+from .other_firewall import check_forwarding, check_gateways, check_outbound
 
 Facts = Mapping[str, Any]
 
@@ -25,6 +25,13 @@ def _check_traffic(name: str, facts: Facts, settings: Settings) -> list[Finding]
     filters = facts.get("firewalls") or ()
     forwarding = check_forwarding(name, filters, settings.networks) if settings.in_group(name, "nodes") else []
     return forwarding + check_outbound(name, filters, settings.network)
+
+
+def _check_gateways(name: str, facts: Facts, settings: Settings) -> list[Finding]:
+    """Only nodes filter bridged traffic. A chain that also drops the VMs' is reported once."""
+    filters = facts.get("firewalls") or ()
+    routes = settings.gateways and settings.in_group(name, "frontends") and settings.in_group(name, "nodes")
+    return list(check_gateways(name, filters)) if routes and not _check_traffic(name, facts, settings) else []
 
 
 CHECKS = (
@@ -48,6 +55,7 @@ def check_needs(found: Mapping[str, Facts], settings: Settings) -> tuple[list[Fi
     """Return the errors and the warnings. What a host in service has is a warning, also on a host that joins it."""
     results = [(one, True) for name, facts in found.items() for check in CHECKS for one in check(name, facts, settings)]
     results += check_kvm(found, settings)
+    results += [(one, False) for name, facts in found.items() for one in _check_gateways(name, facts, settings)]
     new = {name: facts for name, facts in found.items() if not facts.get("deployed")}
     results += [(one, False) for name, facts in new.items() for one in find_shielded(name, facts, settings)]
     tolerated = {(one.variable, one.problem) for one, _error in results if is_in_service(found[one.host or ""])}

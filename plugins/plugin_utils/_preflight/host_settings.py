@@ -42,6 +42,8 @@ class Settings:
     emulation: Mapping[str, str] = field(default_factory=dict)
     # The declared VM networks.
     networks: Mapping[str, Any] = field(default_factory=dict)
+    # Whether the front-ends run gateways.
+    gateways: bool = False
 
     @property
     def series(self) -> Series:

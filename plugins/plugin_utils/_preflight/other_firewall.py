@@ -138,6 +138,14 @@ def check_forwarding(name: str, filters: Sequence[Mapping[str, Any]], networks: 
     return findings
 
 
+def check_gateways(name: str, filters: Sequence[Mapping[str, Any]]) -> Iterator[Finding]:
+    """Report each forward chain that drops a gateway's traffic, for which OpenNebula's driver adds no rule."""
+    for item in _select(filters, "forward"):
+        if drops(item, Packet(4, None, "tcp", VM_PORT, "onebr0")):
+            problem = f"its chain {item['entry']} drops the gateways' traffic until a VM has started on the host"
+            yield Finding("firewall", item["name"], name, problem, _suggest_forwarding(item, [], by_rule=False))
+
+
 def _suggest_forwarding(item: Mapping[str, Any], unfiltered: Sequence[str], by_rule: bool) -> str:
     """Suggest no accepting rule for iptables or ufw, where it would precede and so disable the security groups."""
     kind, listing = item["name"], f"iptables -t {item['table']}"

@@ -7,6 +7,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 import pytest
+from ansible_collections.nebula.ha.plugins.module_utils._network.packet_filter import HOOKS, foreign_filters
 from ansible_collections.nebula.ha.plugins.module_utils._network.ports import GROUPS, Port, claims
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.series import SERIES
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.host_network import warn_about_mtus
@@ -273,3 +274,16 @@ def test_exporter_that_the_firewall_will_cut_off_gets_a_warning_before_the_first
     assert errors(**exporter) == warnings(deployed=True, **exporter) == warnings(only("caches"), **exporter) == []
     (warning,) = warnings(**exporter)
     assert "one3: port 9100/tcp: node_exporter listens" in warning and "one_trusted_sources" in warning
+
+
+def test_policy_of_docker_gets_a_warning_where_gateways_run():
+    def policy(verdict):
+        return {"firewalls": foreign_filters([f"*filter\n:FORWARD {verdict} [0:0]\nCOMMIT\n", ""], "", HOOKS)}
+
+    routing = replace(SETTINGS, gateways=True)
+    assert errors(routing, **policy("DROP")) == []
+    (warning,) = warnings(routing, **policy("DROP"))
+    assert "one3: firewall is iptables: its chain FORWARD drops the gateways' traffic" in warning
+    assert "-P FORWARD ACCEPT" in warning
+    assert warnings(routing, **policy("ACCEPT")) == warnings(**policy("DROP")) == []
+    assert warnings(replace(only("nodes"), gateways=True), **policy("DROP")) == []
