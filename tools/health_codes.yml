@@ -16,7 +16,7 @@ disk_worn: A disk has unreadable sectors, or has used 90% of its write endurance
 hardware_unknown: The state of a host's arrays, bonds or disks cannot be read.
 clock_unsynchronized: chrony is down or has no time source, so the clock drifts.
 process_hung: A service's process is stopped, or [does not read its requests](failures.md#a-process-that-hangs).
-program_down: The VM guard or the forwarder of VM logs is not running.
+program_down: The VM guard, the VM filter's updater or the forwarder of VM logs is not running.
 program_hung: One of the collection's services has [missed its heartbeat](failures.md#a-process-that-hangs).
 versions_differ: The hosts or their services run different versions of the collection, as after an interrupted update.
 api_gate_down: The proxy that checks users' requests does not respond on a front-end.

@@ -5,5 +5,5 @@ minor_changes:
     process uses it. The first run restarts each of the collection's services, and each oned, once.
   - Every resident program has a heartbeat, and health reports ``program_hung`` if it is overdue. All but the supervisor of ceph-fuse
     also have a systemd watchdog. The supervisor gets its heartbeat when the host next reboots.
-  - Health reports ``program_down`` if the VM guard or the forwarder of VM logs is stopped.
+  - Health reports ``program_down`` if the VM guard, the VM filter's updater or the forwarder of VM logs is stopped.
   - Health and ``nebula-ha status`` report ``versions_differ`` if hosts or services run different versions of the collection.

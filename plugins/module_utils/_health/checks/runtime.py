@@ -20,7 +20,7 @@ from ..vm_protection import abridge
 # Its restart would end ceph-fuse, so it keeps its code until the host reboots.
 CEPHFS = "nebula-cephfs"
 # The other programs have checks of their own, which notice when they are stopped.
-WITHOUT_OWN_CHECK = ("nebula-vm-guard", "nebula-vm-logs")
+WITHOUT_OWN_CHECK = ("nebula-vm-filter-sync", "nebula-vm-guard", "nebula-vm-logs")
 ENABLED = "/etc/systemd/system/multi-user.target.wants"
 
 KINDS = {

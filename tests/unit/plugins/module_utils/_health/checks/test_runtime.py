@@ -62,10 +62,11 @@ def test_hosts_of_different_versions_are_named_without_failing_an_update(version
 
 
 @pytest.mark.parametrize(("enabled", "running"), [(True, True), (True, False), (False, False)])
-def test_guard_is_reported_only_if_it_is_enabled_and_stopped(report, tmp_path, monkeypatch, enabled, running):
+@pytest.mark.parametrize("unit", ["nebula-vm-guard", "nebula-vm-filter-sync"])
+def test_program_is_reported_only_if_it_is_enabled_and_stopped(report, tmp_path, monkeypatch, unit, enabled, running):
     monkeypatch.setattr(runtime, "ENABLED", str(tmp_path))
     monkeypatch.setattr(runtime, "INVOCATIONS", str(tmp_path))
-    for name, exists in (("nebula-vm-guard.service", enabled), ("invocation:nebula-vm-guard.service", running)):
+    for name, exists in ((f"{unit}.service", enabled), (f"invocation:{unit}.service", running)):
         if exists:
             (tmp_path / name).symlink_to("elsewhere")
     assert [one["code"] for one in report("nebula-probes", 600)] == ["program_down"] * (enabled and not running)
