@@ -9,7 +9,8 @@ security_fixes:
 breaking_changes:
   - >-
     API gate - outside the group oneadmin, a user may own 1,000 templates, and as many objects of each other kind without a quota. Set
-    ``api_gate_objects_per_user`` for more. The attributes that VMs copy from images, networks and security groups are limited too.
+    ``api_gate_objects_per_user`` for more. All security groups of one such user may have about 1,100 rules, and the attributes that VMs
+    copy from images and networks 2 KiB.
   - >-
     API gate - outside the group oneadmin, a new ``CONTEXT/PASSWORD`` is refused if it has the form of an encrypted value, as the Base64
     of 16, 32 or 48 bytes has. Add a character such as a dot. Names cannot contain ``^``.

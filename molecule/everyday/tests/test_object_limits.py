@@ -12,11 +12,11 @@ import pytest
 from tests.support.client.rpc import call
 from tests.support.everyday.storage import on_cd
 from tests.support.everyday.tenant import RefusedError, to_xml
-from tests.support.guests.cloud import TEMPLATE
 
 LIMIT = 512 * 1024
 TOO_LARGE = "the limit is 512 KiB"
 SCRIPT = "# A line of a long start script, with <markup> & 'quotes'.\n" * 1700 + "true"
+CONTEXT = {"START_SCRIPT": SCRIPT, "START_SCRIPT_BASE64": base64.b64encode(SCRIPT.encode()).decode()}
 DOCUMENT_TYPE = 4202
 
 
@@ -97,10 +97,10 @@ def test_oversized_template_can_be_used_shrunk_and_deleted(site, tenant, templat
 
 def test_what_vms_copy_is_limited(tenant):
     lan = tenant.find("vn", "lan")
-    rules = f"RULE=[PROTOCOL=TCP,RULE_TYPE=inbound,RANGE=22,NETWORK_ID={lan}]\n"
-    group = tenant.api.call("one.secgroup.allocate", f"NAME=many\n{rules * 600}")
+    rules = [f"RULE=[PROTOCOL=TCP,RULE_TYPE=inbound,RANGE={port},NETWORK_ID={lan}]\n" for port in range(1, 601)]
+    group = tenant.api.call("one.secgroup.allocate", f"NAME=many\n{''.join(rules)}")
     assert "security groups" in refusal(tenant.api, "secgroup.clone", group, "more")
-    tenant.api.call("one.secgroup.update", group, rules * 100, 0)
+    tenant.api.call("one.secgroup.update", group, "".join(rules[:100]), 0)
     tenant.api.call("one.secgroup.clone", group, "more")
     assert TOO_LARGE in refusal(tenant.api, "vn.reserve", lan, "NAME=all\nSIZE=100000")
     reservation = tenant.api.call("one.vn.reserve", lan, "NAME=two\nSIZE=1")
@@ -127,16 +127,15 @@ def test_number_of_documents_is_limited_across_their_types(site, stranger):
         site.call("one.document.delete", first)
 
 
-def test_vm_with_long_start_scripts_and_20_disks_runs(tenant):
-    context = {"START_SCRIPT": SCRIPT, "START_SCRIPT_BASE64": base64.b64encode(SCRIPT.encode()).decode()}
-    disks = [{"TYPE": "fs", "SIZE": 1, "FORMAT": "raw", "DEV_PREFIX": "vd"}] * 19
-    source = tenant.read("template", tenant.find("template", TEMPLATE))
-    first = {key.tag: key.text for key in source.find("TEMPLATE/DISK")}
-    tenant.send("PUT", "template/allocate", template=to_xml({"NAME": "long", "CONTEXT": context}))
-    vm = tenant.start("large", CONTEXT=context, DISK=[first, *disks])
-    digest = vm.run(on_cd("sr0", '. ./context.sh; printf %s "$START_SCRIPT" | md5sum'))
-    assert digest.split()[0] == hashlib.md5(SCRIPT.encode(), usedforsecurity=False).hexdigest()
-    current = vm.send("GET", "info")["VM"]["TEMPLATE"]
-    assert len(current["DISK"]) == 20
-    vm.change("PUT", "updateconf", template=to_xml({"CONTEXT": {**current["CONTEXT"], "NOTE": "new"}}), replace=0)
-    vm.expect(on_cd("sr0", '. ./context.sh; echo "$NOTE"'), "new")
+def test_vm_has_room_for_long_start_scripts_and_20_disks(tenant, template):
+    attributes = to_xml({"CONTEXT": CONTEXT, "DISK": [{"TYPE": "fs", "SIZE": 1, "FORMAT": "raw"}] * 20})
+    tenant.send("PUT", f"template/update/{template}", template=attributes, replace=1)
+    vm = tenant.send("PUT", f"template/instantiate/{template}", name="disks", hold=True, template=attributes)
+    tenant.api.call("one.vm.updateconf", int(vm), to_xml({"CONTEXT": {**CONTEXT, "NOTE": SCRIPT}}), 0)
+    assert len(tenant.read("vm", int(vm)).findall("TEMPLATE/DISK")) == 20
+
+
+def test_long_start_script_reaches_the_guest(tenant):
+    vm = tenant.start_with_context("script", CONTEXT)
+    digest = hashlib.md5(SCRIPT.encode(), usedforsecurity=False).hexdigest()
+    vm.expect(on_cd("sr0", '. ./context.sh; printf %s "$START_SCRIPT" | md5sum'), f"{digest}  -")

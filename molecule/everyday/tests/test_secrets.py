@@ -64,7 +64,7 @@ def test_user_gets_no_foreign_value_decrypted(tenant, foreign):
 
 
 def test_own_password_reaches_the_guest_also_after_it_was_sent_back(tenant):
-    vm = tenant.start("own", CONTEXT={"PASSWORD": "correct horse", "NOTE": "old"})
+    vm = tenant.start_with_context("own", {"PASSWORD": "correct horse", "NOTE": "old"})
     vm.expect(READ_PASSWORD, "correct horse old")
     context = vm.send("GET", "info")["VM"]["TEMPLATE"]["CONTEXT"]
     assert context["PASSWORD"] != "correct horse"

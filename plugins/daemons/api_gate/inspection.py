@@ -220,8 +220,7 @@ class Inspection:
             grown = write.target if write.verb == "add_ar" else _find_reservation(write)
             added = max(len(list(templates.select(template, "AR"))), 1)
             ranges = {number: count + added * (number == grown or not count) for number, count in ranges.items()}
-        subject = "The rules of the owner's security groups, which VMs copy for each address range,"
-        sizes.check(copies.measure_groups(changed.values(), ranges), before, subject)
+        sizes.check(copies.measure_groups(changed.values(), ranges), before, sizes.GROUPS_TOO_LARGE)
 
     async def _read_groups(self, owner: int) -> dict[str, Element]:
         """Return a user's security groups. An administrator's count one by one."""

@@ -26,6 +26,11 @@ HEADER_BYTES, ENTRY_BYTES, LEASE_BYTES = 2 * KIB, KIB // 2, 24
 NUMA_NODE_BYTES = 128
 # A VM may be this much larger than its template, so that a template near or above the limit stays usable.
 INSTANCE_BYTES = 32 * KIB
+OBJECT_TOO_LARGE = "The object would have {}. Remove something from it, or keep large data in an image."
+GROUPS_TOO_LARGE = (
+    "The owner's security groups would together have {}, which is about 1,100 rules. A rule counts once for each "
+    "address range of its network. Merge rules, as in RANGE=22,80,443, or give some groups to another owner."
+)
 _KINDS = re.compile(
     r"backupjob|cluster|datastore|document|group|hook|host|image|market(app)?|secgroup|(vn)?template|user|vdc"
     r"|vm(group)?|vn|vrouter|zone"
@@ -165,10 +170,7 @@ def list_changed_context(write: Write, stored: Element) -> Element:
     return changed
 
 
-def check(size: int, before: int = 0, subject: str = "The object") -> None:
+def check(size: int, before: int = 0, message: str = OBJECT_TOO_LARGE) -> None:
     """Refuse a size above the limit, unless the object was at least as large before."""
     if size > max(MAX_OBJECT_BYTES, before):
-        raise Refusal(
-            f"{subject} would have up to {-(-size // KIB)} KiB, and the limit is {MAX_OBJECT_BYTES // KIB} KiB. "
-            "Remove something from it, or keep large data in an image."
-        )
+        raise Refusal(message.format(f"up to {-(-size // KIB)} KiB, and the limit is {MAX_OBJECT_BYTES // KIB} KiB"))

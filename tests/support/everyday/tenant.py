@@ -86,6 +86,11 @@ class Tenant:
         number = self.send("PUT", path, name=f"{self.name}-{name}", hold=hold, template=to_xml(attributes))
         return Vm(self, int(number))
 
+    def start_with_context(self, name: str, context: Mapping[str, str]) -> Vm:
+        """Start a VM whose guest can read its context from /dev/sr0. It has no driver for a q35 machine's CD."""
+        system = self.read("template", self.find("template", TEMPLATE)).iterfind("TEMPLATE/OS/*")
+        return self.start(name, OS={**{key.tag: key.text for key in system}, "MACHINE": "pc"}, CONTEXT=context)
+
     def start(self, name: str, template: str = TEMPLATE, **attributes: object) -> Vm:
         """Instantiate a template, and wait until the guest responds."""
         vm = self.create(name, template, hold=False, **attributes)
