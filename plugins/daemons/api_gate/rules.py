@@ -86,6 +86,9 @@ def check_text(call: Call) -> Call:
             call = call.with_string(index, documents.write(_read_xml(value.text)))
         elif CDATA_END in value.text:
             raise refuse_text((not literal and _name_attribute(value.text)) or f"Parameter {index}")
+        elif "\r" in value.text and not literal:
+            # oned's XML-RPC library does the same, even to an escaped carriage return (seen with 7.4.0 on Debian 13).
+            call = call.with_string(index, re.sub(r"\r\n?", "\n", value.text))
     return call
 
 

@@ -343,6 +343,8 @@ def test_wrong_password_causes_no_lookup_as_oneadmin(oned, call):
     [
         f'CONTEXT=[PASSWORD="{FOREIGN}"]',
         f'context=[password=" {FOREIGN}\n"]',
+        f'# comment\rCONTEXT=[PASSWORD="{FOREIGN}"]\n',
+        f'CONTEXT=[PASSWORD="{FOREIGN}"\r\n]',
         f"<T><CONTEXT><xml:PASSWORD>{FOREIGN}</xml:PASSWORD></CONTEXT></T>",
         f'A="{FOREIGN}" CONTEXT=[PASSWORD="$A"]',
         f'A="{FOREIGN[:9]}" CONTEXT=[PASSWORD="$A$B"] B="{FOREIGN[9:]}"',
@@ -354,7 +356,7 @@ def test_wrong_password_causes_no_lookup_as_oneadmin(oned, call):
         'A="@^_^@B=1" CONTEXT=[A="$A"]',
         'CONTEXT=[A="$NETWORK[PSK,NIC_ID=0]"]',
     ],
-    ids=range(12),
+    ids=range(14),
 )
 def test_user_gets_no_foreign_value_decrypted(oned, attributes):
     oned.objects["user", 5][0] = templates.read(f'NOTE="{FOREIGN}"')

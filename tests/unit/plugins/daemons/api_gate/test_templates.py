@@ -51,7 +51,7 @@ def test_any_text_is_read(text):
 @pytest.mark.parametrize(
     ("text", "attributes"),
     [
-        ("A=\"x\" ;\r\nb='y'", [("A", "x"), ("B", "'y'")]),
+        ("A=\"x\" ;\nb='y'", [("A", "x"), ("B", "'y'")]),
         ("A=1 # B=2", [("A", "1"), ("B", "2")]),
         ('A="x"y B=,2 C=\nD=[]', [("A", '"x"y'), ("B", "2"), ("C", ""), ("D", {})]),
         ("1a=x V=[k=1,K=2]", [("ONE_1A", "x"), ("V", {"K": "1"})]),
