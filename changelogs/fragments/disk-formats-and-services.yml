@@ -9,4 +9,6 @@ security_fixes:
   - >-
     An RDP console could reach the files of a web host. Consoles now offer no files, and guacd runs confined, under an account of its own.
 minor_changes:
-  - A change of a OneFlow service's owner or group includes the networks that the service has created.
+  - >-
+    A change of a OneFlow service's owner or group includes the networks that the service has created. If you have changed a service's
+    owner before, give her those networks with ``onevnet chown``, or they remain when the service is deleted.

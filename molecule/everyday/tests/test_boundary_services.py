@@ -14,10 +14,11 @@ from urllib.parse import urlsplit
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.api_gate import oneflow
 from ansible_collections.nebula.ha.plugins.daemons.drill import console
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import CloudError
 
 from tests.support.client.rpc import request
 from tests.support.everyday.tenant import DONE, HOLD, POLL_S, RefusedError, Tenant, Vm
-from tests.support.guests.cloud import NETWORK, TEMPLATE, Site
+from tests.support.guests.cloud import TEMPLATE, Site
 from tests.support.zone.api import wait_for
 
 Body = dict[str, Any]
@@ -80,7 +81,7 @@ def service(site: Site, tenant: Tenant) -> int:
     role |= {"cooldown": 1, "min_vms": 1, "max_vms": 3}
     template = {"name": "shop", "deployment": "straight", "roles": [role]}
     number = tenant.send("POST", "service_template", template=template)["DOCUMENT"]["ID"]
-    networks = [{"own": {"reserve_from": tenant.find("vn", NETWORK), "extra": "SIZE=1"}}]
+    networks = [{"own": {"reserve_from": tenant.find("vn", "lan"), "extra": "SIZE=1"}}]
     action = {"perform": "instantiate", "params": {"merge_template": {"name": "shop", "networks_values": networks}}}
     found = int(tenant.send("POST", f"service_template/action/{number}", action=action)["DOCUMENT"]["ID"])
     wait_for_vms(site, found, 1)
@@ -165,4 +166,13 @@ def test_vnc_console_shows_the_screen(site: Site, tenant: Tenant) -> None:
     vm = tenant.start("screen", GRAPHICS={"TYPE": "VNC", "LISTEN": "0.0.0.0"})  # noqa: S104
     context, host = ssl.create_default_context(cafile=site.ca), urlsplit(tenant.url).netloc
     web = SimpleNamespace(connect=lambda timeout: http.client.HTTPSConnection(host, timeout=timeout, context=context))
-    console.check(web, tenant.name, tenant.password, vm.id)
+
+    # FireEdge closes a console whose client has been silent for 10 s, which a busy lab can take to connect.
+    def find_error() -> str:
+        try:
+            console.check(web, tenant.name, tenant.password, vm.id)
+        except CloudError as error:
+            return str(error)
+        return ""
+
+    assert wait_for(find_error, "".__eq__, 120, POLL_S) == ""

@@ -45,6 +45,9 @@ CASES = {
     "new owner gets VMs and created networks": case(
         "admin", "service.chown(5, -1)", [OWN], ["admin document.chown 7", "admin vm.chown 1", "admin vn.chown 2"], [2]
     ),
+    "earlier owner's network stays without an error": case(
+        "admin", "$calls.replace([service.chown(5, -1)])", [OWN], [None], [FOREIGN]
+    ),
     "new owner gets no foreign object": case(
         "admin", "service.chown(5, -1); $calls.reject! {|call| call.include?('document') }", [FOREIGN], [], [FOREIGN]
     ),

@@ -41,10 +41,10 @@ module NebulaServiceOwner
             refuse_object(method[/\A\w+/], arguments.grep(Integer).first) || @actor.call(method, *arguments)
         end
 
-        # Returns whether a VM is known to belong to somebody else.
-        def foreign?(id)
-            refuse_object('vm', id)
-            @owned[['vm', id]] == false
+        # Returns whether an object is known to belong to somebody else.
+        def foreign?(kind, id)
+            refuse_object(kind, id)
+            @owned[[kind, id]] == false
         end
 
         private
@@ -84,6 +84,7 @@ module NebulaServiceOwner
         def chown(uid, gid)
             super || Array(@body['networks_values']).flat_map(&:values).filter_map do |network|
                 next unless network['id'] && (network.key?('template_id') || network.key?('reserve_from'))
+                next if @client.foreign?('vn', network['id'].to_i)
 
                 response = @client.call('vn.chown', network['id'].to_i, uid, gid)
                 response if OpenNebula.is_error?(response)
@@ -108,7 +109,7 @@ module NebulaServiceOwner
             # An interrupted removal may have left nothing to do, which OneFlow would take for an order to terminate all.
             return [true, []] if recover && state_str == 'SCALING' && candidates.size == cardinality
 
-            foreign, own = candidates[0..(count - 1)].partition {|node| @service.client.foreign?(node['deploy_id'].to_s.to_i) }
+            foreign, own = candidates[0..(count - 1)].partition {|node| @service.client.foreign?('vm', node['deploy_id'].to_s.to_i) }
             return super if foreign.empty?
 
             foreign.each do |node|
