@@ -73,6 +73,7 @@ def test_write_takes_little_longer_beside_a_busy_or_stalling_client(site, tenant
         name: {"median_ms": round(1000 * statistics.median(found), 1), "longest_ms": round(1000 * max(found), 1)}
         for name, found in times.items()
     }
+    RECORDS.parent.mkdir(exist_ok=True)
     RECORDS.write_text(f"{json.dumps(record)}\n")
     figures.append(f"A tenant's write: {record}. The busy client's: {dict(outcomes)}")
     assert all(one["median_ms"] < MAX_RATIO * record["alone"]["median_ms"] for one in record.values()), record
