@@ -88,7 +88,8 @@ def main() -> None:
         more = f" and {len(objects) - MAX_LISTED} more" if len(objects) > MAX_LISTED else ""
         module.warn(
             f"Large objects need longer Raft timeouts, which slow down a failover: {', '.join(objects[:MAX_LISTED])}"
-            f"{more}. Shrink them below 1 MiB or delete them, then run nebula.ha.site."
+            f"{more}. Shrink them below 1 MiB or delete them, then run nebula.ha.site. "
+            "A terminated VM counts until `onedb purge-done` removes it (docs/growth.md)."
         )
     module.exit_json(changed=False, objects=objects, records=records)
 

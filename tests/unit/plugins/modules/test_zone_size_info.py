@@ -30,6 +30,7 @@ def test_large_objects_are_named_with_the_remedy(run, where):
     result = run("zone_size_info", **where)
     assert (result["objects"], result["records"]) == (["user 7 (3.0 MiB)", "document 2 (2.0 MiB)"], [])
     assert "user 7 (3.0 MiB), document 2 (2.0 MiB). Shrink them" in result["warnings"][0]
+    assert "onedb purge-done" in result["warnings"][0]
 
 
 @pytest.mark.parametrize(("applied", "records"), [(2, [3, 6]), (3, [3, 6]), (4, [6]), (6, [])])
