@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import base64
+import contextlib
 import hashlib
 import http.server
 import lzma
@@ -10,6 +11,7 @@ import secrets
 import threading
 from collections.abc import Iterator
 from pathlib import Path
+from xml.etree import ElementTree
 
 import pytest
 
@@ -66,22 +68,16 @@ def test_image_from_a_mirror_has_its_data(tenant: Tenant, vm: Vm, files: Path, m
     assert read_image(vm, create_image(tenant, name, TYPE="DATABLOCK", PATH=f"{mirror}/{name}", SHA1=sha1)) == MARK
 
 
-@pytest.mark.parametrize("original", ["default", "files"])
-def test_image_is_stored_through_a_bridge_host(
-    tenant: Tenant, site: Site, files: Path, mirror: str, original: str
-) -> None:
-    host = next(one.name for one in site.lab.of("frontends") if one.name != site.leader().name)
-    template = tenant.read("datastore", tenant.find("datastore", original)).findall("TEMPLATE/*")
-    settings = {one.tag: one.text for one in template} | {"NAME": tenant.name, "BRIDGE_LIST": host}
-    datastore = site.call("one.datastore.allocate", to_xml({**settings, "TYPE": "IMAGE_DS"}), -1)
+@contextlib.contextmanager
+def own_datastore(tenant: Tenant, site: Site, original: str, **changes: str) -> Iterator[None]:
+    """Give the tenant a variant of a datastore, under her name, during the block."""
+    template = ElementTree.fromstring(site.call("one.datastore.info", tenant.find("datastore", original)))
+    settings = {one.tag: one.text for one in template.iterfind("TEMPLATE/*")} | changes
+    datastore = site.call("one.datastore.allocate", to_xml({**settings, "NAME": tenant.name, "TYPE": "IMAGE_DS"}), -1)
     try:
         site.call("one.datastore.chown", datastore, tenant.id, -1)
         tenant.wait("datastore", datastore, lambda found: found.findtext("FREE_MB") != "0")
-        image = tenant.wait_for_image(create_image(tenant, "bridged", tenant.name, PATH=f"{mirror}/vmdk"))
-        source, copy = image.findtext("SOURCE"), f"/var/tmp/{tenant.name}"
-        read = f"rbd export {source} {copy}" if original == "default" else f"qemu-img convert -f qcow2 {source} {copy}"
-        found = site.shell(host, f"{read}; sha256sum {copy}; rm {copy}").split()[0]
-        assert found == hashlib.sha256((files / "raw").read_bytes()).hexdigest()
+        yield
     finally:
         for number in tenant.read("datastore", datastore).iterfind("IMAGES/ID"):
             site.call("one.image.delete", int(number.text or ""))
@@ -89,12 +85,25 @@ def test_image_is_stored_through_a_bridge_host(
         site.call("one.datastore.delete", datastore)
 
 
-def test_thin_image_of_500_gib_is_imported(tenant: Tenant, files: Path, mirror: str) -> None:
+@pytest.mark.parametrize("original", ["default", "files"])
+def test_image_is_stored_through_a_bridge_host(
+    tenant: Tenant, site: Site, files: Path, mirror: str, original: str
+) -> None:
+    host = next(one.name for one in site.lab.of("frontends") if one.name != site.leader().name)
+    with own_datastore(tenant, site, original, BRIDGE_LIST=host):
+        image = tenant.wait_for_image(create_image(tenant, "bridged", tenant.name, PATH=f"{mirror}/vmdk"))
+        source, copy = image.findtext("SOURCE"), f"/var/tmp/{tenant.name}"
+        read = f"rbd export {source} {copy}" if original == "default" else f"qemu-img convert -f qcow2 {source} {copy}"
+        found = site.shell(host, f"{read}; sha256sum {copy}; rm {copy}").split()[0]
+    assert found == hashlib.sha256((files / "raw").read_bytes()).hexdigest()
+
+
+def test_thin_image_of_500_gib_is_imported(tenant: Tenant, site: Site, files: Path, mirror: str) -> None:
     qemu_img(files, "create", "-f", "qcow2", "thin", "500G")
-    template = to_xml({"NAME": "thin", "TYPE": "DATABLOCK", "PATH": f"{mirror}/thin"})
-    # The last argument skips oned's comparison of the virtual size with the free space.
-    image = tenant.api.call("one.image.allocate", template, tenant.find("datastore", "default"), True)
-    assert tenant.wait_for_image(image).findtext("SIZE") == "512000"
+    # oned would compare the virtual size with the lab's free space.
+    with own_datastore(tenant, site, "default", DATASTORE_CAPACITY_CHECK="NO"):
+        image = create_image(tenant, "thin", tenant.name, PATH=f"{mirror}/thin")
+        assert tenant.wait_for_image(image).findtext("SIZE") == "512000"
 
 
 def test_image_that_names_a_file_of_oneadmin_is_refused(tenant: Tenant, site: Site, files: Path, mirror: str) -> None:
