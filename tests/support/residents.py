@@ -36,7 +36,7 @@ def freeze(shell: Shell, unit: str) -> str:
     def observe() -> str:
         if int(shell(show)) not in (0, pid):
             return "restarted"
-        problems = json.loads(shell(f"nebula-ha status --json --timeout={TIMEOUT_S} || true"))["problems"]
+        problems = json.loads(shell(f"nebula-ha status --json --timeout={TIMEOUT_S} || [ $? -le 3 ]"))["problems"]
         return "named" if any(one["code"] == "program_hung" and unit in one["sentence"] for one in problems) else ""
 
     shell(f"kill -s STOP {pid}")

@@ -25,14 +25,17 @@ ENABLED = "/etc/systemd/system/multi-user.target.wants"
 
 KINDS = {
     "program_down": row(
-        WARNING, YOU, "a program is not running", "On {name}: journalctl -u {units}; systemctl start {units}"
+        WARNING,
+        YOU,
+        "a program is not running",
+        "On {name}, read `journalctl -u {units}`, and run: systemctl start {units}",
     ),
     "program_hung": row(
         WARNING,
         YOU,
         "a program hangs",
         "Unless its watchdog restarts it within a few minutes, run on {name}: systemctl kill -s KILL {units}",
-        "Do not restart it while VMs run on {name}. Try: systemctl kill --kill-who=main -s CONT {units}. "
+        "Do not restart it while VMs run on {name}. Try `systemctl kill --kill-who=main -s CONT {units}`. "
         "If this persists, evacuate and reboot the host with nebula.ha.maintain.",
     ),
     # Advice, because an update passes through this state, and must not fail its own health checks.
