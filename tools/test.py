@@ -59,8 +59,7 @@ def counted(text: str, ok: bool) -> Outcome:
 
 def run(step: Step) -> Outcome:
     log = OUTPUT / f"{step.name}.log"
-    if step.alone:
-        print(f"{step.name} started at {time.strftime('%H:%M')}", flush=True)
+    print(f"{step.name} started at {time.strftime('%H:%M')}; its output is in {os.path.relpath(log)}", flush=True)
     start = time.monotonic()
     with log.open("w", encoding="utf-8") as stream:
         process = subprocess.Popen(step.command, cwd=ROOT, stdout=stream, stderr=subprocess.STDOUT)

@@ -59,6 +59,7 @@ def test_failed_step_fails_the_run_without_stopping_other_steps(
     assert test.main(["lint"]) == 1
     shown = capsys.readouterr().out
     assert "no such thing" in shown
+    assert shown.index("first started at") < shown.index("first failed")
     assert shown.endswith("failed: first\n3 passed, 1 failed\n")
     steps.pop(0)
     assert test.main(["lint"]) == 0
