@@ -62,7 +62,7 @@ ESTABLISHED = {
 
 def test_ufw_is_reported_with_commands_that_open_the_ports() -> None:
     (message,) = error_messages("fe1", UFW)
-    assert message.startswith("fe1: firewall is ufw: it blocks other hosts on 2633/tcp, 2651/tcp, 4124/tcp,")
+    assert message.startswith("fe1: firewall is ufw: it blocks other hosts on 2633/tcp, 2651/tcp, 2652/tcp, 4124/tcp,")
     assert "and users on 443/tcp, 80/tcp" in message
     assert "22/tcp" not in message
     assert "`sudo ufw allow from 192.0.2.0/24 && sudo ufw allow 443,80,2633,2643,2474,5030/tcp`" in message
