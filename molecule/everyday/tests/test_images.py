@@ -92,7 +92,7 @@ def test_image_is_stored_through_a_bridge_host(
     host = next(one.name for one in site.lab.of("frontends") if one.name != site.leader().name)
     with own_datastore(tenant, site, original, BRIDGE_LIST=host):
         image = tenant.wait_for_image(create_image(tenant, "bridged", tenant.name, PATH=f"{mirror}/vmdk"))
-        source, copy = image.findtext("SOURCE"), f"/var/tmp/{tenant.name}"
+        source, copy = image.findtext("SOURCE"), f"/var/tmp/{tenant.name}"  # noqa: S108
         read = f"rbd export {source} {copy}" if original == "default" else f"qemu-img convert -f qcow2 {source} {copy}"
         found = site.shell(host, f"{read}; sha256sum {copy}; rm {copy}").split()[0]
     assert found == hashlib.sha256((files / "raw").read_bytes()).hexdigest()
