@@ -199,7 +199,8 @@ class Imports:
                 raise RefusedError("python3 is not in oneadmin's PATH. Tell your administrator.")
             path, image_format = _prepare(request, Path(directory), is_file or is_rbd)
             if is_file:
-                return Result(True, f"{path} {image_format}")
+                # Not normalized: the driver deletes only a SOURCE that begins with BASE_PATH as oned spells it.
+                return Result(True, f"{directory}/{path.name} {image_format}")
             return ceph.store(request, image, path) if is_rbd else drive(_hand_over(request, path))
 
         def report(directory: str) -> Result:

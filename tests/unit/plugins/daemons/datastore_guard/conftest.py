@@ -142,13 +142,13 @@ class Importer:
         (self.top / "offered/image").write_bytes(content)
         return self.top / "offered/image"
 
-    def ask(self, action, path, image=(), store=(), driver="fs", kind=0, **more):
+    def ask(self, action, path, image=(), store=(), driver="fs", kind=0, base=None, **more):
         """Return whether a request succeeds, and the response's text."""
         settings = {"RESTRICTED_DIRS": "/", "SAFE_DIRS": self.top / "offered", "POOL_NAME": "pool", **dict(store)}
         text = to_xml(
             {
                 "IMAGE": {"UID": 5, "GID": 1, "PATH": path, "SIZE": 1, **dict(image)},
-                "DATASTORE": {"DS_MAD": driver, "TYPE": kind, "BASE_PATH": self.disk, "TEMPLATE": settings},
+                "DATASTORE": {"DS_MAD": driver, "TYPE": kind, "BASE_PATH": base or self.disk, "TEMPLATE": settings},
                 **more,
             }
         )

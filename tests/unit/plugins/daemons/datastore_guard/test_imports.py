@@ -228,3 +228,11 @@ def test_sandbox_that_is_missing_or_unconfined_refuses_and_fails_the_health_prob
         with pytest.raises(ProbeError, match=message):
             health.probe_sandboxes({"timeout": 30})
     assert importer.mirror.requests == []
+
+
+def test_source_keeps_oneds_spelling_of_the_datastores_path(importer):
+    """oned's BASE_PATH has a double slash, and the driver deletes only a SOURCE that begins with it."""
+    base = f"{importer.disk.parent}//{importer.disk.name}"
+    succeeded, text = importer.ask("CP", importer.offer(DATA), base=base)
+    assert succeeded, text
+    assert text.split()[0].rpartition("/")[0] == base
