@@ -10,6 +10,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from ...module_utils._gray.model import Networks
 from .agent.protocol import PORT
 from .ceph import Ceph
 from .decide.state import Policy
@@ -52,6 +53,8 @@ class Config:
     cephfs: bool = False
     # The port of the front-ends' health agents, or 0 to skip them.
     health_port: int = 0
+    # The addresses of all the cloud's hosts on each of its networks.
+    networks: Networks = field(default_factory=dict)
 
     @classmethod
     def read(cls, path: str) -> Config:
@@ -77,6 +80,7 @@ class Config:
             values.get("own_ceph", False),
             values.get("cephfs", False),
             values.get("health_port", 0),
+            values.get("networks", {}),
         )
 
     @property

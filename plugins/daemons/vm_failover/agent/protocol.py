@@ -68,6 +68,8 @@ class Report:
     lease: str = ""
     watchdog_timeout: int = 0
     watchdog_error: str = ""
+    # The node's measurements of its links and disks, for `Survey.parse`.
+    survey: Mapping[str, Any] = field(default_factory=dict)
 
     def lacks(self, vm: int) -> bool:
         """Return whether a VM certainly does not run on the node."""

@@ -1,0 +1,189 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Find the links and disks that half work, from the hosts' surveys. Health and the HA manager both use this. No I/O.
+
+A round trip crosses a path in both directions, so both ends see a real fault. If only one does, the other filters or
+limits pings, or has just booted. A host that responds to nobody is down, which is no fault of a link.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
+from itertools import combinations
+from statistics import median
+
+from .model import MANAGEMENT, Disk, Networks, Part, Path, Survey, Suspect, Symptom
+
+CUT_S = 6.0
+# A host may need this long to notice that another has gone silent.
+NOTICE_S = 4.0
+# A link that stays down for this long no longer flaps.
+DOWN_S = 30.0
+LOSS, LOSSY_SECONDS = 0.03, 5
+DELAY_MS = 100.0
+ETHERNET_MTU = 1500
+
+# A slow disk exceeds this latency, and this multiple of its peers', in enough intervals.
+LATENCY_MS, PEER_FACTOR, SAMPLES = 100.0, 8.0, 5
+# Any working hard disk does more than this while requests wait. A disk that does as much is busy, not faulty.
+HARD_DISK_IOPS, HARD_DISK_MB_PER_S = 40.0, 20.0
+
+Pair = tuple[str, str]
+_FAULTLESS = Path()
+
+
+def diagnose(networks: Networks, surveys: Mapping[str, Survey]) -> tuple[Suspect, ...]:
+    """Return the suspects, worst first. `surveys` is by host, and may lack any host."""
+    found: dict[str, Suspect] = {}
+    suspects = [one for name in networks for one in _Network(name, networks, surveys).find_suspects()]
+    for one in sorted((*suspects, *_find_slow_disks(surveys)), key=lambda one: list(Symptom).index(one.symptom)):
+        found[one.key] = _merge(found[one.key], one) if one.key in found else one
+    return tuple(found.values())
+
+
+def _merge(worse: Suspect, other: Suspect) -> Suspect:
+    """Make one suspect of the same hosts' faults on two networks."""
+    interfaces = {
+        host: ", ".join(dict.fromkeys(filter(None, (*names.split(", "), other.interfaces.get(host)))))
+        for host, names in {**other.interfaces, **worse.interfaces}.items()
+    }
+    return replace(worse, networks=(*worse.networks, *other.networks), interfaces=interfaces)
+
+
+class _Network:
+    """The surveys of one network."""
+
+    def __init__(self, name: str, networks: Networks, surveys: Mapping[str, Survey]) -> None:
+        self._name, self._networks, self._surveys = name, networks, surveys
+        self._hosts = sorted(networks[name])
+        self._links = {host: one.links[name] for host, one in surveys.items() if name in one.links}
+
+    def find_suspects(self) -> Iterator[Suspect]:
+        """Explain the bad paths with as few parts as possible."""
+        if not any(link.paths for link in self._links.values()):
+            return
+        silent = [host for host in self._hosts if self._is_silent(host)]
+        yield from (self._suspect(Part.LINK, [host], Symptom.CUT, []) for host in silent if self._is_unplugged(host))
+        hosts = [host for host in self._hosts if host not in silent]
+        pairs = [pair for pair in combinations(hosts, 2) if self._views(pair)]
+        shown = {pair: [symptom for symptom in Symptom if self._shows(pair, symptom)[1]] for pair in pairs}
+        bad = {pair: symptoms[0] for pair, symptoms in shown.items() if symptoms}
+        ends = sorted({host for pair in bad for host in pair})
+        if bad and len(bad) == len(pairs) and not any(all(host in pair for pair in bad) for host in ends):
+            yield self._suspect(Part.NETWORK, ends, _worst(list(bad.values())), list(bad))
+            return
+        for host in sorted(ends, key=lambda host: -sum(host in pair for pair in bad)):
+            if own := {pair: symptom for pair, symptom in bad.items() if host in pair}:
+                symptom, paths = _worst(list(own.values())), [pair for pair in pairs if host in pair]
+                # A link's paths cross the threshold one by one, and the first must not pass for a fault of its own.
+                affected = sum(pair in own or self._shows(pair, symptom)[0] for pair in paths)
+                if affected > max(len(paths) / 2, 1):
+                    yield self._suspect(Part.LINK, [host], symptom, list(own))
+                    bad = {pair: symptom for pair, symptom in bad.items() if pair not in own}
+        yield from (self._suspect(Part.PATH, pair, symptom, [pair]) for pair, symptom in bad.items())
+
+    def _path(self, source: str, target: str) -> Path:
+        return self._links[source].paths.get(target, _FAULTLESS)
+
+    def _views(self, pair: Pair) -> list[Path]:
+        """Return a path as each of its ends with a survey sees it."""
+        return [self._path(source, target) for source, target in (pair, pair[::-1]) if source in self._links]
+
+    def _seen(self, host: str) -> list[Path]:
+        return [self._path(other, host) for other in self._hosts if other != host and other in self._links]
+
+    def _is_silent(self, host: str) -> bool:
+        """Return whether a host responds to no other, and not just in a gap of a flapping link."""
+        seen = self._seen(host)
+        return bool(seen) and all(path.silent_s for path in seen) and not any(map(_flaps, seen))
+
+    def _is_unplugged(self, host: str) -> bool:
+        """Return whether a silent host is cut off from this network only, while other hosts still use it."""
+        if self._name == MANAGEMENT or not any(path.known and path.silent_s >= CUT_S for path in self._seen(host)):
+            return False
+        others = [other for other in self._hosts if other != host]
+        if all(map(self._is_silent, others)):
+            return False
+        if host in self._links:
+            return all(self._path(host, other).silent_s >= CUT_S for other in others)
+        management = _Network(MANAGEMENT, self._networks, self._surveys)
+        return any(
+            management._responds(host, self._surveys[other].time - self._path(other, host).silent_s)
+            for other in others
+            if other in self._links and self._path(other, host).silent_s >= CUT_S
+        )
+
+    def _responds(self, host: str, since: float) -> bool:
+        """Return whether some other host has had responses from a host all along, until well after a Unix time."""
+        return any(
+            self._surveys[other].time >= since + NOTICE_S and not self._path(other, host).outages
+            for other in self._links
+            if other != host
+        )
+
+    def _is_cut(self, pair: Pair) -> bool:
+        """Return whether two hosts that are both up cannot reach each other."""
+        return all(
+            (silent := self._path(source, target).silent_s) >= CUT_S
+            and self._responds(target, self._surveys[source].time - silent)
+            for source, target in (pair, pair[::-1])
+            if source in self._links
+        )
+
+    def _shows(self, pair: Pair, symptom: Symptom) -> tuple[bool, bool]:
+        """Return whether a path has the first signs of a symptom, and whether it has the symptom."""
+        views = self._views(pair)
+        if symptom is Symptom.CUT:
+            return False, self._is_cut(pair)
+        if symptom is Symptom.FLAPPING:
+            return all(path.outages for path in views), all(map(_flaps, views))
+        if symptom is Symptom.SIZE:
+            # TCP works between hosts whose own MTUs differ. A host without a survey may have the usual one.
+            mtu = min(self._links[host].mtu if host in self._links else ETHERNET_MTU for host in pair)
+            drops = [0 < path.largest < mtu for path in views]
+            return any(drops), all(drops)
+        if symptom is Symptom.LOSS:
+            signs = all(path.lossy_seconds > 1 for path in views)
+            return signs, signs and any(path.loss >= LOSS and path.lossy_seconds >= LOSSY_SECONDS for path in views)
+        delay = min(path.delay_ms for path in views)
+        return delay >= DELAY_MS / 2, delay >= DELAY_MS
+
+    def _suspect(self, part: Part, hosts: Sequence[str], symptom: Symptom, pairs: Sequence[Pair]) -> Suspect:
+        views = [path for pair in pairs for path in self._views(pair)] or [_FAULTLESS]
+        mtus = [self._links[host].mtu for pair in pairs for host in pair if host in self._links]
+        return Suspect(
+            part,
+            tuple(hosts),
+            symptom,
+            (self._name,),
+            {host: self._links[host].interface for host in hosts if host in self._links},
+            loss=1.0 if symptom is Symptom.CUT else median(path.loss for path in views),
+            delay_ms=median(path.delay_ms for path in views),
+            largest=max(path.largest for path in views),
+            mtu=min(mtus, default=0),
+        )
+
+
+def _flaps(path: Path) -> bool:
+    return path.outages > 1 and path.silent_s < DOWN_S
+
+
+def _worst(symptoms: Sequence[Symptom]) -> Symptom:
+    return min(symptoms, key=list(Symptom).index)
+
+
+def is_struggling(disk: Disk) -> bool:
+    """Return whether writes wait for a disk that does less than any hard disk can."""
+    return disk.latency_ms >= LATENCY_MS and disk.iops / HARD_DISK_IOPS + disk.mb_per_s / HARD_DISK_MB_PER_S < 1
+
+
+def _find_slow_disks(surveys: Mapping[str, Survey]) -> Iterator[Suspect]:
+    for host, survey in sorted(surveys.items()):
+        for disk in survey.disks:
+            if disk.samples >= SAMPLES and is_struggling(disk):
+                others = (one for name, other in surveys.items() if name != host for one in other.disks)
+                peers = [one.latency_ms for one in others if one.samples]
+                if peers and disk.latency_ms >= PEER_FACTOR * median(peers):
+                    yield Suspect(Part.DISK, (host,), Symptom.SLOW, disk=disk, peers_ms=median(peers))
