@@ -22,6 +22,7 @@ from pathlib import Path
 from typing import Any, Callable, List, Mapping, Tuple
 from urllib.parse import quote, unquote_to_bytes, urlsplit
 
+from .._allow_list.extra import read_extra
 from .._backup.location import parse_location
 from .._backup.schedule import parse_time, parse_times, parse_window
 from .._monitoring.config import IMPLICIT_TLS_PORT
@@ -528,6 +529,7 @@ BY_NAME: Mapping[str, Reader] = {
     "one_ldap": nested,
     "one_vm_isolation": boolean,
     "one_server_accounts": server_accounts,
+    "one_allow_list_extra": read_extra,
     "one_gateway_uplinks": names,
     "one_gateway_blocked": ip_networks,
     "one_service_name": host_name,

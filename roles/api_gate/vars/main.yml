@@ -13,6 +13,8 @@ __api_gate_config:
   events: tcp://127.0.0.1:2101
   hosts: "{{ __api_gate_hosts }}"
   server_accounts: "{{ 'one_server_accounts' | nebula.ha.setting }}"
+  allow_list: "{{ 'one_allow_list' | nebula.ha.setting }}"
+  allow_list_extra: "{{ 'one_allow_list_extra' | nebula.ha.setting }}"
   connections: "{{ balancer_api_connections | default(0) | int or ['one_rpc_connections' | nebula.ha.setting // 4, 1] | max }}"
   auth_file: /var/lib/one/.one/one_auth
   oned_conf: /etc/one/oned.conf

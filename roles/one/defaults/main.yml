@@ -184,6 +184,14 @@ one_trusted_sources: []
 # Accounts that act for other users, such as a billing portal's, each with the addresses or networks (CIDR) from which it may do so.
 one_server_accounts: {}
 
+# enforce refuses a tenant's request that the allow-list does not admit. record only writes it to the audit log, unless it is known to be
+# dangerous.
+one_allow_list: record
+
+# Further methods and attributes that tenants may use, such as one.vm.exec or vm/NIC/MAC, each with the form of its values: number, word,
+# words, base64, name or text.
+one_allow_list_extra: {}
+
 # true lets each VM send only with its leased addresses, from its next start or migration. false removes the filter. If empty, the nodes
 # stay as they are, and preflight advises a choice.
 one_vm_isolation: ""

@@ -269,6 +269,19 @@ argument_specs:
         type: dict
         no_log: true
         default: {}
+      one_allow_list:
+        description: >-
+          C(enforce) refuses a tenant's request that the allow-list does not admit. C(record) only writes it to the audit log, unless it
+          is known to be dangerous.
+        type: str
+        choices: [record, enforce]
+        default: record
+      one_allow_list_extra:
+        description: >-
+          Further methods and attributes that tenants may use, such as C(one.vm.exec) or C(vm/NIC/MAC), each with the form of its values:
+          C(number), C(word), C(words), C(base64), C(name) or C(text).
+        type: dict
+        default: {}
       one_vm_isolation:
         description: >-
           C(true) lets each VM send only with its leased addresses, from its next start or migration. C(false) removes the filter. If

@@ -1,0 +1,173 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Compare a call or a template with the table. No I/O.
+
+A template is an element whose children are its attributes: a value has text, and a vector has children.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection, Iterable, Iterator, Mapping
+from typing import NamedTuple
+from xml.etree.ElementTree import Element
+
+from . import forms
+from .forms import FORBIDDEN, RESERVED, Form
+from .table import ATTRIBUTES, METHODS, Method
+
+RECORD, ENFORCE = "record", "enforce"
+EXTRA_VARIABLE = "one_allow_list_extra"
+_TAG = re.compile(r"[A-Za-z_][\w.-]{0,127}", re.ASCII)
+# The guest's shell reads these names.
+_VARIABLE = re.compile(r"[A-Za-z_]\w{0,127}", re.ASCII)
+_SPACE = " \t\n\r\v\f"
+
+
+class Finding(NamedTuple):
+    """Something that the list does not admit. It quotes no value, which may be a secret."""
+
+    # A method, or an attribute such as vm/NIC/MAC.
+    subject: str
+    # A sentence without its period.
+    problem: str
+    # Whether the recording mode refuses it too.
+    is_dangerous: bool
+    # The narrowest of the operator's forms that would admit it, if there is one.
+    remedy: str = ""
+
+    def __str__(self) -> str:
+        """Return the problem, and what the operator can do about it."""
+        advice = f" The operator can admit it with {EXTRA_VARIABLE}: {{{self.subject}: {self.remedy}}}."
+        return f"{self.problem}.{advice if self.remedy else ''}"
+
+
+def trim(text: str | None) -> str:
+    """Return a value as oned stores it."""
+    return (text or "").strip(_SPACE)
+
+
+class Section:
+    """One kind of object's attributes."""
+
+    def __init__(self, paths: Mapping[str, Form]) -> None:
+        self._paths = paths
+        self._prefixes = sorted((path[:-1] for path in paths if path.endswith("*")), key=len, reverse=True)
+        self.vectors = {path.partition("/")[0] for path in paths if "/" in path}
+
+    def is_named(self, path: str) -> bool:
+        """Return whether the table has this very path."""
+        return path in self._paths
+
+    def find(self, name: str, key: str = "") -> Form:
+        """Return the form of a value, or of a vector's key. Some drivers ignore a key's case."""
+        if not key and name in self.vectors:
+            # oned ignores a value in a vector's place, and OS is a popular tag.
+            return forms.NAME
+        if not key or name in self.vectors:
+            return self._match(f"{name}/{key.upper()}" if key else name)
+        form = self._match(name)
+        is_tag = form in (forms.TEXT, forms.SHARED_TEXT) or form.is_reserved
+        # A network passes all keys of an inherited vector to its NICs, and XPath joins them.
+        return form if is_tag else FORBIDDEN
+
+    def _match(self, path: str) -> Form:
+        if path in self._paths:
+            return self._paths[path]
+        found = (one for one in self._prefixes if path.startswith(one) and ("/" in one) == ("/" in path))
+        return next((self._paths[f"{prefix}*"] for prefix in found), RESERVED)
+
+
+_SECTIONS = {name: Section(paths) for name, paths in ATTRIBUTES.items()}
+
+
+class AllowList:
+    """The table, with the operator's additions: a form's name for each method or attribute."""
+
+    def __init__(self, extra: Mapping[str, str] | None = None) -> None:
+        self._extra = {subject: forms.BY_NAME[form] for subject, form in (extra or {}).items()}
+
+    def check_call(self, method: str, strings: Mapping[int, str], is_oneflow: bool = False) -> list[Finding]:
+        """Check a method and its string parameters, by position, except its template."""
+        listed, extra = METHODS.get(method), self._extra.get(method)
+        if not extra and (listed is None or (listed.is_for_oneflow and not is_oneflow)):
+            problem = f"Only administrators {'and OneFlow ' if listed else ''}may call {method}"
+            return [Finding(method, problem, False, _suggest(strings.values()))]
+        listed, findings = listed or Method(), []
+        for index, value in strings.items():
+            form = listed.forms.get(index, extra or forms.ID)
+            is_template = listed.template is not None and listed.template[0] == index
+            if not (is_template or form.admits(value) or (extra and extra.admits(value))):
+                problem = f"Parameter {index} of {method} must be {form.description}"
+                findings.append(Finding(method, problem, form.is_dangerous(value), _suggest([value])))
+        return findings
+
+    def check_template(
+        self, section: str, template: Iterable[Element], stored: Iterable[Element] = (), inherited: Collection[str] = ()
+    ) -> list[Finding]:
+        """Check attributes. What one stored attribute of the same name has already, passes.
+
+        `inherited` has the names that oned.conf passes from this kind of object to VMs, which are therefore no tags.
+        """
+        known: dict[str, list[Element]] = {}
+        for attribute in stored:
+            known.setdefault(attribute.tag, []).append(attribute)
+        findings: list[Finding] = []
+        for attribute in template:
+            if found := dict(self._check_attribute(section, attribute, inherited)):
+                remaining = (found.keys() - _list_values(one) for one in known.get(attribute.tag, ()))
+                new = min(remaining, key=len, default=set(found))
+                findings.extend(finding for value, finding in found.items() if value in new)
+        return list(dict.fromkeys(findings))
+
+    def list_omitted(self, section: str, template: Element, stored: Element, is_enforced: bool) -> list[Element]:
+        """Return the stored values that a tenant's replacement lacks, but may not remove. A vector's are its keys."""
+        vector = stored.tag if stored.tag in _SECTIONS[section].vectors else ""
+        given, omitted = {one.tag for one in template}, []
+        for one in stored:
+            form = _SECTIONS[section].find(vector, one.tag) if vector else _SECTIONS[section].find(one.tag)
+            is_kept = form.is_dangerous("") if form.is_reserved else is_enforced and not form.may_be_empty
+            subject = "/".join(filter(None, (section, vector, one.tag)))
+            if is_kept and not form.admits("") and one.tag not in given and subject not in self._extra:
+                omitted.append(one)
+        return omitted
+
+    def _check_attribute(
+        self, section: str, attribute: Element, inherited: Collection[str]
+    ) -> Iterator[tuple[tuple[str, str], Finding]]:
+        table, name = _SECTIONS[section], attribute.tag
+        values = dict(_list_values(attribute))
+        for key, value in values.items():
+            path = f"{name}/{key}" if key else name
+            if not _TAG.fullmatch(name) or (key and not (_VARIABLE if name == "CONTEXT" else _TAG).fullmatch(key)):
+                shown = re.sub(r"[^\w./-]", "?", path[:140], flags=re.ASCII)
+                problem = f"The name {shown} must be a letter and up to 127 letters, digits and underscores"
+                yield (key, value), Finding(f"{section}/{shown}", problem, False)
+                continue
+            form, copied = table.find(name, key), path.upper() if name == "AR" else name
+            if copied.rpartition("/")[2] in inherited and not table.is_named(copied):
+                form = FORBIDDEN if key and name != "AR" else RESERVED
+            subject = f"{section}/{path.upper()}"
+            extra = self._extra.get(subject) or self._extra.get(f"{section}/{name}/*" if key else subject)
+            if not (form.admits(value) or (extra and extra.admits(value))):
+                problem = f"{path} must be {(extra or form).description}"
+                yield (key, value), Finding(subject, problem, form.is_dangerous(value), _suggest([value]))
+        if name in ("NIC", "NIC_ALIAS") and _has_unleased_address(values) and f"{section}/{name}/IP" not in self._extra:
+            problem = f"{name}/IP needs NETWORK or NETWORK_ID"
+            yield ("IP", values["IP"]), Finding(f"{section}/{name}/IP", problem, False, "word")
+
+
+def _list_values(attribute: Element) -> list[tuple[str, str]]:
+    return [(key.tag, trim(key.text)) for key in attribute] if len(attribute) else [("", trim(attribute.text))]
+
+
+def _has_unleased_address(nic: Mapping[str, str]) -> bool:
+    """Return whether oned would keep a NIC's address without a lease. A web host connects to it for a console."""
+    mode = nic.get("NETWORK_MODE", "").lower()
+    has_network = nic.get("NETWORK") or nic.get("NETWORK_ID", "").isdigit() or mode == "auto"
+    return bool(nic.get("IP")) and (mode == "dummy" or not has_network)
+
+
+def _suggest(values: Collection[str]) -> str:
+    return next(name for name, form in forms.BY_NAME.items() if all(map(form.admits, values)))

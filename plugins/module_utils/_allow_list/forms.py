@@ -1,0 +1,114 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The forms of the values in the allow-list. Text is judged as oned stores it: without white space at its ends."""
+
+from __future__ import annotations
+
+import re
+from typing import NamedTuple
+
+# What ends a word in a shell, or a value in libvirt's XML.
+SYNTAX = r"""[\x00-\x1f`$;|&<>'"\\]"""
+_PATH_SYNTAX = SYNTAX + r"|\.\./"
+_NEVER, _ALWAYS = "(?!)", ""
+# A value that begins so could end a CDATA section, once a variable has put it behind another.
+_CLOSING = r"\]?>"
+
+
+class Form(NamedTuple):
+    """The values that an attribute or a parameter may have."""
+
+    # Completes "must be".
+    description: str
+    pattern: str
+    # A value outside the form that contains this is refused in the recording mode too.
+    danger: str = _PATH_SYNTAX
+    may_be_empty: bool = True
+
+    def admits(self, value: str) -> bool:
+        """Return whether a value has this form."""
+        return re.fullmatch(self.pattern, value, re.ASCII | re.DOTALL) is not None if value else self.may_be_empty
+
+    def is_dangerous(self, value: str) -> bool:
+        """Return whether a value outside this form is known to do harm."""
+        return re.search(self.danger, value) is not None
+
+    @property
+    def is_reserved(self) -> bool:
+        """Whether no value has this form."""
+        return self.pattern == _NEVER
+
+
+def choice(words: str) -> Form:
+    """Return the form of these words, in any case."""
+    return Form(f"one of {', '.join(words.split())}", f"(?i:{'|'.join(map(re.escape, words.split()))})")
+
+
+def _list_of(item: str, separator: str = " *, *") -> str:
+    return f"{item}(?:{separator}{item})*,?"
+
+
+# OpenNebula or this collection reads the attribute, so it is no tag.
+RESERVED = Form("left to administrators", _NEVER, _NEVER, may_be_empty=False)
+FORBIDDEN = RESERVED._replace(danger=_ALWAYS)
+# oned checks a VLAN against the group's rules, but not its removal.
+VLAN = RESERVED._replace(danger=r"\A(?![1-9][0-9]*\Z)")
+
+TEXT = Form("text", ".*")
+# The gate does not know these values when a VM's variable reads them.
+SHARED_TEXT = Form("text that does not begin with > or ]>", f"(?!{_CLOSING}).*", _ALWAYS)
+NAME = Form(
+    "a name without quotes or any of $ ; | & < > \\ ^",
+    r"""[^\x00-\x1f`$;|&<>'"\\^]{1,256}""",
+    rf"`|\$\(|\A{_CLOSING}",
+)
+BASE64 = Form("Base64", r"[A-Za-z0-9+/=\r\n]+")
+
+_NUMBER = "[0-9]{1,18}"
+NUMBER = Form("a whole number", _NUMBER)
+ID = Form("a whole number or -1", f"-1|{_NUMBER}")
+NUMBERS = Form("whole numbers with commas", _list_of(_NUMBER))
+DECIMAL = Form("a number", rf"{_NUMBER}(?:\.[0-9]{{0,20}})?|\.{_NUMBER}")
+LIMIT = Form("a number, -1 or -2", f"-[12](?:\\.0*)?|{DECIMAL.pattern}")
+YES_NO = choice("yes no true false on off 1 0")
+COUNT = Form("a whole number or auto", f"{_NUMBER}|(?i:auto)")
+TIME = Form("seconds, optionally after +", rf"-1|\+?{_NUMBER}")
+PORTS = Form("ports and ranges, as in 22,8000:8080", _list_of("[0-9]{1,5}(?::[0-9]{1,5})?", ","))
+CONSOLE_PORT = Form("a port from 5900", "59[0-9]{2}|[6-9][0-9]{3}|[1-6][0-9]{4}")
+
+_WORD = r"\w[\w.:+@-]{0,127}"
+WORD = Form("a word of letters, digits and _ . : + @ -", _WORD)
+WORDS = Form("words of letters, digits and _ . : + @ -, with commas or spaces", _list_of(_WORD, "[ ,]+"))
+ACCOUNT = Form("a name of letters, digits and _ . + @ -", r"(?u:\w[\w.+@-]{0,127})", NAME.danger)
+CHECKSUM = Form("hexadecimal digits", "[0-9A-Fa-f]{1,128}|-")
+DEVICE = Form("a device such as vda", "(?:hd|sd|vd|xvd)[a-z]{1,3}")
+CONSOLE_PASSWORD = Form("text without spaces, quotes or any of $ & < > \\", r"""[^\x00-\x20`$&<>'"\\]+""", "['<]")
+KERNEL_OPTIONS = Form("options of letters, digits and _ . , : = / + @ -", r"[\w .,:=/+@-]+", "['<`]")
+
+_ADDRESS = "[0-9A-Fa-f:.]{2,45}"
+ADDRESS = Form("an IP or MAC address", _ADDRESS)
+ADDRESSES = Form("IP addresses with spaces or commas", _list_of(_ADDRESS, "[ ,]+"))
+PREFIX = Form("an address, a prefix or its length", f"{_ADDRESS}(?:/[0-9]{{1,3}})?|/?[0-9]{{1,3}}")
+ROUTES = Form("routes, as in 10.1.0.0/16 via 10.0.0.1", _list_of(f"{_ADDRESS}(?:/[0-9]{{1,3}})? +via +{_ADDRESS}"))
+
+FIRMWARE = Form("BIOS, UEFI or a file below /usr/share", r"(?i:BIOS|UEFI)|/usr/share(?:/\w[\w.-]*)+")
+SOURCE = Form(
+    "an HTTP or HTTPS URL, or the path of an upload",
+    r"""https?://[^\x00-\x20`$;|<>'"\\^(){}]+|(?:/\w[\w.+@-]*)+""",
+    r"""[\x00-\x1f`'"]|\$\(""",
+)
+_FILE_KEY = r"""IMAGE(?:_ID|_UID|_UNAME)? *= *(?:\w+|"[^\x00-\x1f`$;|&<>'"\\^]+")"""
+FILES = Form(
+    "images, as in $FILE[IMAGE_ID=7]", rf"(?:\$FILE\[ *{_FILE_KEY}(?: *, *{_FILE_KEY})? *\][\s,]*)+", r"[`;|&<>']|\$\("
+)
+# oned expands these at each update, so nothing may touch a variable that could join its value.
+EXPRESSION = Form(
+    "an expression with a space or a quote on both sides of each variable",
+    r"""(?:[^$]|(?<=[ "=(])\$\w+(?:\[[\w ,="]*\])?(?=[ ")]|\Z))*""",
+    _ALWAYS,
+)
+SEARCH = Form("a search without quotes, ; or \\", r"""[^\x00-\x1f`;'"\\]+""", _NEVER)
+
+# The forms that an operator can name, from the narrowest.
+BY_NAME = {"number": DECIMAL, "word": WORD, "words": WORDS, "base64": BASE64, "name": NAME, "text": TEXT}
