@@ -1,6 +1,4 @@
 # SPDX-License-Identifier: Apache-2.0
-"""How probes run on a host: each in its own process."""
-
 """Surveys and suspects on their way between hosts."""
 
 from __future__ import annotations
