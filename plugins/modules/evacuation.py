@@ -49,8 +49,8 @@ options:
   stall:
     description:
       - Seconds for which a migration may make no progress.
-      - Sending the same memory again counts as progress for four passes, and for four more whenever auto-converge has
-        slowed the guest further.
+      - A transfer makes none while it crawls, while auto-converge slows the guest by 99 %, or after four passes without
+        auto-converge. The node's agent applies the same rule to every migration.
     type: float
     default: 300
     version_added: 0.7.0
@@ -348,8 +348,8 @@ class EvacuationTask:
         """Raise ChangeError if any VM cannot be migrated, to avoid a partial evacuation."""
         if staying:
             raise ChangeError(
-                f"{self.name} cannot be evacuated: {staying}. Migrate or power off these VMs manually (onevm "
-                "migrate, onevm poweroff), then run the playbook again."
+                f"{self.name} cannot be evacuated: {staying}. Power off these VMs (onevm poweroff), "
+                "then run the playbook again."
             )
 
     def set_disabled(self, number: int, disabled: bool) -> None:
@@ -446,7 +446,9 @@ class EvacuationTask:
                 message = f"{guest}: {detail}; {now - progress.began:.0f} s, {len(self.journal.moved)} moved before it"
                 self.reporter.report_if_due(message, asdict(self.journal))
             time.sleep(PAUSE)
-        return guest, ""
+        # The node's agent has the same limit, and may have reached it one query earlier.
+        stall = progress.find_stall(self.limits.stall, time.monotonic() + PROBE_S)
+        return guest, stall if progress.observed else ""
 
     def abort(self, guest: Guest) -> Optional[Guest]:
         """Abort a live migration, also one whose transfer is yet to begin. Return the VM's state afterwards."""

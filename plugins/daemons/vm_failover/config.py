@@ -55,6 +55,9 @@ class Config:
     health_port: int = 0
     # The addresses of all the cloud's hosts on each of its networks.
     networks: Networks = field(default_factory=dict)
+    # The limits of a live migration: the guest's pause, and the time without progress.
+    migration_pause_ms: int = 2000
+    migration_stall_s: float = 300
 
     @classmethod
     def read(cls, path: str) -> Config:
@@ -81,6 +84,8 @@ class Config:
             values.get("cephfs", False),
             values.get("health_port", 0),
             values.get("networks", {}),
+            values.get("migration_pause_ms", cls.migration_pause_ms),
+            values.get("migration_stall_s", cls.migration_stall_s),
         )
 
     @property

@@ -10,9 +10,15 @@ from dataclasses import dataclass, replace
 
 UNITS = ("B", "KiB", "MiB", "GiB", "TiB", "PiB")
 SIZE = re.compile(rf"([0-9]{{1,12}}(?:\.[0-9]+)?) +({'|'.join(UNITS)})")
-# How many times the VM's size a migration may send until it has ended, or auto-converge has slowed the guest further.
-# QEMU decides on that after every second pass over the memory.
+# How many times the VM's size a migration may send without slowing the guest. Auto-converge begins after two or three.
 PASSES = 4
+# QEMU's defaults for max-cpu-throttle and downtime-limit, in 7.2 and 10.0.
+FULL_THROTTLE = 99
+QEMU_PAUSE_MS = 300
+# TCP crawls over a lossy link, but never stops. A transfer makes progress only at a rate that completes a pass in this
+# time. That rate is kept between two bounds, in bytes per second, for the sake of tiny VMs and of huge local disks.
+SLOWEST_PASS_S = 8 * 3600
+MINIMUM_RATES = (100 << 10, 3 << 20)
 # A disabled node is not fenced, so its failure has to end an evacuation soon.
 LOST_S = 120.0
 
@@ -69,27 +75,37 @@ class Progress:
     # When the VM's host last responded.
     heard: float
     observed: bool = False
+    # The job's counters at the time `advanced`.
     sent: int = 0
     remaining: int = 0
     throttle: int = 0
-    # The bytes that had been sent when the throttle last rose.
-    sent_at_throttle: int = 0
+    # The bytes of one pass. A job's total is no measure, because it grows with each write to a disk that is copied.
+    size: int = 0
 
     def observe(self, job: Job, now: float) -> Progress:
         """Return the history with a new sample."""
-        mark = job.sent if job.throttle > self.throttle else self.sent_at_throttle
+        size = max(self.size or job.total, job.remaining)
         # Empty pages reduce the remainder while next to nothing is sent.
-        moves = job.sent > self.sent or job.remaining < self.remaining
-        advances = moves and job.sent - mark <= PASSES * job.total
-        return replace(
-            self,
-            advanced=now if advances or not self.observed else self.advanced,
-            observed=True,
-            sent=job.sent,
-            remaining=job.remaining,
-            throttle=max(job.throttle, self.throttle),
-            sent_at_throttle=mark,
-        )
+        moved = max(job.sent - self.sent, self.remaining - job.remaining)
+        rate = min(max(size / SLOWEST_PASS_S, MINIMUM_RATES[0]), MINIMUM_RATES[1])
+        may_converge = self.throttle < FULL_THROTTLE if job.throttle else job.sent <= PASSES * size
+        found = replace(self, observed=True, throttle=job.throttle, size=size)
+        if not self.observed or (may_converge and moved > rate * (now - self.advanced)):
+            return replace(found, advanced=now, sent=job.sent, remaining=job.remaining)
+        return found
+
+    def select_pause(self, job: Job, limit_ms: int) -> int:
+        """Return the milliseconds for which the guest may be paused to end a migration that is slow to converge."""
+        doublings = job.throttle // 30 + max(job.sent // max(self.size, 1) - 1, 0)
+        return min(QEMU_PAUSE_MS << min(doublings, 16), limit_ms)
+
+    def find_stall(self, seconds: float, now: float) -> str:
+        """Return why a transfer should be aborted, or an empty string."""
+        if now - self.advanced < seconds:
+            return ""
+        if self.throttle >= FULL_THROTTLE:
+            return f"has slowed the guest by {FULL_THROTTLE} % for {seconds:g} s"
+        return f"has made no progress for {seconds:g} s"
 
     def find_timeout(self, limits: Limits, now: float, transfers: bool) -> str:
         """Return why the wait is over, or an empty string."""
@@ -97,5 +113,4 @@ class Progress:
             return f"has not finished in {limits.total:g} s"
         if now - self.heard >= LOST_S:
             return f"has been out of reach for {LOST_S:g} s"
-        limit = limits.stall if transfers else limits.total or limits.idle
-        return f"has made no progress for {limit:g} s" if now - self.advanced >= limit else ""
+        return self.find_stall(limits.stall if transfers else limits.total or limits.idle, now)

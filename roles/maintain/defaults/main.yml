@@ -30,7 +30,7 @@ maintain_migration_timeout_s: "{{ maintain_move_s }}"
 maintain_move_s: 0
 
 # Seconds without progress after which a VM's migration is aborted.
-maintain_migration_stall_s: 300
+maintain_migration_stall_s: "{{ 'one_migration_stall_s' | nebula.ha.setting }}"
 
 # Seconds to wait for operations on VMs and images before the leader's oned stops. 0 interrupts them.
 maintain_operation_wait_s: 3600

@@ -46,9 +46,8 @@ argument_specs:
         description: Former name of O(maintain_migration_timeout_s).
         type: raw
       maintain_migration_stall_s:
-        description: Seconds without progress after which a VM's migration is aborted.
+        description: Seconds without progress after which a VM's migration is aborted. Defaults to C(one_migration_stall_s).
         type: int
-        default: 300
       maintain_operation_wait_s:
         description: Seconds to wait for operations on VMs and images before the leader's oned stops. 0 interrupts them.
         type: int

@@ -23,5 +23,5 @@
     msg: >-
       Nothing was changed. {{ inventory_hostname }} cannot be evacuated:
       {{ __maintain_plan.stays.items() | map('join', ' ') | join('; ') }}.
-      Migrate or power off these VMs manually (onevm migrate, onevm poweroff), then run the playbook again.
+      Power off these VMs (onevm poweroff), then run the playbook again.
   when: __maintain_plan.stays | default({}) | length > 0

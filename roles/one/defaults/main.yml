@@ -235,6 +235,12 @@ one_migration_auto_converge: true
 # MiB per second that each live migration may send. 0 is no limit.
 one_migration_bandwidth_mb: 0
 
+# The longest pause of a guest, in milliseconds, with which a live migration that is slow to converge may end.
+one_migration_pause_ms: 2000
+
+# Seconds without progress, or with the guest slowed by 99 %, after which a live migration is aborted.
+one_migration_stall_s: 300
+
 # Live-migrate running VMs with OneDRS, to spread them evenly (balance) or to use few nodes (pack). Needs OpenNebula 7.4 and shared storage.
 one_rebalance: "off"
 

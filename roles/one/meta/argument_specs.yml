@@ -347,6 +347,14 @@ argument_specs:
         description: MiB per second that each live migration may send. 0 is no limit.
         type: int
         default: 0
+      one_migration_pause_ms:
+        description: The longest pause of a guest, in milliseconds, with which a live migration that is slow to converge may end.
+        type: int
+        default: 2000
+      one_migration_stall_s:
+        description: Seconds without progress, or with the guest slowed by 99 %, after which a live migration is aborted.
+        type: int
+        default: 300
       one_rebalance:
         description: >-
           Live-migrate running VMs with OneDRS, to spread them evenly (C(balance)) or to use few nodes (C(pack)). Needs OpenNebula 7.4 and

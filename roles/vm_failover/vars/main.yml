@@ -7,6 +7,10 @@ __vm_failover_guard: nebula-vm-guard.service
 __vm_failover_agent: nebula-vm-agent.service
 # The health agent creates this file while the front-end is the leader.
 __vm_failover_leader_marker: /run/nebula-health-agent/leads
+# The agent must not abort a migration for which the inventory gives maintain more time.
+__vm_failover_migration:
+  pause_ms: "{{ 'one_migration_pause_ms' | nebula.ha.setting }}"
+  stall_s: "{{ ['one_migration_stall_s' | nebula.ha.setting | int, maintain_migration_stall_s | default(0) | int] | max }}"
 __vm_failover_health_port: "{{ 'one_health_port' | nebula.ha.setting }}"
 
 # YAML reads on and off as yes and no.

@@ -81,6 +81,7 @@ def test_failover_settings_render_as_valid_json(own_ceph: bool) -> None:
         "__vm_failover_watchdog": True,
         "__vm_failover_leader_marker": "/run/leads",
         "__vm_failover_health_port": "2640",
+        "__vm_failover_migration": {"pause_ms": "2000", "stall_s": "300"},
         "__vm_failover_command": "/bin/it",
         "__vm_failover_bmcs": {"node1": {}, "node2": {"agent": "fence_ipmilan", "password": 'a"b'}},
         "__vm_failover_mode": "act",
@@ -94,6 +95,7 @@ def test_failover_settings_render_as_valid_json(own_ceph: bool) -> None:
     assert written["boards"] == {"node2": {"agent": "fence_ipmilan", "password": 'a"b'}}
     assert (written["witnesses"], written["policy"]["default"]) == ([], False)
     assert (written["virtual_ips"], written["health_port"]) == (["192.0.2.10"], 2640)
+    assert (written["migration_pause_ms"], written["migration_stall_s"]) == (2000, 300)
     assert written["policy"]["reports"] is False
     assert (written["name"], written["share"], written["watchdog"]) == ("fe1", "/var/lib/one/datastores", True)
     assert (written["policy"]["restarts"], written["policy"]["boot_timeout"]) == (3, 1800)

@@ -26,7 +26,7 @@ from ...lib.journal import ERROR, WARNING, log
 from ..config import Config
 from ..decide.faults import STORAGE_NAMES
 from ..guard import HELD
-from . import checks, disks, leftovers, protocol
+from . import checks, disks, leftovers, migrations, protocol
 from .domains import Domains, system_is_stopping
 from .firmware import FirmwareCopier
 from .lease import StorageLease
@@ -102,6 +102,7 @@ class Agent:
         if config.ceph:
             self._storage[CEPH] = checks.StorageCheck(STORAGE_NAMES[CEPH], partial(checks.ceph_works, config.ceph))
         self._disks = disks.DiskMonitor(config.share, self._storage)
+        self._migrations = migrations.Supervisor(directory, config.migration_pause_ms, config.migration_stall_s)
         lease = StorageLease(Path(config.share), config.name, "")
         self._watchdog = Watchdog(directory / "watchdog.json", lease, config.watchdog)
         self._slots = threading.BoundedSemaphore(MAX_CONNECTIONS)
@@ -152,6 +153,7 @@ class Agent:
         repeat(self._watchdog.store, TICK_S)
         repeat(FirmwareCopier().update, 1.0, opens_shared_files=True)
         repeat(leftovers.delete_old, leftovers.INTERVAL_S)
+        repeat(self._migrations.update, migrations.INTERVAL_S)
         repeat(self._accept, 0.0)
         # At boot, libvirt starts only after this, so no VM runs under a recorded lease without the watchdog.
         self._tick()

@@ -83,7 +83,7 @@ KINDS = {
         ADVICE,
         YOU,
         "VM group rule broken",
-        "In the mode act, the rule is restored when a node has capacity. Otherwise migrate a VM (onevm migrate).",
+        "In the mode act, the rule is restored when a node has capacity. Otherwise: onevm migrate --live VM NODE",
     ),
 }
 NODE_CODES = {

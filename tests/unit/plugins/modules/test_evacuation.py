@@ -227,7 +227,7 @@ def test_failed_migration_back_to_the_node_is_reported_without_failing(run: Run,
 class SlowCloud(Cloud):
     """A zone in which a migration lasts for `needed` queries of libvirt, 100 s apart, or until its abort."""
 
-    sample: Callable[[int], Job] = lambda count: Job(count << 20, 1 << 20, 64 << 20)
+    sample: Callable[[int], Job] = lambda count: Job(count << 25, 1 << 20, 64 << 20)
     needed: int = 5
     now: float = 0
     queries: int = 0
@@ -280,7 +280,7 @@ def test_slow_migrations_are_awaited_and_reported_while_they_make_progress(
         result, messages = run_with_reports(run, cloud, auth, wait=0, stall=150, remember=True)
         assert (result["changed"], result["was_enabled"], cloud.aborted) == (True, True, [])
         assert (result["moved"], cloud.calls.count("vm.migrate")) == ({"vm5 (5)": "kvm2", "vm6 (6)": "kvm2"}, 2)
-        assert messages[0] == "vm5 (5): to kvm2, 2 MiB sent, 1 of 64 MiB left; 200 s, 0 moved before it"
+        assert messages[0] == "vm5 (5): to kvm2, 64 MiB sent, 1 of 64 MiB left; 200 s, 0 moved before it"
         cloud.nodes[0].probes = [MONITORED]
         result, _messages = run_with_reports(run, cloud, auth, wait=0, state="returned")
         assert (result["moved"], result["stays"]) == ({"vm5 (5)": "kvm1", "vm6 (6)": "kvm1"}, {})
@@ -299,6 +299,19 @@ def test_migration_that_exceeds_a_limit_is_aborted(
         result, _messages = run_with_reports(run, cloud, auth, **limits)
         assert f"vm5 (5) still runs on kvm1: its migration to kvm2 was aborted, because it {reason}" in result["msg"]
         assert (cloud.aborted, cloud.calls.count("vm.migrate")) == ([("kvm1", 5)], 1)
+
+
+def test_abort_by_the_nodes_agent_is_explained(run: Run, auth: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    def sample(count: int) -> Job:
+        if count == 3:
+            cloud.guest(5).states = [(RUNNING, 1)]
+        return Job(count << 30, 1 << 20, 64 << 20, 99)
+
+    with SlowCloud(guests=[Guest(5, [(RUNNING, 1)])], sample=sample, needed=99) as cloud:
+        cloud.install(monkeypatch)
+        result, _messages = run_with_reports(run, cloud, auth, wait=0)
+        assert "was aborted, because it has slowed the guest by 99 % for 300 s" in result["msg"]
+        assert cloud.aborted == []
 
 
 def test_aborted_return_is_not_repeated_and_does_not_fail(run: Run, auth: str, monkeypatch: pytest.MonkeyPatch) -> None:

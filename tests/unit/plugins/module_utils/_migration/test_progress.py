@@ -64,9 +64,38 @@ def test_migration_that_copies_the_same_memory_again_and_again_ends_after_four_p
     assert find_end(lambda now: Job(RATE * now, SIZE - RATE * now % SIZE, SIZE))[0] == 4 * 600 + 300
 
 
-def test_migration_is_awaited_while_auto_converge_slows_the_guest_further():
-    ended, _reason = find_end(lambda now: Job(RATE * now, GIB, SIZE, min(99, now // 1200 * 10)))
-    assert ended == 10 * 1200 + 4 * 600 + 300
+def test_migration_ends_after_five_minutes_at_full_throttle():
+    ended = find_end(lambda now: Job(RATE * now, GIB, SIZE, min(99, now // 1200 * 10)))
+    assert ended == (10 * 1200 + 300, "has slowed the guest by 99 % for 300 s")
+
+
+@pytest.mark.parametrize(("size", "rate"), [(96 << 20, 20_000), (128 * GIB, 500_000)])
+def test_migration_that_crawls_over_a_lossy_link_ends(size, rate):
+    assert find_end(lambda now: Job(rate * now, size - rate * now, size)) == (310, "has made no progress for 300 s")
+
+
+@pytest.mark.parametrize(("size", "rate"), [(6 * GIB, 1 << 20), (2048 * GIB, 10 << 20)])
+def test_migration_with_a_low_bandwidth_limit_is_awaited(size, rate):
+    ended = find_end(lambda now: Job(rate * now, size - rate * now, size), Limits(5000, 300, 1800))
+    assert ended == (5000, "has not finished in 5000 s")
+
+
+def test_migration_survives_an_outage_of_its_link():
+    ended = find_end(lambda now: Job(RATE * (min(now, 100) + max(now - 350, 0)), GIB, SIZE), Limits(2000, 300, 1800))
+    assert ended == (2000, "has not finished in 2000 s")
+
+
+def test_copy_of_a_disk_that_the_guest_outruns_ends():
+    assert find_end(lambda now: Job(RATE * now, SIZE, SIZE + RATE * now))[0] < 3000
+
+
+@pytest.mark.parametrize(
+    ("passes", "throttle", "pause"),
+    [(1, 0, 300), (1, 20, 300), (1, 30, 600), (1, 60, 1200), (1, 99, 2000), (2, 0, 600), (4, 0, 2000)],
+)
+def test_pause_grows_with_the_throttle_and_the_passes(passes, throttle, pause):
+    job = Job(passes * SIZE, GIB, SIZE, throttle)
+    assert Progress(0, 0, 0).observe(job, 1).select_pause(job, 2000) == pause
 
 
 def test_total_limit_ends_a_migration_that_makes_progress():
