@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 
 import pytest
 
@@ -52,9 +53,11 @@ def test_tenant_cannot_use_the_others_resources(site: Site, own: str, other: str
 
 
 def test_vm_from_a_template_gets_no_copy_of_the_others_image(site: Site) -> None:
-    """OpenNebula 7.4.0 accepts this VM, so the disk guard has to refuse its start."""
+    """OpenNebula 7.4.0 accepts this VM, so the API gate has to refuse it, and behind the gate the disk guard."""
     user, image = log_in(site, "bob"), list_ids(site, "image")["research"]
-    number = instantiate(user, "sales", "attempt", f"DISK=[IMAGE_ID={image}]")
+    with pytest.raises(AssertionError, match=REFUSED):
+        instantiate(user, "sales", "attempt", f"DISK=[IMAGE_ID={image}]")
+    number = instantiate(replace(user, api=site.endpoints["one1"]), "sales", "attempt", f"DISK=[IMAGE_ID={image}]")
     user.call("one.vm.action", "release", number)
     site.reaches(site.guests()["attempt"], PROLOG_FAILURE)
     assert f"bob may not use image {image}" in site.call("one.vm.info", number)

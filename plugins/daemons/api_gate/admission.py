@@ -19,7 +19,7 @@ from typing import Any, NamedTuple
 from xml.etree import ElementTree
 
 from ...module_utils._api.xml_names import without_namespaces
-from . import calls, ciphertext, rules
+from . import calls, ciphertext, references, rules
 from .accounts import SERVICE_ACCOUNT, Directory, ServerSession, read_groups
 from .calls import AUTHENTICATION, Call, Refusal
 from .imports import Imports
@@ -134,6 +134,7 @@ class Admission:
                 yield Admitted(call, lookups, held, ciphertext.find_secret_names(kind, schema))
             else:
                 call = await Inspection(lookups, schema, self._objects_per_user, self._locks, held).check(call)
+                await references.check(call, lookups)
                 self.imports.note(call, lookups.is_administrator)
                 yield Admitted(call, lookups, held)
 

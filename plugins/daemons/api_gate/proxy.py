@@ -80,6 +80,8 @@ class Proxy:
             return web.json_response(await self.admission.imports.has_tenants(await request.text()))
         if request.path == "/changes" and is_own:
             return self._list_changes()
+        if request.path == "/wrong-code" and is_own:
+            return self._record_wrong_code(request, await request.text())
         is_call = request.path.endswith("/RPC2")
         if is_call and request.method != "POST":
             return web.Response(status=405, headers={"Allow": "POST"})
@@ -95,6 +97,13 @@ class Proxy:
         if self.changes.error:
             return web.Response(status=500, text=self.changes.error)
         return web.json_response(self.changes.list_recent(time.monotonic()))
+
+    def _record_wrong_code(self, request: web.Request, user: str) -> web.Response:
+        """Record a second factor that FireEdge has refused. Each counts as a new guess."""
+        client = self._identify(request, is_call=False)
+        entry = Entry(client.address, client.via, user, "login", result="login_failed", message="Wrong second factor.")
+        self._record(Exchange(request, client, entry, f"{user}:{time.monotonic()}"))
+        return web.Response()
 
     def _identify(self, request: web.Request, is_call: bool) -> Client:
         if self.for_services and request.path in ("/oneflow/RPC2", "/onegate/RPC2"):

@@ -184,7 +184,7 @@ def work_in(space: Plan, begin: Callable[[str], Future[Result]]) -> Result:
 def delete_upload(request: Element) -> None:
     """Delete the source of a finished copy if it is a browser's upload, which FireEdge would leave."""
     path = request.findtext("IMAGE/PATH", "")
-    upload = re.fullmatch(rf"{re.escape(UPLOADS)}/(\w[\w.-]*)/[0-9a-f]{{32}}", path)
+    upload = re.fullmatch(rf"{re.escape(UPLOADS)}/(\w[\w.-]*)/[0-9a-f]{{32}}(\.user-[0-9]+)?", path)
     # Only root creates the hosts' directories, so a file that exists names a web host.
     if upload and os.path.isfile(path):
         try:

@@ -19,7 +19,12 @@ wrapLibrary('jwt-simple', (jwt) => ({
   decode: (token, key) => {
     const { sealed = '', ...claims } = jwt.decode(token, key)
     Object.assign(claims, unseal(deriveKey('cookies'), Buffer.from(sealed, 'base64')))
-    if (claims.jti) current.getStore()?.sessions.push(`${claims.aud}:${claims.jti}`)
+    const context = current.getStore()
+    if (context && claims.jti) {
+      context.sessions.push(`${claims.aud}:${claims.jti}`)
+      // For upload_owners.js.
+      context.request.nebulaUserId = claims.iss
+    }
 
     return claims
   },

@@ -2,13 +2,15 @@
 // Written by nebula.ha.fireedge: connects a console only to the VM for which it was requested, and without files (docs/upstream.md, fireedge_consoles).
 //
 // A console's token is sealed with the VM's ID and the user's session. At each connection, the user must still see the VM, and a VNC port
-// must belong to it. Each tunnel has a port that this process holds until the console closes.
+// must belong to it. SSH and RDP never lead to a host. Each tunnel has a port that this process holds until the console closes.
 'use strict'
 
 const { spawn } = require('node:child_process')
 const { once } = require('node:events')
+const { readFile } = require('node:fs/promises')
 const http = require('node:http')
 const net = require('node:net')
+const { networkInterfaces } = require('node:os')
 const { pipeline } = require('node:stream')
 const { current, deriveKey, log, readVm, seal, unseal, wrapLibrary } = require('./common.js')
 
@@ -16,6 +18,8 @@ const { current, deriveKey, log, readVm, seal, unseal, wrapLibrary } = require('
 const HAS_SSH = process.env.FIREEDGE_SSH === 'true'
 const LOOPBACK = '127.0.0.1'
 const ACTIVE = '3'
+const EXCLUSIONS = `${process.env.ONE_LOCATION ?? ''}/etc/nebula-ha/console-exclusions`
+const LOCAL_NETWORKS = /^(0|127|169\.254)\./
 // guacd's parameters for drives, printers, SFTP and recordings. Each feature is off without them.
 const FILE_SETTING = /drive|print|sftp|recording|typescript/
 
@@ -40,6 +44,14 @@ http.Server.prototype.emit = function (event, ...values) {
 
 const ownsPort = ({ STATE, TEMPLATE, HISTORY_RECORDS }, { hostname, port }) =>
   STATE === ACTIVE && TEMPLATE.GRAPHICS?.PORT === port && [HISTORY_RECORDS?.HISTORY].flat().at(-1)?.HOSTNAME === hostname
+
+/** Resolves to whether an address can be a guest's. The owner of a network chooses its addresses. */
+const isGuestAddress = async (address) => {
+  const own = Object.values(networkInterfaces()).flatMap((entries) => entries.map((entry) => entry.address))
+  const hosts = (await readFile(EXCLUSIONS, 'utf8')).split('\n')
+
+  return net.isIPv4(address) && !LOCAL_NETWORKS.test(address) && ![...own, ...hosts].includes(address)
+}
 
 /** Resolves to a local address that forwards one connection to the node's port. */
 const openTunnel = async ({ hostname, port }, browser) => {
@@ -68,7 +80,10 @@ const route = async (connection, { request, grant }) => {
   for (const name of Object.keys(connection)) if (FILE_SETTING.test(name)) delete connection[name]
   const { vm } = await readVm(request, grant.id, { cookie: grant.cookie })
   if (!vm) throw new Error(`The console's session has ended, or cannot read VM ${grant.id}.`)
-  if (['ssh', 'rdp'].includes(grant.type)) return
+  if (['ssh', 'rdp'].includes(grant.type)) {
+    if (await isGuestAddress(String(connection.hostname))) return
+    throw new Error(`The console of VM ${grant.id} does not have a guest's address.`)
+  }
   if (!ownsPort(vm, connection)) throw new Error(`VM ${grant.id} does not run at the console's address.`)
   if (wantsTunnel && HAS_SSH) Object.assign(connection, await openTunnel(connection, request.socket))
 }

@@ -15,6 +15,8 @@ __fireedge_scripts:
   local_oned.js: true
   listen_or_exit.js: true
   upload_space.js: true
+  upload_owners.js: true
+  second_factor.js: true
   worker_pool.js: "{{ 'fireedge_workers' | nebula.ha.works_around }}"
   consoles.js: "{{ 'fireedge_consoles' | nebula.ha.works_around }}"
   live_updates.js: "{{ 'fireedge_updates' | nebula.ha.works_around }}"
@@ -34,6 +36,7 @@ __fireedge_preloads: "{{ __fireedge_scripts | dict2items | selectattr('value') |
 # default, datastores accept images from below /var/tmp.
 __fireedge_uploads: "/var/tmp/sunstone/{{ inventory_hostname }}"
 __fireedge_files:
+  /etc/nebula-ha/console-exclusions: "{{ lookup('nebula.ha.template', 'console-exclusions.j2') }}"
   /etc/systemd/system/opennebula-guacd.service.d/nebula-ha.conf: "{{ lookup('nebula.ha.template', 'guacd.conf.j2') }}"
   /etc/systemd/system/opennebula-fireedge.service.d/nebula-ha.conf: "{{ lookup('nebula.ha.template', 'unit.conf.j2') }}"
   /etc/tmpfiles.d/nebula-uploads.conf: "{{ lookup('nebula.ha.template', 'nebula-uploads.conf.j2') }}"

@@ -66,6 +66,13 @@ def test_only_front_ends_tunnel_consoles_through_ssh(calls: list[Call]) -> None:
         assert f"\nEnvironment=FIREEDGE_SSH={value}\n" in select_calls(calls, host, "service")[0]["files"][UNIT]
 
 
+def test_consoles_exclude_the_hosts_without_a_restart(calls: list[Call]) -> None:
+    (service,) = select_calls(calls, "web1", "service")
+    path = "/etc/nebula-ha/console-exclusions"
+    assert "192.0.2.2" in service["files"][path].splitlines()
+    assert path not in service["units"]["opennebula-fireedge"]["restart"]
+
+
 def test_guacd_has_its_own_account_and_none_of_the_clouds_files(calls: list[Call]) -> None:
     unit = select_calls(calls, "web1", "service")[0]["files"][UNIT.replace("fireedge", "guacd")]
     settings = dict(re.findall(r"^(\w+)=(.*)$", unit, re.MULTILINE))

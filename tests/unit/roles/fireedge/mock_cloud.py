@@ -26,8 +26,11 @@ from tests.support.pace import TIMEOUT_S, wait_until
 from tests.support.ports import free_port
 from tests.unit.roles.fireedge.web import ROOT
 
-PRELOADS = ("api_calls", "upload_space", "worker_pool", "consoles", "log_access", "user_commands", "domain_logins")
-BALANCER, CLIENT = "127.0.0.2", "192.0.2.7"
+PRELOADS = (
+    *("api_calls", "upload_space", "upload_owners", "second_factor", "worker_pool", "consoles", "log_access"),
+    *("user_commands", "domain_logins"),
+)
+BALANCER, CLIENT, HOST = "127.0.0.2", "192.0.2.7", "192.0.2.11"
 # Makes a thread fail when it has the result "crash".
 CRASH = """
 const threads = require('worker_threads')
@@ -56,11 +59,13 @@ def result(text: str, ok: bool = True) -> tuple[int, str]:
     return 200, xmlrpc.client.dumps(([ok, text, 0],), methodresponse=True)
 
 
-def vm_record(number: int, state: int = 3, host: str = "node1", first_port: int = 5900) -> tuple[int, str]:
+def vm_record(
+    number: int, state: int = 3, host: str = "node1", first_port: int = 5900, address: str = "192.0.2.9"
+) -> tuple[int, str]:
     return result(
         f"<VM><ID>{number}</ID><STATE>{state}</STATE>"
         f"<TEMPLATE><GRAPHICS><PORT>{first_port + number}</PORT></GRAPHICS>"
-        "<NIC><RDP>YES</RDP><IP>192.0.2.9</IP></NIC></TEMPLATE>"
+        f"<NIC><RDP>YES</RDP><IP>{address}</IP></NIC></TEMPLATE>"
         f"<HISTORY_RECORDS><HISTORY><HOSTNAME>{host}</HOSTNAME></HISTORY></HISTORY_RECORDS></VM>"
     )
 
@@ -80,7 +85,12 @@ class Api(BaseHTTPRequestHandler):
         self._send(200, "{}")
 
     def do_POST(self) -> None:
-        values, method = xmlrpc.client.loads(self.rfile.read(int(self.headers["Content-Length"])).decode())
+        body = self.rfile.read(int(self.headers["Content-Length"])).decode()
+        if self.path == "/wrong-code" and not (self.headers["User-Agent"] or self.headers["Authorization"]):
+            self.server.wrong_codes.append((body, self.headers["X-Forwarded-For"]))
+            self._send(200, "")
+            return
+        values, method = xmlrpc.client.loads(body)
         call = self._record(str(values[0]))
         if call.session.startswith("serveradmin:") == call.typed or "@" in call.session:
             self._send(*result("refused", ok=False))
@@ -116,6 +126,7 @@ class Cloud(ThreadingHTTPServer):
         self.calls: list[Call] = []
         self.changes: dict[str, float] | None = {}
         self.polls = 0
+        self.wrong_codes: list[tuple[str, str | None]] = []
         self.owners: dict[str, str] = {}
         self.vm_info: Callable[[int], tuple[int, str]] = vm_record
         self.port = free_port()
@@ -154,6 +165,8 @@ def run_cloud(home: Path, ssh: bool = True) -> Iterator[Cloud]:
     (home / "var/.one").mkdir(parents=True)
     (home / "var/.one/fireedge_key").write_text("k" * 32)
     (home / "var/.one/sunstone_auth").write_text("serveradmin:secret")
+    (home / "etc/nebula-ha").mkdir(parents=True)
+    (home / "etc/nebula-ha/console-exclusions").write_text(f"# Hosts\n{HOST}\n")
     (home / "crash.js").write_text(CRASH)
     (home / "ssh").write_text('#!/bin/sh\necho "$@"; exec cat\n')
     (home / "ssh").chmod(0o755)

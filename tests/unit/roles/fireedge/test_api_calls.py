@@ -9,6 +9,7 @@ import re
 import socket
 import threading
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 from types import SimpleNamespace
 from urllib.parse import unquote, urlencode
 
@@ -16,7 +17,7 @@ import pytest
 from ansible_collections.nebula.ha.plugins.daemons.drill import console
 
 from tests.support.pace import TIMEOUT_S, wait_until
-from tests.unit.roles.fireedge.mock_cloud import BALANCER, CLIENT, is_listening, result, run_cloud, vm_record
+from tests.unit.roles.fireedge.mock_cloud import BALANCER, CLIENT, HOST, is_listening, result, run_cloud, vm_record
 
 
 @pytest.fixture(scope="module")
@@ -189,6 +190,30 @@ def test_console_gets_no_drive(cloud, cookie, kind):
         while not (found := re.search(r"connect,(.*);", text)):
             text += guacd.recv(999).decode() or pytest.fail(text)
     assert re.fullmatch(r"0\.,0\.,\d\.\d+", found[1])
+
+
+@pytest.mark.parametrize("address", [HOST, "127.0.0.1", "0.0.0.0", "localhost", f"::ffff:{HOST}"])  # noqa: S104
+def test_rdp_console_does_not_lead_to_a_host(cloud, cookie, address):
+    cloud.vm_info = lambda number: vm_record(number, address=address)
+    with open_console(cloud, cloud.ask("vm/1/guacamole/rdp", cookie).json["data"]) as browser:
+        assert browser.recv(1) in (b"", b"\x88")
+
+
+@pytest.mark.skipif("FIREEDGE_TREE" in os.environ, reason="needs the double's uploads")
+def test_upload_has_its_users_id(cloud, cookie):
+    (path,) = cloud.ask("image/upload", cookie, "disk").json["data"]
+    assert re.fullmatch(r"[0-9a-f]{32}\.user-2", Path(path).name)
+    assert Path(path).read_text() == "disk"
+
+
+@pytest.mark.skipif("FIREEDGE_TREE" in os.environ, reason="needs the double's codes")
+def test_five_wrong_codes_pause_one_account_and_are_recorded(cloud):
+    def log_in(user, code):
+        return cloud.ask("auth", body=json.dumps({"user": user, "token": "password", "tfatoken": code})).status
+
+    assert [log_in("dora", code) for code in (*"1234", *["code of dora"] * 2)] == [401] * 4 + [200] * 2
+    assert [log_in("dora", "5"), log_in("dora", "code of dora"), log_in("erin", "code of erin")] == [401, 401, 200]
+    wait_until("the records", lambda: cloud.wrong_codes == [("dora", CLIENT)] * 6)
 
 
 def test_damaged_token_opens_no_console(cloud, cookie):

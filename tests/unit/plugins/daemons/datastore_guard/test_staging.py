@@ -150,9 +150,10 @@ def test_restore_that_does_not_fit_is_stopped(guard):
     wait_until("the cleanup", lambda: guard.used() == 0)
 
 
-def test_upload_is_deleted_after_its_copy_and_other_sources_stay(guard, tmp_path):
+@pytest.mark.parametrize("owner", ["", ".user-5"])
+def test_upload_is_deleted_after_its_copy_and_other_sources_stay(guard, tmp_path, owner):
     (tmp_path / "web1").mkdir()
-    other, upload = tmp_path / "web1/disk.img", tmp_path / "web1" / ("a" * 32)
+    other, upload = tmp_path / "web1/disk.img", tmp_path / "web1" / ("a" * 32 + owner)
     for path in (other, upload):
         path.touch()
         assert guard.ask(f"cp {path} image", path=path).startswith("CP SUCCESS")

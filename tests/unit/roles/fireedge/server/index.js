@@ -3,10 +3,12 @@
 'use strict'
 
 const { createCipheriv } = require('crypto')
+const { writeFileSync } = require('fs')
 const http = require('http')
 const { text } = require('stream/consumers')
 const jwt = require('jwt-simple')
 const Guacamole = require('opennebula-guacamole')
+const speakeasy = require('speakeasy')
 const Worker = require('tiny-worker')
 const { call } = require('./index.worker.js')
 
@@ -23,11 +25,14 @@ http.ServerResponse.prototype.json = function (body) {
   this.end(JSON.stringify(body))
 }
 
-const logIn = async (body, response) => {
-  const { user, token } = body.startsWith('{') ? JSON.parse(body) : Object.fromEntries(new URLSearchParams(body))
+const logIn = async (request, response) => {
+  const body = await text(request)
+  request.body = body.startsWith('{') ? JSON.parse(body) : Object.fromEntries(new URLSearchParams(body))
+  const { user, token, tfatoken } = request.body
   if (!(await call(`${user}:${token}`, 'user.info')).USER) return [401]
+  if (tfatoken && !speakeasy.totp.verify({ secret: user, token: tfatoken })) return [401, { status: 'invalid_2fa' }]
   await call(`serveradmin:serveradmin:${generateToken('serveradmin')}`, 'user.info')
-  const cookie = { token: jwt.encode({ aud: `serveradmin:${user}`, jti: generateToken(user) }, KEY) }
+  const cookie = { token: jwt.encode({ iss: '2', aud: `serveradmin:${user}`, jti: generateToken(user) }, KEY) }
   response.setHeader('Set-Cookie', `FireedgeToken=${encodeURIComponent(JSON.stringify(cookie))}`)
   return [200]
 }
@@ -35,10 +40,15 @@ const logIn = async (body, response) => {
 const route = async (request, response) => {
   const [resource, ...rest] = request.url.toLowerCase().split('/').slice(3)
   if (rest[0] === 'logout') return loggedOut.add(request.headers.cookie) && [200]
-  if (resource === 'auth') return logIn(await text(request), response)
+  if (resource === 'auth') return logIn(request, response)
   if (!request.headers.cookie || loggedOut.has(request.headers.cookie)) return [401]
   const { aud, jti } = jwt.decode(JSON.parse(decodeURIComponent(request.headers.cookie.split('=')[1])).token, KEY)
   if (rest[0] === 'infoset') return [200, await call(`${aud}:${jti}`, 'vmpool.infoset', JSON.parse(await text(request)).ids)]
+  if (rest[0] === 'upload') {
+    const file = `${process.env.ONE_LOCATION}/${'a'.repeat(32)}`
+    writeFileSync(file, await text(request))
+    return [200, [file]]
+  }
   if (resource === 'service') {
     await new Promise((resolve) => http.get(process.env.ONE_XMLRPC, { auth: `${aud}:${jti}` }, resolve))
     return [200]
@@ -47,7 +57,8 @@ const route = async (request, response) => {
     Object.assign(request, { query: {}, params: { id: rest[0], type: rest[2] } })
     const { VM } = await call(`${aud}:${generateToken('serveradmin')}`, 'vm.info', rest[0])
     const drive = { 'enable-drive': 'true', 'create-drive-path': 'true' }
-    return [200, JSON.stringify({ hostname: VM.HISTORY_RECORDS.HISTORY.HOSTNAME, port: VM.TEMPLATE.GRAPHICS.PORT, ...drive })]
+    const hostname = rest[2] === 'vnc' ? VM.HISTORY_RECORDS.HISTORY.HOSTNAME : VM.TEMPLATE.NIC.IP
+    return [200, JSON.stringify({ hostname, port: VM.TEMPLATE.GRAPHICS.PORT, ...drive })]
   }
   const worker = new Worker(`${__dirname}/index.worker.js`)
   worker.postMessage([`${aud}:${jti}`, `${resource}.info`, rest[1]])

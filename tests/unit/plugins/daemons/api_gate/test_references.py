@@ -1,0 +1,84 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The images and uploads that a call names. alice is user 5, and may use only the image SHARED."""
+
+import pytest
+
+from tests.unit.plugins.daemons.api_gate.test_inspection import Oned
+
+SHARED, PRIVATE, PROVIDED, MISSING = 1, 2, 3, 99
+ADMINS, OWN = 10, 11
+REFUSED = r"Not authorized to perform USE IMAGE \[{}\]"
+UPLOAD = f"/var/tmp/sunstone/one1/{'ab' * 16}"  # noqa: S108  # no file is opened
+
+
+def disks(*images):
+    return "".join(f"DISK=[IMAGE_ID={image}]\n" for image in images)
+
+
+@pytest.fixture
+def oned(tmp_path):
+    oned = Oned(tmp_path)
+    for image in (SHARED, PRIVATE, PROVIDED):
+        oned.put("image", image, owner=0)
+    oned.unreadable = {("image", PRIVATE), ("image", PROVIDED)}
+    oned.put("template", ADMINS, disks(PROVIDED), owner=0)
+    oned.put("template", OWN, disks(PRIVATE))
+    oned.put("vm", 7)
+    oned.put("vrouter", 8)
+    return oned
+
+
+def list_calls(text):
+    return [
+        ("vm.allocate", text, False),
+        ("vm.attach", 7, text),
+        ("template.instantiate", ADMINS, "", False, text),
+        ("vrouter.instantiate", 8, 1, ADMINS, "", False, text),
+        ("template.update", ADMINS, text, 1),
+    ]
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        disks(SHARED, PRIVATE),
+        f'disk=[image=mine,image_id=" +0{PRIVATE}"]',
+        f"<T><DISK><IMAGE_ID>{PRIVATE}</IMAGE_ID></DISK></T>",
+    ],
+)
+def test_only_an_administrator_names_a_private_image(oned, text):
+    for call in list_calls(text):
+        oned.refuses(REFUSED.format(PRIVATE), *call)
+        oned.call(*call, user="oneadmin")
+
+
+def test_user_names_a_shared_image(oned):
+    for call in list_calls(disks(SHARED)):
+        oned.call(*call)
+    assert len(oned.forwarded) == len(list_calls(""))
+
+
+def test_administrators_template_provides_its_images(oned):
+    oned.call("template.instantiate", ADMINS, "", False, "")
+    oned.call("template.instantiate", ADMINS, "", False, disks(PROVIDED, SHARED))
+    oned.call("template.update", ADMINS, disks(PROVIDED, SHARED), 0)
+    oned.refuses(REFUSED.format(PROVIDED), "template.instantiate", OWN, "", False, disks(PROVIDED))
+
+
+def test_own_template_may_name_any_image_but_provides_none(oned):
+    oned.call("template.update", OWN, disks(PRIVATE, MISSING), 0)
+    oned.refuses(REFUSED.format(PRIVATE), "template.instantiate", OWN, "", False, "")
+    oned.call("template.instantiate", OWN, "", False, disks(SHARED))
+
+
+def test_future_image_cannot_be_added_to_anothers_template(oned):
+    oned.refuses(REFUSED.format(MISSING), "template.update", ADMINS, disks(MISSING), 1)
+
+
+def test_upload_is_open_to_its_user_and_to_administrators(oned):
+    call = ("image.allocate", f'NAME=a PATH="{UPLOAD}.user-5"', 1)
+    oned.refuses("another user's upload", *call, user="bob")
+    oned.call(*call)
+    oned.call(*call, user="oneadmin")
+    # Sunstone's uploads have no owner.
+    oned.call("image.allocate", f'NAME=a PATH="{UPLOAD}"', 1, user="bob")
