@@ -22,6 +22,7 @@ versions_differ: The hosts or their services run different versions of the colle
 api_gate_down: The proxy that checks users' requests does not respond on a front-end.
 audit_log_failed: An API gate cannot write its log, so requests go unrecorded.
 password_guessing: One address has tried 20 wrong passwords within 10 minutes.
+allow_list_recording: Tenants' requests outside the [allow-list](allow-list.md) are only recorded. This raises no alert.
 server_account_undeclared: A [server account](tenants.md#connect-a-portal) is refused, because `one_server_accounts` lacks it.
 no_holder: No load balancer holds the virtual IP, so users cannot connect.
 holder_down: HAProxy does not respond on the host with the virtual IP.

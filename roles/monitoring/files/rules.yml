@@ -80,7 +80,8 @@ groups:
 
       - alert: NebulaAdvice
         expr: >-
-          max by (cloud, host, code, subject, severity) (last_over_time(nebula:problem{severity="advice",code!="password_guessing"}[1s]))
+          max by (cloud, host, code, subject, severity)
+          (last_over_time(nebula:problem{severity="advice",code!~"password_guessing|allow_list_recording"}[1s]))
         for: 1h
         keep_firing_for: 30m
         annotations: *problem

@@ -41,6 +41,12 @@ KINDS = {
         "passwords are being guessed",
         "Block the address in your firewall. To list the attempts: nebula-ha audit --result login_failed",
     ),
+    "allow_list_recording": row(
+        ADVICE,
+        YOU,
+        "allow-list not enforced",
+        "Review `nebula-ha audit --result unlisted`. Then set one_allow_list: enforce, and run nebula.ha.site.",
+    ),
     "server_account_undeclared": row(
         ADVICE,
         YOU,
@@ -85,6 +91,13 @@ def guessing(view: View) -> Iterator[Problem]:
         yield view.problem("password_guessing", None, None, message)
 
 
+def allow_list(view: View) -> Iterator[Problem]:
+    """Report that a gate lets unlisted requests pass. The operator may want that, so it raises no alert."""
+    if any(host.value("api_gate", "allow_list") == "record" for host in view.of("frontends")):
+        message = "The API gate only records the requests of tenants that its allow-list does not admit."
+        yield view.problem("allow_list_recording", None, None, message)
+
+
 def server_accounts(view: View) -> Iterator[Problem]:
     """Report the server accounts that the inventory does not declare."""
     names = {name for host in view.of("frontends") for name in host.value("api_gate", "undeclared_server_accounts", ())}
@@ -101,6 +114,6 @@ def _sanitize(name: str) -> str:
 
 CHECKS = Checks(
     KINDS,
-    problems=(gates, guessing, server_accounts),
+    problems=(gates, guessing, allow_list, server_accounts),
     probes=(probes.Probe("api_gate", probe_gate, of="frontend"),),
 )

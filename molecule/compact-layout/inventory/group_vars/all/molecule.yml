@@ -4,6 +4,7 @@ lab_name: compact
 lab_subnet: "{{ lookup('ansible.builtin.env', 'LAB_COMPACT_SUBNET', default='10.213.97.0/24') }}"
 lab_source: standin
 one_version: 6.10.5
+one_allow_list: record
 
 one_allow_standin: true
 one_subnet: "{{ lab_subnet }}"

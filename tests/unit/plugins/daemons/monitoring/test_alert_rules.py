@@ -113,6 +113,13 @@ def test_password_guessing_raises_one_warning_at_once(cloud, expect):
     expect(convert(cloud.run(20).run(60, guessing).history), firing, query=query)
 
 
+def test_recording_allow_list_raises_no_alert(cloud, expect):
+    cloud.run(10, probe_returns("fe1", "api_gate", allow_list="record"))
+    series = convert(cloud.history * 370)
+    expect(series, {3650: ['{code="allow_list_recording"}']}, query="count by (code) (nebula:problem)")
+    expect(series, {3650: []})
+
+
 def test_each_vm_that_stays_down_fires_its_own_alert(cloud, expect):
     first, second = (VmStatus(one, "db", "node1", "down", "restart", "keeps failing", "Fix it.") for one in (1, 2))
     series = convert(cloud.run(200, vms(first)).run(200, vms(first, second)).history)

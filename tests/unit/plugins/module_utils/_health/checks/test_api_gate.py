@@ -63,6 +63,13 @@ CASES = {
         *HEALTHY,
         ["unknown address", "??x????b??all"],
     ),
+    "a recording allow-list": Case(
+        all_of(*(probe_returns(name, "api_gate", allow_list="record") for name in ("fe1", "fe2"))),
+        {"allow_list_recording": [None]},
+        *HEALTHY,
+        ["only records"],
+    ),
+    "an enforced allow-list": Case(probe_returns("fe1", "api_gate", allow_list="enforce"), {}, *HEALTHY, []),
     "an undeclared account": Case(
         all_of(*(probe_returns(name, "api_gate", undeclared_server_accounts=["portal"]) for name in ("fe1", "fe2"))),
         {"server_account_undeclared": [None]},
