@@ -10,11 +10,14 @@ const http = require('http')
 delete process.env.NODE_OPTIONS
 
 const ROUTE = /^\/fireedge\/api\/sunstone\/views\/?(\?|$)/
+const CONFIG_ROUTE = /^\/fireedge\/api\/system\/config\/?(\?|$)/
 const OWNER_BACKUPS = process.env.FIREEDGE_OWNER_BACKUPS === 'true'
+const IS_ENFORCED = process.env.FIREEDGE_ALLOW_LIST === 'enforce'
+const ADMITTED = (process.env.FIREEDGE_ALLOW_LIST_EXTRA ?? '').split(',')
 
 // The actions that oned refuses, by view and page.
 const REFUSED_TO_GROUP_ADMINS = {
-  VM: ['migrate', 'live-migrate', 'resched', 'unresched', 'recover', 'nic-update', 'create_app_dialog'],
+  VM: ['migrate', 'live-migrate', 'resched', 'unresched', 'recover', 'nic-update', 'pci-attach', 'pci-detach', 'create_app_dialog'],
   'SERVICE-TEMPLATE': ['create_app_dialog'],
   'MARKETPLACE-APP': ['create_dialog'],
   // A role's form sends no snapshot's name or ID.
@@ -23,6 +26,22 @@ const REFUSED_TO_GROUP_ADMINS = {
 }
 const REFUSED_TO_USERS = { ...REFUSED_TO_GROUP_ADMINS, VROUTER: ['instantiate_dialog'], everywhere: ['chown'] }
 const REFUSED = { groupadmin: REFUSED_TO_GROUP_ADMINS, user: REFUSED_TO_USERS, cloud: REFUSED_TO_USERS }
+
+// The forms' fields that the allow-list refuses. The client disables a field for tenants if it finds it among oned's restricted attributes.
+// It looks for all fields of the tab OS & CPU below OS.
+const BANDWIDTHS = ['INBOUND', 'OUTBOUND'].flatMap((way) => ['AVG_BW', 'PEAK_BW', 'PEAK_KB'].map((limit) => `${way}_${limit}`))
+const WIRING = ['MTU', 'VLAN_TAGGED_ID', 'CVLANS', 'VXLAN_MODE', 'VXLAN_TEP', 'VXLAN_MC', 'AUTOMATIC_VLAN_ID', 'AUTOMATIC_OUTER_VLAN_ID']
+const UNLISTED = {
+  VM_RESTRICTED_ATTR: {
+    'vm/OS/UUID': 'OS/UUID',
+    'vm/OS/BOOTLOADER': 'OS/BOOTLOADER',
+    'vm/GRAPHICS/COMMAND': 'GRAPHICS/COMMAND',
+    'vm/RAW/DATA': 'OS/RAW.DATA',
+    'vm/MEMORY_ENCRYPTION/TYPE': 'OS/MEMORY_ENCRYPTION.TYPE',
+  },
+  IMAGE_RESTRICTED_ATTR: { 'image/MOUNT_POINT': 'MOUNT_POINT', 'image/MOUNT_TAG': 'MOUNT_TAG' },
+  VNET_RESTRICTED_ATTR: Object.fromEntries([...BANDWIDTHS, ...WIRING].map((name) => [`network/${name}`, name])),
+}
 
 // 7.4.0's views groupadmin and cloud enable these actions on VMs under names that its client no longer knows.
 const CURRENT_NAMES = {
@@ -80,13 +99,27 @@ const adjustViews = (views) => {
   }
 }
 
+const disableUnlisted = (config) => {
+  for (const [option, fields] of Object.entries(UNLISTED)) {
+    const refused = Object.entries(fields).filter(([subject]) => !ADMITTED.includes(subject))
+    config[option] = [config[option] ?? [], refused.map(([, field]) => field)].flat()
+  }
+}
+
+const findAdjustment = (url) => {
+  if (ROUTE.test(url)) return (data) => adjustViews(data.views ?? {})
+
+  return IS_ENFORCED && CONFIG_ROUTE.test(url) ? disableUnlisted : undefined
+}
+
 const { emit } = http.Server.prototype
 http.Server.prototype.emit = function (event, ...values) {
   const [request, response] = values
-  if (event === 'request' && ROUTE.test(request.url)) {
+  const adjust = event === 'request' && findAdjustment(request.url)
+  if (adjust) {
     // Express puts its own `json` into the response's prototype.
     response.json = (body) => {
-      adjustViews(body?.data?.views ?? {})
+      if (response.statusCode === 200 && body?.data && typeof body.data === 'object') adjust(body.data)
 
       return Object.getPrototypeOf(response).json.call(response, body)
     }

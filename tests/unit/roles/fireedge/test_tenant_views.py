@@ -19,7 +19,7 @@ const server = http.createServer((_, response) => {
   Object.setPrototypeOf(response, express).json(JSON.parse(process.argv[1]))
 })
 server.listen(0, '127.0.0.1', () => {
-  const url = `http://127.0.0.1:${server.address().port}/fireedge/api/sunstone/views?zone=0`
+  const url = `http://127.0.0.1:${server.address().port}/fireedge/api/${process.argv[2]}?zone=0`
   http.get(url, { agent: false }, (answer) => answer.on('end', () => server.close()).pipe(process.stdout))
 })
 """
@@ -37,9 +37,9 @@ PAGES = [
 ]
 
 
-def respond(body: object, backups: bool = True) -> Any:
-    command = ["node", f"--require={ROOT}/roles/fireedge/files/tenant_views.js", "-e", SERVER, json.dumps(body)]
-    environment = {"PATH": os.environ["PATH"], "FIREEDGE_OWNER_BACKUPS": json.dumps(backups)}
+def respond(body: object, backups: bool = True, route: str = "sunstone/views", **settings: str) -> Any:
+    command = ["node", f"--require={ROOT}/roles/fireedge/files/tenant_views.js", "-e", SERVER, json.dumps(body), route]
+    environment = {"PATH": os.environ["PATH"], "FIREEDGE_OWNER_BACKUPS": json.dumps(backups), **settings}
     return json.loads(subprocess.run(command, env=environment, capture_output=True, text=True, check=True).stdout)
 
 
@@ -81,3 +81,13 @@ def test_reservations_stay_but_snapshots_of_roles_and_new_admins_go() -> None:
     pages = [{"resource_name": page, "actions": {action: True}} for page, action in offered.items()]
     adjusted = respond({"data": {"views": {"groupadmin": pages}}})["data"]["views"]["groupadmin"]
     assert [name for page in adjusted for name, enabled in page["actions"].items() if enabled] == ["reserve_dialog"]
+
+
+def test_unlisted_fields_are_disabled_only_while_the_list_refuses_them() -> None:
+    def list_restricted(**settings: str) -> Any:
+        config = {"data": {"VM_RESTRICTED_ATTR": "PCI"}}
+        return respond(config, True, "system/config", **settings)["data"]["VM_RESTRICTED_ATTR"]
+
+    assert list_restricted(FIREEDGE_ALLOW_LIST="record") == "PCI"
+    restricted = list_restricted(FIREEDGE_ALLOW_LIST="enforce", FIREEDGE_ALLOW_LIST_EXTRA="vm/OS/BOOTLOADER")
+    assert {"PCI", "OS/UUID", "OS/BOOTLOADER"} & set(restricted) == {"PCI", "OS/UUID"}
