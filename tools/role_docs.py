@@ -1,8 +1,8 @@
 """Generate the files that are derived from the code, for `make docs`.
 
 These are each role's defaults/main.yml; the tables in each role's README (variables, ports), docs/health.md (codes),
-docs/upstream.md (workarounds) and docs/reference.md (playbooks, roles, plugins, former names); a diagram of each
-inventory in docs/layouts.md; and the list of codes that the module zone_health returns.
+docs/upstream.md (workarounds), docs/allow-list.md and docs/reference.md (playbooks, roles, plugins, former names); a
+diagram of each inventory in docs/layouts.md; and the list of codes that the module zone_health returns.
 """
 
 from __future__ import annotations
@@ -34,7 +34,7 @@ from plugins.module_utils._opennebula.series import NEWEST, SERIES, of_every
 from plugins.module_utils._opennebula.workarounds import TABLE
 from plugins.plugin_utils._preflight.hosts import DISK_MB, MEMORY_MB
 from plugins.plugin_utils._settings.role_specs import load_entry_points
-from tools import role_defaults
+from tools import allow_list_docs, role_defaults
 
 ROOT = Path(__file__).resolve().parent.parent
 HEALTH = ROOT / "docs" / "health.md"
@@ -278,6 +278,7 @@ def main() -> int:
     REFERENCE.write_text(reference(REFERENCE.read_text(encoding="utf-8")), encoding="utf-8")
     INSTALL.write_text(sizes(INSTALL.read_text(encoding="utf-8")), encoding="utf-8")
     UPSTREAM.write_text(upstream(UPSTREAM.read_text(encoding="utf-8")), encoding="utf-8")
+    allow_list_docs.PAGE.write_text(allow_list_docs.render(allow_list_docs.PAGE.read_text("utf-8")), encoding="utf-8")
     for inventory, picture in LAYOUTS.items():
         picture.write_text(layout(inventory), encoding="utf-8")
     return 0

@@ -13,7 +13,7 @@ import yaml
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight import hosts
 
 from plugins.modules import preflight_machines
-from tools import role_docs
+from tools import allow_list_docs, role_docs
 
 ROOT = Path(__file__).resolve().parents[2]
 LISTING = subprocess.run(["git", "ls-files", "*.md"], cwd=ROOT, capture_output=True, text=True, check=True).stdout
@@ -101,6 +101,11 @@ def test_generated_reference_page_is_current() -> None:
 def test_documented_workarounds_match_those_in_the_code() -> None:
     page = read("docs/upstream.md")
     assert page == role_docs.upstream(page), "docs/upstream.md: run make docs"
+
+
+def test_documented_allow_list_matches_the_table() -> None:
+    page = read("docs/allow-list.md")
+    assert page == allow_list_docs.render(page), "docs/allow-list.md: run make docs"
 
 
 def test_documented_memory_and_disk_requirements_match_those_of_preflight() -> None:
