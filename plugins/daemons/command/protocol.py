@@ -18,6 +18,7 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 from ...module_utils._health.probes import reason
+from ..lib import small_packets
 from ..lib.health.config import Config
 from .ports import PORT, SOURCE_PORTS
 
@@ -34,7 +35,7 @@ Responses = Mapping[str, Mapping[str, Any]]
 def _connect(source: str, address: str, timeout: float) -> socket.socket:
     for _attempt in range(BIND_ATTEMPTS):
         try:
-            return socket.create_connection((address, PORT), timeout, (source, secrets.choice(SOURCE_PORTS)))
+            return small_packets.connect((address, PORT), timeout, (source, secrets.choice(SOURCE_PORTS)))
         except OSError as error:
             if error.errno != errno.EADDRINUSE:
                 raise

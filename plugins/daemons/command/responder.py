@@ -14,6 +14,7 @@ import socket
 from collections.abc import Mapping, Sequence
 from typing import Any
 
+from ...module_utils._gray import published
 from ...module_utils._health.store import DIRECTORY, Moment, Store
 from .ports import SOURCE_PORTS
 
@@ -35,6 +36,14 @@ def _read_stored(store: Store) -> dict[str, Any]:
         if entry:
             age, changed = round(now.time - entry.began.time, 1), entry.began.services != now.services
             found[name] = {"result": entry.result, "age": age, "services_changed": changed}
+    # The hosts' surveys are compared with each other, so they must be of the same moment.
+    if published.PROBE in found:
+        values = published.read_published()
+        found[published.PROBE] = {
+            "result": values and {**values, "failure": None},
+            "age": 0.0,
+            "services_changed": False,
+        }
     return {"stored": found}
 
 

@@ -29,10 +29,13 @@ def make_printable(text: str) -> str:
 
 
 def format_status(config: Config, status: Status) -> str:
-    """Return the summary, the hosts, and each problem with its remedy."""
-    lines = [f"{title:<12}{text}" for title, text in _summarize(config, status)]
+    """Return any faulty link or disk, the summary, the hosts, and each other problem with its remedy."""
+    problems = _select_problems(status)
+    faults = [one for one in problems if "fault" in one or "effect_of" in one]
+    lines = [*format_problems(group_problems(faults))[1:], ""] if faults else []
+    lines += [f"{title:<12}{text}" for title, text in _summarize(config, status)]
     lines += _format_hosts(config, status)
-    lines += format_problems(group_problems(_select_problems(status)))
+    lines += format_problems(group_problems([one for one in problems if one not in faults]))
     if status["unfinished"]:
         checks = sorted({check for own in status["unfinished"].values() for check in own})
         lines += ["", f" ? Checks did not finish on {abridge(list(status['unfinished']))}: {abridge(checks)}."]

@@ -53,7 +53,10 @@ def evaluate(config: Config, responses: Responses, now: float) -> dict[str, Any]
     snapshot = collector.evaluate(replace(config, port=PORT), finished, now)
     health = dict(snapshot.health)
     unfinished = {name: sorted(one["unfinished"]) for name, one in responses.items() if one.get("unfinished")}
-    problems = [{**one, "next_step": NEXT_STEPS.get(one["code"], one["next_step"])} for one in health["problems"]]
+    problems = [
+        {**one, "next_step": NEXT_STEPS[one["code"]]} if one["code"] in NEXT_STEPS and "effect_of" not in one else one
+        for one in health["problems"]
+    ]
     # A slow login is no outage. If the zone or all web hosts are down, their own checks say so.
     problems = [{**one, "severity": "warning"} if one["code"] == "web_timeout" else one for one in problems]
     faults = [one for one in problems if one["code"] not in UNANSWERED and one["severity"] != "advice"]

@@ -143,6 +143,9 @@ class Tracker:
 
     def _is_covered(self, finding: Finding, snapshot: Snapshot) -> bool:
         """Return whether a problem began with its host's failure or return. Advice is late enough to be news."""
+        # The alert of a faulty link or disk lists its effects. An outage is worse news, and has its own.
+        if "effect_of" in finding.problem and finding.problem["severity"] != "fatal":
+            return True
         incident = self.incidents.get(finding.host)
         if incident is None or finding.problem["severity"] == "advice" or finding.since < incident.since - SKEW_S:
             return False
@@ -206,11 +209,11 @@ class Tracker:
 
 
 def find_subject(problem: Problem) -> str:
-    """Return what tells a problem from others with its code and host: its VM, Ceph's health check, or the login."""
+    """Return what tells a problem from others with its code and host: its VM, part, Ceph check, or the login."""
     if problem["code"] == "alerts_undelivered" and is_login_rejected(problem["sentence"]):
         return LOGIN_SUBJECT
     check = re.match(r"Ceph reports (\w+),", problem["sentence"])
-    return check[1] if check else str(problem.get("vm", ""))
+    return check[1] if check else str(problem.get("vm") or problem.get("fault", ""))
 
 
 def _label(vm: Mapping[str, Any]) -> str:

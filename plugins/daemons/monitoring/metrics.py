@@ -37,7 +37,7 @@ def format_metrics(name: str, snapshot: Snapshot, tracker: Tracker, since: float
         "cloud_healthy": ("1 if nebula.ha.health would report the cloud as healthy.", [({}, health["healthy"])]),
         "alerts_undeliverable": ("1 if no front-end can deliver an alert.", [({}, snapshot.undeliverable)]),
         "problem": (
-            "1 for each health problem. A covered one is reported with its host's failure.",
+            "1 for each health problem. A covered one is reported with its host's failure, or with its cause.",
             _problems(tracker),
         ),
         "host_failed": (
@@ -108,8 +108,13 @@ def _problems(tracker: Tracker) -> Iterator[Sample]:
     for (host, covered, subject), problems in groups.items():
         for problem in group_problems(problems, NAMED):
             labels = {"code": problem["code"], "severity": problem["severity"], "host": host, "subject": subject}
-            text = {"message": problem["sentence"], "action": problem["next_step"]}
+            text = {"message": problem["sentence"], "action": problem["next_step"] + _list_effects(problem, tracker)}
             yield {**labels, "covered": str(covered).lower(), **text}, 1
+
+
+def _list_effects(cause: Problem, tracker: Tracker) -> str:
+    effects = [one.problem for one in tracker.findings if one.problem.get("effect_of", "") == cause.get("fault")]
+    return "".join(f"\n  Effect: {one['sentence']}" for one in group_problems(effects, NAMED)[:NAMED])
 
 
 def _restarts(found: Sequence[Event]) -> Iterator[Sample]:

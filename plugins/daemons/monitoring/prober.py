@@ -17,7 +17,10 @@ from ...module_utils._api.client import (
     Client,
     endpoint_url,
 )
+from ...module_utils._gray.meter import Meter
+from ...module_utils._gray.published import PROBER_SURVEY
 from ...module_utils._health import checks
+from ...module_utils._health.checks.vms import read_mode
 from ...module_utils._health.probes import ProbeError, Probes, ProbeValues, run_probes
 from ...module_utils._health.store import Moment, Store
 from ..lib import resident
@@ -108,4 +111,9 @@ class Prober:
 def main(arguments: Sequence[str]) -> int:
     """Probe forever."""
     resident.start(limit_s=300)
-    resident.repeat(Prober(Config.read(*arguments)).run_once, INTERVAL_S)
+    config = Config.read(*arguments)
+    settings = config.probes["settings"]
+    # Elsewhere, the node agent measures.
+    if config.probes["node"] is None or read_mode(settings) == "ignore":
+        Meter(config.name, settings.get("networks", {}), PROBER_SURVEY).start()
+    resident.repeat(Prober(config).run_once, INTERVAL_S)

@@ -9,14 +9,16 @@ limits pings, or has just booted. A host that responds to nobody is down, which 
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from itertools import combinations
 from statistics import median
 
-from .model import MANAGEMENT, Disk, Networks, Part, Path, Survey, Suspect, Symptom
+from .model import FAULTLESS, MANAGEMENT, Disk, Networks, Part, Path, Survey, Suspect, Symptom, checksum
 
-CUT_S = 6.0
+# After so long without any reply, a host counts as silent and a path as cut.
+SILENT_S, CUT_S = 2.5, 6.0
 # A host may need this long to notice that another has gone silent.
 NOTICE_S = 4.0
 # A link that stays down for this long no longer flaps.
@@ -31,7 +33,6 @@ LATENCY_MS, PEER_FACTOR, SAMPLES = 100.0, 8.0, 5
 HARD_DISK_IOPS, HARD_DISK_MB_PER_S = 40.0, 20.0
 
 Pair = tuple[str, str]
-_FAULTLESS = Path()
 
 
 def diagnose(networks: Networks, surveys: Mapping[str, Survey]) -> tuple[Suspect, ...]:
@@ -58,7 +59,8 @@ class _Network:
     def __init__(self, name: str, networks: Networks, surveys: Mapping[str, Survey]) -> None:
         self._name, self._networks, self._surveys = name, networks, surveys
         self._hosts = sorted(networks[name])
-        self._links = {host: one.links[name] for host, one in surveys.items() if name in one.links}
+        links = {host: one.links[name] for host, one in surveys.items() if name in one.links and host in networks[name]}
+        self._links = {host: link for host, link in links.items() if link.hosts in (0, checksum(self._hosts))}
 
     def find_suspects(self) -> Iterator[Suspect]:
         """Explain the bad paths with as few parts as possible."""
@@ -70,22 +72,24 @@ class _Network:
         pairs = [pair for pair in combinations(hosts, 2) if self._views(pair)]
         shown = {pair: [symptom for symptom in Symptom if self._shows(pair, symptom)[1]] for pair in pairs}
         bad = {pair: symptoms[0] for pair, symptoms in shown.items() if symptoms}
-        ends = sorted({host for pair in bad for host in pair})
-        if bad and len(bad) == len(pairs) and not any(all(host in pair for pair in bad) for host in ends):
-            yield self._suspect(Part.NETWORK, ends, _worst(list(bad.values())), list(bad))
+        if not bad:
             return
-        for host in sorted(ends, key=lambda host: -sum(host in pair for pair in bad)):
-            if own := {pair: symptom for pair, symptom in bad.items() if host in pair}:
-                symptom, paths = _worst(list(own.values())), [pair for pair in pairs if host in pair]
-                # A link's paths cross the threshold one by one, and the first must not pass for a fault of its own.
-                affected = sum(pair in own or self._shows(pair, symptom)[0] for pair in paths)
-                if affected > max(len(paths) / 2, 1):
-                    yield self._suspect(Part.LINK, [host], symptom, list(own))
-                    bad = {pair: symptom for pair, symptom in bad.items() if pair not in own}
+        for symptom in Symptom:
+            ends = [host for pair in bad if bad[pair] is symptom for host in pair]
+            # A link's paths cross the threshold one by one, and the first must not pass for a fault of its own.
+            affected = [pair for pair in pairs if ends and any(self._shows(pair, symptom))]
+            if bad.keys() == set(affected) == set(pairs) and not any(all(one in pair for pair in bad) for one in ends):
+                yield self._suspect(Part.NETWORK, sorted({host for pair in bad for host in pair}), symptom, pairs)
+                return
+            for host, _count in Counter(ends).most_common():
+                own = [pair for pair in bad if host in pair and bad[pair] is symptom]
+                if own and sum(host in pair for pair in affected) > max(sum(host in pair for pair in pairs) / 2, 1):
+                    yield self._suspect(Part.LINK, [host], symptom, own)
+                    bad = {pair: bad[pair] for pair in bad if host not in pair}
         yield from (self._suspect(Part.PATH, pair, symptom, [pair]) for pair, symptom in bad.items())
 
     def _path(self, source: str, target: str) -> Path:
-        return self._links[source].paths.get(target, _FAULTLESS)
+        return self._links[source].paths.get(target, FAULTLESS)
 
     def _views(self, pair: Pair) -> list[Path]:
         """Return a path as each of its ends with a survey sees it."""
@@ -97,7 +101,7 @@ class _Network:
     def _is_silent(self, host: str) -> bool:
         """Return whether a host responds to no other, and not just in a gap of a flapping link."""
         seen = self._seen(host)
-        return bool(seen) and all(path.silent_s for path in seen) and not any(map(_flaps, seen))
+        return bool(seen) and all(path.silent_s >= SILENT_S for path in seen) and not any(map(_flaps, seen))
 
     def _is_unplugged(self, host: str) -> bool:
         """Return whether a silent host is cut off from this network only, while other hosts still use it."""
@@ -106,8 +110,8 @@ class _Network:
         others = [other for other in self._hosts if other != host]
         if all(map(self._is_silent, others)):
             return False
-        if host in self._links:
-            return all(self._path(host, other).silent_s >= CUT_S for other in others)
+        if host in self._links and any(self._path(host, other).silent_s < CUT_S for other in others):
+            return False
         management = _Network(MANAGEMENT, self._networks, self._surveys)
         return any(
             management._responds(host, self._surveys[other].time - self._path(other, host).silent_s)
@@ -117,11 +121,9 @@ class _Network:
 
     def _responds(self, host: str, since: float) -> bool:
         """Return whether some other host has had responses from a host all along, until well after a Unix time."""
-        return any(
-            self._surveys[other].time >= since + NOTICE_S and not self._path(other, host).outages
-            for other in self._links
-            if other != host
-        )
+        witnesses = (other for other in self._links if other != host and self._surveys[other].time >= since + NOTICE_S)
+        paths = (self._path(other, host) for other in witnesses)
+        return any(path.known and not path.silent_s and not path.outages for path in paths)
 
     def _is_cut(self, pair: Pair) -> bool:
         """Return whether two hosts that are both up cannot reach each other."""
@@ -151,7 +153,7 @@ class _Network:
         return delay >= DELAY_MS / 2, delay >= DELAY_MS
 
     def _suspect(self, part: Part, hosts: Sequence[str], symptom: Symptom, pairs: Sequence[Pair]) -> Suspect:
-        views = [path for pair in pairs for path in self._views(pair)] or [_FAULTLESS]
+        views = [path for pair in pairs for path in self._views(pair)] or [FAULTLESS]
         mtus = [self._links[host].mtu for pair in pairs for host in pair if host in self._links]
         return Suspect(
             part,
@@ -170,11 +172,7 @@ def _flaps(path: Path) -> bool:
     return path.outages > 1 and path.silent_s < DOWN_S
 
 
-def _worst(symptoms: Sequence[Symptom]) -> Symptom:
-    return min(symptoms, key=list(Symptom).index)
-
-
-def is_struggling(disk: Disk) -> bool:
+def _is_struggling(disk: Disk) -> bool:
     """Return whether writes wait for a disk that does less than any hard disk can."""
     return disk.latency_ms >= LATENCY_MS and disk.iops / HARD_DISK_IOPS + disk.mb_per_s / HARD_DISK_MB_PER_S < 1
 
@@ -182,7 +180,7 @@ def is_struggling(disk: Disk) -> bool:
 def _find_slow_disks(surveys: Mapping[str, Survey]) -> Iterator[Suspect]:
     for host, survey in sorted(surveys.items()):
         for disk in survey.disks:
-            if disk.samples >= SAMPLES and is_struggling(disk):
+            if disk.samples >= SAMPLES and _is_struggling(disk):
                 others = (one for name, other in surveys.items() if name != host for one in other.disks)
                 peers = [one.latency_ms for one in others if one.samples]
                 if peers and disk.latency_ms >= PEER_FACTOR * median(peers):

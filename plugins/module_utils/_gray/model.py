@@ -6,7 +6,8 @@
 from __future__ import annotations
 
 import enum
-from collections.abc import Mapping
+import zlib
+from collections.abc import Iterable, Mapping
 from dataclasses import asdict, dataclass, field
 from typing import Any
 
@@ -27,12 +28,15 @@ class Path:
     delay_ms: float = 0.0
     # The largest IP packet that passes, if full-size ones do not.
     largest: int = 0
-    # The length of the current outage, in which nothing passes.
+    # For how long nothing has passed.
     silent_s: float = 0.0
     # How many outages have followed each other closely, up to a recent or the current one.
     outages: int = 0
-    # False if the peer has never responded.
+    # False until the peer has responded once.
     known: bool = True
+
+
+FAULTLESS = Path()
 
 
 @dataclass(frozen=True)
@@ -42,6 +46,13 @@ class Link:
     interface: str = ""
     mtu: int = 0
     paths: Mapping[str, Path] = field(default_factory=dict)
+    # The `checksum` of the network's hosts. One that the measuring host does not know of must not pass for faultless.
+    hosts: int = 0
+
+
+def checksum(names: Iterable[str]) -> int:
+    """Return a number that tells one set of hosts from another."""
+    return zlib.crc32(" ".join(sorted(names)).encode())
 
 
 @dataclass(frozen=True)
@@ -79,7 +90,8 @@ class Survey:
                 str(network): Link(
                     str(link["interface"]),
                     int(link["mtu"]),
-                    {str(peer): _build(Path(), path) for peer, path in link["paths"].items()},
+                    {str(peer): _build(FAULTLESS, path) for peer, path in link["paths"].items()},
+                    int(link["hosts"]),
                 )
                 for network, link in values["links"].items()
             }

@@ -15,7 +15,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from .checks import CHECKS, KINDS, backup, gateway
+from .checks import CHECKS, KINDS, backup, gateway, gray
 from .checks.host import separate_timeouts
 from .checks.vms import protection
 from .cloud_view import Problem, View, url
@@ -26,7 +26,7 @@ STATE_SUMMARIES = {group: does for checks in CHECKS for group, does in checks.do
 # Problems that no playbook repairs, but that a busy cloud can show for a while after its services have started.
 TRANSIENT = frozenset(
     ("probe_timeout", "web_timeout", "machine_unknown", "ha_status_unknown", "candidate", "lagging", "held_back")
-) | {"share_silent", "ceph_silent", "ceph_no_quorum", "ceph_unavailable", "ceph_degraded"}
+) | {"share_silent", "ceph_silent", "ceph_no_quorum", "ceph_unavailable", "ceph_degraded", *gray.KINDS}
 # What the report says if the cloud's setting `has_NAME` is false. That is the operator's choice, and so no problem.
 NOT_SET_UP = {
     "backups": "Backups are not set up: set one_backup_repository (docs/backup.md).",
@@ -164,7 +164,8 @@ def evaluate_cloud(
     machines = [separate_timeouts(host) for host in machines]
     view = View(cloud, machines, zone, now, zone_failure, KINDS)
     found = [problem for checks in CHECKS for check in checks.problems for problem in check(view)]
-    problems = _in_order(_drop_secondary(found))
+    suspects = gray.find_suspects(view)
+    problems = tuple(gray.put_causes_first(view, suspects, _in_order(_drop_secondary(found))))
     state = Health.of(problem.kind.severity for problem in problems)
     # None means that the package is not installed. An empty string means that there is no probe result.
     versions = [host.value("package", "version", "") for host in view.of("frontends")]
@@ -192,7 +193,7 @@ def evaluate_cloud(
         machines=tuple(_evaluate_host(view, host, problems) for host in machines),
         zone=zone,
         problems=problems,
-        protection=protection(view),
+        protection=gray.discount_protection(view, suspects, protection(view)),
         backups=backup.summary(view),
         gateways=gateway.summary(view),
         not_set_up=tuple(name for name in NOT_SET_UP if not cloud.settings.get(f"has_{name}", True)),
@@ -213,7 +214,9 @@ def _summary(view: View, state: Health, problems: Sequence[Problem]) -> str:
     if view.cloud.floating_address and len(view.holders) == 1:
         facts.append(f"{view.holders[0].name} holds {view.address}")
     text = f"Cloud {view.cloud.name} {state.words}: {', '.join(facts)}."
-    reasons = [problem.sentence for problem in problems if problem.kind.severity is not ADVICE]
+    reasons = [
+        problem.sentence for problem in problems if problem.kind.severity is not ADVICE and not problem.effect_of
+    ]
     if reasons:
         text += f" {summarize(reasons)}"
     asked = sum(host.asked for host in view.machines)
@@ -223,7 +226,8 @@ def _summary(view: View, state: Health, problems: Sequence[Problem]) -> str:
 
 
 def _evaluate_host(view: View, host: Host, problems: Sequence[Problem]) -> HostHealth:
-    serious = [item for item in problems if item.machine == host.name and item.kind.severity is not ADVICE]
+    own = (item for item in problems if host.name in (item.machine, *gray.list_hosts(item.fault)))
+    serious = [item for item in own if item.kind.severity is not ADVICE]
     parts = tuple(_part(view, host, part, serious) for part in host.parts)
     summary = dict.fromkeys(problem.kind.meaning for problem in serious) or dict.fromkeys(part.does for part in parts)
     state = _worst([part.state for part in parts])

@@ -26,6 +26,9 @@ class Problem:
     next_step: str
     # The name and ID of the VM, if the problem is that of one VM.
     vm: str = ""
+    # The key of the faulty link or disk that the problem names, or of which it is an effect.
+    fault: str = ""
+    effect_of: str = ""
 
     def as_dict(self) -> dict[str, Any]:
         """Return the problem as a JSON-serializable dict."""
@@ -36,7 +39,7 @@ class Problem:
             "part": self.part,
             "sentence": self.sentence,
             "next_step": self.next_step,
-            **({"vm": self.vm} if self.vm else {}),
+            **{key: value for key in ("vm", "fault", "effect_of") if (value := getattr(self, key))},
         }
 
 

@@ -133,7 +133,7 @@ def _login(health: Mapping[str, Any], start: Start, secrets: Secrets) -> Iterabl
 
 def _advised(health: Mapping[str, Any], start: Start) -> Iterable[tuple[str, list[str]]]:
     """Suggest recover.yml if it can repair any problem, otherwise the playbooks named in the next steps."""
-    problems = health["problems"]
+    problems = [problem for problem in health["problems"] if "effect_of" not in problem]
     if not health["healthy"] and any(problem["code"] not in MANUAL for problem in problems):
         repair = start.playbook("recover")
         yield "Preview the repairs, then apply them:", [f"{repair} --check", repair]

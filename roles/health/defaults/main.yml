@@ -61,6 +61,7 @@ health_cloud:
   memcached_port: "{{ 'one_memcached_port' | nebula.ha.setting }}"
   share: "{{ 'one_datastore_source' | nebula.ha.setting }}"
   vm_failover_mode: "{{ vm_failover_mode | default('report') }}"
+  networks: "{{ hostvars | nebula.ha.cloud_networks }}"
   has_backups: "{{ __one_backups }}"
   has_alerts: "{{ __health_has_alerts }}"
   session_hosts: "{{ __health_session_hosts }}"

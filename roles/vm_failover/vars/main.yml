@@ -11,6 +11,7 @@ __vm_failover_leader_marker: /run/nebula-health-agent/leads
 __vm_failover_migration:
   pause_ms: "{{ 'one_migration_pause_ms' | nebula.ha.setting }}"
   stall_s: "{{ ['one_migration_stall_s' | nebula.ha.setting | int, maintain_migration_stall_s | default(0) | int] | max }}"
+__vm_failover_networks: "{{ hostvars | nebula.ha.cloud_networks }}"
 __vm_failover_health_port: "{{ 'one_health_port' | nebula.ha.setting }}"
 
 # YAML reads on and off as yes and no.

@@ -80,6 +80,7 @@ def test_failover_settings_render_as_valid_json(own_ceph: bool) -> None:
         "inventory_hostname": "fe1",
         "__vm_failover_watchdog": True,
         "__vm_failover_leader_marker": "/run/leads",
+        "__vm_failover_networks": {},
         "__vm_failover_health_port": "2640",
         "__vm_failover_migration": {"pause_ms": "2000", "stall_s": "300"},
         "__vm_failover_command": "/bin/it",

@@ -16,7 +16,7 @@ from ....module_utils._health import probes
 from ....module_utils._health.checks.monitoring import is_undeliverable
 from ....module_utils._health.cloud_evaluation import best_zone, evaluate_cloud
 from ....module_utils._health.model import Host, build_host, cloud_from
-from .. import events
+from .. import events, small_packets
 from .config import Config
 
 TIMEOUT_S = 3.0
@@ -43,9 +43,9 @@ class Snapshot:
 def fetch(address: str, port: int) -> dict[str, Any]:
     """Return a host's results in the form of a registered machine_info task."""
     try:
-        status, _headers, body = probes.http_request(
-            http.client.HTTPConnection(address, port, TIMEOUT_S), "GET", "/probes"
-        )
+        connection = http.client.HTTPConnection(address, port)
+        connection.sock = small_packets.connect((address, port), TIMEOUT_S)
+        status, _headers, body = probes.http_request(connection, "GET", "/probes")
         return dict(json.loads(body)) if status == http.HTTPStatus.OK else {"msg": body.strip()}
     except (ConnectionError, probes.ProbeError, ValueError) as error:
         # The host's kernel has responded.
@@ -71,10 +71,13 @@ def evaluate(config: Config, results: Mapping[str, Mapping[str, Any]], now: floa
     zones = [result.values for host in frontends if (result := host.get_result("zone"))]
     failure = next(filter(None, (host.failed("zone") for host in frontends)), "")
     cloud = cloud_from(config.probes["settings"])
+    health = evaluate_cloud(cloud, list(hosts.values()), best_zone(zones), now, failure)
+    # A host behind a faulty link has not failed.
+    hidden = {one.machine for one in health.problems if one.code == "machine_unreachable" and one.effect_of}
     return Snapshot(
         now,
-        evaluate_cloud(cloud, list(hosts.values()), best_zone(zones), now, failure).as_dict(),
-        frozenset(name for name, host in hosts.items() if not host.reached),
+        health.as_dict(),
+        frozenset(name for name, host in hosts.items() if not host.reached and name not in hidden),
         2 * sum(host.reached for host in frontends) > len(frontends),
         tuple(event for name in config.frontends for event in events.parse(results[name].get("events", ()))),
         next(filter(None, (host.value("capacity", "nodes") for host in frontends)), {}),

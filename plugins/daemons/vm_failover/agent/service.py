@@ -20,6 +20,8 @@ from dataclasses import replace
 from functools import partial
 from pathlib import Path
 
+from ....module_utils._gray.meter import Meter
+from ....module_utils._gray.published import AGENT_SURVEY
 from ...lib import resident
 from ...lib.files import write_durably
 from ...lib.journal import ERROR, WARNING, log
@@ -94,6 +96,7 @@ class Agent:
     def __init__(self, config: Config, directory: Path) -> None:
         self._key = read_key(directory / Path(protocol.KEY_FILE).name)
         self._domains = Domains(directory / "vms.json")
+        self._meter = Meter(config.name, config.networks, AGENT_SURVEY)
         self._disk = checks.DiskCheck(directory / "alive")
         self._share = checks.SharedStorage(Path(config.share), config.name)
         self._storage: dict[str, checks.StorageCheck] = {}
@@ -124,6 +127,7 @@ class Agent:
             disk_failed=self._disk.seconds(),
             storage={kind: round(check.seconds(), 1) for kind, check in known.items()},
             progress={kind: round(check.since_progress(), 1) for kind, check in known.items()},
+            survey=self._meter.survey,
             disk_faults=self._disks.faults,
             held=HELD.exists(),
         )
@@ -141,6 +145,7 @@ class Agent:
 
     def run(self, stop: threading.Event) -> None:
         """Run until `stop` is set."""
+        self._meter.start()
         repeat(self._domains.update, TICK_S)
         repeat(self._disk.update, DISK_CHECK_S)
         for kind, check in self._storage.items():

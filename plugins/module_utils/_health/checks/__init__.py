@@ -30,6 +30,7 @@ from . import (
     conntrack,
     frontend,
     gateway,
+    gray,
     hardware,
     host,
     images,
@@ -50,6 +51,7 @@ from . import (
 
 # Problems of equal severity are reported in this order, which puts causes before their effects.
 CHECKS = (
+    gray.CHECKS,
     zone.CHECKS,
     host.CHECKS,
     hardware.CHECKS,

@@ -8,6 +8,7 @@ from __future__ import annotations
 import contextlib
 import importlib
 import json
+import re
 from collections.abc import Iterator, Mapping
 from typing import Any
 
@@ -16,6 +17,7 @@ from .. import probes
 from ..cloud_view import Checks, Problem, View
 from ..model import Host
 from ..problems import ADVICE, RUN, WARNING, YOU, counted, listed, row
+from ..vm_protection import abridge
 
 GROUP, PROBE = "ceph_hosts", "ceph_cluster"
 
@@ -101,9 +103,11 @@ REPEATED = frozenset(
     ("MON_DOWN", "MGR_DOWN", "OSD_DOWN", "OSD_HOST_DOWN", "OSD_ROOT_DOWN", "MDS_INSUFFICIENT_STANDBY")
 ) | {"POOL_NEARFULL", "POOL_BACKFILLFULL"}
 QUERIES = ("health", "quorum_status", "osd tree", "mgr dump", "fs dump")
+ARGUMENTS = {"health": {"detail": "detail"}}
 CAPACITY_QUERIES = ("osd dump", "osd crush rule dump", "df")
 # The monitors forward `osd df` to the manager, and wait for as long as that does not respond.
 MANAGER_TIMEOUT_S = 3
+DAEMON = re.compile(r"\b(?:osd\.\d+|(?:mon|mgr|mds)\.[\w.-]*\w|host \S+(?= has flags))")
 
 
 def summarize(health: Any, quorum: Any, tree: Any, managers: Any, file_systems: Any) -> probes.ProbeValues:
@@ -128,11 +132,18 @@ def summarize(health: Any, quorum: Any, tree: Any, managers: Any, file_systems: 
             if node["type"] == "host"
         },
         "checks": {
-            name: {"error": check["severity"] == "HEALTH_ERR", "message": check["summary"]["message"]}
+            name: {"error": check["severity"] == "HEALTH_ERR", "message": check["summary"]["message"], **_locate(check)}
             for name, check in health["checks"].items()
             if not check.get("muted") or name in KNOWN
         },
     }
+
+
+def _locate(check: Any) -> dict[str, list[str]]:
+    """Return the daemons and hosts that a health check names, most of them only in its details."""
+    text = " ".join(one["message"] for one in (check["summary"], *check.get("detail", ())))
+    names = list(dict.fromkeys(DAEMON.findall(text)))
+    return {"where": names} if names else {}
 
 
 def summarize_capacity(osd_map: Any, rules: Any, pool_usage: Any, usage: Any) -> probes.ProbeValues:
@@ -176,7 +187,7 @@ def probe_cluster(options: probes.Options) -> probes.ProbeValues:
         raise probes.ProbeError("python3-rados is not installed") from None
     try:
         with rados.Rados(conffile="", conf={"client_mount_timeout": str(int(options["timeout"]))}) as cluster:
-            responses = {prefix: _query(cluster, prefix) for prefix in QUERIES}
+            responses = {prefix: _query(cluster, prefix, **ARGUMENTS.get(prefix, {})) for prefix in QUERIES}
             spare = _probe_capacity(cluster) if responses["mgr dump"]["available"] else {}
     except rados.Error as error:
         raise probes.ProbeError(str(error)) from None
@@ -215,10 +226,13 @@ def daemons(view: View) -> Iterator[Problem]:
 
 def cluster_health(view: View) -> Iterator[Problem]:
     """Report Ceph's own health checks. Unknown ones are advice, unless Ceph rates them as errors."""
-    for name, check in _read_cluster(view).get("checks", {}).items():
+    cluster = _read_cluster(view)
+    placed = {f"osd.{osd}": f"osd.{osd} on {host}" for host, osds in cluster.get("osds", {}).items() for osd in osds}
+    for name, check in cluster.get("checks", {}).items():
         if name not in REPEATED:
             code, consequence = KNOWN.get(name, ("ceph_error" if check["error"] else "ceph_warning", ""))
-            message = f"Ceph reports {name}, {check['message']}{': ' if consequence else ''}{consequence}."
+            where = f" ({abridge([placed.get(one, one) for one in check['where']])})" if "where" in check else ""
+            message = f"Ceph reports {name}, {check['message']}{where}{': ' if consequence else ''}{consequence}."
             yield view.problem(code, None, GROUP, message)
 
 

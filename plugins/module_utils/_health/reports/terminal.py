@@ -60,8 +60,11 @@ def format_problems(problems: Sequence[Mapping[str, Any]]) -> list[str]:
     lines = [""] if problems else []
     for problem in problems:
         mark = MARKS.get(problem["severity"], "!")
-        lines.append(f"{mark:>2} {problem['sentence']}")
-        lines.append(f"     {problem['next_step']} [{problem['code']}]")
+        if problem.get("effect_of"):
+            lines.append(f"     Effect: {problem['sentence']} [{problem['code']}]")
+        else:
+            lines.append(f"{mark:>2} {problem['sentence']}")
+            lines.append(f"     {problem['next_step']} [{problem['code']}]")
     return lines
 
 

@@ -8,6 +8,7 @@ from typing import Any
 import pytest
 import yaml
 from ansible.errors import AnsibleFilterError
+from ansible_collections.nebula.ha.plugins.filter.cloud_networks import cloud_networks
 from ansible_collections.nebula.ha.plugins.filter.host_address import host_address
 from ansible_collections.nebula.ha.plugins.filter.members import members
 from ansible_collections.nebula.ha.plugins.filter.of_series import of_series
@@ -187,3 +188,16 @@ def test_ssh_blocks_filter_renders_known_hosts_and_authorized_keys() -> None:
     assert ssh_blocks(["fe1"], "authorized_keys", hostvars) == {"fe1": "ssh-rsa AAAo oneadmin@fe1"}
     pair["public_key"] = ""
     assert ssh_blocks(["fe1"], "authorized_keys", hostvars) == {"fe1": "(a new key) oneadmin@fe1"}
+
+
+def test_dedicated_networks_list_only_the_hosts_that_use_them() -> None:
+    shared = {"one_subnet": "192.0.2.0/24", "one_storage_subnet": "198.51.100.0/24"}
+    groups = {"balancers": ["lb"], "nodes": ["node"], "ceph_hosts": ["osd"]}
+    hostvars = {name: {**shared, "one_address": f"192.0.2.{n}"} for n, name in enumerate(("lb", "node", "osd"), 1)}
+    environment = Environment(autoescape=True)
+    environment.filters["cloud_networks"] = cloud_networks
+    expression = environment.compile_expression("hostvars | cloud_networks")
+    assert expression(**shared, one_migration_subnet="", one_leaving=[], groups=groups, hostvars=hostvars) == {
+        "management": {"lb": "192.0.2.1", "node": "192.0.2.2", "osd": "192.0.2.3"},
+        "storage": {"node": "198.51.100.2", "osd": "198.51.100.3"},
+    }

@@ -6,6 +6,7 @@ from ansible_collections.nebula.ha.plugins.daemons.monitoring.evaluator import E
 from ansible_collections.nebula.ha.plugins.module_utils._health.vm_protection import VmStatus
 
 from tests.unit.plugins.daemons.monitoring.timeline import Timeline, down, vms
+from tests.unit.plugins.module_utils._health.checks.test_gray import HOSTS, LOSSY, OWN, measures
 from tests.unit.plugins.module_utils._health.clouds import DAY, NOW, probe_fails, probe_returns
 
 WEB = VmStatus(7, "web", "node1")
@@ -20,6 +21,13 @@ def cloud(tmp_path):
 
 def uncovered(cloud):
     return [line.split('"')[1] for line in cloud.series("nebula_problem") if 'covered="false"' in line]
+
+
+def test_faulty_link_is_one_alert_with_its_effects_and_no_host_failure(cloud):
+    cloud.config.probes["settings"]["networks"] = {"management": dict.fromkeys(HOSTS, "")}
+    cloud.run(60, measures(LOSSY, *OWN), down("node1"))
+    assert (uncovered(cloud), cloud.series("nebula_host_failed")) == (["link_faulty"], [])
+    assert "Effect: node1" in cloud.series("nebula_problem")[0]
 
 
 def test_brief_host_outage_is_not_reported_as_a_host_failure(cloud):

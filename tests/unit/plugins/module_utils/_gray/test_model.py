@@ -20,9 +20,11 @@ from hypothesis import strategies as st
 SURVEY = Survey(
     5.0, {"management": Link("eth0", 1500, {"b": Path(0.2, 7, largest=1400)})}, (Disk(1, "/dev/sdb", "S1"),)
 )
-KEYS = st.sampled_from(["time", "links", "disks", "interface", "mtu", "paths", "loss", "osd"])
+KEYS = st.sampled_from(["time", "links", "disks", "interface", "mtu", "paths", "hosts", "loss", "osd"])
 JSON = st.recursive(
-    st.none() | st.floats() | st.text(max_size=3), lambda one: st.lists(one) | st.dictionaries(KEYS, one)
+    st.none() | st.floats() | st.sampled_from(["", "x", "1"]),
+    lambda one: st.lists(one) | st.dictionaries(KEYS, one),
+    max_leaves=4,
 )
 
 

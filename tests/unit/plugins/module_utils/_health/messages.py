@@ -33,7 +33,8 @@ def assert_well_formed(health: Mapping[str, Any], lines: Sequence[str], host_key
         assert message.endswith(".") and not MALFORMED.search(message)
         assert step and not MALFORMED.search(step)
         assert (problem[host_key] or "") in message or problem["code"] in NOT_ABOUT_THE_HOST
-        assert f" {message}\n     {step} [{problem['code']}]" in "\n".join(lines)
+        shown = f"Effect: {message}" if "effect_of" in problem else f"{message}\n     {step}"
+        assert f" {shown} [{problem['code']}]" in "\n".join(lines)
 
 
 def list_unused_steps(catalog: Mapping[str, Kind], problems: Sequence[Mapping[str, Any]]) -> list[tuple[str, str]]:

@@ -163,6 +163,13 @@ def test_ceph_cluster_state_gives_the_expected_health_and_problems(case: str) ->
     assert_reported(CASES[case])
 
 
+def test_ceph_warning_names_its_osds_with_their_hosts() -> None:
+    detail = [{"message": "Slow OSD heartbeats on back from osd.0 [] to osd.2 [] 412.3 msec"}]
+    check = {"severity": "HEALTH_WARN", "summary": {"message": "Slow OSD heartbeats"}, "detail": detail}
+    inject = cluster(lambda responses: responses["health"].update(checks={"OSD_SLOW_PING_TIME_BACK": check}))
+    assert_reported(Case(inject, {"ceph_warning": [None]}, "healthy", HEALTHY_HOST, ["(osd.0 on fe", "osd.2 on fe"]))
+
+
 def test_cases_cover_every_health_problem_code_and_its_suggested_fixes() -> None:
     assert_catalog_is_covered(CASES, ceph_cluster.KINDS)
 

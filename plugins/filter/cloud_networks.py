@@ -1,0 +1,70 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""List the hosts' addresses on each of the cloud's networks."""
+
+from __future__ import annotations
+
+DOCUMENTATION = r"""
+name: cloud_networks
+short_description: List the hosts' addresses on each of the cloud's networks
+version_added: 0.9.0
+author:
+  - Nebula HA contributors (@nebula-ha)
+extends_documentation_fragment:
+  - nebula.ha.internal
+description:
+  - The network C(management) has all hosts that are not being removed.
+  - C(storage) and C(migration) are listed if they have a subnet of their own, with the hosts that use them.
+options:
+  _input:
+    description: The variable C(hostvars).
+    type: dict
+    required: true
+"""
+
+EXAMPLES = r"""
+- name: Show the networks
+  ansible.builtin.debug:
+    msg: "{{ hostvars | nebula.ha.cloud_networks }}"
+"""
+
+RETURN = r"""
+_value:
+  description: The addresses by network and host name.
+  type: dict
+"""
+
+from collections.abc import Mapping
+from typing import Any, Callable
+
+from ansible_collections.nebula.ha.plugins.filter.host_address import host_address
+from ansible_collections.nebula.ha.plugins.filter.setting import setting
+from ansible_collections.nebula.ha.plugins.filter.staying import staying
+from ansible_collections.nebula.ha.plugins.module_utils._gray.model import MANAGEMENT
+from ansible_collections.nebula.ha.plugins.module_utils._network.ports import CEPH_HOSTS, CEPH_USERS, GROUPS
+from ansible_collections.nebula.ha.plugins.plugin_utils._network.dedicated import MIGRATION, STORAGE
+from jinja2 import pass_context
+
+
+@pass_context
+def cloud_networks(context: Any, hostvars: Mapping[str, Mapping[str, Any]]) -> dict[str, dict[str, str]]:
+    """Return each host's address by network and name."""
+
+    def list_addresses(groups: tuple[str, ...], network: str = "") -> dict[str, str]:
+        names = sorted({name for group in groups for name in staying(context, group)})
+        return {name: host_address(name, hostvars, network) for name in names}
+
+    networks = {MANAGEMENT: list_addresses(GROUPS)}
+    if setting(context, "one_storage_subnet") and staying(context, CEPH_HOSTS):
+        networks[STORAGE] = list_addresses(CEPH_USERS, STORAGE)
+    if setting(context, "one_migration_subnet"):
+        networks[MIGRATION] = list_addresses(("nodes",), MIGRATION)
+    return networks
+
+
+class FilterModule:
+    """Register the filter with Ansible."""
+
+    def filters(self) -> dict[str, Callable[..., Any]]:
+        return {"cloud_networks": cloud_networks}

@@ -1,0 +1,85 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Read the commit latency of the host's OSDs, which also shows a delay above the block device, such as a throttle.
+
+`ceph daemon` would start a process for each reading, so this uses the admin socket: a command in JSON and a zero byte,
+answered by a 32-bit length and JSON (src/common/admin_socket.cc in Ceph 16.2 to 19.2).
+"""
+
+from __future__ import annotations
+
+import json
+import os
+import re
+import socket
+import time
+from contextlib import suppress
+from pathlib import Path
+
+from .history import Counters, DiskHistory
+from .model import Disk
+
+INTERVAL_S = 2.0
+TIMEOUT_S = 1.0
+# BlueStore's counter, and its name in Ceph 16.
+COUNTERS = ("txc_commit_lat", "commit_lat")
+SECTOR = 512
+
+
+def read_commits(path: Path) -> tuple[int, float]:
+    """Return the number of an OSD's commits, and their total latency in seconds."""
+    for counter in COUNTERS:
+        with socket.socket(socket.AF_UNIX) as connection, connection.makefile("rb") as stream:
+            connection.settimeout(TIMEOUT_S)
+            connection.connect(str(path))
+            command = {"prefix": "perf dump", "logger": "bluestore", "counter": counter, "format": "json"}
+            connection.sendall(json.dumps(command).encode() + b"\0")
+            response = json.loads(stream.read(int.from_bytes(stream.read(4), "big")))
+        if found := response.get("bluestore", {}).get(counter):
+            return int(found["avgcount"]), float(found["sum"])
+    raise ValueError("no commit latency")
+
+
+def identify(osd: int, block: Path, root: Path) -> Disk:
+    """Name the disk below a partition or logical volume, given that one's directory in sysfs."""
+    while slaves := sorted(block.glob("slaves/*")):
+        block = slaves[0].resolve()
+    if (block / "partition").exists():
+        block = block.parent
+    serial = ""
+    with suppress(OSError):
+        number = (block / "dev").read_text(encoding="utf-8").strip()
+        properties = (root / f"run/udev/data/b{number}").read_text(encoding="utf-8", errors="replace")
+        # ID_SERIAL also has the model, except for virtio.
+        found = dict(re.findall(r"(?m)^E:(ID_SERIAL\w*)=(.*)", properties))
+        serial = found.get("ID_SERIAL_SHORT") or found.get("ID_SERIAL", "")
+    return Disk(osd, f"/dev/{block.name}", serial)
+
+
+class DiskMeter:
+    """The OSDs that run on this host."""
+
+    def __init__(self, root: Path = Path("/")) -> None:
+        self._root = root
+        self._osds: dict[tuple[int, int], tuple[Disk, Path, DiskHistory]] = {}
+        self.disks: tuple[Disk, ...] = ()
+
+    def update(self) -> None:
+        """Read all OSDs. One that does not respond is left out: Ceph itself marks it down."""
+        found = []
+        for path in sorted((self._root / "run/ceph").glob("ceph-osd.*.asok")):
+            with suppress(OSError, ValueError, LookupError):
+                found.append(self._read(int(path.name.split(".")[1]), path))
+        self.disks = tuple(found)
+
+    def _read(self, osd: int, path: Path) -> Disk:
+        device = (self._root / f"var/lib/ceph/osd/ceph-{osd}/block").stat().st_rdev
+        if (osd, device) not in self._osds:
+            block = (self._root / f"sys/dev/block/{os.major(device)}:{os.minor(device)}").resolve()
+            self._osds[osd, device] = identify(osd, block, self._root), block / "stat", DiskHistory()
+        disk, stat, history = self._osds[osd, device]
+        # Linux's Documentation/block/stat.rst: the requests and sectors of reads, then those of writes.
+        reads, _, read, _, writes, _, written = map(int, stat.read_bytes().split()[:7])
+        history.record(Counters(time.monotonic(), *read_commits(path), reads + writes, SECTOR * (read + written)))
+        return history.summarize(disk)

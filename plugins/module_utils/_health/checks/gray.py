@@ -1,0 +1,151 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Name the link or disk that half works, and mark the problems that are only its effects."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
+from typing import Any
+
+from ..._gray.diagnosis import diagnose
+from ..._gray.model import MANAGEMENT, Part, Survey, Suspect, Symptom
+from ..._gray.published import PROBE, read_published
+from .. import probes
+from ..cloud_view import Checks, Problem, View
+from ..problems import WARNING, YOU, counted, listed, row
+from ..vm_protection import PROTECTED, UNPROTECTED
+
+KINDS = {
+    "link_faulty": row(
+        WARNING,
+        YOU,
+        "faulty link",
+        "Check the cable, the transceiver, the NIC and the switch port of {name}, and each member of a bond.",
+        "Check each member of the hosts' bonds, and the links between their switches.",
+        "Check the switches, and that no firewall limits the rate of pings between the hosts.",
+        "Set the MTU of the switch ports of {name} to at least {mtu}.",
+    ),
+    "disk_slow": row(
+        WARNING,
+        YOU,
+        "slow disk",
+        "On {name}, read `smartctl -x {device}` and `journalctl -k`. If the disk is at fault, follow 'Replace a "
+        "failing disk' in docs/runbook.md.",
+    ),
+}
+EFFECT_STEP = "Repair that fault first, and check again."
+
+# What slow or unreachable storage causes on any host.
+STORAGE_EFFECTS = frozenset(
+    ("ceph_no_quorum", "ceph_unavailable", "ceph_degraded", "ceph_silent", "ceph_noout", "share_silent")
+) | {"node_storage_lost", "probe_timeout", "web_timeout", "ha_status_unknown", "vm_unprotected", "node_error"}
+# What a bad path of the management network causes on any host.
+MANAGEMENT_EFFECTS = frozenset(
+    """
+    no_zone no_quorum no_leader leader_unable commits_stalled two_leaders database_dead server_unreachable held_back
+    candidate out_of_window replication_stalled lagging no_document agent_silent zone_unknown machine_unknown
+    no_holder backend_down api_closed api_double two_holders api_misled standby_closed service_closed server_down
+    caches_dead web_unreachable web_session_lost web_unsteady web_without_cache web_without_zone web_session_unshared
+    node_unmonitored gateway_split services_missing services_elsewhere vm_agent_down vm_filter_stale
+    """.split()  # noqa: SIM905  # a list would take a line for each
+)
+# What is wrong with a suspect host itself, because it is hard to reach or the HA manager has stopped its services.
+STOPPED_STORAGE = frozenset(("ceph_daemon_down", "ceph_osd_down", "node_disabled"))
+STOPPED_SERVICES = frozenset(
+    ("machine_unreachable", "keepalived_down", "gateway_stopped", "web_down", "consoles_closed", "program_down")
+)
+# Ceph's own health checks that report slowness.
+CEPH_EFFECTS = ("SLOW_OPS", "OSD_SLOW_PING_TIME", "MDS_SLOW", "BLUESTORE_SLOW_OP")
+
+
+def probe_gray(_options: probes.Options) -> probes.ProbeValues | None:
+    """Read what the host has measured, and what is done there about a suspect."""
+    return read_published()
+
+
+def find_suspects(view: View) -> list[Suspect]:
+    """Return the current suspects, and those that are still worked around. A stopped OSD cannot be measured."""
+    surveys = {host.name: one for host in view.machines if (one := Survey.parse(host.value(PROBE, "survey")))}
+    found = {one.key: one for one in diagnose(view.cloud.settings.get("networks", {}), surveys)}
+    for host in view.machines:
+        for one in map(Suspect.from_dict, host.value(PROBE, "suspects", ())):
+            found.setdefault(one.key, one)
+    return list(found.values())
+
+
+def _describe_measures(view: View, suspect: Suspect) -> str:
+    hosts: dict[str, list[str]] = {}
+    for host in view.machines:
+        if any(Suspect.from_dict(one).key == suspect.key for one in host.value(PROBE, "suspects", ())):
+            hosts.setdefault(listed(list(host.value(PROBE, "done").values())), []).append(host.name)
+    clauses = "; ".join(f"on {listed(names)}, {done}" for done, names in hosts.items() if done)
+    return f" Until it has worked for a while: {clauses}." if clauses else ""
+
+
+def report(view: View, suspect: Suspect) -> Problem:
+    """Return the problem of a suspect."""
+    host = None if suspect.part is Part.NETWORK else view.by_name.get(suspect.hosts[0])
+    message = suspect.describe() + _describe_measures(view, suspect)
+    if suspect.disk:
+        problem = view.problem("disk_slow", host, "ceph_hosts", message, device=suspect.disk.device)
+    else:
+        step = 3 if suspect.symptom is Symptom.SIZE else list(Part).index(suspect.part)
+        problem = view.problem("link_faulty", host, None, message, step, name=listed(suspect.hosts), mtu=suspect.mtu)
+    return replace(problem, fault=suspect.key)
+
+
+def list_hosts(key: str) -> list[str]:
+    """Return both ends of a faulty path, given a problem's `fault`. The problem's `machine` is only the first."""
+    part, *hosts = key.split(":")
+    return hosts if part == Part.PATH.value else []
+
+
+def _carries_storage(view: View, suspect: Suspect) -> bool:
+    network = "storage" if "storage" in view.cloud.settings.get("networks", {}) else MANAGEMENT
+    return suspect.part is Part.DISK or network in suspect.networks
+
+
+def _explains(view: View, suspect: Suspect, problem: Problem) -> bool:
+    own, code = problem.machine in suspect.hosts, problem.code
+    host = view.by_name.get(problem.machine or "")
+    # Another host that is down is a second failure.
+    if host and not host.reached and not (own and MANAGEMENT in suspect.networks):
+        return False
+    if _carries_storage(view, suspect):
+        slow = code == "ceph_warning" and any(name in problem.sentence for name in CEPH_EFFECTS)
+        if slow or code in STORAGE_EFFECTS or (own and code in STOPPED_STORAGE):
+            return True
+    return MANAGEMENT in suspect.networks and (code in MANAGEMENT_EFFECTS or (own and code in STOPPED_SERVICES))
+
+
+def put_causes_first(view: View, suspects: Sequence[Suspect], problems: Sequence[Problem]) -> Iterator[Problem]:
+    """Yield each suspect with its effects, and then the other problems. An effect's own remedy could do harm."""
+    for suspect in suspects:
+        yield report(view, suspect)
+        effects = [one for one in problems if _explains(view, suspect, one)]
+        problems = [one for one in problems if one not in effects]
+        yield from (replace(one, next_step=EFFECT_STEP, effect_of=suspect.key) for one in effects)
+    yield from problems
+
+
+def discount_protection(view: View, suspects: Sequence[Suspect], entry: Mapping[str, Any] | None) -> Any:
+    """Return the report's entry on VM protection. A failover may need the very link or disk that is faulty."""
+    if not entry or not entry["protected"]:
+        return entry
+    if not any(MANAGEMENT in one.networks or _carries_storage(view, one) for one in suspects):
+        return entry
+    reason = "may not survive a further failure while a link or disk is faulty"
+    doubt = {"state": UNPROTECTED, "cause": "fault", "reason": reason, "remedy": EFFECT_STEP, "fencing": ()}
+    down = f"; {entry['down']} down" if entry["down"] else ""
+    return {
+        **entry,
+        "sentence": f"{counted(entry['total'], 'VM')} {reason}{down}.",
+        "protected": 0,
+        "vms": [{**vm, **doubt} if vm["state"] == PROTECTED else vm for vm in entry["vms"]],
+    }
+
+
+# The evaluation reports the suspects itself, because they precede and change the other problems.
+CHECKS = Checks(KINDS, problems=(), probes=(probes.Probe(PROBE, probe_gray),))

@@ -1,0 +1,130 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Health begins with a faulty link or disk, and gives no remedy for its effects."""
+
+from __future__ import annotations
+
+import pytest
+from ansible_collections.nebula.ha.plugins.module_utils._gray.model import (
+    Disk,
+    Link,
+    Part,
+    Path,
+    Survey,
+    Suspect,
+    Symptom,
+)
+from ansible_collections.nebula.ha.plugins.module_utils._health.checks import KINDS, gray
+from ansible_collections.nebula.ha.plugins.module_utils._health.reports.terminal import cloud_lines
+
+from ..clouds import Case, Scenario, all_of, assert_catalog_is_covered, assert_reported, probe_returns
+
+HOSTS = ("node1", "node2", "lb1")
+SLOW = Disk(2, "/dev/sdb", "S3Z9", 400.0, 9, 5.0, 0.1)
+
+
+def measures(path, *pairs, network="management"):
+    def inject(scenario):
+        scenario.cloud.settings["networks"] = {name: dict.fromkeys(HOSTS, "") for name in ("management", network)}
+        for name in HOSTS:
+            paths = {other: path for other in HOSTS if {name, other} in map(set, pairs)}
+            probe_returns(name, "gray", survey=Survey(100.0, {network: Link("eth0", 1500, paths)}).as_dict())(scenario)
+
+    return inject
+
+
+def unreachable(name):
+    return lambda scenario: scenario.results.update({name: {"unreachable": True, "msg": "timed out"}})
+
+
+def evaluate(*injections):
+    scenario = Scenario()
+    all_of(*injections)(scenario)
+    return scenario.evaluate().as_dict()
+
+
+OWN = (HOSTS[:2], HOSTS[::2])
+LOSSY = Path(0.36, 20)
+CASES = {
+    "loss": Case(
+        measures(LOSSY, *OWN),
+        {"link_faulty": ["node1"]},
+        "degraded",
+        ("node1", "degraded", "faulty link"),
+        ["link of node1 (eth0) loses packets: 36%"],
+    ),
+    "size": Case(
+        measures(Path(largest=1400), *OWN),
+        {"link_faulty": ["node1"]},
+        "degraded",
+        ("node2", "healthy", ""),
+        ["1400 bytes, not 1500"],
+    ),
+    "cut": Case(
+        measures(Path(silent_s=9.0, outages=1), HOSTS[:2]),
+        {"link_faulty": ["node1"]},
+        "degraded",
+        ("node2", "degraded", "faulty link"),
+        ["between node1 (eth0) and node2 (eth0) passes no packets"],
+    ),
+    "all paths": Case(measures(LOSSY, *OWN, HOSTS[1:]), {"link_faulty": [None]}, "degraded", ("node1", "healthy", "")),
+    "stopped OSD": Case(
+        all_of(
+            lambda scenario: scenario.groups.update(node1=("nodes", "ceph_hosts")),
+            probe_returns(
+                "node1",
+                "gray",
+                done={"disk 2": "osd.2 is stopped"},
+                suspects=[Suspect(Part.DISK, ("node1",), Symptom.SLOW, disk=SLOW, peers_ms=4.0).as_dict()],
+            ),
+        ),
+        {"disk_slow": ["node1"]},
+        "degraded",
+        ("node1", "degraded", "slow disk"),
+        ["/dev/sdb of node1 (osd.2, serial number S3Z9)", "on node1, osd.2 is stopped"],
+    ),
+}
+
+
+@pytest.mark.parametrize("case", CASES)
+def test_fault_is_reported(case):
+    assert_reported(CASES[case])
+
+
+def test_cases_cover_the_catalog():
+    assert_catalog_is_covered(CASES, gray.KINDS)
+
+
+def test_effects_are_known_codes():
+    assert KINDS.keys() >= gray.STORAGE_EFFECTS | gray.MANAGEMENT_EFFECTS | gray.STOPPED_STORAGE | gray.STOPPED_SERVICES
+
+
+def test_effect_follows_its_cause_without_a_remedy():
+    health = evaluate(measures(Path(largest=1400), *OWN), unreachable("node1"))
+    assert [(one["code"], one.get("effect_of")) for one in health["problems"]] == [
+        ("link_faulty", None),
+        ("machine_unreachable", "link:node1"),
+    ]
+    assert "power" not in "\n".join(cloud_lines(health))
+
+
+def test_another_dead_host_is_a_second_failure():
+    health = evaluate(measures(LOSSY, *OWN), unreachable("fe3"))
+    (dead,) = (one for one in health["problems"] if one["code"] == "machine_unreachable")
+    assert "power" in dead["next_step"]
+
+
+def test_migration_network_explains_nothing():
+    health = evaluate(measures(LOSSY, *OWN, network="migration"), unreachable("node1"))
+    assert [one.get("effect_of") for one in health["problems"]] == [None, None]
+
+
+def test_no_vm_counts_as_protected_during_a_fault():
+    entry = {
+        "sentence": "1 of 1 VM is protected.",
+        "total": 1,
+        "protected": 1,
+        "down": 0,
+        "vms": [{"state": "protected"}],
+    }
+    found = gray.discount_protection(None, [Suspect(Part.LINK, ("a",), Symptom.LOSS, ("management",))], entry)
+    assert (found["protected"], found["vms"][0]["state"], "protected" in found["sentence"]) == (0, "unprotected", False)
