@@ -102,6 +102,8 @@ failover_waits: The HA manager [needs an operator](vm-ha.md#why-did-my-vm-not-fa
 names_lost: A host cannot resolve a node's name, and so cannot send VMs there.
 node_duplicate: A node is registered twice, so its capacity counts twice.
 host_unknown: OpenNebula has a host that the group `nodes` lacks.
+memory_low: A host has less than 5% and 2 GiB of its [memory](sizing.md) available, or stalls on it.
+memory_kills: A host's kernel has killed processes for lack of [memory](sizing.md) in the last 24 hours.
 conntrack_nearly_full: >-
   A node's [connection table](../roles/kvm_node/README.md#connection-tracking) is 80% full. A full one drops new connections.
 scheduler_stalled: VMs are pending, but [none was placed](../roles/health/README.md#scheduler) for 10 minutes.

@@ -44,6 +44,7 @@ from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.releases impo
     select_package_hosts,
     select_release,
 )
+from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.reserves import warn_about_reserve
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.resources import check_networks
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.vm_networks import check_vm_networks
 from ansible_collections.nebula.ha.plugins.plugin_utils._settings.cloud_variables import read
@@ -67,6 +68,7 @@ class ActionModule(ActionBase):
             "disk_mb",
             "clock_tolerance",
             "responding",
+            "services",
         )
     )
 
@@ -77,6 +79,7 @@ class ActionModule(ActionBase):
             {
                 "found": {"type": "dict", "required": True},
                 "ceph": {"type": "dict", "default": {}},
+                "services": {"type": "dict", "default": {}},
                 "plans": {"type": "dict", "default": {}},
                 "surveys": {"type": "dict", "default": {}},
                 "offers": {"type": "dict", "default": {}},
@@ -135,6 +138,9 @@ class ActionModule(ActionBase):
         advice += [] if findings else [*host_network.warn_about_leases(found, settings.addresses), *network_advice]
         subnets = (settings.addresses, *settings.dedicated.values())
         advice += [] if findings else host_network.warn_about_mtus(future, subnets)
+        for name, services in args["services"].items():
+            if not findings and (memory := (found.get(name) or {}).get("memory_mb")):
+                advice += warn_about_reserve(name, memory, services, variables["hostvars"][name])
         skew = check_clocks(found, limits.clock_tolerance)
         if findings:
             # A wrong clock can cause other errors, such as a repository that is not valid yet.

@@ -38,19 +38,17 @@ _value:
 
 from typing import Any, Callable
 
+from ansible_collections.nebula.ha.plugins.filter.node_services import node_services
 from ansible_collections.nebula.ha.plugins.filter.setting import setting
 from ansible_collections.nebula.ha.plugins.filter.staying import staying
 from ansible_collections.nebula.ha.plugins.module_utils._ceph.identity import derive_fsid
-from ansible_collections.nebula.ha.plugins.module_utils._ceph.layout import reserve_memory, select_monitors
-from ansible_collections.nebula.ha.plugins.module_utils._monitoring.settings import MEMORY_MB as MONITORING_MB
+from ansible_collections.nebula.ha.plugins.module_utils._ceph.layout import select_monitors
 from ansible_collections.nebula.ha.plugins.module_utils._network.ports import (
     CEPH_HOSTS,
-    map_host_groups,
     reserve_console_ports,
 )
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.series import of_every
 from ansible_collections.nebula.ha.plugins.plugin_utils._network.dedicated import STORAGE, address_on
-from ansible_collections.nebula.ha.plugins.plugin_utils._settings.cloud_variables import SETTINGS
 from jinja2 import pass_context
 
 
@@ -61,19 +59,14 @@ def ceph_layout(context: Any, name: str) -> dict[str, Any]:
     if not hosts:
         return {}
     monitors = select_monitors(hosts)
-    disks = SETTINGS["one_ceph_disks"].read(hostvars[name].get("one_ceph_disks")) if name in hosts else ()
-    groups = map_host_groups(context["groups"]).get(name, ())
-    osd_memory = setting(context, "one_ceph_osd_memory_mb")
     table = of_every("ports")
     ports = {port.variable: setting(context, port.variable) for port in table if port.variable}
-    monitors_cloud = "frontends" in groups and setting(context, "one_monitoring")
     return {
         "fsid": derive_fsid(setting(context, "one_ceph_secret")),
         "subnet": setting(context, "one_storage_subnet") or setting(context, "one_subnet"),
         "monitors": {one: address_on(STORAGE, one, hostvars[one]) for one in monitors},
         "reserved_ports": reserve_console_ports(table, ports),
-        "reserved_memory_mb": reserve_memory(groups, name in monitors, len(disks), osd_memory)
-        + (MONITORING_MB if monitors_cloud else 0),
+        "reserved_memory_mb": node_services(context, name)["estimate"],
     }
 
 

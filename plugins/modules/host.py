@@ -61,6 +61,14 @@ options:
       reserved_memory_mb:
         description: See O(reserved_memory_mb).
         type: int
+      services:
+        description: See O(services).
+        type: dict
+        version_added: 0.9.0
+      cpu_ratio:
+        description: See O(cpu_ratio).
+        type: float
+        version_added: 0.9.0
       wait:
         description: See O(wait).
         type: float
@@ -88,9 +96,23 @@ options:
     type: str
   reserved_memory_mb:
     description:
-      - Memory in MiB that VMs may not use. If omitted, the host's C(RESERVED_MEM) is not changed.
+      - Memory in MiB that VMs may not use. If omitted, the host's C(RESERVED_MEM) follows from O(services), or is not
+        changed.
+      - With O(services), V(0) does not change it either.
     type: int
     version_added: 0.5.0
+  services:
+    description:
+      - The C(estimate) in MiB for the host's services, whether the cloud has its own C(ceph), and C(extra) MiB.
+      - The computed reserve adds shares for backups and QEMU, unless the cluster's VMs need that memory.
+      - Without C(ceph) and C(extra), a C(RESERVED_MEM) that was set in OpenNebula is kept.
+    type: dict
+    version_added: 0.9.0
+  cpu_ratio:
+    description:
+      - How much C(CPU) of VMs the host accepts per hardware thread. If omitted or V(0), C(RESERVED_CPU) is not changed.
+    type: float
+    version_added: 0.9.0
   wait:
     description:
       - Seconds to wait for oned to respond, for each change to become visible, and for the host to be MONITORED.
@@ -142,6 +164,7 @@ errors:
 
 import time
 from dataclasses import replace
+from functools import partial
 from typing import Any, Callable, Dict, List, Optional, Tuple
 from xml.etree import ElementTree
 
@@ -155,11 +178,21 @@ from ansible_collections.nebula.ha.plugins.module_utils._api.client import (
 from ansible_collections.nebula.ha.plugins.module_utils._api.connection import connection_spec, run_task
 from ansible_collections.nebula.ha.plugins.module_utils._api.model import Host, HostState, host_dict
 from ansible_collections.nebula.ha.plugins.module_utils._api.writer import PAUSE, ChangeError, change, retry_read
+from ansible_collections.nebula.ha.plugins.module_utils._placement.memory import Services
+from ansible_collections.nebula.ha.plugins.module_utils._placement.reservations import (
+    Load,
+    Request,
+    Reservations,
+    parse_waiting,
+    plan_reservations,
+)
+from ansible_collections.nebula.ha.plugins.module_utils._placement.scheduler import parse_groups, parse_guests
 
 # Minimum time in seconds to wait for a change to become visible. `wait: 0` only skips the wait for monitoring.
 MIN_VISIBLE_TIMEOUT_S = 10.0
 # As a cluster ID, -1 selects the default cluster. In check mode it also marks a host that has no ID yet.
 NO_CLUSTER = NO_ID = -1
+ALL, ALL_OWNERS = -1, -2
 DEFAULT_CLUSTER = "default"
 STATES = ["present", "enabled", "disabled", "absent"]
 
@@ -181,7 +214,8 @@ class HostTask:
         self.name: str = params["name"]
         self.client = client
         self.before = self.host = before
-        self.reserved = ("", "")
+        # The old and new values of the changed reservations.
+        self.reserved: Dict[str, Tuple[str, str]] = {}
         self.probed = False
         self.deadline = 0.0
         # Seconds to wait for a change to become visible.
@@ -195,14 +229,20 @@ class HostTask:
             self.host = None
             return
         self.host = self.ensure_present(self.before)
-        self.reserved = self.reserve_memory(self.host)
         if self.host.state.disabled and self.params["state"] == "present":
             self.module.warn(f"{self.name} is {self.host.state.name}: no VMs are scheduled on it until it is enabled.")
 
     @property
     def diff(self) -> Tuple[str, str]:
         """The host's managed properties before and after the task."""
-        return format_host(self.before) + self.reserved[0], format_host(self.host) + self.reserved[1]
+        old, new = ("".join(f"{key} {pair[side]}\n" for key, pair in self.reserved.items()) for side in (0, 1))
+        return format_host(self.before) + old, format_host(self.host) + new
+
+    @property
+    def request(self) -> Request:
+        """The reservations that the options ask for."""
+        memory, services = self.params["reserved_memory_mb"], self.params["services"]
+        return Request(memory, Services(**services) if services else None, self.params["cpu_ratio"] or 0)
 
     def find(self) -> Optional[Host]:
         """Look up the host by name in the host pool."""
@@ -265,25 +305,18 @@ class HostTask:
             )
         return host
 
-    def reserve_memory(self, host: Host) -> Tuple[str, str]:
-        """Set RESERVED_MEM, which is in KiB. Return its old and new value as lines of a diff."""
-        if self.params["reserved_memory_mb"] is None:
-            return "", ""
-        wanted = str(self.params["reserved_memory_mb"] * 1024)
+    def reserve(self, changes: Dict[str, Tuple[str, str]]) -> None:
+        """Change the attributes of the host's reservations, given with their old and new values."""
+        host, wanted = self.host, {key: new for key, (_old, new) in changes.items()}
+        if host is None or not wanted:
+            return
 
-        def read() -> str:
+        def is_visible(_host: Host) -> bool:
             document = self.client.info(ElementTree.fromstring, "one.host.info", host.id)
-            return document.findtext("TEMPLATE/RESERVED_MEM") or ""
+            return all(document.findtext(f"TEMPLATE/{key}") == value for key, value in wanted.items())
 
-        old = "" if host.id == NO_ID else retry_read(self.module, read, self.timeout)
-        if old != wanted:
-            self.apply_change(
-                "reserving memory on",
-                lambda: self.client.update_host(host.id, {"RESERVED_MEM": wanted}),
-                lambda _now: read() == wanted,
-                host,
-            )
-        return f"RESERVED_MEM {old}\n", f"RESERVED_MEM {wanted}\n"
+        self.apply_change("reserving capacity on", lambda: self.client.update_host(host.id, wanted), is_visible, host)
+        self.reserved.update({key: (self.reserved.get(key, pair)[0], pair[1]) for key, pair in changes.items()})
 
     def register(self) -> Host:
         """Register the host."""
@@ -356,6 +389,18 @@ class HostTask:
             )
 
 
+def plan(client: Client, tasks: List[HostTask]) -> Reservations:
+    """Plan the hosts' reservations from the zone's current state."""
+
+    def read_load() -> Load:
+        vms = client.call("one.vmpool.infoextended", ALL_OWNERS, ALL, ALL, ALL)
+        groups = parse_groups(client.call("one.vmgrouppool.info", ALL_OWNERS, ALL, ALL))
+        return Load(parse_guests(vms, stopped=True), groups, parse_waiting(vms))
+
+    requests = {task.name: task.request for task in tasks}
+    return plan_reservations(client.call("one.hostpool.info"), client.call("one.clusterpool.info"), requests, read_load)
+
+
 def converge(tasks: List[HostTask], read_pool: Callable[[], Dict[str, Host]]) -> Dict[str, str]:
     """Change the hosts one by one, then wait for all of them together. Return the errors by host name."""
     errors: Dict[str, str] = {}
@@ -372,17 +417,32 @@ def converge(tasks: List[HostTask], read_pool: Callable[[], Dict[str, Host]]) ->
                     other.timeout = MIN_VISIBLE_TIMEOUT_S
             return True
 
+    def reserve() -> Dict[str, str]:
+        own = [task for task in tasks if task.host and task.name not in errors and task.request != Request()]
+        found = own and retry_read(own[0].module, partial(plan, own[0].client, own), own[0].timeout)
+        if not found:
+            return {}
+        for task in own:
+            attempt(task, partial(task.reserve, found.changes.get(task.name, {})))
+        return found.warnings
+
     for task in tasks:
         attempt(task, task.apply)
+    unmonitored = any(task.host and not task.host.state.monitored for task in tasks)
+    warnings = reserve()
     waiting = [task for task in tasks if task.name not in errors]
     while True:
         waiting = [task for task in waiting if not attempt(task, task.check_monitoring)]
         if not waiting:
-            return errors
+            break
         time.sleep(PAUSE)
         pool = read_pool()
         for task in waiting:
             task.host = pool.get(task.name, task.host)
+    # The size of a new host is known only now.
+    for _name, warning in sorted((reserve() if unmonitored else warnings).items()):
+        tasks[0].module.warn(warning)
+    return errors
 
 
 def run(module: AnsibleModule, client: Client) -> None:
@@ -427,6 +487,8 @@ def main() -> None:
                     "vm_mad": {"type": "str"},
                     "cluster": {"type": "str"},
                     "reserved_memory_mb": {"type": "int"},
+                    "services": {"type": "dict"},
+                    "cpu_ratio": {"type": "float"},
                     "wait": {"type": "float"},
                 },
             },
@@ -435,6 +497,8 @@ def main() -> None:
             "vm_mad": {"type": "str", "default": "kvm"},
             "cluster": {"type": "str"},
             "reserved_memory_mb": {"type": "int"},
+            "services": {"type": "dict"},
+            "cpu_ratio": {"type": "float"},
             "wait": {"type": "float", "default": 60},
         },
         mutually_exclusive=[("name", "hosts")],

@@ -264,7 +264,8 @@ RETURN = r"""
 looks:
   description:
     - The result of each probe, by name. C(failure) is set if the probe failed.
-    - The probes are addresses (always), names (if any are given), haproxy, certificate, acme and units (load balancer),
+    - The probes are addresses and memory (always), names (if any are given),
+      haproxy, certificate, acme and units (load balancer),
       cache (session cache), web_interface, web, consoles, web_cache and web_zone (web host), package, hosts, services,
       login, issuers, ldap, failover, bmcs, ha_manager, protection and mail (front-end), libvirt and vm_filter (node),
       monitoring, backup, patches, and share, cephfs, ceph, blocklist and ceph_cluster (storage).

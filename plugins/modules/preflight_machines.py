@@ -33,6 +33,12 @@ options:
       - The result of M(nebula.ha.ceph_host_info) for each host of the group C(ceph_hosts), by host name.
     type: dict
     default: {}
+  services:
+    description:
+      - The result of P(nebula.ha.node_services#filter) for each node, by host name.
+    type: dict
+    default: {}
+    version_added: 0.9.0
   plans:
     description:
       - The results of M(nebula.ha.host_network) with C(state=inspected), by host.

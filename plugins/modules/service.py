@@ -21,6 +21,7 @@ description:
     interrupted one.
   - If O(files) has launchers of P(nebula.ha.program#lookup) whose code the host lacks, M(nebula.ha.runtime) runs first.
   - Files below C(/etc/sysctl.d), C(/etc/tmpfiles.d) and C(/usr/local/share/ca-certificates) take effect at once.
+    So does a negative C(OOMScoreAdjust) in a drop-in.
   - In check mode, RV(missing) lists the packages that would be installed. If there are any, the units are not
     inspected.
   - C(--skip-tags install) ignores O(packages). C(--skip-tags configure) ignores O(files), O(secret_files),
@@ -168,6 +169,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._system.systemd import (
     CHANGED,
     STARTED,
     UNITS,
+    apply_oom_score,
     enable_unit,
     expand_patterns,
     needs_daemon_reload,
@@ -324,6 +326,8 @@ def main() -> None:
     managed = [*units, *unwanted]
     states = unit_states(module, [*managed, *find_affected_units(list(files), managed)])
     predicted = predicted + load_unit_files(module, list(states.values()), files)
+    for state in () if module.check_mode else states.values():
+        apply_oom_score(state, {path: file.content for path, file in files.items()})
     stopped = [name for name in unwanted if stop_unit(module, name, states[name])]
     restart = [name for name in units if outdated(states[name], units[name].get("restart", []), STARTED, predicted)]
     reload = [

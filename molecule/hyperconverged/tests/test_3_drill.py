@@ -27,8 +27,8 @@ def assert_nothing_is_left(site: Site) -> None:
     assert "nebula-drill" not in site.call("one.userpool.info")
     hosts = ET.fromstring(site.call("one.hostpool.info"))
     assert {(host.findtext("STATE"), host.findtext("TEMPLATE/RESERVED_CPU", "")) for host in hosts} <= {
-        ("1", ""),
-        ("2", ""),
+        ("1", "-300%"),
+        ("2", "-300%"),
     }
 
 

@@ -82,8 +82,8 @@ def test_health_names_a_vm_that_waits_for_fencing(site, play):
 @pytest.mark.soak
 def test_higher_priority_vm_fails_over_when_capacity_is_short(site, play):
     """Each VM needs more than half of a node. Health reports beforehand which one would stay down."""
-    cores = int(ET.fromstring(site.call("one.hostpool.info")).findtext("HOST/HOST_SHARE/MAX_CPU")) / 100
-    large = f"{IDLE}CPU = {0.6 * cores:.2f}\n"
+    memory = int(ET.fromstring(site.call("one.hostpool.info")).findtext("HOST/HOST_SHARE/MAX_MEM")) // 1024
+    large = f"{IDLE}MEMORY = {memory * 6 // 10}\n"
     minor = site.instantiate("minor", large, "node1")
     major = site.instantiate("major", f"{large}NEBULA_HA_PRIORITY = 10", "node1")
     assert play.health().severity("vm_unprotected", minor.name) == "advice"

@@ -5,14 +5,16 @@
 
 from __future__ import annotations
 
+import math
 import re
 from collections import Counter
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from functools import lru_cache
 from xml.etree import ElementTree
 
 from .._api.model import HostState
+from .memory import NEED_ATTRIBUTE, estimate_need
 from .processors import Processor, parse_processor
 from .requirements import HostAttributes
 from .vm_pool import Guest
@@ -63,6 +65,15 @@ class Node:
     foreign: frozenset[str] = field(default=frozenset(), compare=False)
     cores: tuple[Core, ...] = field(default=(), compare=False)
     processor: Processor = field(default_factory=Processor, compare=False, repr=False)
+    # The KiB of physical memory that are left once the host's services, and its VMs with their overhead, have theirs.
+    headroom: float = field(default=math.inf, compare=False)
+    # Whether all of its CPUs are reserved, which is how operators and the drill keep VMs off a host.
+    closed: bool = field(default=False, compare=False)
+
+    def lacks_only_cpu(self, guest: Guest) -> bool:
+        """Return whether a VM would fit if the host's CPU limit were higher."""
+        fits_numa = take_pages(self.huge_pages, guest) is not None and take_cores(self.cores, guest) is not None
+        return not self.closed and self.cpu < guest.cpu and self.memory >= guest.memory and fits_numa
 
     def satisfies(self, expression: str, vms: frozenset[int] | set[int] | None = None) -> bool:
         """Evaluate placement requirements, optionally with other VMs on the host. Raise ExpressionError if invalid."""
@@ -90,7 +101,7 @@ def parse_nodes(text: str, clusters: str = "", monitoring: str = "") -> list[Nod
         ElementTree.SubElement(item, "CLUSTER_TEMPLATE").extend(templates.get(item.findtext("CLUSTER_ID"), []))
         share = {
             name: int(item.findtext(f"HOST_SHARE/{name}") or 0)
-            for name in ("MAX_MEM", "MAX_CPU", "MEM_USAGE", "CPU_USAGE")
+            for name in ("TOTAL_MEM", "MAX_MEM", "MAX_CPU", "MEM_USAGE", "CPU_USAGE")
         }
         found.append(
             Node(
@@ -107,6 +118,8 @@ def parse_nodes(text: str, clusters: str = "", monitoring: str = "") -> list[Nod
                 processor=parse_processor(item),
                 attributes=HostAttributes(item),
                 foreign=foreign.get(item.findtext("CLUSTER_ID"), frozenset()),
+                headroom=_compute_headroom(item, share),
+                closed=share["MAX_CPU"] <= 0,
             )
         )
     return found
@@ -155,6 +168,21 @@ def take_cores(cores: tuple[Core, ...], guest: Guest) -> tuple[Core, ...] | None
                 left[index] = Core(best, 0 if pinning.whole_cores else core.free - taken, unused=False)
                 missing -= taken
     return tuple(left)
+
+
+def estimate_footprint(guest: Guest) -> float:
+    """Return the KiB of physical memory that a VM needs."""
+    return estimate_need(guest.memory / 1024) * 1024
+
+
+def _compute_headroom(item: ElementTree.Element, share: Mapping[str, int]) -> float:
+    need, total = item.findtext(f"TEMPLATE/{NEED_ATTRIBUTE}", ""), share["TOTAL_MEM"]
+    if not need.isdecimal():
+        return math.inf
+    # An operator's lower reserve is trusted where the estimate is most of a small host, or memory is overcommitted.
+    reserved = total - share["MAX_MEM"]
+    own = reserved if reserved < 0 else min(int(need) * 1024, max(reserved, total // 2))
+    return total - own - estimate_need(share["MEM_USAGE"] / 1024, len(item.findall("VMS/ID"))) * 1024
 
 
 def _list_items(text: str, tag: str) -> list[ElementTree.Element]:

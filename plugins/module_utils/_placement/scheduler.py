@@ -13,7 +13,7 @@ from dataclasses import dataclass, field, replace
 from types import MappingProxyType
 
 from .affinity import Conflict, Locations, Role, VmGroup, find_conflicts, parse_groups, select_running
-from .host_pool import HugePages, Node, needs_monitoring, parse_nodes, take_cores, take_pages
+from .host_pool import HugePages, Node, estimate_footprint, needs_monitoring, parse_nodes, take_cores, take_pages
 from .processors import PASSTHROUGH, find_missing_features, find_missing_model
 from .requirements import CURRENT_VMS, ExpressionError, parse_expression
 from .vm_pool import (
@@ -94,6 +94,8 @@ class Plan:
     moves: tuple[tuple[Guest, Node], ...]
     stays: Mapping[Guest, str]
     causes: Mapping[Guest, str] = field(default_factory=dict)
+    # The moving VMs that OpenNebula accepts on their target, although its memory does not cover their overhead.
+    cramped: frozenset[Guest] = frozenset()
 
     @property
     def sentence(self) -> str:
@@ -104,11 +106,11 @@ class Plan:
 class _Target:
     """A host whose capacity shrinks while a plan is made."""
 
-    __slots__ = ("cores", "cpu", "id", "memory", "node", "pages", "vms")
+    __slots__ = ("cores", "cpu", "headroom", "id", "memory", "node", "pages", "vms")
 
     def __init__(self, node: Node) -> None:
         self.node, self.id, self.vms = node, node.id, node.vms
-        self.memory, self.cpu = node.memory, node.cpu
+        self.memory, self.cpu, self.headroom = node.memory, node.cpu, node.headroom
         self.pages: tuple[HugePages, ...] = node.huge_pages
         self.cores = node.cores
 
@@ -126,9 +128,22 @@ class _Target:
         """Reserve capacity for a VM."""
         self.memory -= guest.memory
         self.cpu -= guest.cpu
+        self.headroom -= estimate_footprint(guest)
         self.pages = take_pages(self.pages, guest) or self.pages
         self.cores = take_cores(self.cores, guest) or self.cores
         self.vms |= {guest.id}
+
+    def describe(self) -> Node:
+        """Return the host with the capacity that is left."""
+        return replace(
+            self.node,
+            memory=self.memory,
+            cpu=self.cpu,
+            headroom=self.headroom,
+            vms=self.vms,
+            huge_pages=self.pages,
+            cores=self.cores,
+        )
 
 
 class _Planner:
@@ -141,9 +156,11 @@ class _Planner:
         locations: Locations,
         avoid: Mapping[int, Collection[int]],
         live: bool,
+        overcommit: bool = False,
     ) -> None:
         others = {one.id: one for one in nodes if one.serves and one.id != source.id and one.cluster == source.cluster}
         self._source, self._locations, self._avoid, self._live = source, locations, avoid, live
+        self._overcommit = overcommit
         self._others = [_Target(one) for _number, one in sorted(others.items())]
         self._targets = [one for one in self._others if _runs_vms_of(one.node, source, live)]
         self._matches: dict[tuple[str, str], list[_Target]] = {}
@@ -154,6 +171,7 @@ class _Planner:
         queue = sorted((self._rank(unit, pack), unit) for unit in units)
         moves: list[tuple[Guest, Node]] = []
         left: list[Sequence[Guest]] = []
+        cramped: set[Guest] = set()
         while queue:
             unit = heapq.heappop(queue)[1]
             target = self._choose(unit, pack)
@@ -162,6 +180,8 @@ class _Planner:
                     target.take(guest)
                     self._locations.add(guest, target.id)
                     moves.append((guest, target.node))
+                    if target.headroom < 0:
+                        cramped.add(guest)
                 # A VM that requires another VM on its host may have a target now.
                 for waiting in [one for one in left if any(CURRENT_VMS in guest.requirements for guest in one)]:
                     left.remove(waiting)
@@ -178,6 +198,7 @@ class _Planner:
             tuple(sorted(moves, key=lambda move: _order(move[0]))),
             {guest: why for guest, (_cause, why) in reasons.items()},
             {guest: cause for guest, (cause, _why) in reasons.items()},
+            frozenset(cramped),
         )
 
     def find_hosts(self, unit: Sequence[Guest]) -> list[_Target]:
@@ -187,8 +208,11 @@ class _Planner:
             allowed = set(self._find_allowed(guest))
             found = [one for one in found if one in allowed]
         memory, cpu = sum(guest.memory for guest in unit), sum(guest.cpu for guest in unit)
-        found = [one for one in found if one.memory >= memory and one.cpu >= cpu]
+        found = [one for one in found if one.memory >= memory and (one.cpu >= cpu or self._may_exceed_cpu(one))]
         return [one for one in found if one.fits_numa(unit)] if any(guest.needs_numa for guest in unit) else found
+
+    def _may_exceed_cpu(self, target: _Target) -> bool:
+        return self._overcommit and not target.node.closed
 
     def _rank(self, unit: Sequence[Guest], pack: bool) -> tuple[int, int, int, int]:
         """Return a unit's position in the queue. When packing, VMs with few possible hosts choose first."""
@@ -207,7 +231,10 @@ class _Planner:
             found = [one for one in found if costs.get(one.id) == least]
         if not found:
             return None
-        return min(found, key=lambda one: one.memory) if pack else max(found, key=lambda one: one.memory)
+        if pack:
+            return min(found, key=lambda one: one.memory)
+        footprint, cpu = sum(map(estimate_footprint, unit)), sum(guest.cpu for guest in unit)
+        return max(found, key=lambda one: (one.headroom >= footprint, one.cpu >= cpu, one.memory))
 
     def _find_allowed(self, guest: Guest) -> list[_Target]:
         """Return the hosts that a VM may use, regardless of capacity and VM groups."""
@@ -271,7 +298,10 @@ class _Planner:
             f"{guest.memory // 1024} MiB{pages}{numa} and {guest.cpu / 100:g}{' pinned' if guest.pinning else ''} CPU"
         )
         which = "in its cluster" if len(self._find_allowed(guest)) == len(self._others) else "that it may use"
-        return CAPACITY, f"needs {demand}, and no other node {which} has that capacity"
+        reason = f"needs {demand}, and no other node {which} has that capacity"
+        if any(one.describe().lacks_only_cpu(guest) for one in self._find_allowed(guest)):
+            reason += " (only CPU is short: raise kvm_node_cpu_ratio and run nebula.ha.site)"
+        return CAPACITY, reason
 
     def _explain_requirements(self, guest: Guest) -> str:
         """Return why no host matches a VM, or an empty string if there is no other host at all."""
@@ -299,11 +329,13 @@ def place(
     groups: Iterable[VmGroup] = (),
     avoid: Mapping[int, Collection[int]] = MappingProxyType({}),
     live: bool = False,
+    overcommit: bool = False,
 ) -> Plan:
     """Assign VMs, by priority and then largest first, to the other serving hosts in the cluster of `node`.
 
     `residents` are the zone's other VMs, for the group rules. `avoid` maps a VM's ID to the hosts that it must not use.
-    `live` adds the restrictions of live migration.
+    `live` adds the restrictions of live migration. With `overcommit`, VMs that would otherwise stay may exceed a host's
+    CPU limit, which is only bookkeeping: QEMU gets a VM's CPU as a relative weight.
     """
     nodes, guests = list(nodes), sorted({guest.id: guest for guest in guests}.values(), key=_order)
     moving = {guest.id for guest in guests}
@@ -313,9 +345,14 @@ def place(
     best = _Planner(node, nodes, locations, avoid, live).run(units, pack=False)
     # Running more VMs goes before an even load, and before affinity that is not strict.
     split = _form_units(guests, locations, strict_only=True)
-    for attempt in [units] if len(split) == len(units) else [units, split]:
+    packings = [(attempt, True) for attempt in ([units] if len(split) == len(units) else [units, split])]
+    attempts = [(attempt, pack, False) for attempt, pack in packings]
+    demand = sum(guest.cpu for guest in guests)
+    if overcommit and any(one.cpu < demand for one in nodes if one.id != node.id):
+        attempts += [(attempt, pack, True) for attempt, pack in [(units, False), *packings]]
+    for attempt, pack, beyond in attempts:
         if CAPACITY in best.causes.values() or GROUP in best.causes.values():
-            other = _Planner(node, nodes, locations, avoid, live).run(attempt, pack=True)
+            other = _Planner(node, nodes, locations, avoid, live, beyond).run(attempt, pack)
             best = other if _places_more(other, best) else best
     return best
 
@@ -328,13 +365,15 @@ def after(nodes: Iterable[Node], residents: Iterable[Guest], plan: Plan) -> tupl
         if guest.node in hosts:
             old = hosts[guest.node]
             hosts[old.id] = replace(
-                old, memory=old.memory + guest.memory, cpu=old.cpu + guest.cpu, vms=old.vms - {guest.id}
+                old,
+                memory=old.memory + guest.memory,
+                cpu=old.cpu + guest.cpu,
+                headroom=old.headroom + estimate_footprint(guest),
+                vms=old.vms - {guest.id},
             )
         new = _Target(hosts[target.id])
         new.take(guest)
-        hosts[new.id] = replace(
-            new.node, memory=new.memory, cpu=new.cpu, vms=new.vms, huge_pages=new.pages, cores=new.cores
-        )
+        hosts[new.id] = new.describe()
         state = RUNNING if guest.state == UNKNOWN else guest.state
         guests[guest.id] = replace(guest, node=target.id, before=guest.node, state=state)
     return list(hosts.values()), list(guests.values())

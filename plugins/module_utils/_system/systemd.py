@@ -7,7 +7,10 @@ from __future__ import annotations
 
 import glob
 import os
+import re
 import time
+from contextlib import suppress
+from pathlib import Path
 from typing import Any, Collection, Dict, Iterable, List, Mapping, Optional, Protocol, Sequence, Tuple
 
 from .journal import excerpt, read_tail
@@ -22,6 +25,7 @@ PAUSE = 0.5
 # This many automatic restarts count as a crash loop.
 CRASHES = 3
 UNITS = "/etc/systemd/system/"
+PROC = Path("/proc")
 # Packaged units that write their errors to a file, so that the journal has only their exit status.
 ERROR_LOGS = {"opennebula": "/var/log/one/oned.log", "opennebula-fireedge": "/var/log/one/fireedge.error"}
 PROPERTIES = (
@@ -34,6 +38,7 @@ PROPERTIES = (
     "StatusText",
     "Result",
     "NRestarts",
+    "MainPID",
     STARTED,
     CHANGED,
     ACTIVATED,
@@ -90,6 +95,27 @@ def needs_daemon_reload(unit: Mapping[str, str]) -> bool:
     NeedDaemonReload alone is not enough: systemd 252 searches only the drop-in directories that it already knows.
     """
     return unit.get("NeedDaemonReload") == "yes" or bool(unloaded_drop_ins(unit))
+
+
+def apply_oom_score(unit: Mapping[str, str], files: Mapping[str, str]) -> None:
+    """Give a running service the protection from the OOM killer that its drop-in among `files` sets for the next start.
+
+    This covers the main process and its children, unless they have a score of their own.
+    """
+    texts = (text for path, text in files.items() if path.startswith(f"{UNITS}{unit.get('Id')}.d/"))
+    scores = re.findall(r"^OOMScoreAdjust=(-[0-9]+)$", "\n".join(texts), re.MULTILINE)
+    main = unit.get("MainPID", "0")
+    if not scores or main == "0":
+        return
+    processes = [main]
+    for children in PROC.glob(f"{main}/task/*/children"):
+        with suppress(FileNotFoundError, ProcessLookupError):
+            processes += children.read_text().split()
+    for score in (PROC / process / "oom_score_adj" for process in processes):
+        # A container may lack the capability to lower a score. systemd ignores that too.
+        with suppress(FileNotFoundError, ProcessLookupError, PermissionError):
+            if int(score.read_text()) == 0:
+                score.write_text(scores[-1])
 
 
 def expand_patterns(module: Module, names: Sequence[str]) -> List[str]:

@@ -22,6 +22,8 @@ from .names import name_hosts
 from .subnet import is_on_vpn, list_shared
 
 _OTHER_STORAGE = ("one_datastore_source", "one_ceph_monitors", "one_allow_local_images")
+# With this many vCPUs per thread, memory is what limits a usual server.
+CPU_RATIO = 4
 
 
 def propose_blank(hosts: Sequence[Host], given: Mapping[str, Any]) -> Proposal:
@@ -47,6 +49,8 @@ def propose_blank(hosts: Sequence[Host], given: Mapping[str, Any]) -> Proposal:
         proposal.questions.append(f"{named[name].target} is left out: it lacks VT-x or AMD-V, and a disk for Ceph.")
     proposal.summary = f"A new cloud on {len(proposal.members)} hosts, with {storage}."
     proposal.settings["vm_failover_mode"] = Setting("act", "Restart VMs after a crash, and those of a failed node.")
+    comment = "vCPUs per hardware thread of a node. Lower it if most VMs keep their CPUs busy (docs/sizing.md)."
+    proposal.settings["kvm_node_cpu_ratio"] = Setting(CPU_RATIO, comment)
     add_time_zone(proposal, hosts, given)
     proposal.questions += _review_hosts(named, layout)
     return proposal

@@ -57,7 +57,8 @@ RANGES: Mapping[str, Range] = {
     "host_network_wait_s": NON_NEGATIVE,
     "import_vm_cpus": NON_NEGATIVE,
     "import_vm_memory_mb": NON_NEGATIVE,
-    "kvm_node_reserved_memory_mb": NON_NEGATIVE,
+    "kvm_node_cpu_ratio": Range(0, 100),
+    "kvm_node_extra_reserved_memory_mb": NON_NEGATIVE,
     "kvm_node_tracked_connections": Range(0, 2**26),
     "kvm_node_wait_s": NON_NEGATIVE,
     "logs_rotate_count": NON_NEGATIVE,
@@ -114,6 +115,9 @@ def check_string(host: str, name: str, value: object) -> list[Finding]:
                 name, format_value(name, value), host, "it is not a port", f"write a number {PORT}, or leave it empty"
             )
         ]
+    if name == "kvm_node_reserved_memory_mb" and text != "auto" and not text.strip().isdecimal():
+        fix = f"write a number {NON_NEGATIVE}, or auto"
+        return [Finding(name, format_value(name, value), host, "it is not a size in MiB", fix)]
     if name == "datastore_tm_mad" and text not in ("shared", "qcow2"):
         return [
             Finding(name, format_value(name, value), host, "it is not a shared storage driver", "write shared or qcow2")

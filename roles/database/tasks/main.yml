@@ -5,6 +5,10 @@
     packages: "{{ database_packages }}"
     files:
       /etc/mysql/mariadb.conf.d/90-opennebula.cnf: "{{ lookup('nebula.ha.template', 'opennebula.cnf.j2') }}"
+      /etc/systemd/system/mariadb.service.d/nebula-ha.conf: |
+        # Written by nebula.ha.database: a host without memory loses backups and VMs first.
+        [Service]
+        OOMScoreAdjust=-500
     units:
       mariadb: {}
   register: __database_service

@@ -29,8 +29,15 @@ kvm_node_cluster: ""
 # without VMs. Also a libvirt model name, host-passthrough, or none for QEMU's default.
 kvm_node_cpu_model: auto
 
-# Memory in MiB that VMs may not use. 0 leaves the host's setting in OpenNebula unchanged.
-kvm_node_reserved_memory_mb: "{{ (inventory_hostname | nebula.ha.ceph_layout).reserved_memory_mb | default(0) }}"
+# Memory in MiB that VMs may not use. auto computes it for the host's services, backups and QEMU. A number replaces that, and 0 leaves the
+# host's setting in OpenNebula unchanged.
+kvm_node_reserved_memory_mb: auto
+
+# Memory in MiB to add to the computed reserve, for other software on the host.
+kvm_node_extra_reserved_memory_mb: 0
+
+# How much CPU of VMs the host accepts per hardware thread, such as 4. 0 leaves the host's setting in OpenNebula unchanged.
+kvm_node_cpu_ratio: 0
 
 # Whether the host accepts new VMs, enabled or disabled. present leaves that unchanged.
 kvm_node_state: present

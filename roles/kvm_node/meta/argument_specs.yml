@@ -48,9 +48,19 @@ argument_specs:
         default: auto
       kvm_node_reserved_memory_mb:
         description: >-
-          Memory in MiB that VMs may not use. 0 leaves the host's setting in OpenNebula unchanged. Defaults to the needs of the host's
-          services with the cloud's own Ceph, and otherwise 0.
+          Memory in MiB that VMs may not use. C(auto) computes it for the host's services, backups and QEMU. A number replaces that, and 0
+          leaves the host's setting in OpenNebula unchanged.
+        type: raw
+        default: auto
+      kvm_node_extra_reserved_memory_mb:
+        description: Memory in MiB to add to the computed reserve, for other software on the host.
         type: int
+        default: 0
+      kvm_node_cpu_ratio:
+        description: >-
+          How much C(CPU) of VMs the host accepts per hardware thread, such as 4. 0 leaves the host's setting in OpenNebula unchanged.
+        type: float
+        default: 0
       kvm_node_state:
         description: Whether the host accepts new VMs, C(enabled) or C(disabled). C(present) leaves that unchanged.
         type: str

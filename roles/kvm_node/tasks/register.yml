@@ -14,7 +14,9 @@
         vm_mad: "{{ __kvm_node_probe.virt_type }}"
         cluster: "{{ kvm_node_cluster | default(none, true) }}"
         state: "{{ kvm_node_state }}"
-        reserved_memory_mb: "{{ kvm_node_reserved_memory_mb | default(none, true) }}"
+        reserved_memory_mb: "{{ none if kvm_node_reserved_memory_mb == 'auto' else kvm_node_reserved_memory_mb }}"
+        services: "{{ inventory_hostname | nebula.ha.node_services | combine({'extra': kvm_node_extra_reserved_memory_mb | int}) }}"
+        cpu_ratio: "{{ kvm_node_cpu_ratio }}"
         wait: "{{ kvm_node_wait_s }}"
       cpu: >-
         {{ __kvm_node_probe.cpu

@@ -14,6 +14,11 @@ __loopback_proxy_nearest: >-
 __loopback_proxy_files:
   /etc/haproxy/loopback.cfg: "{{ lookup('nebula.ha.template', 'loopback.cfg.j2') }}"
   /etc/systemd/system/nebula-loopback.service: "{{ lookup('nebula.ha.template', 'nebula-loopback.service.j2') }}"
+  # A drop-in, because a change of the unit restarts the proxy on all hosts at once.
+  /etc/systemd/system/nebula-loopback.service.d/nebula-oom.conf: |
+    # Written by nebula.ha.loopback_proxy: a host without memory loses backups and VMs first.
+    [Service]
+    OOMScoreAdjust=-500
 __loopback_proxy_oned_files:
   /etc/systemd/system/opennebula.service.d/nebula-loopback.conf: "{{ lookup('nebula.ha.template', 'opennebula.service.conf.j2') }}"
   /etc/systemd/system/nebula-loopback.service.d/nebula-ha-adoption.conf: "{{ lookup('nebula.ha.template', 'adoption.conf.j2') }}"

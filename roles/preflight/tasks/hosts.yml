@@ -57,6 +57,7 @@
   nebula.ha.preflight_machines:
     found: "{{ __preflight_all }}"
     ceph: "{{ __preflight_disks }}"
+    services: "{{ dict(__preflight_nodes | zip(__preflight_nodes | map('nebula.ha.node_services'))) }}"
     plans: "{{ __preflight_plans }}"
     surveys: "{{ __preflight_surveys }}"
     offers: "{{ dict(__preflight_queries | zip(__preflight_queries | map('extract', hostvars, ['__repository_offer']))) }}"
@@ -66,6 +67,8 @@
     disk_mb: "{{ preflight_disk_mb }}"
     clock_tolerance: "{{ preflight_clock_tolerance }}"
     responding: "{{ __preflight_responding if __preflight_silent else [] }}"
+  vars:
+    __preflight_nodes: "{{ 'nodes' | nebula.ha.staying }}"
   register: __preflight_machines # host_address reads its addresses, and the role one its absent hosts
   run_once: true
 

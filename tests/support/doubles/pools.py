@@ -26,15 +26,21 @@ class Node:
     probes: list[int] = field(default_factory=lambda: [MONITORED])
     reserved_mem: str = ""
     hostname: str = ""
+    # In KiB, and known only while the host is monitored.
+    memory: int = 0
+    template: dict[str, str] = field(default_factory=dict)
 
     def document(self) -> str:
         state = self.probes.pop(0) if len(self.probes) > 1 else self.probes[0]
         error = f"<ERROR><![CDATA[{MESSAGE}]]></ERROR>" if state == ERROR else ""
+        template = "".join(f"<{name}>{value}</{name}>" for name, value in self.template.items())
+        size = f"<TOTAL_MEM>{self.memory if state == MONITORED else 0}</TOTAL_MEM>"
+        share = f"<CLUSTER_ID>0</CLUSTER_ID><HOST_SHARE>{size}</HOST_SHARE>" if self.memory else ""
         return (
             f"<HOST><ID>{self.id}</ID><NAME>{escape(self.name)}</NAME><STATE>{state}</STATE>"
             f"<IM_MAD><![CDATA[{self.im_mad}]]></IM_MAD><VM_MAD><![CDATA[{self.vm_mad}]]></VM_MAD>"
             f"<CLUSTER>{self.cluster}</CLUSTER><VMS>{''.join(f'<ID>{vm}</ID>' for vm in self.vms)}</VMS>"
-            f"<TEMPLATE>{error}<HOSTNAME>{self.hostname}</HOSTNAME>"
+            f"{share}<TEMPLATE>{error}{template}<HOSTNAME>{self.hostname}</HOSTNAME>"
             f"<RESERVED_MEM>{self.reserved_mem}</RESERVED_MEM></TEMPLATE></HOST>"
         )
 
@@ -75,7 +81,10 @@ class Pools(ApiDispatcher):
     def _host_update(self, number: int, template: str, merge: int) -> int:
         assert merge == 1
         for key, value in attributes(template).items():
-            setattr(self._node(number), key.lower(), value)
+            if hasattr(self._node(number), key.lower()):
+                setattr(self._node(number), key.lower(), value)
+            else:
+                self._node(number).template[key] = value
         return number
 
     def _host_status(self, number: int, status: int) -> int:

@@ -71,7 +71,7 @@ def test_packet_limit_is_raised_without_a_restart(tmp_path: Path) -> None:
         ("old", "mariadb_variables", 2**30)
     ]
     options = configparser.ConfigParser()
-    options.read_string(*calls[0][2]["files"].values())
+    options.read_string(calls[0][2]["files"]["/etc/mysql/mariadb.conf.d/90-opennebula.cnf"])
     limits = [
         options.getint(program, "max_allowed_packet") for program in ("mariadbd", "mariadb-client", "mariadb-dump")
     ]

@@ -95,6 +95,10 @@ one_virtual_ip: 192.0.2.10
 # one_storage_subnet: 198.51.100.0/24
 # one_migration_subnet: 203.0.113.0/24
 
+# --- Capacity (docs/sizing.md) ---
+# vCPUs per hardware thread of a node.
+kvm_node_cpu_ratio: 4
+
 # --- VM high availability (docs/vm-ha.md) ---
 # act restarts VMs after a crash or a power loss, and those of a failed node once it is fenced. report only logs.
 vm_failover_mode: act

@@ -5,6 +5,7 @@ one_subnet: 192.0.2.0/24
 one_virtual_ip: 192.0.2.10
 one_bridge: br0
 vm_failover_mode: act
+kvm_node_cpu_ratio: 4
 one_vm_isolation: true
 one_allow_list: enforce
 one_networks:

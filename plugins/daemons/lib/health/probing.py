@@ -26,7 +26,7 @@ INTERVAL_S = 20.0
 SLOW_S = {
     **dict.fromkeys(("blocklist", "capacity", "ceph", "cephfs", "share"), 60.0),
     **dict.fromkeys(("certificate", "login", "names", "networks", "package", "web_interface"), 120.0),
-    **dict.fromkeys(("bonds", "conntrack", "raid"), 60.0),
+    **dict.fromkeys(("bonds", "conntrack", "memory", "raid"), 60.0),
     "scheduler": 120.0,
     **dict.fromkeys(("ceph_crashes", "clock", "image_sandboxes"), 300.0),
     "mail": 600.0,

@@ -11,7 +11,7 @@ from functools import partial
 
 from ....module_utils._api.client import MERGE, CallError, Client
 from ....module_utils._api.model import FailureKind, template_text
-from ....module_utils._placement.scheduler import ACTIVE, RUNNING, Guest
+from ....module_utils._placement.scheduler import ACTIVE, RUNNING, Guest, parse_nodes
 from ....module_utils._placement.vm_pool import BACKING_UP
 from ...lib import ssh
 from ...lib.journal import ERROR, WARNING, log
@@ -47,6 +47,8 @@ LOGIN_RETRY_S = 3.0
 MAX_REJECTIONS = 3
 LEFT_S = 600.0
 STATE_TIMEOUT_S = 5.0
+# From HostShare::test_compute, which names only the CPU if memory is short too.
+CPU_SHORTAGE = "Not enough CPU"
 POWEROFFS = (Action.CLAIM, Action.ABANDON, Action.RECORD_STOP, Action.STOP)
 CLAIMS = (Action.CLAIM, Action.ABANDON, Action.RESET)
 
@@ -149,9 +151,11 @@ class VmSteps:
             client.call("one.vm.action", "poweroff-hard", guest.id)
         elif action is Action.RESUME:
             client.call("one.vm.action", "resume", guest.id)
-        elif action in (Action.MOVE, Action.MOVE_STOPPED, Action.MIGRATE):
-            # Enforce the capacity, and keep the datastore.
-            client.call("one.vm.migrate", guest.id, target, action is Action.MIGRATE, True, -1, 0)
+        elif action in (Action.MOVE, Action.MOVE_STOPPED):
+            self._move(client, guest, target)
+        elif action is Action.MIGRATE:
+            # Live, enforce the capacity, and keep the datastore.
+            client.call("one.vm.migrate", guest.id, target, True, True, -1, 0)
         else:
             client.call("one.vm.recover", guest.id, RECOVERIES.get(action, SUCCESS))
         if action is Action.RESET and self._reaches(guest, RUNNING):
@@ -165,6 +169,18 @@ class VmSteps:
             # The VM leaves its state a moment after the call.
             self._reaches(guest, RUNNING)
             saved_images.delete_empty(self._oned, guest)
+
+    def _move(self, client: Client, guest: Guest, target: int) -> None:
+        """Move a VM that does not run, beyond the target's CPU limit if need be."""
+        try:
+            client.call("one.vm.migrate", guest.id, target, False, True, -1, 0)
+        except CallError as error:
+            # Without `enforce`, oned skips its checks of memory and NUMA nodes too (check_host in 6.10 and 7.4).
+            if not (error.refused and CPU_SHORTAGE in error.failure.detail):
+                raise
+            if not parse_nodes(self._oned.call("one.host.info", target))[0].lacks_only_cpu(guest):
+                raise
+            client.call("one.vm.migrate", guest.id, target, False, False, -1, 0)
 
     def _finish_stop(self, guest: Guest) -> None:
         """Declare a poweroff on a fenced node successful. Attempts are limited, because the node waits for them."""

@@ -51,14 +51,16 @@ class Planner:
             for guest in guests
         }
         residents = [guest for guest in self._residents if guest.id not in excluded]
-        plan = place(node, self._nodes, guests, residents=residents, groups=state.groups, avoid=excluded)
+        plan = place(
+            node, self._nodes, guests, residents=residents, groups=state.groups, avoid=excluded, overcommit=True
+        )
         self._nodes, self._residents = after(self._nodes, residents, plan)
         stalled = {
             guest: why
             for guest, cause in plan.causes.items()
             if cause != GROUP and (why := self._explain_storage(node, guest, (avoid or {}).get(guest.id, ())))
         }
-        return Plan(plan.moves, {**plan.stays, **stalled}, {**plan.causes, **dict.fromkeys(stalled, STORAGE)})
+        return replace(plan, stays={**plan.stays, **stalled}, causes={**plan.causes, **dict.fromkeys(stalled, STORAGE)})
 
     def _explain_storage(self, node: Node, guest: Guest, avoid: Collection[int]) -> str:
         """Return why a VM stays, if a node could take it but for its storage; otherwise an empty string."""
@@ -68,7 +70,7 @@ class Planner:
             for one in self._nodes
             if storage_uptime(guest, one, state) < 0 and one.id not in avoid and one.name not in state.disabled
         ]
-        for _guest, target in place(node, stalled, [guest]).moves if stalled else ():
+        for _guest, target in place(node, stalled, [guest], overcommit=True).moves if stalled else ():
             names = " and ".join(STORAGE_NAMES[kind] for kind in find_stalled_storage(guest, target, state))
             return f"needs {names}, which {target.name} cannot access, and no other node can take it"
         return ""

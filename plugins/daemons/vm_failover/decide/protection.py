@@ -233,6 +233,8 @@ class _Failure:
             yield "no_fencing", f"{ceph}runs on {name}, which has neither a BMC nor an armed watchdog"
         if self.plan.causes.get(guest) == CAPACITY:
             yield CAPACITY, f"would find too little spare capacity if {name} failed"
+        if guest in self.plan.cramped:
+            yield CAPACITY, f"would restart on a node without the memory for QEMU's overhead if {name} failed"
         if guest in self.plan.stays:
             yield self.plan.causes[guest], self.plan.stays[guest]
         if state.paused:

@@ -8,6 +8,7 @@ from typing import Any
 import pytest
 from ansible_collections.nebula.ha.plugins.filter.ceph_keyring import ceph_keyring
 from ansible_collections.nebula.ha.plugins.filter.ceph_layout import ceph_layout
+from ansible_collections.nebula.ha.plugins.filter.node_services import node_services
 from ansible_collections.nebula.ha.plugins.filter.setting import setting
 from ansible_collections.nebula.ha.plugins.module_utils._ceph.identity import derive_fsid, derive_key
 from ansible_collections.nebula.ha.plugins.module_utils._ceph.layout import IMPLIED
@@ -41,6 +42,11 @@ def test_ceph_layout_is_derived_from_the_inventory() -> None:
 @pytest.mark.parametrize(("name", "reserved"), [("one1", 1024 + 1536 + 3072 + 2400), ("one4", 3424), ("node", 1024)])
 def test_each_host_reserves_memory_for_the_daemons_that_it_runs(name: str, reserved: int) -> None:
     assert ceph_layout(build_context(one_ceph_osd_memory_mb="1000"), name)["reserved_memory_mb"] == reserved
+
+
+def test_node_of_a_cloud_without_ceph_needs_memory_for_its_other_services() -> None:
+    variables = build_context(groups={"frontends": ["one1"], "nodes": ["one1"]})
+    assert node_services(variables, "one1") == {"estimate": 1024 + 1536, "ceph": False}
 
 
 def test_next_host_replaces_a_removed_host_as_ceph_monitor_on_its_storage_address() -> None:

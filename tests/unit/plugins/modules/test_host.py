@@ -186,6 +186,20 @@ def test_hosts_reserved_memory_is_set_once_and_only_on_request(run: Run, auth: s
         assert oned.nodes[0].reserved_mem == "2048"
 
 
+def test_reserve_follows_the_size_that_the_first_probe_reports(run: Run, auth: str) -> None:
+    class Empty(Pools):
+        def _vmpool_infoextended(self, *_filter: int) -> str:
+            return "<POOL/>"
+
+        _vmgrouppool_info = _vmpool_infoextended
+
+    options = {"services": {"estimate": 1024, "ceph": False, "extra": 0}, "cpu_ratio": 4}
+    with Empty(nodes=[Node(0, "kvm1", probes=[INIT], memory=2**28)], probes=[INIT, MONITORED]) as oned:
+        assert run_module(run, oned.port, auth, **options)["changed"]
+        assert (oned.nodes[0].reserved_mem, oned.nodes[0].template["RESERVED_CPU"]) == (str(31232 * 1024), "-300%")
+        assert not run_module(run, oned.port, auth, **options)["changed"]
+
+
 def test_batch_of_hosts_is_registered_before_waiting_with_errors_per_host(run: Run, auth: str) -> None:
     hosts: list[dict[str, Any]] = [{"name": f"kvm{number}"} for number in range(20)]
     hosts[0]["cluster"], hosts[1]["wait"], hosts[3]["vm_mad"] = "missing", 0.5, "kvm"

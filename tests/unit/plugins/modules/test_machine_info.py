@@ -17,7 +17,7 @@ from tests.support.ports import free_port
 from .conftest import Run
 
 # These probes depend on the machine that runs the tests.
-LOCAL = {"raid", "bonds", "smart", "clock"}
+LOCAL = {"raid", "bonds", "smart", "clock", "memory"}
 
 
 def test_host_without_roles_probes_only_its_addresses(run: Run) -> None:
