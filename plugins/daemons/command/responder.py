@@ -36,14 +36,8 @@ def _read_stored(store: Store) -> dict[str, Any]:
         if entry:
             age, changed = round(now.time - entry.began.time, 1), entry.began.services != now.services
             found[name] = {"result": entry.result, "age": age, "services_changed": changed}
-    # The hosts' surveys are compared with each other, so they must be of the same moment.
     if published.PROBE in found:
-        values = published.read_published()
-        found[published.PROBE] = {
-            "result": values and {**values, "failure": None},
-            "age": 0.0,
-            "services_changed": False,
-        }
+        found[published.PROBE] = {"result": published.read_result(), "age": 0.0, "services_changed": False}
     return {"stored": found}
 
 

@@ -16,6 +16,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from typing import Any, NamedTuple
 
+from ...module_utils._gray import published
 from ...module_utils._health.probes import ProbeError, reason
 from ...module_utils._monitoring.config import DIRECTORY
 from ..lib import events, resident
@@ -91,6 +92,8 @@ class Exporter(ThreadingHTTPServer):
             return unavailable("nebula-probes has no results")
         if time.monotonic() - results["probed"] > STALE_S:
             return unavailable("the results of nebula-probes are outdated")
+        if current := published.read_result():
+            results["looks"][published.PROBE] = current
         recorded = [asdict(event) for event in events.read(self._config.events)]
         return Response(json.dumps({"looks": results["looks"], "events": recorded}), JSON)
 

@@ -164,8 +164,8 @@ def evaluate_cloud(
     machines = [separate_timeouts(host) for host in machines]
     view = View(cloud, machines, zone, now, zone_failure, KINDS)
     found = [problem for checks in CHECKS for check in checks.problems for problem in check(view)]
-    suspects = gray.find_suspects(view)
-    problems = tuple(gray.put_causes_first(view, suspects, _in_order(_drop_secondary(found))))
+    faults = gray.find_faults(view)
+    problems = tuple(gray.put_causes_first(view, faults, _in_order(_drop_secondary(found))))
     state = Health.of(problem.kind.severity for problem in problems)
     # None means that the package is not installed. An empty string means that there is no probe result.
     versions = [host.value("package", "version", "") for host in view.of("frontends")]
@@ -193,7 +193,7 @@ def evaluate_cloud(
         machines=tuple(_evaluate_host(view, host, problems) for host in machines),
         zone=zone,
         problems=problems,
-        protection=gray.discount_protection(view, suspects, protection(view)),
+        protection=gray.discount_protection(view, faults, protection(view)),
         backups=backup.summary(view),
         gateways=gateway.summary(view),
         not_set_up=tuple(name for name in NOT_SET_UP if not cloud.settings.get(f"has_{name}", True)),

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
-from typing import Any
+from typing import Any, NamedTuple
 
 from ..._gray.diagnosis import diagnose
 from ..._gray.model import MANAGEMENT, Part, Survey, Suspect, Symptom
@@ -65,13 +65,20 @@ def probe_gray(_options: probes.Options) -> probes.ProbeValues | None:
     return read_published()
 
 
-def find_suspects(view: View) -> list[Suspect]:
-    """Return the current suspects, and those that are still worked around. A stopped OSD cannot be measured."""
+class Fault(NamedTuple):
+    """A suspect. One that is not `current` is still worked around, though it is repaired or cannot be measured."""
+
+    suspect: Suspect
+    current: bool = True
+
+
+def find_faults(view: View) -> list[Fault]:
+    """Return the faults that the surveys show, and those against which a host takes measures."""
     surveys = {host.name: one for host in view.machines if (one := Survey.parse(host.value(PROBE, "survey")))}
-    found = {one.key: one for one in diagnose(view.cloud.settings.get("networks", {}), surveys)}
+    found = {one.key: Fault(one) for one in diagnose(view.cloud.settings.get("networks", {}), surveys)}
     for host in view.machines:
         for one in map(Suspect.from_dict, host.value(PROBE, "suspects", ())):
-            found.setdefault(one.key, one)
+            found.setdefault(one.key, Fault(one, current=False))
     return list(found.values())
 
 
@@ -84,10 +91,11 @@ def _describe_measures(view: View, suspect: Suspect) -> str:
     return f" Until it has worked for a while: {clauses}." if clauses else ""
 
 
-def report(view: View, suspect: Suspect) -> Problem:
-    """Return the problem of a suspect."""
+def _report(view: View, fault: Fault) -> Problem:
+    suspect = fault.suspect
     host = None if suspect.part is Part.NETWORK else view.by_name.get(suspect.hosts[0])
-    message = suspect.describe() + _describe_measures(view, suspect)
+    message = suspect.describe() + ("" if fault.current or suspect.disk else " That has ceased for now.")
+    message += _describe_measures(view, suspect)
     if suspect.disk:
         problem = view.problem("disk_slow", host, "ceph_hosts", message, device=suspect.disk.device)
     else:
@@ -107,11 +115,12 @@ def _carries_storage(view: View, suspect: Suspect) -> bool:
     return suspect.part is Part.DISK or network in suspect.networks
 
 
-def _explains(view: View, suspect: Suspect, problem: Problem) -> bool:
+def _explains(view: View, fault: Fault, problem: Problem) -> bool:
+    suspect = fault.suspect
     own, code = problem.machine in suspect.hosts, problem.code
     host = view.by_name.get(problem.machine or "")
-    # Another host that is down is a second failure.
-    if host and not host.reached and not (own and MANAGEMENT in suspect.networks):
+    # A host that is down is a second failure, unless its own link hides it right now.
+    if host and not host.reached and not (own and fault.current and MANAGEMENT in suspect.networks):
         return False
     if _carries_storage(view, suspect):
         slow = code == "ceph_warning" and any(name in problem.sentence for name in CEPH_EFFECTS)
@@ -120,21 +129,21 @@ def _explains(view: View, suspect: Suspect, problem: Problem) -> bool:
     return MANAGEMENT in suspect.networks and (code in MANAGEMENT_EFFECTS or (own and code in STOPPED_SERVICES))
 
 
-def put_causes_first(view: View, suspects: Sequence[Suspect], problems: Sequence[Problem]) -> Iterator[Problem]:
+def put_causes_first(view: View, faults: Sequence[Fault], problems: Sequence[Problem]) -> Iterator[Problem]:
     """Yield each suspect with its effects, and then the other problems. An effect's own remedy could do harm."""
-    for suspect in suspects:
-        yield report(view, suspect)
-        effects = [one for one in problems if _explains(view, suspect, one)]
-        problems = [one for one in problems if one not in effects]
-        yield from (replace(one, next_step=EFFECT_STEP, effect_of=suspect.key) for one in effects)
+    for fault in faults:
+        yield _report(view, fault)
+        effects = (one for one in problems if _explains(view, fault, one))
+        yield from (replace(one, next_step=EFFECT_STEP, effect_of=fault.suspect.key) for one in effects)
+        problems = [one for one in problems if not _explains(view, fault, one)]
     yield from problems
 
 
-def discount_protection(view: View, suspects: Sequence[Suspect], entry: Mapping[str, Any] | None) -> Any:
+def discount_protection(view: View, faults: Sequence[Fault], entry: Mapping[str, Any] | None) -> Any:
     """Return the report's entry on VM protection. A failover may need the very link or disk that is faulty."""
     if not entry or not entry["protected"]:
         return entry
-    if not any(MANAGEMENT in one.networks or _carries_storage(view, one) for one in suspects):
+    if not any(MANAGEMENT in one.networks or _carries_storage(view, one) for one, _current in faults):
         return entry
     reason = "may not survive a further failure while a link or disk is faulty"
     doubt = {"state": UNPROTECTED, "cause": "fault", "reason": reason, "remedy": EFFECT_STEP, "fencing": ()}

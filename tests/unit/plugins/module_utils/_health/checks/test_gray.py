@@ -113,6 +113,13 @@ def test_another_dead_host_is_a_second_failure():
     assert "power" in dead["next_step"]
 
 
+def test_host_that_dies_behind_a_detour_is_a_second_failure():
+    cut = Suspect(Part.PATH, HOSTS[:2], Symptom.CUT, ("management",)).as_dict()
+    detour = probe_returns("node1", "gray", done={"detour": "traffic goes through lb1"}, suspects=[cut])
+    fault, dead = evaluate(detour, unreachable("node2"))["problems"]
+    assert "on node1, traffic goes through lb1" in fault["sentence"] and "power" in dead["next_step"]
+
+
 def test_migration_network_explains_nothing():
     health = evaluate(measures(LOSSY, *OWN, network="migration"), unreachable("node1"))
     assert [one.get("effect_of") for one in health["problems"]] == [None, None]
@@ -126,5 +133,7 @@ def test_no_vm_counts_as_protected_during_a_fault():
         "down": 0,
         "vms": [{"state": "protected"}],
     }
-    found = gray.discount_protection(None, [Suspect(Part.LINK, ("a",), Symptom.LOSS, ("management",))], entry)
+    found = gray.discount_protection(
+        None, [gray.Fault(Suspect(Part.LINK, ("a",), Symptom.LOSS, ("management",)))], entry
+    )
     assert (found["protected"], found["vms"][0]["state"], "protected" in found["sentence"]) == (0, "unprotected", False)
