@@ -35,6 +35,6 @@ def read_published() -> dict[str, Any] | None:
 
 
 def read_result() -> dict[str, Any] | None:
-    """Return the probe's result as of now, in place of a stored one: the hosts' surveys are compared with each other."""
+    """Return the probe's present result, to replace a stored one: surveys are compared with each other."""
     values = read_published()
     return values and {**values, "failure": None}
