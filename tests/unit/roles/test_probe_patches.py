@@ -93,6 +93,16 @@ def test_forecast_is_reused_until_it_expires(ruby, tmp_path):
     assert [new == old for new, old in zip(ruby(PROBE), first, strict=True)] == [False, True]
 
 
+def test_probe_renews_only_the_ten_oldest_forecasts(ruby, tmp_path):
+    (tmp_path / "cache").mkdir()
+    for number in range(25):
+        (tmp_path / f"cache/{number}").write_text("old")
+        os.utime(tmp_path / f"cache/{number}", (0, 100 - number))
+    probe = PROBE.replace("[1, 2]", "(0...25)")
+    assert [forecast != "old" for forecast in ruby(probe)] == [False] * 15 + [True] * 10
+    assert [forecast != "old" for forecast in ruby(probe)] == [False] * 5 + [True] * 20
+
+
 def test_forecast_is_reported_without_a_usable_cache(ruby, tmp_path):
     (tmp_path / "cache").touch()
     assert [forecast[0] for forecast in ruby(PROBE)] == ["1", "2"]

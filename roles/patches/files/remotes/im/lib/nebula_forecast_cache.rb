@@ -9,11 +9,14 @@ module NebulaForecastCache
 
     DIRECTORY = '/var/run/one/nebula-forecasts'
     MAX_AGE_S = 300
+    # The probe reports on no VM until it has all forecasts, and those of VMs that arrived together expire together.
+    MAX_RENEWALS = 10
 
     # Once per probe, which also removes the forecasts of VMs that have left the node. Returns the earlier paths.
     def self.expire
-        @expire ||= Dir.glob("#{DIRECTORY}/*").each do |path|
-            FileUtils.rm_f(path) if (Time.now - File.mtime(path)).abs > MAX_AGE_S
+        @expire ||= Dir.glob("#{DIRECTORY}/*").tap do |paths|
+            ages = paths.to_h {|path| [path, (Time.now - File.mtime(path)).abs] }
+            ages.max_by(MAX_RENEWALS, &:last).each {|path, age| FileUtils.rm_f(path) if age > MAX_AGE_S }
         end
     end
 
