@@ -38,6 +38,19 @@ def select_prefix(guest: Guest, disk: Disk) -> str:
     return {VIRTIO: "vd", SCSI: "sd", SATA: "sd", IDE: "hd"}[disk.bus]
 
 
+def select_features(guest: Guest) -> dict[str, str]:
+    """Return the VM's FEATURES. The KVM driver's defaults fill in the others."""
+    features = {"LOCALTIME": "YES" if guest.local_time else "NO"}
+    # Without Hyper-V's timers Windows loads the host when idle, and its watchdogs stop it when a vCPU stalls.
+    if guest.windows in (Windows.VISTA, Windows.CURRENT):
+        features["HYPERV"] = "YES"
+    # oned deals the threads out to the VirtIO disks in turn, and gives the next one to the only SCSI controller.
+    buses = [disk.bus for disk in guest.disks]
+    if any(disk.threaded and disk.bus in (VIRTIO, SCSI) for disk in guest.disks):
+        features["IOTHREADS"] = str(buses.count(VIRTIO) + (SCSI in buses))
+    return features
+
+
 def fit(guest: Guest, request: Request) -> Guest:
     """Return the guest with the hardware that it will find."""
     uefi = request.firmware == "uefi" if request.firmware else guest.uefi

@@ -59,6 +59,8 @@ class Disk:
     gzipped: bool = False
     # The least number of files into which the disk is split, or 0 if it is not.
     chunks: int = 0
+    # Whether the disk has an I/O thread of its own.
+    threaded: bool = False
 
 
 @dataclass(frozen=True)

@@ -324,7 +324,7 @@ def build_template(plan: Plan, images: Sequence[int], mark: str) -> str:
         ("MEMORY", str(guest.memory_mb)),
         ("OS", {key: value for key, value in system.items() if value}),
         ("GRAPHICS", {"TYPE": "VNC", "LISTEN": "0.0.0.0"}),  # noqa: S104 - the web hosts connect to the console
-        ("FEATURES", {"LOCALTIME": "YES" if guest.local_time else "NO"}),
+        ("FEATURES", hardware.select_features(guest)),
     ]
     for disk, image in zip(guest.disks, images):
         drive = {"IMAGE_ID": str(image), "DEV_PREFIX": hardware.select_prefix(guest, disk), "SERIAL": disk.serial}

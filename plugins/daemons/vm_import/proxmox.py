@@ -34,7 +34,7 @@ NIC_MODELS = (VIRTIO, "e1000", "e1000e", "rtl8139", "vmxnet3", "pcnet", "ne2k_pc
 ANY_NIC_MODEL = r"(virtio|e1000|i825|ne2k|pcnet|rtl8139|vmxnet3)[\w-]*"
 # The settings that are read here, with the properties that are. All others are reported as left out.
 READ = {
-    r"(ide|sata|scsi|virtio)\d+": "file|volume|format|size|media|serial",
+    r"(ide|sata|scsi|virtio)\d+": "file|volume|format|size|media|serial|iothread",
     r"net\d+": f"{ANY_NIC_MODEL}|model|macaddr|bridge|tag|link_down|firewall|trunks",
     "machine": "type",
     "memory": "current",
@@ -92,6 +92,7 @@ def _read_disk(label: str, bus: str, options: Mapping[str, str]) -> Disk:
         options.get("format", ""),
         int(size[1]) * 1024 ** " KMGT".index(size[2] or " ") if size else 0,
         unquote(options.get("serial", "")),
+        threaded=options.get("iothread") in TRUE,
     )
 
 

@@ -189,3 +189,22 @@ def test_unknown_proxmox_settings_are_listed_without_secrets():
 def test_disk_keeps_a_serial_number_that_oned_passes_on_as_text(serial, kept):
     template, notes = build(f"virtio0: local:a,serial={serial}\n")
     assert (read(template, "DISK/SERIAL"), "serial number" in notes) == (kept, not kept)
+
+
+@pytest.mark.parametrize(("system", "expected"), [("win11", ["YES"]), ("wvista", ["YES"]), ("wxp", []), ("l26", [])])
+def test_windows_from_vista_on_gets_the_enlightenments(system, expected):
+    assert list(filter(None, read(build(f"virtio0: local:a\nostype: {system}\n")[0], "FEATURES/HYPERV"))) == expected
+
+
+@pytest.mark.parametrize(
+    ("disks", "expected"),
+    [
+        ("virtio0: local:a,iothread=1\nvirtio1: local:b,iothread=1\nscsi0: local:c,iothread=1", ["3"]),
+        ("scsi0: local:a,iothread=1\nscsi1: local:b,iothread=1", ["1"]),
+        ("virtio0: local:a,iothread=0", []),
+        ("sata0: local:a,iothread=1", []),
+    ],
+)
+def test_disks_keep_their_io_threads(disks, expected):
+    template = build(f"{disks}\nscsihw: virtio-scsi-single\n")[0]
+    assert list(filter(None, read(template, "FEATURES/IOTHREADS"))) == expected
