@@ -55,6 +55,12 @@ options:
         type: list
         elements: str
         default: []
+      features:
+        description: The CPU features that VMs can use on the node. V(auto) adds those that spare guests a mitigation.
+        type: list
+        elements: str
+        default: []
+        version_added: 0.9.0
       vendor:
         description: The vendor of the node's CPU.
         type: str
@@ -149,6 +155,7 @@ def survey(client: Client, entries: Sequence[Dict[str, Any]]) -> Survey:
                 entry["vendor"],
                 entry["error"],
                 joining=current.get(entry["name"]) != name,
+                features=tuple(entry["features"]),
             )
             for entry in entries
             if target[entry["name"]] == name
@@ -199,6 +206,7 @@ def main() -> None:
                     "cluster": {"type": "str"},
                     "model": {"type": "str", "default": "auto"},
                     "models": {"type": "list", "elements": "str", "default": []},
+                    "features": {"type": "list", "elements": "str", "default": []},
                     "vendor": {"type": "str", "default": ""},
                     "error": {"type": "str", "default": ""},
                 },

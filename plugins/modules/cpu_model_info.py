@@ -55,6 +55,10 @@ cpu:
       description: The names of the models.
       type: list
       elements: str
+    features:
+      description: The CPU features that VMs can use. Empty under emulation.
+      type: list
+      elements: str
     vendor:
       description: The vendor of the CPU. Empty under emulation.
       type: str
@@ -67,7 +71,11 @@ import os
 from typing import List, Tuple
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils._system.libvirt_cpu import LibvirtError, probe_models
+from ansible_collections.nebula.ha.plugins.module_utils._system.libvirt_cpu import (
+    LibvirtError,
+    probe_features,
+    probe_models,
+)
 
 KVM_DEVICE = "/dev/kvm"
 # libvirt probes QEMU during the first call after an installation or update.
@@ -94,9 +102,10 @@ def main() -> None:
 
     try:
         vendor, models = probe_models(virsh, virt_type)
-        cpu = {"vendor": vendor, "models": models, "error": ""}
+        features = probe_features(virsh, virt_type) if virt_type == "kvm" else []
+        cpu = {"vendor": vendor, "models": models, "features": features, "error": ""}
     except LibvirtError as error:
-        cpu = {"vendor": "", "models": [], "error": str(error)}
+        cpu = {"vendor": "", "models": [], "features": [], "error": str(error)}
     module.exit_json(changed=False, virt_type=virt_type, cpu=cpu)
 
 

@@ -19,18 +19,30 @@ KEYWORDS = {
 }
 # Repeats MODEL inside CPU_MODEL, so that a model that an operator has set or edited can be told from ours.
 MARKER = "NEBULA_HA"
+# The same for FEATURES.
+FEATURES_MARKER = "NEBULA_HA_FEATURES"
 
 # Best first. AMD's models lead because an AMD CPU may also run Intel's, but not the reverse. Variants with TSX and
 # EPYC-Rome with XSAVES are avoided where libvirt has others, because microcode and kernel updates disable both.
+# Icelake-Server-v7 has TSX. Icelake-Server-noTSX, which is v2, hides the CPU's immunities, unlike Cascadelake's.
 X86_64_V3 = (
     *("EPYC-Turin", "EPYC-Genoa", "EPYC-Milan", "EPYC-Rome-v4", "EPYC-Rome", "EPYC-IBPB", "EPYC"),
-    *("GraniteRapids", "SapphireRapids", "Icelake-Server-noTSX", "Cascadelake-Server-noTSX"),
+    *("GraniteRapids", "SapphireRapids", *(f"Icelake-Server-v{version}" for version in (6, 5, 4, 3))),
+    *("Cascadelake-Server-v5", "Cascadelake-Server-noTSX", "Icelake-Server-noTSX"),
     *("Skylake-Server-noTSX-IBRS", "SierraForest", "Skylake-Client-noTSX-IBRS"),
     *("Broadwell-noTSX-IBRS", "Broadwell-noTSX", "Haswell-noTSX-IBRS", "Haswell-noTSX"),
 )
 X86_64_V2 = (
     *("IvyBridge-IBRS", "IvyBridge", "SandyBridge-IBRS", "SandyBridge"),
     *("Westmere-IBRS", "Westmere", "Nehalem-IBRS", "Nehalem"),
+)
+# The models that tell a guest that the CPU is immune to Meltdown, L1TF and MDS.
+IMMUNE = ("GraniteRapids", "SapphireRapids", "SierraForest", "Icelake-Server-v", "Cascadelake-Server")
+# What lets a guest on Intel drop a mitigation, or use a cheaper one (QEMU's docs/system/cpu-models-x86.rst.inc).
+# Features that depend on the kernel's setting for TSX are left out.
+MITIGATION_FEATURES = (
+    *("arch-capabilities", "rdctl-no", "ibrs-all", "mds-no", "pschange-mc-no"),
+    *("md-clear", "spec-ctrl", "ssbd", "stibp", "pcid"),
 )
 
 
@@ -45,6 +57,8 @@ class Node:
     # Why `models` is unknown.
     error: str = ""
     joining: bool = False
+    # The CPU features that VMs can use.
+    features: Tuple[str, ...] = ()
 
 
 @dataclass(frozen=True)
@@ -77,6 +91,13 @@ def select_best(nodes: Sequence[Node]) -> str:
     return next(shared, "") if nodes else ""
 
 
+def select_features(nodes: Sequence[Node]) -> str:
+    """Return the mitigation features that all nodes share, if they all have Intel CPUs."""
+    if not nodes or any(node.vendor != "Intel" for node in nodes):
+        return ""
+    return ",".join(name for name in MITIGATION_FEATURES if all(name in node.features for node in nodes))
+
+
 def plan_cluster(cluster: Cluster, nodes: Sequence[Node]) -> Plan:
     """Plan one cluster. A model name in any node's setting wins over `none`, and `none` over `auto`."""
     plan = Plan(cluster.cpu_model)
@@ -93,13 +114,17 @@ def plan_cluster(cluster: Cluster, nodes: Sequence[Node]) -> Plan:
             node.name: _describe_lack(cluster, node, named[0], probed) for node in _lacking(probed, named[0])
         }
         wanted = None if plan.errors else named[0]
+    elif named and any(_list_missing(cluster.cpu_model, node) for node in probed):
+        wanted = current
     elif NONE in settings and not named:
         if current and cluster.cpu_model.get(MARKER) == current:
-            plan.cpu_model = {key: value for key, value in cluster.cpu_model.items() if key not in ("MODEL", MARKER)}
+            plan.cpu_model = _without_ours(cluster.cpu_model)
             plan.messages.append(f"New CPU model for VMs in the cluster {cluster.name}: QEMU's default.")
         return plan
     elif not (current or cluster.evc_mode or cluster.driver_default):
         wanted = select_best(probed)
+    elif not (named or cluster.evc_mode or cluster.others) and probed == list(nodes):
+        plan.messages += _advise_immune(cluster, select_best(nodes))
     if wanted is not None:
         _adopt(plan, cluster, nodes, wanted, explicit=bool(named))
     _check_nodes(plan, cluster, nodes)
@@ -110,6 +135,35 @@ def _normalize(setting: str, nodes: Sequence[Node]) -> str:
     """Return AUTO, NONE, or a model name in libvirt's spelling."""
     spellings = {model.lower(): model for node in nodes for model in node.models}
     return {**spellings, **KEYWORDS}.get(setting.strip().lower(), setting.strip())
+
+
+def _own_features(cpu_model: Vector) -> List[str]:
+    """Return the FEATURES, unless an operator has set or edited them."""
+    features = cpu_model.get("FEATURES", "")
+    return features.split(",") if features and features == cpu_model.get(FEATURES_MARKER) else []
+
+
+def _list_missing(cpu_model: Vector, node: Node) -> List[str]:
+    return [name for name in _own_features(cpu_model) if name not in node.features]
+
+
+def _without_ours(cpu_model: Vector) -> Vector:
+    ours = ("MODEL", MARKER, FEATURES_MARKER, *(["FEATURES"] if _own_features(cpu_model) else []))
+    return {key: value for key, value in cpu_model.items() if key not in ours}
+
+
+def _advise_immune(cluster: Cluster, best: str) -> List[str]:
+    """Recommend a better model than an earlier release has selected. Only the operator changes a cluster's model."""
+    current = cluster.cpu_model.get("MODEL", "")
+    if cluster.cpu_model.get(MARKER) != current or "FEATURES" in cluster.cpu_model or current not in X86_64_V3:
+        return []
+    if current.startswith(IMMUNE) or not best.startswith(IMMUNE):
+        return []
+    message = (
+        f"With the CPU model {current}, guests in the cluster {cluster.name} turn on mitigations that its CPUs do not "
+        f"need. Set {VARIABLE}: {best}; a VM gets it at its next power-on. To keep the model, set it to {current}."
+    )
+    return [message]
 
 
 def _lacking(nodes: Sequence[Node], model: str) -> List[Node]:
@@ -139,7 +193,11 @@ def _adopt(plan: Plan, cluster: Cluster, nodes: Sequence[Node], model: str, expl
             f"at its next power-on. To keep qemu64, set {VARIABLE}: none."
         )
     else:
-        plan.cpu_model = {**cluster.cpu_model, "MODEL": model, MARKER: model}
+        plan.cpu_model = {**_without_ours(cluster.cpu_model), "MODEL": model, MARKER: model}
+        # A named model gets no features, because it may be meant for older nodes that will join.
+        features = "" if explicit or "FEATURES" in plan.cpu_model else select_features(nodes)
+        if features:
+            plan.cpu_model = {**plan.cpu_model, "FEATURES": features, FEATURES_MARKER: features}
         plan.messages.append(
             f"New CPU model for VMs in the cluster {cluster.name}: {model}."
             + (" A VM gets it at its next power-on." if cluster.has_vms else "")
@@ -157,6 +215,17 @@ def _check_nodes(plan: Plan, cluster: Cluster, nodes: Sequence[Node]) -> None:
             plan.errors.setdefault(node.name, _describe_lack(cluster, node, model, probed))
         elif node.name not in plan.errors:
             plan.messages.append(f"Warning: {_describe_lack(cluster, node, model, probed)}")
+    for node in (node for node in probed if model in node.models):
+        if lacks := _list_missing(plan.cpu_model, node):
+            message = (
+                f"{node.name} lacks the CPU features {', '.join(lacks)}, so VMs of the cluster {cluster.name} could "
+                f"not start on it or migrate to it. Update its microcode, move it to another cluster "
+                f"(kvm_node_cluster), or set {VARIABLE}: {select_best(probed)} and power-cycle any running VMs."
+            )
+            if node.joining:
+                plan.errors.setdefault(node.name, message)
+            else:
+                plan.messages.append(f"Warning: {message}")
     vendors = sorted({node.vendor for node in nodes if node.vendor})
     if len(vendors) > 1:
         groups = (f"{vendor}: {', '.join(node.name for node in nodes if node.vendor == vendor)}" for vendor in vendors)

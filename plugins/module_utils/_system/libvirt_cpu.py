@@ -56,3 +56,15 @@ def probe_models(virsh: Virsh, virt_type: str) -> Tuple[str, List[str]]:
         for model in models
         if model == PASSTHROUGH or re.search(r"-v\d+$", model) or passes_start_check(virsh, model)
     ]
+
+
+def probe_features(virsh: Virsh, virt_type: str) -> List[str]:
+    """Return the CPU features that VMs can use and migrate with, or none if libvirt cannot tell.
+
+    `virsh domcapabilities` lists only those that differ from some model, so libvirt has to expand that.
+    """
+    options = ["--virttype", virt_type, "--arch", "x86_64"]
+    _status, capabilities, _error = virsh(["domcapabilities", *options], "")
+    expand = ["hypervisor-cpu-baseline", *options, "--features", "--migratable", "--file", "/dev/stdin"]
+    status, output, _error = virsh(expand, capabilities) if capabilities else (1, "", "")
+    return [] if status else re.findall(r"<feature policy='require' name='([\w.-]+)'/>", output)

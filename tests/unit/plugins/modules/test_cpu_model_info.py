@@ -23,11 +23,16 @@ MODELS = """
   <model usable='no' vendor='AMD'>EPYC</model><blockers model='EPYC'><feature name='sse4a'/></blockers>
   <model usable='unknown'>Dhyana</model>
 """
+BASELINE = """<cpu mode='custom' match='exact'>
+  <feature policy='require' name='md-clear'/>
+  <feature policy='disable' name='mpx'/>
+</cpu>"""
 VIRSH = f"""#!/bin/sh
 case "$3 $5" in
 "domcapabilities kvm") echo "{CAPABILITIES.format(passthrough="yes", models=MODELS)}";;
 "domcapabilities qemu") echo "{CAPABILITIES.format(passthrough="no", models=MODELS)}";;
 "hypervisor-cpu-compare kvm") grep -q '>Westmere<';;
+"hypervisor-cpu-baseline kvm") grep -q host-model && echo "{BASELINE}";;
 "cpu-compare /dev/stdin") grep -q '>Haswell-noTSX<';;
 *) exit 2;;
 esac
@@ -48,14 +53,20 @@ def test_cpu_model_listed_as_usable_is_dropped_if_libvirt_would_not_start_a_vm_w
     virsh.with_name("kvm").touch()
     result = run("cpu_model_info")
     models = ["Westmere", "Westmere-v1", "Haswell-noTSX", "host-passthrough"]
-    assert (result["virt_type"], result["cpu"]) == ("kvm", {"vendor": "Intel", "models": models, "error": ""})
+    assert (result["virt_type"], result["cpu"]) == (
+        "kvm",
+        {"vendor": "Intel", "models": models, "features": ["md-clear"], "error": ""},
+    )
 
 
 @pytest.mark.usefixtures("virsh")
 def test_node_without_kvm_reports_no_cpu_vendor_and_all_usable_models(run):
     result = run("cpu_model_info")
     models = ["Westmere", "Westmere-v1", "Haswell-noTSX", "Icelake-Server-noTSX"]
-    assert (result["virt_type"], result["cpu"]) == ("qemu", {"vendor": "", "models": models, "error": ""})
+    assert (result["virt_type"], result["cpu"]) == (
+        "qemu",
+        {"vendor": "", "models": models, "features": [], "error": ""},
+    )
 
 
 @pytest.mark.parametrize(

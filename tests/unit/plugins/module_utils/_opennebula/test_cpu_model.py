@@ -114,3 +114,44 @@ def test_setting_none_removes_the_managed_cpu_model_but_keeps_the_operators(sett
     edited = {**managed_model("Westmere"), "MODEL": "Haswell"}
     plans = [plan_cluster(replace(NEW, cpu_model=found), nodes) for found in ({}, managed_model("Westmere"), edited)]
     assert [(plan.cpu_model, plan.errors) for plan in plans] == [({}, {}), ({}, {}), (edited, {})]
+
+
+# Ice Lake with the libvirt of Debian 13, and of Debian 12, which has no versioned models and insists on MPX.
+VERSIONED = replace(ICELAKE, models=(*ICELAKE.models, *(f"Icelake-Server-v{number}" for number in range(1, 8))))
+WITHOUT_MPX = replace(HASWELL, features=("arch-capabilities", "rdctl-no", "md-clear", "taa-no", "avx512f"))
+FEATURES = "arch-capabilities,rdctl-no,md-clear"
+WITH_FEATURES = {**managed_model("Haswell-noTSX"), "FEATURES": FEATURES, "NEBULA_HA_FEATURES": FEATURES}
+OLDER = replace(HASWELL, name="older", features=("md-clear",))
+
+
+def test_ice_lake_gets_the_newest_model_without_tsx():
+    assert plan_cluster(NEW, [VERSIONED]).cpu_model == managed_model("Icelake-Server-v6")
+
+
+def test_new_cluster_gets_the_mitigation_features_that_all_nodes_share():
+    assert plan_cluster(NEW, [WITHOUT_MPX]).cpu_model == WITH_FEATURES
+    assert plan_cluster(NEW, [WITHOUT_MPX, OLDER]).cpu_model["FEATURES"] == "md-clear"
+    assert "FEATURES" not in plan_cluster(NEW, [replace(MILAN, features=WITHOUT_MPX.features)]).cpu_model
+    assert plan_cluster(replace(NEW, cpu_model={"FEATURES": "vmx"}), [WITHOUT_MPX]).cpu_model["FEATURES"] == "vmx"
+
+
+def test_node_without_the_features_joins_only_once_the_model_is_named():
+    cluster = replace(RUNNING, cpu_model=WITH_FEATURES)
+    plan = plan_cluster(cluster, [registered(WITHOUT_MPX), OLDER])
+    assert plan.cpu_model == WITH_FEATURES
+    assert "lacks the CPU features arch-capabilities, rdctl-no," in plan.errors["older"]
+    assert "kvm_node_cpu_model: Haswell-noTSX" in plan.errors["older"]
+    named = registered(WITHOUT_MPX, "Haswell-noTSX")
+    assert plan_cluster(cluster, [named]).cpu_model == WITH_FEATURES
+    plan = plan_cluster(cluster, [named, OLDER])
+    assert (plan.cpu_model, plan.errors) == (managed_model("Haswell-noTSX"), {})
+    assert plan_cluster(cluster, [registered(WITHOUT_MPX, "none")]).cpu_model == {}
+
+
+def test_running_cluster_keeps_its_model_and_is_told_of_a_better_one():
+    cluster = replace(RUNNING, cpu_model=managed_model("Icelake-Server-noTSX"))
+    plan = plan_cluster(cluster, [registered(VERSIONED)])
+    assert plan.cpu_model == cluster.cpu_model
+    assert "Set kvm_node_cpu_model: Icelake-Server-v6;" in plan.messages[0]
+    assert plan_cluster(cluster, [registered(VERSIONED, "Icelake-Server-noTSX")]).messages == []
+    assert plan_cluster(replace(cluster, cpu_model={"MODEL": "Haswell-noTSX"}), [registered(VERSIONED)]).messages == []
