@@ -9,6 +9,18 @@
   register: __frontend_resumed
   failed_when: false # the next task acts on it
 
+# Whether it worked before is unknown. If it did not, the repeated update finds that out, and is kept.
+- name: Check the web interface of an unfinished update
+  when: __frontend_serves_web and __frontend_resumed.msg is not defined
+  any_errors_fatal: false
+  block:
+    - name: Check the updated web interface
+      ansible.builtin.import_tasks: steps/parts/web.yml
+  rescue:
+    - name: Record that the unfinished update has failed
+      ansible.builtin.set_fact:
+        __frontend_resumed: {msg: "{{ ansible_failed_result.msg }}"}
+
 # If this oned responds but too few others do, the release cannot be judged yet. Its copy stays until the plan has started them.
 - name: Roll back the unfinished update
   when:

@@ -103,6 +103,12 @@ __frontend_start_timeout_s: 300
 __frontend_other_endpoints: >-
   {{ ['http://'] | product(frontend_hosts | reject('equalto', inventory_hostname) | map('nebula.ha.host_address', hostvars),
   [':' ~ frontend_port ~ '/RPC2']) | map('join') }}
+# An update of a front-end that is also a web host replaces its web interface.
+__frontend_serves_web: "{{ inventory_hostname in 'one_web_hosts' | nebula.ha.staying and __frontend_web_unit in ansible_facts['packages'] }}"
+__frontend_web_unit: opennebula-{{ 'web' | nebula.ha.of_series }}
+__frontend_web:
+  address: "{{ lookup('ansible.builtin.vars', 'web' | nebula.ha.of_series ~ '_address', default='one_address' | nebula.ha.setting) }}"
+  port: "{{ lookup('ansible.builtin.vars', 'web' | nebula.ha.of_series ~ '_port', default='one_sunstone_port' | nebula.ha.setting) }}"
 
 __frontend_has_ldap: "{{ 'one_ldap' | nebula.ha.setting | length > 0 }}"
 __frontend_had_ldap: "{{ __frontend_ldap_state.stat.exists | default(false) }}"

@@ -20,11 +20,12 @@ FACTS = """
         distribution: Debian
         distribution_major_version: "13"
         one_release: 7.4.1
-        packages: {opennebula: []}
+        packages: "{{ installed | default({'opennebula': []}) }}"
         packages_outdated: "{{ outdated | default(['opennebula']) }}"
         update_unfinished: "{{ unfinished | default(false) }}"
         drivers_version: "{{ drivers | default('') }}"
     - ansible.builtin.group_by: {key: nodes}
+    - {ansible.builtin.group_by: {key: one_web_hosts}, when: installed is defined}
 """
 LATER = "- {hosts: frontends, gather_facts: false, tags: [always], tasks: [ansible.builtin.ping: {}]}\n"
 HEALTHY, FAILED = {"leader": {"name": "fe1"}}, {"failed": True, "msg": "It is broken."}
@@ -83,6 +84,28 @@ def test_each_front_end_is_confirmed_before_the_next_is_updated(tmp_path):
     assert copies == [(name, state) for name in ("fe2", "fe3", "fe1") for state in ("saved", "absent")]
     assert next(given["missing"] for _, _, given in calls if "missing" in given) == [endpoint(0), endpoint(2)]
     assert [host for host, _, given in calls if "multi-user.target.wants" in str(given)] == ["fe2", "fe3", "fe1"]
+
+
+WEB_HOSTS = {name: {**own, "installed": {"opennebula": [], "opennebula-fireedge": []}} for name, own in HOSTS.items()}
+WORKS, BROKEN = {"works": True}, {**FAILED, "works": False}
+
+
+def test_update_is_rolled_back_if_it_breaks_the_web_interface_but_not_if_that_was_broken(tmp_path):
+    own = {"fe2": {"web_login": [BROKEN]}, "fe3": {"web_login": [WORKS, BROKEN]}}
+    calls = run_frontends(tmp_path, WEB_HOSTS, own, outdated=True, status=2)
+    update = ["saved", "stopped", "latest", "unit_started"]
+    rollback = ["restarted", "stopped", "restored", "unit_started", "stopped"]
+    assert [list_steps(calls, name) for name in HOSTS] == [[], [*update, "absent"], [*update, *rollback]]
+    assert [given["state"] for _, _, given in calls if given.get("name") == "opennebula-fireedge"] == rollback[:2]
+    logins = [(given["address"], given["port"]) for _, module, given in calls if module == "web_login"]
+    assert logins == [("10.0.0.2", 9869), ("10.0.0.3", 9869), ("10.0.0.3", 9869)]
+
+
+def test_unfinished_update_is_kept_only_if_the_web_interface_works(tmp_path):
+    hosts = {name: {**own, "outdated": [], "unfinished": name != "fe1"} for name, own in WEB_HOSTS.items()}
+    calls = run_frontends(tmp_path, hosts, {"fe3": {"web_login": [BROKEN]}}, outdated=False, status=0)
+    assert list_steps(calls, "fe2") == ["restarted", "absent", "ping"]
+    assert list_steps(calls, "fe3")[:3] == ["restarted", "stopped", "restored"]
 
 
 def test_unfinished_update_is_kept_only_if_the_front_end_works(tmp_path):

@@ -250,6 +250,19 @@ def log_in(
     return {"step": "done"}
 
 
+def log_in_directly(address: str, port: int, session: str, timeout: float) -> None:
+    """Log in to this host's own web interface, without a load balancer, and read from oned through it."""
+
+    def request(
+        _step: str, method: str, path: str, headers: Mapping[str, str] | None = None, body: str | None = None
+    ) -> tuple[int, http.client.HTTPMessage, str]:
+        connection = http.client.HTTPConnection(address, port, timeout=timeout)
+        return probes.http_request(connection, method, path, headers, body)
+
+    probe_web({"address": address, "port": port, "timeout": timeout})
+    (_visit_fireedge if installed() == FIREEDGE else _visit_sunstone)(request, session)
+
+
 def _infer_interface() -> str:
     """Return the web interface of this front-end's release, which the web hosts also run."""
     series = series_of(probes.package("opennebula") or "")

@@ -17,5 +17,12 @@
     name: opennebula
     wait: "{{ __frontend_start_timeout_s }}"
 
+# The next task starts it with the restored code.
+- name: Stop the web interface of the abandoned release
+  ansible.builtin.systemd_service:
+    name: "{{ __frontend_web_unit }}"
+    state: stopped
+  when: __frontend_serves_web
+
 - name: Start the services that the packages have stopped
   ansible.builtin.import_tasks: other_services.yml

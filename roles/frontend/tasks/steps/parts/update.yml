@@ -15,7 +15,17 @@
   nebula.ha.release_rollback:
     state: saved
 
-# Both can take minutes, so the step's own waits are outdated.
+# A web interface that is broken already is no reason to refuse an update.
+- name: Check whether the web interface works before the update
+  nebula.ha.web_login:
+    address: "{{ __frontend_web.address }}"
+    port: "{{ __frontend_web.port }}"
+    wait: 15
+  register: __frontend_web_before
+  failed_when: false # it decides whether the update is judged by the web interface
+  when: __frontend_serves_web
+
+# These can take minutes, so the step's own waits are outdated.
 - name: Let the front-end finish its operations if it leads
   ansible.builtin.import_tasks: idle.yml
 
@@ -34,6 +44,10 @@
       nebula.ha.zone_health:
         wait: "{{ frontend_health_timeout_s }}"
         missing: "{{ __frontend_other_endpoints }}"
+
+    - name: Check the updated web interface
+      ansible.builtin.import_tasks: web.yml
+      when: __frontend_web_before.works | default(false)
   rescue:
     - name: Return to the saved release
       ansible.builtin.import_tasks: roll_back.yml
