@@ -142,6 +142,9 @@ watchdog_unarmed: A node's watchdog is not running, and so cannot fence it.
 vm_down: A VM that should run is off, or its node or disks have failed.
 vm_unprotected: A VM would not restart elsewhere if its node failed.
 vm_group_conflict: VMs run on nodes that break their group's affinity rule.
+migration_aborted: In the last 24 hours, a node's agent has aborted a VM's live migration. The VM runs on there.
+vm_qemu_outdated: VMs run a QEMU or a library that an update has replaced.
+vm_restart_advised: VMs have run since before they would have got an I/O thread.
 backup_service_down: No scheduled backup runs while this front-end leads.
 backup_overdue: The control plane has had no backup for two intervals.
 backup_failed: The last run ended with an error, which the message quotes.

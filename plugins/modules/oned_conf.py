@@ -132,6 +132,12 @@ options:
           - Single values to add if neither the file nor O(files[].overrides) has their attribute.
         type: dict
         version_added: 0.7.0
+      packaged:
+        description:
+          - Keys of vectors by C(NAME/KEY), each with its packaged value and the one that replaces it.
+          - A key that has another value, or that O(files[].overrides) sets, is left alone.
+        type: dict
+        version_added: 0.9.0
   backup:
     description:
       - Create a timestamped backup next to the file.
@@ -241,6 +247,16 @@ def add_defaults(text: str, defaults: Mapping[str, Any], overridden: Mapping[str
     return oned_conf.edit(text, {name: value for name, value in defaults.items() if name.upper() not in taken}, [])
 
 
+def replace_packaged(text: str, packaged: Mapping[str, Any], overridden: Mapping[str, Any]) -> str:
+    """Replace the packaged values of the keys that the operator has set neither in the file nor in the inventory."""
+    for path, (old, new) in packaged.items():
+        address = overrides.Address.parse(path)
+        if not any(address.overlaps(overrides.Address.parse(other)) for other in overridden):
+            section = {"name": address.name, "only_if": {address.key: old}, "values": {address.key: new}}
+            text = oned_conf.edit_section(text, oned_conf.section_from(section))
+    return text
+
+
 def apply_edits(params: Mapping[str, Any], before: str) -> Tuple[str, List[str]]:
     """Return the edited text and the list of changes. Raise ConfError if the file or an edit is invalid."""
     if params.get("variables"):
@@ -255,6 +271,7 @@ def apply_edits(params: Mapping[str, Any], before: str) -> Tuple[str, List[str]]
     after = oned_conf.edit(staging.roll_back(before) if staged else before, params["settings"], sections)
     if params.get("defaults"):
         after = add_defaults(after, params["defaults"], params.get("overrides") or {})
+    after = replace_packaged(after, params.get("packaged") or {}, params.get("overrides") or {})
     if params.get("rebalancing") is not None:
         after = rebalancing.edit_conf(after, params["rebalancing"])
     if params.get("owner_operations"):
@@ -279,7 +296,7 @@ def prepare_file(module: AnsibleModule, options: Mapping[str, Any]) -> Dict[str,
     """Compute one file's new contents and module result without writing it."""
     path = os.path.realpath(options["path"])
     edited = any(options.get(name) for name in ("settings", "sections", "rebalancing", "variables", "overrides"))
-    edited = edited or bool(options.get("defaults") and os.path.exists(path))
+    edited = edited or bool((options.get("defaults") or options.get("packaged")) and os.path.exists(path))
     if options.get("overrides") == {} and not edited and not oned_conf.RECORD.search(read_or_empty(path)):
         return {"result": {"changed": False, "path": path, "changes": []}}
     before = read_text(module, path)
@@ -332,6 +349,7 @@ def main() -> None:
                     "admin_operations": {"type": "list", "elements": "str"},
                     "owner_operations": {"type": "list", "elements": "str"},
                     "defaults": {"type": "dict"},
+                    "packaged": {"type": "dict"},
                 },
             },
             "backup": {"type": "bool", "default": False},

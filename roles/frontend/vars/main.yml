@@ -20,6 +20,9 @@ __frontend_conf_files:
     # Cloud images expect a serial console. These devices are not in the templates, because users may not set RAW in their own.
     defaults:
       RAW: <devices><serial type='pty'/><rng model='virtio'><backend model='random'>/dev/urandom</backend></rng></devices>
+    # Otherwise QEMU's main thread serves all disks, and their load stalls the guest.
+    packaged:
+      FEATURES/IOTHREADS: [0, 1]
   # At the packaged 19, a busy host starves the drivers: logins time out, and oned exits if a driver needs 10 s to start.
   - path: /etc/one/defaultrc
     variables:

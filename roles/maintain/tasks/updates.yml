@@ -40,3 +40,8 @@
   register: __maintain_outdated
   changed_when: false
   check_mode: false
+
+- name: List VMs that run an outdated QEMU
+  nebula.ha.qemu_info:
+  register: __maintain_qemu
+  when: __maintain_node

@@ -10,7 +10,7 @@ __maintain_marker: /var/lib/nebula-ha-updating
 __maintain_needed: >-
   {{ not maintain_update | bool or maintain_done | bool or __maintain_updates is changed or __maintain_marker_file.stat.exists
   or __maintain_repair is changed or __maintain_reboot_required.results | map(attribute='stat.exists') is any
-  or 'NEEDRESTART-SVC:' in __maintain_outdated.stdout }}
+  or 'NEEDRESTART-SVC:' in __maintain_outdated.stdout or __maintain_qemu.outdated | default([]) | length > 0 }}
 
 # The other hosts of each group in which one must keep running.
 __maintain_substitutes: >-

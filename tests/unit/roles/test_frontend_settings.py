@@ -28,7 +28,7 @@ def test_rollback_on_a_follower_ends_the_run_before_the_leader_restarts(tmp_path
     calls = run_play(tmp_path, role_play("frontend"), HOSTS, results, status=2, **variables)
     files = next(given["files"] for _, module, given in calls if module == "oned_conf")
     (driver,) = (file for file in files if file["path"] == "/etc/one/vmm_exec/vmm_exec_kvm.conf")
-    assert driver["overrides"] == {"DISK/IO": "1"}
+    assert (driver["overrides"], driver["packaged"]) == ({"DISK/IO": "1"}, {"FEATURES/IOTHREADS": [0, 1]})
     assert [(host, given) for host, module, given in calls if module in ("oned_trial", "unit_started")] == [
         ("fe2", {"state": "started", "wait": 300}),
         ("fe2", {"state": "finished", "wait": 300, "problem": ""}),

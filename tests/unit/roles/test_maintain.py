@@ -88,6 +88,22 @@ def test_only_hosts_with_a_pending_restart_are_taken_out_of_service(tmp_path):
     assert (simulated.count("kernel"), simulated.count("repaired")) == (1, 0)
 
 
+@pytest.mark.parametrize("outdated", [[], [7]])
+def test_node_whose_vms_run_a_replaced_qemu_is_evacuated(tmp_path, outdated):
+    inventory = tmp_path / "more.ini"
+    inventory.write_text(INVENTORY)
+    results = {
+        **{module: [{"changed": False}] for module in ("apt", "package_repair")},
+        "stat": [{"stat": {"exists": False}}],
+        "command": [{"stdout": "NEEDRESTART-VER: 3.6"}],
+        "qemu_info": [{"outdated": outdated}],
+        "evacuation": [{"moved": {}, "stays": {}}],
+    }
+    play, hosts = PLAY.replace("frontends", "node1"), {"fe1": {}, "fe2": {}}
+    calls = run_play(tmp_path, play, hosts, {"all": results}, "--check", "-i", str(inventory))
+    assert any(module == "evacuation" for _host, module, _given in calls) == bool(outdated)
+
+
 @pytest.mark.parametrize(
     ("variables", "expected"),
     [

@@ -31,6 +31,7 @@ from . import (
     frontend,
     gateway,
     gray,
+    guests,
     hardware,
     host,
     images,
@@ -83,6 +84,7 @@ CHECKS = (
     patches.CHECKS,
     ldap.CHECKS,
     vms.CHECKS,
+    guests.CHECKS,
     backup.CHECKS,
     monitoring.CHECKS,
 )

@@ -226,6 +226,21 @@ def test_default_yields_to_the_operator(run: Run, conf: Path, text: str, overrid
     assert not run("oned_conf", files=files)["changed"]
 
 
+@pytest.mark.parametrize(
+    ("value", "overrides", "expected"),
+    [("0", {}, "1"), ("0", {"FEATURES/PAE": "no"}, "1"), ("4", {}, "4"), ("0", {"FEATURES/IOTHREADS": "0"}, "0")],
+)
+def test_packaged_value_is_replaced_but_not_the_operators(
+    run: Run, conf: Path, value: str, overrides: Any, expected: str
+) -> None:
+    text = 'FEATURES = [\n    PAE = "no",\n#   VIRTIO_BLK_QUEUES = "auto",\n    IOTHREADS = "{}"\n]\n'
+    conf.write_text(text.format(value))
+    files = [{"path": str(conf), "overrides": overrides, "packaged": {"FEATURES/IOTHREADS": [0, 1]}}]
+    assert not run("oned_conf", files=files)["failed"]
+    assert conf.read_text() == text.format(expected)
+    assert not run("oned_conf", files=files)["changed"]
+
+
 def test_default_needs_no_file(run: Run, tmp_path: Path) -> None:
     result = run("oned_conf", files=[{"path": str(tmp_path / "missing"), "overrides": {}, "defaults": {"RAW": "x"}}])
     assert (result["failed"], result["changed"]) == (False, False)
