@@ -46,6 +46,8 @@ LOGIN_RETRY_S = 3.0
 # How often OpenNebula may reject a VM's move before the VM is left on its node, and for how long it is.
 MAX_REJECTIONS = 3
 LEFT_S = 600.0
+# A live migration that fails may have slowed its guest for minutes, so the time until the next grows to this.
+MIGRATION_BACKOFF_S = 24 * 3600.0
 STATE_TIMEOUT_S = 5.0
 # From HostShare::test_compute, which names only the CPU if memory is short too.
 CPU_SHORTAGE = "Not enough CPU"
@@ -66,6 +68,8 @@ class VmSteps:
         self._rejections: dict[int, list[tuple[float, str]]] = {}
         # The earliest time for the next note on each VM whose last one OpenNebula rejected.
         self._next_note: dict[int, float] = {}
+        # When each VM was last live-migrated from a node, and the wait that followed.
+        self._migrations: dict[tuple[int, int], tuple[float, float]] = {}
 
     def is_due(self, step: Step, guest: Guest) -> bool:
         """Return whether enough time has passed since the last such step."""
@@ -95,6 +99,14 @@ class VmSteps:
             self._next_note[guest.id] = time.monotonic() + REPEAT_S
             log(f"Cannot set {DESIRED_ATTRIBUTE} of {guest}: {error.failure.detail}", WARNING)
 
+    def _back_off(self, guest: Guest, now: float) -> float:
+        """Record a live migration, and return the wait for the next. A prompt repetition shows that the last failed."""
+        self._migrations = {key: last for key, last in self._migrations.items() if now < last[0] + 2 * last[1]}
+        _when, waited = self._migrations.get((guest.id, guest.node), (now, 0.0))
+        wait = min(max(6 * waited, INTERVALS_S[Action.MIGRATE]), MIGRATION_BACKOFF_S)
+        self._migrations[guest.id, guest.node] = now, wait
+        return wait
+
     def execute(self, step: Step, guest: Guest, fenced: bool, interrupted: bool = False) -> bool:
         """Carry out a step unless it is outdated. Return whether a command was sent."""
         current = self._verify(step, guest, fenced)
@@ -103,6 +115,8 @@ class VmSteps:
         key, now = _key(step, guest), time.monotonic()
         repeats = interrupted and step.action is not Action.FAIL
         self._next[key] = now + (REPEAT_S if repeats else INTERVALS_S.get(step.action, 0.0))
+        if step.action is Action.MIGRATE:
+            self._next[key] = now + self._back_off(guest, now)
         if step.action is Action.FAIL and guest.state in BACKING_UP and not fenced:
             background.spawn(partial(_abort_backup_job, step, guest), wake=False)
         try:
