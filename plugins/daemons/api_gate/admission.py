@@ -18,6 +18,7 @@ from pathlib import Path
 from typing import Any, NamedTuple
 from xml.etree import ElementTree
 
+from ...module_utils._allow_list.checker import ENFORCE, RECORD, AllowList
 from ...module_utils._api.xml_names import without_namespaces
 from . import calls, ciphertext, references, rules
 from .accounts import SERVICE_ACCOUNT, Directory, ServerSession, read_groups
@@ -27,6 +28,7 @@ from .inspection import Inspection
 from .locks import Locks
 from .lookups import SELF, Lookups
 from .schema import SchemaFile
+from .screening import Screening, describe
 from .throttle import Throttle
 from .upstream import NotForwarded, Upstream
 
@@ -70,6 +72,8 @@ class Admitted:
     locks: contextlib.AsyncExitStack
     # The attributes of the response that only administrators see.
     secret_names: re.Pattern[str] | None = None
+    # Why the allow-list would have refused the call.
+    unlisted: str = ""
 
     async def finish(self, start: bytes, is_whole: bool) -> ciphertext.Masker | None:
         """Release the locks once oned has answered, and return the filter for a response that may contain secrets."""
@@ -91,7 +95,10 @@ class Admission:
         declared: Mapping[str, Sequence[str]],
         oned_conf: Path,
         objects_per_user: int,
+        allow_list: AllowList,
+        is_enforced: bool,
     ) -> None:
+        self._allow_list, self._is_enforced, self._unlisted = allow_list, is_enforced, 0
         self._oned, self._auth_file = oned, auth_file
         self._schema, self._objects_per_user, self._locks = SchemaFile(oned_conf), objects_per_user, Locks()
         self._declared = {
@@ -123,20 +130,23 @@ class Admission:
         return Caller(name if colon else "", session)
 
     @contextlib.asynccontextmanager
-    async def admit_call(self, caller: Caller, call: Call) -> AsyncIterator[Admitted]:
+    async def admit_call(self, client: Client, caller: Caller, call: Call) -> AsyncIterator[Admitted]:
         """Yield the call to forward, or raise Refusal."""
-        lookups, schema = Lookups(self._oned, self._auth_file, caller.session, caller.group), self._schema.read()
+        lookups = Lookups(self._oned, self._auth_file, caller.session, caller.group, client.via == "onegate")
+        schema, screening = self._schema.read(), Screening(self._allow_list, self._is_enforced, lookups)
         call = await self._apply_rules(caller, call, lookups)
-        action = call.method.removeprefix("one.")
+        await screening.check_method(call, client.is_oneflow)
+        action, secret_names = call.method.removeprefix("one."), None
         async with contextlib.AsyncExitStack() as held:
             if calls.is_read(action):
-                kind = action.partition(".")[0].removesuffix("pool")
-                yield Admitted(call, lookups, held, ciphertext.find_secret_names(kind, schema))
+                secret_names = ciphertext.find_secret_names(action.partition(".")[0].removesuffix("pool"), schema)
             else:
                 call = await Inspection(lookups, schema, self._objects_per_user, self._locks, held).check(call)
+                call = await screening.check_template(call, schema)
                 await references.check(call, lookups)
                 self.imports.note(call, lookups.is_administrator)
-                yield Admitted(call, lookups, held)
+            self._unlisted += bool(screening.unlisted)
+            yield Admitted(call, lookups, held, secret_names, describe(screening.unlisted))
 
     async def _apply_rules(self, caller: Caller, call: Call, lookups: Lookups) -> Call:
         if call.string(0) != caller.session:
@@ -162,7 +172,12 @@ class Admission:
             self._refresh = asyncio.create_task(self._refresh_directory())
             await asyncio.wait([self._refresh], timeout=STATUS_WAIT_S)
         undeclared = sorted(self._directory.servers - {SERVICE_ACCOUNT, *self._declared})
-        return {**self._throttle.summarize(time.monotonic()), "undeclared_server_accounts": undeclared}
+        return {
+            **self._throttle.summarize(time.monotonic()),
+            "undeclared_server_accounts": undeclared,
+            "allow_list": ENFORCE if self._is_enforced else RECORD,
+            "unlisted": self._unlisted,
+        }
 
     def _may_use(self, client: Client, account: str) -> bool:
         if (client.is_service and account == SERVICE_ACCOUNT) or (client.is_oneflow and account in self._declared):

@@ -20,6 +20,8 @@ MIB = 1024 * 1024
 ROTATED_FILES = 9
 MAX_NAME_LENGTH = 128
 ERROR_AGE_S = 600
+# The result of an additional entry, for a call that only the recording mode of the allow-list lets pass.
+UNLISTED = "unlisted"
 # The methods that return the ID of a new object of another kind.
 _CREATES = {"template.instantiate": "vm", "vntemplate.instantiate": "vn", "vm.disksaveas": "image", "vn.reserve": "vn"}
 
@@ -101,7 +103,7 @@ class AuditLog:
 
     def write(self, entry: Entry) -> None:
         """Append an entry, unless it is a permitted read."""
-        if entry.is_read and entry.result != "refused":
+        if entry.is_read and entry.result not in ("refused", UNLISTED):
             return
         log = self._changes if entry.result in ("ok", "unknown") else self._refusals
         fields = {"time": round(time.time(), 3), **vars(entry), "user": entry.user[:MAX_NAME_LENGTH]}

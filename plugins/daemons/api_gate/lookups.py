@@ -38,9 +38,14 @@ class Stored(NamedTuple):
 class Lookups:
     """The facts for one call. oneadmin's session is used only after oned has accepted the caller's."""
 
-    def __init__(self, oned: Upstream, auth_file: Path, session: str, group: int | None) -> None:
+    def __init__(
+        self, oned: Upstream, auth_file: Path, session: str, group: int | None, is_guest: bool = False
+    ) -> None:
         self._oned, self._auth_file, self._session, self._group = oned, auth_file, session, group
+        # OneGate acts as a VM's owner, whose rights the guest does not have.
+        self.is_guest = is_guest
         self._account: Account | None = None
+        self._objects: dict[tuple[str, int], Stored] = {}
         self._is_authenticated = False
 
     async def read_account(self) -> Account:
@@ -48,7 +53,7 @@ class Lookups:
         if self._account is None:
             user = await self._oned.read("one.user.info", self._session, SELF)
             groups = read_groups(user, self._session.partition(":")[2])
-            is_administrator = self._group in (None, ADMIN_GROUP) and ADMIN_GROUP in groups
+            is_administrator = self._group in (None, ADMIN_GROUP) and ADMIN_GROUP in groups and not self.is_guest
             self._account = Account(int((await _parse(user)).findtext("ID", "")), groups, is_administrator)
             self._is_authenticated = True
         return self._account
@@ -58,7 +63,13 @@ class Lookups:
         return (await self.read_account()).is_administrator
 
     async def read_object(self, kind: str, number: int) -> Stored:
-        """Read an object that the call names."""
+        """Read an object that the call names. A call gets the same document each time, so take its lock first."""
+        known = self._objects.get((kind, number))
+        if known is None or not len(known.document):
+            known = self._objects[kind, number] = await self._ask_for_object(kind, number)
+        return known
+
+    async def _ask_for_object(self, kind: str, number: int) -> Stored:
         method = f"one.{kind}.info"
         result = await self._oned.ask(method, self._session, number, tolerated=(AUTHORIZATION, NOT_FOUND))
         self._is_authenticated = True

@@ -10,7 +10,7 @@ import ipaddress
 import time
 from collections.abc import AsyncIterator, Collection
 from contextlib import asynccontextmanager
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 import aiohttp
 from aiohttp import web
@@ -18,7 +18,7 @@ from aiohttp import web
 from . import calls, oneflow
 from .admission import Admission, Admitted, Caller, Client
 from .arrivals import BODY_S, Arrivals
-from .audit import MIB, AuditLog, Entry
+from .audit import MIB, UNLISTED, AuditLog, Entry
 from .calls import Call, Refusal
 from .changes import Changes
 from .ciphertext import Masker
@@ -140,7 +140,12 @@ class Proxy:
         entry.add_call(call)
         caller = await self._admit_session(exchange)
         lane = self.turns.reads if entry.is_read else self.turns.writes
-        async with self._turn(lane, exchange, caller), self.admission.admit_call(caller, call) as admitted:
+        async with (
+            self._turn(lane, exchange, caller),
+            self.admission.admit_call(exchange.client, caller, call) as admitted,
+        ):
+            if admitted.unlisted:
+                self.log.write(replace(entry, result=UNLISTED, message=admitted.unlisted))
             return await self._forward_call(exchange, caller, admitted)
 
     async def _forward_call(self, exchange: Exchange, caller: Caller, admitted: Admitted) -> web.StreamResponse:

@@ -14,6 +14,7 @@ from typing import Any
 
 from aiohttp import web
 
+from ...module_utils._allow_list.checker import ENFORCE, AllowList
 from ..lib import resident
 from .admission import Admission
 from .arrivals import Arrivals
@@ -34,7 +35,9 @@ async def serve(config: dict[str, Any], public: socket.socket, services: socket.
     """Serve both ports until `stop` is set, and then finish the accepted requests."""
     oned, flow = Upstream("oned", config["oned"], only_post=True), Upstream("OneFlow", config["oneflow"])
     auth_file, oned_conf = Path(config["auth_file"]), Path(config["oned_conf"])
-    admission = Admission(oned, auth_file, config["server_accounts"], oned_conf, int(config["objects_per_user"]))
+    allow_list, is_enforced = AllowList(config.get("allow_list_extra")), config.get("allow_list") == ENFORCE
+    accounts, objects_per_user = config["server_accounts"], int(config["objects_per_user"])
+    admission = Admission(oned, auth_file, accounts, oned_conf, objects_per_user, allow_list, is_enforced)
     log = AuditLog(Path(config["log_directory"]))
     running: set[asyncio.Task[web.StreamResponse]] = set()
     changes = Changes()

@@ -4,7 +4,7 @@
 """Read a template as oned does, from either syntax, into the elements that oned would store. No I/O.
 
 module_utils' parser is strict, which suits an inventory. The gate must see every attribute that oned sees, also in
-sloppy text, and leaves syntax errors to oned (7.4.0, template_parser.l and Template.cc).
+sloppy text (7.4.0, template_parser.l and Template.cc).
 """
 
 from __future__ import annotations
@@ -23,12 +23,20 @@ _TAGS, _CDATA = len("<></>"), len("<![CDATA[]]>")
 _TOKEN = re.compile(r"\w+|=[ \t]*\n?|[\]#]", re.ASCII)
 _VALUE = re.compile(r"\[|[^=# \t\n,\[\]]+")
 _QUOTED = re.compile(r'"[^"]*(?:(?<=\\)"[^"]*)*"')
+# The grammar, with a letter for each token: a name, a value, an empty value, and a vector's brackets and commas.
+_GRAMMAR = re.compile(r"(?:n[ve]|n\[(?:nv(?:,nv)*)?\])*")
 
 
 def read(text: str) -> Element:
     """Return a template's attributes as children: a value has text, and a vector has children. Raise Refusal."""
+    return read_checked(text)[0]
+
+
+def read_checked(text: str) -> tuple[Element, int | None]:
+    """Return a template's attributes, and the line of the first one with a syntax error."""
+    tokens: list[tuple[str, int]] = []
     try:
-        raw = documents.read(text) if text.startswith("<") else _read_text(text)
+        raw = documents.read(text) if text.startswith("<") else _read_text(text, tokens)
     except documents.DocumentError as error:
         raise Refusal(f"The template {error}.") from None
     template = Element("TEMPLATE")
@@ -39,31 +47,49 @@ def read(text: str) -> Element:
             values = {key.tag.removeprefix("xml:"): key.text for key in attribute if key.text is not None}
             for key, value in values.items():
                 SubElement(stored, key).text = value
-    return template
+    valid = _GRAMMAR.match("".join(letter for letter, _position in tokens))
+    faulty = tokens[valid.end() if valid else 0 :]
+    return template, text.count("\n", 0, faulty[0][1]) + 1 if faulty else None
+
+
+def write(template: Element) -> str:
+    """Return the XML from which oned reads exactly these attributes. An empty vector needs a key without a value."""
+    attributes = (
+        documents.write(one) if len(one) or one.text is not None else f"<{one.tag}><EMPTY/></{one.tag}>"
+        for one in template
+    )
+    return f"<TEMPLATE>{''.join(attributes)}</TEMPLATE>"
 
 
 def _normalize(name: str) -> str:
-    name = name.removeprefix("xml:")
-    prefix = "" if re.match(r"(?!XML)[A-Za-z_]", name) else "ONE_"
-    return prefix + name.encode().upper().decode()
+    """Return a name as oned has it once it has read the object from its database again."""
+    name = name.removeprefix("xml:").encode().upper().decode()
+    return name if re.match(r"(?!XML)[A-Z_]", name) else f"ONE_{name}"
 
 
-def _read_text(text: str) -> Element:
+def _read_text(text: str, tokens: list[tuple[str, int]]) -> Element:
     root, vector = Element("TEMPLATE"), None
     keys: set[str] = set()
     name, position, last_line = "", 0, text.rfind("\n")
     for _count in range(MAX_TOKENS):
-        if not (token := _TOKEN.search(text, position)):
+        token = _TOKEN.search(text, position)
+        tokens.extend([(",", position)] * min(text.count(",", position, token.start() if token else None), 2))
+        if not token:
             return root
         position = token.end()
         if token[0] == "#":
             position = text.index("\n", position) if position <= last_line else position
         elif token[0] == "]":
             vector = None
+            tokens.append(("]", position))
         elif token[0][0] != "=":
             name = token[0]
+            tokens.append(("n", position))
         else:
             value, position = ("", position) if token[0][-1] == "\n" else _read_value(text, position)
+            # The text must not end where a value is due.
+            letter = "e" if token[0][-1] == "\n" else "[" if value is None else "v" if position > token.end() else "?"
+            tokens.append((letter, token.start()))
             if value is None:
                 vector, keys = SubElement(root, name), set()
                 # `read` skips this child, but keeps the vector even if it stays empty.

@@ -34,6 +34,8 @@ _BUILT_IN = {"NAME": 160, "UNAME": 256, "GNAME": 128, "FILE": 384, **dict.fromke
 _GAP = "\0"
 _SPLIT = re.compile(r"[@\0]\^[_\0]+\^[@\0]")
 _PART_OF_SEPARATOR = re.compile(r"\A\s*[@_]?\^|\^[@_]?\s*\Z")
+# The two parts of a CDATA section's end, which a variable could join.
+_OPENING, _CLOSING = re.compile(r"\]\s*\Z"), re.compile(r"\n*\]?>")
 
 
 class Reference(NamedTuple):
@@ -44,6 +46,8 @@ class Reference(NamedTuple):
     looks_encrypted: bool = False
     has_separator: bool = False
     may_split: bool = False
+    may_open: bool = False
+    may_close: bool = False
 
 
 def uses_user(template: Element) -> bool:
@@ -126,8 +130,11 @@ class Expansion:
             max(sizes) + self._expanded.get(path, 0),
             not is_completed,
             any(map(ciphertext.looks_encrypted, texts)),
-            any(SEPARATOR in text for text in texts),
+            # The separator that follows a value begins with @.
+            any(SEPARATOR in f"{text.rstrip()}@" for text in texts),
             any(map(_PART_OF_SEPARATOR.search, texts)),
+            any(map(_OPENING.search, texts)),
+            any(_CLOSING.match(text.lstrip()) for text in texts),
         )
 
     def _resolve_source(self, source: str, key: str) -> Reference:
@@ -143,8 +150,12 @@ class Expansion:
         """Judge the result as if any variable could also be empty, because oned removes some attributes first."""
         is_whole = literals == ["", ""]
         may_split = any(one.has_separator or (one.may_split and not is_whole) for one in references)
-        if may_split or _SPLIT.search(_GAP.join(literals)):
+        if may_split or _SPLIT.search(f"{_GAP.join(literals)}@"):
             return Refusal(f"OpenNebula might split {path[:140]} at a ^. Give the value as Base64.", AUTHORIZATION)
+        if _may_end_section(literals, references):
+            problem = f"A variable might put ]]> into {path[:140]}, which OpenNebula cannot store"
+            fix = "Put a space before the >, or use Base64, as in START_SCRIPT_BASE64"
+            return Refusal(f"{problem}. {fix}.", AUTHORIZATION)
         if not references or not self._schema.is_encrypted(path):
             return None
         if is_whole and references[0].is_known:
@@ -152,6 +163,22 @@ class Expansion:
         gaps = [_GAP * min(reference.size, ciphertext.MIN_LENGTH) for reference in references]
         words = re.split(f"[{ciphertext.PADDING}]+", "".join(map(str.__add__, literals, [*gaps, ""])))
         return ciphertext.refuse(path) if _may_be_encrypted(words) else None
+
+
+def _may_end_section(literals: list[str], references: list[Reference]) -> bool:
+    """Return whether a part that may end in ] comes before one that may begin with > or ]>.
+
+    No part has the whole of ]]>, and the allow-list keeps the values that are unknown here from beginning so.
+    """
+    is_open = False
+    for before, reference, after in zip(literals, references, literals[1:]):
+        is_open = bool(_OPENING.search(before)) if before.strip() else is_open
+        if is_open and reference.may_close:
+            return True
+        is_open = is_open or reference.may_open or not reference.is_known
+        if is_open and _CLOSING.match(after):
+            return True
+    return False
 
 
 def _may_be_encrypted(words: list[str]) -> bool:

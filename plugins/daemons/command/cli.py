@@ -24,7 +24,7 @@ UNIT_S |= {word + end: UNIT_S[word[0]] for word in ("second", "minute", "hour", 
 UNIT_S |= dict.fromkeys(("M", "month", "months"), 2629800) | dict.fromkeys(("y", "year", "years"), 31557600)
 MAX_S = 3650 * 86400
 MAX_ENTRIES = 10000
-RESULTS = ("ok", "failed", "refused", "login_failed", "unknown")
+RESULTS = ("ok", "failed", "refused", "login_failed", "unknown", "unlisted")
 
 
 class Program(NamedTuple):

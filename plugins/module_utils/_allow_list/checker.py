@@ -10,12 +10,13 @@ from __future__ import annotations
 
 import re
 from collections.abc import Collection, Iterable, Iterator, Mapping
+from fnmatch import fnmatchcase
 from typing import NamedTuple
 from xml.etree.ElementTree import Element
 
 from . import forms
-from .forms import FORBIDDEN, RESERVED, Form
-from .table import ATTRIBUTES, METHODS, Method
+from .forms import DERIVED, FORBIDDEN, RESERVED, Form
+from .table import ATTRIBUTES, GENERATED, METHODS, Method
 
 RECORD, ENFORCE = "record", "enforce"
 EXTRA_VARIABLE = "one_allow_list_extra"
@@ -36,6 +37,8 @@ class Finding(NamedTuple):
     is_dangerous: bool
     # The narrowest of the operator's forms that would admit it, if there is one.
     remedy: str = ""
+    # Whether the gate leaves the value out, and admits the rest.
+    is_dropped: bool = False
 
     def __str__(self) -> str:
         """Return the problem, and what the operator can do about it."""
@@ -61,12 +64,18 @@ class Section:
         return path in self._paths
 
     def find(self, name: str, key: str = "") -> Form:
-        """Return the form of a value, or of a vector's key. Some drivers ignore a key's case."""
+        """Return the form of a value, or of a vector's key."""
         if not key and name in self.vectors:
             # oned ignores a value in a vector's place, and OS is a popular tag.
             return forms.NAME
-        if not key or name in self.vectors:
-            return self._match(f"{name}/{key.upper()}" if key else name)
+        if not key:
+            return self._match(name)
+        if name in self.vectors:
+            path = f"{name}/{key}"
+            if key == key.upper() or self.is_named(path):
+                return self._match(path)
+            # oned takes this for another key than the one in upper case, and the network drivers for the same.
+            return self._match(path.upper()) if self.is_named(f"{name}/*") else FORBIDDEN
         form = self._match(name)
         is_tag = form in (forms.TEXT, forms.SHARED_TEXT) or form.is_reserved
         # A network passes all keys of an inherited vector to its NICs, and XPath joins them.
@@ -92,7 +101,7 @@ class AllowList:
         """Check a method and its string parameters, by position, except its template."""
         listed, extra = METHODS.get(method), self._extra.get(method)
         if not extra and (listed is None or (listed.is_for_oneflow and not is_oneflow)):
-            problem = f"Only administrators {'and OneFlow ' if listed else ''}may call {method}"
+            problem = f"Not authorized. Only administrators {'and OneFlow ' if listed else ''}may call {method}"
             return [Finding(method, problem, False, _suggest(strings.values()))]
         listed, findings = listed or Method(), []
         for index, value in strings.items():
@@ -121,17 +130,30 @@ class AllowList:
                 findings.extend(finding for value, finding in found.items() if value in new)
         return list(dict.fromkeys(findings))
 
-    def list_omitted(self, section: str, template: Element, stored: Element, is_enforced: bool) -> list[Element]:
-        """Return the stored values that a tenant's replacement lacks, but may not remove. A vector's are its keys."""
-        vector = stored.tag if stored.tag in _SECTIONS[section].vectors else ""
-        given, omitted = {one.tag for one in template}, []
+    def check_removal(self, section: str, given: Element, stored: Element, replaces: bool) -> list[Finding]:
+        """Check what an update of a template, or of one vector, empties or omits."""
+        table, findings = _SECTIONS[section], []
+        vector = stored.tag if stored.tag in table.vectors else ""
+        # oned reads the first of several values.
+        new = {one.tag: trim(one.text) for one in reversed(given)}
         for one in stored:
-            form = _SECTIONS[section].find(vector, one.tag) if vector else _SECTIONS[section].find(one.tag)
-            is_kept = form.is_dangerous("") if form.is_reserved else is_enforced and not form.may_be_empty
-            subject = "/".join(filter(None, (section, vector, one.tag)))
-            if is_kept and not form.admits("") and one.tag not in given and subject not in self._extra:
-                omitted.append(one)
-        return omitted
+            form = table.find(vector, one.tag) if vector else table.find(one.tag)
+            path, value = f"{vector}/{one.tag}".lstrip("/"), trim(one.text)
+            is_removed = not new[one.tag] if one.tag in new else replaces
+            is_kept = form.is_kept and value and (form.is_reserved or form.admits(value))
+            if is_kept and is_removed and f"{section}/{path}" not in self._extra:
+                problem = f"{path} must keep its value. Send it back, or append to the attributes"
+                findings.append(Finding(f"{section}/{path}", problem, form.is_dangerous(""), _suggest([value])))
+        return findings
+
+    def check_stored(self, section: str, template: Iterable[Element], is_completed: bool = True) -> list[Finding]:
+        """Check a stored object's attributes. Unless it is a VM template, oned has completed them."""
+        generated = GENERATED.get(section, "").split() if is_completed else []
+        return [
+            finding
+            for finding in self.check_template(section, template)
+            if not (finding.is_dropped or any(fnmatchcase(finding.subject, f"{section}/{one}") for one in generated))
+        ]
 
     def _check_attribute(
         self, section: str, attribute: Element, inherited: Collection[str]
@@ -151,11 +173,28 @@ class AllowList:
             subject = f"{section}/{path.upper()}"
             extra = self._extra.get(subject) or self._extra.get(f"{section}/{name}/*" if key else subject)
             if not (form.admits(value) or (extra and extra.admits(value))):
-                problem = f"{path} must be {(extra or form).description}"
-                yield (key, value), Finding(subject, problem, form.is_dangerous(value), _suggest([value]))
+                # After oned's words for a restricted attribute, the patch saved_templates tries again without it.
+                wanted = extra or form
+                rule = "is a restricted attribute" if wanted.is_reserved else f"must be {wanted.description}"
+                is_dangerous = form.is_dangerous(value)
+                is_dropped = form == DERIVED and not is_dangerous
+                yield (key, value), Finding(subject, f"{path} {rule}", is_dangerous, _suggest([value]), is_dropped)
         if name in ("NIC", "NIC_ALIAS") and _has_unleased_address(values) and f"{section}/{name}/IP" not in self._extra:
             problem = f"{name}/IP needs NETWORK or NETWORK_ID"
             yield ("IP", values["IP"]), Finding(f"{section}/{name}/IP", problem, False, "word")
+
+
+def tidy(section: str, template: Element, findings: Collection[Finding]) -> None:
+    """Remove the dropped values, and the white space around those that are not text, which oned 6.10 would keep."""
+    table, dropped = _SECTIONS[section], {finding.subject for finding in findings if finding.is_dropped}
+    for attribute in template:
+        for key in list(attribute):
+            if f"{section}/{attribute.tag}/{key.tag}" in dropped:
+                attribute.remove(key)
+            elif table.find(attribute.tag, key.tag) != forms.TEXT:
+                key.text = trim(key.text)
+        if attribute.text and table.find(attribute.tag) != forms.TEXT:
+            attribute.text = trim(attribute.text)
 
 
 def _list_values(attribute: Element) -> list[tuple[str, str]]:

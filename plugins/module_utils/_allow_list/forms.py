@@ -24,11 +24,12 @@ class Form(NamedTuple):
     pattern: str
     # A value outside the form that contains this is refused in the recording mode too.
     danger: str = _PATH_SYNTAX
-    may_be_empty: bool = True
+    # Whether a tenant may not remove or empty a stored value.
+    is_kept: bool = False
 
     def admits(self, value: str) -> bool:
-        """Return whether a value has this form."""
-        return re.fullmatch(self.pattern, value, re.ASCII | re.DOTALL) is not None if value else self.may_be_empty
+        """Return whether a value has this form. Clients send empty values for whatever is not set."""
+        return not value or re.fullmatch(self.pattern, value, re.ASCII | re.DOTALL) is not None
 
     def is_dangerous(self, value: str) -> bool:
         """Return whether a value outside this form is known to do harm."""
@@ -50,10 +51,13 @@ def _list_of(item: str, separator: str = " *, *") -> str:
 
 
 # OpenNebula or this collection reads the attribute, so it is no tag.
-RESERVED = Form("left to administrators", _NEVER, _NEVER, may_be_empty=False)
+RESERVED = Form("left to administrators", _NEVER, _NEVER)
 FORBIDDEN = RESERVED._replace(danger=_ALWAYS)
-# oned checks a VLAN against the group's rules, but not its removal.
-VLAN = RESERVED._replace(danger=r"\A(?![1-9][0-9]*\Z)")
+FIXED = FORBIDDEN._replace(is_kept=True)
+# oned checks VLANs against the group's rules, but not their removal.
+VLAN = Form("VLAN IDs, as in 100 or 100-110,120", _list_of("[0-9]{1,8}", "[,-]"), rf"{SYNTAX}|\A\Z", is_kept=True)
+# oned takes the value from a datastore or a network. Clients copy it from a VM, and the gate leaves it out.
+DERIVED = Form("left to OpenNebula", _NEVER)
 
 TEXT = Form("text", ".*")
 # The gate does not know these values when a VM's variable reads them.

@@ -13,6 +13,7 @@ from tests.support.zone.api import wait_for
 
 TYPED = {"service": True, "headers": {"X-Nebula-Typed": "1"}}
 SERVER_NAMES = ["serveradmin", "ServerAdmin", "sérveradmin", "serveradmin\x7f", "billing", "forgotten", "FORGOTTEN"]
+NIC = "<TEMPLATE><NIC><NAME>a</NAME></NIC></TEMPLATE>"
 
 
 @pytest.mark.parametrize("name", SERVER_NAMES)
@@ -72,10 +73,9 @@ def test_group_must_be_a_plain_number(gate, oned, group):
         ("one.user.chauth", (5, "serverless", "")),
         ("one.user.chauth", (5, " server_x509", "")),
         ("one.system.sql", ("UPDATE vm_pool SET body = '<![CDATA[]]>'", False)),
-        ("one.vm.updatenic", (7, 0, "NIC=[NAME=a]", 0)),
-        ("one.vm.updatenic", (7, 0, "NIC=[NAME=a]")),
-        ("one.backupjob.allocate", ('NAME=a\nbackup_vms="7,9"',)),
-        ("one.backupjob.update", (1, "<T><xml:BACKUP_VMS>9</xml:BACKUP_VMS></T>", 1)),
+        ("one.vm.updatenic", (7, 0, NIC, 0)),
+        ("one.vm.updatenic", (7, 0, NIC)),
+        ("one.backupjob.allocate", ("<TEMPLATE><BACKUP_VMS>7,9</BACKUP_VMS></TEMPLATE>",)),
     ],
 )
 def test_call_needs_an_administrator(gate, oned, method, arguments):
@@ -90,8 +90,8 @@ def test_call_needs_an_administrator(gate, oned, method, arguments):
     [
         ("one.user.allocate", ("bob", "<secret", "", [100])),
         ("one.user.chauth", (5, "ldap", "")),
-        ("one.vm.updatenic", (7, 0, "NIC=[NAME=a]", 1)),
-        ("one.backupjob.allocate", ("<T><BACKUP_VMS>7, 8</BACKUP_VMS></T>",)),
+        ("one.vm.updatenic", (7, 0, NIC, 1)),
+        ("one.backupjob.allocate", ("<TEMPLATE><BACKUP_VMS>7, 8</BACKUP_VMS></TEMPLATE>",)),
         ("one.user.login", ("alice", "my-token", 60, -1)),
         ("one.user.login", ("alice", "", 0, -1)),
     ],
@@ -99,6 +99,11 @@ def test_call_needs_an_administrator(gate, oned, method, arguments):
 def test_users_call_passes_unchanged(gate, oned, method, arguments):
     assert gate.call(method, "alice:right", *arguments)[0]
     assert oned.received == [(method, "alice:right", *arguments)]
+
+
+@pytest.mark.parametrize("template", ['NAME=a\nbackup_vms="7,9"', "<T><xml:BACKUP_VMS>9</xml:BACKUP_VMS></T>"])
+def test_backup_job_takes_only_own_vms_in_any_spelling(gate, oned, template):
+    assert gate.call("one.backupjob.update", "alice:right", 1, template, 1)[2] == 512
 
 
 def test_gate_generates_login_tokens_and_refuses_markup_in_them(gate, oned):

@@ -12,10 +12,11 @@ from xml.etree import ElementTree
 import pytest
 
 from plugins.daemons.api_gate import calls, templates
-from plugins.daemons.api_gate.admission import Admission, Caller
+from plugins.daemons.api_gate.admission import Admission, Caller, Client
 from plugins.daemons.api_gate.calls import Call, Refusal, Result
 from plugins.daemons.api_gate.sizes import MAX_OBJECT_BYTES
 from plugins.daemons.api_gate.upstream import Upstream
+from plugins.module_utils._allow_list.checker import AllowList
 
 ONED_CONF = """# As packaged, and two options of an operator.
 VM_ENCRYPTED_ATTR = "CONTEXT/PASSWORD"
@@ -43,14 +44,16 @@ def write_stored(element):
 class Oned(Upstream):
     """Holds objects, and applies updates. Every other write is only recorded."""
 
-    def __init__(self, directory):
+    def __init__(self, directory, is_enforced=False, extra=None):
         self.objects, self.asked, self.forwarded, self.count, self.plain = {}, [], [], 0, {}
         self.unreadable = set()
         for name, (number, group) in USERS.items():
             self.put("user", number, rest=f"<NAME>{name}</NAME><GROUPS><ID>{group}</ID></GROUPS>")
         (directory / "auth").write_text("oneadmin:right")
         (directory / "oned.conf").write_text(ONED_CONF)
-        self.admission = Admission(self, directory / "auth", {}, directory / "oned.conf", 3)
+        self.admission = Admission(
+            self, directory / "auth", {}, directory / "oned.conf", 3, AllowList(extra), is_enforced
+        )
 
     def put(self, kind, number, template="", rest="", owner=5):
         self.objects[kind, number] = [templates.read(template), f"<ID>{number}</ID><UID>{owner}</UID>{rest}"]
@@ -88,10 +91,11 @@ class Oned(Upstream):
             rows = [number for number, text in shown.items() if found[3] in text and f"<UID>{found[2]}<" in text]
         return f"<SQL><RESULT>{''.join(f'<ROW><N>{row}</N></ROW>' for row in rows)}</RESULT></SQL>"
 
-    async def pass_call(self, method, *parameters, user="alice", response=b""):
+    async def pass_call(self, method, *parameters, user="alice", response=b"", via="api"):
         session = user if ":" in user else f"{user}:right"
         call = Call(f"one.{method}", tuple(map(calls.to_value, (session, *parameters))))
-        async with self.admission.admit_call(Caller(user, session), call) as admitted:
+        async with self.admission.admit_call(Client("", via, via != "api"), Caller(user, session), call) as admitted:
+            self.unlisted = admitted.unlisted
             await asyncio.sleep(0)
             self.forwarded.append(admitted.call)
             kind, _dot, verb = method.partition(".")
@@ -328,7 +332,7 @@ def test_parallel_creations_stay_within_the_number(oned):
 def test_ordinary_calls_need_no_lookup(oned):
     oned.put("document", 9)
     for call in (("vm.action", "resume", 9), ("vm.info", 9), ("document.update", 9, "A=1", 0), ("vm.rename", 9, "a")):
-        oned.call(*call)
+        oned.call(*call, via="oneflow")
     assert oned.asked == []
 
 

@@ -1,0 +1,107 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Apply the allow-list. oned is asked about the caller only if the table and the stored object leave an objection."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+from xml.etree.ElementTree import Element
+
+from ...module_utils._allow_list.checker import AllowList, Finding, tidy
+from ...module_utils._allow_list.table import METHODS
+from . import copies, sizes, templates
+from .calls import AUTHORIZATION, Call, Refusal
+from .lookups import Lookups, Stored
+from .rules import APPEND
+from .schema import Schema
+
+MAX_SHOWN = 3
+# The calls that can remove a kept value, with the position of the parameter that makes them append.
+_REMOVING = {"one.vm.update": 3, "one.vn.update": 3, "one.vntemplate.update": 3, "one.vm.updatenic": 4}
+
+
+@dataclass
+class Screening:
+    """The allow-list's decisions on one call."""
+
+    allow_list: AllowList
+    is_enforced: bool
+    lookups: Lookups
+    # What the recording mode has let pass.
+    unlisted: list[Finding] = field(default_factory=list)
+
+    async def check_method(self, call: Call, is_oneflow: bool) -> None:
+        """Raise Refusal for a method or a parameter."""
+        strings = {index: value.text for index, value in enumerate(call.values) if index and value.kind == "string"}
+        await self._judge(self.allow_list.check_call(call.method, strings, is_oneflow))
+
+    async def check_template(self, call: Call, schema: Schema) -> Call:
+        """Return the call with the gate's own encoding of the template that it has checked, or raise Refusal."""
+        place = METHODS[call.method].template if call.method in METHODS else None
+        # An empty replacement removes everything.
+        if place is None or not (call.string(place[0]) or call.method in _REMOVING):
+            return call
+        index, section = place
+        section = "guest" if section == "vm" and self.lookups.is_guest else section
+        template, line = templates.read_checked(call.string(index))
+        inherited = schema.inherited.get(copies.SOURCES.get(call.method.split(".")[1], ""), ())
+        findings = self.allow_list.check_template(section, template, (), inherited)
+        # For these methods, the inspection has read the object already.
+        if findings or call.method in _REMOVING or call.method.endswith((".instantiate", ".update_ar")):
+            stored, is_readable = await self._read_stored(call, template)
+            if findings and is_readable:
+                findings = self.allow_list.check_template(section, template, stored, inherited)
+            findings += self._check_removal(call, section, template, stored)
+        if line:
+            findings.append(Finding(call.method, f"The template has a syntax error from line {line} on", False))
+        await self._judge([finding for finding in findings if not finding.is_dropped])
+        if findings and (not self.is_enforced or await self.lookups.is_administrator()):
+            return call
+        tidy(section, template, findings)
+        return call.with_string(index, templates.write(template)) if call.string(index) else call
+
+    async def _judge(self, findings: list[Finding]) -> None:
+        if not findings or await self.lookups.is_administrator():
+            return
+        if refused := [finding for finding in findings if finding.is_dangerous or self.is_enforced]:
+            raise Refusal(describe(refused), AUTHORIZATION)
+        self.unlisted += findings
+
+    async def _read_stored(self, call: Call, template: Element) -> Stored:
+        """Return the attributes that the call replaces or extends. A new object or device has none."""
+        _one, kind, verb = call.method.split(".")
+        number = call.number(1)
+        if verb == "instantiate":
+            kind, number = "vntemplate" if kind == "vntemplate" else "template", call.number(sizes.INSTANCES[kind][0])
+        attributes = Element("TEMPLATE")
+        if number is None or not (verb == "instantiate" or "update" in verb):
+            return Stored(attributes)
+        document, is_readable = await self.lookups.read_object(kind, number)
+        if verb == "updatenic":
+            nics = templates.select(sizes.read_section(document, "TEMPLATE"), "NIC", "NIC_ALIAS")
+            attributes.extend([nic for nic in nics if templates.read_number(nic, "NIC_ID") == call.number(2)])
+        elif verb == "update_ar":
+            given = templates.read_number(next(templates.select(template, "AR"), attributes), "AR_ID")
+            ranges = document.iterfind("AR_POOL/AR")
+            attributes.extend([one for one in ranges if templates.read_number(one, "AR_ID") == given])
+        else:
+            attributes = sizes.read_section(document, "USER_TEMPLATE" if call.method == "one.vm.update" else "TEMPLATE")
+            if verb == "updateconf":
+                attributes.extend(document.findall("BACKUPS/BACKUP_CONFIG"))
+        return Stored(attributes, is_readable)
+
+    def _check_removal(self, call: Call, section: str, template: Element, stored: Element) -> list[Finding]:
+        is_range = call.method == "one.vn.update_ar"
+        replaces = call.number(_REMOVING[call.method]) != APPEND if call.method in _REMOVING else is_range
+        if not (is_range or call.method == "one.vm.updatenic"):
+            return self.allow_list.check_removal(section, template, stored, replaces)
+        pairs = ((new, old) for old in stored for new in template if len(new))
+        return [one for new, old in pairs for one in self.allow_list.check_removal(section, new, old, replaces)]
+
+
+def describe(findings: list[Finding]) -> str:
+    """Return the first few findings, the dangerous ones first."""
+    shown = sorted(findings, key=lambda finding: not finding.is_dangerous)[:MAX_SHOWN]
+    more = f" There are {len(findings) - MAX_SHOWN} more." if len(findings) > MAX_SHOWN else ""
+    return " ".join(map(str, shown)) + more

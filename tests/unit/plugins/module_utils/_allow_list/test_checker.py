@@ -1,0 +1,72 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The table's forms, and the operator's additions."""
+
+from __future__ import annotations
+
+import re
+from xml.etree.ElementTree import fromstring
+
+import pytest
+from ansible_collections.nebula.ha.plugins.module_utils._allow_list import forms
+from ansible_collections.nebula.ha.plugins.module_utils._allow_list.checker import AllowList
+from ansible_collections.nebula.ha.plugins.module_utils._allow_list.extra import read_extra
+from ansible_collections.nebula.ha.plugins.module_utils._allow_list.table import ATTRIBUTES, METHODS
+from ansible_collections.nebula.ha.plugins.module_utils._inventory.errors import InvalidValueError
+
+FORMS = {form for paths in ATTRIBUTES.values() for form in paths.values()}
+# No driver reads these.
+FREE = {forms.TEXT, forms.SHARED_TEXT, forms.EXPRESSION}
+SAMPLES = ("1", "a", "yes", "vda", "raw", "192.0.2.1", "5901", "/usr/share/a", "http://a/b", "$FILE[IMAGE_ID=1]")
+
+
+def parse(attributes):
+    return fromstring(f"<T>{attributes}</T>")
+
+
+@pytest.mark.parametrize("syntax", ["`", "$(", "'", '"', "<", ">", "\\", "\0"])
+def test_no_form_of_a_driver_admits_syntax(syntax):
+    values = [text for one in SAMPLES for text in (syntax + one, one + syntax, one + syntax + one)]
+    assert not [(form, value) for form in FORMS - FREE for value in values if form.admits(value)]
+
+
+def test_every_template_has_a_section():
+    assert {method.template[1] for method in METHODS.values() if method.template} == set(ATTRIBUTES) - {"guest"}
+
+
+@pytest.mark.parametrize("filler", ["1", "1,", " ", "a ", "$A ", "1:", "/a", "$FILE[IMAGE=a] "])
+def test_long_value_is_judged_in_linear_time(filler):
+    for form in FORMS - FREE:
+        assert not form.admits(filler * 20_000 + "'")
+
+
+def test_tags_and_context_variables_are_open():
+    attributes = "<OS>Debian 13</OS><MY><key>$(a) 'b'</key></MY><CONTEXT><my_var>a;b</my_var></CONTEXT>"
+    assert not AllowList().check_template("vm", parse(attributes))
+
+
+def test_every_remedy_admits_its_value():
+    template = parse("<CPU>a b</CPU><NIC><IP>192.0.2.1</IP><MTU>9000</MTU></NIC><RAW><DATA>&lt;a/></DATA></RAW>")
+    extra = {finding.subject: finding.remedy for finding in AllowList().check_template("vm", template)}
+    assert extra == {"vm/CPU": "words", "vm/NIC/IP": "word", "vm/NIC/MTU": "number", "vm/RAW/DATA": "text"}
+    assert not AllowList(read_extra(extra)).check_template("vm", template)
+
+
+def test_stored_vm_is_not_blamed_for_what_oned_added():
+    vm = parse("<OS><UUID>a</UUID></OS><DISK><SOURCE>one/a</SOURCE><CLONE>YES</CLONE><FS>a;b</FS></DISK>")
+    assert [finding.subject for finding in AllowList().check_stored("vm", vm)] == ["vm/DISK/FS"]
+
+
+def test_additions_are_read_as_typed():
+    extra = read_extra({" VM/pci/* ": "Word", "one.vm.exec": "text"})
+    assert extra == {"vm/PCI/*": "word", "one.vm.exec": "text"}
+    assert not AllowList(extra).check_template("vm", parse("<PCI><VENDOR>10de</VENDOR></PCI>"))
+
+
+@pytest.mark.parametrize(
+    ("value", "message"),
+    [(["vm/A"], "does not map"), ({"NIC/MAC": "word", "vm/A": True}, "neither a method .* unknown form true")],
+)
+def test_wrong_additions_are_reported_together(value, message):
+    with pytest.raises(InvalidValueError) as raised:
+        read_extra(value)
+    assert re.search(message, str(raised.value))
