@@ -10,10 +10,11 @@ from dataclasses import asdict, dataclass, field
 from urllib.parse import parse_qsl, urlencode
 
 from ...module_utils._backup.schedule import DAY_S, open_seconds
+from ..lib.attributes import BACKUP_PROGRESS_ATTRIBUTE
 from ..lib.cloud.transfer import format_duration, format_size
 from .status import RunProgress
 
-PROGRESS_ATTRIBUTE = "NEBULA_HA_BACKUP_PROGRESS"
+PROGRESS_ATTRIBUTE = BACKUP_PROGRESS_ATTRIBUTE
 
 
 @dataclass

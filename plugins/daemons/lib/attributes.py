@@ -12,5 +12,7 @@ PAUSE_ATTRIBUTE = "NEBULA_HA_PAUSED"
 OPERATOR, SHUTDOWN = "operator", "shutdown"
 # A timed pause ends at its Unix time, and yields to the other two.
 TIMED = "timed"
+# Set on the zone while a scheduled backup runs.
+BACKUP_PROGRESS_ATTRIBUTE = "NEBULA_HA_BACKUP_PROGRESS"
 # Set on a host from its fencing until its release.
 FENCE_ATTRIBUTE = "NEBULA_HA_FENCED"

@@ -9,7 +9,7 @@ import json
 import re
 import socket
 import sys
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from contextlib import suppress
 from dataclasses import dataclass
 from importlib.util import find_spec
@@ -34,6 +34,18 @@ cluster.connect()
 status, output, error = cluster.mon_command(json.dumps({"prefix": sys.argv[3]}), b"")
 print(error if status else output.decode(), end="", file=sys.stderr if status else sys.stdout, flush=True)
 os._exit(bool(status))
+"""
+# Sends each argument as a command to the monitors or to the manager, and prints a line for each response.
+_ASK = """
+import json, os, sys, rados
+cluster = rados.Rados(conffile=sys.argv[1], rados_id=sys.argv[2])
+cluster.connect()
+for command in sys.argv[4:]:
+    status, output, error = getattr(cluster, sys.argv[3] + "_command")(command, b"")
+    print(error if status else " ".join(output.decode().split()), file=sys.stderr if status else sys.stdout, flush=True)
+    if status:
+        os._exit(1)
+os._exit(0)
 """
 _MON_HOST = re.compile(r"^\s*mon[ _]host\s*=([^#\n]*)", re.MULTILINE)
 _ENDPOINT = re.compile(r"\[?(?:v[12]:)?(?:\[?([0-9a-fA-F]*:[0-9a-fA-F]*:[0-9a-fA-F:]*)\]?|([\w.-]+))(?::(\d+))?")
@@ -75,6 +87,23 @@ class Ceph:
     def blocklist(self, timeout: float = TIMEOUT_S) -> Blocklist:
         """Read the blocklist. Monitors serve it even to a blocklisted host, and no pool or OSD is involved."""
         return Blocklist.parse(self._run("ceph", *LIST_COMMAND, timeout=timeout))
+
+    def ask(self, *queries: str, timeout: float = TIMEOUT_S) -> list[Any]:
+        """Return the monitors' responses to queries such as `osd tree`."""
+        return [json.loads(line) for line in self._send("mon", [{"prefix": one} for one in queries], timeout)]
+
+    def may_stop(self, osds: Iterable[int], timeout: float = TIMEOUT_S) -> bool:
+        """Return whether the manager confirms that all data stays available without some OSDs."""
+        try:
+            self._send("mgr", [{"prefix": "osd ok-to-stop", "ids": [str(osd) for osd in osds]}], timeout)
+        except CephError:
+            return False
+        return True
+
+    def _send(self, daemon: str, commands: Iterable[Mapping[str, Any]], timeout: float) -> list[str]:
+        texts = [json.dumps({**command, "format": "json"}) for command in commands]
+        arguments = [sys.executable, "-Ic", _ASK, self.conf, self.user, daemon, *texts]
+        return run(*arguments, timeout=timeout, error=CephError).stdout.splitlines()
 
     def monitors(self) -> dict[str, set[int]]:
         """Return the ports of each configured monitor by IP address, omitting names that do not resolve."""

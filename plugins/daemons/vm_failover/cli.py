@@ -55,6 +55,7 @@ def parse_arguments(arguments: list[str]) -> argparse.Namespace:
     reaches.add_argument("address")
     reaches.add_argument("hung", nargs="?", choices=["hung"])
     commands.add_parser("agent", help="run the node agent (internal)")
+    commands.add_parser("relieve", help="carry out the agent's measures against gray failures (internal)")
     commands.add_parser("guard", help="run the Ceph guard (internal)").add_argument(
         "stopped", nargs="?", choices=["stopped"]
     )
@@ -84,6 +85,10 @@ def main(arguments: list[str]) -> int:
             # Python's exit status for an exception is 1, which would confirm the node's failure.
             print(f"Cannot check {options.address}: {error}", file=sys.stderr)
             return USAGE
+    if options.command == "relieve":
+        from . import relief
+
+        return relief.main(config)
     if options.command == "agent":
         from .agent import service
 

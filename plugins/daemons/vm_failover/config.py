@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 
@@ -20,6 +20,8 @@ CONFIG = "/etc/nebula-ha/vm-failover.json"
 RUNTIME_DIRECTORY = "/run/nebula-vm-failover"
 # Messages for the operator, which the health report reads.
 WAITS = f"{RUNTIME_DIRECTORY}/waits"
+# The measures against gray failures that the node agent requests, which the health report reads too.
+RELIEF_REQUEST = "/run/nebula-vm-agent/relief.json"
 ADDRESS_BOOK = "/var/lib/nebula-vm-failover/addresses.json"
 
 
@@ -58,6 +60,10 @@ class Config:
     # The limits of a live migration: the guest's pause, and the time without progress.
     migration_pause_ms: int = 2000
     migration_stall_s: float = 300
+    # Whether gray failures are acted on, and the units that each kind of measure stops on this host.
+    relieves: bool = False
+    relief_units: Mapping[str, Sequence[str]] = field(default_factory=dict)
+    relief_request: str = RELIEF_REQUEST
 
     @classmethod
     def read(cls, path: str) -> Config:
@@ -86,7 +92,15 @@ class Config:
             values.get("networks", {}),
             values.get("migration_pause_ms", cls.migration_pause_ms),
             values.get("migration_stall_s", cls.migration_stall_s),
+            values.get("relieves", False),
+            values.get("relief_units", {}),
+            values.get("relief_request", RELIEF_REQUEST),
         )
+
+    @property
+    def cloud_addresses(self) -> set[str]:
+        """The addresses of all hosts on all the cloud's networks."""
+        return {address for addresses in self.networks.values() for address in addresses.values()}
 
     @property
     def agent_keys(self) -> Path:

@@ -21,12 +21,14 @@ from ..lib.journal import NOTICE, WARNING, log
 from . import background, pause
 from .account import Account
 from .act import locks
+from .act.advice import Adviser
 from .act.leases import Leases
 from .act.network_steps import NetworkSteps
 from .act.node_steps import NodeSteps
 from .act.step_down import StepDown
 from .act.vm_steps import CLAIMS, VmSteps
 from .config import CALL_TIMEOUT_S, Config
+from .decide.advice import explain
 from .decide.faults import describe_fault
 from .decide.fencing import manual_fencing_hint, suspects
 from .decide.head_start import HeadStarts
@@ -74,6 +76,7 @@ class HaManager:
         self._monitor = Monitor(config, self._agents)
         self._leases = Leases(config, self._oned, self._monitor)
         self._nodes = NodeSteps(config, self._oned, self._monitor, self._read_term)
+        self._adviser = Adviser(config, lambda: self._oned.session)
         self._logged: dict[str, float] = {}
         self._waits: list[str] = []
         self._term = ""
@@ -105,6 +108,8 @@ class HaManager:
         self._monitor.start(self._leases.order)
         # Leases that remain after the watchdog was switched off have to be released, too.
         threading.Thread(target=self._leases.run, daemon=True).start()
+        if self._config.relieves:
+            threading.Thread(target=self._adviser.run, daemon=True).start()
         if self._config.ceph:
             threading.Thread(target=self._nodes.book.poll_forever, args=(self._config.ceph,), daemon=True).start()
             if not self._config.policy.reports:
@@ -157,7 +162,8 @@ class HaManager:
             name: (one.running, one.failed, one.shutting_down, [seconds < 0 for seconds in one.storage.values()])
             for name, one in seen.reports.items()
         }
-        if (fingerprint := (set(seen.unresponsive), reports)) != self._fingerprint:
+        measures = {name: set(one.relief) for name, one in seen.reports.items()}
+        if (fingerprint := (set(seen.unresponsive), reports, measures)) != self._fingerprint:
             self._fingerprint, self._last_change = fingerprint, now
         if now - self._last_change < max(BUSY_S, self._config.policy.silence) or now - self._last_read >= IDLE_S:
             self._last_read = now
@@ -193,6 +199,7 @@ class HaManager:
             for name, error in dict(self._leases.errors).items()
         )
         messages = [*lease_errors, *found.messages, *self._networks.update(state, found.steps)]
+        messages += explain(self._adviser.view)
         rejected = (self._rejected[guest.id] for guest, _why in found.down if guest.id in self._rejected)
         self._publish([*self._nodes.errors(), *messages, *rejected])
         # Steps and the messages about an unresponsive node explain the other VMs that are down.

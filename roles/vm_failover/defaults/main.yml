@@ -31,6 +31,9 @@ vm_failover_default: true
 # How often a VM that keeps failing is started on its node, and then on one other node. From 1 to 8.
 vm_failover_restarts: 3
 
+# Whether the mode act also routes around a bad link, or takes it or a slow disk out of service.
+vm_failover_gray_failures: true
+
 # Whether a watchdog on each node fences it if no BMC does. Needs the mode act and shared storage. Set it for the whole cloud.
 vm_failover_watchdog: false
 

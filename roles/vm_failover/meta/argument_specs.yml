@@ -51,6 +51,10 @@ argument_specs:
         description: How often a VM that keeps failing is started on its node, and then on one other node. From 1 to 8.
         type: int
         default: 3
+      vm_failover_gray_failures:
+        description: Whether the mode C(act) also routes around a bad link, or takes it or a slow disk out of service.
+        type: bool
+        default: true
       vm_failover_watchdog:
         description: >-
           Whether a watchdog on each node fences it if no BMC does. Needs the mode C(act) and shared storage. Set it for the whole cloud.

@@ -2,3 +2,4 @@
 - nebula-vm-failover.service
 - nebula-vm-guard.service
 - nebula-vm-agent.service
+- nebula-relief.path

@@ -26,12 +26,28 @@ __vm_failover_runs_manager: "{{ __vm_failover_is_frontend and __vm_failover_mode
 __vm_failover_runs_agent: "{{ inventory_hostname in vm_failover_nodes and __vm_failover_mode != 'ignore' }}"
 __vm_failover_watchdog: "{{ vm_failover_watchdog | bool and __vm_failover_mode == 'act' and vm_failover_shared_storage | bool }}"
 __vm_failover_runs_guard: "{{ inventory_hostname in vm_failover_nodes and __vm_failover_mode == 'act' and vm_failover_ceph | length > 0 }}"
+__vm_failover_relieves: "{{ vm_failover_gray_failures | bool and __vm_failover_mode == 'act' }}"
+# What the measures against gray failures stop on this host: only services that other hosts can take over.
+__vm_failover_relief_units:
+  edge: >-
+    {{ ['keepalived.service'] * (inventory_hostname in __vm_failover_balancers and __vm_failover_balancers | length > 1)
+    + ['nebula-gateway-vrrp.service'] * (__vm_failover_is_frontend and __vm_failover_others | length > 0) }}
+  zone: >-
+    {{ ['opennebula.service'] * (__vm_failover_is_frontend and __vm_failover_others | length > 1)
+    + ['opennebula-fireedge.service', 'opennebula-sunstone.service']
+    * (inventory_hostname in __one_web_hosts and __one_web_hosts | length > 1) }}
+  monitor: >-
+    {{ ['ceph-mon@' ~ inventory_hostname ~ '.service', 'ceph-mds@' ~ inventory_hostname ~ '.service']
+    * (inventory_hostname in __vm_failover_monitors and __vm_failover_monitors | length > 2) }}
+__vm_failover_balancers: "{{ 'balancers' | nebula.ha.staying }}"
+__vm_failover_monitors: "{{ (inventory_hostname | nebula.ha.ceph_layout).monitors if __one_own_ceph else {} }}"
 __vm_failover_started: >-
   {{ ([__vm_failover_agent] if __vm_failover_runs_agent else []) + ([__vm_failover_unit] if __vm_failover_runs_manager else [])
   + ([__vm_failover_guard] if __vm_failover_runs_guard else []) }}
 __vm_failover_units: >-
   {{ dict(__vm_failover_started
-  | product([{'at_once': true, 'restart': [__vm_failover_config] + __vm_failover_code | list + __vm_failover_files | list}])) }}
+  | product([{'at_once': true, 'restart': [__vm_failover_config] + __vm_failover_code | list + __vm_failover_files | list}]))
+  | combine({'nebula-relief.path': {}} if __vm_failover_runs_agent else {}) }}
 __vm_failover_bmcs: >-
   {{ dict(vm_failover_nodes | zip(vm_failover_nodes | map('nebula.ha.host_variable', hostvars, 'vm_failover_bmc', {}))) }}
 
@@ -45,6 +61,8 @@ __vm_failover_files:
   /etc/systemd/system/nebula-vm-failover.service: "{{ lookup('nebula.ha.template', 'nebula-vm-failover.service.j2') }}"
   /etc/systemd/system/nebula-vm-guard.service: "{{ lookup('nebula.ha.template', 'nebula-vm-guard.service.j2') }}"
   /etc/systemd/system/nebula-vm-agent.service: "{{ lookup('nebula.ha.template', 'nebula-vm-agent.service.j2') }}"
+  /etc/systemd/system/nebula-relief.path: "{{ lookup('nebula.ha.template', 'nebula-relief.path.j2') }}"
+  /etc/systemd/system/nebula-relief.service: "{{ lookup('nebula.ha.template', 'nebula-relief.service.j2') }}"
   /etc/ssh/ssh_config.d/nebula-vm-failover.conf: "{{ lookup('nebula.ha.template', 'ssh.conf.j2') }}"
   /etc/sysctl.d/90-nebula-ha-ping.conf: "{{ lookup('nebula.ha.template', 'ping.conf.j2') }}"
 

@@ -88,6 +88,8 @@ def test_failover_settings_render_as_valid_json(own_ceph: bool) -> None:
         "__vm_failover_mode": "act",
         "__vm_failover_is_frontend": True,
         "__vm_failover_others": [],
+        "__vm_failover_relieves": True,
+        "__vm_failover_relief_units": {},
         "__one_own_ceph": own_ceph,
         "__one_cephfs": own_ceph,
         "hostvars": {},
@@ -119,6 +121,21 @@ def test_failover_services_are_installed_by_a_single_task_that_keeps_bmc_passwor
     assert "made-up-word" not in str(active["files"])
     assert active["units"]["nebula-vm-agent.service"]["restart"] == [*active["secret_files"], *active["files"]]
     assert ignoring["files"] == ignoring["secret_files"] == ignoring["units"] == {}
+
+
+def test_gray_failures_stop_only_services_that_have_a_standby(tmp_path):
+    hosts = {"fe1": {}, "fe2": {"vm_failover_gray_failures": "no"}, "fe3": {"vm_failover_mode": "report"}}
+    variables = {"vm_failover_mode": "act", "vm_failover_nodes": list(hosts), "one_virtual_ip": "192.0.2.10"}
+    written = {
+        host: json.loads(given["secret_files"]["/etc/nebula-ha/vm-failover.json"]["content"])
+        for host, _module, given in run_play(tmp_path, role_play("vm_failover"), hosts, {"all": {}}, **variables)
+    }
+    assert [written[host]["relieves"] for host in hosts] == [True, False, False]
+    assert written["fe1"]["relief_units"] == {
+        "edge": ["nebula-gateway-vrrp.service"],
+        "zone": ["opennebula.service"],
+        "monitor": [],
+    }
 
 
 @pytest.mark.parametrize("command", ["status", "guard", ""])

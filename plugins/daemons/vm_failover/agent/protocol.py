@@ -70,6 +70,8 @@ class Report:
     watchdog_error: str = ""
     # The node's measurements of its links and disks, for `Survey.parse`.
     survey: Mapping[str, Any] = field(default_factory=dict)
+    # What each measure against a gray failure does that is in force on the node (`decide/holds.py`).
+    relief: Mapping[str, str] = field(default_factory=dict)
 
     def lacks(self, vm: int) -> bool:
         """Return whether a VM certainly does not run on the node."""
@@ -92,6 +94,8 @@ class Order:
     seen: float = 0.0
     # False while HA is paused.
     arm: bool = False
+    # The fields of an `Advice`, in the requests that every front-end sends for that purpose.
+    advice: Mapping[str, Any] = field(default_factory=dict)
 
 
 Message = TypeVar("Message", Report, Order)

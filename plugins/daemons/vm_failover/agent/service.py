@@ -28,7 +28,7 @@ from ...lib.journal import ERROR, WARNING, log
 from ..config import Config
 from ..decide.faults import STORAGE_NAMES
 from ..guard import HELD
-from . import checks, disks, leftovers, migrations, protocol
+from . import checks, disks, leftovers, migrations, protocol, relief
 from .domains import Domains, system_is_stopping
 from .firmware import FirmwareCopier
 from .lease import StorageLease
@@ -108,6 +108,7 @@ class Agent:
         self._migrations = migrations.Supervisor(directory, config.migration_pause_ms, config.migration_stall_s)
         lease = StorageLease(Path(config.share), config.name, "")
         self._watchdog = Watchdog(directory / "watchdog.json", lease, config.watchdog)
+        self._relief = relief.Relief(config)
         self._slots = threading.BoundedSemaphore(MAX_CONNECTIONS)
         self._server = socket.create_server((config.addresses[config.name], config.agent_port), backlog=BACKLOG)
         self._shutdown_reported = False
@@ -120,6 +121,9 @@ class Agent:
             for check in self._storage.values():
                 check.note_progress()
         self._asked = time.monotonic()
+        return self._describe()
+
+    def _describe(self) -> Report:
         known = {kind: check for kind, check in self._storage.items() if check.is_known}
         found = replace(
             self._domains.describe(),
@@ -130,6 +134,7 @@ class Agent:
             survey=self._meter.survey,
             disk_faults=self._disks.faults,
             held=HELD.exists(),
+            relief=self._relief.describe(),
         )
         return self._watchdog.describe(found)
 
@@ -159,6 +164,8 @@ class Agent:
         repeat(FirmwareCopier().update, 1.0, opens_shared_files=True)
         repeat(leftovers.delete_old, leftovers.INTERVAL_S)
         repeat(self._migrations.update, migrations.INTERVAL_S)
+        repeat(self._relief.update, relief.INTERVAL_S)
+        repeat(self._relief.check_detours, 2 * relief.INTERVAL_S)
         repeat(self._accept, 0.0)
         # At boot, libvirt starts only after this, so no VM runs under a recorded lease without the watchdog.
         self._tick()
@@ -218,7 +225,13 @@ class Agent:
                 connection.settimeout(IDLE_TIMEOUT_S)
                 channel = Channel(connection, self._key, is_agent=True)
                 while True:
-                    self._watchdog.obey(channel.receive(Order))
+                    order = channel.receive(Order)
+                    if order.advice:
+                        # This host's own front-end may be the sender, which shows no contact with the leader.
+                        self._relief.follow(order.advice)
+                        channel.send(self._describe())
+                        continue
+                    self._watchdog.obey(order)
                     report = self.report()
                     channel.send(report)
                     self._shutdown_reported = report.shutting_down

@@ -5,12 +5,14 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection, Sequence
 from dataclasses import replace
 
-from ....module_utils._placement.scheduler import ACTIVE, MOVES, plan_repair
+from ....module_utils._placement.scheduler import ACTIVE, MOVES, Guest, Node, place, plan_repair
 from .desired import failover_enabled, should_run
 from .faults import accepts_vms
 from .fencing import handle_failures, recover
+from .holds import VMS
 from .moves import Planner
 from .operations import end_operations, list_held
 from .restarts import reconcile
@@ -31,7 +33,7 @@ def decide(state: ClusterState, policy: Policy) -> Decision:
     found += _list_stranded(state, found)
     known = {guest.id for guest, _why in found.down}
     found += Decision(down=tuple((guest, why) for guest, why in list_held(state) if guest.id not in known))
-    return found if found.steps else found + _repair_groups(state, policy)
+    return found if found.steps else found + _migrate(state, policy)
 
 
 def _list_stranded(state: ClusterState, found: Decision) -> Decision:
@@ -48,15 +50,19 @@ def _list_stranded(state: ClusterState, found: Decision) -> Decision:
     )
 
 
-def _repair_groups(state: ClusterState, policy: Policy) -> Decision:
-    """Restore a rule of a VM group, by one live migration at a time and only while no node is in doubt."""
-    if not state.groups or policy.reports or state.paused or set(state.unresponsive) - {*state.marks, *state.disabled}:
+def _migrate(state: ClusterState, policy: Policy) -> Decision:
+    """Empty a node with a bad link, or restore a rule of a VM group. One VM moves at a time, and none in doubt."""
+    bad = {name for name, report in state.reports.items() if VMS in report.relief}
+    in_doubt = policy.reports or state.paused or set(state.unresponsive) - {*state.marks, *state.disabled}
+    if in_doubt or not (bad or state.groups):
         return Decision()
     active = [guest for guest in state.guests if guest.vm_state == ACTIVE]
     if any(guest.state in MOVES for guest in active):
         return Decision()
     nodes = [
-        replace(node, serves=node.serves and node.name in state.reports and accepts_vms(node, state, SETTLED_S))
+        replace(
+            node, serves=node.serves and node.name in state.reports.keys() - bad and accepts_vms(node, state, SETTLED_S)
+        )
         for node in state.nodes
     ]
     running = [guest for guest in active if state.running.get(guest.id) == state.nodes_by_id[guest.node].name]
@@ -67,9 +73,27 @@ def _repair_groups(state: ClusterState, policy: Policy) -> Decision:
         # A disabled node may be under evacuation.
         if guest.datastore in state.shared and state.nodes_by_id[guest.node].serves
     }
-    move = plan_repair(nodes, running, state.groups, movable)
+    if bad:
+        move, reason = _plan_exit(bad, nodes, running, movable, state), "because its node has a bad link"
+    else:
+        move, reason = plan_repair(nodes, running, state.groups, movable), "to restore a rule of its VM group"
     if move is None:
         return Decision()
     guest, target = move
-    message = f"Migrating {guest} to {target.name} to restore a rule of its VM group"
+    message = f"Migrating {guest} to {target.name} {reason}"
     return perform(Step(Action.MIGRATE, state.nodes_by_id[guest.node], guest, target, message=message))
+
+
+def _plan_exit(
+    names: Collection[str],
+    nodes: Sequence[Node],
+    running: Sequence[Guest],
+    movable: Collection[int],
+    state: ClusterState,
+) -> tuple[Guest, Node] | None:
+    """Choose the next live migration off some nodes."""
+    for node in (node for node in nodes if node.name in names):
+        own = [guest for guest in running if guest.node == node.id and guest.id in movable]
+        for move in place(node, nodes, own, residents=running, groups=state.groups, live=True).moves:
+            return move
+    return None

@@ -12,7 +12,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager, suppress
 from enum import Enum, auto
 
-from ...lib import ssh
+from ...lib import small_packets, ssh
 from ...lib.files import write_durably
 from ...lib.journal import WARNING, log
 from ..agent.protocol import KEY_FILE, Channel, Order, ProtocolError, Report
@@ -87,7 +87,7 @@ class Agents:
     def connect(self, node: str) -> Iterator[socket.socket]:
         """Open a TCP connection to an agent."""
         address = self._config.addresses[node], self._config.agent_port
-        with socket.create_connection(address, CONNECT_TIMEOUT_S) as connection:
+        with small_packets.connect(address, CONNECT_TIMEOUT_S) as connection:
             connection.settimeout(RESPONSE_TIMEOUT_S)
             yield connection
 
@@ -95,13 +95,13 @@ class Agents:
         """Wait for an agent's greeting."""
         return Channel(connection, self._key(node))
 
-    def query(self, node: str) -> Report | None:
+    def query(self, node: str, order: Order | None = None) -> Report | None:
         """Request a new report. Return None if the agent does not give one."""
         for _attempt in range(2):
             try:
                 with self.connect(node) as connection:
                     channel = self.open_channel(node, connection)
-                    channel.send(Order())
+                    channel.send(order or Order())
                     return channel.receive(Report)
             except ProtocolError:
                 self.fetch_key(node)

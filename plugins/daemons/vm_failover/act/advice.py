@@ -1,0 +1,145 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Advise the node agents on gray failures.
+
+Every front-end does this, because the leader may be the bad host, or at one end of a broken path, or missing.
+"""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable, Mapping, Sequence
+from concurrent.futures import Future, wait
+from contextlib import suppress
+from dataclasses import replace
+from functools import partial
+from typing import Any
+from xml.etree import ElementTree
+
+from ....module_utils._api.client import CallError, Client
+from ....module_utils._gray.diagnosis import diagnose
+from ....module_utils._gray.model import Survey
+from ...lib.attributes import BACKUP_PROGRESS_ATTRIBUTE, PAUSE_ATTRIBUTE, ZONE
+from .. import background
+from ..agent.protocol import Order, Report
+from ..ceph import Ceph, CephError
+from ..config import Config
+from ..decide import holds
+from ..decide.advice import CephState, View, advise, list_candidates
+from ..observe import leader
+from ..observe.agents import Agents
+from ..observe.ping import find_reachable
+
+# The intervals while nothing is suspect, and while something is.
+IDLE_S, BUSY_S = 2.0, 1.0
+# A node counts as absent without a report for this long, which outlasts a restart of its agent.
+REPORT_S = 8.0
+CALL_TIMEOUT_S = 2.0
+# A front-end counts as serving for this long after its oned's last response.
+SERVING_S = 8.0
+CEPH_INTERVAL_S, CEPH_TIMEOUT_S, CEPH_AGE_S = 3.0, 8.0, 12.0
+
+
+def parse_ceph(status: Mapping[str, Any], tree: Mapping[str, Any]) -> CephState:
+    """Parse `ceph status` and `ceph osd tree`."""
+    states = [entry["state_name"] for entry in status["pgmap"].get("pgs_by_state", ())]
+    return CephState(
+        {one["name"]: sorted(one["children"]) for one in tree["nodes"] if one["type"] == "host" and one["children"]},
+        frozenset(one["id"] for one in tree["nodes"] if one.get("status") == "down" and one["reweight"]),
+        frozenset(status["quorum_names"]),
+        status["monmap"]["num_mons"],
+        any("recover" in state or "backfill" in state for state in states),
+    )
+
+
+def read_ceph(ceph: Ceph, candidates: Callable[[CephState], Sequence[int]]) -> CephState | None:
+    """Read Ceph's state, and ask whether some OSDs may stop. Return None if the monitors do not answer."""
+    try:
+        state = parse_ceph(*ceph.ask("status", "osd tree", timeout=CEPH_TIMEOUT_S))
+    except CephError:
+        return None
+    osds = candidates(state)
+    return replace(state, stoppable=frozenset(osds)) if osds and ceph.may_stop(osds, CEPH_TIMEOUT_S) else state
+
+
+class Adviser:
+    """Exchange reports for advice with every agent. Nothing else is queried while no part is suspect."""
+
+    def __init__(self, config: Config, get_session: Callable[[], str]) -> None:
+        self._config, self._get_session = config, get_session
+        self._agents = Agents(config)
+        self._exchanges: dict[str, Future[None]] = {}
+        self._reports: dict[str, tuple[float, Report]] = {}
+        self._served: dict[str, float] = {}
+        self._ceph_query: Future[CephState | None] | None = None
+        self._ceph: CephState | None = None
+        self._ceph_read = float("-inf")
+        self._started = time.monotonic()
+        # Until the zone has been read, HA may be paused.
+        self.view = View(config.name, config.networks, frozenset({config.name, *config.frontends}), paused=True)
+
+    def run(self) -> None:
+        """Poll forever."""
+        while True:
+            time.sleep(BUSY_S if self.poll() else IDLE_S)
+
+    def poll(self) -> bool:
+        """Advise once, and return whether anything is suspect or in force. No node delays the advice for another."""
+        self.view = view = self._observe_nodes(self.view)
+        busy = bool(view.suspects or any(view.measures.values()))
+        if busy:
+            self.view = view = self._observe_ceph(self._observe_zone(view))
+        advice = advise(view) if busy else {}
+        for node in self._config.addresses:
+            if node not in self._exchanges or self._exchanges[node].done():
+                order = Order(advice=vars(advice.get(node, holds.Advice())))
+                self._exchanges[node] = background.spawn(partial(self._exchange, node, order), wake=False)
+        wait(self._exchanges.values(), BUSY_S / 2)
+        return busy
+
+    def _exchange(self, node: str, order: Order) -> None:
+        if report := self._agents.query(node, order):
+            self._reports[node] = time.monotonic(), report
+
+    def _observe_nodes(self, view: View) -> View:
+        now = time.monotonic()
+        reports = {node: report for node, (when, report) in dict(self._reports).items() if now - when < REPORT_S}
+        surveys = {node: survey for node, report in reports.items() if (survey := Survey.parse(report.survey))}
+        stopped = holds.select({measure for report in reports.values() for measure in report.relief}, holds.DISK)
+        return replace(
+            view,
+            suspects=diagnose(self._config.networks, surveys),
+            measures={node: frozenset(report.relief) for node, report in reports.items()},
+            absent=frozenset(self._config.addresses.keys() - reports.keys() if now - self._started > REPORT_S else ()),
+            tried=view.tried | {int(osd) for (osd,) in stopped},
+        )
+
+    def _observe_zone(self, view: View) -> View:
+        """Ask the front-ends. If none answers, the last state of the pause holds."""
+        config, now = self._config, time.monotonic()
+        oned = Client(config.endpoint, self._get_session(), CALL_TIMEOUT_S)
+        pinged = background.spawn(partial(find_reachable, {ip: ip for ip in config.virtual_ips}), wake=False)
+        peers = background.spawn(partial(leader.read_peers, config, oned), wake=False)
+        with suppress(CallError):
+            zone = ElementTree.fromstring(oned.call("one.zone.info", ZONE, False))
+            paused, backing_up = (
+                bool(zone.findtext(f"TEMPLATE/{name}", "").strip())
+                for name in (PAUSE_ATTRIBUTE, BACKUP_PROGRESS_ATTRIBUTE)
+            )
+            view, self._served[config.name] = replace(view, paused=paused, backing_up=backing_up), now
+        self._served.update(dict.fromkeys(peers.result(), now))
+        serving = frozenset(name for name, when in self._served.items() if now - when < SERVING_S)
+        return replace(view, serving=serving, has_virtual_ip=len(pinged.result()) == len(config.virtual_ips))
+
+    def _observe_ceph(self, view: View) -> View:
+        """Take the result of the last query, and start the next. Routes must not wait for a Ceph without quorum."""
+        now = time.monotonic()
+        if self._ceph_query and self._ceph_query.done():
+            self._ceph, self._ceph_read, self._ceph_query = self._ceph_query.result(), now, None
+        ceph = self._config.ceph if self._config.own_ceph else None
+        if ceph and not self._ceph_query and now - self._ceph_read >= CEPH_INTERVAL_S:
+            query = partial(read_ceph, ceph, lambda state: list_candidates(replace(view, ceph=state)))
+            self._ceph_query = background.spawn(query, wake=False)
+        recent = now - self._ceph_read < CEPH_AGE_S
+        return replace(view, ceph=self._ceph if recent else None, ceph_silent=recent and self._ceph is None)

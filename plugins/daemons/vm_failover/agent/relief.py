@@ -1,0 +1,101 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Hold this node's measures against gray failures, and request them from nebula-relief.service, which runs as root."""
+
+from __future__ import annotations
+
+import json
+import socket
+import threading
+import time
+from collections.abc import Mapping
+from contextlib import suppress
+from pathlib import Path
+from typing import Any
+
+from ...lib.files import write_json
+from ...lib.journal import NOTICE, WARNING, log
+from ..config import Config
+from ..decide import holds
+from ..decide.holds import DETOUR, EDGE, MONITOR, ZONE, Advice, Hold
+
+INTERVAL_S = 0.5
+# A detour is given up after failing for this long, in which the relay and the other end have had their advice too.
+DETOUR_TIMEOUT_S = 10.0
+CONNECT_TIMEOUT_S = 1.5
+# systemd misses a change while the service runs, so each request is repeated. Later repetitions restore what a
+# restart of the network or of a unit has undone.
+REPEAT_S, REFRESH_S = 3.0, 60.0
+
+
+def reaches(address: str, port: int) -> bool:
+    """Return whether a host's kernel answers over TCP. Pings always take the direct path."""
+    try:
+        socket.create_connection((address, port), CONNECT_TIMEOUT_S).close()
+    except OSError as error:
+        return isinstance(error, ConnectionRefusedError)
+    return True
+
+
+class Relief:
+    """The measures of this node. They outlast a restart of the agent, but neither its stop nor a reboot."""
+
+    def __init__(self, config: Config) -> None:
+        self._config, self._path = config, Path(config.relief_request)
+        self._lock = threading.Lock()
+        self._holds: dict[str, Hold] = {}
+        self._suspects: dict[str, Any] = {}
+        self._requested: dict[str, str] = {}
+        self._due = float("inf")
+        # When each detour began, or last reached its peer.
+        self._reached: dict[str, float] = {}
+        with suppress(OSError, ValueError, TypeError, KeyError):
+            saved = json.loads(self._path.read_text(encoding="utf-8"))
+            self._requested, self._due = saved["done"], 0.0
+            if config.relieves:
+                self._holds = {measure: Hold(**hold) for measure, hold in saved["holds"].items()}
+                self._suspects = saved["known"]
+
+    def describe(self) -> dict[str, str]:
+        """Return what each measure in force does."""
+        return {measure: holds.describe(measure) for measure in holds.list_in_force(self._holds)}
+
+    def follow(self, message: Mapping[str, Any]) -> None:
+        """Take a front-end's advice, except on services that this host does not have or that have no standby."""
+        if self._config.relieves:
+            lacking = {EDGE, ZONE, MONITOR} - {kind for kind, units in self._config.relief_units.items() if units}
+            advice = Advice(message["causes"], frozenset(message["begin"]) - lacking, message["safe"])
+            with self._lock:
+                self._suspects = {**self._suspects, **message["suspects"]}
+                self._holds = holds.follow(self._holds, advice, time.monotonic())
+
+    def update(self) -> None:
+        """End the measures that are due to end, and write the request."""
+        now = time.monotonic()
+        with self._lock:
+            self._holds = holds.expire(self._holds, now)
+            current, done = self._holds, self.describe()
+        if done == self._requested and now < self._due:
+            return
+        causes = set(holds.list_in_force(current).values())
+        known = {key: suspect for key, suspect in self._suspects.items() if key in causes}
+        kept = {measure: vars(hold) for measure, hold in current.items()}
+        write_json(self._path, {"done": done, "suspects": list(known.values()), "holds": kept, "known": known})
+        for measure in sorted(done.keys() - self._requested.keys()):
+            log(f"Because of the fault of {current[measure].cause or 'a path'}, {done[measure]}.", WARNING)
+        for measure in sorted(self._requested.keys() - done.keys()):
+            log(f"This measure has ended: {self._requested[measure]}.", NOTICE)
+        self._due = now + (REPEAT_S if done != self._requested else REFRESH_S if done else float("inf"))
+        self._requested = done
+
+    def check_detours(self) -> None:
+        """Give up the detours that do not work, as when a switch or another firewall drops the relayed packets."""
+        detours = [measure for measure in self.describe() if holds.kind_of(measure) == DETOUR]
+        self._reached = {measure: self._reached.get(measure, time.monotonic()) for measure in detours}
+        for measure in detours:
+            if reaches(measure.split()[1], self._config.agent_port):
+                self._reached[measure] = time.monotonic()
+            elif time.monotonic() - self._reached[measure] >= DETOUR_TIMEOUT_S:
+                with self._lock:
+                    self._holds = holds.give_up(self._holds, measure, time.monotonic())
