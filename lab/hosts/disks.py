@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
+import os
 import shutil
 from pathlib import Path
 
-from lab.hosts.plan import Host
+from lab.hosts.plan import Host, LabError
 from lab.hosts.run import run
 
-SIZE = 12 * 1024**3
+DEFAULT_GIB = 12
 BY_ID = "/dev/disk/by-id"
 
 
@@ -17,12 +18,20 @@ def path_of(number: int) -> str:
     return f"{BY_ID}/virtio-spare{number}"
 
 
+def read_size() -> int:
+    """Return the bytes of a new disk."""
+    text = os.environ.get("LAB_DISK_GIB") or str(DEFAULT_GIB)
+    if not text.isdecimal() or not int(text):
+        raise LabError(f"LAB_DISK_GIB is {text!r}: set it to the size of a spare disk in GiB, such as {DEFAULT_GIB}.")
+    return int(text) * 2**30
+
+
 def create(host: Host) -> None:
-    """Create the host's missing disks. Snapshots include their directory."""
+    """Create the host's missing disks. Others keep their size, as an OSD may use them. Snapshots include them."""
     for number in range(1, host.spare_disks + 1):
         host.disk.mkdir(exist_ok=True)
         with (host.disk / f"spare{number}.img").open("ab") as file:
-            file.truncate(SIZE)
+            file.truncate(file.tell() or read_size())
 
 
 def files(host: Host) -> list[Path]:

@@ -18,7 +18,9 @@ from tests.support.guests.cloud import Guest, Site
 BACKUP = (3, 69)
 TIMEOUT_S, SAMPLE_S = 1800, 1.0
 # The command lines of the backup service, of OpenNebula's backup drivers, and of the programs that move the data.
-PROCESSES = re.compile(r"^(\S*/)?(restic|rbd|qemu-img|qemu-io|qemu-nbd|nbd\w+) |^\S*(ruby|python3)\S* .*backup")
+PROCESSES = re.compile(
+    r"^(\S*/)?(restic|rbd|qemu-img|qemu-io|qemu-nbd|nbd\w+) |^\S*(ruby|python3)\S* (.*backup|-I -c # Copyright)"
+)
 
 
 @dataclasses.dataclass(frozen=True)
@@ -77,8 +79,8 @@ def measure_call(site: Site, guest: Guest, repository: Path, back_up: Callable[[
         seconds = executor.submit(run)
         while wait([seconds], SAMPLE_S).not_done:
             memory = max(memory, read_memory(site))
-            is_backing_up, previous, sampled = site.guests()[guest.name].state == BACKUP, sampled, time.monotonic()
-            vm_seconds += sampled - previous if is_backing_up else 0
+            current, previous, sampled = site.guests().get(guest.name), sampled, time.monotonic()
+            vm_seconds += sampled - previous if current and current.state == BACKUP else 0
     uploaded = sum(size for path, size in list_sizes(repository).items() if path not in known)
     read = re.findall(rf"VM {guest.number}: read (\d+) bytes", site.shell(guest.node, journal))
     return Cost(seconds.result(), vm_seconds, uploaded, memory, sum(map(int, read)) if read else None)
