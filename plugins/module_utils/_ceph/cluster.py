@@ -14,6 +14,8 @@ from .layout import REPLICAS
 
 # Writes continue with one replica missing, and stop before a single disk would hold the only copy.
 MIN_REPLICAS = 2
+# CephFS's limit for a file, by default and here. A backup stages a disk's data as one file.
+DEFAULT_FILE_SIZE, MAX_FILE_SIZE = 2**40, 64 * 2**40
 
 
 @dataclass(frozen=True)
@@ -74,13 +76,15 @@ def plan_pools(wanted: Mapping[str, Mapping[str, Any]], pools: Sequence[Mapping[
 
 
 def plan_file_system(wanted: Mapping[str, Any], dump: Mapping[str, Any]) -> Iterator[Change]:
-    """Create the file system, given the output of `fs dump`."""
+    """Create the file system, given the output of `fs dump`. An operator's limit for files is kept."""
     name, timeout = wanted["name"], wanted["session_timeout"]
     stored = {item["mdsmap"]["fs_name"]: item["mdsmap"] for item in dump["filesystems"]}.get(name, {})
     if not stored:
         yield Change(("fs", "new", name, wanted["metadata_pool"], wanted["data_pool"]))
     if stored.get("session_timeout") != timeout:
         yield Change(("fs", "set", name, "session_timeout", str(timeout)))
+    if stored.get("max_file_size", DEFAULT_FILE_SIZE) == DEFAULT_FILE_SIZE:
+        yield Change(("fs", "set", name, "max_file_size", str(MAX_FILE_SIZE)))
 
 
 def describe_outage(status: Mapping[str, Any], needs_mds: bool) -> str:

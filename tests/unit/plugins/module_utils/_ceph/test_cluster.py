@@ -60,11 +60,18 @@ def test_replica_counts_are_raised_but_not_lowered() -> None:
 
 
 def test_cephfs_is_created_only_if_missing() -> None:
-    assert commands(cluster.plan_file_system(FILE_SYSTEM, load()["fs dump"])) == []
     assert commands(cluster.plan_file_system(FILE_SYSTEM, {"filesystems": []})) == [
         "fs new one m d",
         "fs set one session_timeout 30",
+        f"fs set one max_file_size {64 * 2**40}",
     ]
+
+
+@pytest.mark.parametrize(("tib", "expected"), [(1, [f"fs set one max_file_size {64 * 2**40}"]), (8, []), (64, [])])
+def test_cephfs_accepts_large_files_unless_an_operator_has_set_a_limit(tib: int, expected: list[str]) -> None:
+    dump = load()["fs dump"]
+    dump["filesystems"][0]["mdsmap"]["max_file_size"] = tib * 2**40
+    assert commands(cluster.plan_file_system(FILE_SYSTEM, dump)) == expected
 
 
 @pytest.mark.parametrize(
