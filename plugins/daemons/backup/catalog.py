@@ -90,10 +90,10 @@ def list_kept(
 def find_expired(
     snapshots: Sequence[Snapshot], keep_days: int, now: float, weeks: int = 0, months: int = 0
 ) -> set[str]:
-    """Return the snapshots that no retained backup uses. Those of the last day may belong to a running backup."""
+    """Return the full IDs that no retained backup uses. Those of the last day may belong to a running backup."""
     kept = list_kept(snapshots, keep_days, now, weeks, months)
     used = {name for backup in kept for name in (backup.id, *backup.values(USES))}
-    return {one.id for one in snapshots if one.id not in used and now - one.time >= DAY_S}
+    return {one.full_id for one in snapshots if one.id not in used and now - one.time >= DAY_S}
 
 
 def format_time(moment: float) -> str:

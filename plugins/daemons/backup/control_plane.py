@@ -17,7 +17,7 @@ from ..lib.cloud.zone import Zone
 from . import catalog, images
 from .database import Database
 from .locks import when_unlocked
-from .restic import Repository, Snapshot
+from .restic import SHORT, Repository, Snapshot
 from .stopped_vms import StoppedVms
 
 # Relative to the root directory.
@@ -51,7 +51,7 @@ def save(
 
     def commit() -> int:
         archive = Command(["tar", "--create", "--directory=/", "--exclude=etc/nebula-ha/backup", *FILES])
-        files = when_unlocked(repository, lambda: repository.save_stream(archive, [*cloud, catalog.FILES]))
+        files = when_unlocked(repository, lambda: repository.save_stream(archive, [*cloud, catalog.FILES]))[:SHORT]
         # This call fails on a former leader, whose database may be behind.
         keys = [images.key_of(image) for image in zone.images() if image.wanted or image.id in idle_ids]
         used = [*(parts[key] for key in keys if key in parts), *(one.snapshot for one in stopped.kept.values()), files]

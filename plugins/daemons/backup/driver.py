@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import argparse
 import sys
+import time
 from xml.etree.ElementTree import Element
 
 from ...module_utils._api.client import CallError, CredentialsError
@@ -17,7 +18,7 @@ from ..lib.cloud.system import CloudError
 from ..lib.cloud.zone import LeadershipLostError, Zone, read_term
 from ..lib.disks import switch
 from ..lib.disks.rbd import DiskError
-from . import backup_job, datastore, locks, staging, upkeep, vm_backups, vm_plan
+from . import backup_job, datastore, locks, repositories, staging, upkeep, vm_backups, vm_plan
 from .config import Config
 from .owners import admission, protection, settings
 from .restic import Repository
@@ -75,11 +76,12 @@ def place(config: Config, zone: Zone, vm_id: int, job: int) -> str:
     """Return the label and the kind of a backup that is about to be uploaded, or nothing for another datastore."""
     record = zone.record(vm_id)
     vm, target = Vm.parse(record), number(record, f"{settings.CONFIG}/LAST_DATASTORE_ID")
-    if not _is_own(zone.datastores().get(target)):
+    if (store := zone.datastores().get(target)) is None or not _is_own(store):
         return ""
     name = {one.id: name for name, one in backup_job.find_jobs(zone).items()}.get(job)
     images = (image for image in zone.images() if image.datastore == target)
-    repository = vm_plan.select_repository(vm, images, job, is_shared=name not in (None, backup_job.name_for(vm_id)))
+    movable = name is not None and repositories.may_move(vm, store, time.time())
+    repository = repositories.select(vm, images, job, name not in (None, backup_job.name_for(vm_id)), movable)
     # restic's own wait never removes a dead leader's lock. The upload creates a missing repository, or reports it.
     locks.await_prune(Repository.of(config, upkeep.directory_for(vm_id, repository)))
     return f"{vm_plan.format_label(vm, job, repository)} {'scheduled' if name else vm_plan.UNSCHEDULED}"

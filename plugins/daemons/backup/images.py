@@ -20,7 +20,7 @@ from ..lib.cloud.system import CloudError, Command, run
 from ..lib.cloud.transfer import Report, transfer
 from . import image_stream
 from .locks import when_unlocked
-from .restic import Repository, Snapshot
+from .restic import SHORT, Repository, Snapshot
 
 # The tags of an image's snapshot: which image it is, which state of its data, and about how much that is.
 IMAGE, STAMP, BYTES = "image", "stamp", "bytes"
@@ -122,7 +122,7 @@ def _read_stamp(image: Image, datastore: Element) -> tuple[str, bool]:
 
 
 def save(repository: Repository, change: Change, tags: Collection[str], report: Report | None = None) -> str:
-    """Save an image's allocated data, and return the snapshot's ID."""
+    """Save an image's allocated data, and return the snapshot's short ID."""
     image, datastore = change.image, change.datastore
     stamp, reliable = _read_stamp(image, datastore)
     own = [*tags, STREAM_FORMAT, f"{IMAGE}={key_of(image)}", f"{BYTES}={change.size}"]
@@ -131,4 +131,4 @@ def save(repository: Repository, change: Change, tags: Collection[str], report: 
     snapshot = when_unlocked(repository, lambda: repository.save_stream(pack, own, change.size, report))
     if _read_stamp(image, datastore)[0] != stamp:
         raise CloudError("it changed while it was read")
-    return snapshot
+    return snapshot[:SHORT]

@@ -11,6 +11,7 @@ from __future__ import annotations
 
 import json
 import re
+from collections import Counter
 from collections.abc import Collection, Iterator
 from dataclasses import replace
 
@@ -20,7 +21,7 @@ from ..lib.cloud.transfer import transfer
 from ..lib.cloud.zone import Zone
 from . import catalog, datastore, retention, upkeep, verification
 from .config import Config
-from .restic import CONTROL_PLANE, Repository
+from .restic import CONTROL_PLANE, Repository, Snapshot, find_snapshot
 
 # Debian 12's restic has no `repair`, and OpenNebula's has.
 RESTIC = f"{HOME}/remotes/datastore/restic/restic"
@@ -47,7 +48,7 @@ def _run(repository: Repository, *arguments: str, statuses: tuple[int, ...] = (0
     return transfer(wrapped).decode(errors="replace")
 
 
-def drop_unreadable(repository: Repository, part: str, bandwidth_kib: int) -> set[str]:
+def drop_unreadable(repository: Repository, part: str, bandwidth_kib: int) -> list[Snapshot]:
     """Remove what cannot be read from the index, and return the snapshots that lack data."""
     repository.unlock()
     _run(repository, "repair", "index")
@@ -55,29 +56,37 @@ def drop_unreadable(repository: Repository, part: str, bandwidth_kib: int) -> se
     summaries = [json.loads(line) for line in report.splitlines() if '"broken_packs"' in line]
     if packs := [pack for summary in summaries for pack in summary["broken_packs"] or ()]:
         _run(repository, "repair", "packs", *packs)
-    return parse_incomplete(_run(repository, "repair", "snapshots", "--dry-run", "--no-cache"))
+
+    def find_incomplete(*snapshots: str) -> set[str]:
+        return parse_incomplete(_run(repository, "repair", "snapshots", "--dry-run", "--no-cache", *snapshots))
+
+    incomplete = find_incomplete()
+    suspects = [one for one in repository.snapshots() if one.id in incomplete]
+    # restic prints short IDs, which an intact snapshot may share.
+    counts = Counter(one.id for one in suspects)
+    return [one for one in suspects if counts[one.id] == 1 or find_incomplete(one.full_id)]
 
 
-def _remove(config: Config, zone: Zone, name: str, snapshots: Collection[str], delete: bool) -> Iterator[str]:
+def _remove(config: Config, zone: Zone, name: str, snapshots: Collection[Snapshot], delete: bool) -> Iterator[str]:
     """Name the backups that consist of these snapshots, and delete them on request."""
     repository, verb = Repository.of(config, name), "Deleted" if delete else "Incomplete"
-    unwanted = set(snapshots)
+    unwanted = {one.full_id for one in snapshots}
     if name == CONTROL_PLANE:
         found = repository.snapshots()
         # A backup can be restored without an image, but not without its files.
-        files = {one.id for one in found if one.id in snapshots and catalog.FILES in one.tags}
-        unwanted.update(one.id for one in found if files.intersection(one.values(catalog.USES)))
-        lines = [f"{one.id} of {catalog.format_time(one.time)}" for one in found if one.id in unwanted]
+        files = {one.id for one in snapshots if catalog.FILES in one.tags}
+        unwanted.update(one.full_id for one in found if files.intersection(one.values(catalog.USES)))
+        lines = [f"{one.id} of {catalog.format_time(one.time)}" for one in found if one.full_id in unwanted]
         yield from (f"{verb}: the control plane's snapshot {line}" for line in lines)
     else:
         own = datastore.find(zone, upkeep.read_repository_id(zone.attributes()))
         for image in zone.images():
-            if image.datastore == own and any(point.snapshot in snapshots for point in image.points):
+            if image.datastore == own and any(find_snapshot(snapshots, image.vm, point) for point in image.points):
                 if delete:
                     zone.delete_image(image)
                 yield f"{verb}: the backup {image.id} of VM {zone.vm(image.vm)}"
     if delete:
-        retention.forget(repository, unwanted.intersection(one.id for one in repository.snapshots()))
+        retention.forget(repository, unwanted.intersection(one.full_id for one in repository.snapshots()))
 
 
 def repair(config: Config, zone: Zone, delete: bool) -> Iterator[str]:

@@ -15,6 +15,7 @@ from typing import Any
 
 from ...module_utils._backup.location import S3
 from ...module_utils._network.proxy import RUNNER
+from ..lib.cloud.model import Point
 from ..lib.cloud.system import CloudError, Command, UnresponsiveError, run
 from ..lib.cloud.transfer import Report, transfer
 from .config import SERVER, Config
@@ -26,16 +27,28 @@ SHORT = 8
 STREAM = "data"
 # restic 0.18 retries a request for 15 minutes, even if the server has rejected its region.
 OPEN_S = 45
+# A host that runs out of memory kills restic before any VM.
+FIRST_VICTIM = ("choom", "-n", "1000", "--")
 
 
 @dataclass(frozen=True)
 class Snapshot:
-    """A snapshot. Most of its tags have the form NAME=VALUE."""
+    """A snapshot. Its short `id` is for people and records, and may collide. Most tags have the form NAME=VALUE."""
 
     id: str
     time: float
     tags: tuple[str, ...] = ()
     paths: tuple[str, ...] = ()
+    other_digits: str = ""
+
+    @property
+    def full_id(self) -> str:
+        """The ID for restic's commands."""
+        return self.id + self.other_digits
+
+    def may_be_of(self, vm: int) -> bool:
+        """Return whether no tag, of OpenNebula's or of stopped_vms.py, names another VM."""
+        return all(int(found[1]) == vm for tag in self.tags if (found := re.fullmatch(r"(?:one-|vm=)([0-9]+)", tag)))
 
     def values(self, name: str) -> list[str]:
         """Return the values of all tags with a name."""
@@ -52,11 +65,17 @@ def parse_snapshots(items: Iterable[Mapping[str, Any]] | None) -> list[Snapshot]
     def read_time(text: str) -> float:
         return datetime.fromisoformat(re.sub(r"\.\d+", "", text).replace("Z", "+00:00")).timestamp()
 
-    found = [
-        Snapshot(one["id"][:SHORT], read_time(one["time"]), tuple(one.get("tags") or ()), tuple(one["paths"]))
-        for one in items or ()
-    ]
-    return sorted(found, key=lambda snapshot: snapshot.time)
+    def parse(item: Mapping[str, Any]) -> Snapshot:
+        tags, paths = tuple(item.get("tags") or ()), tuple(item["paths"])
+        return Snapshot(item["id"][:SHORT], read_time(item["time"]), tags, paths, item["id"][SHORT:])
+
+    return sorted(map(parse, items or ()), key=lambda snapshot: snapshot.time)
+
+
+def find_snapshot(snapshots: Iterable[Snapshot], vm: int, point: Point) -> Snapshot | None:
+    """Return the snapshot of a VM's backup. Its VM, and then its time, tell it from others with that short ID."""
+    matches = (one for one in snapshots if one.id == point.snapshot and one.may_be_of(vm))
+    return min(matches, key=lambda one: abs(one.time - point.time), default=None)
 
 
 class Repository:
@@ -81,7 +100,7 @@ class Repository:
 
     def command(self, *arguments: str) -> Command:
         """Return a restic command for this repository."""
-        runner = [RUNNER] if os.path.exists(RUNNER) else []
+        runner = [*FIRST_VICTIM, *([RUNNER] if os.path.exists(RUNNER) else [])]
         return replace(
             self._command, arguments=[*runner, "restic", *self._options, *arguments], title=f"restic {arguments[0]}"
         )
@@ -133,7 +152,8 @@ def _tag_options(tags: Iterable[str]) -> list[str]:
 
 
 def _read_snapshot_id(output: bytes) -> str:
+    """Return the full ID, or the short one that restic 0.14 reports."""
     found = re.search(rb'"snapshot_id":"([0-9a-f]+)"', output)
     if found is None:
         raise CloudError("restic backup did not report a snapshot")
-    return found[1].decode()[:SHORT]
+    return found[1].decode()

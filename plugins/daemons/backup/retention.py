@@ -53,7 +53,7 @@ def clean_up(
 
 
 def forget(repository: Repository, snapshots: Collection[str]) -> None:
-    """Delete snapshots, and leave their data to the next prune."""
+    """Delete snapshots by their full IDs, and leave their data to the next prune."""
     if snapshots:
         run(repository.command("forget", *sorted(snapshots)))
 

@@ -26,7 +26,7 @@ from ..lib.disks import rbd, switch
 from . import datastore, staging
 from .images import shell
 from .locks import when_unlocked
-from .restic import Repository, Snapshot
+from .restic import SHORT, Repository, Snapshot
 
 # The tags of a snapshot: the VM's ID, its creation, which tells a reissued ID, the time of its data, and their size.
 VM, CREATED, AT, SIZE = "vm", "created", "at", "mib"
@@ -120,7 +120,7 @@ class StoppedVms:
             tags = [*tags, *(f"{name}={value}" for name, value in own.items())]
             snapshot = when_unlocked(self._repository, lambda: self._repository.save_files(files, tags, check))
             check()
-            return snapshot
+            return snapshot[:SHORT]
         finally:
             with contextlib.suppress(CloudError):
                 run(shell(f"rm -rf {target}; rmdir {home}/backup"))

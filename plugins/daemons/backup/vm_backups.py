@@ -56,9 +56,9 @@ class Transfer:
 
     vm: Vm
     job: Job
-    before: set[str]
+    before: Mapping[str, int]
     logged: int
-    # Whether the job has made no backup of the VM, so that the time says nothing about the next.
+    # Whether its job or its repository had no backup of the VM, so that the time says nothing about the next.
     is_first: bool
     # When it began, was last seen running, was last sampled, and last made progress or was cancelled.
     began: float
@@ -231,13 +231,16 @@ class VmBackups:
             error = TransferError("see its log")
             error.output = _read_log(vm, transfer.logged)[0]
             raise error
-        if self._list_snapshots(vm) <= transfer.before:
+        saved = self._list_snapshots(vm)
+        if saved.keys() <= transfer.before.keys():
             raise CloudError("OpenNebula did not begin its backup: see /var/log/one/oned.log")
+        transfer.is_first |= not set(saved.values()) <= set(transfer.before.values())
         # The run's clean-up tries again, and reports a failure.
         protection.protect(self._config, self._zone, self._target)
 
-    def _list_snapshots(self, vm: int) -> set[str]:
-        return {point.snapshot for image in self._zone.images() if image.vm == vm for point in image.points}
+    def _list_snapshots(self, vm: int) -> dict[str, int]:
+        """Return a VM's snapshots with their repositories."""
+        return {point.snapshot: one.repository for one in self._zone.images() if one.vm == vm for point in one.points}
 
     def _is_in_its_job(self, vm: Vm) -> bool:
         job = self._jobs.get(backup_job.name_of(*vm_plan.settings_of(vm, self._incremental)))

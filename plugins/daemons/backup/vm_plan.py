@@ -77,16 +77,6 @@ def is_large(vm: Vm, incremental: bool, support: Support) -> bool:
     return is_direct and all(disk.in_ceph for disk in vm.disks) and sum(disk.size_mb for disk in vm.disks) >= LARGE_MB
 
 
-def select_repository(vm: Vm, images: Iterable[Image], job: int, is_shared: bool) -> int:
-    """Return the Image.repository for a backup by a job, or -1 for none: the one that already has the VM's data."""
-    own = [one for one in images if one.vm == vm.id and one.is_usable_backup and vm.chain in (-1, one.id)]
-    # An owner can write a job's ID into the others.
-    if known := [one for one in own if one.placed is not None or one.is_retained]:
-        return max(known, key=lambda one: (one.is_retained, one.id)).repository
-    # A prune would discard a long first upload that was interrupted. A repository without a backup is not pruned.
-    return -1 if is_shared and vm.chain < 0 and sum(disk.size_mb for disk in vm.disks) >= LARGE_MB else job
-
-
 def format_label(vm: Vm, job: int, repository: int) -> str:
     """Return the LABEL of a running backup. Its data is taken just after its operation began."""
     values = {"t": vm.at_rest_since, "j": job, "r": repository}
@@ -142,12 +132,20 @@ def find_needed(images: Iterable[Image], ended: Mapping[int, int], moments: Iter
     return needed
 
 
+def _list_unknown(snapshots: Iterable[Snapshot], images: Iterable[Image]) -> list[Snapshot]:
+    """Return the snapshots that belong to no backup. Two VMs' short IDs may be equal."""
+    vms: dict[str, list[int]] = {}
+    for image in images:
+        for point in image.points:
+            vms.setdefault(point.snapshot, []).append(image.vm)
+    # A backup that names no VM may have any snapshot.
+    return [one for one in snapshots if not any(vm < 0 or one.may_be_of(vm) for vm in vms.get(one.id, ()))]
+
+
 def find_orphans(snapshots: Sequence[Snapshot], images: Iterable[Image], keep_days: int, now: float) -> set[str]:
     """Return the old snapshots that OpenNebula does not know, which interrupted backups and restores leave."""
-    known = {point.snapshot for image in images for point in image.points}
-    return {
-        one.id for one in snapshots if one.id not in known and now - one.time >= keep_days * DAY_S + LONGEST_CHAIN_S
-    }
+    unknown = _list_unknown(snapshots, images)
+    return {one.full_id for one in unknown if now - one.time >= keep_days * DAY_S + LONGEST_CHAIN_S}
 
 
 def find_deleted(snapshots: Iterable[Snapshot], vms: Iterable[Vm], images: Sequence[Image], since: int) -> set[str]:
@@ -155,7 +153,6 @@ def find_deleted(snapshots: Iterable[Snapshot], vms: Iterable[Vm], images: Seque
 
     oned learns of a snapshot when its backup or merger ends. A control plane restored at `since` may lack older ones.
     """
-    known = {point.snapshot for image in images for point in image.points}
     busy = [*(vm.id for vm in vms if vm.is_backing_up), *(image.vm for image in images if image.state == LOCKED)]
-    unknown = (one for one in snapshots if UNSCHEDULED in one.tags and one.id not in known and one.time > since)
-    return {one.id for one in unknown if not any(f"one-{vm}" in one.tags for vm in busy)}
+    unknown = (one for one in _list_unknown(snapshots, images) if UNSCHEDULED in one.tags and one.time > since)
+    return {one.full_id for one in unknown if not any(f"one-{vm}" in one.tags for vm in busy)}

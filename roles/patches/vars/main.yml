@@ -370,7 +370,7 @@ __patches_table:
       - paths: [remotes/datastore/restic/restic.rb]
         line: require_relative '../../tm/lib/nebula_restic_upload'
     needs:
-      remotes/datastore/restic/restic.rb: [Restic#initialize, Restic#restic/2, Restic#safe_get/2]
+      remotes/datastore/restic/restic.rb: [Restic#initialize, Restic#restic/2, Restic#resticenv_sh, Restic#safe_get/2]
       remotes/datastore/restic/backup: ['backup ''\S+''/disk\.\*']
 
   # Backups of changed blocks restore, and their base snapshot blocks no revert. Both outlast the backup service.
@@ -407,6 +407,17 @@ __patches_table:
       remotes/datastore/restic/restic.rb: [Restic#initialize/2, Restic#restic/2]
       remotes/datastore/restic/backup: ['^bj_id += ARGV\[3\]', '^STDOUT\.puts .*short_id']
       remotes/tm/lib/backup.rb: [BackupImage#initialize, BackupImage#chain_keep_last, '@increments', '@bj_id']
+
+  # The restic driver finds a backup whose short ID also matches another VM's snapshot. This outlasts the backup service.
+  - name: snapshot_ids
+    enabled: "{{ 'snapshot_ids' | nebula.ha.works_around }}"
+    since: "7.4"
+    files: [remotes/tm/lib/nebula_restic_ids.rb]
+    edits:
+      - paths: [remotes/datastore/restic/restic.rb]
+        line: require_relative '../../tm/lib/nebula_restic_ids'
+    needs:
+      remotes/datastore/restic/restic.rb: [Restic#restic/2, Restic#resticenv_sh, Restic#run_action, Restic#safe_get/2]
 
   # The restic driver checks the IDs in backup images.
   - name: backup_ids

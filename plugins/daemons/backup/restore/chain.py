@@ -49,7 +49,7 @@ class Extent(NamedTuple):
 
 @contextlib.contextmanager
 def mount(repository: Repository) -> Iterator[str]:
-    """Yield a directory with a subdirectory for each snapshot.
+    """Yield a directory with a subdirectory for each snapshot, named after its full ID.
 
     restic's lock keeps a prune from starting. If one is running, or the repository is full or read-only, the data is
     read without a lock: a read then fails if a prune has moved its data, which the next mount finds.
@@ -77,7 +77,7 @@ def _isolate(repository: Repository, action: str, *arguments: str) -> Command:
 @contextlib.contextmanager
 def _mount(repository: Repository, *options: str) -> Iterator[str]:
     with tempfile.TemporaryDirectory(prefix="nebula-restore-", dir="/run") as point:
-        command = _isolate(repository, "mount", *options, point)
+        command = _isolate(repository, "mount", "--path-template=ids/%I", *options, point)
         with start([command]) as running:
             (stage,), deadline = running.stages, time.monotonic() + STALL_S
             try:

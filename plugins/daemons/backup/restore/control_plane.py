@@ -115,7 +115,7 @@ class ControlPlaneRestore:
     def load(self) -> None:
         """Replace this front-end's database and key. The saved configuration is kept as an archive, for reference."""
         (files,) = (part for part in self._parts if catalog.FILES in part.tags)
-        archive = run(self._repository.stream(files.id))
+        archive = run(self._repository.stream(files.full_id))
         (DIRECTORY / f"{self.backup.id}-files.tar").write_bytes(archive)
         with tarfile.open(fileobj=io.BytesIO(archive)) as tar:
             key = (tar.extractfile(str(KEY.relative_to("/"))) or io.BytesIO()).read()
@@ -143,7 +143,7 @@ class ControlPlaneRestore:
     def _merge(self) -> Iterator[tuple[Database, list[str]]]:
         """Load the backup into a scratch database, and bring it up to date with the VMs that exist."""
         size = int(self.backup.value(catalog.SIZE)) + self._database.size_mb()
-        with self._database.scratch_copy(SCRATCH, self._repository.stream(self.backup.id), size) as restored:
+        with self._database.scratch_copy(SCRATCH, self._repository.stream(self.backup.full_id), size) as restored:
             current = self._choose_current(restored)
             datastores = {
                 **restored.documents("datastore_pool"),

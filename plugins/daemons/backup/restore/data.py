@@ -22,7 +22,7 @@ from ...lib.journal import log
 from .. import catalog, upkeep
 from ..config import Config
 from ..images import IMAGE, key_of
-from ..restic import Repository, Snapshot
+from ..restic import Repository, Snapshot, find_snapshot
 from .images import ImageRestore, find_missing
 from .order import Item, list_needs, select_next, sort_items
 from .vm import Backup, VmRestore, read_backups, select_latest
@@ -87,11 +87,11 @@ def drop_deleted(config: Config, backups: list[Backup]) -> list[Backup]:
         return backups
     try:
         names = {upkeep.directory_of(one.image) for one in backups if one.image.job < 0}
-        stored = {one.id for name in names for one in Repository.of(config, name).snapshots()}
+        stored = [one for name in names for one in Repository.of(config, name).snapshots()]
     except CloudError:
         # The VM's restore reports this, and stops no other.
         return backups
-    return [one for one in backups if one.image.job >= 0 or one.point.snapshot in stored] or backups
+    return [one for one in backups if one.image.job >= 0 or find_snapshot(stored, one.image.vm, one.point)] or backups
 
 
 def _delete(zone: Zone, image: Image) -> bool:

@@ -67,7 +67,7 @@ class ImageRestore:
             self._unpack(position, report)
         else:
             load = rbd(datastore, "import", "--no-progress", "--export-format=2", *data_pool, "-", temporary)
-            transfer(self._repository.stream(self._snapshot.id), load, total=self.size, report=report)
+            transfer(self._repository.stream(self._snapshot.full_id), load, total=self.size, report=report)
         run(rbd(datastore, "rename", temporary, self._source))
         if STREAM_FORMAT in self._snapshot.tags:
             run(rbd(datastore, "image-meta", "remove", self._source, POSITION))
@@ -82,7 +82,7 @@ class ImageRestore:
         else:
             # restic has this option since 0.15.
             sparse = ["--sparse"] if b"--sparse" in run(self._repository.command("restore", "--help")) else []
-            options = ["--no-lock", *sparse, f"--target={self._temporary}", self._snapshot.id]
+            options = ["--no-lock", *sparse, f"--target={self._temporary}", self._snapshot.full_id]
             transfer(self._repository.command("restore", *options), total=self.size, report=report)
         directory, source = shlex.quote(str(PurePosixPath(self._source).parent)), shlex.quote(self._source)
         snapshots = f"[ ! -d {restored}.snap ] || {{ rm -rf {source}.snap; mv {restored}.snap {directory}; }}"
@@ -111,10 +111,10 @@ class ImageRestore:
     def _read_from(self, offset: int) -> Iterator[Command]:
         """Yield the command that prints the stream from an offset on. `restic dump` cannot seek."""
         if not offset:
-            yield self._repository.stream(self._snapshot.id)
+            yield self._repository.stream(self._snapshot.full_id)
             return
         with mount(self._repository) as root:
-            yield Command(["tail", f"--bytes=+{offset + 1}", f"{root}/{self._snapshot.id}/{STREAM}"])
+            yield Command(["tail", f"--bytes=+{offset + 1}", f"{root}/{self._snapshot.full_id}/{STREAM}"])
 
 
 def _remove_rbd(datastore: Element, name: str) -> None:

@@ -27,7 +27,7 @@ from .. import catalog, datastore, stopped_vms, upkeep
 from ..access import explained_errors
 from ..config import Config
 from ..database import parse_body, serialize
-from ..restic import Repository, Snapshot
+from ..restic import Repository, Snapshot, find_snapshot
 from . import vm_template
 from .disks import DiskRestore, PermanentError, SavedDisk
 from .disposal import OF_VM
@@ -103,14 +103,19 @@ def select_backup(backups: Sequence[Backup], wanted: str) -> Backup:
     return matches[-1]
 
 
-def list_disk_files(backup: Backup, snapshots: Iterable[Snapshot]) -> dict[int, list[str]]:
+def _require_snapshot(backup: Backup, point: Point, snapshots: Iterable[Snapshot]) -> Snapshot:
+    if snapshot := find_snapshot(snapshots, backup.image.vm, point):
+        return snapshot
+    raise PermanentError(f"Backup {backup.name} is no longer complete in the repository. Choose another")
+
+
+def list_disk_files(backup: Backup, snapshots: Sequence[Snapshot]) -> dict[int, list[str]]:
     """Return the files of each disk as SNAPSHOT/PATH, from the full backup to the backup's increment."""
-    paths, layers = {snapshot.id: snapshot.paths for snapshot in snapshots}, []
+    layers = []
     for point in sorted(backup.image.points, key=lambda one: one.increment):
         if point.increment <= backup.point.increment:
-            if point.snapshot not in paths:
-                raise PermanentError(f"Backup {backup.name} is no longer complete in the repository. Choose another")
-            names = ((PurePosixPath(path).name.split("."), point.snapshot + path) for path in paths[point.snapshot])
+            snapshot = _require_snapshot(backup, point, snapshots)
+            names = ((PurePosixPath(path).name.split("."), snapshot.full_id + path) for path in snapshot.paths)
             layers.append({int(name[1]): path for name, path in names if name[0] == "disk" and name[1].isdecimal()})
     if partial := [disk for disk in layers[-1] if any(disk not in layer for layer in layers)]:
         raise PermanentError(f"Backup {backup.name} has only some increments of disk {partial[0]}. Choose another")
@@ -123,11 +128,11 @@ class Contents:
     def __init__(self, repository: Repository, backup: Backup) -> None:
         snapshots = repository.snapshots()
         self.files = list_disk_files(backup, snapshots)
-        (last,) = (snapshot for snapshot in snapshots if snapshot.id == backup.point.snapshot)
+        last = _require_snapshot(backup, backup.point, snapshots)
 
         def read(name: str) -> bytes:
             path = next((path for path in last.paths if PurePosixPath(path).name == name), "")
-            return run(repository.command("dump", "--no-lock", last.id, path)) if path else b""
+            return run(repository.command("dump", "--no-lock", last.full_id, path)) if path else b""
 
         record = parse_body({"body": base64.b64decode(read(RECORD))})
         if record is None or number(record, "ID") != backup.image.vm:

@@ -1,6 +1,7 @@
 """Create a restic repository with a weak key. That of `restic init` costs every command half a second."""
 
 import hashlib
+import itertools
 import json
 import os
 from base64 import b64encode
@@ -17,7 +18,30 @@ def seal(key, document):
     return nonce + data + Poly1305.generate_tag(key[48:] + pad, data)
 
 
+def seal_colliding(key, documents):
+    """Seal two documents so that their IDs begin with the same eight digits, which takes about 2**17 attempts."""
+
+    def vary(document):
+        nonce, text = os.urandom(16), json.dumps({**document, "padding": "0" * 8}).encode()
+        data = Cipher(algorithms.AES(key[:32]), modes.CTR(nonce)).encryptor().update(text)
+        pad = Cipher(algorithms.AES(key[32:48]), modes.CTR(nonce)).encryptor().update(bytes(16))
+        stream = int.from_bytes(data[-10:-2]) ^ int.from_bytes(text[-10:-2])
+        for attempt in itertools.count():
+            varied = data[:-10] + (stream ^ int.from_bytes(b"%08d" % attempt)).to_bytes(8) + data[-2:]
+            yield nonce + varied + Poly1305.generate_tag(key[48:] + pad, varied)
+
+    seen = {}, {}
+    for pair in zip(*map(vary, documents), strict=True):
+        for own, sealed in zip(seen, pair, strict=True):
+            own[prefix := hashlib.sha256(sealed).digest()[:4]] = sealed
+            if all(prefix in one for one in seen):
+                return [one[prefix] for one in seen]
+    raise AssertionError
+
+
 def create(path, password):
+    """Return the master key."""
+
     def text(data):
         return b64encode(data).decode()
 
@@ -30,3 +54,4 @@ def create(path, password):
     (path / "keys" / hashlib.sha256(key).hexdigest()).write_bytes(key)
     config = {"version": 2, "id": os.urandom(32).hex(), "chunker_polynomial": "3da3358b4dc173"}
     (path / "config").write_bytes(seal(master, config))
+    return master

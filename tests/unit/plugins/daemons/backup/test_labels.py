@@ -18,7 +18,7 @@ from . import documents
 from .samples import DAY, DONE, NOW, SUPPORT
 from .test_drivers import FILES, ruby
 
-OWN = "<DATASTORE><TEMPLATE><NEBULA_HA_PRUNES>YES</NEBULA_HA_PRUNES></TEMPLATE></DATASTORE>"
+OWN = "<DATASTORE><FREE_MB>1000</FREE_MB><TEMPLATE><NEBULA_HA_PRUNES>YES</NEBULA_HA_PRUNES></TEMPLATE></DATASTORE>"
 JOBS = {0: "nebula-ha-full-none", 1: "nebula-ha-full-agent", 2: "nebula-ha-vm-7"}
 VM, LARGE = Vm.parse(documents.vm(7)), vm_plan.LARGE_MB
 
@@ -37,6 +37,7 @@ def image(*values, **named):
 
 
 NIGHTLY = image(job=0, retained="YES")
+CROWD = [replace(NIGHTLY, id=vm, vm=vm) for vm in range(100, 200)]
 CASES = {
     "owner after an earlier release's night": ([NIGHTLY], -1, {}, "_t10_r0 unscheduled"),
     "new FS_FREEZE": ([NIGHTLY], 1, {}, "_t10_j1_r0 scheduled"),
@@ -48,6 +49,10 @@ CASES = {
     "owner's earlier chain": ([NIGHTLY, image(oid=2)], -1, {"chain": 2}, "_t10 unscheduled"),
     "night after that chain": ([NIGHTLY, image("_t5", oid=2)], 0, {}, "_t10_j0_r0 scheduled"),
     "edited job": ([image(job=99)], 0, {}, "_t10_j0_r0 scheduled"),
+    "job's repository is full": (CROWD[:32], 0, {}, "_t10_j0_r1000000 scheduled"),
+    "its day to leave a crowd": ([NIGHTLY, *CROWD], 0, {"day": 7}, "_t10_j0_r1000000 scheduled"),
+    "another day in a crowd": ([NIGHTLY, *CROWD], 0, {}, "_t10_j0_r0 scheduled"),
+    "owner in a crowd": ([NIGHTLY, *CROWD], -1, {"day": 7}, "_t10_r0 unscheduled"),
     "other datastore": ([NIGHTLY], -1, {"target": 101}, ""),
 }
 
@@ -64,6 +69,7 @@ def test_backup_goes_to_the_repository_with_the_vms_data(monkeypatch, images, jo
     errors = map(driver.CloudError, ("already locked", "already locked", "no repository yet"))
     monkeypatch.setattr(driver.locks, "run", Mock(side_effect=errors))
     monkeypatch.setattr(driver.locks, "RETRY_S", 0)
+    monkeypatch.setattr(driver, "time", Mock(time=lambda: given.get("day", 0) * DAY))
     monkeypatch.setattr(driver.Repository, "unlock", unlock := Mock())
     assert driver.place(Config("one1", {}, repository="sftp:me@nas:/srv"), zone, 7, job) == expected
     assert unlock.call_count == (2 if expected else 0)

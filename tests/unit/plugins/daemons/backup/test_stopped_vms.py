@@ -79,7 +79,7 @@ def test_last_writes_are_saved_once_and_kept_until_a_later_backup(cloud, tmp_pat
     assert upkeep.directory_of(latest.image) == CONTROL_PLANE
     names = {path.rpartition("/")[2] for path in snapshots[0].paths}
     assert names == {"disk.0.0", "disk.1.0", restore.RECORD, restore.TPM_STATE, restore.UEFI_VARIABLES}
-    system.run(cloud.command("restore", latest.name, f"--target={tmp_path / latest.name}"))
+    system.run(cloud.command("restore", latest.name, f"--target={tmp_path / snapshots[0].full_id}"))
     file = tmp_path / restore.list_disk_files(latest, snapshots)[1][0]
     subprocess.run(["qemu-img", "compare", file, cloud.home / "disk.1"], check=True)
     assert [extent[:2] for extent in Chain.read([str(file)]).extents(0)] == [(0, len(DATA))]

@@ -21,6 +21,11 @@ module NebulaResticUpload
 
     end
 
+    # A host that runs out of memory kills restic before any VM.
+    def resticenv_sh(*)
+        "#{super}\necho 1000 >/proc/self/oom_score_adj || :"
+    end
+
     def restic(command, options = {})
         return super('cat config', options.merge('no-lock' => nil)) if command == 'stats'
 

@@ -100,5 +100,7 @@ def test_restored_vm_without_a_backup_gets_its_origin_unless_another_vm_does():
 @pytest.mark.parametrize(("stored", "left"), [([], 1), (["own"], 2)])
 def test_backup_that_its_owner_has_deleted_since_gives_way_to_the_scheduled_one(monkeypatch, stored, left):
     backups = [Backup(Image(1, "", READY, 1, job=job), Point(0, -1, name)) for job, name in ((0, "night"), (-1, "own"))]
-    monkeypatch.setattr(data.Repository, "of", lambda *_: Mock(snapshots=lambda: [Mock(id=one) for one in stored]))
+    monkeypatch.setattr(
+        data.Repository, "of", lambda *_: Mock(snapshots=lambda: [data.Snapshot(one, 0) for one in stored])
+    )
     assert data.drop_deleted(None, backups) == backups[:left]
