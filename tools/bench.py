@@ -9,6 +9,7 @@
     python tools/bench.py watchdog        a node without a BMC is partitioned, and its watchdog fences it
     python tools/bench.py backup          VM backups beside plain rbd export and restic; needs ONE_SOURCE
     python tools/bench.py blocks          a backup of changed blocks beside the VM's first; needs ONE_SOURCE
+    python tools/bench.py restore         a restore of 0.6 and 6 GiB beside rbd import; needs ONE_SOURCE and 55 GiB
     python tools/bench.py snapshot        a guest's pause for a snapshot and a backup on Ceph; needs ONE_SOURCE
     python tools/bench.py gate            calls through the API gate beside direct ones; needs ONE_SOURCE
     python tools/bench.py fairness        a tenant's write beside a busy or stalling client; needs ONE_SOURCE
@@ -62,6 +63,7 @@ STEPS = {
     "aged": "aged",
     "dozen": "everyday-soak",
     "blocks": "everyday",
+    "restore": "everyday-soak",
     "snapshot": "everyday",
     "gate": "everyday-soak",
     "fairness": "everyday",
@@ -81,6 +83,8 @@ BACKUP_TIME_RATIO, BACKUP_EXTRA_S, BACKUP_UPLOAD_RATIO, BACKUP_MEMORY_RATIO = 1.
 # After 1 % has changed in extents of 1 MiB: the share of the data that is read, and from this size on, the share of the
 # first backup's time.
 BACKUP_READ_SHARE, BACKUP_TIME_SHARE, BACKUP_TIMED_BYTES = 0.1, 0.2, 2 * 2**30
+# The targets for the largest restore: its rate against that of `rbd import`, and its memory against the smallest's.
+RESTORE_RATE_RATIO, RESTORE_MEMORY_RATIO = 0.5, 1.25
 # The target for the seconds that three years of data add to the slowest write.
 AGED_EXTRA_S = 1.0
 # The targets for the API gate, beside direct calls.
@@ -302,6 +306,22 @@ def blocks() -> bool:
     return report_backups(records) and passed
 
 
+def restore() -> bool:
+    """Measure restores. Return whether all tests passed and both targets were met."""
+    selection = "-k 'test_0_install or test_restore_cost'"
+    passed, records = trials("restore", {"PYTEST_ADDOPTS": selection, "LAB_DISK_GIB": "16"})
+    rows = [["DATA MIB", "BACKUP S", "RESTORE S", "RBD IMPORT S", "RESTORE'S MEMORY MIB"]]
+    for one in records:
+        seconds = one["backup"]["seconds"], one["restore"]["seconds"], one["import_s"]
+        rows.append([f"{value:.0f}" for value in (one["data"] / MIB, *seconds, one["restore"]["memory"] / MIB)])
+    smallest, largest = records[0]["restore"], records[-1]["restore"]
+    rate, growth = records[-1]["import_s"] / largest["seconds"], largest["memory"] / smallest["memory"]
+    print("\nRandom data is saved by SFTP and restored", *aligned(rows), sep="\n")
+    print(f"Rate against rbd import: {rate:.2f} (target: {RESTORE_RATE_RATIO})")
+    print(f"Memory against the smallest restore: {growth:.2f} (target: {RESTORE_MEMORY_RATIO})")
+    return passed and bool(rate >= RESTORE_RATE_RATIO and growth <= RESTORE_MEMORY_RATIO)
+
+
 def report_aging(records: Sequence[Mapping[str, Any]]) -> bool:
     """Print the writes of a new and of an aged cloud. Return whether the target was met."""
     rows = [["CLOUD", "WRITES", "FAILED", "ELECTIONS", "SLOWEST S"]]
@@ -453,6 +473,7 @@ def main(arguments: Sequence[str]) -> int:
         hyperconverged,
         backup,
         blocks,
+        restore,
         snapshot,
         dozen,
         aged,
