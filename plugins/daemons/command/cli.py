@@ -124,9 +124,15 @@ def build_parser() -> Parser:
     audit.add_argument("--since", default=0, type=parse_time, metavar="TIME", help="such as 2h, today or 2027-01-31")
     audit.add_argument("--until", type=parse_time, metavar="TIME", help="the end of the period (default: now)")
     audit.add_argument("--limit", default=100, type=_parse_limit, metavar="N", help="entries to show (default: 100)")
+    unlisted = commands.add_parser(
+        "unlisted",
+        help="list users' stored objects that the allow-list would refuse",
+        epilog="Exit status: 0 none, 1 some, 3 unknown.",
+    )
+    unlisted.add_argument("--all", action="store_true", help="also list the objects of administrators")
     report = commands.add_parser("report", help="pack logs and settings, without secrets, for a bug report")
     report.add_argument("--output", metavar="FILE", help="a new .tar.gz file (default: in the current directory)")
-    for command in (status, events, audit):
+    for command in (status, events, audit, unlisted):
         command.add_argument("--json", action="store_true", help="print JSON")
     for command in (events, report):
         command.add_argument(

@@ -1,7 +1,7 @@
 # Copyright: Nebula HA contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The subcommands status, events, audit and report. Each returns its exit status."""
+"""The subcommands status, events, audit, unlisted and report. Each returns its exit status."""
 
 from __future__ import annotations
 
@@ -14,10 +14,11 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
+from ...module_utils._api.client import Client
 from ...module_utils._health.probes import ProbeError
 from ..lib.health.config import Config
-from ..lib.health.probing import probe_zone
-from . import audit, events, protocol, report, status
+from ..lib.health.probing import probe_zone, read_own_session
+from . import audit, events, protocol, report, status, unlisted
 from .redaction import Redactor
 from .screen import format_status, make_printable
 
@@ -26,7 +27,7 @@ CLEAR_SCREEN = "\033[H\033[2J"
 QUICK_S, PATIENT_S = 4.0, 30.0
 # Stored results are of no use if a host or its oned is dead, so they are given up early.
 STORED_CONNECT_S, STORED_ZONE_S = 0.3, 1.0
-EVENTS_S, AUDIT_S, REPORT_S = 30.0, 30.0, 300.0
+EVENTS_S, AUDIT_S, POOL_S, REPORT_S = 30.0, 30.0, 120.0, 300.0
 
 
 def _read_status(config: Config, seconds: float) -> dict[str, Any]:
@@ -118,6 +119,27 @@ def show_audit(config: Config, options: Namespace) -> int:
     return _warn_of_missing(failures)
 
 
+def show_unlisted(config: Config, options: Namespace) -> int:
+    """Print the stored objects that the allow-list would refuse, as this host's oned has them."""
+    endpoint = next((one["endpoint"] for one in config.servers if one["name"] == config.name), None)
+    if endpoint is None:
+        raise ValueError("this host is not a server of the zone")
+    try:
+        client = Client(endpoint, read_own_session(config), POOL_S)
+    except ProbeError as error:
+        raise OSError(str(error)) from None
+    found = []
+    for one in unlisted.scan(client.call, unlisted.read_list(), options.all):
+        found.append(one)
+        if not options.json:
+            print("\n".join(map(make_printable, unlisted.format_object(one))))
+    if options.json:
+        print(json.dumps({"objects": found}))
+    elif not found:
+        print("No stored object has an unlisted value.")
+    return int(bool(found))
+
+
 def _collect_report(config: Config, seconds: float) -> tuple[dict[str, str], dict[str, str]]:
     redactor, found = Redactor(report.read_secrets()), _read_status(config, PATIENT_S)
     recent = events.merge(protocol.ask_all(config, {"subject": "events", "seconds": seconds}, EVENTS_S))
@@ -149,5 +171,11 @@ def write_report(config: Config, options: Namespace) -> int:
 
 def run(options: Namespace) -> int:
     """Run the selected subcommand."""
-    commands = {"status": show_status, "events": show_events, "audit": show_audit, "report": write_report}
+    commands = {
+        "status": show_status,
+        "events": show_events,
+        "audit": show_audit,
+        "unlisted": show_unlisted,
+        "report": write_report,
+    }
     return commands[options.command](Config.read(protocol.CONFIG), options)

@@ -1,0 +1,85 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Find the stored objects with values that the allow-list does not admit. The API gate lets stored values pass."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Callable, Iterator, Sequence
+from pathlib import Path
+from typing import Any
+from xml.etree.ElementTree import Element, ParseError, fromstring
+
+from ...module_utils._allow_list.checker import AllowList
+from ...module_utils._api.client import ALL_OWNERS, CallError
+from ...module_utils._api.xml_names import without_namespaces
+
+Call = Callable[..., Any]
+
+GATE_CONFIG = Path("/etc/nebula-ha/api-gate.json")
+# An object has up to 512 KiB, and oned holds a whole response in memory.
+PAGE_SIZE = 100
+ADMIN_GROUP, NOT_TERMINATED = "0", -1
+# The allow-list's section for each kind that has an owner.
+SECTIONS = {
+    **dict.fromkeys(("vm", "template", "vrouter"), "vm"),
+    **dict.fromkeys(("vn", "vntemplate"), "network"),
+    **{kind: kind for kind in ("image", "secgroup", "vmgroup", "backupjob", "marketapp")},
+}
+
+
+def read_list() -> AllowList:
+    """Return the allow-list with the operator's additions, as this host's API gate has it."""
+    return AllowList(json.loads(GATE_CONFIG.read_text(encoding="utf-8")).get("allow_list_extra"))
+
+
+def scan(call: Call, allow_list: AllowList, with_administrators: bool) -> Iterator[dict[str, Any]]:
+    """Yield each object that has findings. These quote no values, which may be secrets."""
+    users = _read(call, "one.userpool.info").findall("USER")
+    administrators = {
+        user.findtext("ID") for user in users if any(one.text == ADMIN_GROUP for one in user.iterfind("GROUPS/ID"))
+    }
+    for kind, stored in _list_objects(call, users):
+        owner = stored.findtext("ID" if kind == "user" else "UID")
+        if owner in administrators and not with_administrators:
+            continue
+        paths = ("TEMPLATE/*", "USER_TEMPLATE/*", "AR_POOL/AR", "ROLES/ROLE")
+        attributes = [attribute for path in paths for attribute in stored.iterfind(path)]
+        if findings := allow_list.check_stored(SECTIONS.get(kind, kind), attributes, is_completed=kind != "template"):
+            yield {
+                "kind": kind,
+                "id": int(stored.findtext("ID", "")),
+                "owner": stored.findtext("NAME" if kind == "user" else "UNAME", ""),
+                "findings": [
+                    {"attribute": one.subject, "problem": one.problem, "dangerous": one.is_dangerous}
+                    for one in findings
+                ],
+            }
+
+
+def _list_objects(call: Call, users: Sequence[Element]) -> Iterator[tuple[str, Element]]:
+    yield from (("user", user) for user in users)
+    yield from (("group", group) for group in _read(call, "one.grouppool.info").iterfind("GROUP"))
+    for kind in SECTIONS:
+        method, rest = ("one.vmpool.infoextended", [NOT_TERMINATED]) if kind == "vm" else (f"one.{kind}pool.info", [])
+        offset = 0
+        # With a negative end, oned takes the range as an offset and a size.
+        while page := list(_read(call, method, ALL_OWNERS, offset, -PAGE_SIZE, *rest)):
+            yield from ((kind, stored) for stored in page)
+            offset += len(page)
+
+
+def _read(call: Call, method: str, *arguments: int) -> Element:
+    try:
+        return fromstring(without_namespaces(call(method, *arguments)))
+    except CallError as error:
+        raise OSError(f"the list is incomplete: {error}") from None
+    except ParseError as error:
+        raise ValueError(f"the list is incomplete: the response to {method}{arguments} is not XML ({error})") from None
+
+
+def format_object(found: dict[str, Any]) -> list[str]:
+    """Return a line for each finding of an object."""
+    name = f"{found['kind']} {found['id']}" + (f" ({found['owner']})" if found["owner"] else "")
+    return [f"{'!' if one['dangerous'] else '-'} {name}: {one['problem']}" for one in found["findings"]]

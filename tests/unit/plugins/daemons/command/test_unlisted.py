@@ -1,0 +1,72 @@
+# SPDX-License-Identifier: Apache-2.0
+"""`nebula-ha unlisted`, against an oned that serves pools in pages."""
+
+import json
+
+import pytest
+from ansible_collections.nebula.ha.plugins.daemons.command import cli, commands, unlisted
+from ansible_collections.nebula.ha.plugins.module_utils._api.client import CallError
+from ansible_collections.nebula.ha.plugins.module_utils._api.model import Failure, FailureKind
+
+USERS = {0: ("oneadmin", 0), 5: ("alice", 100)}
+PLAIN = "<TEMPLATE><MEMORY>64</MEMORY><DISK><IMAGE_ID>1</IMAGE_ID></DISK></TEMPLATE>"
+UNLISTED = "<TEMPLATE><OS><BOOTLOADER>secret</BOOTLOADER></OS></TEMPLATE>"
+DANGEROUS = "<TEMPLATE><DISK><FS>a;secret</FS></DISK></TEMPLATE>"
+
+
+def stored(number, content, owner=5):
+    return f"<OBJECT><ID>{number}</ID><UID>{owner}</UID><UNAME>{USERS[owner][0]}</UNAME>{content}</OBJECT>"
+
+
+@pytest.fixture
+def pools(monkeypatch, tmp_path):
+    user = "<USER><ID>{}</ID><NAME>{}</NAME><GROUPS><ID>{}</ID></GROUPS></USER>"
+    given = {"userpool": [user.format(number, *rest) for number, rest in USERS.items()]}
+
+    def call(client, method, _owners=None, offset=0, size=-9, *_rest):
+        if (pool := given.get(method.split(".")[1], [])) is None:
+            raise CallError(client.endpoint, method, Failure(FailureKind.DROPPED, "connection lost"))
+        assert -unlisted.PAGE_SIZE <= size < -1
+        return f"<POOL>{''.join(pool[offset : offset - size])}</POOL>"
+
+    config = commands.Config("fe1", {}, {}, [{"name": "fe1", "endpoint": "http://fe1/RPC2"}], 0)
+    monkeypatch.setattr(commands.Config, "read", lambda _path: config)
+    monkeypatch.setattr(commands, "read_own_session", lambda _config: "oneadmin:password")
+    monkeypatch.setattr(commands.Client, "call", call)
+    monkeypatch.setattr(cli.os, "geteuid", lambda: 0)
+    monkeypatch.setattr(unlisted, "GATE_CONFIG", tmp_path / "gate.json")
+    unlisted.GATE_CONFIG.write_text("{}")
+    return given
+
+
+def test_findings_among_thousands_of_objects_quote_no_value(pools, capsys):
+    pools["templatepool"] = [stored(number, UNLISTED if number == 100 else PLAIN) for number in range(3000)]
+    pools["vmpool"] = [stored(7, DANGEROUS)]
+    assert cli.main(["unlisted"]) == 1
+    lines = capsys.readouterr().out.splitlines()
+    assert [" ".join(line.split()[:5]) for line in lines] == [
+        "! vm 7 (alice): DISK/FS",
+        "- template 100 (alice): OS/BOOTLOADER",
+    ]
+    assert "secret" not in str(lines)
+
+
+def test_administrators_objects_are_listed_on_request(pools, capsys):
+    pools["templatepool"] = [stored(1, UNLISTED, owner=0)]
+    assert cli.main(["unlisted", "--json"]) == 0
+    assert json.loads(capsys.readouterr().out) == {"objects": []}
+    assert cli.main(["unlisted", "--json", "--all"]) == 1
+    (found,) = json.loads(capsys.readouterr().out)["objects"]
+    assert (found["id"], found["findings"][0]["attribute"]) == (1, "vm/OS/BOOTLOADER")
+
+
+def test_operators_additions_apply(pools):
+    pools["templatepool"] = [stored(1, UNLISTED)]
+    unlisted.GATE_CONFIG.write_text(json.dumps({"allow_list_extra": {"vm/OS/BOOTLOADER": "word"}}))
+    assert cli.main(["unlisted"]) == 0
+
+
+def test_unreadable_pool_is_no_clean_result(pools, capsys):
+    pools["imagepool"] = None
+    assert cli.main(["unlisted"]) == cli.FAILED
+    assert "the list is incomplete" in capsys.readouterr().err
