@@ -30,14 +30,13 @@ const REFUSED = { groupadmin: REFUSED_TO_GROUP_ADMINS, user: REFUSED_TO_USERS, c
 // The forms' fields that the allow-list refuses. The client disables a field for tenants if it finds it among oned's restricted attributes.
 // It looks for all fields of the tab OS & CPU below OS.
 const BANDWIDTHS = ['INBOUND', 'OUTBOUND'].flatMap((way) => ['AVG_BW', 'PEAK_BW', 'PEAK_KB'].map((limit) => `${way}_${limit}`))
-const WIRING = ['MTU', 'VLAN_TAGGED_ID', 'CVLANS', 'VXLAN_MODE', 'VXLAN_TEP', 'VXLAN_MC', 'AUTOMATIC_VLAN_ID', 'AUTOMATIC_OUTER_VLAN_ID']
+const WIRING = ['MTU', 'VXLAN_MODE', 'VXLAN_TEP', 'VXLAN_MC']
 const UNLISTED = {
   VM_RESTRICTED_ATTR: {
     'vm/OS/UUID': 'OS/UUID',
     'vm/OS/BOOTLOADER': 'OS/BOOTLOADER',
     'vm/GRAPHICS/COMMAND': 'GRAPHICS/COMMAND',
     'vm/RAW/DATA': 'OS/RAW.DATA',
-    'vm/MEMORY_ENCRYPTION/TYPE': 'OS/MEMORY_ENCRYPTION.TYPE',
   },
   IMAGE_RESTRICTED_ATTR: { 'image/MOUNT_POINT': 'MOUNT_POINT', 'image/MOUNT_TAG': 'MOUNT_TAG' },
   VNET_RESTRICTED_ATTR: Object.fromEntries([...BANDWIDTHS, ...WIRING].map((name) => [`network/${name}`, name])),
