@@ -113,7 +113,8 @@ def test_generated_login_token_works(tenant):
 
 
 def test_oneflow_gives_a_user_no_other_group(site, tenant, stranger):
-    other = stranger.api.call("one.document.allocate", 'NAME=private\nBODY="{}"', 101)
+    other = site.call("one.document.allocate", 'NAME=private\nBODY="{}"', 101)
+    site.call("one.document.chown", other, stranger.id, -1)
     site.call("one.user.update", tenant.id, f"LOGIN_TOKEN=[TOKEN={tenant.password},EGID=0]", 1)
     assert call_flow(stranger, "GET", f"service_template/{other}").status == 200
     assert b"Not authorized" in call_flow(tenant, "GET", f"service_template/{other}").body

@@ -111,17 +111,24 @@ def test_what_vms_copy_is_limited(tenant):
 
 def test_number_of_documents_is_limited_across_their_types(site, stranger):
     limit = int(json.loads(site.shell("one1", "cat /etc/nebula-ha/api-gate.json"))["objects_per_user"])
-    first = stranger.api.call("one.document.allocate", "NAME=first", DOCUMENT_TYPE)
+    role = {"name": "web", "type": "vm", "template_id": 0}
+
+    def create(name):
+        return int(
+            stranger.send("POST", "service_template", template={"name": name, "roles": [role]})["DOCUMENT"]["ID"]
+        )
+
+    first = create("first")
     # One record instead of a thousand. The IDs are far above those that oned will give.
     digits = " UNION ".join(f"SELECT {number} AS n" for number in range(limit - 1))
     rows = f"SELECT 2000000000 + n, '<DOCUMENT/>', {DOCUMENT_TYPE + 1}, {stranger.id} FROM ({digits}) AS numbers"
     site.call("one.system.sql", f"INSERT INTO document_pool (oid, body, type, uid) {rows}", False)
     try:
-        assert "api_gate_objects_per_user" in refusal(stranger.api, "document.allocate", "NAME=more", DOCUMENT_TYPE)
-        assert "api_gate_objects_per_user" in refusal(stranger.api, "document.clone", first, "more")
+        with pytest.raises(RefusedError, match="api_gate_objects_per_user"):
+            create("more")
         stranger.api.call("one.template.allocate", "NAME=other-kind")
         stranger.api.call("one.document.delete", first)
-        first = stranger.api.call("one.document.allocate", "NAME=again", DOCUMENT_TYPE)
+        first = create("again")
     finally:
         site.call("one.system.sql", f"DELETE FROM document_pool WHERE type = {DOCUMENT_TYPE + 1}", False)
         site.call("one.document.delete", first)

@@ -67,12 +67,17 @@ def restored(owner: Site, backup: int) -> ET.Element:
     )
 
 
+def behind_gate(user: Site) -> Site:
+    """Return the user at oned's own port. The API gate refuses these requests before the drivers' guards can."""
+    return dataclasses.replace(user, api=user.endpoints["one1"])
+
+
 def allocate_like(user: Site, image: ET.Element, suffix: str = "") -> int:
     """Allocate an image with the attributes that OpenNebula's restore gave to `image`."""
     names = ("FROM_BACKUP_DS", "BACKUP_JOB_ID")
     attributes = " ".join(f"{name}={image.findtext(f'TEMPLATE/{name}')}" for name in names)
     template = f'NAME=copy TYPE=DATABLOCK PATH="{image.findtext("PATH")}{suffix}" {attributes}'
-    return user.call("one.image.allocate", template, DEFAULT_DATASTORE, False)
+    return behind_gate(user).call("one.image.allocate", template, DEFAULT_DATASTORE, False)
 
 
 def test_owner_restores_a_backup_as_an_image(restored: ET.Element) -> None:
@@ -94,12 +99,12 @@ def test_restore_with_an_invalid_backup_job_id_is_rejected(
     site: Site, owner: Site, backup: int, restored: ET.Element
 ) -> None:
     site.call("one.image.unlock", backup)
-    owner.call("one.image.update", backup, 'BACKUP_JOB_ID="0 1"', MERGE)
+    behind_gate(owner).call("one.image.update", backup, 'BACKUP_JOB_ID="0 1"', MERGE)
     try:
         with pytest.raises(AssertionError, match="invalid BACKUP_JOB_ID"):
             owner.call("one.image.restore", backup, DEFAULT_DATASTORE, "DISK_ID=0")
     finally:
-        owner.call("one.image.update", backup, f"BACKUP_JOB_ID={restored.findtext('TEMPLATE/BACKUP_JOB_ID')}", MERGE)
+        site.call("one.image.update", backup, f"BACKUP_JOB_ID={restored.findtext('TEMPLATE/BACKUP_JOB_ID')}", MERGE)
 
 
 def test_user_creates_and_clones_a_formatted_image(other: Site) -> None:

@@ -5,13 +5,16 @@
 
 from __future__ import annotations
 
+import copy
+import http.client
 import re
 import secrets
 from functools import partial
 from typing import Any
+from urllib.parse import urlsplit
 from xml.etree.ElementTree import Element
 
-from ...module_utils._api.model import serialize_template
+from ...module_utils._api.model import serialize_template, template_text
 from ..lib.cloud.config import ZoneConfig
 from ..lib.cloud.guest import NAME, TIMEOUT_S, Guest
 from ..lib.cloud.model import BACKUP_ATTRIBUTE, Image, Vm, number
@@ -19,7 +22,7 @@ from ..lib.cloud.system import CloudError
 from ..lib.cloud.zone import Zone, wait_for
 from .outage import Api
 
-USERS = 1
+USERS, APPEND = 1, 1
 # An ACL rule's flags (AclRule.cc, PoolObjectSQL.h). The group `users` may have lost these rights.
 _ONE, _ALL = 1 << 32, 4 << 32
 _VM, _HOST, _IMAGE, _DATASTORE, _SECURITY_GROUP = (1 << bit for bit in (36, 37, 39, 44, 48))
@@ -30,6 +33,13 @@ ERROR = "USER_TEMPLATE/ERROR"
 
 class NotApplicableError(Exception):
     """The cloud does not have the feature that a check is for."""
+
+
+class _Oned(Api):
+    """oned's own port, which only the cloud's hosts reach."""
+
+    def connect(self, timeout: float) -> http.client.HTTPConnection:
+        return http.client.HTTPConnection(self.address, self.port, timeout)
 
 
 class Tenant:
@@ -46,10 +56,19 @@ class Tenant:
         """Call a method as the user."""
         return self._api.call(f"{self.name}:{self.password}", method, *arguments, timeout=TIMEOUT_S)
 
+    def behind_gate(self) -> Tenant:
+        """Return the same user at oned's own port, where the API gate does not refuse a request before a guard can."""
+        user, url = copy.copy(self), urlsplit(self.zone.endpoint)
+        user._api = _Oned(url.hostname or "", url.port or 0, "", "")
+        return user
+
     def create_vm(self, hold: bool = False, **attributes: str | dict[str, str]) -> int:
         """Create a VM that the HA manager and the scheduled backups leave alone."""
-        base = {"NAME": NAME, "CPU": "0.1", "MEMORY": "128", "NEBULA_HA_FAILOVER": "NO", BACKUP_ATTRIBUTE: "NO"}
-        return int(self.call("one.vm.allocate", serialize_template([*base.items(), *attributes.items()]), hold))
+        base = {"NAME": NAME, "CPU": "0.1", "MEMORY": "128", "NEBULA_HA_FAILOVER": "NO"}
+        vm = int(self.call("one.vm.allocate", serialize_template([*base.items(), *attributes.items()]), hold))
+        # The allow-list leaves this to administrators.
+        self.zone.call("one.vm.update", vm, template_text({BACKUP_ATTRIBUTE: "NO"}), APPEND)
+        return vm
 
     def settle(self, vm: int, state: int | None = None, earlier: str = "") -> None:
         """Wait until a VM runs, or has a STATE. Raise a driver's error unless it is the `earlier` one."""

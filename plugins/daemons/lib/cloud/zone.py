@@ -78,11 +78,16 @@ class Zone:
 
         return cls(config, wait_for(find, "a leader", timeout))
 
+    @property
+    def endpoint(self) -> str:
+        """The URL of oned."""
+        return self._config.frontends[self.frontend]
+
     def call(self, method: str, *arguments: Any) -> Any:
         """Call a method. The password is read each time, because it may be rotated during a long run."""
         if self._term and read_term() != self._term:
             raise LeadershipLostError
-        client = Client(self._config.frontends[self.frontend], read_session(ONE_AUTH), CALL_TIMEOUT_S, PEER_TIMEOUT_S)
+        client = Client(self.endpoint, read_session(ONE_AUTH), CALL_TIMEOUT_S, PEER_TIMEOUT_S)
         return client.call(method, *arguments)
 
     def read(self, method: str, *arguments: Any) -> Element:

@@ -9,12 +9,14 @@ import xmlrpc.client
 from types import SimpleNamespace
 
 import pytest
-from ansible_collections.nebula.ha.plugins.daemons.api_gate import calls, rules
+from ansible_collections.nebula.ha.plugins.daemons.api_gate import calls, rules, templates
 from ansible_collections.nebula.ha.plugins.daemons.datastore_guard import policy
 from ansible_collections.nebula.ha.plugins.daemons.drill import features, guards, outage, tenant
 from ansible_collections.nebula.ha.plugins.daemons.lib.cloud import zone
 from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.config import ZoneConfig
 from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import CloudError
+from ansible_collections.nebula.ha.plugins.module_utils._allow_list.checker import AllowList
+from ansible_collections.nebula.ha.plugins.module_utils._allow_list.table import METHODS
 
 from tests.unit.plugins.daemons.backup.documents import vm
 from tests.unit.roles.simulated_hosts import ROOT
@@ -50,11 +52,18 @@ def ask_guard(name, template):
     return subprocess.check_output(command, text=True)
 
 
+def list_unlisted(call):
+    findings = AllowList().check_call(call.method, {})
+    if not findings and (place := METHODS[call.method].template):
+        findings = AllowList().check_template(place[1], templates.read(call.string(place[0])))
+    return findings
+
+
 class Cloud(zone.Zone):
     """Acknowledges every operation, but those in `broken` have no effect."""
 
     def __init__(self):
-        super().__init__(ZoneConfig("fe1", {}))
+        super().__init__(ZoneConfig("fe1", {"fe1": "http://127.0.0.1:2633/RPC2"}))
         self.broken, self.errors, self.saved, self.writes = set(), {}, {}, []
         self.now, self.state, self.mark, self.port = 0, (3, 3), "a", ""
         self.documents = {
@@ -77,8 +86,9 @@ class Cloud(zone.Zone):
         self.writes += [] if "info" in method else [(method, *arguments)]
         return self.documents.get(method[4:], USER)
 
-    def call_as_user(self, session, method, *arguments, timeout):
-        refusal = rules.find_privilege(calls.decode(xmlrpc.client.dumps((session, *arguments), method).encode()))
+    def call_as_user(self, port, session, method, *arguments):
+        call = calls.decode(xmlrpc.client.dumps((session, *arguments), method).encode())
+        refusal = None if port == 2633 else rules.find_privilege(call) or list_unlisted(call)
         if refusal:
             raise CloudError("Not authorized" if "api_gate" in self.broken else str(refusal))
         return None if method in self.broken else getattr(self, method[4:].replace(".", "_"))(*arguments)
@@ -150,7 +160,7 @@ def cloud(monkeypatch):
     cloud = Cloud()
     monkeypatch.setattr(zone, "time", cloud)
     monkeypatch.setattr(zone.Zone, "of_leader", lambda _config: cloud)
-    monkeypatch.setattr(outage.Api, "call", cloud.call_as_user)
+    monkeypatch.setattr(outage.Api, "call", lambda api, *arguments, timeout: cloud.call_as_user(api.port, *arguments))
     monkeypatch.setattr(features.Guest, "create_image", lambda *_: 1)
     monkeypatch.setattr(features.console, "check", lambda *_: None)
     monkeypatch.setattr(features, "run", lambda command, **_: cloud.shell(command.arguments[-1]).encode())
