@@ -38,6 +38,7 @@ def generate(kind, seed):
     name, value = TYPED[kind]
     attributes[name] = value + (draw() if chance.random() < 0.2 else "")
     if kind in ("vm", "template"):
+        attributes |= {"CPU": "0.1", "MEMORY": "32"}
         attributes["CONTEXT"] = {key: draw(chosen + VARIABLES) for key in KEYS}
     # The template syntax has no way to end a value with a backslash.
     is_xml = chance.random() < 0.5 or any(text.endswith("\\") for text in flatten(attributes).values())

@@ -1,4 +1,4 @@
-"""The measurements of `make bench ROUNDS=gate`: calls through the leader's gate beside direct ones."""
+"""The measurements of `make bench ROUNDS=gate`: a tenant's calls through the leader's gate beside direct ones."""
 
 from __future__ import annotations
 
@@ -15,15 +15,20 @@ from tests.support.drift.play import ROOT
 RECORDS = ROOT / "tests/output/gate.jsonl"
 DIRECT, GATE = 2633, 2651
 DOCUMENT_TYPE = 4201
+TEMPLATE = """CPU=1 VCPU=2 MEMORY=2048 DESCRIPTION="A web server" SCHED_REQUIREMENTS="HYPERVISOR=kvm"
+DISK=[IMAGE=debian, IMAGE_UNAME=oneadmin, SIZE=20480] NIC=[NETWORK=lan, NETWORK_UNAME=oneadmin, MODEL=virtio]
+OS=[ARCH=x86_64, BOOT=disk0] GRAPHICS=[TYPE=VNC, LISTEN=0.0.0.0]
+CONTEXT=[NETWORK=YES, SET_HOSTNAME="$NAME", SSH_PUBLIC_KEY="$USER[SSH_PUBLIC_KEY]"]"""
 PEAK_KIB = "awk '/VmHWM/ {print $2}' /proc/$(systemctl show --value -p MainPID nebula-api-gate)/status"
 
 
 @pytest.mark.soak
-def test_gate_adds_little_time_and_memory(site, figures):
+def test_gate_adds_little_time_and_memory(site, tenant, figures):
     leader = site.leader()
 
     def send(port, method, *arguments):
-        answer = call(f"http://{leader.address}:{port}/RPC2", method, (site.session, *arguments), 120)
+        session = tenant.api.session if method.startswith(("one.template.", "one.vmpool.")) else site.session
+        answer = call(f"http://{leader.address}:{port}/RPC2", method, (session, *arguments), 120)
         assert answer.outcome == "acknowledged", answer.reason
         return answer.payload
 
@@ -41,9 +46,12 @@ def test_gate_adds_little_time_and_memory(site, figures):
             "throughput": round(statistics.median(direct / gate for direct, gate in busy), 2),
         }
 
-    documents = [send(GATE, "one.document.allocate", "A=1", DOCUMENT_TYPE)]
+    template, documents = send(GATE, "one.template.allocate", "NAME=measured"), []
     try:
-        record = {"read": compare("one.hostpool.info"), "write": compare("one.document.update", documents[0], "A=2", 0)}
+        record = {
+            "read": compare("one.vmpool.info", -2, -1, -1, -1),
+            "write": compare("one.template.update", template, TEMPLATE, 0),
+        }
         documents += (send(DIRECT, "one.document.allocate", f"A={'x' * 500_000}", DOCUMENT_TYPE) for _ in range(100))
         assert len(send(GATE, "one.documentpool.info", -2, -1, -1, DOCUMENT_TYPE)) > 50_000_000
     finally:

@@ -106,7 +106,7 @@ _FILE_KEY = r"""IMAGE(?:_ID|_UID|_UNAME)? *= *(?:\w+|"[^\x00-\x1f`$;|&<>'"\\^]+"
 FILES = Form(
     "images, as in $FILE[IMAGE_ID=7]", rf"(?:\$FILE\[ *{_FILE_KEY}(?: *, *{_FILE_KEY})? *\][\s,]*)+", r"[`;|&<>']|\$\("
 )
-# oned expands these at each update, so nothing may touch a variable that could join its value.
+# oned expands the variables, so nothing may touch one that could form a delimiter with its value.
 EXPRESSION = Form(
     "an expression with a space or a quote on both sides of each variable",
     r"""(?:[^$]|(?<=[ "=(])\$\w+(?:\[[\w ,="]*\])?(?=[ ")]|\Z))*""",
