@@ -1,0 +1,113 @@
+# SPDX-License-Identifier: Apache-2.0
+"""When a measure against a gray failure begins, and when it ends."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide import holds
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.advice import CephState, View, advise, explain
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.state import Action
+from ansible_collections.nebula.ha.plugins.module_utils._gray.model import Disk, Part, Suspect, Symptom
+
+from tests.support.ha_manager.states import cloud, record, report, steps, vm
+
+HOSTS = frozenset("abc")
+NETWORKS = {name: {host: f"{host}.{name[0]}" for host in HOSTS} for name in ("management", "storage", "migration")}
+CEPH = CephState({"a": [0], "b": [1], "c": [2, 3]}, frozenset(), HOSTS, 3, stoppable=frozenset({2, 3}))
+VIEW = View("a", NETWORKS, HOSTS, measures=dict.fromkeys(HOSTS, frozenset()), serving=HOSTS, ceph=CEPH)
+SLOW_DISK = Suspect(Part.DISK, ("c",), Symptom.SLOW, disk=Disk(2))
+RECOVERING = replace(CEPH, recovering=True)
+
+
+def link(network, symptom=Symptom.LOSS, **more):
+    return Suspect(Part.LINK, ("c",), symptom, (network,), **more)
+
+
+def begun(*suspects, **changes):
+    advice = advise(replace(VIEW, suspects=suspects, **changes))
+    return {f"{node}: {measure}" for node, one in advice.items() for measure in one.begin}
+
+
+@pytest.mark.parametrize(
+    ("suspect", "expected"),
+    [
+        (link("management"), {"c: edge", "c: zone", "c: vms"}),
+        (link("storage"), {"c: monitor", "c: osd 2", "c: osd 3", "c: vms"}),
+        (link("migration"), set()),
+        (link("storage", Symptom.CUT), set()),
+        (link("management", Symptom.SIZE, largest=300), {"c: edge", "c: zone", "c: vms"}),
+        (
+            link("storage", Symptom.SIZE, largest=1500),
+            {"a: mtu c.s 1500", "b: mtu c.s 1500", "c: mtu a.s 1500", "c: mtu b.s 1500"},
+        ),
+        (
+            Suspect(Part.PATH, ("a", "c"), Symptom.CUT, ("storage",)),
+            {"a: detour c.s b.s", "b: relay a.s c.s", "c: detour a.s b.s"},
+        ),
+        (SLOW_DISK, {"c: disk 2"}),
+    ],
+)
+def test_only_what_uses_the_faulty_part_is_changed(suspect, expected):
+    assert begun(suspect) == expected
+
+
+@pytest.mark.parametrize(
+    ("changes", "why"),
+    [
+        ({"paused": True}, "HA is paused"),
+        ({"suspects": (SLOW_DISK, link("management"))}, "more than one part"),
+        ({"ceph": RECOVERING}, "recovery"),
+        ({"backing_up": True}, "backup"),
+        ({"ceph": replace(CEPH, down=frozenset({0}))}, "cannot carry on"),
+        ({"absent": frozenset("b")}, "cannot carry on"),
+    ],
+)
+def test_slow_disk_is_only_reported_in_doubt(changes, why):
+    view = replace(VIEW, **{"suspects": (SLOW_DISK,), **changes})
+    assert not any(advice.begin for advice in advise(view).values())
+    assert why in explain(view)[0]
+
+
+def test_osd_stops_only_with_cephs_consent():
+    assert not begun(SLOW_DISK, ceph=replace(CEPH, stoppable=frozenset()))
+    assert not begun(SLOW_DISK, ceph=None)
+
+
+def test_recovery_excuses_neither_lost_packets_nor_a_disk_on_trial():
+    assert "c: osd 2" in begun(link("storage"), ceph=RECOVERING, backing_up=True)
+    assert begun(SLOW_DISK, ceph=RECOVERING, tried=frozenset({2})) == {"c: disk 2"}
+
+
+def test_front_end_behind_the_bad_link_does_not_judge_the_others():
+    view = replace(VIEW, name="c", suspects=(link("management"),), serving=frozenset("c"), absent=frozenset("ab"))
+    assert advise(view)["c"].safe == {"vms": True}
+
+
+def test_hold_time_doubles_with_each_relapse():
+    current, now, lengths = {}, 0, []
+    for _relapse in range(6):
+        current, began = holds.follow(current, holds.Advice({"disk 2": ""}, frozenset({"disk 2"})), now), now
+        while holds.list_in_force(current):
+            now += 20
+            current = holds.expire(holds.follow(current, holds.Advice(safe={"disk 2": True}), now), now)
+        lengths.append((now - began) / 60)
+    assert lengths == [5, 10, 20, 40, 80, 80]
+
+
+def test_measure_ends_at_once_if_its_part_is_needed_and_soon_without_any_advice():
+    advice = holds.Advice({"zone": "link:c"}, frozenset({"zone"}))
+    current = holds.follow({}, advice, 0)
+    aborted = holds.follow(current, holds.Advice(safe={"zone": False}), 1)
+    assert not holds.list_in_force(holds.follow(aborted, advice, 2))
+    assert holds.list_in_force(holds.expire(current, holds.LEASE_S - 1))
+    assert not holds.list_in_force(holds.expire(current, holds.LEASE_S))
+
+
+def test_vms_leave_a_node_with_a_bad_link_one_at_a_time():
+    guests = vm(1), vm(2), vm(3, record(node=2))
+    state = cloud(*guests, node1=report(running=[1, 2], relief={"vms": ""}), node2=report(running=[3]))
+    assert steps(state) == [(Action.MIGRATE, "vm1")]
+    assert steps(replace(state, migrated=frozenset({1}))) == [(Action.MIGRATE, "vm2")]
+    assert steps(replace(state, paused=True)) == steps(replace(state, migrated=frozenset({1, 2}))) == []
