@@ -154,7 +154,10 @@ class Host:
             self.failed = True
 
     def _save(self) -> None:
-        write_json(RECORD, vars(self._record))
+        if self._record == Changes():
+            RECORD.unlink(missing_ok=True)
+        else:
+            write_json(RECORD, vars(self._record))
 
     def _apply_units(self, wanted: Sequence[str]) -> None:
         record = self._record

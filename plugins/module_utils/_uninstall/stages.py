@@ -17,6 +17,8 @@ SUPERVISORS = ("vm-failover.", "alertmanager.", "backup.", "leader-services.", "
 # Transient units, which have no file and would go on writing images.
 JOBS = ("nebula-import-*.service", "nebula-restore-*.service")
 AGENT = "nebula-vm-agent.service"
+# Undoes the agent's routes, and starts the services that it has stopped. It must finish before these stop for good.
+RELIEF, RELIEF_RECORD = "nebula-relief.service", "run/nebula-relief/changes.json"
 # The units that the shared storage and Ceph need, and the firewall, which protects the other services until they stop.
 LATE = ("nebula-cephfs.service", "nebula-firewall.service")
 # What oned needs to use its database again, and its logs.
@@ -52,6 +54,8 @@ def stop_services(host: Host, _request: Request) -> None:
     own = services.list_own_units(host)
     services.stop(host, [unit for unit in own if unit == AGENT])
     watchdog.disarm(host)
+    if RELIEF in own and (host.root / RELIEF_RECORD).exists():
+        host.change("End the measures against gray failures", "systemctl", "start", RELIEF)
     packaged = [f"{name}.service" for name in services.list_configured(host)]
     services.stop(host, [unit for unit in own if unit not in LATE] + packaged + ["opennebula*"] * host.deployed)
     if host.deployed:

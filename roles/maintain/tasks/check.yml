@@ -7,6 +7,20 @@
 - name: Wait until the zone and Ceph can do without the host
   ansible.builtin.import_tasks: redundancy.yml
 
+- name: Read the node's measures against gray failures
+  ansible.builtin.shell: test ! -e /run/nebula-vm-agent/relief.json || cat /run/nebula-vm-agent/relief.json
+  register: __maintain_relief
+  changed_when: false
+  check_mode: false
+  when: __maintain_node and __maintain_connects
+
+- name: Require that no other hosts reach each other through this one
+  ansible.builtin.fail:
+    msg: >-
+      Nothing was changed. {{ inventory_hostname }} relays the traffic of two hosts whose direct path is broken.
+      Run nebula.ha.health, resolve link_faulty, then run the playbook again.
+  when: __maintain_relief.stdout | default('') is search('"relay [^"]+":\s"')
+
 - name: Plan the migrations
   nebula.ha.evacuation:
     host: "{{ __maintain_address }}"

@@ -88,6 +88,15 @@ def test_only_hosts_with_a_pending_restart_are_taken_out_of_service(tmp_path):
     assert (simulated.count("kernel"), simulated.count("repaired")) == (1, 0)
 
 
+def test_node_that_relays_a_broken_path_stays_in_service(tmp_path):
+    inventory = tmp_path / "more.ini"
+    inventory.write_text(INVENTORY)
+    results = {"all": {"command": [{"stdout": '{"done": {"relay 192.0.2.1 192.0.2.2": "is relayed"}}'}]}}
+    options = "--check", "-i", str(inventory), "-e", "maintain_update=false maintain_reboot=true"
+    run_play(tmp_path, PLAY.replace("frontends", "node1"), {"fe1": {}, "fe2": {}}, results, *options, status=2)
+    assert "node1 relays the traffic of two hosts" in (tmp_path / "output").read_text()
+
+
 @pytest.mark.parametrize("outdated", [[], [7]])
 def test_node_whose_vms_run_a_replaced_qemu_is_evacuated(tmp_path, outdated):
     inventory = tmp_path / "more.ini"

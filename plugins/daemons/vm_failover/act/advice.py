@@ -57,7 +57,7 @@ def read_ceph(ceph: Ceph, candidates: Callable[[CephState], Sequence[int]]) -> C
     """Read Ceph's state, and ask whether some OSDs may stop. Return None if the monitors do not answer."""
     try:
         state = parse_ceph(*ceph.ask("status", "osd tree", timeout=CEPH_TIMEOUT_S))
-    except CephError:
+    except (CephError, KeyError, ValueError):
         return None
     osds = candidates(state)
     return replace(state, stoppable=frozenset(osds)) if osds and ceph.may_stop(osds, CEPH_TIMEOUT_S) else state
