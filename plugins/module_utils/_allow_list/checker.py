@@ -8,9 +8,12 @@ A template is an element whose children are its attributes: a value has text, an
 
 from __future__ import annotations
 
+import operator
 import re
+from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from fnmatch import fnmatchcase
+from functools import reduce
 from typing import NamedTuple
 from xml.etree.ElementTree import Element
 
@@ -119,15 +122,19 @@ class AllowList:
 
         `inherited` has the names that oned.conf passes from this kind of object to VMs, which are therefore no tags.
         """
-        known: dict[str, list[Element]] = {}
-        for attribute in stored:
-            known.setdefault(attribute.tag, []).append(attribute)
+        # For each stored value, one bit for each attribute that has it. Comparing all pairs would take too long.
+        holders: dict[tuple[str, tuple[str, str]], int] = defaultdict(int)
+        for position, attribute in enumerate(stored):
+            for value in _list_values(attribute):
+                holders[attribute.tag, value] |= 1 << position
         findings: list[Finding] = []
         for attribute in template:
-            if found := dict(self._check_attribute(section, attribute, inherited)):
-                remaining = (found.keys() - _list_values(one) for one in known.get(attribute.tag, ()))
-                new = min(remaining, key=len, default=set(found))
-                findings.extend(finding for value, finding in found.items() if value in new)
+            found = [
+                (holders[attribute.tag, value], one)
+                for value, one in self._check_attribute(section, attribute, inherited)
+            ]
+            is_mixed = not reduce(operator.and_, (bits for bits, _finding in found if bits), -1)
+            findings.extend(finding for bits, finding in found if is_mixed or not bits)
         return list(dict.fromkeys(findings))
 
     def check_removal(self, section: str, given: Element, stored: Element, replaces: bool) -> list[Finding]:
@@ -165,7 +172,8 @@ class AllowList:
             if not _TAG.fullmatch(name) or (key and not (_VARIABLE if name == "CONTEXT" else _TAG).fullmatch(key)):
                 shown = re.sub(r"[^\w./-]", "?", path[:140], flags=re.ASCII)
                 problem = f"The name {shown} must be a letter and up to 127 letters, digits and underscores"
-                yield (key, value), Finding(f"{section}/{shown}", problem, False)
+                # oned loses a namespace's prefix each time that it reads the object.
+                yield (key, value), Finding(f"{section}/{shown}", problem, ":" in path)
                 continue
             form, copied = table.find(name, key), path.upper() if name == "AR" else name
             if copied.rpartition("/")[2] in inherited and not table.is_named(copied):

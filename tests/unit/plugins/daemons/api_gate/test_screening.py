@@ -59,6 +59,7 @@ def test_unlisted_call_is_recorded_or_refused_but_passes_for_an_administrator(re
         ("vm.allocate", 'OS=[UUID="00000000-0000-0000-0000-000000000001"]'),
         ("vm.attachnic", 9, "NIC=[NETWORK=lan, EXTERNAL_IP=192.0.2.1]"),
         ("vm.attachnic", 9, "<T><NIC><NETWORK>lan</NETWORK><ip>192.0.2.1</ip></NIC></T>"),
+        ("vm.allocate", "<T><OS><xml:xml:UUID>a</xml:xml:UUID></OS></T>"),
         ("vm.diskresize", 9, 0, "1`marker`"),
         ("vn.update", 9, "DNS=[BRIDGE=br0]", 1),
         ("vn.update", 9, "PSK=[BRIDGE=br0]", 1),
@@ -68,7 +69,7 @@ def test_unlisted_call_is_recorded_or_refused_but_passes_for_an_administrator(re
     ],
 )
 def test_dangerous_value_is_refused_while_recording(recording, call):
-    recording.refuses("one_allow_list_extra", *call)
+    recording.refuses("one_allow_list_extra|must be a letter", *call)
 
 
 @pytest.mark.parametrize("call", [("vm.action", "resume", 9), ("vm.info", 9), ("vm.allocate", "CPU=1\nMY_TAG=x")])

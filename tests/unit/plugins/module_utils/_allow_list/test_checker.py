@@ -51,6 +51,12 @@ def test_every_remedy_admits_its_value():
     assert not AllowList(read_extra(extra)).check_template("vm", template)
 
 
+def test_many_vectors_are_compared_with_many_stored_ones():
+    stored = parse("".join(f"<PCI><A>{number}</A><B>{number}</B></PCI>" for number in range(6000)))
+    assert not AllowList().check_template("vm", stored, stored)
+    assert len(AllowList().check_template("vm", parse("<PCI><A>1</A><B>2</B></PCI>"), stored)) == 2
+
+
 def test_stored_vm_is_not_blamed_for_what_oned_added():
     vm = parse("<OS><UUID>a</UUID></OS><DISK><SOURCE>one/a</SOURCE><CLONE>YES</CLONE><FS>a;b</FS></DISK>")
     assert [finding.subject for finding in AllowList().check_stored("vm", vm)] == ["vm/DISK/FS"]
