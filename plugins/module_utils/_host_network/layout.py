@@ -218,11 +218,15 @@ class Layout:
         candidates = dict.fromkeys((self.source, name, *sorted(self.managed | self.removed)))
         return tuple(other for other in candidates if self._find_successor(other) == name)
 
-    def _find_mode(self, name: str) -> str:
-        """Return a declared bond's mode. The switch expects the current one, unless the bond has no ports."""
+    def _find_existing_mode(self, name: str) -> str:
+        """Return the mode that the switch expects of a bond; empty for a new one, which has no ports and no file."""
         has_ports = name in self._links and list_lower(name, self._links)
         current = self._links[name].mode if has_ports else ""
-        return self._interfaces[name].mode or current or self._find_configured_mode(name) or bonds.DEFAULT_MODE
+        return current or self._find_configured_mode(name)
+
+    def _find_mode(self, name: str) -> str:
+        """Return a declared bond's mode."""
+        return self._interfaces[name].mode or self._find_existing_mode(name) or bonds.DEFAULT_MODE
 
     def _build_bond(self, name: str, link: Link) -> Link:
         interface, mode = self._interfaces[name], self._find_mode(name)
@@ -233,6 +237,9 @@ class Layout:
             for option, value in unsaved.items()
             if value in bonds.OPTIONS[option][1:] and mode in bonds.list_modes(option)
         }
+        # With slow LACP, a port that has gone silent keeps its share of the traffic for 90 s instead of 3 s.
+        if mode == bonds.LACP and bonds.LACP not in (self._find_existing_mode(name), self._find_configured_mode(name)):
+            kept["lacp_rate"] = "fast"
         return replace(
             link,
             mode=mode,

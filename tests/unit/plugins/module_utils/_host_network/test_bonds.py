@@ -58,6 +58,25 @@ def test_new_bond_defaults_to_active_backup(host: FakeHost) -> None:
     check_settings(host, "mode active-backup, miimon 100", "Mode=active-backup, MIIMonitorSec=100ms")
 
 
+@pytest.mark.parametrize(("declared", "rate"), [("", "fast"), (", lacp_rate: slow", "slow")])
+def test_new_lacp_bond_is_fast_by_default_and_stays_so(host: FakeHost, declared: str, rate: str) -> None:
+    for more in ("", ", mtu: 9000"):
+        host.apply(declared=declare(f"mode: 802.3ad{declared}{more}"))
+        assert not host.plan(declared=declare(f"mode: 802.3ad{declared}{more}")).changed
+        check_settings(
+            host,
+            f"mode 802.3ad, miimon 100, lacp-rate {rate}",
+            f"Mode=802.3ad, MIIMonitorSec=100ms, LACPTransmitRate={rate}",
+        )
+
+
+def test_existing_slow_bond_stays_slow(host: FakeHost) -> None:
+    add_bond(host).links["bond0"] = Link("bond", mode="802.3ad", lacp_rate="slow")
+    for declared in ("mode: 802.3ad", "mode: 802.3ad, mtu: 9000"):
+        host.apply(declared=declare(declared))
+        check_settings(host, "mode 802.3ad, miimon 100", "Mode=802.3ad, MIIMonitorSec=100ms")
+
+
 def test_new_bond_gets_its_options_and_is_verified(host: FakeHost) -> None:
     plan = host.apply(declared=declare("mode: 802.3ad, lacp_rate: fast, xmit_hash_policy: layer3+4"))
     check_settings(

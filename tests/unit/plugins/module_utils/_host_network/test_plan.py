@@ -419,7 +419,7 @@ def test_wait_online_override_names_the_interface_that_has_the_address() -> None
         (
             "type: bond, mode: lacp",
             "[Bond] Mode=active-backup ARPIntervalSec=1",
-            "[Bond] Mode=802.3ad MIIMonitorSec=100ms",
+            "[Bond] Mode=802.3ad LACPTransmitRate=fast MIIMonitorSec=100ms",
         ),
     ],
 )
