@@ -70,6 +70,7 @@ from pathlib import Path
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.nebula.ha.plugins.module_utils._ceph import devices
+from ansible_collections.nebula.ha.plugins.module_utils._ceph.backoff import RECORDS
 from ansible_collections.nebula.ha.plugins.module_utils._ceph.client import (
     ADMIN_KEYRING,
     CephError,
@@ -170,6 +171,9 @@ def start(module: AnsibleModule, osd: int, uuid: str) -> bool:
     if any(map(needs_daemon_reload, states.values())):
         run_systemctl(module, "daemon-reload")
     state = states[unit]
+    if state.get("ActiveState") != "active" and not module.check_mode:
+        # An OSD that keeps exiting waits for as long as it has this record.
+        (RECORDS / str(osd)).unlink(missing_ok=True)
     enabled = enable_unit(module, unit, state, wanted=True)
     return start_unit(module, unit, state, module.params["wait"]) or enabled or unmarked
 

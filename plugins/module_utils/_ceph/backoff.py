@@ -1,0 +1,33 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Decide how long an OSD that keeps exiting stays out of service. No I/O."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import Any, Collection, Mapping
+
+# One file for each OSD that systemd has restarted, named after its ID.
+RECORDS = Path("/run/nebula-ceph-restarts")
+FIRST_DELAY_S = 60.0
+MAX_DELAY_S = 1800.0
+# An OSD that has run for this long counts as good again.
+GOOD_S = 3600.0
+
+
+def count_restart(earlier: int, ran_s: float) -> int:
+    """Return the number of an OSD's consecutive restarts, including the one that is due."""
+    return 1 if ran_s >= GOOD_S else earlier + 1
+
+
+def find_delay(restarts: int) -> float:
+    """Return the seconds for which a restart waits. The first does not."""
+    return 0.0 if restarts <= 1 else min(FIRST_DELAY_S * 2.0 ** min(restarts - 2, 16), MAX_DELAY_S)
+
+
+def is_dispensable(dump: Mapping[str, Any], status: Mapping[str, Any], local: Collection[str]) -> bool:
+    """Return whether all data is available, and no OSD that holds data is down on another host."""
+    if any(osd["in"] and not osd["up"] and str(osd["osd"]) not in local for osd in dump["osds"]):
+        return False
+    return not {"PG_AVAILABILITY", "OBJECT_UNFOUND"} & set(status["health"]["checks"])
