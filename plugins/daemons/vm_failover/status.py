@@ -20,6 +20,7 @@ from ...module_utils._health.vm_protection import (
     discount_zone,
     summarize_protection,
 )
+from ...module_utils._placement.scheduler import ACTIVE
 from ...module_utils._punctuation import end_sentence
 from .account import Account
 from .agent.protocol import Report
@@ -32,6 +33,7 @@ from .observe.leader import find_indispensable, is_stalled
 from .observe.monitor import Observation
 from .observe.observer import Observer
 from .observe.ping import find_reachable
+from .observe.vms import read_uncloned
 
 # A front-end that is merely busy must not count as missing from the quorum.
 PEER_TIMEOUT_S = 5.0
@@ -52,7 +54,7 @@ def show(config: Config, oned: Client, as_json: bool, peer_timeout: float = PEER
         found = replace(found, vms=discount_manager(found.vms))
     mode = "report" if config.policy.reports else "act"
     if as_json:
-        print(json.dumps(as_dict(found, mode, state.paused)))
+        print(json.dumps({**as_dict(found, mode, state.paused), "failed": list_failed(state, oned)}))
     else:
         print("\n".join(format_lines(found, mode, state.paused)))
     return 0
@@ -73,6 +75,13 @@ def read_state(config: Config, oned: Client, peer_timeout: float = PEER_TIMEOUT_
     state = replace(state, indispensable=needed.result() if needed else frozenset())
     last_reports = {**state.last_reports, **reports}
     return replace(state, reports=reports, last_reports=last_reports, unchanged={}, unverified=frozenset())
+
+
+def list_failed(state: ClusterState, oned: Client) -> list[dict[str, object]]:
+    """Return the VMs in a failure state, whether or not they should run."""
+    failed = [(vm.id, vm.name, vm.lcm.name) for vm in state.guests if vm.vm_state == ACTIVE and vm.lcm.has_failed]
+    failed += [(number, name, "CLONING_FAILURE") for number, name in read_uncloned(oned)]
+    return [{"id": number, "name": name, "state": lcm} for number, name, lcm in sorted(failed)]
 
 
 def observe(config: Config, agents: Agents) -> Observation:

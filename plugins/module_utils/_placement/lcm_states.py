@@ -69,9 +69,14 @@ class LcmState:
     moves_files: bool = False
 
     @property
+    def has_failed(self) -> bool:
+        """Whether the VM stays in the state until somebody recovers it."""
+        return self.kind in (Kind.START_FAILED, Kind.COLD_FAILED)
+
+    @property
     def has_driver(self) -> bool:
         """Whether oned waits for a driver, so that a leader change interrupts the operation."""
-        return self.kind not in (Kind.UP, Kind.START_FAILED, Kind.COLD_FAILED)
+        return self.kind is not Kind.UP and not self.has_failed
 
 
 _NONE, _FAILURE, _SUCCESS, _RETRY = Recovery.NONE, Recovery.FAILURE, Recovery.SUCCESS, Recovery.RETRY

@@ -8,12 +8,14 @@ from __future__ import annotations
 import time
 from collections.abc import Collection, Iterable
 from dataclasses import dataclass, replace
+from xml.etree import ElementTree
 
 from ....module_utils._api.client import CallError, Client, Errno
 from ....module_utils._api.vm_document import read_vm
 from ....module_utils._placement.scheduler import Guest, parse_guests
 
 ALL_OWNERS, ALL = -2, -1
+CLONING_FAILURE = 11
 # To update more VMs than this, reading the pool is faster.
 MANY = 100
 
@@ -31,6 +33,12 @@ def read(oned: Client, number: int) -> Guest | None:
 def read_all(oned: Client) -> list[Guest]:
     """Read all VMs that occupy a node. Each has its last history record only."""
     return parse_guests(oned.call("one.vmpool.infoextended", ALL_OWNERS, ALL, ALL, ALL), stopped=True)
+
+
+def read_uncloned(oned: Client) -> list[tuple[int, str]]:
+    """Return the ID and name of each VM whose image has failed, and which therefore has no node."""
+    pool = ElementTree.fromstring(oned.call("one.vmpool.info", ALL_OWNERS, ALL, ALL, CLONING_FAILURE))
+    return [(int(vm.findtext("ID", "")), vm.findtext("NAME", "")) for vm in pool.findall("VM")]
 
 
 def phase(guest: Guest) -> tuple[object, ...]:

@@ -24,6 +24,7 @@ from ..vm_protection import (
     PROTECTED,
     REMEDIES,
     VmStatus,
+    abridge,
     discount_bmcs,
     discount_driver,
     discount_manager,
@@ -43,6 +44,9 @@ MODES = {
 }
 # The command waits for dead nodes and reads all VMs: it gets this many times the timeout of other probes.
 TIMEOUTS = 3
+# How many VMs a message on failed VMs names, and with how many characters each. It gives the others' IDs.
+FAILED_NAMES, NAME_LENGTH = 5, 40
+FAILED_IDS = 200
 # What would make Ansible evaluate a string as a template.
 TEMPLATE_START = re.compile(r"\{(?=[{%#])|#(?=jinja2)")
 
@@ -78,6 +82,13 @@ KINDS = {
     ),
     "watchdog_unarmed": row(WARNING, YOU, "watchdog not armed", "On {name}: journalctl -u nebula-vm-agent"),
     "vm_down": row(WARNING, YOU, "VM down", "{remedy}"),
+    "vm_failed": row(
+        ADVICE,
+        YOU,
+        "VM in a failure state",
+        "Fix the cause (onevm show ID), and run `onevm recover --retry ID`, or terminate the VM. To list them all: "
+        "onevm list --filter 'STAT=fail'",
+    ),
     "vm_unprotected": row(ADVICE, YOU, "VM not protected", "{remedy}"),
     "vm_group_conflict": row(
         ADVICE,
@@ -189,6 +200,18 @@ def guests(view: View) -> Iterator[Problem]:
         yield view.problem("vm_group_conflict", None, "nodes", f"{conflict['message']}.")
 
 
+def failed_guests(view: View) -> Iterator[Problem]:
+    """Report the VMs in each failure state. Any user can cause one, so it is advice and blocks no operation."""
+    by_state: dict[str, list[Mapping[str, Any]]] = {}
+    for vm in (_get_status(view) or {}).get("failed", ()):
+        by_state.setdefault(vm["state"], []).append(vm)
+    for state, vms in sorted(by_state.items()):
+        names = [f"{vm['name'][:NAME_LENGTH]} ({vm['id']})" for vm in vms[:FAILED_NAMES]]
+        names += [str(vm["id"]) for vm in vms[FAILED_NAMES:]]
+        subject = f"VM {names[0]} is" if len(names) == 1 else f"VMs {abridge(names, FAILED_IDS)} are"
+        yield view.problem("vm_failed", None, "nodes", f"{subject} in the state {state}.")
+
+
 def protection(view: View) -> dict[str, Any] | None:
     """Return the report's entry on VM protection, or None if that is unknown."""
     status = _get_status(view)
@@ -239,7 +262,7 @@ def advise_unless(serious: bool, problem: Problem) -> Problem:
 
 CHECKS = Checks(
     KINDS,
-    problems=(managers, nodes, guests),
+    problems=(managers, nodes, guests, failed_guests),
     probes=(
         probes.Probe("ha_manager", probe_manager, of="frontend"),
         probes.Probe("protection", probe_protection, of="frontend", times=TIMEOUTS),

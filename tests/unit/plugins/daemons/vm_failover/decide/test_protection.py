@@ -203,6 +203,7 @@ def test_status_calls_no_vm_protected_while_the_leader_commits_nothing(monkeypat
     agents = {("fe1", 2640): report(*own), ("fe2", 2640): report(*peer), ("dead", 2640): None}
     monkeypatch.setattr(leader, "poll_agent", lambda host, port, _timeout: agents[host, port])
     monkeypatch.setattr(status, "read_state", lambda *_: cloud(vm()))
+    monkeypatch.setattr(status, "read_uncloned", lambda _oned: [])
     config = replace(CONFIG, endpoint="http://fe1:2633/RPC2", frontends={"b": "fe2", "c": "dead"}, health_port=2640)
     status.show(config, None, True)
     assert json.loads(capsys.readouterr().out)["vms"][0]["cause"] == cause
@@ -216,6 +217,7 @@ def test_status_reports_a_vm_as_down_only_if_two_agent_reports_lack_it(monkeypat
     monkeypatch.setattr(status, "observe", lambda *_: None)
     monkeypatch.setattr(status, "Observer", lambda *_: SimpleNamespace(read=lambda _seen: state))
     monkeypatch.setattr(status.Agents, "query_all", lambda _self, names: {name: later[name] for name in names})
+    monkeypatch.setattr(status, "read_uncloned", lambda _oned: [])
     assert status.show(CONFIG, None, True) == 0
     found = json.loads(capsys.readouterr().out)
     assert [one["id"] for one in found["vms"] if one["state"] == "down"] == [2]
@@ -248,3 +250,12 @@ def test_status_probes_a_slow_nodes_ports_while_it_waits_for_the_report(monkeypa
     monkeypatch.setattr(status, "probe_port", lambda *_: probed.set() or status.Reply.SILENT)
     seen = status.observe(CONFIG, SimpleNamespace(query=lambda _name: probed.wait(20) and Report()))
     assert (set(seen.reports), seen.unresponsive) == (set(CONFIG.addresses), {})
+
+
+def test_status_lists_failed_vms_with_and_without_a_node():
+    oned = SimpleNamespace(call=lambda *_: "<VM_POOL><VM><ID>3</ID><NAME>new</NAME></VM></VM_POOL>")
+    state = cloud(vm(), replace(vm(2, name="old"), state=40))
+    assert status.list_failed(state, oned) == [
+        {"id": 2, "name": "old", "state": "EPILOG_FAILURE"},
+        {"id": 3, "name": "new", "state": "CLONING_FAILURE"},
+    ]

@@ -52,6 +52,7 @@ def report(change, scenario=None):
         (status(replace(DOWN, managed=False)), ["vm_down"], True),
         (all_of(status(WEB), BAD_BMC), ["bmc_failed", "vm_unprotected"], True),
         (all_of(status(replace(WEB, fencing=["bmc", "ceph"])), BAD_BMC), ["bmc_failed"], True),
+        (status(failed=[{"id": 7, "name": "db", "state": "EPILOG_FAILURE"}]), ["vm_failed"], True),
         (status(paused=True), ["ha_paused"], True),
         (status(conflicts=[{"message": "a and b share node1"}]), ["vm_group_conflict"], True),
         (node("agent"), ["vm_agent_down"], False),
@@ -70,6 +71,15 @@ def test_vm_problems_have_the_expected_codes_and_severities(change, codes, healt
     found = report(change)
     assert (found["codes"], found["healthy"]) == (codes, healthy)
     assert_well_formed(found, cloud_lines(found), "machine")
+
+
+@pytest.mark.parametrize(("count", "end"), [(200, "198 and 199"), (5000, "199 and 4800 more")])
+def test_failed_vms_are_named_in_one_bounded_message(count, end):
+    found = report(status(failed=[{"id": vm, "name": "x" * 128, "state": "BOOT_FAILURE"} for vm in range(count)]))
+    (problem,) = found["problems"]
+    assert problem["sentence"].endswith(f"{end} are in the state BOOT_FAILURE.")
+    assert len(problem["sentence"]) < 1500
+    assert found["healthy"]
 
 
 def test_vm_ha_protection_check_works_inside_an_ansible_template():
