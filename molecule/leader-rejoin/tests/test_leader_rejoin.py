@@ -26,6 +26,8 @@ HEALTHY_WITHIN = 90.0
 # An isolated leader's oned is killed within seconds, and systemd restarts it 5 s later.
 HELD_WITHIN = 20.0
 FOLLOWS_WITHIN = 60.0
+# More than twice the longest election timeout.
+CUT_FOR = 15.0
 
 # Sends writes that cannot be committed. Each client times out, but oned keeps its record.
 WRITES = """
@@ -132,6 +134,26 @@ def test_rejoined_leader_has_the_same_database_as_the_other_servers(
         assert database.unapplied(machine) == []
         assert set(written) <= set(database.documents(machine, ""))
         assert database.documents(machine, prefix) == []
+
+
+def test_follower_that_was_cut_off_returns_without_an_election(
+    lab: Lab, endpoints: Mapping[str, str], session: str, servers: Callable[..., dict[str, Server | None]], write: Any
+) -> None:
+    assert api.wait_until_healthy(list(endpoints.values()), session, HEALTHY_WITHIN) == []
+    before = servers()
+    leading = leader(before)
+    assert leading
+    cut = cut_link(lab.host(next(name for name in endpoints if name != leading)))
+    cut.do()
+    try:
+        until = time.monotonic() + CUT_FOR
+        while time.monotonic() < until:
+            write(endpoints[leading], "meanwhile")
+            time.sleep(1)
+    finally:
+        cut.heal()
+    assert api.wait_until_healthy(list(endpoints.values()), session, HEALTHY_WITHIN) == []
+    assert term(servers()) == term(before), "the follower's return caused an election"
 
 
 def _guard_survives_late_kill(host: Host) -> bool:

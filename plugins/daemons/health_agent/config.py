@@ -102,6 +102,8 @@ class Config:
     intervals: Intervals
     timeouts: Timeouts
     limits: Limits
+    # Whether the agent keeps oned from starting an election that a quorum does not want.
+    pre_vote: bool = False
 
 
 class Allowed:
@@ -181,6 +183,7 @@ def parse(text: str, session_file: str) -> Config:
             intervals=_parse_numbers(Intervals, values.get("intervals", {}), "intervals"),
             timeouts=_parse_numbers(Timeouts, values.get("timeouts", {}), "timeouts"),
             limits=_parse_numbers(Limits, values.get("limits", {}), "limits"),
+            pre_vote=bool(values.get("pre_vote")),
         )
     except KeyError as error:
         raise ConfigError(f"{error} is missing") from None

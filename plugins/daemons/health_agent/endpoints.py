@@ -132,6 +132,7 @@ class Endpoints:
             agent.overtaken,
             stall=agent.stall,
             large_record=agent.large_record,
+            led_term=agent.led_term,
         )
 
     def sample(self, now: float) -> None:

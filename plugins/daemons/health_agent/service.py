@@ -25,6 +25,7 @@ from .leader_file import LeaderFile
 from .loops import Loop
 from .oned import OnedProbe
 from .peers import PeerProbe
+from .pre_vote import PreVoteProbe
 from .quorum import QuorumProbe
 from .recheck import Recheck
 from .state import AgentState
@@ -71,6 +72,7 @@ class HealthAgent:
             Loop("commits", CommitProbe(agent, session), lambda _now: every.database),
             Loop("handover", Handover(agent, self._endpoints.host_facts), lambda _now: every.database / 2),
             Loop("recheck", Recheck(agent), lambda _now: every.database / 2),
+            Loop("pre-vote", PreVoteProbe(agent, session), lambda _now: every.peers),
             Loop("quorum", QuorumProbe(agent, session, database.trigger), lambda _now: every.peers),
         ]
         self._fence = FenceProbe(agent)

@@ -96,6 +96,8 @@ class AgentState:
         self.oned_draining = self.draining = False
         # The start IDs of deposed leaders whose oned must stop.
         self.overtaken: tuple[str, ...] = ()
+        # The term in which this server has steady contact with a leader, or 0.
+        self.led_term = 0
         # The time by which systemd should have killed an oned that cannot serve.
         self.kill_deadline = float("inf")
         self.peers = [

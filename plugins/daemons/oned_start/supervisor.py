@@ -17,6 +17,7 @@ from ..lib.journal import log
 from ..lib.systemd import Systemd
 from . import votes
 from .drivers import Waiter, find_monitord, send_signal
+from .election import ElectionLock
 
 LOG = "/var/log/one/oned.log"
 POLL_S = 0.5
@@ -28,6 +29,8 @@ FAILURE = re.compile(
     rb"(?m)^[^\[\n]*\[Z\d+\]\[\w+\]\[[EI]\]: "
     rb"(Unable to start driver|Could not load driver|Cannot open server socket|Cannot bind to|All modules finalized)"
 )
+# oned has read the zone's servers and starts its election timer.
+FOLLOWER = re.compile(rb"\[RCM\]\[I\]: oned started in follower mode")
 
 
 class StartLog:
@@ -39,12 +42,16 @@ class StartLog:
 
     def shows_failure(self) -> bool:
         """Return whether oned has given up."""
+        return self.shows(FAILURE)
+
+    def shows(self, line: re.Pattern[bytes]) -> bool:
+        """Return whether oned has logged a line."""
         try:
             with open(self._path, "rb") as handle:
                 if os.fstat(handle.fileno()).st_size < self._offset:
                     self._offset = 0
                 handle.seek(self._offset)
-                return FAILURE.search(handle.read()) is not None
+                return line.search(handle.read()) is not None
         except OSError:
             return False
 
@@ -60,7 +67,7 @@ def is_starting(unit: Mapping[str, str]) -> bool:
     return unit["SubState"] in ("start-pre", "start", "stop-sigterm", "stop-sigkill")
 
 
-def supervise(ports: Sequence[int], uid: int) -> None:
+def supervise(ports: Sequence[int], uid: int, election: ElectionLock) -> None:
     """Return when oned listens or has exited, or on SIGTERM if the caller has blocked it."""
     start_log = StartLog(LOG)
     waiters: dict[int, Waiter] = {}
@@ -75,6 +82,8 @@ def supervise(ports: Sequence[int], uid: int) -> None:
             if oned := int(unit["MainPID"]):
                 for pid in (oned, *find_monitord(oned)):
                     waiters.setdefault(pid, Waiter(pid)).update()
+                if start_log.shows(FOLLOWER):
+                    election.update(now)
                 if now >= kill_at:
                     log(f"Killing oned, because its start has failed. See {LOG}.")
                     send_signal(oned, signal.SIGKILL)
@@ -85,12 +94,14 @@ def supervise(ports: Sequence[int], uid: int) -> None:
     finally:
         for waiter in waiters.values():
             waiter.resume()
+        election.release()
         votes.release()
 
 
 def main(arguments: Sequence[str]) -> int:
     """Supervise the start that is in progress."""
     signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM])
-    supervise([int(port) for port in arguments], pwd.getpwnam("oneadmin").pw_uid)
+    election = ElectionLock(os.environ.get("ZONE_DATABASE", ""), os.environ.get("ONED_ENDPOINT", ""))
+    supervise([int(port) for port in arguments], pwd.getpwnam("oneadmin").pw_uid, election)
     Systemd().notify("READY=1")
     return 0

@@ -217,6 +217,7 @@ class HostFacts:
     overtaken: tuple[str, ...] = ()  # start IDs of deposed leaders whose oned must stop
     stall: str = ""  # the symptom, if the server has stopped applying new records
     large_record: int = 0  # the index of a large record in this log at which a server has stalled
+    led_term: int = 0  # the term in which the server has steady contact with a leader, or 0
 
     @property
     def writable(self) -> bool:
@@ -542,6 +543,7 @@ def parse_host_facts(value: Any) -> HostFacts:
         overtaken=fields.texts("overtaken") if fields.has("overtaken") else (),
         stall=fields.text("stall") if fields.has("stall") else "",
         large_record=fields.integer("large_record") if fields.has("large_record") else 0,
+        led_term=fields.integer("led_term") if fields.has("led_term") else 0,
     )
 
 
@@ -569,6 +571,7 @@ def host_facts_dict(machine: HostFacts) -> dict[str, Any]:
         else {"awaited": machine.held.awaited.value, "sentence": machine.held.sentence},
         "start": machine.start,
         "overtaken": list(machine.overtaken),
+        "led_term": machine.led_term,
         "stall": machine.stall,
         "large_record": machine.large_record,
     }

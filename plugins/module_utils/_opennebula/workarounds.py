@@ -214,6 +214,8 @@ TABLE = (
     Workaround(71, "a guest cannot scale its service or act on its VMs", "7.4.0", ("balancer",), "onegate_json"),
     Workaround(72, "a guest decides in which format the drivers read its disk", "all", ("patches",), "disk_formats"),
     Workaround(73, "a service can act on other users' VMs", "all", ("patches",), "service_owner"),
+    Workaround(74, "a follower with a bad link deposes a working leader", "all", ("health_agent",), "pre_vote"),
+    Workaround(75, "a termination fails if an election interrupts it", "all", ("patches",), "repeated_delete"),
     Workaround(
         76, "two backups with the same short ID neither restore nor expire", "7.4.0", ("patches",), "snapshot_ids"
     ),

@@ -213,6 +213,23 @@ __patches_table:
       remotes/tm/shared/mkimage: ['^FORMAT=\$2$', '^DST=\$3$']
       remotes/tm/shared/resize: ['^SIZE=\$2$']
 
+  # Deleting or creating a Ceph disk succeeds after an interrupted attempt.
+  - name: repeated_delete
+    enabled: "{{ 'repeated_delete' | nebula.ha.works_around }}"
+    files: [remotes/tm/lib/nebula_repeated_delete.sh]
+    edits:
+      - paths: [remotes/tm/ceph/delete]
+        line: . "$DRIVER_PATH/../lib/nebula_repeated_delete.sh"
+        before: ^ssh_exec_and_log_stdin "\$DST_HOST" "\$DELETE_CMD"
+      # An existing image goes to the trash, because it may also be that of a VM which a restored database has forgotten.
+      - paths: [remotes/tm/ceph/mkimage]
+        line: MKIMAGE_CMD="$RBD status $RBD_SOURCE 2>/dev/null | grep -q 'Watchers. none' && $RBD trash move $RBD_SOURCE; $MKIMAGE_CMD"
+        before: ^log "Making volatile disk
+    needs:
+      remotes/tm/ceph/mkimage: ['^RBD_SOURCE=.*/one-sys-', ^MKIMAGE_CMD=]
+      remotes/tm/ceph/delete: [^DELETE_CMD=, ^DISK_ID=, ^SRC=, ' RBD_SRC=', '^XPATH=.*--stdin']
+      remotes/datastore/ceph/ceph_utils.sh: ['^rbd_rm_r\(\)', '^rbd_top_parent\(\)']
+
   # Snapshots of whole VMs on Ceph. oned.conf names the first file.
   - name: vm_snapshots
     files: [lib/mads/nebula_vmm_exec, remotes/vmm/kvm/nebula_snapshot]

@@ -11,6 +11,7 @@ from pathlib import Path
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.oned_start import drivers, supervisor, votes
+from ansible_collections.nebula.ha.plugins.daemons.oned_start.election import ElectionLock
 
 FAILED = "Fri Jan  1 10:00:00 2027 [Z0][DrM][E]: Unable to start driver 'monitord': "
 ONED = f"""
@@ -53,7 +54,7 @@ def start(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Start:
 
         monkeypatch.setattr(supervisor, "read_unit", read_unit)
         try:
-            supervisor.supervise([2633], 9869)
+            supervisor.supervise([2633], 9869, ElectionLock("", ""))
         finally:
             started[0].kill()
         assert loaded[-1] == votes.RELEASE

@@ -1,0 +1,55 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The lock that keeps a starting oned in its term."""
+
+import time
+import xmlrpc.client
+from types import SimpleNamespace
+
+import pytest
+from ansible_collections.nebula.ha.plugins.daemons.oned_start import election
+from ansible_collections.nebula.ha.plugins.module_utils._api.model import ServerState
+
+
+@pytest.fixture
+def calls(tmp_path, monkeypatch):
+    """Provide the list of calls that oned gets."""
+    (tmp_path / "mariadb").write_text(f"#!/bin/sh\nexec cat > {tmp_path}/sql\n")
+    (tmp_path / "mariadb").chmod(0o755)
+    monkeypatch.setenv("PATH", str(tmp_path), prepend=":")
+    monkeypatch.setattr(election, "read_session", lambda _path: "session")
+    made = []
+    monkeypatch.setattr(election.Client, "call", lambda _self, *words: made.append(words))
+    return made
+
+
+@pytest.mark.parametrize(("state", "heartbeats"), [(ServerState.CANDIDATE, 1), (ServerState.LEADER, 0)])
+def test_slow_start_waits_for_a_heartbeat_in_its_own_term(calls, tmp_path, monkeypatch, state, heartbeats):
+    monkeypatch.setattr(election.Client, "raft_status", lambda _self: SimpleNamespace(state=state, term=7))
+    lock, sql, deadline = election.ElectionLock("one", ""), tmp_path / "sql", time.monotonic() + 30
+    for now in (0, election.LOCK_AFTER_S):
+        lock.update(now)
+    while not (sql.exists() and sql.read_text()) and time.monotonic() < deadline:
+        time.sleep(0.01)
+    lock.release()
+    assert sql.read_text() == election.LOCK + election.UNLOCK
+    assert time.monotonic() < deadline
+    assert calls == [("one.zone.replicate", -1, 0, 7, 0, 0, 0, 0, -1, "")] * heartbeats
+    assert [xmlrpc.client.dumps(call).count("<i8>") for call in calls] == [4] * heartbeats
+
+
+def test_quick_start_keeps_oneds_initial_delay(calls, tmp_path):
+    lock = election.ElectionLock("one", "")
+    for now in (0, election.LOCK_AFTER_S - 1):
+        lock.update(now)
+    lock.release()
+    assert not calls
+    assert not (tmp_path / "sql").exists()
+
+
+def test_lock_cannot_prevent_a_start_for_good(calls, tmp_path):
+    lock = election.ElectionLock("one", "")
+    for now in (0, election.LOCK_AFTER_S, election.LOCK_AFTER_S + election.LIMIT_S):
+        lock.update(now)
+    assert (tmp_path / "sql").read_text() == election.LOCK + election.UNLOCK
+    lock.release()
+    assert not calls
