@@ -81,6 +81,8 @@ KVM_DEVICE = "/dev/kvm"
 # libvirt probes QEMU during the first call after an installation or update.
 TIMEOUT_S = 120
 TIMED_OUT = 124
+# A call fails if an idle libvirtd is just exiting, or if a busy host needs longer for that probe.
+ATTEMPTS = 3
 
 
 def main() -> None:
@@ -100,12 +102,14 @@ def main() -> None:
             raise LibvirtError(f"libvirt did not respond within {TIMEOUT_S} s")
         return status, output, error
 
-    try:
-        vendor, models = probe_models(virsh, virt_type)
-        features = probe_features(virsh, virt_type) if virt_type == "kvm" else []
-        cpu = {"vendor": vendor, "models": models, "features": features, "error": ""}
-    except LibvirtError as error:
-        cpu = {"vendor": "", "models": [], "features": [], "error": str(error)}
+    for _attempt in range(ATTEMPTS):
+        try:
+            vendor, models = probe_models(virsh, virt_type)
+            features = probe_features(virsh, virt_type) if virt_type == "kvm" else []
+            cpu = {"vendor": vendor, "models": models, "features": features, "error": ""}
+            break
+        except LibvirtError as error:
+            cpu = {"vendor": "", "models": [], "features": [], "error": str(error)}
     module.exit_json(changed=False, virt_type=virt_type, cpu=cpu)
 
 

@@ -46,7 +46,7 @@ def probe_models(virsh: Virsh, virt_type: str) -> Tuple[str, List[str]]:
     """Return the CPU vendor, which is empty under emulation, and the models that VMs can start with."""
     status, output, error = virsh(["domcapabilities", "--virttype", virt_type, "--arch", "x86_64"], "")
     if status != 0:
-        raise LibvirtError(f"virsh domcapabilities failed: {' '.join(error.split())}")
+        raise LibvirtError(f"virsh domcapabilities failed: {' '.join(error.split()) or f'exit status {status}'}")
     vendor, models = parse_capabilities(output)
     if virt_type != "kvm":
         return "", models

@@ -71,7 +71,12 @@ def test_node_without_kvm_reports_no_cpu_vendor_and_all_usable_models(run):
 
 @pytest.mark.parametrize(
     ("script", "error"),
-    [("echo no socket >&2; exit 1", "no socket"), ("echo text", "invalid XML"), ("exec sleep 600", "did not respond")],
+    [
+        ("exit 9", "failed: exit status 9"),
+        ("echo no socket >&2; exit 1", "no socket"),
+        ("echo text", "invalid XML"),
+        ("exec sleep 600", "did not respond"),
+    ],
 )
 def test_libvirt_failure_is_returned_without_failing_the_module(run, virsh, monkeypatch, script, error):
     virsh.write_text(f"#!/bin/sh\n{script}\n")
@@ -80,6 +85,11 @@ def test_libvirt_failure_is_returned_without_failing_the_module(run, virsh, monk
     result = run("cpu_model_info", virt_type="kvm")
     assert (result["failed"], result["virt_type"], result["cpu"]["models"]) == (False, "kvm", [])
     assert error in result["cpu"]["error"]
+
+
+def test_failed_call_is_repeated(run, virsh):
+    virsh.write_text(VIRSH.replace("case", 'mkdir "$0.failed" && exit 1\ncase', 1))
+    assert "Westmere" in run("cpu_model_info")["cpu"]["models"]
 
 
 @given(st.dictionaries(st.text("ABab12-_", min_size=1), st.sampled_from(["yes", "no", "unknown"])), st.integers(0, 400))
