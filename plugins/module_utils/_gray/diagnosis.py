@@ -30,7 +30,7 @@ ETHERNET_MTU = 1500
 # A slow disk exceeds this latency, and this multiple of its peers', in enough intervals.
 LATENCY_MS, PEER_FACTOR, SAMPLES = 100.0, 8.0, 5
 # Any working hard disk does more than this while requests wait. A disk that does as much is busy, not faulty.
-HARD_DISK_IOPS, HARD_DISK_MB_PER_S = 40.0, 20.0
+HARD_DISK_IOPS, HARD_DISK_MB_PER_S = 25.0, 20.0
 
 Pair = tuple[str, str]
 

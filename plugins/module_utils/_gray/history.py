@@ -188,10 +188,12 @@ class DiskHistory:
         busy = [step for step in steps if step.commits and step.time]
         if not busy:
             return disk
+        latency = median(step.commit_s / step.commits for step in busy)
+        slow = [step for step in busy if step.commit_s / step.commits >= latency]
         return replace(
             disk,
-            latency_ms=round(1000 * median(step.commit_s / step.commits for step in busy), 1),
+            latency_ms=round(1000 * latency, 1),
             samples=len(busy),
-            iops=round(median(step.requests / step.time for step in busy), 1),
-            mb_per_s=round(median(step.bytes / step.time for step in busy) / 1e6, 1),
+            iops=round(median(step.requests / step.time for step in slow), 1),
+            mb_per_s=round(median(step.bytes / step.time for step in slow) / 1e6, 1),
         )

@@ -65,7 +65,7 @@ class Disk:
     # The median of the OSD's commit latency over the intervals with writes, and the number of these intervals.
     latency_ms: float = 0.0
     samples: int = 0
-    # What the device completed per second in these intervals, reads included.
+    # What the device completed per second in the slower half of them, with reads and merged requests.
     iops: float = 0.0
     mb_per_s: float = 0.0
 

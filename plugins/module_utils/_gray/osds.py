@@ -79,7 +79,8 @@ class DiskMeter:
             block = (self._root / f"sys/dev/block/{os.major(device)}:{os.minor(device)}").resolve()
             self._osds[osd, device] = identify(osd, block, self._root), block / "stat", DiskHistory()
         disk, stat, history = self._osds[osd, device]
-        # Linux's Documentation/block/stat.rst: the requests and sectors of reads, then those of writes.
-        reads, _, read, _, writes, _, written = map(int, stat.read_bytes().split()[:7])
-        history.record(Counters(time.monotonic(), *read_commits(path), reads + writes, SECTOR * (read + written)))
+        # Linux's Documentation/block/stat.rst: completed requests, merged ones, sectors and time; reads, then writes.
+        fields = [int(field) for field in stat.read_bytes().split()]
+        requests, sectors = sum(fields[0:2] + fields[4:6]), fields[2] + fields[6]
+        history.record(Counters(time.monotonic(), *read_commits(path), requests, SECTOR * sectors))
         return history.summarize(disk)

@@ -190,6 +190,14 @@ def test_disk_is_suspect_if_slow_beside_its_peers_without_load(own, peers, suspe
     assert [one.key for one in diagnose({}, surveys)] == ["disk:a:0"] * suspected
 
 
+def test_start_of_a_load_on_a_hard_disk_makes_no_suspect():
+    history, counters = DiskHistory(), Counters(0, 0, 0, 0, 0)
+    for latency_s, requests in [(0.01, 4)] * 5 + [(0.2, 20)] + [(0.5, 200)] * 4:
+        counters = Counters(*map(sum, zip(counters, (2, 1, latency_s, requests, 0), strict=True)))
+        history.record(counters)
+    assert not diagnose({}, {"a": Survey(0.0, disks=(history.summarize(Disk(0)),)), "b": measure_disk(1, 2, 5)})
+
+
 def test_single_stall_makes_no_suspect():
     slow = measure_disk(0, 5000, 1)
     assert not diagnose(
