@@ -97,8 +97,8 @@ def up(lab: Lab) -> None:
 
 
 def down(lab: Lab) -> None:
-    if has_link(lab.bridge):
-        run(["ip", "link", "delete", lab.bridge])
+    for bridge in filter(has_link, (lab.bridge, lab.storage_bridge)):
+        run(["ip", "link", "delete", bridge])
     if succeeds(["nft", "list", "table", "ip", lab.table]):
         run(["nft", "delete", "table", "ip", lab.table])
     while succeeds(["ip", "route", "delete", "unreachable", str(lab.subnet), "metric", MAX_METRIC]):
@@ -114,6 +114,14 @@ def add_taps(lab: Lab, host: Host) -> None:
     for link in host.links:
         run(["ip", "tuntap", "add", "dev", link, "mode", "tap"])
         run(["ip", "link", "set", link, "master", lab.bridge, "up"])
+
+
+def add_storage_nic(lab: Lab, host: Host, nic: str, pid: int) -> None:
+    """Give the container of this process a NIC on a second switch, until it stops."""
+    if not has_link(lab.storage_bridge):
+        run(["ip", "link", "add", lab.storage_bridge, "up", "type", "bridge", "forward_delay", "0"])
+    run(["ip", "link", "add", host.storage_link, "type", "veth", "peer", "name", nic, "netns", str(pid)])
+    run(["ip", "link", "set", host.storage_link, "master", lab.storage_bridge, "up"])
 
 
 def unplug(host: Host) -> None:

@@ -63,6 +63,11 @@ class Host:
         return f"vb-{self.machine}"
 
     @property
+    def storage_link(self) -> str:
+        """The bridge port of a NIC that a scenario adds for Ceph's network."""
+        return f"vs-{self.machine}"
+
+    @property
     def links(self) -> tuple[str, ...]:
         """The bridge ports of all NICs. A host with its own kernel has two, for a bond."""
         return (self.link, f"vc-{self.machine}") if self.own_kernel else (self.link,)
@@ -129,6 +134,10 @@ class Lab:
     @property
     def bridge(self) -> str:
         return short(f"br-{self.name}", LINK_MAX)
+
+    @property
+    def storage_bridge(self) -> str:
+        return short(f"bs-{self.name}", LINK_MAX)
 
     @property
     def table(self) -> str:

@@ -1,0 +1,26 @@
+"""Fixtures of the cloud that the first stage deploys."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+import pytest
+
+from lab.guest import shell
+from tests.support.gray import faults, load
+from tests.support.guests.cloud import Site, provide
+from tests.support.init_fixtures import inventory, operator, site
+
+__all__ = ["inventory", "operator", "site"]
+
+
+@pytest.fixture(scope="session")
+def prepared(site: Site) -> Iterator[Site]:
+    """The cloud with the guests' image, and with packets of a real network's size."""
+    provide(site.lab, shell.built())
+    load.provide_image(site)
+    faults.send_single_packets(site)
+    yield site
+    for name, guest in site.guests().items():
+        if name.startswith("gray-"):
+            site.call("one.vm.action", "terminate-hard", guest.number)
