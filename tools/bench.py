@@ -6,6 +6,7 @@
     python tools/bench.py guests          failures of nodes with VMs; resumes an interrupted measurement
     python tools/bench.py ceph            the same with disks in Ceph, and without BMCs
     python tools/bench.py hyperconverged  each of three hosts that run everything loses power, then its link
+    python tools/bench.py gray            guests' and the API's writes while a link or a disk half works
     python tools/bench.py watchdog        a node without a BMC is partitioned, and its watchdog fences it
     python tools/bench.py backup          VM backups beside plain rbd export and restic; needs ONE_SOURCE
     python tools/bench.py blocks          a backup of changed blocks beside the VM's first; needs ONE_SOURCE
@@ -59,6 +60,7 @@ STEPS = {
     "ceph": "external-ceph",
     "kernel": "own-kernel-soak",
     "hyperconverged": "hyperconverged-checks-soak",
+    "gray": "gray-failures",
     "backup": "large-backups",
     "aged": "aged",
     "dozen": "everyday-soak",
@@ -258,6 +260,20 @@ def hyperconverged() -> bool:
         times = (spread([record[key] for record in found]) for key in ("stall", "back", "api_pause"))
         rows.append([fault, str(len(found)), *times, str(sum(len(record["wrong"]) for record in found))])
     print("\nA host fails: min/median/max\n" + "\n".join(aligned(rows)), flush=True)
+    return passed
+
+
+def gray() -> bool:
+    """Measure writes while a link or a disk half works. Return whether all tests passed, which have the targets."""
+    passed, records = trials("gray", {"PYTEST_ADDOPTS": "-k 'test_0_install or test_faults'"})
+    keys = ("slowdown", "longest_pause_s", "last_failure_s")
+    rows = [["FAULT", "HOST", "WRITER", "SLOWDOWN", "LONGEST PAUSE S", "LAST FAILURE S", "HEALTHY AFTER S"]]
+    rows += [
+        [record["fault"], record["role"], name, *(str(writer[key]) for key in keys), str(record["healed_s"])]
+        for record in records
+        for name, writer in record["writers"].items()
+    ]
+    print("\nGray failures; the slowdown is that from 60 s after the fault", *aligned(rows), sep="\n")
     return passed
 
 
@@ -471,6 +487,7 @@ def main(arguments: Sequence[str]) -> int:
         suite,
         planned,
         hyperconverged,
+        gray,
         backup,
         blocks,
         restore,

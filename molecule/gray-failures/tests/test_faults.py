@@ -11,7 +11,7 @@ import pytest
 from lab.hosts import network
 from tests.support.drift.play import ROOT
 from tests.support.gray import faults, load
-from tests.support.gray.cloud import choose_hosts, list_faults, wait_until_healthy
+from tests.support.gray.cloud import choose_hosts, forget_relapses, list_faults, wait_until_healthy
 from tests.support.status import read_status
 from tests.support.zone.api import wait_for
 
@@ -19,13 +19,16 @@ RECORDS = ROOT / "tests/output/gray.jsonl"
 # Writes are judged from RELIEF_S after the fault until its end.
 RELIEF_S, FAULT_S = 60, 110
 SLOWDOWN, PAUSE_S = 2, 10
-# The fault of a host and its peer, and the code that health reports first.
+# The fault of a host and its peer, and the words with which health names it.
 FAULTS = {
-    "path": (faults.break_path, "path_broken"),
-    "mtu": (lambda site, host, _peer, nic: faults.drop_large_packets(site, host, nic), "link_mtu"),
-    "loss": (lambda site, host, _peer, _nic: faults.lose_packets(site, host), "link_lossy"),
-    "flap": (lambda _site, host, _peer, _nic: faults.flap(host), "link_lossy"),
-    "disk": (lambda _site, host, _peer, _nic: faults.slow_disk(host), "disk_slow"),
+    "path": (faults.break_path, "passes no packets"),
+    "mtu": (
+        lambda site, host, _peer, nic: faults.drop_large_packets(site, host, nic),
+        "the largest that passes has 1400 bytes",
+    ),
+    "loss": (lambda site, host, _peer, _nic: faults.lose_packets(site, host), "loses packets"),
+    "flap": (lambda _site, host, _peer, _nic: faults.flap(host), "fails again and again"),
+    "disk": (lambda _site, host, _peer, _nic: faults.slow_disk(host), "is slow"),
 }
 # The leader also holds the virtual IP.
 CASES = [
@@ -50,10 +53,11 @@ def summarize(writer, began, ended):
 
 @pytest.mark.parametrize(("fault", "role", "nic"), CASES)
 def test_cloud_names_the_fault_and_works_again_within_a_minute(prepared, figures, fault, role, nic):
-    site, (inject, code) = prepared, FAULTS[fault]
+    site, (inject, words) = prepared, FAULTS[fault]
     if not network.has_link(faults.get_port(site.lab.hosts[0], nic)):
         pytest.skip("needs LAB_STORAGE_NETWORK")
     wait_until_healthy(site)
+    forget_relapses(site)
     host, peer, third = choose_hosts(site, role)
     with load.writing(site, [host.name, third.name]) as writers:
         with inject(site, host, peer, nic):
@@ -79,7 +83,7 @@ def test_cloud_names_the_fault_and_works_again_within_a_minute(prepared, figures
     assert [violation for writer in writers for violation in writer.list_violations()] == []
     assert [len(guest.boots) for guest in guests] == [1, 1]
     cause = list_faults(status)[0]
-    assert cause["code"] == code
+    assert words in cause["sentence"]
     assert all(end.name in cause["sentence"] for end in ((host, peer) if fault == "path" else (host,)))
     assert results[api.name]["errors"] == []
     for guest in guests:

@@ -25,6 +25,12 @@ def wait_until_healthy(site: Site) -> None:
     assert status["healthy"], status["problems"]
 
 
+def forget_relapses(site: Site) -> None:
+    """Make trials independent: each earlier fault would double the time that a part stays out of service."""
+    for host in site.lab.hosts:
+        site.shell(host.name, "systemctl stop nebula-vm-agent; systemctl start nebula-vm-agent")
+
+
 def find_virtual_ip(site: Site) -> Host | None:
     script = f"ip -o address show to {site.lab.floating}"
     return next((host for host in site.lab.hosts if site.shell(host.name, script)), None)
