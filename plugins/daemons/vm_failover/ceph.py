@@ -27,22 +27,14 @@ NO_SUCH_IMAGE = 2
 MONITOR_PORTS = (3300, 6789)
 # The leader polls the blocklist, for which the ceph command of 18.2 needs four times the CPU time of its library.
 # That gets a process too, because a call into it cannot be interrupted.
+# It sends each argument as a command to the monitors or to the manager.
 _QUERY = """
-import json, os, sys, rados
-cluster = rados.Rados(conffile=sys.argv[1], rados_id=sys.argv[2])
-cluster.connect()
-status, output, error = cluster.mon_command(json.dumps({"prefix": sys.argv[3]}), b"")
-print(error if status else output.decode(), end="", file=sys.stderr if status else sys.stdout, flush=True)
-os._exit(bool(status))
-"""
-# Sends each argument as a command to the monitors or to the manager, and prints a line for each response.
-_ASK = """
 import json, os, sys, rados
 cluster = rados.Rados(conffile=sys.argv[1], rados_id=sys.argv[2])
 cluster.connect()
 for command in sys.argv[4:]:
     status, output, error = getattr(cluster, sys.argv[3] + "_command")(command, b"")
-    print(error if status else " ".join(output.decode().split()), file=sys.stderr if status else sys.stdout, flush=True)
+    print(error if status else output.decode().strip(), file=sys.stderr if status else sys.stdout, flush=True)
     if status:
         os._exit(1)
 os._exit(0)
@@ -101,9 +93,11 @@ class Ceph:
         return True
 
     def _send(self, daemon: str, commands: Iterable[Mapping[str, Any]], timeout: float) -> list[str]:
-        texts = [json.dumps({**command, "format": "json"}) for command in commands]
-        arguments = [sys.executable, "-Ic", _ASK, self.conf, self.user, daemon, *texts]
-        return run(*arguments, timeout=timeout, error=CephError).stdout.splitlines()
+        query = self._build_query(daemon, ({**command, "format": "json"} for command in commands))
+        return run(*query, timeout=timeout, error=CephError).stdout.splitlines()
+
+    def _build_query(self, daemon: str, commands: Iterable[Mapping[str, Any]]) -> list[str]:
+        return [sys.executable, "-Ic", _QUERY, self.conf, self.user, daemon, *map(json.dumps, commands)]
 
     def monitors(self) -> dict[str, set[int]]:
         """Return the ports of each configured monitor by IP address, omitting names that do not resolve."""
@@ -130,6 +124,6 @@ class Ceph:
     def _run(self, program: str, *arguments: str, timeout: float = TIMEOUT_S, accepted: tuple[int, ...] = (0,)) -> str:
         command = rbd_command(access_options(self.user, conf=self.conf), *arguments, program=program)
         if arguments == LIST_COMMAND and find_spec("rados"):
-            command = [sys.executable, "-Ic", _QUERY, self.conf, self.user, " ".join(arguments)]
+            command = self._build_query("mon", [{"prefix": " ".join(arguments)}])
         done = run(*command, timeout=timeout, accepted=accepted, error=lambda why: CephError(why.splitlines()[-1]))
         return done.stdout

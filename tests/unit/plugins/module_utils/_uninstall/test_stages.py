@@ -177,6 +177,12 @@ def test_watchdog_is_stopped_after_the_manager_and_the_agent_and_before_the_stor
     assert (host.root / "dev/watchdog0").read_bytes() == b"V"
 
 
+def test_measures_against_gray_failures_end_between_the_agent_and_the_other_services(host):
+    write(host.root, {"etc/systemd/system/nebula-relief.service": HEADER, "run/nebula-relief/changes.json": "{}"})
+    actions = uninstall(host)
+    assert (actions[1], actions[3]) == ("Stop nebula-vm-agent.service", "End the measures against gray failures")
+
+
 def test_running_import_and_unfinished_adoption_do_not_outlast_the_cloud(host):
     host.module.active.add("nebula-import-1.service")
     (host.root / "var/lib/nebula-ha-adoption").symlink_to(host.root / "var/backups/nebula-ha")
