@@ -139,6 +139,9 @@ class _Network:
         views = self._views(pair)
         if symptom is Symptom.CUT:
             return False, self._is_cut(pair)
+        # Any VM can fill its host's uplink, and would take that load along if the host were taken out of service.
+        if symptom is not Symptom.SIZE and any(self._links[host].saturated for host in pair if host in self._links):
+            return False, False
         if symptom is Symptom.FLAPPING:
             return all(path.outages for path in views), all(map(_flaps, views))
         if symptom is Symptom.SIZE:

@@ -48,6 +48,8 @@ class Link:
     paths: Mapping[str, Path] = field(default_factory=dict)
     # The `checksum` of the network's hosts. One that the measuring host does not know of must not pass for faultless.
     hosts: int = 0
+    # Whether traffic has lately filled a port below the interface, which then drops and delays packets.
+    saturated: bool = False
 
 
 def checksum(names: Iterable[str]) -> int:
@@ -92,6 +94,7 @@ class Survey:
                     int(link["mtu"]),
                     {str(peer): _build(FAULTLESS, path) for peer, path in link["paths"].items()},
                     int(link["hosts"]),
+                    bool(link.get("saturated")),
                 )
                 for network, link in values["links"].items()
             }

@@ -17,6 +17,7 @@ from pathlib import Path
 from .diagnosis import DOWN_S
 from .history import SMALL, PathHistory
 from .model import FAULTLESS, Link, Networks, checksum
+from .ports import PortMeter
 
 TICK_S = 0.25
 # A tick pings this many paths in turn, and as many troubled ones, whatever the cloud's size.
@@ -122,6 +123,7 @@ class LinkMeter:
         self._troubled: list[Pinger] = []
         self._asked: set[Pinger] = set()
         self._interfaces = dict.fromkeys(self._networks, "")
+        self._ports = {network: PortMeter() for network in self._networks}
 
     def tick(self) -> None:
         """Collect the last tick's replies, and send the next pings."""
@@ -146,6 +148,7 @@ class LinkMeter:
             if not self._interfaces[network] or len(paths) < len(peers):
                 self._interfaces[network] = find_interface(routes, next(iter(peers.values())).target)
             mtu = max(pinger.mtu for pinger in peers.values())
-            links[network] = Link(self._interfaces[network], mtu, paths, checksum([self._name, *peers]))
+            saturated = self._ports[network].update(self._interfaces[network], now)
+            links[network] = Link(self._interfaces[network], mtu, paths, checksum([self._name, *peers]), saturated)
         self._troubled = troubled[:PATHS_PER_TICK]
         return links

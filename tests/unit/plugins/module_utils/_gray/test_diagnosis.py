@@ -147,6 +147,24 @@ def test_no_link_is_blamed(case):
     assert not any(simulate(unless(lost), 30, networks=("management", "storage"), reports=reports))
 
 
+@pytest.mark.parametrize(
+    ("path", "excused"),
+    [
+        (Path(loss=0.3, lossy_seconds=9), True),
+        (Path(delay_ms=300.0), True),
+        (Path(outages=2), True),
+        (Path(largest=1400), False),
+    ],
+)
+@pytest.mark.parametrize("saturated", [False, True])
+def test_link_that_a_vm_fills_is_no_suspect(path, excused, saturated):
+    links = {host: Link("eth0", 1500, {"a": path}) for host in "bc"}
+    links["a"] = Link("eth0", 1500, dict.fromkeys("bc", path), saturated=saturated)
+    surveys = {host: Survey.parse(Survey(0.0, {"management": link}).as_dict()) for host, link in links.items()}
+    found = diagnose({"management": dict.fromkeys("abc", "")}, surveys)
+    assert [one.key for one in found] == ([] if excused and saturated else ["link:a"])
+
+
 def test_hosts_may_have_different_mtus():
     assert not any(simulate(lambda *_: 0.001, 10, mtus={"a": 9000}))
 
