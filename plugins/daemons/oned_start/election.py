@@ -14,12 +14,12 @@ locked until oned listens and has had a heartbeat. The stored term and vote are 
 
 from __future__ import annotations
 
+import re
 import subprocess
 from contextlib import suppress
 
 from ...module_utils._api.client import CallError, Client, CredentialsError, read_session
 from ...module_utils._api.heartbeat import send_heartbeat
-from ...module_utils._api.model import ServerState
 from ..lib.journal import log
 
 ONE_AUTH = "/var/lib/one/.one/one_auth"
@@ -35,6 +35,9 @@ LOCK = (
     "LOCK TABLES nebula_oned_start.zones WRITE;\n"
 )
 UNLOCK = "UNLOCK TABLES; DROP DATABASE nebula_oned_start;\n"
+# oned cannot be asked for its term, because it reads the locked table to authorize one.zone.raftstatus.
+RAFT_STATE = "SELECT body FROM system_attributes WHERE name = 'RAFT_STATE'"
+TERM = re.compile(rb"<TERM>(?:<!\[CDATA\[)?(\d+)")
 
 
 class ElectionLock:
@@ -72,11 +75,11 @@ class ElectionLock:
         if self._client is None:
             return
         try:
-            oned = Client(self._endpoint, read_session(ONE_AUTH), TIMEOUT_S)
-            raft = oned.raft_status()
-            if raft.state in (ServerState.FOLLOWER, ServerState.CANDIDATE):
-                send_heartbeat(oned, raft.term)
-        except (CallError, CredentialsError) as error:
+            query = ["mariadb", f"--database={self._database}", f"--execute={RAFT_STATE}"]
+            # oned cannot have become the leader, because it has been unable to ask for votes.
+            if stored := TERM.search(subprocess.check_output(query, timeout=TIMEOUT_S)):
+                send_heartbeat(Client(self._endpoint, read_session(ONE_AUTH), TIMEOUT_S), int(stored[1]))
+        except (CallError, CredentialsError, OSError, subprocess.SubprocessError) as error:
             log(f"Cannot reset oned's election timer: {error}")
         finally:
             self._unlock()

@@ -3,17 +3,15 @@
 
 import time
 import xmlrpc.client
-from types import SimpleNamespace
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.oned_start import election
-from ansible_collections.nebula.ha.plugins.module_utils._api.model import ServerState
 
 
 @pytest.fixture
 def calls(tmp_path, monkeypatch):
     """Provide the list of calls that oned gets."""
-    (tmp_path / "mariadb").write_text(f"#!/bin/sh\nexec cat > {tmp_path}/sql\n")
+    (tmp_path / "mariadb").write_text(f'#!/bin/sh\n[ "$2" ] && exec cat {tmp_path}/state\nexec cat > {tmp_path}/sql\n')
     (tmp_path / "mariadb").chmod(0o755)
     monkeypatch.setenv("PATH", str(tmp_path), prepend=":")
     monkeypatch.setattr(election, "read_session", lambda _path: "session")
@@ -22,9 +20,10 @@ def calls(tmp_path, monkeypatch):
     return made
 
 
-@pytest.mark.parametrize(("state", "heartbeats"), [(ServerState.CANDIDATE, 1), (ServerState.LEADER, 0)])
-def test_slow_start_waits_for_a_heartbeat_in_its_own_term(calls, tmp_path, monkeypatch, state, heartbeats):
-    monkeypatch.setattr(election.Client, "raft_status", lambda _self: SimpleNamespace(state=state, term=7))
+@pytest.mark.parametrize(("state", "heartbeats"), [("<TEMPLATE><TERM><![CDATA[7]]></TERM></TEMPLATE>", 1), ("", 0)])
+def test_slow_start_waits_for_a_heartbeat_in_its_own_term(calls, tmp_path, state, heartbeats):
+    """Any other call would wait for the locked table."""
+    (tmp_path / "state").write_text(state)
     lock, sql, deadline = election.ElectionLock("one", ""), tmp_path / "sql", time.monotonic() + 30
     for now in (0, election.LOCK_AFTER_S):
         lock.update(now)
