@@ -24,6 +24,8 @@ TICK_S = 0.25
 PATHS_PER_TICK = 12
 RECONNECT_S = 10.0
 MAX_MTU = 9216
+# More than a socket's buffer holds.
+MAX_READS = 1000
 # Linux's socket options, which Python does not name.
 IP_MTU_DISCOVER, IP_PMTUDISC_DO, IP_MTU, SO_TIMESTAMPNS = 10, 2, 14, 35
 IP_HEADER, ECHO_REPLY, ECHO_REQUEST = 20, 0, 8
@@ -88,13 +90,17 @@ class Pinger:
         self.mtu, self._connected = min(self._socket.getsockopt(socket.IPPROTO_IP, IP_MTU), MAX_MTU), now
 
     def receive(self, now: float) -> None:
-        """Record the replies that have arrived."""
-        with suppress(OSError):
-            while True:
+        """Record the replies that have arrived. An ICMP error, which anyone can send, fails one read and hides none."""
+        for _read in range(MAX_READS):
+            try:
                 packet, stamps, _flags, _sender = self._socket.recvmsg(2 * SMALL, socket.CMSG_SPACE(_TIMESPEC.size))
-                message = packet[4 * (packet[0] & 0xF) :] if self._is_raw else packet
-                if len(message) >= _ECHO.size and stamps:
-                    self._record(message, stamps[0][2])
+            except BlockingIOError:
+                break
+            except OSError:
+                continue
+            message = packet[4 * (packet[0] & 0xF) :] if self._is_raw else packet
+            if len(message) >= _ECHO.size and stamps:
+                self._record(message, stamps[0][2])
         self.history.settle(now)
 
     def _record(self, message: bytes, stamp: bytes) -> None:

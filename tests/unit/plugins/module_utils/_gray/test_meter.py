@@ -8,6 +8,7 @@ import socket
 import struct
 import threading
 import time
+from unittest.mock import Mock
 
 import pytest
 from ansible_collections.nebula.ha.plugins.module_utils._gray import osds, pings, published
@@ -46,6 +47,18 @@ def test_loopback_is_faultless():
     assert not pinger.history.summarize(0.0).known
     wait_until("the replies", lambda: pinger.receive(0.0) or pinger.history.summarize(0.0) == FAULTLESS)
     pinger.close()
+
+
+def test_icmp_error_hides_no_reply(monkeypatch):
+    connection = Mock(**{"getsockname.return_value": ("", 0), "getsockopt.return_value": 1500})
+    monkeypatch.setattr(pings.socket, "socket", lambda *_: connection)
+    pinger = pings.Pinger("192.0.2.1", "192.0.2.2")
+    pinger.send(0.0)
+    stamps = [(0, 0, struct.pack("@ll", 0, 0))]
+    replies = [(b"\0" + call.args[0][1:], stamps, 0, None) for call in connection.send.call_args_list]
+    connection.recvmsg.side_effect = [ConnectionRefusedError, *replies, BlockingIOError]
+    pinger.receive(2.0)
+    assert pinger.history.summarize(2.0) == FAULTLESS
 
 
 def test_meter_has_no_survey_before_it_runs(tmp_path):
