@@ -23,7 +23,8 @@ from .table import ATTRIBUTES, GENERATED, METHODS, Method
 
 RECORD, ENFORCE = "record", "enforce"
 EXTRA_VARIABLE = "one_allow_list_extra"
-_TAG = re.compile(r"[A-Za-z_][\w.-]{0,127}", re.ASCII)
+# oned's text parser would drop a final period or hyphen, and read another name.
+_TAG = re.compile(r"[A-Za-z_](?:[\w.-]{0,126}\w)?", re.ASCII)
 # The guest's shell reads these names.
 _VARIABLE = re.compile(r"[A-Za-z_]\w{0,127}", re.ASCII)
 _SPACE = " \t\n\r\v\f"
@@ -176,8 +177,9 @@ class AllowList:
                 yield (key, value), Finding(f"{section}/{shown}", problem, ":" in path)
                 continue
             form, copied = table.find(name, key), path.upper() if name == "AR" else name
-            if copied.rpartition("/")[2] in inherited and not table.is_named(copied):
-                form = FORBIDDEN if key and name != "AR" else RESERVED
+            if copied.rpartition("/")[2] in inherited:
+                is_vector = key and name != "AR"
+                form = FORBIDDEN if is_vector else form if table.is_named(copied) else RESERVED
             subject = f"{section}/{path.upper()}"
             extra = self._extra.get(subject) or self._extra.get(f"{section}/{name}/*" if key else subject)
             if not (form.admits(value) or (extra and extra.admits(value))):

@@ -26,10 +26,13 @@ class Form(NamedTuple):
     danger: str = _PATH_SYNTAX
     # Whether a tenant may not remove or empty a stored value.
     is_kept: bool = False
+    may_be_empty: bool = True
 
     def admits(self, value: str) -> bool:
         """Return whether a value has this form. Clients send empty values for whatever is not set."""
-        return not value or re.fullmatch(self.pattern, value, re.ASCII | re.DOTALL) is not None
+        if not value:
+            return self.may_be_empty
+        return re.fullmatch(self.pattern, value, re.ASCII | re.DOTALL) is not None
 
     def is_dangerous(self, value: str) -> bool:
         """Return whether a value outside this form is known to do harm."""

@@ -118,11 +118,17 @@ _GUEST_NETWORK = (
 _BANDWIDTH = "INBOUND_AVG_BW INBOUND_PEAK_BW INBOUND_PEAK_KB OUTBOUND_AVG_BW OUTBOUND_PEAK_BW OUTBOUND_PEAK_KB"
 # A web host connects to this address and port for a console.
 _CONSOLE_TARGET = (FORBIDDEN, "EXTERNAL_IP EXTERNAL_PORT_RANGE INTERNAL_PORT_RANGE")
+# oned names an object after this value if it has no NAME.
+_NAME_PREFIX = (NAME._replace(danger=rf"{NAME.danger}|\^"), "TEMPLATE_NAME")
+# oned charges a new VM's quotas with these, and prefers the template's to its own, even empty ones.
+_CHARGES = "SKIP_GLOBAL_QUOTA VMS PCI_DEV PCI_NIC RUNNING_CPU RUNNING_MEMORY RUNNING_PCI_* RUNNING_VMS"
 
 _VM = {
     **_COMMON,
     **_paths(
         "",
+        _NAME_PREFIX,
+        (FORBIDDEN._replace(may_be_empty=False), _CHARGES),
         (DECIMAL, "CPU MEMORY"),
         (NUMBER, "VCPU VCPU_MAX MEMORY_MAX MEMORY_SLOTS SERVICE_ID AS_UID AS_GID KEEPALIVED_ID TEMPLATE_ID"),
         (choice("BALLOONING HOTPLUG"), "MEMORY_RESIZE_MODE"),
@@ -245,6 +251,7 @@ _NETWORK = {
         *_GUEST_NETWORK,
         *_WIRING,
         (SHARED_TEXT, "*"),
+        _NAME_PREFIX,
         # A reservation's.
         (NUMBER, "SIZE AR_ID NETWORK_ID"),
         (ADDRESS, "IP IP6 MAC"),

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The images and uploads that a call names. alice is user 5, and may use only the image SHARED."""
+"""The images, networks and uploads that a call names. alice is user 5, and may use only the image SHARED."""
 
 import pytest
 
@@ -73,6 +73,24 @@ def test_own_template_may_name_any_image_but_provides_none(oned):
 
 def test_future_image_cannot_be_added_to_anothers_template(oned):
     oned.refuses(REFUSED.format(MISSING), "template.update", ADMINS, disks(MISSING), 1)
+
+
+def test_automatic_nic_names_only_an_open_network(oned):
+    oned.put("vn", SHARED, owner=0)
+    oned.put("vn", PRIVATE, owner=0)
+    oned.unreadable.add(("vn", PRIVATE))
+    for call in list_calls(f"NIC=[NETWORK_MODE=Auto,NETWORK_ID={PRIVATE}]"):
+        if call[0].endswith(("allocate", "instantiate")):
+            oned.refuses(rf"USE NET \[{PRIVATE}\]", *call)
+            oned.call(*call, user="oneadmin")
+    oned.call("vm.allocate", f"NIC=[NETWORK_MODE=auto] NIC=[NETWORK_MODE=auto,NETWORK_ID={SHARED}]", False)
+
+
+@pytest.mark.parametrize("call", [("vm.attachnic", 7), ("vrouter.attachnic", 8)])
+def test_attached_nic_is_not_automatic(oned, call):
+    for name in ("NIC", "NIC_ALIAS"):
+        oned.refuses("only for a new VM", *call, f"{name}=[NETWORK_MODE=auto,NETWORK=a]")
+    oned.call(*call, "NIC=[NETWORK=a]")
 
 
 def test_upload_is_open_to_its_user_and_to_administrators(oned):

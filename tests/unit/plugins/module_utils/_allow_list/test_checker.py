@@ -44,6 +44,30 @@ def test_tags_and_context_variables_are_open():
     assert not AllowList().check_template("vm", parse(attributes))
 
 
+@pytest.mark.parametrize(
+    "attribute",
+    [
+        "<TEMPLATE_NAME>a^b</TEMPLATE_NAME>",
+        "<SKIP_GLOBAL_QUOTA>YES</SKIP_GLOBAL_QUOTA>",
+        "<VMS/>",
+        "<RUNNING_CPU>0</RUNNING_CPU>",
+    ],
+)
+def test_name_that_oned_reads_is_no_tag(attribute):
+    assert [finding.is_dangerous for finding in AllowList().check_template("vm", parse(attribute))] == [True]
+
+
+def test_tag_cannot_be_read_as_another_name():
+    findings = AllowList().check_template("vm", parse("<A->1</A-><B.>1</B.><C-D.E>1</C-D.E><F>1</F>"))
+    assert [finding.subject for finding in findings] == ["vm/A-", "vm/B."]
+
+
+def test_inherited_attribute_is_no_vector():
+    template = parse("<LUKS_SECRET><A>1</A></LUKS_SECRET><SERIAL>a</SERIAL>")
+    findings = AllowList().check_template("image", template, inherited=("LUKS_SECRET", "SERIAL"))
+    assert [finding.is_dangerous for finding in findings] == [True]
+
+
 def test_every_remedy_admits_its_value():
     template = parse("<CPU>a b</CPU><NIC><IP>192.0.2.1</IP><MTU>9000</MTU></NIC><RAW><DATA>&lt;a/></DATA></RAW>")
     extra = {finding.subject: finding.remedy for finding in AllowList().check_template("vm", template)}
