@@ -44,8 +44,7 @@ def scan(call: Call, allow_list: AllowList, with_administrators: bool) -> Iterat
         owner = stored.findtext("ID" if kind == "user" else "UID")
         if owner in administrators and not with_administrators:
             continue
-        paths = ("TEMPLATE/*", "USER_TEMPLATE/*", "AR_POOL/AR", "ROLES/ROLE")
-        attributes = [attribute for path in paths for attribute in stored.iterfind(path)]
+        attributes = _list_attributes(call, kind, stored)
         if findings := allow_list.check_stored(SECTIONS.get(kind, kind), attributes, is_completed=kind != "template"):
             yield {
                 "kind": kind,
@@ -56,6 +55,17 @@ def scan(call: Call, allow_list: AllowList, with_administrators: bool) -> Iterat
                     for one in findings
                 ],
             }
+
+
+def _list_attributes(call: Call, kind: str, stored: Element) -> list[Element]:
+    """Return what a user may have written. oned rebuilds a VM's BACKUP_CONFIG from values that it has checked."""
+    paths = ("NAME", "TEMPLATE/*", "USER_TEMPLATE/*", "AR_POOL/AR", "ROLES/ROLE")
+    attributes = [attribute for path in paths for attribute in stored.iterfind(path)]
+    # A pool has only the IDs of scheduled actions.
+    if stored.find("SCHED_ACTIONS/ID") is not None:
+        whole = _read(call, f"one.{kind}.info", int(stored.findtext("ID", "")))
+        attributes += whole.iterfind("TEMPLATE/SCHED_ACTION")
+    return attributes
 
 
 def _list_objects(call: Call, users: Sequence[Element]) -> Iterator[tuple[str, Element]]:

@@ -24,6 +24,8 @@ def pools(monkeypatch, tmp_path):
     given = {"userpool": [user.format(number, *rest) for number, rest in USERS.items()]}
 
     def call(client, method, _owners=None, offset=0, size=-9, *_rest):
+        if method in given:
+            return given[method]
         if (pool := given.get(method.split(".")[1], [])) is None:
             raise CallError(client.endpoint, method, Failure(FailureKind.DROPPED, "connection lost"))
         assert -unlisted.PAGE_SIZE <= size < -1
@@ -49,6 +51,15 @@ def test_findings_among_thousands_of_objects_quote_no_value(pools, capsys):
         "- template 100 (alice): OS/BOOTLOADER",
     ]
     assert "secret" not in str(lines)
+
+
+def test_names_and_scheduled_actions_are_checked(pools, capsys):
+    pools["imagepool"] = [stored(1, "<NAME>a`b</NAME>"), stored(2, "<NAME>Debian 13 (é)</NAME>")]
+    pools["vmpool"] = [stored(7, "<SCHED_ACTIONS><ID>0</ID></SCHED_ACTIONS>")]
+    pools["one.vm.info"] = stored(7, "<TEMPLATE><SCHED_ACTION><ARGS>a;b</ARGS></SCHED_ACTION></TEMPLATE>")
+    assert cli.main(["unlisted", "--json"]) == 1
+    found = json.loads(capsys.readouterr().out)["objects"]
+    assert [one["attribute"] for each in found for one in each["findings"]] == ["vm/SCHED_ACTION/ARGS", "image/NAME"]
 
 
 def test_administrators_objects_are_listed_on_request(pools, capsys):
