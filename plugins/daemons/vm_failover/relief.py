@@ -165,7 +165,8 @@ class Host:
             with self._attempt():
                 run("systemctl", "start", "--no-block", unit)
                 record.units.remove(unit)
-        running = [unit for unit in wanted if _is_running(unit)]
+        # A unit that runs again was started on purpose, and the agent ends its measure.
+        running = [unit for unit in wanted if unit not in record.units and _is_running(unit)]
         record.units = sorted({*record.units, *running})
         self._save()
         if running:

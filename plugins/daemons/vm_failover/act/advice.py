@@ -36,7 +36,7 @@ IDLE_S, BUSY_S = 2.0, 1.0
 # A node counts as absent without a report for this long, which outlasts a restart of its agent.
 REPORT_S = 8.0
 CALL_TIMEOUT_S = 2.0
-# A front-end counts as serving for this long after its oned's last response.
+# An oned and the virtual IP count as serving for this long after their last response.
 SERVING_S = 8.0
 CEPH_INTERVAL_S, CEPH_TIMEOUT_S, CEPH_AGE_S = 3.0, 8.0, 12.0
 
@@ -72,6 +72,7 @@ class Adviser:
         self._exchanges: dict[str, Future[None]] = {}
         self._reports: dict[str, tuple[float, Report]] = {}
         self._served: dict[str, float] = {}
+        self._pinged = float("-inf")
         self._ceph_query: Future[CephState | None] | None = None
         self._ceph: CephState | None = None
         self._ceph_read = float("-inf")
@@ -130,7 +131,9 @@ class Adviser:
             view, self._served[config.name] = replace(view, paused=paused, backing_up=backing_up), now
         self._served.update(dict.fromkeys(peers.result(), now))
         serving = frozenset(name for name, when in self._served.items() if now - when < SERVING_S)
-        return replace(view, serving=serving, has_virtual_ip=len(pinged.result()) == len(config.virtual_ips))
+        if len(pinged.result()) == len(config.virtual_ips):
+            self._pinged = now
+        return replace(view, serving=serving, has_virtual_ip=now - self._pinged < SERVING_S)
 
     def _observe_ceph(self, view: View) -> View:
         """Take the result of the last query, and start the next. Routes must not wait for a Ceph without quorum."""

@@ -16,17 +16,21 @@ from typing import Any
 
 from ...lib.files import write_json
 from ...lib.journal import NOTICE, WARNING, log
+from ...lib.process import ANY_STATUS, run
 from ..config import Config
 from ..decide import holds
 from ..decide.holds import DETOUR, EDGE, MONITOR, ZONE, Advice, Hold
+from ..relief import select_units
 
 INTERVAL_S = 0.5
 # A detour is given up after failing for this long, in which the relay and the other end have had their advice too.
 DETOUR_TIMEOUT_S = 10.0
 CONNECT_TIMEOUT_S = 1.5
 # systemd misses a change while the service runs, so each request is repeated. Later repetitions restore what a
-# restart of the network or of a unit has undone.
+# restart of the network has undone.
 REPEAT_S, REFRESH_S = 3.0, 60.0
+# How often the stopped units are checked, and how long their stop may take to begin.
+UNITS_INTERVAL_S, STOP_S = 5.0, 30.0
 
 
 def reaches(address: str, port: int) -> bool:
@@ -50,6 +54,8 @@ class Relief:
         self._due = float("inf")
         # When each detour began, or last reached its peer.
         self._reached: dict[str, float] = {}
+        # When each measure was first seen in force by `check_units`.
+        self._began: dict[str, float] = {}
         with suppress(OSError, ValueError, TypeError, KeyError):
             saved = json.loads(self._path.read_text(encoding="utf-8"))
             self._requested, self._due = saved["done"], 0.0
@@ -99,3 +105,13 @@ class Relief:
             elif time.monotonic() - self._reached[measure] >= DETOUR_TIMEOUT_S:
                 with self._lock:
                     self._holds = holds.give_up(self._holds, measure, time.monotonic())
+
+    def check_units(self) -> None:
+        """End the measures whose services run all the same, so that no playbook is fought and the report is true."""
+        now = time.monotonic()
+        self._began = {measure: self._began.get(measure, now) for measure in self.describe()}
+        for measure, began in self._began.items():
+            units = select_units([measure], self._config) if now - began >= STOP_S else []
+            if units and "active" in run("systemctl", "is-active", *units, accepted=ANY_STATUS).stdout.split():
+                with self._lock:
+                    self._holds = holds.overrule(self._holds, measure, now)

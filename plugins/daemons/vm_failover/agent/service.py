@@ -166,6 +166,7 @@ class Agent:
         repeat(self._migrations.update, migrations.INTERVAL_S)
         repeat(self._relief.update, relief.INTERVAL_S)
         repeat(self._relief.check_detours, 2 * relief.INTERVAL_S)
+        repeat(self._relief.check_units, relief.UNITS_INTERVAL_S)
         repeat(self._accept, 0.0)
         # At boot, libvirt starts only after this, so no VM runs under a recorded lease without the watchdog.
         self._tick()

@@ -148,7 +148,7 @@ def judge(node: str, measure: str, view: View) -> bool | None:
     if kind == ZONE:
         return 2 * len(view.serving - {node}) > len(view.frontends)
     if kind == EDGE:
-        return False if absent & view.frontends else view.has_virtual_ip or None
+        return view.has_virtual_ip and not absent & view.frontends
     ceph = view.ceph
     if ceph is None:
         return False if absent else None

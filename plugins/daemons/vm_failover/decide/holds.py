@@ -42,7 +42,8 @@ LEASE_S = 30.0
 # A measure outlasts its cause by this time, which doubles with each relapse. A stopped disk cannot be measured, so it
 # returns on trial, which slows all VMs if it is still bad.
 HOLD_S, DISK_HOLD_S = 60.0, 300.0
-MAX_DOUBLINGS = 4
+# Shorter than the default of ceph_cluster_rebuild_delay_s, after which Ceph would move a stopped disk's data.
+MAX_HOLD_S = 960.0
 FORGET_S = 6 * 3600.0
 
 
@@ -90,7 +91,7 @@ class Hold:
 
     def scale(self, seconds: float) -> float:
         """Return a time that has grown with the relapses."""
-        return seconds * (1 << min(self.relapses, MAX_DOUBLINGS))
+        return min(seconds * (1 << self.relapses), MAX_HOLD_S)
 
     def abort(self, now: float) -> Hold:
         """End the measure early. It stays barred for a while, so that front-ends that disagree cause no flapping."""
@@ -132,3 +133,8 @@ def give_up(holds: Mapping[str, Hold], detour: str, now: float) -> dict[str, Hol
     """End a detour that does not reach its peer, and tell the front-ends."""
     hold = holds[detour]
     return {**holds, detour: hold.abort(now), f"{CUT} {detour.split()[1]}": Hold(hold.cause, now, now, hold.relapses)}
+
+
+def overrule(holds: Mapping[str, Hold], measure: str, now: float) -> dict[str, Hold]:
+    """End a measure whose service an operator or a playbook has started, and bar it for as long as a run may take."""
+    return {**holds, measure: replace(holds[measure], ended=now, barred=now + MAX_HOLD_S)}

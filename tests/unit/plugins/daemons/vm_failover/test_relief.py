@@ -44,9 +44,10 @@ def running(monkeypatch):
         assert program == "systemctl"
         if verb in ("start", "stop"):
             (units.update if verb == "start" else units.difference_update)(words[1:])
-        return Done(0, b"active" if words[0] in units else b"inactive", "")
+        return Done(0, b"\n".join(b"active" if unit in units else b"inactive" for unit in words), "")
 
     monkeypatch.setattr(relief, "run", run)
+    monkeypatch.setattr(agent, "run", run)
     return units
 
 
@@ -64,6 +65,18 @@ def test_services_stop_on_advice_and_return_when_the_agent_stops(config, running
     assert (relief.main(config), running) == (0, {"ceph-osd@2.service", "ssh.service"})
     Path(config.relief_request).unlink()
     assert (relief.main(config), running) == (0, before)
+
+
+def test_service_that_a_playbook_starts_keeps_running_and_ends_its_measure(config, running, monkeypatch):
+    monkeypatch.setattr(agent, "STOP_S", 0)
+    node = agent.Relief(config)
+    advise(node, "zone", "disk 1")
+    relief.main(config)
+    running.add("opennebula.service")
+    relief.main(config)
+    node.check_units()
+    advise(node, "zone", "disk 1")
+    assert (set(node.describe()), "opennebula.service" in running) == ({"disk 1"}, True)
 
 
 @pytest.mark.parametrize(("relieves", "kept"), [(True, ["disk 1"]), (False, [])])

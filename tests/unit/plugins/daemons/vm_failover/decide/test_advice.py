@@ -85,15 +85,21 @@ def test_front_end_behind_the_bad_link_does_not_judge_the_others():
     assert advise(view)["c"].safe == {"vms": True}
 
 
+def test_keepalived_returns_if_no_other_host_takes_the_virtual_ip():
+    view = replace(VIEW, measures={**VIEW.measures, "c": frozenset({"edge"})})
+    assert advise(view)["c"].safe == {"edge": True}
+    assert advise(replace(view, has_virtual_ip=False))["c"].safe == {"edge": False}
+
+
 def test_hold_time_doubles_with_each_relapse():
     current, now, lengths = {}, 0, []
-    for _relapse in range(6):
+    for _relapse in range(4):
         current, began = holds.follow(current, holds.Advice({"disk 2": ""}, frozenset({"disk 2"})), now), now
         while holds.list_in_force(current):
             now += 20
             current = holds.expire(holds.follow(current, holds.Advice(safe={"disk 2": True}), now), now)
         lengths.append((now - began) / 60)
-    assert lengths == [5, 10, 20, 40, 80, 80]
+    assert lengths == [5, 10, 16, 16]
 
 
 def test_measure_ends_at_once_if_its_part_is_needed_and_soon_without_any_advice():
