@@ -8,11 +8,9 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Collection
 from typing import NamedTuple
-from xml.etree.ElementTree import Element, SubElement
+from xml.etree.ElementTree import Element
 
-from ...module_utils._inventory.errors import InvalidValueError
-from ...module_utils._resources.template_syntax import parse_template
-from . import documents
+from . import documents, templates
 from .accounts import is_server_driver
 from .calls import AUTHORIZATION, Call, Refusal
 
@@ -20,7 +18,6 @@ from .calls import AUTHORIZATION, Call, Refusal
 CDATA_END = "]]>"
 APPEND = 1
 BACKUP_JOB_TEMPLATES = {"one.backupjob.allocate": 1, "one.backupjob.update": 2}
-MAX_JOB_LENGTH = 65536
 _DRIVERS = {"one.user.allocate": 3, "one.user.chauth": 2}
 # These methods carry SQL or whole records.
 _RAW = re.compile(r"one\.(system\.sql(query)?|zone\.(fed)?replicate|\w+\.(allocate|update)db)")
@@ -74,14 +71,14 @@ def check_text(call: Call) -> Call:
     """Return the call with its XML template as it was parsed, or refuse text that oned would not store as typed."""
     if _RAW.fullmatch(call.method):
         return call
-    templates = 0
+    count = 0
     literal = _LITERAL.fullmatch(call.method)
     for index, value in enumerate(call.values[1:], 1):
         if any(item.items or item.kind == "string" for item in value.items):
             raise Refusal(f"Parameter {index} is not a list of numbers.")
         if value.text.startswith("<") and not literal:
-            templates += 1
-            if templates > 1:
+            count += 1
+            if count > 1:
                 raise Refusal("The call has more than one template.")
             call = call.with_string(index, documents.write(_read_xml(value.text)))
         elif CDATA_END in value.text:
@@ -125,28 +122,10 @@ def check_login_token(call: Call, generate: Callable[[], str]) -> Call:
 def check_backup_job(call: Call, own_vms: Collection[str]) -> Call:
     """Refuse a job with others' VMs, which oned does not authorize. Return the call with the template as parsed."""
     index = BACKUP_JOB_TEMPLATES[call.method]
-    template = call.string(index)
-    if len(template) > MAX_JOB_LENGTH:
-        raise Refusal(f"The backup job is longer than {MAX_JOB_LENGTH} characters.")
-    root = _read_xml(template) if template.startswith("<") else _convert(template)
-    listed = " ".join(child.text or "" for child in root if child.tag.upper().endswith("BACKUP_VMS"))
+    root, line = templates.read_checked(call.string(index))
+    if line:
+        raise Refusal(f"The template has a syntax error from line {line} on.")
+    listed = " ".join(child.text or "" for child in root if child.tag.endswith("BACKUP_VMS"))
     if not all(vm in own_vms for vm in listed.replace(",", " ").split()):
         raise Refusal("BACKUP_VMS may list only your own VMs.", AUTHORIZATION)
-    return call.with_string(index, documents.write(root))
-
-
-def _convert(template: str) -> Element:
-    try:
-        attributes = parse_template(template)
-    except InvalidValueError:
-        raise Refusal("The template has a syntax error.") from None
-    root = Element("TEMPLATE")
-    for name, values in attributes.items():
-        for value in values:
-            attribute = SubElement(root, name)
-            if isinstance(value, str):
-                attribute.text = value
-            else:
-                for key, text in value.items():
-                    SubElement(attribute, key).text = text
-    return root
+    return call.with_string(index, templates.write(root))

@@ -42,7 +42,7 @@ end
 
 
 def to_xml(template):
-    return "".join(ET.tostring(one, encoding="unicode") for one in rules._convert(template))
+    return "".join(ET.tostring(one, encoding="unicode") for one in templates.read(template))
 
 
 @functools.cache
