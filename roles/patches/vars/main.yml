@@ -436,16 +436,19 @@ __patches_table:
     needs:
       remotes/datastore/restic/restic.rb: [Restic#restic/2, Restic#resticenv_sh, Restic#run_action, Restic#safe_get/2]
 
-  # The restic driver checks the IDs in backup images.
+  # The restic driver checks the IDs in backup images, and a restore keeps a VM's values apart.
   - name: backup_ids
     enabled: "{{ 'backup_ids' | nebula.ha.works_around }}"
     since: "7.4"
     guard: true
-    files: [remotes/tm/lib/nebula_backup_ids.rb]
+    files: [remotes/tm/lib/nebula_backup_ids.rb, remotes/tm/lib/nebula_backup_text.rb]
     edits:
       - paths: [remotes/datastore/restic/restic.rb]
         line: require_relative '../../tm/lib/nebula_backup_ids'
+      - paths: [remotes/tm/lib/backup.rb]
+        line: require_relative 'nebula_backup_text'
     needs:
+      remotes/tm/lib/backup.rb: [BackupRestore#attr_to_s/1]
       remotes/datastore/restic/restic.rb: [Restic#initialize/2]
 
   # Owners' backups keep to their limits, a VM keeps its repository, and a restore in place replaces all disks or none.

@@ -198,6 +198,9 @@ def test_refused_template_is_sent_again_without_restricted_attributes(tmp_path: 
     refused = f'{note}NEBULA_HA_PRIORITY= "5"\nOS=[KERNEL="/k"]\nNIC = [ NAME="a,b]",\nPHYDEV="eth0",\nNETWORK_ID = 3 ]'
     accepted = 'NEBULA_HA_PRIORITY="5"'
     assert ruby(script, tmp_path, [refused, accepted]) == [f'{note}\n\nNIC=[NAME="a,b]",NETWORK_ID=3]', accepted]
+    # The value is a backslash, a quote and more text.
+    kept = r'V=[A="\\",MARKER=\"1"]'
+    assert ruby(script, tmp_path, [f'{kept} NIC=[PHYDEV="eth0"]']) == [f"{kept} "]
 
 
 def test_saved_template_keeps_only_the_wiring_of_its_source_template(tmp_path: Path) -> None:

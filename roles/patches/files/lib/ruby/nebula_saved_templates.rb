@@ -18,10 +18,10 @@ module NebulaSavedTemplates
         *%w[DISK/SOURCE DISK/DISK_TYPE DISK/TM_MAD DISK/CLONE_TARGET DISK/LN_TARGET HYPERV_OPTIONS SPICE_OPTIONS],
         *%w[NIC NIC_DEFAULT NIC_ALIAS PCI].product(WIRING).map {|path| path.join('/') }
     ].freeze
-    # Both commands quote every value that can contain a separator.
-    VALUE = /"(?:\\.|[^"\\])*"|[^\s,\[\]"]*/m.freeze
+    # Both commands quote every value that can contain a separator. For oned, a backslash escapes only a quote.
+    VALUE = /"(?:\\"|[^"])*+"|[^\s,\[\]"]*/m.freeze
     PAIR = /(\w+)\s*=\s*(#{VALUE})/.freeze
-    ATTRIBUTE = /(\w+)\s*=\s*(?:\[((?:"(?:\\.|[^"\\])*"|[^\]"])*)\]|#{VALUE})/m.freeze
+    ATTRIBUTE = /(\w+)\s*=\s*(?:\[((?:"(?:\\"|[^"])*+"|[^\]"])*)\]|#{VALUE})/m.freeze
     # A NIC that needs no NETWORK_ID.
     NAMES_NETWORK = /\bNETWORK_(UID=|UNAME=|MODE="auto")/i.freeze
 

@@ -5,6 +5,7 @@ import subprocess
 import xml.etree.ElementTree as ET
 
 import pytest
+from ansible_collections.nebula.ha.plugins.daemons.api_gate import templates
 
 from tests.support.drift.play import ROOT
 
@@ -82,3 +83,17 @@ def test_restic_driver_accepts_only_well_formed_ids(image, accepted):
         begin; Restic.new action, :prefix => 'accepted'; rescue StandardError; puts 'refused'; end
     """)
     assert printed.strip() == ("accepted" if accepted else "refused")
+
+
+def test_restored_values_stay_apart():
+    printed = ruby(r"""
+        module TransferManager
+            class BackupRestore
+                def write(*values) = values.each_with_index {|one, index| puts "V#{index}=#{attr_to_s(one)}" }
+                private def attr_to_s(value) = %("#{value}")
+            end
+        end
+        require 'nebula_backup_text'
+        TransferManager::BackupRestore.new.write("C:#{92.chr}", ' MARKER=1 ')
+    """)
+    assert [(one.tag, one.text.strip()) for one in templates.read(printed)] == [("V0", "C:\\"), ("V1", "MARKER=1")]
