@@ -50,7 +50,8 @@ def choice(words: str) -> Form:
 
 
 def _list_of(item: str, separator: str = " *, *") -> str:
-    return f"{item}(?:{separator}{item})*,?"
+    """Bound a list's length, because the gate checks it before it knows the caller."""
+    return f"{item}(?:{separator}{item}){{0,4095}},?"
 
 
 # OpenNebula or this collection reads the attribute, so it is no tag.
@@ -79,10 +80,11 @@ NUMBERS = Form("whole numbers with commas", _list_of(_NUMBER))
 DECIMAL = Form("a number", rf"{_NUMBER}(?:\.[0-9]{{0,20}})?|\.{_NUMBER}")
 LIMIT = Form("a number, -1 or -2", f"-[12](?:\\.0*)?|{DECIMAL.pattern}")
 YES_NO = choice("yes no true false on off 1 0")
-COUNT = Form("a whole number or auto", f"{_NUMBER}|(?i:auto)")
+COUNT = Form("a whole number up to 256, or auto", "1?[0-9]{1,2}|2[0-4][0-9]|25[0-6]|(?i:auto)")
 TIME = Form("seconds, optionally after +", rf"-1|\+?{_NUMBER}")
 PORTS = Form("ports and ranges, as in 22,8000:8080", _list_of("[0-9]{1,5}(?::[0-9]{1,5})?", ","))
-CONSOLE_PORT = Form("a port from 5900", "59[0-9]{2}|[6-9][0-9]{3}|[1-6][0-9]{4}")
+# A node's own services, such as Ceph and migrations, use higher ports.
+CONSOLE_PORT = Form("a port from 5900 to 6699", "(?:59|6[0-6])[0-9]{2}")
 
 _WORD = r"\w[\w.:+@-]{0,127}"
 WORD = Form("a word of letters, digits and _ . : + @ -", _WORD)
@@ -91,7 +93,7 @@ ACCOUNT = Form("a name of letters, digits and _ . + @ -", r"(?u:\w[\w.+@-]{0,127
 CHECKSUM = Form("hexadecimal digits", "[0-9A-Fa-f]{1,128}|-")
 DEVICE = Form("a device such as vda", "(?:hd|sd|vd|xvd)[a-z]{1,3}")
 CONSOLE_PASSWORD = Form("text without spaces, quotes or any of $ & < > \\", r"""[^\x00-\x20`$&<>'"\\]+""", "['<]")
-KERNEL_OPTIONS = Form("options of letters, digits and _ . , : = / + @ -", r"[\w .,:=/+@-]+", "['<`]")
+KERNEL_OPTIONS = Form("options of letters, digits and _ . , : ; = / ? % + @ -", r"[\w .,:;=/?%+@-]+", "['<`]")
 
 _ADDRESS = "[0-9A-Fa-f:.]{2,45}"
 ADDRESS = Form("an IP or MAC address", _ADDRESS)
@@ -99,21 +101,23 @@ ADDRESSES = Form("IP addresses with spaces or commas", _list_of(_ADDRESS, "[ ,]+
 PREFIX = Form("an address, a prefix or its length", f"{_ADDRESS}(?:/[0-9]{{1,3}})?|/?[0-9]{{1,3}}")
 ROUTES = Form("routes, as in 10.1.0.0/16 via 10.0.0.1", _list_of(f"{_ADDRESS}(?:/[0-9]{{1,3}})? +via +{_ADDRESS}"))
 
-FIRMWARE = Form("BIOS, UEFI or a file below /usr/share", r"(?i:BIOS|UEFI)|/usr/share(?:/\w[\w.-]*)+")
+FIRMWARE = Form("BIOS, UEFI or a file below /usr/share", r"(?i:BIOS|UEFI)|/usr/share(?:/\w[\w.-]*){1,32}")
 SOURCE = Form(
     "an HTTP or HTTPS URL, or the path of an upload",
-    r"""https?://[^\x00-\x20`$;|<>'"\\^(){}]+|(?:/\w[\w.+@-]*)+""",
+    r"""https?://[^\x00-\x20`$|<>'"\\^{}]+|(?:/\w[\w.+@-]*){1,32}""",
     r"""[\x00-\x1f`'"]|\$\(""",
 )
 _FILE_KEY = r"""IMAGE(?:_ID|_UID|_UNAME)? *= *(?:\w+|"[^\x00-\x1f`$;|&<>'"\\^]+")"""
 FILES = Form(
-    "images, as in $FILE[IMAGE_ID=7]", rf"(?:\$FILE\[ *{_FILE_KEY}(?: *, *{_FILE_KEY})? *\][\s,]*)+", r"[`;|&<>']|\$\("
+    "images, as in $FILE[IMAGE_ID=7]",
+    rf"(?:\$FILE\[ *{_FILE_KEY}(?: *, *{_FILE_KEY})? *\][\s,]*){{1,256}}",
+    r"[`;|&<>']|\$\(",
 )
 # oned expands the variables, so nothing may touch one that could form a delimiter with its value.
 EXPRESSION = Form(
     "an expression with a space or a quote on both sides of each variable",
-    r"""(?:[^$]|(?<=[ "=(])\$\w+(?:\[[\w ,="]*\])?(?=[ ")]|\Z))*""",
-    _ALWAYS,
+    r"""[^$]*(?:(?<=[ "=(&|])\$\w+(?:\[[\w ,="]*\])?(?=[ ")&|]|\Z)[^$]*){0,256}""",
+    r"\]\n*[$\]>]|\$[\w\n]*[$\]>]",
 )
 SEARCH = Form("a search without quotes, ; or \\", r"""[^\x00-\x1f`;'"\\]+""", _NEVER)
 

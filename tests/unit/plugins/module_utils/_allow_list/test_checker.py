@@ -68,6 +68,15 @@ def test_inherited_attribute_is_no_vector():
     assert [finding.is_dangerous for finding in findings] == [True]
 
 
+@pytest.mark.parametrize(
+    ("expression", "dangers"),
+    [('A=$B&amp;C="$D[E]"', []), ("A=x$B", [False]), ("A=$B$C", [True]), ("A=$B>1", [True]), ("A=]$B", [True])],
+)
+def test_requirement_is_dangerous_only_if_a_variable_touches_a_delimiter(expression, dangers):
+    findings = AllowList().check_template("vm", parse(f"<SCHED_REQUIREMENTS>{expression}</SCHED_REQUIREMENTS>"))
+    assert [finding.is_dangerous for finding in findings] == dangers
+
+
 def test_every_remedy_admits_its_value():
     template = parse("<CPU>a b</CPU><NIC><IP>192.0.2.1</IP><MTU>9000</MTU></NIC><RAW><DATA>&lt;a/></DATA></RAW>")
     extra = {finding.subject: finding.remedy for finding in AllowList().check_template("vm", template)}
