@@ -45,15 +45,15 @@ def _merge(groups: Mapping[str, Iterable[str]]) -> dict[str, list[str]]:
 
 def _list_methods() -> Iterator[str]:
     names = {name.removeprefix("one."): method for name, method in METHODS.items()}
-    pairs = ((*name.split("."), method.is_for_oneflow) for name, method in names.items() if not is_read(name))
-    kinds = _group((f"`{kind}`" + " (only OneFlow)" * is_flows, verb) for kind, verb, is_flows in pairs)
+    writes = ((name.partition("."), method.is_for_oneflow) for name, method in names.items() if not is_read(name))
+    kinds = _group((f"`{kind}`" + " (only OneFlow)" * is_flows, verb) for (kind, _dot, verb), is_flows in writes)
     yield "| Object | Methods besides reads |\n|---|---|"
     for verbs, same in sorted(_merge(kinds).items(), key=lambda row: row[1]):
         yield f"| {', '.join(sorted(same))} | `{verbs}` |"
 
 
 def _format_paths(paths: Iterable[str]) -> str:
-    vectors = _merge(_group(path.rpartition("/")[::2] for path in paths))
+    vectors = _merge(_group((vector, key) for vector, _slash, key in (path.rpartition("/") for path in paths)))
     cells = []
     for keys, names in vectors.items():
         cells += [f"`{keys}`"] * ("" in names)
