@@ -22,9 +22,14 @@ def residents(host: Host, vms: Sequence[Guest]) -> list[Guest]:
     return [guest for guest in vms if host.oid in guest.hosts]
 
 
-def fits(guest: Guest, host: Host, vms: Sequence[Guest]) -> bool:
+def find_shortage(guest: Guest, host: Host, vms: Sequence[Guest]) -> str:
+    """Return what a host lacks for a VM. Like oned, name only the CPU if both are short."""
     memory, cpu = _usage([guest, *residents(host, vms)])
-    return memory <= host.memory and cpu <= host.cpu
+    return "CPU" if cpu > host.cpu else "memory" if memory > host.memory else ""
+
+
+def fits(guest: Guest, host: Host, vms: Sequence[Guest]) -> bool:
+    return not find_shortage(guest, host, vms)
 
 
 def _with_usage(document: str, vms: Sequence[Guest]) -> str:

@@ -9,7 +9,7 @@ from xml.etree import ElementTree
 
 from . import cloud, lifecycle
 from .api import ACTION, INTERNAL, Refused, Request, find, pick, sql_insert, sql_last_id, updated
-from .capacity import fits, residents
+from .capacity import find_shortage, fits, residents
 from .cloud import MONITORED, Datastore, Host, hosts
 from .disks import access, inherited
 from .guests import ACTIVE, HOLD, PROLOG, SHUTDOWN_POWEROFF, SYSTEM_DS, TABLE, Guest, guests, save
@@ -162,8 +162,8 @@ def _target(request: Request, guest: Guest, enforce: bool) -> Host:
     host = Host.read(find(request, "host_pool", "host", request.number(1)))
     if host.oid in guest.hosts:
         raise Refused(ACTION, f"VM {guest.oid} is already on host {host.oid}", guest.oid)
-    if enforce and not fits(guest, host, guests(request.store)):
-        raise Refused(ACTION, f"Host {host.oid} does not have the capacity for VM {guest.oid}", guest.oid)
+    if enforce and (shortage := find_shortage(guest, host, guests(request.store))):
+        raise Refused(ACTION, f"VM [{guest.oid}] does not fit in host [{host.oid}]. Not enough {shortage}", guest.oid)
     return host
 
 
