@@ -1,6 +1,6 @@
 ---
 minor_changes:
-  - kvm_node - ``kvm_node_cpu_ratio`` overcommits a node's CPUs, and ``init`` proposes 4. An existing cloud keeps its limit until you set it.
+  - kvm_node - ``kvm_node_cpu_ratio`` overcommits a node's CPUs, and ``init`` proposes 4. An existing cloud keeps its limit.
   - >-
     kvm_node - nodes also reserve memory for QEMU and backups, with or without Ceph, unless running VMs need it.
     ``kvm_node_extra_reserved_memory_mb`` adds to that, and preflight warns if ``kvm_node_reserved_memory_mb`` is lower.

@@ -419,8 +419,8 @@ def converge(tasks: List[HostTask], read_pool: Callable[[], Dict[str, Host]]) ->
 
     def reserve() -> Dict[str, str]:
         own = [task for task in tasks if task.host and task.name not in errors and task.request != Request()]
-        found = own and retry_read(own[0].module, partial(plan, own[0].client, own), own[0].timeout)
-        if not found:
+        found = retry_read(own[0].module, partial(plan, own[0].client, own), own[0].timeout) if own else None
+        if found is None:
             return {}
         for task in own:
             attempt(task, partial(task.reserve, found.changes.get(task.name, {})))
