@@ -107,7 +107,8 @@ __frontend_other_endpoints: >-
   {{ ['http://'] | product(frontend_hosts | reject('equalto', inventory_hostname) | map('nebula.ha.host_address', hostvars),
   [':' ~ frontend_port ~ '/RPC2']) | map('join') }}
 # An update of a front-end that is also a web host replaces its web interface.
-__frontend_serves_web: "{{ inventory_hostname in 'one_web_hosts' | nebula.ha.staying and __frontend_web_unit in ansible_facts['packages'] }}"
+__frontend_serves_web: >-
+  {{ inventory_hostname in 'one_web_hosts' | nebula.ha.staying and __frontend_web_unit in ansible_facts['packages'] }}
 __frontend_web_unit: opennebula-{{ 'web' | nebula.ha.of_series }}
 __frontend_web:
   address: "{{ lookup('ansible.builtin.vars', 'web' | nebula.ha.of_series ~ '_address', default='one_address' | nebula.ha.setting) }}"

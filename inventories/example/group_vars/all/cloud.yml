@@ -110,6 +110,9 @@ vm_failover_mode: act
 # one_migration_auto_converge: true
 # MiB per second for each migration. 0 is no limit.
 # one_migration_bandwidth_mb: 0
+# The longest pause with which a slow migration may end, and the seconds at full throttle or without progress until its abort.
+# one_migration_pause_ms: 2000
+# one_migration_stall_s: 300
 
 # --- Rebalancing (7.4, with shared storage) ---
 # Live-migrate VMs to spread them evenly (balance) or to use few nodes (pack).

@@ -38,7 +38,7 @@ KINDS = {
         ADVICE,
         YOU,
         "VMs would gain from a restart",
-        "When it suits their owners: onevm poweroff ID, then onevm resume ID. A reboot or a migration is not enough.",
+        "A reboot or a migration is not enough. When convenient, run `onevm poweroff ID` and `onevm resume ID`.",
     ),
 }
 
