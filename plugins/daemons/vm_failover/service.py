@@ -32,6 +32,7 @@ from .decide.advice import explain
 from .decide.faults import describe_fault
 from .decide.fencing import manual_fencing_hint, suspects
 from .decide.head_start import HeadStarts
+from .decide.holds import ZONE
 from .decide.notes import plan_notes
 from .decide.restarts import RESTARTING
 from .decide.rules import decide
@@ -143,7 +144,9 @@ class HaManager:
         try:
             self._nodes.advance()
             seen = self._monitor.observe(bool(self._suspects))
-            if self._is_due(seen):
+            # An oned that is about to be killed for its bad link would leave a migration unfinished.
+            own = seen.reports.get(self._config.name)
+            if not (own and ZONE in own.relief) and self._is_due(seen):
                 self._reconcile(seen)
         except CallError as error:
             self._log_once(f"Cannot query the zone: {error}")

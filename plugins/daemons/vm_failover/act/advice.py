@@ -87,10 +87,11 @@ class Adviser:
 
     def poll(self) -> bool:
         """Advise once, and return whether anything is suspect or in force. No node delays the advice for another."""
-        self.view = view = self._observe_nodes(self.view)
+        view = self._observe_nodes(self.view)
         busy = bool(view.suspects or any(view.measures.values()))
         if busy:
-            self.view = view = self._observe_ceph(self._observe_zone(view))
+            view = self._observe_ceph(self._observe_zone(view))
+        self.view = view
         advice = advise(view) if busy else {}
         for node in self._config.addresses:
             if node not in self._exchanges or self._exchanges[node].done():

@@ -167,6 +167,9 @@ def _may_begin(node: str, measure: str, view: View) -> bool:
     if kind == MONITOR and view.ceph_silent and view.name != node:
         # A monitor behind a bad link can keep the others from electing a leader. The lease ends if this does not help.
         return not view.absent
+    if kind == VMS and view.name == node and len(view.frontends) > 1:
+        # The others decide this together with the stop of oned, which would interrupt a migration.
+        return False
     # Only a node can find that its detour fails.
     return bool(safe) and kind != CUT
 

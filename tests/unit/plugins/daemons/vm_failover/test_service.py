@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import sys
+from dataclasses import replace
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.lib import events, ssh
@@ -32,6 +33,18 @@ def test_failed_node_is_fenced_evacuated_and_powered_on_again(site):
     assert (site.cloud.marks, site.waits) == ({0: ""}, "")
     assert site.cloud.commands == [("migrate", 7, MANAGER)]
     assert (site.directory / "closed").read_text() == "node0\n"
+
+
+def test_leader_whose_oned_is_being_stopped_for_a_bad_link_sends_no_command(site, monkeypatch):
+    report, relief = site.report, {"zone": ""}
+    monkeypatch.setattr(site, "report", lambda name: (one := report(name)) and replace(one, relief=relief))
+    site.restart(name="node1")
+    site.fail_node0()
+    site.poll()
+    assert site.cloud.changes == []
+    relief.clear()
+    site.poll()
+    assert site.cloud.guests[7] == (RUNNING, 1)
 
 
 def test_fencing_and_restarts_are_recorded_for_monitoring(site):

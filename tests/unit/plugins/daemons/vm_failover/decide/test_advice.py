@@ -83,6 +83,7 @@ def test_recovery_excuses_neither_lost_packets_nor_a_disk_on_trial():
 def test_front_end_behind_the_bad_link_does_not_judge_the_others():
     view = replace(VIEW, name="c", suspects=(link("management"),), serving=frozenset("c"), absent=frozenset("ab"))
     assert advise(view)["c"].safe == {"vms": True}
+    assert not advise(view)["c"].begin
 
 
 def test_keepalived_returns_if_no_other_host_takes_the_virtual_ip():
