@@ -1,3 +1,4 @@
+---
 security_fixes:
   - >-
     API gate - whatever ``one_allow_list`` says, users outside the group oneadmin can no longer set a VM's ``OS/UUID``, a console's address,
