@@ -4,7 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from typing import Any
+from urllib.parse import urlsplit
 
+from lab.hosts import machines
 from lab.hosts.plan import Host
 from tests.support.guests.cloud import Site
 from tests.support.status import read_status
@@ -27,12 +29,13 @@ def wait_until_healthy(site: Site) -> None:
 
 def forget_relapses(site: Site) -> None:
     """Make trials independent: each earlier fault would double the time that a part stays out of service."""
-    for host in site.lab.hosts:
-        site.shell(host.name, "systemctl stop nebula-vm-agent; systemctl start nebula-vm-agent")
+    restart = "systemctl stop nebula-vm-agent; systemctl start nebula-vm-agent"
+    script = f"if [ -e /run/nebula-vm-agent/relief.json ]; then {restart}; fi"
+    machines.each(lambda host: site.shell(host.name, script), site.lab.hosts)
 
 
 def find_virtual_ip(site: Site) -> Host | None:
-    script = f"ip -o address show to {site.lab.floating}"
+    script = f"ip -o address show to {urlsplit(site.api).hostname}"
     return next((host for host in site.lab.hosts if site.shell(host.name, script)), None)
 
 

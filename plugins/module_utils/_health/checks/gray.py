@@ -77,8 +77,8 @@ def find_faults(view: View) -> list[Fault]:
     surveys = {host.name: one for host in view.machines if (one := Survey.parse(host.value(PROBE, "survey")))}
     found = {one.key: Fault(one) for one in diagnose(view.cloud.settings.get("networks", {}), surveys)}
     for host in view.machines:
-        for one in map(Suspect.from_dict, host.value(PROBE, "suspects", ())):
-            found.setdefault(one.key, Fault(one, current=False))
+        for suspect in map(Suspect.from_dict, host.value(PROBE, "suspects", ())):
+            found.setdefault(suspect.key, Fault(suspect, current=False))
     return list(found.values())
 
 
