@@ -44,6 +44,7 @@ def summarize(writer, began, ended):
     return {
         "usual_s": round(usual, 2),
         "slowdown": round(load.median(judged) / usual, 1),
+        "slowest_s": round(max(write.seconds for write in judged), 1),
         "pause_s": round(load.longest_pause(judged, began + RELIEF_S, ended), 1),
         "longest_pause_s": round(load.longest_pause(writer.writes, began, ended), 1),
         "last_failure_s": round(max((write.done for write in failures), default=began) - began),
