@@ -18,6 +18,8 @@ from tests.support.zone.api import wait_for
 RECORDS = ROOT / "tests/output/gray.jsonl"
 # Writes are judged from RELIEF_S after the fault until its end.
 RELIEF_S, FAULT_S = 60, 110
+# The status is taken before that, because its probes take the CPU from the emulated guests.
+STATUS_S = 40
 SLOWDOWN, PAUSE_S = 2, 10
 # The fault of a host and its peer, and the words with which health names it.
 FAULTS = {
@@ -63,8 +65,7 @@ def test_cloud_names_the_fault_and_works_again_within_a_minute(prepared, figures
     with load.writing(site, [host.name, third.name]) as writers:
         with inject(site, host, peer, nic):
             began = time.monotonic()
-            # The status is taken at the deadline, and the fault then has to stay harmless.
-            time.sleep(RELIEF_S)
+            time.sleep(STATUS_S)
             status = read_status(site.lab, third.name)
             time.sleep(max(0.0, began + FAULT_S - time.monotonic()))
             ended = time.monotonic()
