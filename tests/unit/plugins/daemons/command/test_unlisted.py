@@ -62,6 +62,13 @@ def test_names_and_scheduled_actions_are_checked(pools, capsys):
     assert [one["attribute"] for each in found for one in each["findings"]] == ["vm/SCHED_ACTION/ARGS", "image/NAME"]
 
 
+def test_oneds_bookkeeping_of_an_address_range_is_no_finding(pools):
+    fields = "<ALLOCATED> 0 68719476737</ALLOCATED><NEXT_INDEX>1</NEXT_INDEX>"
+    fields += "<PARENT_NETWORK_AR_ID>0</PARENT_NETWORK_AR_ID>"
+    pools["vnpool"] = [stored(1, f"<AR_POOL><AR>{fields}</AR></AR_POOL>")]
+    assert cli.main(["unlisted"]) == 0
+
+
 def test_administrators_objects_are_listed_on_request(pools, capsys):
     pools["templatepool"] = [stored(1, UNLISTED, owner=0)]
     assert cli.main(["unlisted", "--json"]) == 0
