@@ -10,6 +10,7 @@ from lab.guest import shell
 from tests.support.gray import faults, load
 from tests.support.guests.cloud import Site, provide
 from tests.support.init_fixtures import inventory, operator, site
+from tests.support.zone.api import wait_for
 
 __all__ = ["inventory", "operator", "site"]
 
@@ -24,3 +25,4 @@ def prepared(site: Site) -> Iterator[Site]:
     for name, guest in site.guests().items():
         if name.startswith("gray-"):
             site.call("one.vm.action", "terminate-hard", guest.number)
+    assert wait_for(lambda: [name for name in site.guests() if name.startswith("gray-")], [].__eq__, site.timeout) == []
