@@ -1,18 +1,15 @@
 """A tenant follows the manual with the usual clients and a usual guest."""
 
-import json
 import re
-import shutil
 import subprocess
-import sys
-from pathlib import Path
 
 from ansible_collections.nebula.ha.plugins.plugin_utils._init.resources import propose_template
 
 from lab.guest import cloud_init
 from lab.hosts import access
-from tests.support.drift.play import ROOT, run
+from tests.support.drift.play import ROOT
 from tests.support.everyday.gateways import create_network, run_from_manual
+from tests.support.everyday.modules import install_pyone, play
 from tests.support.everyday.tenant import Vm, to_xml
 from tests.support.guests.cloud import IMAGE, RUNNING, TEMPLATE
 from tests.support.zone.api import wait_for
@@ -24,18 +21,13 @@ BOOT_S = 1200
 def test_playbook_keeps_two_vms_and_then_changes_nothing(site, tenant, tmp_path):
     manual = (ROOT / "docs/automation.md").read_text()
     (playbook,) = re.findall(r"(?s)```yaml\n(.*?)```", manual)
-    subprocess.run([sys.executable, "-m", "venv", tmp_path / "venv"], check=True)
-    subprocess.run([tmp_path / "venv/bin/pip", "install", "--quiet", "--no-compile", "pyone"], check=True)
+    python = install_pyone(tmp_path / "venv")
     values = {"https://192.0.2.10:2633/RPC2": site.api, "alice\n": f"{tenant.name}\n", "small": TEMPLATE}
     for example, value in values.items():
         assert example in playbook
         playbook = playbook.replace(example, value)
-    (tmp_path / "web.yml").write_text(playbook)
-    shutil.copy(site.ca, tmp_path / "ca.crt")
-    given = {"alice_password": tenant.password, "ansible_python_interpreter": str(tmp_path / "venv/bin/python")}
-    (tmp_path / "vars.json").write_text(json.dumps(given))
     for changes in (1, 0):
-        done = run(str(tmp_path / "web.yml"), Path("localhost,"), "--connection=local", f"-e@{tmp_path}/vars.json")
+        done = play(playbook, tmp_path, python, site.ca, {"alice_password": tenant.password})
         assert len(done.must_succeed().changes) == changes
         assert sorted(name for name in tenant.api.guests() if name.startswith("web-")) == ["web-0", "web-1"]
 
