@@ -43,7 +43,8 @@ def build_writer(image: Image, datastore: Element) -> Command:
     lock = f"{LOCKS}/nebula-restore-{image.id}"
     if is_in_ceph(datastore):
         # Without the cache, each write has been acknowledged by the OSDs when rbd ends.
-        importer = rbd(datastore, "import-diff", "--no-progress", "--rbd-cache=false", "-", image.source)
+        # From `-`, rbd makes one write at a time, and from a path ten.
+        importer = rbd(datastore, "import-diff", "--no-progress", "--rbd-cache=false", "/dev/stdin", image.source)
         arguments = ["rbd", lock, *importer.arguments]
     else:
         arguments = ["file", lock, "qcow2" if image.format == "qcow2" else "raw", image.source]
