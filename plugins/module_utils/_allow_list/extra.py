@@ -22,7 +22,7 @@ def read_extra(value: Any) -> dict[str, str]:
         raise InvalidValueError("it does not map methods and attributes to forms", f"write it like {_EXAMPLE}")
     extra = {_spell(str(subject).strip()): str(form).strip().lower() for subject, form in value.items()}
     faults = [f"{subject} is neither a method nor an attribute" for subject in extra if not _is_subject(subject)]
-    faults += [f"{subject} has the unknown form {form}" for subject, form in extra.items() if form not in BY_NAME]
+    faults += [f"{subject} has an unknown form" for subject, form in extra.items() if form not in BY_NAME]
     if faults:
         fix = f"write it like {_EXAMPLE}, with a kind from {', '.join(ATTRIBUTES)} and a form from {', '.join(BY_NAME)}"
         raise InvalidValueError(", and ".join(faults), fix)

@@ -103,7 +103,7 @@ def test_additions_are_read_as_typed():
 
 @pytest.mark.parametrize(
     ("value", "message"),
-    [(["vm/A"], "does not map"), ({"NIC/MAC": "word", "vm/A": True}, "neither a method .* unknown form true")],
+    [(["vm/A"], "does not map"), ({"NIC/MAC": "word", "vm/A": True}, "neither a method .* vm/A has an unknown form")],
 )
 def test_wrong_additions_are_reported_together(value, message):
     with pytest.raises(InvalidValueError) as raised:
