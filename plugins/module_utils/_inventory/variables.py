@@ -105,6 +105,14 @@ def limit(value: Any) -> int:
     return 0 if trim(str(value)) == "0" else number(value)
 
 
+def migration_pause(value: Any) -> int:
+    """Read milliseconds between QEMU's default and its maximum."""
+    found = number(value)
+    if not 300 <= found <= 2_000_000:
+        raise InvalidValueError("it is out of range", "write a number of milliseconds from 300 to 2000000")
+    return found
+
+
 def port(value: Any) -> int:
     """Read a port number."""
     found = number(value)
@@ -554,6 +562,7 @@ BY_NAME: Mapping[str, Reader] = {
     "one_groups": declared_user_groups,
     "one_users": declared_users,
     "one_migration_bandwidth_mb": limit,
+    "one_migration_pause_ms": migration_pause,
     "one_rebalance": rebalancing_policy,
     **{file.variable: read_settings for file in FILES},
     "one_alert_email": mail_addresses,

@@ -66,8 +66,6 @@ RANGES: Mapping[str, Range] = {
     "maintain_migration_timeout_s": NON_NEGATIVE,
     "maintain_operation_wait_s": NON_NEGATIVE,
     "maintain_wait_s": NON_NEGATIVE,
-    # QEMU's default and its maximum.
-    "one_migration_pause_ms": Range(300, 2_000_000),
     "resources_image_wait_s": NON_NEGATIVE,
     "rolling_restart_port": OPTIONAL_PORT,
     # Preflight rejects shorter passwords.

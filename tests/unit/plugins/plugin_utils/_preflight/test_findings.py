@@ -66,3 +66,8 @@ def test_examples_in_advice_are_not_masked(name, value, example):
 @pytest.mark.parametrize("login", [f"USER:{SECRET}", f"USER:PASSWORD@{SECRET}", f"USER@corp:{SECRET}"])
 def test_login_that_begins_like_an_example_is_masked(login):
     assert format_value("", f"https://{login}@example.org") == "'https://********@example.org'"
+
+
+def test_migration_pause_in_seconds_is_refused():
+    assert "milliseconds" in single_error(hosts(one_migration_pause_ms=2)).sentence
+    assert list_errors(hosts(one_migration_pause_ms=300)) == []
