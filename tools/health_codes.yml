@@ -67,7 +67,7 @@ web_session_unshared: A FireEdge host keeps refusing a test session that another
 web_logout_failed: The test login to Sunstone works, but its logout fails.
 ceph_no_quorum: A Ceph host gets no response from the monitors.
 ceph_daemon_down: A monitor, manager or metadata server is not running.
-ceph_osd_down: A Ceph disk is out of service. [Replace it](ceph.md#operations) if it has failed.
+ceph_osd_down: A Ceph disk is out of service. [Replace it](runbook.md#replace-a-failing-disk) if it has failed.
 ceph_unavailable: Some data or CephFS is offline, and VMs that need it wait.
 ceph_degraded: Some data lacks a replica, so another failure can stop writes.
 ceph_osd_full: A Ceph disk or pool is full, and VMs cannot write. [Free space](ceph.md#free-space-in-a-full-pool).

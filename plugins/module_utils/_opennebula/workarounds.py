@@ -11,7 +11,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Tuple
 
-DESIGN = "part of the design"
+DESIGN = "cannot be turned off"
 
 
 @dataclass(frozen=True)

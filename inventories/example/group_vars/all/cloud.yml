@@ -143,7 +143,7 @@ one_allow_list: enforce
 #   blank: {TYPE: DATABLOCK, SIZE: 64G, FORMAT: raw, DEV_PREFIX: vd}
 #   debian-iso: {TYPE: CDROM, PATH: 'https://images.example.org/debian-13-netinst.iso'}
 #   windows-iso: {TYPE: CDROM, PATH: 'https://images.example.org/windows-11.iso'}
-#   virtio-win: {TYPE: CDROM, PATH: 'https://images.example.org/virtio-win.iso'}
+#   virtio-win: {TYPE: CDROM, PATH: 'https://fedorapeople.org/groups/virt/virtio-win/direct-downloads/stable-virtio/virtio-win.iso'}
 # A template joins a VM group with VMGROUP: {VMGROUP_NAME: web, ROLE: app}.
 # one_vm_groups:
 #   web: {ROLE: [{NAME: app, POLICY: ANTI_AFFINED}]}
@@ -157,7 +157,7 @@ one_allow_list: enforce
 #     NIC: {NETWORK: lan}
 #     GRAPHICS: {TYPE: VNC, LISTEN: 0.0.0.0}
 #     INPUT: {TYPE: tablet, BUS: usb}
-#   windows-11:  # untested; needs OpenNebula 7.4, and a CPU model that Windows supports
+#   windows-11:  # untested; needs OpenNebula 7.4 (docs/web-interface.md)
 #     CPU: 2
 #     VCPU: 2
 #     TOPOLOGY: {SOCKETS: 1, CORES: 2, THREADS: 1}
