@@ -21,13 +21,16 @@ from ..lib.files import write_json
 from ..lib.journal import ERROR, log
 from ..lib.process import ANY_STATUS, run
 from .config import Config
-from .decide.holds import DETOUR, DISK, MTU, OSD, RELAY, select
+from .decide.holds import DETOUR, DISK, MTU, OSD, RELAY, RESEND, select
 
 # What has been changed, so that exactly that is undone.
 RECORD = Path("/run/nebula-relief/changes.json")
 SYSCTLS = Path("/proc/sys/net/ipv4/conf")
 MAX_REQUEST = 1 << 20
 MIN_MTU, MAX_MTU = 552, 65535
+# TCP for a link that loses packets. Each loss would cost at least 200 ms, which doubles with the next, and CUBIC would
+# take it for congestion and all but stop a migration. Open connections adopt all but the algorithm.
+LOSSY_TCP = "rto_min 5ms quickack 1 congctl bbr"
 TABLE = 2641
 # Only this host's own packets use the table, so relayed ones cannot loop. Pings skip it, and go on measuring the
 # direct path.
@@ -71,6 +74,12 @@ def _find_direct_route(address: str) -> dict[str, str]:
     return route
 
 
+def _describe_direct_route(address: str) -> str:
+    direct = _find_direct_route(address)
+    gateway = f"via {direct['gateway']} " if "gateway" in direct else ""
+    return f"{gateway}dev {direct['dev']} src {direct['prefsrc']}"
+
+
 def _select_pairs(measures: Collection[str], kind: str, known: Collection[str]) -> list[list[str]]:
     return [words for words in select(measures, kind) if len(words) == 2 and set(words) <= set(known)]
 
@@ -87,15 +96,16 @@ def _with_virtual_ips(addresses: Sequence[str], config: Config) -> list[str]:
 
 def plan_routes(measures: Collection[str], config: Config) -> list[str]:
     """Return this host's routes to its peers, with their rules."""
-    known, routes = config.cloud_addresses, {}
+    known = config.cloud_addresses
+    routes = {
+        peer: f"{_describe_direct_route(peer)} {LOSSY_TCP}" for peer in sorted(known) if f"{RESEND} {peer}" in measures
+    }
     sizes = [words for words in select(measures, MTU) if len(words) == 2 and words[0] in known and words[1].isdecimal()]
     # The smallest size comes last.
     for peer, size in sorted(sizes, key=lambda words: -int(words[1])):
-        direct = _find_direct_route(peer)
-        gateway = f"via {direct['gateway']} " if "gateway" in direct else ""
         mtu = min(max(int(size), MIN_MTU), MAX_MTU)
         for address in _with_virtual_ips([peer], config):
-            routes[address] = f"{gateway}dev {direct['dev']} src {direct['prefsrc']} mtu lock {mtu}"
+            routes[address] = f"{_describe_direct_route(peer)} mtu lock {mtu}"
     for peer, relay in _select_pairs(measures, DETOUR, known):
         direct = _find_direct_route(peer)
         for address in _with_virtual_ips([peer], config):

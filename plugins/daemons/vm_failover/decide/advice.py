@@ -13,7 +13,23 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from ....module_utils._gray.model import MANAGEMENT, Networks, Part, Suspect, Symptom
-from .holds import CUT, DETOUR, DISK, EDGE, MONITOR, MTU, OSD, RELAY, ROUTING, VMS, ZONE, Advice, kind_of, select
+from .holds import (
+    CUT,
+    DETOUR,
+    DISK,
+    EDGE,
+    MONITOR,
+    MTU,
+    OSD,
+    RELAY,
+    RESEND,
+    ROUTING,
+    VMS,
+    ZONE,
+    Advice,
+    kind_of,
+    select,
+)
 
 STORAGE = "storage"
 # IPv4 promises this size. A link that passes less is of no use.
@@ -83,10 +99,7 @@ def plan(suspect: Suspect, view: View) -> Iterator[tuple[str, str]]:
         for network in suspect.networks:
             yield from _route_around(suspect.hosts, network, view)
     elif suspect.part is Part.LINK and suspect.symptom is Symptom.SIZE and suspect.largest >= USEFUL_MTU:
-        for addresses in (view.networks[network] for network in suspect.networks):
-            for peer in sorted(addresses.keys() - {host}):
-                yield host, f"{MTU} {addresses[peer]} {suspect.largest}"
-                yield peer, f"{MTU} {addresses[host]} {suspect.largest}"
+        yield from ((node, f"{MTU} {peer} {suspect.largest}") for node, peer in _list_routes(suspect, view))
         # Clients and guests do not use the hosts' routes.
         if MANAGEMENT in suspect.networks:
             yield from ((host, EDGE), (host, VMS))
@@ -94,6 +107,17 @@ def plan(suspect: Suspect, view: View) -> Iterator[tuple[str, str]]:
     elif suspect.part is Part.LINK and suspect.symptom is not Symptom.CUT:
         for network in suspect.networks:
             yield from _take_out(host, network, view)
+        # The VMs have to leave over this link, and each is paused for dozens of round trips when its migration ends.
+        if suspect.symptom is Symptom.LOSS:
+            yield from ((node, f"{RESEND} {peer}") for node, peer in _list_routes(suspect, view))
+
+
+def _list_routes(link: Suspect, view: View) -> Iterator[tuple[str, str]]:
+    """Yield each host with an address that it reaches over a suspect link."""
+    (host,) = link.hosts
+    for addresses in (view.networks[network] for network in link.networks):
+        for peer in sorted(addresses.keys() - {host}):
+            yield from ((host, addresses[peer]), (peer, addresses[host]))
 
 
 def _route_around(ends: Sequence[str], network: str, view: View) -> Iterator[tuple[str, str]]:
@@ -207,7 +231,7 @@ def explain(view: View) -> list[str]:
     """Return why suspects against which no measure is in force are left alone."""
     messages = []
     for suspect in view.suspects:
-        steps = list(plan(suspect, view))
+        steps = [(node, measure) for node, measure in plan(suspect, view) if kind_of(measure) != RESEND]
         if steps and not any(measure in view.measures.get(node, ()) for node, measure in steps):
             needed = any(judge(node, measure, view) is False for node, measure in steps)
             if why := find_doubt(suspect, view) or ("the others cannot carry on alone" if needed else ""):

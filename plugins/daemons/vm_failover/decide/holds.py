@@ -13,8 +13,8 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any
 
-# "detour PEER RELAY", "relay PEER PEER" and "mtu PEER BYTES" change routes, and have addresses as arguments.
-DETOUR, RELAY, MTU = "detour", "relay", "mtu"
+# "detour PEER RELAY", "relay PEER PEER", "mtu PEER BYTES" and "resend PEER" change routes. Their peers are addresses.
+DETOUR, RELAY, MTU, RESEND = "detour", "relay", "mtu", "resend"
 # "cut PEER" changes nothing: it tells the front-ends that the detour to a peer does not work.
 CUT = "cut"
 # These stop the virtual IP and the gateways; oned and the web interface; Ceph's monitor and metadata server.
@@ -23,11 +23,12 @@ EDGE, ZONE, MONITOR = "edge", "zone", "monitor"
 OSD, DISK = "osd", "disk"
 # The leader migrates the VMs of a node with this measure.
 VMS = "vms"
-ROUTING = (DETOUR, RELAY, MTU, CUT)
+ROUTING = (DETOUR, RELAY, MTU, RESEND, CUT)
 DESCRIPTIONS = {
     DETOUR: "traffic to {} goes through {}",
     RELAY: "traffic between {} and {} is relayed",
     MTU: "packets to {} are limited to {} bytes",
+    RESEND: "lost packets to {} are resent sooner",
     CUT: "the detour to {} does not work",
     EDGE: "the virtual IP and the gateways are left to other hosts",
     ZONE: "oned and the web interface are stopped",

@@ -12,7 +12,7 @@ from ....module_utils._placement.scheduler import ACTIVE, MOVES, Guest, Node, pl
 from .desired import failover_enabled, should_run
 from .faults import accepts_vms
 from .fencing import handle_failures, recover
-from .holds import VMS
+from .holds import CUT, VMS, select
 from .moves import Planner
 from .operations import end_operations, list_held
 from .restarts import reconcile
@@ -59,10 +59,11 @@ def _migrate(state: ClusterState, policy: Policy) -> Decision:
     active = [guest for guest in state.guests if guest.vm_state == ACTIVE]
     if any(guest.state in MOVES for guest in active):
         return Decision()
+    targets = {name for name, report in state.reports.items() if name not in bad and not select(report.relief, CUT)}
+    # A bad link has itself interrupted the other nodes' storage.
+    uptime = 0.0 if bad else SETTLED_S
     nodes = [
-        replace(
-            node, serves=node.serves and node.name in state.reports.keys() - bad and accepts_vms(node, state, SETTLED_S)
-        )
+        replace(node, serves=node.serves and node.name in targets and accepts_vms(node, state, uptime))
         for node in state.nodes
     ]
     running = [guest for guest in active if state.running.get(guest.id) == state.nodes_by_id[guest.node].name]

@@ -5,6 +5,7 @@ import json
 import os
 import shutil
 import socket
+import struct
 import subprocess
 from contextlib import ExitStack
 from dataclasses import replace
@@ -87,7 +88,17 @@ def test_measures_outlast_a_restart_of_the_agent_unless_switched_off(config, rel
 
 
 @pytest.mark.parametrize(
-    "measure", ["ssh.service", "osd *", "osd", "disk ../ssh", f"detour {STRANGER} {C}", f"relay {A}", f"mtu {A} x"]
+    "measure",
+    [
+        "ssh.service",
+        "osd *",
+        "osd",
+        "disk ../ssh",
+        f"detour {STRANGER} {C}",
+        f"relay {A}",
+        f"mtu {A} x",
+        f"resend {STRANGER}",
+    ],
 )
 def test_root_ignores_a_request_outside_its_configuration(config, running, measure):
     before = set(running)
@@ -193,3 +204,27 @@ def test_open_connections_adopt_the_largest_packet_that_passes(config, monkeypat
         server.settimeout(10)
         network.apply(A, f"mtu {B} 1400", f"mtu {B} 1450")
         assert passes(client, server)
+
+
+def read_timeout_ms(connection):
+    """Return the retransmission timeout, which is the first number of `struct tcp_info`."""
+    return struct.unpack("8xI", connection.getsockopt(socket.IPPROTO_TCP, socket.TCP_INFO, 12))[0] / 1000
+
+
+@needs_root
+def test_connections_over_a_lossy_link_resend_sooner_until_the_measure_ends(config, monkeypatch):
+    with ExitStack() as stack:
+        network = Network(stack, config, monkeypatch)
+        network.hosts[A].run("echo reno > /proc/sys/net/ipv4/tcp_congestion_control")
+        before, (client, server) = network.describe(), network.connect(stack, A, B)
+        assert read_timeout_ms(client) >= 200
+        for _repetition in range(2):
+            network.apply(A, f"resend {B}")
+            network.apply(B, f"resend {A}")
+        assert all(passes(client, server) for _round in range(100))
+        assert read_timeout_ms(client) < 100
+        later, _server = network.connect(stack, A, B)
+        assert later.getsockopt(socket.IPPROTO_TCP, socket.TCP_CONGESTION, 4) == b"bbr\0"
+        for address in (A, B):
+            network.apply(address)
+        assert network.describe() == before

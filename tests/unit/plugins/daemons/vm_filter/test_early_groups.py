@@ -4,9 +4,10 @@
 import random
 import subprocess
 
+import pytest
 from ansible_collections.nebula.ha.plugins.daemons.vm_filter import early_groups
 
-from .node import IP, IP6, LEASED, LINK_LOCAL, OTHER, OTHER_MAC, TAP, icmpv6, ipv4
+from .node import IP, IP6, LEASED, LINK_LOCAL, MARK, OTHER, OTHER_MAC, TAP, ether, icmpv6, ipv4
 
 GUARDED = {**LEASED, "VN_MAD": "fw", "SECURITY_GROUPS": 100}
 
@@ -60,6 +61,14 @@ def test_migrated_vm_keeps_its_connections_and_gets_replies(node):
     assert node.passes(icmpv6(IP6))
     assert node.passes(ipv4(IP, OTHER, 53))
     assert reaches(node, 4000, protocol="udp", source_port=53)
+
+
+@pytest.mark.parametrize("rules", [WEB, [rule("ALL"), rule("ALL", "outbound")]])
+def test_migrated_vm_announces_itself_and_answers_before_the_driver_has_run(node, rules):
+    arrive(node, rules)
+    assert node.passes(ether(0x8035, MARK))
+    assert node.passes(ipv4(IP, OTHER, 4000, "tcp", source_port=80, flags=0x18))
+    assert reaches(node, 80)
 
 
 def test_rules_of_a_failed_migration_do_not_outlast_the_next(node):

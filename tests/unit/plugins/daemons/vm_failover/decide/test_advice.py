@@ -8,10 +8,11 @@ from dataclasses import replace
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide import holds
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.advice import CephState, View, advise, explain
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.rules import decide
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.state import Action
 from ansible_collections.nebula.ha.plugins.module_utils._gray.model import Disk, Part, Suspect, Symptom
 
-from tests.support.ha_manager.states import cloud, record, report, steps, vm
+from tests.support.ha_manager.states import ACT_POLICY, cloud, only, record, report, steps, vm
 
 HOSTS = frozenset("abc")
 NETWORKS = {name: {host: f"{host}.{name[0]}" for host in HOSTS} for name in ("management", "storage", "migration")}
@@ -21,7 +22,7 @@ SLOW_DISK = Suspect(Part.DISK, ("c",), Symptom.SLOW, disk=Disk(2))
 RECOVERING = replace(CEPH, recovering=True)
 
 
-def link(network, symptom=Symptom.LOSS, **more):
+def link(network, symptom=Symptom.FLAPPING, **more):
     return Suspect(Part.LINK, ("c",), symptom, (network,), **more)
 
 
@@ -36,6 +37,7 @@ def begun(*suspects, **changes):
         (link("management"), {"c: edge", "c: zone", "c: vms"}),
         (link("storage"), {"c: monitor", "c: osd 2", "c: osd 3", "c: vms"}),
         (link("migration"), set()),
+        (link("migration", Symptom.LOSS), {"a: resend c.m", "b: resend c.m", "c: resend a.m", "c: resend b.m"}),
         (link("storage", Symptom.CUT), set()),
         (link("management", Symptom.SIZE, largest=300), {"c: edge", "c: zone", "c: vms"}),
         (
@@ -70,13 +72,19 @@ def test_slow_disk_is_only_reported_in_doubt(changes, why):
     assert why in explain(view)[0]
 
 
+def test_lossy_host_that_is_needed_is_reported_as_such_although_it_resends_sooner():
+    view = replace(VIEW, suspects=(link("management", Symptom.LOSS),), serving=frozenset("ac"))
+    view = replace(view, measures={**VIEW.measures, "c": frozenset({"resend a.m"})})
+    assert "cannot carry on" in explain(view)[0]
+
+
 def test_osd_stops_only_with_cephs_consent():
     assert not begun(SLOW_DISK, ceph=replace(CEPH, stoppable=frozenset()))
     assert not begun(SLOW_DISK, ceph=None)
 
 
 def test_recovery_excuses_neither_lost_packets_nor_a_disk_on_trial():
-    assert "c: osd 2" in begun(link("storage"), ceph=RECOVERING, backing_up=True)
+    assert "c: osd 2" in begun(link("storage", Symptom.LOSS), ceph=RECOVERING, backing_up=True)
     assert begun(SLOW_DISK, ceph=RECOVERING, tried=frozenset({2})) == {"c: disk 2"}
 
 
@@ -118,3 +126,10 @@ def test_vms_leave_a_node_with_a_bad_link_one_at_a_time():
     assert steps(state) == [(Action.MIGRATE, "vm1")]
     assert steps(replace(state, migrated=frozenset({1}))) == [(Action.MIGRATE, "vm2")]
     assert steps(replace(state, paused=True)) == steps(replace(state, migrated=frozenset({1, 2}))) == []
+
+
+@pytest.mark.parametrize(("cut_off", "relay"), [("node2", "node3"), ("node3", "node2")])
+def test_vm_leaves_for_a_node_that_it_reaches_as_soon_as_the_storage_works_there(cut_off, relay):
+    others = {cut_off: report(relief={"cut node1.m": ""}), relay: report(share=1.0)}
+    state = cloud(vm(1), node1=report(running=[1], relief={"vms": ""}), **others)
+    assert only(decide(state, ACT_POLICY)).target.name == relay
