@@ -42,8 +42,10 @@ REMEDIES = {
     "capacity": "Add a node or stop other VMs. NEBULA_HA_PRIORITY decides which VMs run.",
     STORAGE: "Restore the other nodes' access to the storage.",
     "at_once": "Repair the failed node, or fence it (nebula-vm-failover is-off).",
+    "fault": "Repair the link or disk that nebula.ha.health names.",
     "paused": "On a front-end: sudo -u oneadmin nebula-vm-failover resume",
 }
+FAULT_REASON = "may not survive a further failure while a link or disk is faulty"
 # Causes in the VM itself, which say nothing about whether the cloud tolerates the failure of its node.
 OWN_CAUSES = frozenset(
     {"network", "medium", "opted_out", "local_disks", "bound", "requirements", "cluster", "local_state"}

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 
-from ....module_utils._health.vm_protection import BMC, CEPH, DOWN, REMEDIES, WATCHDOG, VmStatus, abridge
+from ....module_utils._health.vm_protection import BMC, CEPH, DOWN, FAULT_REASON, REMEDIES, WATCHDOG, VmStatus, abridge
 from ....module_utils._placement.scheduler import (
     ACTIVE,
     BOUND,
@@ -25,6 +25,7 @@ from ..agent.protocol import DISK_FAULTS, MEDIUM, PAUSED, STALLED
 from .desired import FAILOVER_ATTRIBUTE, SHUTDOWN_POWEROFF, failover_enabled, should_run
 from .faults import STORAGE_NAMES, describe_fault, has_dead_disk, has_disks_on, list_outages, lost_storage
 from .fencing import suspects
+from .holds import DISK, MONITOR, OSD, RELAY, ZONE, select
 from .moves import Planner
 from .operations import find_remedy, is_in_transit
 from .restarts import RESTARTING
@@ -244,6 +245,8 @@ class _Failure:
                 "at_once",
                 f"would not fail over before the fencing of {abridge(self.unfenced)} (vm_failover_max_failed_nodes)",
             )
+        if any(select(one.relief, ZONE, MONITOR, OSD, DISK, RELAY) for one in state.reports.values()):
+            yield "fault", FAULT_REASON
 
 
 def _is_armed(name: str, state: ClusterState) -> bool:

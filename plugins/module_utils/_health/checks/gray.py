@@ -15,7 +15,7 @@ from ..._gray.published import PROBE, read_published
 from .. import probes
 from ..cloud_view import Checks, Problem, View
 from ..problems import WARNING, YOU, counted, listed, row
-from ..vm_protection import PROTECTED, UNPROTECTED
+from ..vm_protection import FAULT_REASON, PROTECTED, UNPROTECTED
 
 KINDS = {
     "link_faulty": row(
@@ -49,6 +49,7 @@ MANAGEMENT_EFFECTS = frozenset(
     no_holder backend_down api_closed api_double two_holders api_misled standby_closed service_closed server_down
     caches_dead web_unreachable web_session_lost web_unsteady web_without_cache web_without_zone web_session_unshared
     node_unmonitored gateway_split services_missing services_elsewhere vm_agent_down vm_filter_stale
+    vm_unprotected
     """.split()  # noqa: SIM905  # a list would take a line for each
 )
 # What is wrong with a suspect host itself, because it is hard to reach or the HA manager has stopped its services.
@@ -145,12 +146,11 @@ def discount_protection(view: View, faults: Sequence[Fault], entry: Mapping[str,
         return entry
     if not any(MANAGEMENT in one.networks or _carries_storage(view, one) for one, _current in faults):
         return entry
-    reason = "may not survive a further failure while a link or disk is faulty"
-    doubt = {"state": UNPROTECTED, "cause": "fault", "reason": reason, "remedy": EFFECT_STEP, "fencing": ()}
+    doubt = {"state": UNPROTECTED, "cause": "fault", "reason": FAULT_REASON, "remedy": EFFECT_STEP, "fencing": ()}
     down = f"; {entry['down']} down" if entry["down"] else ""
     return {
         **entry,
-        "sentence": f"{counted(entry['total'], 'VM')} {reason}{down}.",
+        "sentence": f"{counted(entry['total'], 'VM')} {FAULT_REASON}{down}.",
         "protected": 0,
         "vms": [{**vm, **doubt} if vm["state"] == PROTECTED else vm for vm in entry["vms"]],
     }
