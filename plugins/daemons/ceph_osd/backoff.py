@@ -20,14 +20,14 @@ DATA = Path("/var/lib/ceph/osd")
 POLL_S = 2.0
 
 
-def can_wait() -> bool:
+def can_wait(waited_s: float) -> bool:
     """Return whether Ceph responds and needs none of this host's stopped OSDs."""
     local = {path.parent.name.partition("-")[2] for path in DATA.glob("ceph-*/block")}
     try:
         dump, status = query_all("osd dump", "status")
     except CephError:
         return False
-    return is_dispensable(dump, status, local)
+    return is_dispensable(dump, status, local, waited_s)
 
 
 def main(arguments: list[str]) -> int:
@@ -52,7 +52,7 @@ def main(arguments: list[str]) -> int:
             f"To start it now: systemctl restart {unit}",
             WARNING,
         )
-    while time.monotonic() < now + delay and record.exists() and can_wait():
+    while time.monotonic() < now + delay and record.exists() and can_wait(time.monotonic() - now):
         time.sleep(POLL_S)
     if record.exists():
         record.write_text(f"{restarts} {time.monotonic()}\n", encoding="ascii")

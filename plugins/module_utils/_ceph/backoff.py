@@ -14,6 +14,8 @@ FIRST_DELAY_S = 60.0
 MAX_DELAY_S = 1800.0
 # An OSD that has run for this long counts as good again.
 GOOD_S = 3600.0
+# An OSD's exit makes placement groups peer, which Ceph may report as unavailable data for some seconds.
+PEERING_S = 20.0
 
 
 def count_restart(earlier: int, ran_s: float) -> int:
@@ -26,8 +28,8 @@ def find_delay(restarts: int) -> float:
     return 0.0 if restarts <= 1 else min(FIRST_DELAY_S * 2.0 ** min(restarts - 2, 16), MAX_DELAY_S)
 
 
-def is_dispensable(dump: Mapping[str, Any], status: Mapping[str, Any], local: Collection[str]) -> bool:
+def is_dispensable(dump: Mapping[str, Any], status: Mapping[str, Any], local: Collection[str], waited_s: float) -> bool:
     """Return whether all data is available, and no OSD that holds data is down on another host."""
     if any(osd["in"] and not osd["up"] and str(osd["osd"]) not in local for osd in dump["osds"]):
         return False
-    return not {"PG_AVAILABILITY", "OBJECT_UNFOUND"} & set(status["health"]["checks"])
+    return waited_s < PEERING_S or not {"PG_AVAILABILITY", "OBJECT_UNFOUND"} & set(status["health"]["checks"])

@@ -63,6 +63,13 @@ def test_osd_returns_as_soon_as_ceph_may_need_it(host, change):
     assert host.restart() == backoff.POLL_S
 
 
+def test_peering_after_the_exit_does_not_end_the_wait(host):
+    host.restart()
+    host.checks = {"PG_AVAILABILITY": {}}
+    host.meanwhile = host.checks.clear
+    assert host.restart() == 60
+
+
 def test_removing_the_record_ends_the_wait(host):
     host.restart()
     host.meanwhile = (backoff.RECORDS / "0").unlink
