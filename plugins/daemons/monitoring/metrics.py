@@ -108,8 +108,17 @@ def _problems(tracker: Tracker) -> Iterator[Sample]:
     for (host, covered, subject), problems in groups.items():
         for problem in group_problems(problems, NAMED):
             labels = {"code": problem["code"], "severity": problem["severity"], "host": host, "subject": subject}
-            text = {"message": problem["sentence"], "action": problem["next_step"] + _list_effects(problem, tracker)}
+            text = _describe_problem(problem, tracker)
             yield {**labels, "covered": str(covered).lower(), **text}, 1
+
+
+def _describe_problem(problem: Problem, tracker: Tracker) -> dict[str, str]:
+    """An outage behind a faulty link or disk alerts before that fault does, and so has to begin with it."""
+    for cause in (one.problem for one in tracker.findings if "effect_of" in problem):
+        if cause.get("fault") == problem["effect_of"]:
+            fault = cause["sentence"].partition(". ")[0].removesuffix(".")
+            return {"message": f"{fault}. Effect: {problem['sentence']}", "action": cause["next_step"]}
+    return {"message": problem["sentence"], "action": problem["next_step"] + _list_effects(problem, tracker)}
 
 
 def _list_effects(cause: Problem, tracker: Tracker) -> str:
