@@ -104,7 +104,7 @@ def test_node_whose_vms_run_a_replaced_qemu_is_evacuated(tmp_path, outdated):
     results = {
         **{module: [{"changed": False}] for module in ("apt", "package_repair")},
         "stat": [{"stat": {"exists": False}}],
-        "command": [{"stdout": "NEEDRESTART-VER: 3.6"}],
+        "command": [{"stdout": "NEEDRESTART-VER: 3.6"}, {"stdout": '{"done": {}, "holds": {"relay a b": {}}}'}],
         "qemu_info": [{"outdated": outdated}],
         "evacuation": [{"moved": {}, "stays": {}}],
     }
