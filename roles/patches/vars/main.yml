@@ -216,17 +216,16 @@ __patches_table:
   # Deleting or creating a Ceph disk succeeds after an interrupted attempt.
   - name: repeated_delete
     enabled: "{{ 'repeated_delete' | nebula.ha.works_around }}"
-    files: [remotes/tm/lib/nebula_repeated_delete.sh]
+    files: [remotes/tm/lib/nebula_repeated_delete.sh, remotes/tm/lib/nebula_repeated_mkimage.sh]
     edits:
       - paths: [remotes/tm/ceph/delete]
         line: . "$DRIVER_PATH/../lib/nebula_repeated_delete.sh"
         before: ^ssh_exec_and_log_stdin "\$DST_HOST" "\$DELETE_CMD"
-      # An existing image goes to the trash, because it may also be that of a VM which a restored database has forgotten.
       - paths: [remotes/tm/ceph/mkimage]
-        line: MKIMAGE_CMD="$RBD status $RBD_SOURCE 2>/dev/null | grep -q 'Watchers. none' && $RBD trash move $RBD_SOURCE; $MKIMAGE_CMD"
+        line: . "$DRIVER_PATH/../lib/nebula_repeated_mkimage.sh"
         before: ^log "Making volatile disk
     needs:
-      remotes/tm/ceph/mkimage: ['^RBD_SOURCE=.*/one-sys-', ^MKIMAGE_CMD=]
+      remotes/tm/ceph/mkimage: ['^RBD_SOURCE=.*/one-sys-', ^MKIMAGE_CMD=, ^DRIVER_PATH=]
       remotes/tm/ceph/delete: [^DELETE_CMD=, ^DISK_ID=, ^SRC=, ' RBD_SRC=', '^XPATH=.*--stdin']
       remotes/datastore/ceph/ceph_utils.sh: ['^rbd_rm_r\(\)', '^rbd_top_parent\(\)']
 
