@@ -8,6 +8,7 @@ from urllib.parse import urlsplit
 
 from lab.hosts import machines
 from lab.hosts.plan import Host
+from plugins.module_utils._gray.published import RELIEF
 from tests.support.guests.cloud import Site
 from tests.support.status import read_status
 from tests.support.zone.api import wait_for
@@ -27,11 +28,21 @@ def wait_until_healthy(site: Site) -> None:
     assert status["healthy"], status["problems"]
 
 
+def read_relief(site: Site) -> list[str]:
+    """Return each agent's record of its measures, which also has those that have ended."""
+    return [site.shell(host.name, f"test ! -e {RELIEF} || cat {RELIEF}") for host in site.lab.hosts]
+
+
 def forget_relapses(site: Site) -> None:
-    """Make trials independent: each earlier fault would double the time that a part stays out of service."""
-    restart = "systemctl stop nebula-vm-agent; systemctl start nebula-vm-agent"
-    script = f"if [ -e /run/nebula-vm-agent/relief.json ]; then {restart}; fi"
-    machines.each(lambda host: site.shell(host.name, script), site.lab.hosts)
+    """Make trials independent.
+
+    Each earlier fault would double the time that a part stays out of service, and the HA manager would not migrate a
+    guest again within ten minutes.
+    """
+    if any(read_relief(site)):
+        units = "nebula-vm-agent nebula-vm-failover"
+        script = f"systemctl stop {units}; systemctl start {units}"
+        machines.each(lambda host: site.shell(host.name, script, 120), site.lab.hosts)
 
 
 def find_virtual_ip(site: Site) -> Host | None:
@@ -40,20 +51,17 @@ def find_virtual_ip(site: Site) -> Host | None:
 
 
 def give_leader_the_virtual_ip(site: Site) -> Host:
-    """Hand over the leadership until the holder of the virtual IP has it."""
-    for _attempt in range(10):
-        holder, leader = wait_for(lambda: find_virtual_ip(site), bool, 30), site.leader()
-        if holder == leader:
-            return leader
-        if holder and site.machines[leader.name].service("keepalived").is_running:
-            site.shell(holder.name, "systemctl stop keepalived")
-            wait_for(lambda: find_virtual_ip(site), bool, 30)
-            site.shell(holder.name, "systemctl start keepalived")
-        else:
-            site.shell(leader.name, "systemctl restart opennebula", 180)
-        site.wait_for_api()
+    """Leave the leader as the only candidate for a moment. The others do not take the virtual IP back."""
+    leader = site.leader()
+    if find_virtual_ip(site) != leader:
+        others = [host for host in site.lab.hosts if host != leader]
+        try:
+            machines.each(lambda host: site.shell(host.name, "systemctl stop keepalived"), others)
+            assert wait_for(lambda: find_virtual_ip(site), lambda holder: holder == leader, 30) == leader
+        finally:
+            machines.each(lambda host: site.shell(host.name, "systemctl start keepalived"), others)
         wait_until_healthy(site)
-    raise AssertionError("the leader did not get the virtual IP")
+    return leader
 
 
 def choose_hosts(site: Site, role: str) -> tuple[Host, Host, Host]:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import abc
 import contextlib
 import dataclasses
 import itertools
@@ -42,19 +43,20 @@ class Write:
     error: str = ""
 
 
-class Writer:
+class Writer(abc.ABC):
     """Write in a thread of its own, one write at a time."""
 
     def __init__(self, name: str) -> None:
         self.name, self.prefix = name, f"gray-{time.time_ns()}-"
         self.writes: list[Write] = []
 
+    @abc.abstractmethod
     def write(self, number: int) -> tuple[float, str]:
         """Return the seconds that a write took, and its error."""
-        raise NotImplementedError
 
+    @abc.abstractmethod
     def list_violations(self) -> list[str]:
-        raise NotImplementedError
+        """Describe each acknowledged write that is lost, and any other broken guarantee."""
 
     @contextlib.contextmanager
     def running(self) -> Iterator[None]:
