@@ -29,6 +29,7 @@ from .locks import Locks
 from .lookups import SELF, Lookups
 from .schema import SchemaFile
 from .screening import Screening, describe
+from .sizes import Write
 from .throttle import Throttle
 from .upstream import NotForwarded, Upstream
 
@@ -141,9 +142,10 @@ class Admission:
             if calls.is_read(action):
                 secret_names = ciphertext.find_secret_names(action.partition(".")[0].removesuffix("pool"), schema)
             else:
-                call = await Inspection(lookups, schema, self._objects_per_user, self._locks, held).check(call)
-                call = await screening.check_template(call, schema)
-                await references.check(call, lookups)
+                write = Write.parse(call)
+                call = await Inspection(lookups, schema, self._objects_per_user, self._locks, held).check(call, write)
+                call = await screening.check_template(call, write, schema)
+                await references.check(call, write, lookups)
                 self.imports.note(call, lookups.is_administrator)
             self._unlisted += bool(screening.unlisted)
             yield Admitted(call, lookups, held, secret_names, describe(screening.unlisted))

@@ -10,7 +10,7 @@ from __future__ import annotations
 
 import re
 import xmlrpc.client
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 from xml.etree.ElementTree import Element
 from xml.parsers.expat import ExpatError
@@ -48,6 +48,8 @@ class Call:
 
     method: str
     values: tuple[Value, ...]
+    # The parameter that is XML, if it has been parsed.
+    document: Element | None = field(default=None, compare=False)
 
     def string(self, index: int) -> str:
         """Return a string parameter, or an empty string if there is none."""
@@ -63,7 +65,7 @@ class Call:
 
     def with_string(self, index: int, text: str) -> Call:
         """Return the call with another value for one parameter."""
-        return replace(self, values=(*self.values[:index], Value("string", text), *self.values[index + 1 :]))
+        return Call(self.method, (*self.values[:index], Value("string", text), *self.values[index + 1 :]))
 
 
 def to_value(parameter: int | str) -> Value:

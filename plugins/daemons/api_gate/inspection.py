@@ -42,11 +42,10 @@ class Inspection:
     locks: Locks
     held: AsyncExitStack
 
-    async def check(self, call: Call) -> Call:
+    async def check(self, call: Call, write: Write) -> Call:
         """Return the call to forward, or raise Refusal."""
         if call.method in _REPLICATION:
             return call
-        write = Write.parse(call)
         await self._check_count(call, write)
         if write.verb == "instantiate" and write.kind in sizes.INSTANCES:
             result = await self._check_instance(call, write)

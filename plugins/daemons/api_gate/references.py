@@ -25,18 +25,18 @@ _INSTANTIATES = ("one.template.instantiate", "one.vrouter.instantiate")
 _UPLOAD = re.compile(r"[0-9a-f]{32}\.user-([0-9]+)")
 
 
-async def check(call: Call, lookups: Lookups) -> None:
+async def check(call: Call, write: Write, lookups: Lookups) -> None:
     """Raise Refusal if a call takes an image, a network or an upload that is not open to its user."""
     if call.method in ("one.vm.allocate", *_ATTACHES_NICS):
-        await _check_automatic_nics(call, Write.parse(call).template, lookups)
+        await _check_automatic_nics(call, write.template, lookups)
     if call.method == "one.image.allocate":
-        await _check_upload(Write.parse(call), lookups)
+        await _check_upload(write, lookups)
     elif call.method in _CREATES_DISKS:
-        await _refuse(await _list_closed(_list_images(Write.parse(call).template), lookups), lookups)
+        await _refuse(await _list_closed(_list_images(write.template), lookups), lookups)
     elif call.method in _INSTANTIATES:
-        await _check_instance(call, Write.parse(call), lookups)
+        await _check_instance(call, write, lookups)
     elif call.method == "one.template.update":
-        await _check_template(Write.parse(call), lookups)
+        await _check_template(write, lookups)
 
 
 async def _check_automatic_nics(call: Call, template: Element, lookups: Lookups) -> None:

@@ -71,22 +71,22 @@ def check_text(call: Call) -> Call:
     """Return the call with its XML template as it was parsed, or refuse text that oned would not store as typed."""
     if _RAW.fullmatch(call.method):
         return call
-    count = 0
+    document = None
     literal = _LITERAL.fullmatch(call.method)
     for index, value in enumerate(call.values[1:], 1):
         if any(item.items or item.kind == "string" for item in value.items):
             raise Refusal(f"Parameter {index} is not a list of numbers.")
         if value.text.startswith("<") and not literal:
-            count += 1
-            if count > 1:
+            if document is not None:
                 raise Refusal("The call has more than one template.")
-            call = call.with_string(index, documents.write(_read_xml(value.text)))
+            document = _read_xml(value.text)
+            call = call.with_string(index, documents.write(document))
         elif CDATA_END in value.text:
             raise refuse_text((not literal and _name_attribute(value.text)) or f"Parameter {index}")
         elif "\r" in value.text and not literal:
             # oned's XML-RPC library does the same, even to an escaped carriage return (seen with 7.4.0 on Debian 13).
             call = call.with_string(index, re.sub(r"\r\n?", "\n", value.text))
-    return call
+    return Call(call.method, call.values, document)
 
 
 def _read_xml(template: str) -> Element:
@@ -122,7 +122,7 @@ def check_login_token(call: Call, generate: Callable[[], str]) -> Call:
 def check_backup_job(call: Call, own_vms: Collection[str]) -> Call:
     """Refuse a job with others' VMs, which oned does not authorize. Return the call with the template as parsed."""
     index = BACKUP_JOB_TEMPLATES[call.method]
-    root, line = templates.read_checked(call.string(index))
+    root, line = templates.read_checked(call.string(index), call.document)
     if line:
         raise Refusal(f"The template has a syntax error from line {line} on.")
     listed = " ".join(child.text or "" for child in root if child.tag.endswith("BACKUP_VMS"))

@@ -36,7 +36,7 @@ class Screening:
         strings = {index: value.text for index, value in enumerate(call.values) if index and value.kind == "string"}
         await self._judge(self.allow_list.check_call(call.method, strings, is_oneflow))
 
-    async def check_template(self, call: Call, schema: Schema) -> Call:
+    async def check_template(self, call: Call, write: sizes.Write, schema: Schema) -> Call:
         """Return the call with the gate's own encoding of the template that it has checked, or raise Refusal."""
         place = METHODS[call.method].template if call.method in METHODS else None
         # An empty replacement removes everything.
@@ -44,7 +44,7 @@ class Screening:
             return call
         index, section = place
         section = "guest" if section == "vm" and self.lookups.is_guest else section
-        template, line = templates.read_checked(call.string(index))
+        template, line = write.template, write.faulty_line
         inherited = schema.inherited.get(copies.SOURCES.get(call.method.split(".")[1], ""), ())
         findings = self.allow_list.check_template(section, template, (), inherited)
         # For these methods, the inspection has read the object already.

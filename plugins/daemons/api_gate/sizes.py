@@ -13,6 +13,7 @@ import re
 from dataclasses import dataclass
 from xml.etree.ElementTree import Element
 
+from ...module_utils._allow_list.table import METHODS
 from . import copies, rules, templates
 from .calls import Call, Refusal
 from .copies import KIB
@@ -41,8 +42,8 @@ PLAIN_KINDS = ("template", "vntemplate", "document")
 _WORD_VERBS = re.compile(
     r"action|chauth|chtype|clone|deploy|diskresize|disksaveas|login|passwd|release|rename|resize|restore"
 )
-# The parameters with the source template's ID, the new name and the extra attributes.
-INSTANCES = {"template": (1, 2, 4), "vntemplate": (1, 2, 3), "vrouter": (3, 4, 6)}
+# The parameters with the source template's ID and the new name.
+INSTANCES = {"template": (1, 2), "vntemplate": (1, 2), "vrouter": (3, 4)}
 # These are created from a name and other words, not from a template.
 _NAMED_KINDS = ("cluster", "group", "host", "user")
 _NAMES = {"rename": 2, "clone": 2, "disksaveas": 3, "disksnapshotcreate": 3, "disksnapshotrename": 4}
@@ -53,7 +54,7 @@ _GENERATED = re.compile(r"(ETH|PCI|DISK)[0-9]")
 
 @dataclass(frozen=True)
 class Write:
-    """The text that a call brings."""
+    """The text that a call brings. All checks share its template."""
 
     kind: str
     verb: str
@@ -64,25 +65,29 @@ class Write:
     replaces: bool
     # The name that a parameter gives to an object.
     name: str
+    # Where the template's first syntax error is.
+    faulty_line: int | None = None
 
     @classmethod
     def parse(cls, call: Call) -> Write:
         """Read a call, or raise Refusal."""
         kind, _dot, verb = call.method.removeprefix("one.").partition(".")
         texts = [value.text for value in call.values[1:] if value.kind == "string"]
-        sources, name = texts, call.string(_NAMES.get(verb, len(call.values)))
+        name = call.string(_NAMES.get(verb, len(call.values)))
         if verb == "instantiate" and kind in INSTANCES:
-            sources, name = [call.string(INSTANCES[kind][2])], call.string(INSTANCES[kind][1])
+            name = call.string(INSTANCES[kind][1])
         elif (kind, verb) == ("user", "allocate"):
             name = call.string(1)
         if len(name) > MAX_NAME_LENGTH:
             raise Refusal(f"A name may have at most {MAX_NAME_LENGTH} characters.")
-        template = Element("TEMPLATE")
-        if rules.takes_template(call):
-            template.extend([attribute for text in sources for attribute in templates.read(text)])
+        template, line = Element("TEMPLATE"), None
+        if call.method in METHODS and (place := METHODS[call.method].template):
+            template, line = templates.read_checked(call.string(place[0]), call.document)
+        elif rules.takes_template(call):
+            template.extend([one for text in texts for one in templates.read_checked(text, call.document)[0]])
         has_target = _KINDS.fullmatch(kind) and bool(texts) and verb not in ("allocate", "action")
         target, size = call.number(1) if has_target else None, sum(len(text.encode()) for text in texts)
-        return cls(kind, verb, target, template, size, not call.number(3), name)
+        return cls(kind, verb, target, template, size, not call.number(3), name, line)
 
     @property
     def accumulates(self) -> bool:

@@ -32,11 +32,14 @@ def read(text: str) -> Element:
     return read_checked(text)[0]
 
 
-def read_checked(text: str) -> tuple[Element, int | None]:
-    """Return a template's attributes, and the line of the first one with a syntax error."""
+def read_checked(text: str, parsed: Element | None = None) -> tuple[Element, int | None]:
+    """Return a template's attributes, and the line of the first syntax error. `parsed` saves reading XML again."""
     tokens: list[tuple[str, int]] = []
     try:
-        raw = documents.read(text) if text.startswith("<") else _read_text(text, tokens)
+        if text.startswith("<"):
+            raw = documents.read(text) if parsed is None else parsed
+        else:
+            raw = _read_text(text, tokens)
     except documents.DocumentError as error:
         raise Refusal(f"The template {error}.") from None
     template = Element("TEMPLATE")

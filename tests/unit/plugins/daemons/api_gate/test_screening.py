@@ -11,7 +11,7 @@ from xml.etree import ElementTree
 import pytest
 
 from lab.standin.oned import template as double
-from plugins.daemons.api_gate import templates
+from plugins.daemons.api_gate import documents, templates
 from plugins.daemons.api_gate.calls import Refusal
 from tests.support import tenant_templates
 
@@ -76,6 +76,19 @@ def test_dangerous_value_is_refused_while_recording(recording, call):
 def test_listed_call_asks_oned_nothing(enforcing, call):
     enforcing.call(*call)
     assert not enforcing.asked
+
+
+@pytest.mark.parametrize("text", ["DISK=[IMAGE=a]", "<T><DISK><IMAGE>a</IMAGE></DISK></T>"])
+def test_template_is_parsed_once(enforcing, monkeypatch, text):
+    parsed = []
+
+    def count(read):
+        return lambda source, *rest, **options: parsed.append(source) or read(source, *rest, **options)
+
+    monkeypatch.setattr(documents, "read", count(documents.read))
+    monkeypatch.setattr(templates, "_read_text", count(templates._read_text))
+    enforcing.call("vm.allocate", text)
+    assert [source for source in parsed if "DISK" in source] == [text]
 
 
 def test_stored_value_passes_without_another_lookup(enforcing):
