@@ -57,13 +57,19 @@ const relay = (request, options, body) =>
     current.run(undefined, () => http.request({ ...options, host, port, headers, agent: false }, resolve).on('error', reject).end(body))
   })
 
-/** Resolves to the HTTP `status`, and to the record `vm` if oned shows it to the session in these headers. */
-const readVm = async (request, id, given = request.headers) => {
+/** Resolves to the HTTP `status`, and to an object's `data` if oned shows it to the session in these headers. */
+const readObject = async (request, kind, id, given) => {
   const headers = Object.fromEntries(Object.entries(given).filter(([name]) => ['authorization', 'cookie'].includes(name)))
-  const answer = await relay(request, { path: `/fireedge/api/vm/info/${id}`, headers, signal: AbortSignal.timeout(TIMEOUT_MS) })
+  const answer = await relay(request, { path: `/fireedge/api/${kind}/info/${id}`, headers, signal: AbortSignal.timeout(TIMEOUT_MS) })
   const body = await text(answer)
 
-  return { status: answer.statusCode, vm: answer.statusCode === 200 ? JSON.parse(body).data?.VM : undefined }
+  return { status: answer.statusCode, data: answer.statusCode === 200 ? JSON.parse(body).data : undefined }
+}
+
+const readVm = async (request, id, given = request.headers) => {
+  const { status, data } = await readObject(request, 'vm', id, given)
+
+  return { status, vm: data?.VM }
 }
 
 // FireEdge loads its libraries before it listens. One that a release has replaced or bundled cannot be wrapped.
@@ -113,4 +119,4 @@ const unseal = (key, data) => {
 
 const log = (message) => console.log(`${new Date().toISOString()} nebula.ha.fireedge: ${message}`)
 
-module.exports = { bindEvents, current, deriveKey, log, readVm, relay, seal, unseal, wrapLibrary }
+module.exports = { bindEvents, current, deriveKey, log, readObject, readVm, relay, seal, unseal, wrapLibrary }

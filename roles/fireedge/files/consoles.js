@@ -12,12 +12,14 @@ const http = require('node:http')
 const net = require('node:net')
 const { networkInterfaces } = require('node:os')
 const { pipeline } = require('node:stream')
-const { current, deriveKey, log, readVm, seal, unseal, wrapLibrary } = require('./common.js')
+const { current, deriveKey, log, readObject, readVm, seal, unseal, wrapLibrary } = require('./common.js')
 
 // Only front-ends have SSH access to the nodes. Other web hosts connect directly, which the nodes' firewall allows.
 const HAS_SSH = process.env.FIREEDGE_SSH === 'true'
+const IS_ENFORCED = process.env.FIREEDGE_ALLOW_LIST === 'enforce'
 const LOOPBACK = '127.0.0.1'
 const ACTIVE = '3'
+const ONEADMIN = '0'
 const EXCLUSIONS = `${process.env.ONE_LOCATION ?? ''}/etc/nebula-ha/console-exclusions`
 const LOCAL_NETWORKS = /^(0|127|169\.254)\./
 // guacd's parameters for drives, printers, SFTP and recordings. Each feature is off without them.
@@ -53,6 +55,15 @@ const isGuestAddress = async (address) => {
   return net.isIPv4(address) && !LOCAL_NETWORKS.test(address) && ![...own, ...hosts].includes(address)
 }
 
+/** Resolves to whether an administrator chose an address of a VM: it is from a network of theirs, or from a reservation in one. */
+const isOperatorsAddress = async (address, { TEMPLATE }, readNetwork) => {
+  const nic = [TEMPLATE.NIC ?? [], TEMPLATE.NIC_ALIAS ?? []].flat().find(({ EXTERNAL_IP, IP }) => (EXTERNAL_IP ?? IP) === address)
+  const isOperators = (network) => [network?.UID, network?.GID].includes(ONEADMIN)
+  const network = await readNetwork(nic?.NETWORK_ID)
+
+  return isOperators(network) || isOperators(await readNetwork(network?.PARENT_NETWORK_ID))
+}
+
 /** Resolves to a local address that forwards one connection to the node's port. */
 const openTunnel = async ({ hostname, port }, browser) => {
   const server = net.createServer({ noDelay: true }).once('connection', (guacd) => {
@@ -81,8 +92,11 @@ const route = async (connection, { request, grant }) => {
   const { vm } = await readVm(request, grant.id, { cookie: grant.cookie })
   if (!vm) throw new Error(`The console's session has ended, or cannot read VM ${grant.id}.`)
   if (['ssh', 'rdp'].includes(grant.type)) {
-    if (await isGuestAddress(String(connection.hostname))) return
-    throw new Error(`The console of VM ${grant.id} does not have a guest's address.`)
+    const address = String(connection.hostname)
+    const readNetwork = async (id) => (/^\d+$/.test(id) ? (await readObject(request, 'vn', id, { cookie: grant.cookie })).data?.VNET : undefined)
+    if (!(await isGuestAddress(address))) throw new Error(`The console of VM ${grant.id} does not have a guest's address.`)
+    if (!IS_ENFORCED || (await isOperatorsAddress(address, vm, readNetwork))) return
+    throw new Error(`The console of VM ${grant.id} is not in a network of oneadmin's that its user can read.`)
   }
   if (!ownsPort(vm, connection)) throw new Error(`VM ${grant.id} does not run at the console's address.`)
   if (wantsTunnel && HAS_SSH) Object.assign(connection, await openTunnel(connection, request.socket))

@@ -65,7 +65,7 @@ def vm_record(
     return result(
         f"<VM><ID>{number}</ID><STATE>{state}</STATE>"
         f"<TEMPLATE><GRAPHICS><PORT>{first_port + number}</PORT></GRAPHICS>"
-        f"<NIC><RDP>YES</RDP><IP>{address}</IP></NIC></TEMPLATE>"
+        f"<NIC><NETWORK_ID>1</NETWORK_ID><RDP>YES</RDP><IP>{address}</IP></NIC></TEMPLATE>"
         f"<HISTORY_RECORDS><HISTORY><HOSTNAME>{host}</HOSTNAME></HISTORY></HISTORY_RECORDS></VM>"
     )
 
@@ -96,6 +96,9 @@ class Api(BaseHTTPRequestHandler):
             self._send(*result("refused", ok=False))
         elif method == "one.vm.info":
             self._send(*self.server.vm_info(int(str(values[1]))))
+        elif method == "one.vn.info":
+            network = self.server.networks.get(int(str(values[1])))
+            self._send(*(result(f"<VNET>{network}</VNET>") if network else result("no right", ok=False)))
         elif method == "one.vmpool.infoset":
             own = [
                 one for one in str(values[1]).split(",") if self.server.owners.get(one) == call.session.split(":")[1]
@@ -129,6 +132,7 @@ class Cloud(ThreadingHTTPServer):
         self.wrong_codes: list[tuple[str, str | None]] = []
         self.owners: dict[str, str] = {}
         self.vm_info: Callable[[int], tuple[int, str]] = vm_record
+        self.networks = {1: "<UID>0</UID><GID>0</GID>"}
         self.port = free_port()
         self.guacd = socket.create_server(("127.0.0.1", 0))
         self.guacd.settimeout(TIMEOUT_S)
@@ -179,6 +183,7 @@ def run_cloud(home: Path, ssh: bool = True) -> Iterator[Cloud]:
         "ONE_XMLRPC": api,
         "FIREEDGE_CHANGES": f"{api}/changes",
         "FIREEDGE_BALANCERS": f"127.0.0.9,{BALANCER}",
+        "FIREEDGE_ALLOW_LIST": "enforce",
         "FIREEDGE_SSH": json.dumps(ssh),
         "PORT": str(cloud.port),
         "GUACD_PORT": str(guacd),

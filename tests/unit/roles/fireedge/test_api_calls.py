@@ -199,6 +199,31 @@ def test_rdp_console_does_not_lead_to_a_host(cloud, cookie, address):
         assert browser.recv(1) in (b"", b"\x88")
 
 
+@pytest.mark.parametrize(
+    ("networks", "connects"),
+    [
+        ({1: (0, 100, "")}, True),
+        ({1: (5, 100, 2), 2: (7, 0, "")}, True),
+        ({1: (5, 100, "")}, False),
+        ({1: (5, 100, 2), 2: (5, 100, "")}, False),
+        ({1: (5, 100, 2)}, False),
+    ],
+    ids=["oneadmin's", "reserved from an administrator's", "tenant's", "reserved from a tenant's", "hidden parent"],
+)
+def test_rdp_console_leads_only_to_an_address_that_an_administrator_chose(
+    cloud, cookie, monkeypatch, networks, connects
+):
+    record = "<UID>{}</UID><GID>{}</GID><PARENT_NETWORK_ID>{}</PARENT_NETWORK_ID>"
+    monkeypatch.setattr(cloud, "networks", {number: record.format(*fields) for number, fields in networks.items()})
+    with open_console(cloud, cloud.ask("vm/1/guacamole/rdp", cookie).json["data"]) as browser:
+        if connects:
+            guacd, (host, _port) = accept_as_guacd(cloud)
+            guacd.close()
+            assert host == "192.0.2.9"
+        else:
+            assert browser.recv(1) in (b"", b"\x88")
+
+
 @pytest.mark.skipif("FIREEDGE_TREE" in os.environ, reason="needs the double's uploads")
 def test_upload_has_its_users_id(cloud, cookie):
     (path,) = cloud.ask("image/upload", cookie, "disk").json["data"]
