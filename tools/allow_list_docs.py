@@ -17,7 +17,8 @@ TITLES = {
     "vm": "VMs, templates and virtual routers",
     "guest": "A guest's updates through OneGate",
     "image": "Images",
-    "network": "Networks and their templates",
+    "network": "Networks",
+    "vntemplate": "Network templates",
     "secgroup": "Security groups",
     "vmgroup": "VM groups",
     "user": "Users",
@@ -28,7 +29,7 @@ TITLES = {
     "quota": "Quotas",
 }
 # A section shows only where it differs from its base, or else from what all objects have.
-BASES, COMMON = {"guest": "vm", "group": "user"}, "document"
+BASES, COMMON = {"guest": "vm", "vntemplate": "network", "group": "user"}, "document"
 
 
 def _group(pairs: Iterable[tuple[str, str]]) -> dict[str, list[str]]:

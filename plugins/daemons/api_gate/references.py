@@ -1,50 +1,68 @@
 # Copyright: Nebula HA contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Authorize the images, networks and uploads that a user's call names.
+"""Authorize the objects and uploads that a user's call names, where oned does not.
 
 oned 7.4.0 authorizes a disk's image by its name, but then takes the one with its IMAGE_ID. It knows nothing of uploads.
-It authorizes no network for a NIC in the mode auto, but takes the one that the NIC names.
+It authorizes no network for a NIC in the mode auto or a router's in the mode dummy, but takes the one that they name.
+It copies a security group's rules into a VM, but authorizes only the groups of ordinary NICs and their networks.
+It copies any network's ranges into a rule, any marketplace app into an image, and any image into any marketplace.
 """
 
 from __future__ import annotations
 
 import re
+from collections.abc import Callable, Iterable
 from xml.etree.ElementTree import Element
 
-from . import sizes, templates
+from . import copies, sizes, templates
 from .accounts import ADMIN_GROUP
 from .calls import AUTHORIZATION, Call, Refusal
 from .lookups import Lookups
 from .sizes import Write
 
+# An object's kind and ID.
+Reference = tuple[str, int]
+
+# Each costs a call to oned.
+MAX_REFERENCES = 300
 _CREATES_DISKS = ("one.vm.allocate", "one.vm.attach")
 _ATTACHES_NICS = ("one.vm.attachnic", "one.vrouter.attachnic")
+_LEASES_FOR_ROUTERS = ("one.vrouter.allocate", "one.vrouter.attachnic")
 _INSTANTIATES = ("one.template.instantiate", "one.vrouter.instantiate")
 # upload_owners.js in the role fireedge appends the user's ID to a file's random name.
 _UPLOAD = re.compile(r"[0-9a-f]{32}\.user-([0-9]+)")
 
 
 async def check(call: Call, write: Write, lookups: Lookups) -> None:
-    """Raise Refusal if a call takes an image, a network or an upload that is not open to its user."""
-    if call.method in ("one.vm.allocate", *_ATTACHES_NICS):
-        await _check_automatic_nics(call, write.template, lookups)
+    """Raise Refusal if a call takes something that is not open to its user."""
+    if call.method in ("one.vm.allocate", "one.vrouter.allocate", *_ATTACHES_NICS):
+        await _check_modes(call, write.template, lookups)
     if call.method == "one.image.allocate":
         await _check_upload(write, lookups)
+        await _require(_name("marketapp", templates.read_number(write.template, "FROM_APP")), lookups)
+    elif call.method == "one.marketapp.allocate":
+        await _require(_name("market", call.number(2)) | _list_origin(write.template), lookups)
     elif call.method in _CREATES_DISKS:
-        await _refuse(await _list_closed(_list_images(write.template), lookups), lookups)
+        await _require(_list_named(write.template), lookups)
     elif call.method in _INSTANTIATES:
         await _check_instance(call, write, lookups)
     elif call.method == "one.template.update":
         await _check_template(write, lookups)
+    elif write.kind in ("vn", "vntemplate"):
+        await _check_added(write, lambda parent: _list_groups([parent]), lookups)
+    elif write.kind == "secgroup":
+        await _check_added(write, _list_rule_networks, lookups)
 
 
-async def _check_automatic_nics(call: Call, template: Element, lookups: Lookups) -> None:
+async def _check_modes(call: Call, template: Element, lookups: Lookups) -> None:
     for nic in templates.select(template, "NIC", "NIC_ALIAS"):
-        if nic.findtext("NETWORK_MODE", "").strip().lower() != "auto":
+        mode, number, problem = _read_mode(nic), templates.read_number(nic, "NETWORK_ID"), ""
+        if mode == "dummy" and call.method in _LEASES_FOR_ROUTERS:
+            problem = "Not authorized. A virtual router's NIC cannot have NETWORK_MODE=dummy."
+        elif mode != "auto":
             continue
-        number, problem = templates.read_number(nic, "NETWORK_ID"), ""
-        if call.method in _ATTACHES_NICS:
+        elif call.method in _ATTACHES_NICS:
             problem = "Not authorized. NETWORK_MODE=auto is only for a new VM. Name the network without it."
         elif number is not None and number >= 0 and not (await lookups.read_object("vn", number)).is_readable:
             problem = f"Not authorized to perform USE NET [{number}]."
@@ -61,40 +79,86 @@ async def _check_upload(write: Write, lookups: Lookups) -> None:
 
 
 async def _check_instance(call: Call, write: Write, lookups: Lookups) -> None:
-    """Admit the images of an administrator's template too, which the disk guard then judges."""
+    """Admit what an administrator's template names too. The disk guard then judges its images."""
     source = (await lookups.read_object("template", call.number(sizes.INSTANCES[write.kind][0]) or 0)).document
     stored = sizes.read_section(source, "TEMPLATE")
-    await _check_automatic_nics(call, templates.merge(stored, write.template), lookups)
-    if closed := await _list_closed(_list_images(templates.merge(stored, write.template)), lookups):
+    result = templates.merge(stored, write.template)
+    await _check_modes(call, result, lookups)
+    if closed := await _list_closed(_list_named(result), lookups):
         owner = await lookups.read_as_oneadmin("one.user.info", int(source.findtext("UID", "")))
         is_provided = any(group.text == str(ADMIN_GROUP) for group in owner.iterfind("GROUPS/ID"))
-        await _refuse(closed - _list_images(stored) if is_provided else closed, lookups)
+        await _refuse(closed - _list_named(stored) if is_provided else closed, lookups)
 
 
 async def _check_template(write: Write, lookups: Lookups) -> None:
-    """Keep a user from adding images to another's template, which could be one that provides its images."""
-    named = _list_images(write.template)
+    """Keep a user from adding to another's template, which could be one that provides what it names."""
+    named = _list_named(write.template)
     if not named or write.target is None:
         return
     stored = (await lookups.read_object("template", write.target)).document
-    added = named - _list_images(sizes.read_section(stored, "TEMPLATE"))
+    added = named - _list_named(sizes.read_section(stored, "TEMPLATE"))
     if added and len(stored) and stored.findtext("UID") != str((await lookups.read_account()).number):
-        # IDs are consecutive, so an image that does not exist yet may become anybody's.
-        closed = {number for number in added if not (await lookups.read_object("image", number)).is_readable}
-        await _refuse(closed, lookups)
+        # IDs are consecutive, so an object that does not exist yet may become anybody's.
+        await _refuse(await _list_closed(added, lookups, with_missing=True), lookups)
 
 
-def _list_images(template: Element) -> set[int]:
+async def _check_added(write: Write, list_named: Callable[[Element], set[Reference]], lookups: Lookups) -> None:
+    """Check what a call adds to an object's references. They last, so a missing object's ID is closed too."""
+    named = list_named(write.template)
+    if not named or await lookups.is_administrator():
+        return
+    if write.target is not None:
+        named -= list_named((await lookups.read_object(write.kind, write.target)).document)
+    await _refuse(await _list_closed(named, lookups, with_missing=True), lookups)
+
+
+def _read_mode(nic: Element) -> str:
+    return nic.findtext("NETWORK_MODE", "").strip().lower()
+
+
+def _list_named(template: Element) -> set[Reference]:
+    """Return what a VM's template names and oned does not authorize."""
     numbers = (templates.read_number(disk, "IMAGE_ID") for disk in templates.select(template, "DISK"))
-    return {number for number in numbers if number is not None and number >= 0}
+    automatic = (nic for nic in templates.select(template, "NIC") if _read_mode(nic) == "auto")
+    groups = _list_groups([*automatic, *templates.select(template, "NIC_DEFAULT")])
+    return groups.union(*(_name("image", number) for number in numbers))
 
 
-async def _list_closed(images: set[int], lookups: Lookups) -> set[int]:
-    """Return the existing images that the user cannot read. Reading and using need the same right."""
-    found = {number: await lookups.read_object("image", number) for number in images}
-    return {number for number, image in found.items() if len(image.document) and not image.is_readable}
+def _list_rule_networks(group: Element) -> set[Reference]:
+    return {("vn", number) for number in copies.list_rule_networks(group.iter("TEMPLATE"))}
 
 
-async def _refuse(images: set[int], lookups: Lookups) -> None:
-    if images and not await lookups.is_administrator():
-        raise Refusal(f"Not authorized to perform USE IMAGE [{min(images)}].", AUTHORIZATION)
+def _list_origin(app: Element) -> set[Reference]:
+    is_template = app.findtext("TYPE", "").upper() in ("VMTEMPLATE", "SERVICE_TEMPLATE")
+    return set() if is_template else _name("image", templates.read_number(app, "ORIGIN_ID"))
+
+
+def _name(kind: str, number: int | None) -> set[Reference]:
+    return set() if number is None or number < 0 else {(kind, number)}
+
+
+def _list_groups(parents: Iterable[Element]) -> set[Reference]:
+    texts = (one.text or "" for parent in parents for one in parent.iter("SECURITY_GROUPS"))
+    numbers = (int(number) for text in texts for number in re.findall("0*([0-9]{1,10})", text))
+    # oned gives the group 0 to every network.
+    return {("secgroup", number) for number in numbers if 0 < number <= templates.MAX_NUMBER}
+
+
+async def _list_closed(named: set[Reference], lookups: Lookups, with_missing: bool = False) -> set[Reference]:
+    """Return the objects that the user cannot read. Reading and using need the same right."""
+    if len(named) > MAX_REFERENCES and not await lookups.is_administrator():
+        raise Refusal(f"A request may name {MAX_REFERENCES} other objects.")
+    found = {one: await lookups.read_object(*one) for one in named}
+    return {one for one, stored in found.items() if (with_missing or len(stored.document)) and not stored.is_readable}
+
+
+async def _require(named: set[Reference], lookups: Lookups) -> None:
+    await _refuse(await _list_closed(named, lookups), lookups)
+
+
+async def _refuse(closed: set[Reference], lookups: Lookups) -> None:
+    if closed and not await lookups.is_administrator():
+        kind, number = min(closed)
+        raise Refusal(
+            f"Not authorized to perform USE {'NET' if kind == 'vn' else kind.upper()} [{number}].", AUTHORIZATION
+        )

@@ -52,6 +52,9 @@ class Screening:
             stored, is_readable = await self._read_stored(call, template)
             if findings and is_readable:
                 findings = self.allow_list.check_template(section, template, stored, inherited)
+            if call.method == "one.vm.updatenic":
+                # The NIC keeps its network, which the request need not name.
+                findings = [finding for finding in findings if not finding.subject.endswith("/NETWORK_MODE")]
             findings += self._check_removal(call, section, template, stored)
         if line:
             findings.append(Finding(call.method, f"The template has a syntax error from line {line} on", False))

@@ -24,8 +24,8 @@ ADMIN_GROUP, NOT_TERMINATED = "0", -1
 # The allow-list's section for each kind that has an owner.
 SECTIONS = {
     **dict.fromkeys(("vm", "template", "vrouter"), "vm"),
-    **dict.fromkeys(("vn", "vntemplate"), "network"),
-    **{kind: kind for kind in ("image", "secgroup", "vmgroup", "backupjob", "marketapp")},
+    "vn": "network",
+    **{kind: kind for kind in ("vntemplate", "image", "secgroup", "vmgroup", "backupjob", "marketapp")},
 }
 
 

@@ -28,6 +28,9 @@ _TAG = re.compile(r"[A-Za-z_](?:[\w.-]{0,126}\w)?", re.ASCII)
 # The guest's shell reads these names.
 _VARIABLE = re.compile(r"[A-Za-z_]\w{0,127}", re.ASCII)
 _SPACE = " \t\n\r\v\f"
+_NICS = ("NIC", "NIC_ALIAS")
+# oned takes this for another key than the one in upper case. The network drivers join both, even if it is empty.
+_DOUBLE = FORBIDDEN._replace(may_be_empty=False)
 
 
 class Finding(NamedTuple):
@@ -78,8 +81,7 @@ class Section:
             path = f"{name}/{key}"
             if key == key.upper() or self.is_named(path):
                 return self._match(path)
-            # oned takes this for another key than the one in upper case, and the network drivers for the same.
-            return self._match(path.upper()) if self.is_named(f"{name}/*") else FORBIDDEN
+            return self._match(path.upper()) if self.is_named(f"{name}/*") else _DOUBLE
         form = self._match(name)
         is_tag = form in (forms.TEXT, forms.SHARED_TEXT) or form.is_reserved
         # A network passes all keys of an inherited vector to its NICs, and XPath joins them.
@@ -152,6 +154,10 @@ class AllowList:
             if is_kept and is_removed and f"{section}/{path}" not in self._extra:
                 problem = f"{path} must keep its value. Send it back, or append to the attributes"
                 findings.append(Finding(f"{section}/{path}", problem, form.is_dangerous(""), _suggest([value])))
+            # Without either, Open vSwitch makes a NIC a trunk of all VLANs.
+            is_untagged = path == "AUTOMATIC_VLAN_ID" and value.upper() == "YES" and not new.get("VLAN_ID")
+            if is_untagged and new.get(path, "" if replaces else value).upper() != "YES":
+                findings.append(Finding(f"{section}/{path}", f"{path} must stay YES without a VLAN_ID", False))
         return findings
 
     def check_stored(self, section: str, template: Iterable[Element], is_completed: bool = True) -> list[Finding]:
@@ -189,9 +195,13 @@ class AllowList:
                 is_dangerous = form.is_dangerous(value)
                 is_dropped = form == DERIVED and not is_dangerous
                 yield (key, value), Finding(subject, f"{path} {rule}", is_dangerous, _suggest([value]), is_dropped)
-        if name in ("NIC", "NIC_ALIAS") and _has_unleased_address(values) and f"{section}/{name}/IP" not in self._extra:
-            problem = f"{name}/IP needs NETWORK or NETWORK_ID"
-            yield ("IP", values["IP"]), Finding(f"{section}/{name}/IP", problem, False, "word")
+            elif key and not value and form.is_reserved and not extra and name in (*_NICS, "NIC_DEFAULT"):
+                # The network drivers would take it for a setting, in place of the node's default.
+                yield (key, value), Finding(subject, f"{path} is empty", False, is_dropped=True)
+        # oned keeps such an address without a lease. The spoofing filters and the consoles take it for one.
+        for key in ("IP", "IP6") if name in _NICS and not _has_network(values) else ():
+            if values.get(key) and (subject := f"{section}/{name}/{key}") not in self._extra:
+                yield (key, values[key]), Finding(subject, f"{name}/{key} needs NETWORK or NETWORK_ID", False, "word")
 
 
 def tidy(section: str, template: Element, findings: Collection[Finding]) -> None:
@@ -199,23 +209,28 @@ def tidy(section: str, template: Element, findings: Collection[Finding]) -> None
     table, dropped = _SECTIONS[section], {finding.subject for finding in findings if finding.is_dropped}
     for attribute in template:
         for key in list(attribute):
-            if f"{section}/{attribute.tag}/{key.tag}" in dropped:
+            form = table.find(attribute.tag, key.tag)
+            if f"{section}/{attribute.tag}/{key.tag}" in dropped and (form == DERIVED or not trim(key.text)):
                 attribute.remove(key)
-            elif table.find(attribute.tag, key.tag) != forms.TEXT:
+            elif form != forms.TEXT:
                 key.text = trim(key.text)
         if attribute.text and table.find(attribute.tag) != forms.TEXT:
             attribute.text = trim(attribute.text)
 
 
 def _list_values(attribute: Element) -> list[tuple[str, str]]:
-    return [(key.tag, trim(key.text)) for key in attribute] if len(attribute) else [("", trim(attribute.text))]
+    values = {key.tag: trim(key.text) for key in attribute}
+    # oned makes the same device of a NIC that names nothing to connect to.
+    is_nic = attribute.tag in _NICS and (values or attribute.text is None)
+    is_unconnected = is_nic and not (_has_network(values) or values.get("BRIDGE"))
+    if is_unconnected and forms.NETWORK_MODE.admits(values.get("NETWORK_MODE", "")):
+        values["NETWORK_MODE"] = "dummy"
+    return list(values.items()) or [("", trim(attribute.text))]
 
 
-def _has_unleased_address(nic: Mapping[str, str]) -> bool:
-    """Return whether oned would keep a NIC's address without a lease. A web host connects to it for a console."""
+def _has_network(nic: Mapping[str, str]) -> bool:
     mode = nic.get("NETWORK_MODE", "").lower()
-    has_network = nic.get("NETWORK") or nic.get("NETWORK_ID", "").isdigit() or mode == "auto"
-    return bool(nic.get("IP")) and (mode == "dummy" or not has_network)
+    return mode == "auto" or (mode != "dummy" and bool(nic.get("NETWORK") or nic.get("NETWORK_ID", "").isdigit()))
 
 
 def _suggest(values: Collection[str]) -> str:

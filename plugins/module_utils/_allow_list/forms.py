@@ -68,7 +68,8 @@ TEXT = Form("text", ".*")
 SHARED_TEXT = Form("text that does not begin with > or ]>", f"(?!{_CLOSING}).*", _ALWAYS)
 NAME = Form(
     "a name without quotes or any of $ ; | & < > \\ ^",
-    r"""[^\x00-\x1f`$;|&<>'"\\^]{1,256}""",
+    # The context driver uses an image's name as a file's.
+    r"""(?!\.\.?\Z)[^\x00-\x1f`$;|&<>'"\\^]{1,256}""",
     rf"`|\$\(|\A{_CLOSING}",
 )
 BASE64 = Form("Base64", r"[A-Za-z0-9+/=\r\n]+")
@@ -81,6 +82,10 @@ DECIMAL = Form("a number", rf"{_NUMBER}(?:\.[0-9]{{0,20}})?|\.{_NUMBER}")
 LIMIT = Form("a number, -1 or -2", f"-[12](?:\\.0*)?|{DECIMAL.pattern}")
 YES_NO = choice("yes no true false on off 1 0")
 COUNT = Form("a whole number up to 256, or auto", "1?[0-9]{1,2}|2[0-4][0-9]|25[0-6]|(?i:auto)")
+# oned divides by the product of two, which must not overflow to 0.
+FACTOR = Form("a whole number up to 9999", "[0-9]{1,4}", _ALWAYS)
+# The driver puts these on virsh's command line, where a space would add arguments.
+PERCENTAGES = Form("one or two percentages, as in 20,10", "[0-9]{1,3}(?:, ?[0-9]{1,3})?", rf"{SYNTAX}|\s")
 TIME = Form("seconds, optionally after +", rf"-1|\+?{_NUMBER}")
 PORTS = Form("ports and ranges, as in 22,8000:8080", _list_of("[0-9]{1,5}(?::[0-9]{1,5})?", ","))
 # A node's own services, such as Ceph and migrations, use higher ports.
@@ -100,6 +105,9 @@ ADDRESS = Form("an IP or MAC address", _ADDRESS)
 ADDRESSES = Form("IP addresses with spaces or commas", _list_of(_ADDRESS, "[ ,]+"))
 PREFIX = Form("an address, a prefix or its length", f"{_ADDRESS}(?:/[0-9]{{1,3}})?|/?[0-9]{{1,3}}")
 ROUTES = Form("routes, as in 10.1.0.0/16 via 10.0.0.1", _list_of(f"{_ADDRESS}(?:/[0-9]{{1,3}})? +via +{_ADDRESS}"))
+
+# Without a network, a NIC is an interface of the node itself, which no filter covers.
+NETWORK_MODE = choice("auto network manual")._replace(description="auto if the NIC names no network, and never dummy")
 
 FIRMWARE = Form("BIOS, UEFI or a file below /usr/share", r"(?i:BIOS|UEFI)|/usr/share(?:/\w[\w.-]*){1,32}")
 SOURCE = Form(

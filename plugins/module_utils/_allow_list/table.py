@@ -26,6 +26,7 @@ from .forms import (
     DERIVED,
     DEVICE,
     EXPRESSION,
+    FACTOR,
     FILES,
     FIRMWARE,
     FIXED,
@@ -34,8 +35,10 @@ from .forms import (
     KERNEL_OPTIONS,
     LIMIT,
     NAME,
+    NETWORK_MODE,
     NUMBER,
     NUMBERS,
+    PERCENTAGES,
     PORTS,
     PREFIX,
     RESERVED,
@@ -170,7 +173,7 @@ _VM = {
         (NAME, "NETWORK NETWORK_UNAME"),
         (ID, "NETWORK_ID NETWORK_UID NIC_ID"),
         (WORD, "NAME PARENT MODEL PCI_TYPE RDP_*"),
-        (choice("auto dummy network manual"), "NETWORK_MODE"),
+        (NETWORK_MODE, "NETWORK_MODE"),
         (EXPRESSION, "SCHED_REQUIREMENTS SCHED_RANK"),
         (ADDRESS, "IP IP6"),
         (COUNT, "VIRTIO_QUEUES"),
@@ -199,7 +202,8 @@ _VM = {
         (YES_NO, "ACPI APIC PAE HYPERV LOCALTIME GUEST_AGENT RAS MIGRATE_COMPRESSED"),
         (COUNT, "VIRTIO_SCSI_QUEUES VIRTIO_BLK_QUEUES IOTHREADS"),
         (NUMBER, "PCIHOLE64"),
-        (WORDS, "GIC MIGRATE_AUTO_CONVERGE*"),
+        (WORD, "GIC"),
+        (PERCENTAGES, "MIGRATE_AUTO_CONVERGE*"),
     ),
     **_paths(
         "GRAPHICS",
@@ -216,7 +220,7 @@ _VM = {
     **_paths("TPM", (choice("tpm-tis tpm-crb"), "MODEL")),
     **_paths(
         "TOPOLOGY",
-        (NUMBER, "SOCKETS CORES THREADS"),
+        (FACTOR, "SOCKETS CORES THREADS"),
         (ID, "NODE_AFFINITY"),
         (choice("shared private"), "MEMORY_ACCESS"),
         (choice("NONE"), "PIN_POLICY"),
@@ -238,9 +242,10 @@ _VM = {
     **_SCHEDULE,
 }
 
+_VLANS = "VLAN_ID OUTER_VLAN_ID CVLANS VLAN_TAGGED_ID"
 # A network passes these to its NICs, on which they are restricted.
 _WIRING = (
-    (VLAN, "VLAN_ID OUTER_VLAN_ID CVLANS VLAN_TAGGED_ID"),
+    (VLAN, _VLANS),
     (FIXED, f"{_BANDWIDTH} MTU SPOOFCHK TRUST VXLAN_MC VXLAN_MODE VXLAN_TEP"),
     (FORBIDDEN, "BRIDGE BRIDGE_CONF BRIDGE_TYPE CONF FILTER FILTER_IP_SPOOFING FILTER_MAC_SPOOFING IP_LINK_CONF"),
     (FORBIDDEN, "OVS_BRIDGE_CONF PHYDEV QINQ_TYPE VN_MAD EXTERNAL EXTERNAL_IP AWS_ALLOCATION_ID VULTR_IP_ID"),
@@ -317,8 +322,10 @@ ATTRIBUTES: Mapping[str, Mapping[str, Form]] = {
         ),
     },
     "image": _IMAGE,
-    # Also network templates, address ranges, reservations and leases.
+    # Also address ranges, reservations and leases.
     "network": _NETWORK,
+    # oned applies a group's VLAN rules neither when it stores a template, nor to what a network takes from one.
+    "vntemplate": {**_NETWORK, **_paths("", (FIXED, _VLANS)), **_paths("AR", (FIXED, _VLANS))},
     "secgroup": {
         **_COMMON,
         **_paths(
@@ -380,7 +387,7 @@ ATTRIBUTES: Mapping[str, Mapping[str, Form]] = {
 
 _OWNED = "backupjob document image marketapp secgroup template vm vmgroup vn vntemplate vrouter"
 _READABLE = f"{_OWNED} cluster datastore group hook host market user vdc zone"
-_SECTIONS = {"template": "vm", "vrouter": "vm", "vn": "network", "vntemplate": "network"}
+_SECTIONS = {"template": "vm", "vrouter": "vm", "vn": "network"}
 
 
 def _template(index: int, section: str, forms: Mapping[int, Form] | None = None) -> Method:

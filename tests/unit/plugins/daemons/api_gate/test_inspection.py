@@ -75,7 +75,8 @@ class Oned(Upstream):
             own = [key for key in self.objects if key[0] == "secgroup" and f"<UID>{parameters[0]}<" in self.show(*key)]
             return Result(True, f"<POOL>{''.join(self.show(*key) for key in own)}</POOL>")
         if kind == "vnpool":
-            return Result(True, f"<POOL>{self.show('vn', parameters[1]).replace('OBJECT', 'VNET')}</POOL>")
+            shown = self.show("vn", parameters[1]) if ("vn", parameters[1]) in self.objects else ""
+            return Result(True, f"<POOL>{shown.replace('OBJECT', 'VNET')}</POOL>")
         key = (kind, user if parameters[0] == -1 else parameters[0])
         if key not in self.objects or (user and key in self.unreadable):
             return Result(False, "", calls.AUTHORIZATION if key in self.objects else calls.NOT_FOUND)

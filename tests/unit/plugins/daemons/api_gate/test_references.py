@@ -93,6 +93,71 @@ def test_attached_nic_is_not_automatic(oned, call):
     oned.call(*call, "NIC=[NETWORK=a]")
 
 
+@pytest.mark.parametrize("call", [("vrouter.allocate",), ("vrouter.attachnic", 8)])
+def test_routers_nic_is_no_dummy(oned, call):
+    oned.refuses("NETWORK_MODE=dummy", *call, f"NIC=[NETWORK_MODE=Dummy,NETWORK_ID={PRIVATE},FLOATING_IP=YES]")
+    oned.call(*call, f"NIC=[NETWORK_ID={SHARED},FLOATING_IP=YES]")
+
+
+@pytest.mark.parametrize(
+    "call",
+    [
+        ("vm.allocate", "NIC=[NETWORK_MODE=auto,{}]"),
+        ("vm.allocate", "NIC_DEFAULT=[{}]"),
+        ("template.instantiate", ADMINS, "", False, "NIC_DEFAULT=[{}]"),
+        ("template.update", ADMINS, "NIC_DEFAULT=[{}]", 1),
+        ("vn.update", 9, "{}", 1),
+        ("vn.update_ar", 9, "AR=[AR_ID=0,{}]"),
+        ("vntemplate.instantiate", 9, "a", "AR=[SIZE=1,{}]"),
+    ],
+)
+def test_user_names_only_open_security_groups(oned, call):
+    def naming(groups):
+        return [one.format(f'SECURITY_GROUPS="{groups}"') if isinstance(one, str) else one for one in call]
+
+    for kind, number in (("secgroup", SHARED), ("secgroup", PRIVATE), ("vn", 9), ("vntemplate", 9)):
+        oned.put(kind, number, owner=0)
+    oned.unreadable.add(("secgroup", PRIVATE))
+    oned.refuses(rf"USE SECGROUP \[{PRIVATE}\]", *naming(f"0, {SHARED},0{PRIVATE}"))
+    oned.refuses("may name 300", *naming(",".join(map(str, range(302)))))
+    oned.call(*naming(f"0,{SHARED}"))
+    oned.call(*naming(PRIVATE), user="oneadmin")
+
+
+def test_network_keeps_a_private_security_group(oned):
+    oned.put("secgroup", PRIVATE, owner=0)
+    oned.unreadable.add(("secgroup", PRIVATE))
+    oned.put("vn", 9, f"SECURITY_GROUPS={PRIVATE}")
+    oned.call("vn.update", 9, f"SECURITY_GROUPS={PRIVATE} A=1", 0)
+
+
+@pytest.mark.parametrize(
+    ("kind", "call"),
+    [
+        ("marketapp", lambda number: ("image.allocate", f"NAME=a FROM_APP={number}", 1)),
+        ("image", lambda number: ("marketapp.allocate", f"NAME=a ORIGIN_ID={number}", SHARED)),
+        ("market", lambda number: ("marketapp.allocate", f"NAME=a TYPE=VMTEMPLATE ORIGIN_ID={PRIVATE}", number)),
+    ],
+)
+def test_marketplace_copies_only_between_open_objects(oned, kind, call):
+    for number in (SHARED, PRIVATE):
+        oned.put(kind, number, owner=0)
+    oned.unreadable.add((kind, PRIVATE))
+    oned.refuses(rf"USE {kind.upper()} \[{PRIVATE}\]", *call(PRIVATE))
+    oned.call(*call(SHARED))
+    oned.call(*call(PRIVATE), user="oneadmin")
+
+
+def test_new_rule_names_only_an_open_network(oned):
+    oned.put("vn", SHARED, owner=0)
+    oned.put("vn", PRIVATE, owner=0)
+    oned.unreadable.add(("vn", PRIVATE))
+    oned.put("secgroup", 9, f"RULE=[NETWORK_ID={PRIVATE}]")
+    for number in (PRIVATE, MISSING):
+        oned.refuses(rf"USE NET \[{number}\]", "secgroup.allocate", f"RULE=[NETWORK_ID={number}]")
+    oned.call("secgroup.update", 9, f"RULE=[NETWORK_ID={PRIVATE}] RULE=[NETWORK_ID={SHARED}]", 0)
+
+
 def test_upload_is_open_to_its_user_and_to_administrators(oned):
     call = ("image.allocate", f'NAME=a PATH="{UPLOAD}.user-5"', 1)
     oned.refuses("another user's upload", *call, user="bob")

@@ -40,7 +40,7 @@ def test_operator_admits_what_the_refusal_proposes(tmp_path):
     oned = Oned(tmp_path, is_enforced=True, extra={"vm/NIC/MAC": "word", "one.vm.exec": "text"})
     oned.call("vm.allocate", MAC)
     oned.call("vm.exec", 9, "ls -l", "")
-    oned.refuses("NIC/MAC must be a word", "vm.allocate", 'NIC=[MAC="a b"]')
+    oned.refuses("NIC/MAC must be a word", "vm.allocate", 'NIC=[NETWORK=lan, MAC="a b"]')
 
 
 @pytest.mark.parametrize("call", [("vm.allocate", MAC), ("vm.future", 9), ("vm.action", "future", 9)])
@@ -60,6 +60,12 @@ def test_unlisted_call_is_recorded_or_refused_but_passes_for_an_administrator(re
         ("vm.attachnic", 9, "NIC=[NETWORK=lan, EXTERNAL_IP=192.0.2.1]"),
         ("vm.attachnic", 9, "<T><NIC><NETWORK>lan</NETWORK><ip>192.0.2.1</ip></NIC></T>"),
         ("vm.allocate", "<T><OS><xml:xml:UUID>a</xml:xml:UUID></OS></T>"),
+        ("vm.attachnic", 9, "<T><NIC><NETWORK>lan</NETWORK><vlan_id> </vlan_id></NIC></T>"),
+        ("vm.allocate", 'NIC=[NETWORK_MODE="a;marker"]'),
+        ("vm.allocate", 'FEATURES=[MIGRATE_AUTO_CONVERGE="20 marker"]'),
+        ("vm.allocate", "TOPOLOGY=[SOCKETS=1, CORES=65536]"),
+        ("vntemplate.allocate", "VLAN_ID=7"),
+        ("vntemplate.update", 9, "AR=[SIZE=1, VLAN_TAGGED_ID=7]", 1),
         ("vm.diskresize", 9, 0, "1`marker`"),
         ("vn.update", 9, "DNS=[BRIDGE=br0]", 1),
         ("vn.update", 9, "PSK=[BRIDGE=br0]", 1),
@@ -116,6 +122,52 @@ def test_vlan_cannot_be_removed(recording, arguments):
     recording.call("vn.update", 9, "VLAN_ID=7\nA=1", 0)
     recording.call("vn.update", 9, "B=1", 1)
     recording.refuses("VLAN_ID must keep its value", "vn.update", 9, *arguments)
+
+
+def test_network_template_keeps_its_vlan_but_an_instance_may_ask_for_another(enforcing):
+    enforcing.put("vntemplate", 9, "VLAN_ID=7")
+    enforcing.call("vntemplate.update", 9, "VLAN_ID=7\nA=1", 0)
+    enforcing.refuses("VLAN_ID is a restricted attribute", "vntemplate.update", 9, "VLAN_ID=8", 1)
+    enforcing.refuses("VLAN_ID must keep its value", "vntemplate.update", 9, "A=1", 0)
+    enforcing.call("vntemplate.instantiate", 9, "a", "VLAN_ID=8")
+
+
+@pytest.mark.parametrize("nic", ["NIC=[]", "NIC=[MODEL=virtio]", "NIC=[NETWORK=lan, NETWORK_MODE=DUMMY]"])
+def test_nic_needs_a_network_unless_it_is_stored_without_one(recording, enforcing, nic):
+    recording.call("vm.allocate", nic)
+    enforcing.put("template", 8, "NIC=[NETWORK=lan, MODEL=virtio]\nNIC=[BRIDGE=br0]")
+    for call in (("vm.allocate",), ("vm.attachnic", 9), ("template.instantiate", 8, "", False)):
+        enforcing.refuses("NIC/NETWORK_MODE must be auto if the NIC names no network, and never dummy", *call, nic)
+    enforcing.put("template", 9, nic)
+    enforcing.call("template.instantiate", 9, "", False, nic)
+    enforcing.call("template.instantiate", 8, "", False, "NIC=[BRIDGE=br0]\nNIC=[NETWORK_MODE=auto]")
+
+
+def test_operator_admits_dummy_nics_but_no_address_without_a_lease(tmp_path):
+    oned = Oned(tmp_path, is_enforced=True, extra={"vm/NIC/NETWORK_MODE": "word"})
+    oned.call("vm.allocate", "NIC=[MODEL=virtio]\nNIC=[NETWORK_MODE=dummy]")
+    oned.refuses("NIC/IP6 needs NETWORK", "vm.allocate", "NIC=[IP6=fd00::1]")
+
+
+def test_nic_loses_its_empty_wiring(enforcing):
+    enforcing.call("vm.allocate", 'NIC=[NETWORK=a, MTU="", VXLAN_MODE=" "]')
+    assert enforcing.forwarded[-1].string(1) == "<TEMPLATE><NIC><NETWORK>a</NETWORK></NIC></TEMPLATE>"
+    enforcing.put("template", 9, "NIC=[NETWORK=a, MTU=9000]")
+    enforcing.call("template.update", 9, 'NIC=[NETWORK=a, MTU=9000]\nNIC=[NETWORK=b, MTU=""]', 0)
+    assert [one.text for one in templates.read(enforcing.forwarded[-1].string(2)).iter("MTU")] == ["9000"]
+
+
+def test_automatic_vlan_is_given_up_only_for_another(enforcing):
+    enforcing.put("vntemplate", 9, "AUTOMATIC_VLAN_ID=YES")
+    for text in ("A=1", 'AUTOMATIC_VLAN_ID=yes\nVLAN_ID=" "', "AUTOMATIC_VLAN_ID=NO\nVLAN_ID=7"):
+        enforcing.call("vntemplate.instantiate", 9, "a", text)
+    enforcing.refuses("must stay YES", "vntemplate.instantiate", 9, "a", "AUTOMATIC_VLAN_ID=NO")
+    enforcing.refuses("must stay YES", "vntemplate.update", 9, "A=1", 0)
+
+
+def test_name_is_no_directory(enforcing):
+    enforcing.refuses("must be a name", "image.rename", 9, "..")
+    enforcing.call("image.rename", 9, "..a")
 
 
 def test_owner_cannot_exclude_a_vm_from_backups(enforcing):

@@ -80,7 +80,8 @@ def test_requirement_is_dangerous_only_if_a_variable_touches_a_delimiter(express
 def test_every_remedy_admits_its_value():
     template = parse("<CPU>a b</CPU><NIC><IP>192.0.2.1</IP><MTU>9000</MTU></NIC><RAW><DATA>&lt;a/></DATA></RAW>")
     extra = {finding.subject: finding.remedy for finding in AllowList().check_template("vm", template)}
-    assert extra == {"vm/CPU": "words", "vm/NIC/IP": "word", "vm/NIC/MTU": "number", "vm/RAW/DATA": "text"}
+    nic = {"vm/NIC/IP": "word", "vm/NIC/MTU": "number", "vm/NIC/NETWORK_MODE": "word"}
+    assert extra == {"vm/CPU": "words", **nic, "vm/RAW/DATA": "text"}
     assert not AllowList(read_extra(extra)).check_template("vm", template)
 
 

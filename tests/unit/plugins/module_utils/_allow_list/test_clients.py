@@ -3,7 +3,7 @@
 
 import re
 import shlex
-from xml.etree.ElementTree import Element, SubElement
+from xml.etree.ElementTree import Element, SubElement, fromstring
 
 import pytest
 import yaml
@@ -27,7 +27,7 @@ THROTTLING = " ".join(
 GUEST_NETWORK = """GATEWAY=10.0.0.1 GATEWAY6=fd00::1 METHOD=dhcp IP6_METHOD=auto NETWORK_ADDRESS=10.0.0.0
     NETWORK_MASK=255.255.255.0 GUEST_MTU=1450"""
 NIC = f"""NAME=NIC0 NETWORK='lan 2' NETWORK_ID=3 NETWORK_UID=0 NETWORK_UNAME=oneadmin NETWORK_MODE=auto
-    NETWORK_MODE=dummy MODEL=virtio VIRTIO_QUEUES=auto AUTO_VIRTIO_QUEUES=YES SSH=YES RDP=YES {RDP}
+    MODEL=virtio VIRTIO_QUEUES=auto AUTO_VIRTIO_QUEUES=YES SSH=YES RDP=YES {RDP}
     RDP_RESIZE_METHOD=display-update RDP_SERVER_LAYOUT=en-us-qwerty IP=10.0.0.7 IP6=fd00::7 {GUEST_NETWORK}
     SEARCH_DOMAIN='a.example b.example' SECURITY_GROUPS=0,100 SCHED_RANK=-USED_LEASES
     SCHED_REQUIREMENTS='TRAFFIC_TYPE = "public"'"""
@@ -160,7 +160,7 @@ def list_refused(samples):
         for name, _equals, value in (sample.partition("=") for sample in shlex.split(text)):
             attribute = Element(vector or name)
             (SubElement(attribute, name) if vector else attribute).text = value
-            if vector.startswith("NIC") and name == "IP":
+            if vector in ("NIC", "NIC_ALIAS") and name != "NETWORK":
                 SubElement(attribute, "NETWORK").text = "lan"
             refused |= {finding.subject for finding in AllowList().check_template(section, [attribute])}
     return refused
@@ -181,6 +181,21 @@ def disabled():
 
 def test_every_field_of_fireedge_is_admitted_or_disabled(disabled):
     assert {subject for subject in list_refused(FIREEDGE) if not PACKAGED.fullmatch(subject)} == disabled
+
+
+@pytest.mark.parametrize(
+    ("section", "attribute", "problem"),
+    [
+        ("image", "<TYPE>FILESYSTEM</TYPE>", "TYPE must be one of OS, CDROM, DATABLOCK,"),
+        ("image", "<FORMAT>vmdk</FORMAT>", "FORMAT must be one of raw, qcow2."),
+        ("image", "<DEV_PREFIX>fd</DEV_PREFIX>", "DEV_PREFIX must be one of hd, sd, vd, xvd."),
+        ("vm", "<NIC><NETWORK_MODE>dummy</NETWORK_MODE></NIC>", "never dummy."),
+        ("vntemplate", "<VLAN_ID>7</VLAN_ID>", "VLAN_ID is a restricted attribute."),
+    ],
+)
+def test_choice_that_no_view_can_hide_has_a_clear_refusal(section, attribute, problem):
+    [finding] = AllowList().check_template(section, [fromstring(attribute)])
+    assert problem in str(finding) and "The operator can admit it" in str(finding)
 
 
 def test_provider_is_refused_only_the_listed_arguments():
