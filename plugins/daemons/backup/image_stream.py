@@ -179,8 +179,8 @@ class RbdTarget:
 
     def write(self, section: Section, records: Records) -> None:
         """Write some of a section's records durably."""
-        # From `-`, rbd makes one write at a time, and from a path ten.
-        load = [*self._rbd, "import-diff", "--no-progress", "/dev/stdin", self._image]
+        # As diff_stream.IMPORT_DIFF, for few and parallel writes.
+        load = [*self._rbd, "import-diff", "--no-progress", "--sparse-size=64K", "/dev/stdin", self._image]
         with subprocess.Popen(load, stdin=subprocess.PIPE) as process:
             diff = _pipe(process.stdin)
             diff.write(BANNER + b"s" + section["size"].to_bytes(8, "little"))

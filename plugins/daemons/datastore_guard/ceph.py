@@ -16,7 +16,7 @@ from typing import IO, cast
 from xml.etree.ElementTree import Element
 
 from ...module_utils._ceph.rbd_command import rbd_command
-from ..lib.cloud.diff_stream import SEGMENT, encode
+from ..lib.cloud.diff_stream import IMPORT_DIFF, SEGMENT, encode
 from ..lib.disk_formats import SECTOR
 from . import staging
 from .staging import Result
@@ -43,7 +43,7 @@ def store(request: Element, image: str, path: Path) -> Result:
     *access, name = staging.name_rbd_image(request, image)
     pool, size = staging.read_setting(request, "EC_POOL_NAME"), -(-path.stat().st_size // SECTOR) * SECTOR
     create = rbd_command(access, "create", f"--size={size}B", *([f"--data-pool={pool}"] if pool else []), name)
-    write = rbd_command(access, "import-diff", "--no-progress", "-", name)
+    write = rbd_command(access, *IMPORT_DIFF, name)
     with tempfile.TemporaryFile() as log, path.open("rb") as file:
         status = subprocess.call(create, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
         if not status:

@@ -143,9 +143,9 @@ class Chain:
         return Command(arguments, title=TITLE)
 
 
-def split(extents: Iterable[Extent], limit: int) -> Iterator[list[Extent]]:
-    """Group extents into batches of `limit` bytes."""
-    batch, room = [], limit
+def split(extents: Iterable[Extent], sizes: Iterator[int]) -> Iterator[list[Extent]]:
+    """Group extents into batches. Each size in bytes is taken only when its batch is wanted."""
+    batch, room = [], next(sizes)
     for first, length, layer, offset in extents:
         done = 0
         while done < length:
@@ -154,6 +154,6 @@ def split(extents: Iterable[Extent], limit: int) -> Iterator[list[Extent]]:
             done, room = done + part, room - part
             if not room:
                 yield batch
-                batch, room = [], limit
+                batch, room = [], next(sizes)
     if batch:
         yield batch

@@ -33,6 +33,8 @@ from . import chain, nested_qcow2
 from .chain import Chain
 
 Result = TypeVar("Result")
+# Between two batches no data moves, so those that take less than QUICK_BATCH_S grow up to this factor.
+MAX_GROWTH, QUICK_BATCH_S = 4, 30.0
 
 
 class PermanentError(CloudError):
@@ -47,6 +49,15 @@ class SavedDisk:
     datastore: int
     files: Sequence[str]
     is_nested_qcow2: bool = False
+
+
+def _size_batches() -> Iterator[int]:
+    """Yield the size of each batch, which follows from how long the caller has taken for the last."""
+    size = BATCH
+    while True:
+        began = time.monotonic()
+        yield size
+        size = min(2 * size, MAX_GROWTH * BATCH) if time.monotonic() - began < QUICK_BATCH_S else max(size // 2, BATCH)
 
 
 class Copier:
@@ -91,7 +102,7 @@ class Copier:
     def _write(self, source: Chain, position: int, image: Image, writer: Command) -> Iterator[int]:
         """Copy a disk from a position on. Before each batch and at the end, yield the position for another attempt."""
         size = source.count_bytes(position)
-        for batch in chain.split(source.extents(position), BATCH):
+        for batch in chain.split(source.extents(position), _size_batches()):
             self._require_space(image, size)
             yield position
             self._report_progress()

@@ -31,6 +31,11 @@ RANGE = struct.Struct("<QQ")
 # Parallel reads hide the repository's latency. Together they must fit into restic's cache of 64 MiB.
 READERS, PIECE = 4, 4 * 2**20
 CLUSTER = 2**16
+# Linux's default limit for the size of a pipe.
+PIPE = 2**20
+# From `-`, rbd makes one write at a time, and from a path ten. It also divides each write at every block
+# of zeroes, by default of 4 KiB, which turns a file system's data into hundreds of requests for each object.
+IMPORT_DIFF = ("import-diff", "--no-progress", f"--sparse-size={CLUSTER}", "/dev/stdin")
 # Part of the format of backups (block_backup/layout.py). A segment is as large as an RBD object by default.
 SEGMENT, SEGMENTS_PER_DIRECTORY = 4 * 2**20, 256
 # A writer whose sender has lost power would otherwise keep the image locked.
@@ -125,6 +130,9 @@ def read_extents(files: Sequence[str], extents: Iterable[Sequence[int]]) -> Iter
 
 def encode(records: Iterable[tuple[int, bytes]], stream: IO[bytes]) -> None:
     """Write a stream."""
+    # With the default of 64 KiB, the two ends of a pipe wait for each other ten times as often.
+    with contextlib.suppress(OSError):
+        fcntl.fcntl(stream.fileno(), fcntl.F_SETPIPE_SZ, PIPE)
     stream.write(HEADER)
     for start, data in records:
         stream.writelines((WRITE, RANGE.pack(start, len(data)), data))

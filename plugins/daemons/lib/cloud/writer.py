@@ -21,7 +21,7 @@ from .zone import Zone
 
 # The stages of an image. COPYING is followed by the position and by the run that writes.
 COPYING, COPIED = "copying", "copied"
-# An interruption costs at most this much data.
+# The data that an interruption costs.
 BATCH = 512 * MIB
 # How often a step may fail without progress although the repository responds, and the pause after each failure.
 ATTEMPTS, PAUSE_S = 4, 5.0
@@ -43,8 +43,7 @@ def build_writer(image: Image, datastore: Element) -> Command:
     lock = f"{LOCKS}/nebula-restore-{image.id}"
     if is_in_ceph(datastore):
         # Without the cache, each write has been acknowledged by the OSDs when rbd ends.
-        # From `-`, rbd makes one write at a time, and from a path ten.
-        importer = rbd(datastore, "import-diff", "--no-progress", "--rbd-cache=false", "/dev/stdin", image.source)
+        importer = rbd(datastore, "--rbd-cache=false", *diff_stream.IMPORT_DIFF, image.source)
         arguments = ["rbd", lock, *importer.arguments]
     else:
         arguments = ["file", lock, "qcow2" if image.format == "qcow2" else "raw", image.source]

@@ -114,6 +114,7 @@ def cloud(tmp_path, saved, monkeypatch):
     monkeypatch.setattr(target, "TOOLS", {})
     for name, value in {
         "BATCH": 2 * MIB,
+        "QUICK_BATCH_S": 0,
         "PAUSE_S": 0,
         "MONITOR_S": 0,
         "transfer": count_batch,
@@ -174,6 +175,15 @@ def test_interrupted_restore_leaves_a_disabled_image_and_resumes(cloud):
     cloud.batches, cloud.before_batch = 0, lambda: None
     cloud.restore()
     assert (cloud.batches, cloud.only_image().id) == (1, 50)
+    assert_restored(cloud.only_image())
+
+
+def test_quick_batches_grow_up_to_a_limit(cloud, monkeypatch):
+    monkeypatch.setattr(disks, "BATCH", MIB // 4)
+    monkeypatch.setattr(disks, "QUICK_BATCH_S", 600)
+    cloud.restore()
+    # The 5 MiB go as a quarter, a half, and then whole MiB.
+    assert cloud.batches == 7
     assert_restored(cloud.only_image())
 
 

@@ -1,6 +1,9 @@
 """The stream between a restore's reader and writer carries exactly the extents' data."""
 
+import fcntl
 import io
+import itertools
+import os
 import random
 
 import pytest
@@ -14,6 +17,13 @@ def encode(records):
     return stream.getvalue()
 
 
+def test_stream_enlarges_its_pipe():
+    reading, writing = os.pipe()
+    with os.fdopen(reading, "rb") as source, os.fdopen(writing, "wb") as sink:
+        diff_stream.encode([], sink)
+        assert fcntl.fcntl(source, fcntl.F_GETPIPE_SZ) == 2**20
+
+
 @pytest.mark.parametrize("seed", range(20))
 def test_random_extents_survive_batching_and_the_stream(tmp_path, monkeypatch, seed):
     generator = random.Random(seed)
@@ -25,7 +35,7 @@ def test_random_extents_survive_batching_and_the_stream(tmp_path, monkeypatch, s
     for start, length, _layer, offset in extents:
         expected[start : start + length] = data[offset : offset + length]
     limit = generator.randint(40, 200)
-    for batch in split(extents, limit):
+    for batch in split(extents, itertools.repeat(limit)):
         assert sum(extent.length for extent in batch) <= limit
         stream = encode(diff_stream.read_extents([tmp_path / "file"], batch))
         for start, piece in diff_stream.decode(io.BytesIO(stream)):
