@@ -123,14 +123,25 @@ def _find_postponed(
     load, found = read_load(), []
     for cluster in {node.cluster for node in nodes if node.name in growing}:
         before, after = ([reserve(node, side) for node in nodes if node.cluster == cluster] for side in (0, 1))
-        largest = [max(node.memory for node in side) for side in (before, after)]
+        # Each waiting VM on its own, and all of them together, as after an undeployment of the whole cloud.
+        starts = [*([memory] for memory in load.waiting), load.waiting]
         if (
             any(node.memory < 0 and node.name in growing for node in after)
-            or any(largest[1] < memory <= largest[0] for memory in load.waiting)
+            or any(_fit(vms, before) and not _fit(vms, after) for vms in starts)
             or not _find_stranded(after, load) <= _find_stranded(before, load)
         ):
             found += [node.name for node in after if node.name in growing]
     return found
+
+
+def _fit(vms: Sequence[int], nodes: Sequence[Node]) -> bool:
+    """Return whether VMs of these sizes all find memory, when each goes to the emptiest node."""
+    free = [node.memory for node in nodes]
+    for memory in sorted(vms, reverse=True):
+        if memory > max(free):
+            return False
+        free[free.index(max(free))] -= memory
+    return True
 
 
 def _find_stranded(nodes: Sequence[Node], load: Load) -> set[int]:

@@ -97,6 +97,7 @@ def test_earlier_cloud_with_spare_memory_gets_the_whole_reserve():
         pytest.param([(node, 8, 18) for node in (1, 2, 3)], [], id="failover"),
         pytest.param([(1, 8, 27)], [], id="return after maintenance"),
         pytest.param([], [220 * GIB], id="undeployed VM"),
+        pytest.param([], [8 * GIB] * 81, id="undeployed cloud"),
     ],
 )
 def test_larger_reserve_waits_while_vms_need_the_memory(vms, waiting):
@@ -110,6 +111,13 @@ def test_larger_reserve_waits_while_vms_need_the_memory(vms, waiting):
     site.guests, site.waiting = {}, []
     site.configure(AUTO)
     assert site.reserves_mb == [WHOLE] * 3
+
+
+@pytest.mark.parametrize("count", [75, 200])
+def test_undeployed_vms_that_fit_either_way_or_never_postpone_nothing(count):
+    site = create_earlier_site()
+    site.waiting = [8 * GIB] * count
+    assert not site.configure(AUTO).warnings
 
 
 def test_reserve_is_not_given_up_when_the_cloud_fills():
