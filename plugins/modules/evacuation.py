@@ -111,7 +111,7 @@ was_enabled:
   type: bool
   version_added: 0.7.0
 conflicts:
-  description: The rules of VM groups that the migrated VMs break on their targets.
+  description: The rules of VM groups that the migrated VMs break on their targets, and the targets that they overfill.
   returned: success
   type: list
   elements: str
@@ -323,12 +323,16 @@ class EvacuationTask:
         return parse_guests(self.client.call("one.vmpool.infoextended", ALL_OWNERS, ALL, ALL, ALL), stopped=True)
 
     def plan(self, host: Host) -> Tuple[Plan, List[str]]:
-        """Plan the migrations from the zone's current state, and list the group rules that they break."""
+        """Plan the migrations from the zone's current state, and list the rules and limits that they break."""
         nodes, guests, groups = self.read(host)
         found = evacuate(self.name, nodes, guests, groups)
         moving = {guest.id for guest, _target in found.moves}
         conflicts = find_conflicts(*after(nodes, guests, found), groups)
-        return found, [one.message for one in conflicts if any(guest.id in moving for guest in one.guests)]
+        cramped = sorted({target.name for guest, target in found.moves if guest in found.cramped})
+        return found, [
+            *(one.message for one in conflicts if any(guest.id in moving for guest in one.guests)),
+            *(f"{name} runs out of memory if its guests use all of theirs (docs/sizing.md)" for name in cramped),
+        ]
 
     def departures(self, host: Host) -> Dict[int, Departure]:
         """Read the record of the VMs that are to return to the node."""

@@ -389,7 +389,7 @@ def evacuate(name: str, nodes: Sequence[Node], guests: Iterable[Guest], groups: 
     residents = [one for one in guests if one.node != node.id]
     movable = [one for one in own if one not in blocked]
     found = place(node, nodes, movable, residents=residents, groups=groups, live=True)
-    return Plan(found.moves, {**found.stays, **blocked}, {**found.causes, **dict.fromkeys(blocked, BOUND)})
+    return replace(found, stays={**found.stays, **blocked}, causes={**found.causes, **dict.fromkeys(blocked, BOUND)})
 
 
 def plan_repair(

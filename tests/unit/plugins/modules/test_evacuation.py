@@ -65,7 +65,8 @@ class Cloud(Pools):
     return_list: str = ""
 
     def _hostpool_info(self) -> str:
-        share = "<HOST_SHARE><MAX_MEM>9999999</MAX_MEM><MAX_CPU>800</MAX_CPU></HOST_SHARE><CLUSTER_ID>0</CLUSTER_ID>"
+        memory = "<TOTAL_MEM>16777216</TOTAL_MEM><MAX_MEM>9999999</MAX_MEM>"
+        share = f"<HOST_SHARE>{memory}<MAX_CPU>800</MAX_CPU></HOST_SHARE><CLUSTER_ID>0</CLUSTER_ID>"
         return_list = f"<TEMPLATE><NEBULA_HA_RETURN>{self.return_list}</NEBULA_HA_RETURN>"
         return super()._hostpool_info().replace("</HOST>", f"{share}</HOST>").replace("<TEMPLATE>", return_list, 1)
 
@@ -184,6 +185,15 @@ def test_evacuation_violates_anti_affinity_unless_the_vm_group_is_strict(run: Ru
             == run_module(run, cloud, auth)["conflicts"]
             == expected
         )
+
+
+@pytest.mark.parametrize(("services_mb", "warns"), [(1024, False), (8000, True)])
+def test_target_without_memory_for_qemu_is_reported(run: Run, auth: str, services_mb: int, warns: bool) -> None:
+    with Cloud(guests=[Guest(number, [(RUNNING, 1)]) for number in range(8)]) as cloud:
+        cloud.nodes[1].template["NEBULA_HA_HOST_MB"] = str(services_mb)
+        found = run_module(run, cloud, auth, check=True)
+    expected = ["kvm2 runs out of memory if its guests use all of theirs (docs/sizing.md)"] * warns
+    assert (len(found["moved"]), found["conflicts"]) == (8, expected)
 
 
 def test_migration_started_by_an_interrupted_run_is_awaited(run: Run, auth: str) -> None:
