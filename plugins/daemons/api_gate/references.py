@@ -7,6 +7,7 @@ oned 7.4.0 authorizes a disk's image by its name, but then takes the one with it
 It authorizes no network for a NIC in the mode auto or a router's in the mode dummy, but takes the one that they name.
 It copies a security group's rules into a VM, but authorizes only the groups of ordinary NICs and their networks.
 It copies any network's ranges into a rule, any marketplace app into an image, and any image into any marketplace.
+It runs scheduled actions and backup jobs as oneadmin, with any datastore.
 """
 
 from __future__ import annotations
@@ -15,6 +16,7 @@ import re
 from collections.abc import Callable, Iterable
 from xml.etree.ElementTree import Element
 
+from ...module_utils._allow_list.checker import trim
 from . import copies, sizes, templates
 from .accounts import ADMIN_GROUP
 from .calls import AUTHORIZATION, Call, Refusal
@@ -26,7 +28,7 @@ Reference = tuple[str, int]
 
 # Each costs a call to oned.
 MAX_REFERENCES = 300
-_CREATES_DISKS = ("one.vm.allocate", "one.vm.attach")
+_ADDS_TO_VMS = ("one.vm.allocate", "one.vm.attach", "one.vm.schedadd")
 _ATTACHES_NICS = ("one.vm.attachnic", "one.vrouter.attachnic")
 _LEASES_FOR_ROUTERS = ("one.vrouter.allocate", "one.vrouter.attachnic")
 _INSTANTIATES = ("one.template.instantiate", "one.vrouter.instantiate")
@@ -43,7 +45,7 @@ async def check(call: Call, write: Write, lookups: Lookups) -> None:
         await _require(_name("marketapp", templates.read_number(write.template, "FROM_APP")), lookups)
     elif call.method == "one.marketapp.allocate":
         await _require(_name("market", call.number(2)) | _list_origin(write.template), lookups)
-    elif call.method in _CREATES_DISKS:
+    elif call.method in _ADDS_TO_VMS:
         await _require(_list_named(write.template), lookups)
     elif call.method in _INSTANTIATES:
         await _check_instance(call, write, lookups)
@@ -51,6 +53,10 @@ async def check(call: Call, write: Write, lookups: Lookups) -> None:
         await _check_template(write, lookups)
     elif write.kind in ("vn", "vntemplate"):
         await _check_added(write, lambda parent: _list_groups([parent]), lookups)
+    elif call.method == "one.vm.schedupdate":
+        await _check_action(call, write, lookups)
+    elif write.kind == "backupjob":
+        await _check_added(write, _list_job_datastore, lookups)
     elif write.kind == "secgroup":
         await _check_added(write, _list_rule_networks, lookups)
 
@@ -102,6 +108,17 @@ async def _check_template(write: Write, lookups: Lookups) -> None:
         await _refuse(await _list_closed(added, lookups, with_missing=True), lookups)
 
 
+async def _check_action(call: Call, write: Write, lookups: Lookups) -> None:
+    """Check a scheduled action as an update leaves it. oned keeps what is omitted, and ignores an empty ACTION."""
+    vm = (await lookups.read_object("vm", write.target or 0)).document
+    actions = vm.iterfind("TEMPLATE/SCHED_ACTION")
+    stored = next((one for one in actions if templates.read_number(one, "ID") == call.number(2)), Element(""))
+    for action in templates.select(write.template, "SCHED_ACTION"):
+        result = Element(action.tag)
+        result.extend([*(key for key in action if trim(key.text)), *stored])
+        await _require(_list_backup_datastore(result) - _list_backup_datastore(stored), lookups)
+
+
 async def _check_added(write: Write, list_named: Callable[[Element], set[Reference]], lookups: Lookups) -> None:
     """Check what a call adds to an object's references. They last, so a missing object's ID is closed too."""
     named = list_named(write.template)
@@ -121,7 +138,17 @@ def _list_named(template: Element) -> set[Reference]:
     numbers = (templates.read_number(disk, "IMAGE_ID") for disk in templates.select(template, "DISK"))
     automatic = (nic for nic in templates.select(template, "NIC") if _read_mode(nic) == "auto")
     groups = _list_groups([*automatic, *templates.select(template, "NIC_DEFAULT")])
-    return groups.union(*(_name("image", number) for number in numbers))
+    datastores = map(_list_backup_datastore, templates.select(template, "SCHED_ACTION"))
+    return groups.union(*(_name("image", number) for number in numbers), *datastores)
+
+
+def _list_backup_datastore(action: Element) -> set[Reference]:
+    is_backup = trim(action.findtext("ACTION")).lower() == "backup"
+    return _name("datastore", templates.read_number(action, "ARGS")) if is_backup else set()
+
+
+def _list_job_datastore(job: Element) -> set[Reference]:
+    return _name("datastore", templates.read_number(next(job.iter("TEMPLATE"), job), "DATASTORE_ID"))
 
 
 def _list_rule_networks(group: Element) -> set[Reference]:

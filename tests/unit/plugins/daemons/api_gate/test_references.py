@@ -158,6 +158,34 @@ def test_new_rule_names_only_an_open_network(oned):
     oned.call("secgroup.update", 9, f"RULE=[NETWORK_ID={PRIVATE}] RULE=[NETWORK_ID={SHARED}]", 0)
 
 
+def test_scheduled_backup_goes_only_to_an_open_datastore(oned):
+    oned.put("datastore", SHARED, owner=0)
+    oned.put("datastore", PRIVATE, owner=0)
+    oned.unreadable.add(("datastore", PRIVATE))
+    oned.put("vm", 7, f"SCHED_ACTION=[ID=0,ACTION=backup,ARGS={SHARED}] SCHED_ACTION=[ID=1,ACTION=hold,ARGS={PRIVATE}]")
+    refused = rf"USE DATASTORE \[{PRIVATE}\]"
+    for call in (("vm.allocate",), ("vm.schedadd", 7), ("template.instantiate", ADMINS, "", False)):
+        oned.refuses(refused, *call, f'SCHED_ACTION=[ACTION=backup,ARGS="{PRIVATE},0"]')
+        oned.call(*call, f"SCHED_ACTION=[ACTION=backup,ARGS={SHARED}]")
+        oned.call(*call, f"SCHED_ACTION=[ACTION=snapshot-revert,ARGS={PRIVATE}]")
+    oned.refuses(refused, "vm.schedupdate", 7, 0, f'SCHED_ACTION=[ACTION="",ARGS={PRIVATE}]')
+    oned.refuses(refused, "vm.schedupdate", 7, 1, "SCHED_ACTION=[ACTION=backup]")
+    oned.call("vm.schedupdate", 7, 1, "SCHED_ACTION=[TIME=5]")
+
+
+def test_backup_job_takes_only_an_open_datastore(oned, monkeypatch):
+    async def read(method, *arguments):
+        return "<VM_POOL/>" if method == "one.vmpool.info" else await Oned.read(oned, method, *arguments)
+
+    monkeypatch.setattr(oned, "read", read)
+    oned.put("datastore", SHARED, owner=0)
+    oned.put("datastore", PRIVATE, owner=0)
+    oned.unreadable.add(("datastore", PRIVATE))
+    oned.put("backupjob", 9)
+    oned.refuses("USE DATASTORE", "backupjob.update", 9, f"DATASTORE_ID={PRIVATE}", 1)
+    oned.call("backupjob.update", 9, f"DATASTORE_ID={SHARED}", 1)
+
+
 def test_upload_is_open_to_its_user_and_to_administrators(oned):
     call = ("image.allocate", f'NAME=a PATH="{UPLOAD}.user-5"', 1)
     oned.refuses("another user's upload", *call, user="bob")
