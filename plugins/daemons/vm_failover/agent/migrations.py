@@ -25,6 +25,8 @@ from . import domains
 from .disks import VIRSH
 
 INTERVAL_S = 2.0
+# libvirtd keeps a worker for an abandoned call to a hung QEMU. Later calls wait 30 s for that one, and then fail.
+TIMEOUT_S = 40.0
 # A job before its switchover, as libvirt 9.0 and 11.3 record it. In the later phases the target may run the guest.
 _OUTGOING = re.compile(rb"<job [^>]*async='migration out' phase='(?:begin|perform)\d'")
 
@@ -84,6 +86,8 @@ class Supervisor:
 
 def _ask(command: str, vm: int, *arguments: int) -> str | None:
     """Return the output of a virsh command, or None if it fails, as it does once the VM has left."""
-    # No timeout: libvirtd would keep a worker for each call that is abandoned.
-    done = run(*VIRSH, command, f"one-{vm}", *map(str, arguments), timeout=None, accepted=ANY_STATUS)
+    try:
+        done = run(*VIRSH, command, f"one-{vm}", *map(str, arguments), timeout=TIMEOUT_S, accepted=ANY_STATUS)
+    except TimeoutError:
+        return None
     return None if done.returncode else done.stdout.strip()

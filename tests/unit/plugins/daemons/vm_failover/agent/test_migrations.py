@@ -109,6 +109,20 @@ def test_other_jobs_and_a_switchover_are_left_alone(node, job):
     assert node.commands == []
 
 
+def test_hung_qemu_does_not_keep_another_migration_from_its_end(node, monkeypatch):
+    def virsh(*words, timeout, **options):
+        if "one-7" in words:
+            return node.virsh(*words, **options)
+        assert timeout, "waits forever"
+        raise TimeoutError
+
+    for vm in (6, 8):
+        (node.directory / f"one-{vm}.xml").write_text(STATUS.format("migration out", "perform3"))
+    monkeypatch.setattr(migrations, "run", virsh)
+    node.run(320, mib_per_s=0)
+    assert len(node.reasons) == 1
+
+
 def test_stopped_libvirt_is_not_started(node, monkeypatch):
     monkeypatch.setattr(domains, "LIBVIRT_PID", node.directory / "missing")
     node.run(10)
