@@ -151,7 +151,8 @@ _VM = {
         "DISK",
         (NAME, "IMAGE IMAGE_UNAME DATASTORE NAME"),
         (NUMBER, "IMAGE_ID IMAGE_UID DISK_ID DATASTORE_ID IMAGE_STATE SIZE IOTHREAD IOTHREADS"),
-        (choice("fs swap CDROM FILE OS DATABLOCK"), "TYPE"),
+        # FireEdge sends the number of an image's type, which oned replaces.
+        (choice("fs swap CDROM FILE OS DATABLOCK 0 1 2 7"), "TYPE"),
         (_FORMAT, "FORMAT DRIVER"),
         (_FILE_SYSTEM, "FS"),
         (_BUS, "DEV_PREFIX"),
