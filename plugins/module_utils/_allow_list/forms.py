@@ -86,7 +86,7 @@ COUNT = Form("a whole number up to 256, or auto", "1?[0-9]{1,2}|2[0-4][0-9]|25[0
 FACTOR = Form("a whole number up to 9999", "[0-9]{1,4}", _ALWAYS)
 # The driver puts these on virsh's command line, where a space would add arguments.
 PERCENTAGES = Form("one or two percentages, as in 20,10", "[0-9]{1,3}(?:, ?[0-9]{1,3})?", rf"{SYNTAX}|\s")
-TIME = Form("seconds, optionally after +", rf"-1|\+?{_NUMBER}")
+TIME = Form("seconds, optionally after + or -", f"[-+]?{_NUMBER}")
 PORTS = Form("ports and ranges, as in 22,8000:8080", _list_of("[0-9]{1,5}(?::[0-9]{1,5})?", ","))
 # A node's own services, such as Ceph and migrations, use higher ports.
 CONSOLE_PORT = Form("a port from 5900 to 6699", "(?:59|6[0-6])[0-9]{2}")

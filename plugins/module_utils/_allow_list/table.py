@@ -230,7 +230,7 @@ _VM = {
     **_paths("MEMORY_ENCRYPTION", (choice("SEV SEV-ES SEV-SNP"), "TYPE")),
     **_paths("RAW", (WORD, "TYPE"), (YES_NO, "VALIDATE")),
     **_paths("VMGROUP", (NUMBER, "VMGROUP_ID VMGROUP_UID"), (NAME, "VMGROUP_NAME VMGROUP_UNAME ROLE")),
-    **_paths("BACKUP_CONFIG", *_BACKUP),
+    **_paths("BACKUP_CONFIG", *_BACKUP, (NUMBERS, "DISK_IDS")),
     **_paths(
         "CONTEXT",
         (TEXT, "*"),
