@@ -1,12 +1,17 @@
 # SPDX-License-Identifier: Apache-2.0
 """The agent brings every live migration to an end."""
 
+import socket
+import sys
+from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
 
 from plugins.daemons.lib.process import Done
-from plugins.daemons.vm_failover.agent import domains, migrations
+from plugins.daemons.vm_failover.agent import domains, migrations, service
+from plugins.daemons.vm_failover.config import Config
+from plugins.daemons.vm_failover.decide.state import Policy
 from plugins.module_utils._migration.aborts import parse_aborts
 
 STATUS = "<domstatus state='running'>\n  <job type='none' async='{}' phase='{}' flags='0x2001'>\n</domstatus>"
@@ -76,6 +81,20 @@ def test_pause_grows_and_the_migration_is_aborted_after_five_minutes_at_full_thr
     node.run(60, 99)
     assert node.commands.count("domjobabort") == 1
     assert node.reasons[0].startswith("has slowed the guest by 99 % for 300 s (")
+
+
+def test_agent_supervises_with_the_configured_limits(node, monkeypatch):
+    loops = []
+    monkeypatch.setattr(socket, "create_server", lambda *_address, **_options: None)
+    monkeypatch.setattr(service, "repeat", lambda work, *_arguments, **_options: loops.append(work))
+    monkeypatch.setattr(service.Meter, "start", lambda _self: None)
+    monkeypatch.setattr(service.Agent, "_tick", lambda _self: sys.exit())
+    config = Config("", Path(), {"n": ""}, {}, (), "", Policy(), name="n", migration_pause_ms=700, migration_stall_s=50)
+    with pytest.raises(SystemExit):
+        service.Agent(config, node.directory).run(None)
+    (node.supervisor,) = (work.__self__ for work in loops if work.__qualname__ == "Supervisor.update")
+    node.run(70, 99)
+    assert (node.pause, len(node.reasons)) == (700, 1)
 
 
 def test_longer_pause_of_an_operator_stays(node):
