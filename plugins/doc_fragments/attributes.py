@@ -47,7 +47,7 @@ attributes:
     support: full
 """
 
-    # For modules that only converge to a declared state.
+    # For modules that converge to a declared state. A module lists the attributes in which it differs.
     DECLARED = r"""
 options: {}
 attributes:

@@ -18,17 +18,12 @@ description:
   - No model is set on a cluster that has hosts which are not in O(nodes).
 extends_documentation_fragment:
   - nebula.ha.connection
-  - nebula.ha.attributes
+  - nebula.ha.attributes.declared
   - nebula.ha.internal
 attributes:
   check_mode:
-    support: full
     details:
       - Nodes whose models are unknown are not reported, because libvirt may not be installed yet.
-  diff_mode:
-    support: full
-  idempotent:
-    support: full
 options:
   nodes:
     description: The nodes, whether registered or not.

@@ -16,17 +16,8 @@ description:
   - Lists the models that C(virsh domcapabilities) reports as usable and that pass libvirt's check at a VM's start.
   - Does not fail if libvirt is missing or does not respond, but returns RV(cpu.error).
 extends_documentation_fragment:
-  - nebula.ha.attributes
+  - nebula.ha.attributes.read_only
   - nebula.ha.internal
-attributes:
-  check_mode:
-    support: full
-  diff_mode:
-    support: N/A
-    details:
-      - The module changes nothing.
-  idempotent:
-    support: full
 options:
   virt_type:
     description: The type of the VMs. V(auto) is V(kvm) if the node has C(/dev/kvm), and V(qemu) otherwise.

@@ -24,12 +24,11 @@ description:
   - The last record applied locally must be in the peer's Raft log, unless that log starts later. This prevents the copy
     from undoing an acknowledged write. O(force) disables the check.
 extends_documentation_fragment:
-  - nebula.ha.attributes
+  - nebula.ha.attributes.declared
   - nebula.ha.peer
   - nebula.ha.internal
 attributes:
   check_mode:
-    support: full
     details:
       - The peer is not contacted.
   diff_mode:

@@ -20,15 +20,11 @@ description:
   - Fails if MariaDB already holds a zone while oned.conf names SQLite.
 extends_documentation_fragment:
   - nebula.ha.database
-  - nebula.ha.attributes
+  - nebula.ha.attributes.declared
   - nebula.ha.internal
 attributes:
-  check_mode:
-    support: full
   diff_mode:
     support: none
-  idempotent:
-    support: full
 options:
   config:
     description: Path of oned.conf.

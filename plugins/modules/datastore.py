@@ -18,16 +18,11 @@ description:
   - If a call gets no response, the module checks for its effect instead of repeating it.
 extends_documentation_fragment:
   - nebula.ha.connection
-  - nebula.ha.attributes
+  - nebula.ha.attributes.declared
 attributes:
   check_mode:
-    support: full
     details:
       - If oned does not respond yet, all attributes are reported as changed.
-  diff_mode:
-    support: full
-  idempotent:
-    support: full
 options:
   id:
     description:

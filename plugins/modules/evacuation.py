@@ -27,16 +27,13 @@ description:
 extends_documentation_fragment:
   - nebula.ha.connection
   - nebula.ha.long_wait
-  - nebula.ha.attributes
+  - nebula.ha.attributes.declared
 attributes:
   check_mode:
-    support: full
     details:
       - Reports the target of each VM and the VMs that cannot be migrated, without failing.
   diff_mode:
     support: none
-  idempotent:
-    support: full
 options:
   name:
     description: Name of the node in the zone.

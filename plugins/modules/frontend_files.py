@@ -18,17 +18,13 @@ description:
   - oned.conf is written last, so a front-end with the packaged one has not received all files yet.
   - Set C(no_log) on the task that reads, because the result contains secrets.
 extends_documentation_fragment:
-  - nebula.ha.attributes
+  - nebula.ha.attributes.declared
   - nebula.ha.internal
 attributes:
-  check_mode:
-    support: full
   diff_mode:
     support: partial
     details:
       - Shows the names of the files, never their contents.
-  idempotent:
-    support: full
 options:
   archive:
     description: The RV(archive) of another front-end. If omitted, the local files are read.

@@ -16,15 +16,11 @@ description:
   - Tests the pair with C(haproxy -c) in a temporary directory. If the test fails, the installed files stay as they are.
   - Does not reload HAProxy.
 extends_documentation_fragment:
-  - nebula.ha.attributes
+  - nebula.ha.attributes.declared
   - nebula.ha.internal
 attributes:
-  check_mode:
-    support: full
   diff_mode:
     support: none
-  idempotent:
-    support: full
 options:
   path:
     description: Where the certificate is installed. The key gets the same name with C(.key) appended.

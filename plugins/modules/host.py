@@ -20,16 +20,11 @@ description:
   - If a call gets no response, the module checks for its effect instead of repeating it.
 extends_documentation_fragment:
   - nebula.ha.connection
-  - nebula.ha.attributes
+  - nebula.ha.attributes.declared
 attributes:
   check_mode:
-    support: full
     details:
       - Does not wait. If oned does not respond yet, the host is reported as added.
-  diff_mode:
-    support: full
-  idempotent:
-    support: full
 options:
   name:
     description:

@@ -19,15 +19,8 @@ description:
   - Run it on a front-end before the nodes are registered, and register only those without an entry in RV(errors).
 extends_documentation_fragment:
   - nebula.ha.connection
-  - nebula.ha.attributes
+  - nebula.ha.attributes.declared
   - nebula.ha.internal
-attributes:
-  check_mode:
-    support: full
-  diff_mode:
-    support: full
-  idempotent:
-    support: full
 options:
   nodes:
     description: The nodes, whether registered or not.

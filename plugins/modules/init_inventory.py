@@ -17,11 +17,9 @@ description:
   - Fails with a list of all problems if no layout fits, or if preflight would refuse the inventory.
   - Runs on the controller and requires C(netaddr).
 extends_documentation_fragment:
-  - nebula.ha.attributes
+  - nebula.ha.attributes.declared
   - nebula.ha.internal
 attributes:
-  check_mode:
-    support: full
   diff_mode:
     support: none
   idempotent:

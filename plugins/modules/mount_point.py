@@ -18,15 +18,11 @@ description:
   - Works in a private mount namespace, so it never changes the storage, even if that gets mounted meanwhile.
   - With O(storage), it also reports whether the mounted storage needs any work, which saves a role several tasks.
 extends_documentation_fragment:
-  - nebula.ha.attributes
+  - nebula.ha.attributes.declared
   - nebula.ha.internal
 attributes:
-  check_mode:
-    support: full
   diff_mode:
     support: none
-  idempotent:
-    support: full
 options:
   path:
     description: The mount point.

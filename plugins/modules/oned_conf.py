@@ -21,16 +21,11 @@ description:
     logs.
   - The file's owner, group and mode are preserved. Changes take effect when oned restarts.
 extends_documentation_fragment:
-  - nebula.ha.attributes
+  - nebula.ha.attributes.declared
 attributes:
   check_mode:
-    support: full
     details:
       - A missing file is treated as empty, with a warning, so that a first deployment can be predicted.
-  diff_mode:
-    support: full
-  idempotent:
-    support: full
 options:
   path:
     description:

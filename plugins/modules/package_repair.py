@@ -23,15 +23,11 @@ description:
     C(maintain) reboots the host with its next update.
   - Honors dpkg's environment variable E(DPKG_ROOT).
 extends_documentation_fragment:
-  - nebula.ha.attributes
+  - nebula.ha.attributes.declared
   - nebula.ha.internal
 attributes:
-  check_mode:
-    support: full
   diff_mode:
     support: none
-  idempotent:
-    support: full
 options:
   timeout:
     description: Seconds to wait for an installation that is still running.

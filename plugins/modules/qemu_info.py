@@ -15,17 +15,8 @@ version_added: 0.9.0
 author:
   - Nebula HA contributors (@nebula-ha)
 extends_documentation_fragment:
-  - nebula.ha.attributes
+  - nebula.ha.attributes.read_only
   - nebula.ha.internal
-attributes:
-  check_mode:
-    support: full
-  diff_mode:
-    support: N/A
-    details:
-      - The module changes nothing.
-  idempotent:
-    support: full
 options: {}
 """
 

@@ -18,16 +18,11 @@ description:
   - VMs move only if oned runs the guarded optimizer, which the role C(nebula.ha.frontend) installs.
 extends_documentation_fragment:
   - nebula.ha.connection
-  - nebula.ha.attributes
+  - nebula.ha.attributes.declared
 attributes:
   check_mode:
-    support: full
     details:
       - Hosts that are not registered yet are ignored.
-  diff_mode:
-    support: full
-  idempotent:
-    support: full
 options:
   policy:
     description: Whether to spread VMs evenly, to pack them onto few hosts, or to leave them where they are.

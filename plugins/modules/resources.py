@@ -27,14 +27,7 @@ description:
   - Passwords, keys, tokens and scripts are masked in diffs and messages.
 extends_documentation_fragment:
   - nebula.ha.connection
-  - nebula.ha.attributes
-attributes:
-  check_mode:
-    support: full
-  diff_mode:
-    support: full
-  idempotent:
-    support: full
+  - nebula.ha.attributes.declared
 options:
   groups:
     description:

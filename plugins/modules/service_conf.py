@@ -19,16 +19,11 @@ description:
   - A setting that already has the requested value and type keeps its formatting.
   - The file's owner, group and mode are preserved. Changes take effect when the service restarts.
 extends_documentation_fragment:
-  - nebula.ha.attributes
+  - nebula.ha.attributes.declared
 attributes:
   check_mode:
-    support: full
     details:
       - A missing file is treated as empty, with a warning, so that a first deployment can be predicted.
-  diff_mode:
-    support: full
-  idempotent:
-    support: full
 options:
   path:
     description:

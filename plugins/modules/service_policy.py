@@ -20,15 +20,11 @@ description:
   - Concurrent runs on one host share the policy, and the first to finish removes it.
   - Honors dpkg's environment variable E(DPKG_ROOT).
 extends_documentation_fragment:
-  - nebula.ha.attributes
+  - nebula.ha.attributes.declared
   - nebula.ha.internal
 attributes:
-  check_mode:
-    support: full
   diff_mode:
     support: none
-  idempotent:
-    support: full
 options:
   state:
     description: Whether the temporary policy is in place. V(absent) restores the administrator's policy.

@@ -17,15 +17,11 @@ description:
   - Rejects the storage of another cloud. Unused storage is rejected if it contains anything but datastores, or if it is
     a GlusterFS volume with write-behind. On storage that is already in use, write-behind causes a warning.
 extends_documentation_fragment:
-  - nebula.ha.attributes
+  - nebula.ha.attributes.declared
   - nebula.ha.internal
 attributes:
-  check_mode:
-    support: full
   diff_mode:
     support: none
-  idempotent:
-    support: full
 options:
   path:
     description: The mount point.

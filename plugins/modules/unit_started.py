@@ -20,11 +20,9 @@ version_added: 0.4.0
 author:
   - Nebula HA contributors (@nebula-ha)
 extends_documentation_fragment:
-  - nebula.ha.attributes
+  - nebula.ha.attributes.declared
   - nebula.ha.internal
 attributes:
-  check_mode:
-    support: full
   diff_mode:
     support: none
   idempotent:

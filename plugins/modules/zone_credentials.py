@@ -18,7 +18,7 @@ version_added: 0.1.0
 author:
   - Nebula HA contributors (@nebula-ha)
 extends_documentation_fragment:
-  - nebula.ha.attributes
+  - nebula.ha.attributes.declared
   - nebula.ha.internal
 options:
   files:
@@ -40,14 +40,10 @@ options:
     type: str
     default: oneadmin
 attributes:
-  check_mode:
-    support: full
   diff_mode:
     support: partial
     details:
       - Shows the names of the files, never what is in them.
-  idempotent:
-    support: full
 """
 
 EXAMPLES = r"""

@@ -19,14 +19,11 @@ description:
   - Fails if a change is needed and the zone is disabled.
 extends_documentation_fragment:
   - nebula.ha.connection
-  - nebula.ha.attributes
+  - nebula.ha.attributes.declared
 attributes:
   check_mode:
-    support: full
     details:
       - A new server is reported with the next free ID, or without an ID if oned does not respond yet.
-  diff_mode:
-    support: full
   idempotent:
     support: partial
     details:
