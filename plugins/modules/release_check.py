@@ -16,6 +16,7 @@ description:
   - Unpacks the release's packages in a temporary directory, and fails if a patch does not apply to them.
 extends_documentation_fragment:
   - nebula.ha.proxy
+  - nebula.ha.repository
   - nebula.ha.attributes.read_only
   - nebula.ha.internal
 options:
@@ -37,26 +38,6 @@ options:
     description: URL of the repository.
     type: str
     required: true
-  suite:
-    description: The suite. A trailing slash denotes a flat repository.
-    type: str
-    default: stable
-  components:
-    description: The components. Empty for a flat repository.
-    type: str
-    default: opennebula
-  key:
-    description: URL, or path on the target host, of the repository's ASCII-armored signing key.
-    type: str
-    required: true
-  token:
-    description: User and password for the repository, as V(user:password).
-    type: str
-    default: ""
-  token_for:
-    description: The URL prefix for which O(token) is used.
-    type: str
-    default: ""
 """
 
 EXAMPLES = r"""
@@ -83,7 +64,12 @@ revised:
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.patch_installer import check_release
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.patches import Patch
-from ansible_collections.nebula.ha.plugins.module_utils._system.apt_query import DownloadError, Source, unpack_packages
+from ansible_collections.nebula.ha.plugins.module_utils._system.apt_query import (
+    SOURCE_OPTIONS,
+    DownloadError,
+    Source,
+    unpack_packages,
+)
 from ansible_collections.nebula.ha.plugins.module_utils._system.masking import UrlMasking
 from ansible_collections.nebula.ha.plugins.module_utils._system.proxy_clients import proxy_from, proxy_spec
 
@@ -101,11 +87,7 @@ def main() -> None:
             "packages": {"type": "list", "elements": "str", "required": True},
             "table": {"type": "list", "elements": "dict", "required": True},
             "address": {"type": "str", "required": True},
-            "suite": {"type": "str", "default": "stable"},
-            "components": {"type": "str", "default": "opennebula"},
-            "key": {"type": "str", "required": True, "no_log": False},
-            "token": {"type": "str", "default": "", "no_log": True},
-            "token_for": {"type": "str", "default": "", "no_log": False},
+            **SOURCE_OPTIONS,
         },
         supports_check_mode=True,
     )

@@ -19,6 +19,7 @@ description:
     all hosts.
 extends_documentation_fragment:
   - nebula.ha.proxy
+  - nebula.ha.repository
   - nebula.ha.attributes.read_only
   - nebula.ha.internal
 options:
@@ -33,26 +34,6 @@ options:
     type: list
     elements: str
     default: []
-  suite:
-    description: The suite. A trailing slash denotes a flat repository.
-    type: str
-    default: stable
-  components:
-    description: The components. Empty for a flat repository.
-    type: str
-    default: opennebula
-  key:
-    description: URL, or path on the target host, of the repository's ASCII-armored signing key.
-    type: str
-    required: true
-  token:
-    description: User and password for the repository, as V(user:password).
-    type: str
-    default: ""
-  token_for:
-    description: The URL prefix for which O(token) is used.
-    type: str
-    default: ""
 """
 
 EXAMPLES = r"""
@@ -94,10 +75,7 @@ key:
 """
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils._system.apt_query import (
-    Source,
-    query_versions,
-)
+from ansible_collections.nebula.ha.plugins.module_utils._system.apt_query import SOURCE_OPTIONS, Source, query_versions
 from ansible_collections.nebula.ha.plugins.module_utils._system.masking import UrlMasking
 from ansible_collections.nebula.ha.plugins.module_utils._system.proxy_clients import proxy_from, proxy_spec
 
@@ -113,11 +91,7 @@ def main() -> None:
             **proxy_spec(),
             "address": {"type": "str", "required": True},
             "folders": {"type": "list", "elements": "str", "default": []},
-            "suite": {"type": "str", "default": "stable"},
-            "components": {"type": "str", "default": "opennebula"},
-            "key": {"type": "str", "required": True, "no_log": False},
-            "token": {"type": "str", "default": "", "no_log": True},
-            "token_for": {"type": "str", "default": "", "no_log": False},
+            **SOURCE_OPTIONS,
         },
         supports_check_mode=True,
     )

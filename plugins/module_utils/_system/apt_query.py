@@ -43,6 +43,14 @@ Suites: {suite}
 
 """
 NO_PROXY = Proxy()
+# Documented in the fragment nebula.ha.repository.
+SOURCE_OPTIONS: Dict[str, Dict[str, object]] = {
+    "suite": {"type": "str", "default": "stable"},
+    "components": {"type": "str", "default": "opennebula"},
+    "key": {"type": "str", "required": True, "no_log": False},
+    "token": {"type": "str", "default": "", "no_log": True},
+    "token_for": {"type": "str", "default": "", "no_log": False},
+}
 HELPER = "/usr/lib/apt/apt-helper"
 # apt's warning on a minimal system that has no CA certificates.
 NO_CERTIFICATES = "No system certificates available"
