@@ -136,15 +136,10 @@ from ansible_collections.nebula.ha.plugins.module_utils._resources.account_reade
     declared_users,
 )
 from ansible_collections.nebula.ha.plugins.module_utils._resources.account_reconciler import AccountReconciler
-from ansible_collections.nebula.ha.plugins.module_utils._resources.attributes import GNAME, UNAME
-from ansible_collections.nebula.ha.plugins.module_utils._resources.comparison import (
-    KINDS,
-    Attributes,
-    Resource,
-    declared,
-    template,
-)
+from ansible_collections.nebula.ha.plugins.module_utils._resources.attributes import GNAME, UNAME, Attributes
+from ansible_collections.nebula.ha.plugins.module_utils._resources.comparison import KINDS, Resource, template
 from ansible_collections.nebula.ha.plugins.module_utils._resources.ownership import ONEADMIN, qualify_references
+from ansible_collections.nebula.ha.plugins.module_utils._resources.reader import declared
 from ansible_collections.nebula.ha.plugins.module_utils._resources.reconciler import Reconciler, Report
 from ansible_collections.nebula.ha.plugins.module_utils._resources.secret_attributes import redact_message
 from ansible_collections.nebula.ha.plugins.module_utils._resources.security_group_reconciler import (

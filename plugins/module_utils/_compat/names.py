@@ -332,7 +332,7 @@ RENAMED = {
     },
     "zone.judge": {
         "NAMED_RECORDS": "_health.zone_checks.MAX_LISTED_RECORDS", "NOBODYS": "UNATTRIBUTED", "Verdict": "ZoneHealth",
-        "judge": "evaluate_zone",
+        "judge": "evaluate_zone", "CODES": "_health.problems.CODES",
     },
     "zone.leadership": {"CATCHES_UP": "CATCH_UP_SECONDS", "Standing": "Role", "least_room": "min_free_bytes"},
     "zone.model": {

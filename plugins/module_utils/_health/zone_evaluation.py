@@ -14,21 +14,9 @@ from typing import Any
 
 from .._api.model import ExpectedServer, FailureKind, HostFacts, ServerResponse, ServerState, endpoint_key
 from .._raft.rejected_records import Record
-from .problems import CODES, Health, Problem, Severity, problem, sort_problems, summarize
+from .problems import Health, Problem, Severity, problem, sort_problems, summarize
 from .zone_checks import CHECKS, describe_start_delay, find_host_problems, find_stalls
 from .zone_view import Key, View
-
-__all__ = (
-    "CODES",
-    "DEFAULT_MAX_LAG",
-    "Health",
-    "Problem",
-    "ServerHealth",
-    "Severity",
-    "ZoneHealth",
-    "authority",
-    "evaluate_zone",
-)
 
 # Number of records that a follower may be behind in one poll, to allow for records in flight.
 DEFAULT_MAX_LAG = 100

@@ -32,7 +32,7 @@ from .._opennebula.overrides import FILES, read_settings
 from .._opennebula.rebalancing import OFF
 from .._opennebula.workarounds import NAMES
 from .._resources.account_reader import declared_user_groups, declared_users
-from .._resources.comparison import declared
+from .._resources.reader import declared
 from .._resources.security_groups import declared_security_groups
 from .._resources.vm_group_reader import declared_groups
 from .errors import InvalidValueError

@@ -13,33 +13,8 @@ from xml.etree import ElementTree
 from .._api.model import root_of, serialize_template, template_value
 from .attributes import DATASTORE, GNAME, PERMISSIONS, UNAME, Attributes, Value, Vector, get_string, satisfies
 from .networks import VLAN_IDS
-from .reader import NAME, declared
+from .reader import NAME, declared  # noqa: F401  # pylint: disable=unused-import  # released under this module
 from .secret_attributes import MASK, redact
-
-__all__ = [
-    "ACCESS",
-    "DATASTORE",
-    "ERROR",
-    "KINDS",
-    "NAME",
-    "PERMISSIONS",
-    "Attributes",
-    "Kind",
-    "Resource",
-    "Value",
-    "bits",
-    "declared",
-    "display",
-    "find_image_drift",
-    "is_failed_creation",
-    "leaves",
-    "list_dependencies",
-    "parse",
-    "parse_one",
-    "read_template",
-    "select_updates",
-    "template",
-]
 
 NO_CLUSTER = -1
 # Declared like attributes, but set with chown and chmod.

@@ -13,14 +13,11 @@ from xml.etree import ElementTree
 from .._api.client import MERGE, Client
 from .._api.writer import ChangeError, Module, change, retry_read
 from .address_ranges import plan_ranges
-from .attributes import GNAME, UNAME, get_string
+from .attributes import DATASTORE, GNAME, PERMISSIONS, UNAME, Attributes, get_string
 from .comparison import (
     ACCESS,
-    DATASTORE,
     ERROR,
     KINDS,
-    PERMISSIONS,
-    Attributes,
     Kind,
     Resource,
     bits,

@@ -9,7 +9,8 @@ from typing import Dict
 
 from .._api.client import MERGE
 from .._api.writer import retry_read
-from .comparison import Attributes, Resource, template
+from .attributes import Attributes
+from .comparison import Resource, template
 from .reconciler import Reconciler
 from .security_groups import RULE, has_rules, list_group_names, resolve_group_names
 

@@ -28,11 +28,9 @@ from ansible_collections.nebula.ha.plugins.module_utils._api.model import (
     parse_zone,
 )
 from ansible_collections.nebula.ha.plugins.module_utils._health import zone_checks, zone_evaluation
-from ansible_collections.nebula.ha.plugins.module_utils._health.problems import KINDS
+from ansible_collections.nebula.ha.plugins.module_utils._health.problems import CODES, KINDS, Health
 from ansible_collections.nebula.ha.plugins.module_utils._health.reports.terminal import health_lines
 from ansible_collections.nebula.ha.plugins.module_utils._health.zone_evaluation import (
-    CODES,
-    Health,
     ZoneHealth,
     authority,
     evaluate_zone,

@@ -8,17 +8,17 @@ from typing import Any
 import pytest
 from ansible_collections.nebula.ha.plugins.module_utils._api.model import DocumentError
 from ansible_collections.nebula.ha.plugins.module_utils._inventory.errors import InvalidValueError
+from ansible_collections.nebula.ha.plugins.module_utils._resources.attributes import Attributes
 from ansible_collections.nebula.ha.plugins.module_utils._resources.comparison import (
     KINDS,
-    Attributes,
     Resource,
     bits,
-    declared,
     find_image_drift,
     parse,
     select_updates,
     template,
 )
+from ansible_collections.nebula.ha.plugins.module_utils._resources.reader import declared
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
