@@ -60,13 +60,7 @@ class HostHealth:
 
     def as_dict(self) -> dict[str, Any]:
         """Return the host's status as a JSON-serializable dict."""
-        return {
-            "name": self.name,
-            "address": self.address,
-            "state": self.state,
-            "does": self.does,
-            "parts": [part.as_dict() for part in self.parts],
-        }
+        return {**vars(self), "parts": [part.as_dict() for part in self.parts]}
 
 
 @dataclass(frozen=True)

@@ -43,19 +43,7 @@ class ServerHealth:
 
     def as_dict(self) -> dict[str, Any]:
         """Return the server status as a JSON-serializable dict."""
-        return {
-            "name": self.name,
-            "id": self.id,
-            "endpoint": self.endpoint,
-            "in_zone": self.in_zone,
-            "state": self.state,
-            "term": self.term,
-            "index": self.index,
-            "commit": self.commit,
-            "lag": self.lag,
-            "version": self.version,
-            "failure": self.failure,
-        }
+        return dict(vars(self))
 
 
 @dataclass(frozen=True)

@@ -61,14 +61,7 @@ class Finding:
 
     def as_dict(self) -> Dict[str, Any]:
         """Return the error as a JSON-serializable dict."""
-        return {
-            "variable": self.variable,
-            "value": self.value,
-            "host": self.host,
-            "problem": self.problem,
-            "fix": self.fix,
-            "sentence": self.sentence,
-        }
+        return {**vars(self), "sentence": self.sentence}
 
 
 @dataclass(frozen=True)
