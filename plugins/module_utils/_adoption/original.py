@@ -5,11 +5,11 @@
 
 from __future__ import annotations
 
-import ipaddress
 import posixpath
 from dataclasses import dataclass
 from typing import List, Tuple
 
+from .._network.destinations import is_address
 from .._opennebula.oned_conf import parse
 
 # A link to the saved state. It exists from the first change of an adoption to its last.
@@ -43,16 +43,8 @@ def read_original(conf: str) -> Original:
         db_password=value("DB", "PASSWD"),
         solo=value("FEDERATION", "SERVER_ID").strip() in ("", "-1"),
         hooks=tuple(dict.fromkeys(programs)),
-        addresses=tuple(dict.fromkeys(word for word in words if _is_address(word))),
+        addresses=tuple(dict.fromkeys(word for word in words if is_address(word))),
     )
-
-
-def _is_address(word: str) -> bool:
-    try:
-        ipaddress.ip_address(word)
-    except ValueError:
-        return False
-    return True
 
 
 def describe_plan(original: Original, frontends: int, virtual_ip: str, db_password: str) -> List[str]:

@@ -26,7 +26,7 @@ from .._allow_list.extra import read_extra
 from .._backup.location import parse_location
 from .._backup.schedule import parse_time, parse_times, parse_window
 from .._monitoring.config import IMPLICIT_TLS_PORT
-from .._network.destinations import parse_mirror
+from .._network.destinations import is_address, parse_mirror
 from .._network.proxy import parse_network
 from .._opennebula.overrides import FILES, read_settings
 from .._opennebula.rebalancing import OFF
@@ -174,7 +174,7 @@ def address(value: Any) -> str:
 def host_name(value: Any) -> str:
     """Read a host name or IP address. Internationalized names are converted to the ASCII form used by DNS."""
     found = text(value)
-    if _is_address(found):
+    if is_address(found):
         return found
     host = _extract_host(found)
     if host != found.lower():
@@ -184,14 +184,6 @@ def host_name(value: Any) -> str:
     if len(name) > MAX_NAME_LENGTH or not all(map(_LABEL.fullmatch, name.split("."))):
         raise InvalidValueError("it is not a valid host name", "write one name, such as cloud.example.org")
     return name
-
-
-def _is_address(found: str) -> bool:
-    try:
-        ipaddress.ip_address(found)
-    except ValueError:
-        return False
-    return True
 
 
 def _extract_host(found: str) -> str:
@@ -241,7 +233,7 @@ def monitors(value: Any) -> List[str]:
 
 
 def _read_monitor(element: str) -> str:
-    if any(":" in part and _is_address(part) for part in re.split(r"[\[\]/]", element)):
+    if any(":" in part and is_address(part) for part in re.split(r"[\[\]/]", element)):
         # OpenNebula 7.4.0 splits each entry of CEPH_HOST at every colon.
         raise InvalidValueError(
             "OpenNebula cannot pass an IPv6 address to libvirt", "write the DNS names of the monitors"

@@ -20,6 +20,15 @@ GLOBAL_UNICAST = ip_network("2000::/3")
 PROTOCOL_ASSIGNMENTS = ip_network("192.0.0.0/24")
 
 
+def is_address(text: str) -> bool:
+    """Return whether a text is an IPv4 or IPv6 address."""
+    try:
+        ip_address(text)
+    except ValueError:
+        return False
+    return True
+
+
 def format_endpoint(host: str, port: int) -> str:
     """Return a host and a port as in a URL."""
     return f"[{host}]:{port}" if ":" in host else f"{host}:{port}"

@@ -11,12 +11,12 @@ A server that the zone lists by host name has not moved. Its entry gets the addr
 
 from __future__ import annotations
 
-import ipaddress
 import re
 from typing import Dict, List, Mapping, Sequence
 from xml.etree import ElementTree
 
 from .._api.model import ZoneServer, endpoint_key
+from .._network.destinations import is_address
 
 # These characters need no escaping in SQL or XML.
 PLAIN_ENDPOINT = re.compile(r"https?://[\w.:/\[\]-]+", re.ASCII)
@@ -42,17 +42,9 @@ def find_named_servers(servers: Sequence[ZoneServer], endpoints: Mapping[str, st
         wanted = endpoints.get(server.name, server.endpoint)
         old, new = endpoint_key(server.endpoint), endpoint_key(wanted)
         plain = PLAIN_ENDPOINT.fullmatch(server.endpoint) and PLAIN_ENDPOINT.fullmatch(wanted)
-        if plain and old != new and (old[0], new[1], *old[2:]) == new and not _is_address(old[1]):
+        if plain and old != new and (old[0], new[1], *old[2:]) == new and not is_address(old[1]):
             found[server.name] = wanted
     return found
-
-
-def _is_address(host: str) -> bool:
-    try:
-        ipaddress.ip_address(host)
-    except ValueError:
-        return False
-    return True
 
 
 def relist_statement(zone_id: int, servers: Sequence[ZoneServer], endpoints: Mapping[str, str]) -> str:
