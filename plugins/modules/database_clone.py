@@ -84,10 +84,10 @@ import shlex
 import subprocess
 import tempfile
 import time
-from typing import Any, Dict, List, NoReturn, Optional
+from typing import Any, Dict, List, Optional
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils._database.mariadb import NO_TLS
+from ansible_collections.nebula.ha.plugins.module_utils._database.mariadb import NO_TLS, STOPPED, UNIT
 from ansible_collections.nebula.ha.plugins.module_utils._database.peer import (
     PeerError,
     database_name,
@@ -98,8 +98,6 @@ from ansible_collections.nebula.ha.plugins.module_utils._database.peer import (
     tail_stderr,
 )
 
-UNIT = "opennebula.service"
-STOPPED = ("inactive", "failed")
 DUMP_TRAILER = b"-- Dump completed"
 SCRATCH_PREFIX = "nebula-ha-clone-"
 
@@ -255,12 +253,6 @@ def replace_database(module: AnsibleModule, defaults: str, database: str) -> Dic
     return {"index": index, "bytes": size, "seconds": round(time.monotonic() - start, 2)}
 
 
-def fail(module: AnsibleModule, message: str) -> NoReturn:
-    """Fail the module with a message."""
-    module.fail_json(msg=message)
-    raise AssertionError("fail_json does not return")
-
-
 def main() -> None:
     """Run the database_clone module."""
     module = AnsibleModule(
@@ -274,7 +266,7 @@ def main() -> None:
     try:
         result = clone(module)
     except PeerError as error:
-        fail(module, str(error))
+        module.fail_json(msg=str(error))
     module.exit_json(changed=True, **result)
 
 

@@ -121,7 +121,7 @@ from dataclasses import asdict, dataclass, field, replace
 from typing import Any, Dict, List, Mapping, Optional, Tuple
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils._api.client import DISABLE, ENABLE, Client
+from ansible_collections.nebula.ha.plugins.module_utils._api.client import ALL_OWNERS, DISABLE, ENABLE, Client
 from ansible_collections.nebula.ha.plugins.module_utils._api.connection import connection_spec, run_task
 from ansible_collections.nebula.ha.plugins.module_utils._api.long_wait import Reporter, long_wait_spec
 from ansible_collections.nebula.ha.plugins.module_utils._api.model import Host
@@ -171,7 +171,6 @@ ABORT_S = 120.0
 READ_S = 120.0
 PROBE_S = 3.0
 MIGRATE = 4
-ALL_OWNERS = -2
 ALL = -1
 # The period for which one.hostpool.monitoring returns only the latest sample of each host.
 LATEST = 0

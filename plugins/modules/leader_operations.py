@@ -60,7 +60,7 @@ from typing import Dict, List, Mapping, Sequence
 from xml.etree import ElementTree
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils._api.client import CallError, Client
+from ansible_collections.nebula.ha.plugins.module_utils._api.client import ALL_OWNERS, CallError, Client
 from ansible_collections.nebula.ha.plugins.module_utils._api.connection import connection_spec, run_task
 from ansible_collections.nebula.ha.plugins.module_utils._api.long_wait import Reporter, long_wait_spec
 from ansible_collections.nebula.ha.plugins.module_utils._api.model import FailureKind, ServerState
@@ -75,7 +75,6 @@ from ansible_collections.nebula.ha.plugins.module_utils._placement.vm_pool impor
 
 POLL_S = 2.0
 READ_S = 60.0
-ALL_OWNERS = -2
 ALL = -1
 # The image states LOCKED, LOCKED_USED and LOCKED_USED_PERS.
 COPYING = ("4", "9", "10")

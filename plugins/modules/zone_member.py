@@ -187,7 +187,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._api.connection import (
 from ansible_collections.nebula.ha.plugins.module_utils._api.model import DocumentError, parse_zone, response_dict
 from ansible_collections.nebula.ha.plugins.module_utils._database.divergence import pools, used_query
 from ansible_collections.nebula.ha.plugins.module_utils._database.log_table import ABOVE
-from ansible_collections.nebula.ha.plugins.module_utils._database.mariadb import OPTIONS, text, validate_name
+from ansible_collections.nebula.ha.plugins.module_utils._database.mariadb import OPTIONS, UNIT, text, validate_name
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.credentials import list_shared_files
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.oned_conf import ConfError, parse
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.overrides import FILES
@@ -203,7 +203,6 @@ try:
 except ImportError:
     PYMYSQL_ERROR = traceback.format_exc()
 
-UNIT = "opennebula.service"
 # The unit whose firewall rules block the lost servers after a recovery from one survivor.
 BLOCKING_UNIT = "nebula-lost-servers.service"
 # dpkg rewrites this file whenever it unpacks the package.

@@ -13,9 +13,6 @@ from typing import Any
 
 from ...module_utils._raft.leadership import Limits
 
-# oneadmin's credentials file, for the commands that run as root.
-ONE_AUTH = "/var/lib/one/.one/one_auth"
-
 
 class ConfigError(Exception):
     """The configuration is invalid. The message names the cause."""

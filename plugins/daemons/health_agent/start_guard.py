@@ -33,11 +33,12 @@ from ...module_utils._api.model import (
     parse_status,
     parse_zone,
 )
+from ...module_utils._opennebula.paths import ONE_AUTH
 from ...module_utils._raft.log_tail import Decision, Peer, Step, decide
 from ..lib.journal import log
 from ..lib.systemd import Systemd
 from . import files, guard_status, recheck
-from .config import ONE_AUTH, Config, ConfigError, parse
+from .config import Config, ConfigError, parse
 from .database import INDEX_LIMIT
 from .peers import AgentConnection, PeerError
 

@@ -20,9 +20,10 @@ from concurrent.futures import ThreadPoolExecutor
 
 from ...module_utils._api.client import CallError, Client, CredentialsError, read_session
 from ...module_utils._api.model import endpoint_key
+from ...module_utils._opennebula.paths import ONE_AUTH
 from ..lib.journal import log
 from . import draining, files
-from .config import ONE_AUTH, Config, ConfigError, parse
+from .config import Config, ConfigError, parse
 from .nftables import load
 
 # In seconds: the maximum drain time (a call can take seconds on a busy host), the timeout for querying a follower, and

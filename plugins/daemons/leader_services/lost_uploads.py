@@ -12,14 +12,13 @@ import argparse
 from pathlib import Path
 from xml.etree import ElementTree
 
-from ...module_utils._api.client import CallError, Client, CredentialsError, read_session
+from ...module_utils._api.client import ALL_OWNERS, CallError, Client, CredentialsError, read_session
 from ...module_utils._opennebula.paths import ONE_AUTH
 from ..lib.journal import NOTICE, WARNING, log
 
 # Request timeout, long enough for a large image pool.
 TIMEOUT_S = 30.0
 LOCKED = "4"
-ALL_OWNERS = -2
 
 
 def lost(pool: str, directory: str, elected: float) -> list[int]:

@@ -19,12 +19,12 @@ from typing import IO, cast
 from ...module_utils._api.client import CallError, Client, CredentialsError, endpoint_url, read_session
 from ...module_utils._api.model import DEFAULT_PORT
 from ...module_utils._ldap.settings import SETTINGS, fetch_group_ids, load_directories
+from ...module_utils._opennebula.paths import ONE_AUTH
 from .admission import Admission
 from .policy import Login, RefusedError, is_outage, parse_login, resolve
 from .principal import check_principal
 
 DRIVER = "/usr/lib/one/mads/one_auth_mad"
-AUTH_FILE = "/var/lib/one/.one/one_auth"
 TIMEOUT_S = 10
 
 
@@ -33,7 +33,7 @@ def resolve_in_cloud(login: Login, result: str) -> str:
     directories = load_directories(SETTINGS)
     if login.domain:
         check_principal(login.domain, result, directories)
-    client = Client(endpoint_url("127.0.0.1", DEFAULT_PORT), read_session(AUTH_FILE), TIMEOUT_S)
+    client = Client(endpoint_url("127.0.0.1", DEFAULT_PORT), read_session(ONE_AUTH), TIMEOUT_S)
     return resolve(login, result, [directory.base for directory in directories], fetch_group_ids(client))
 
 

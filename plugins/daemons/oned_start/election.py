@@ -20,9 +20,9 @@ from contextlib import suppress
 
 from ...module_utils._api.client import CallError, Client, CredentialsError, read_session
 from ...module_utils._api.heartbeat import send_heartbeat
+from ...module_utils._opennebula.paths import ONE_AUTH
 from ..lib.journal import log
 
-ONE_AUTH = "/var/lib/one/.one/one_auth"
 # Seconds after the start of oned's timer at which the table is locked. A quick start needs no lock.
 LOCK_AFTER_S = 10.0
 # If a release needs the table after all, its start costs an election, but still completes.

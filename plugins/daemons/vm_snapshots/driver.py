@@ -16,7 +16,7 @@ import subprocess
 import sys
 from xml.etree.ElementTree import Element, fromstring, tostring
 
-from ...module_utils._api.client import CallError, Client, CredentialsError, read_session
+from ...module_utils._api.client import ALL_OWNERS, CallError, Client, CredentialsError, read_session
 from ...module_utils._opennebula.patch_installer import is_switched_off
 from ...module_utils._system.ssh_command import ssh_command
 from ..lib.disks.rbd import DiskError
@@ -27,7 +27,7 @@ PACKAGED_SCRIPTS = "/var/tmp/one/vmm/kvm"  # noqa: S108
 DATASTORES = "/var/lib/one/datastores"
 # The defaults of OpenNebula's own drivers.
 ENDPOINT, AUTH_FILE = "http://localhost:2633/RPC2", "/var/lib/one/.one/one_auth"
-ALL_OWNERS, ALL = -2, -1
+ALL = -1
 PATCHES = {"create": "snapshot_pause", "revert": "disk_switch"}
 
 

@@ -10,11 +10,11 @@ from collections.abc import Collection, Iterable
 from dataclasses import dataclass, replace
 from xml.etree import ElementTree
 
-from ....module_utils._api.client import CallError, Client, Errno
+from ....module_utils._api.client import ALL_OWNERS, CallError, Client, Errno
 from ....module_utils._api.vm_document import read_vm
 from ....module_utils._placement.scheduler import Guest, parse_guests
 
-ALL_OWNERS, ALL = -2, -1
+ALL = -1
 CLONING_FAILURE = 11
 # To update more VMs than this, reading the pool is faster.
 MANY = 100
