@@ -317,7 +317,6 @@ import os
 import re
 import select
 import socket
-import struct
 import time
 from functools import partial
 from pathlib import Path
@@ -328,6 +327,7 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.nebula.ha.plugins.module_utils._adoption.original import MARKER as ADOPTION_MARKER
 from ansible_collections.nebula.ha.plugins.module_utils._api.model import DocumentError, parse_zone
 from ansible_collections.nebula.ha.plugins.module_utils._database.mariadb import NO_TLS
+from ansible_collections.nebula.ha.plugins.module_utils._network.arp import ARP, build_probe
 from ansible_collections.nebula.ha.plugins.module_utils._network.packet_filter import HOOKS, foreign_filters
 from ansible_collections.nebula.ha.plugins.module_utils._network.vm_networks import describe_interfaces, parse_networks
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.installation import (
@@ -376,7 +376,6 @@ STORAGE_TIMEOUT_S = 5
 ARP_SECONDS = 0.7
 # Time to keep listening after the first reply, in case a second host claims the address.
 ARP_OTHERS_SECONDS = 0.1
-ARP = 0x0806
 # os-release does not tell Proxmox VE from Debian, and apt's lists may be missing.
 PROXMOX_PACKAGES = ("proxmox-ve", "pve-manager")
 
@@ -411,12 +410,8 @@ def free_mb(path: str) -> Optional[int]:
 
 def links(module: AnsibleModule) -> Optional[List[Dict[str, Any]]]:
     """Return all network interfaces with their addresses."""
-    program = module.get_bin_path("ip")
-    if program is None:
-        return None
-    code, out, _err = module.run_command([program, "-json", "address", "show"])
     try:
-        found = json.loads(out) if code == 0 else None
+        found = json.loads(run_tool(module, "ip", "-json", "address", "show"))
     except ValueError:
         return None
     return found if isinstance(found, list) else None
@@ -436,10 +431,7 @@ def probe_arp(interface: str, address: str) -> Optional[List[str]]:
             own = raw_socket.getsockname()[4]
             if len(own) != 6:
                 return None
-            probe = struct.pack(
-                "!6s6sHHHBBH6s4s6s4s", b"\xff" * 6, own, ARP, 1, 0x0800, 6, 4, 1, own, bytes(4), bytes(6), target
-            )
-            raw_socket.send(probe)
+            raw_socket.send(build_probe(own, address))
             found = set()
             end = time.monotonic() + ARP_SECONDS
             while select.select([raw_socket], [], [], max(0.0, end - time.monotonic()))[0]:
@@ -504,13 +496,8 @@ def writable(path: str) -> Optional[bool]:
 
 def package_rows(module: AnsibleModule) -> List[List[str]]:
     """Return the state, name and version of every package in dpkg's database."""
-    program = module.get_bin_path("dpkg-query")
-    if program is None:
-        return []
-    code, out, _err = module.run_command(
-        [program, "--show", "--showformat=${db:Status-Abbrev} ${Package} ${Version}\\n"]
-    )
-    return [line.split() for line in out.splitlines()] if code == 0 else []
+    out = run_tool(module, "dpkg-query", "--show", "--showformat=${db:Status-Abbrev} ${Package} ${Version}\\n")
+    return [line.split() for line in out.splitlines()]
 
 
 def installed_packages(rows: List[List[str]]) -> Dict[str, List[Dict[str, str]]]:
