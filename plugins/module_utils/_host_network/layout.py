@@ -97,7 +97,7 @@ class Layout:
         find_mode: Callable[[str], str] = lambda _name: "",
     ) -> None:
         self._interfaces, self._addresses, self._links, self._record = interfaces, addresses, links, record
-        self._is_configured, self._find_configured_mode = is_configured, find_mode
+        self._find_configured_mode = find_mode
         self._masters = find_masters(interfaces)
         self._defined = {name for name, interface in interfaces.items() if interface.type}
         self._named = {*interfaces, *(lower for interface in interfaces.values() for lower in interface.lower)}

@@ -24,7 +24,7 @@ import rados
 import rbd
 
 from plugins.daemons.backup.restore import chain
-from plugins.daemons.backup.restore.view import open_view
+from plugins.daemons.backup.restore.view import open_views
 from plugins.daemons.block_backup.cli import VIEWS
 from plugins.daemons.lib.cloud import diff_stream
 from plugins.daemons.lib.cloud.zone import wait_for
@@ -150,7 +150,7 @@ class History:
                     for start, data in diff_stream.read_extents(files, source.extents(0)):
                         disk[start : start + len(data)] = data
                     assert checksum(disk) == expected, snapshot
-                    with open_view(files) as path:
+                    with open_views([source]) as (path,):
                         assert checksum(subprocess.check_output(["cat", path])) == expected, snapshot
                     assert checksum(self.download(snapshot)) == expected, snapshot
                     self.counts["restored"] += 1

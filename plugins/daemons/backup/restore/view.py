@@ -34,13 +34,6 @@ def build_reader(source: Chain) -> Reader:
 
 
 @contextlib.contextmanager
-def open_view(files: Sequence[str]) -> Iterator[str]:
-    """Yield the path of the raw file, which only this user can read. `files` are those for Chain.read."""
-    with open_views([Chain.read(files)]) as (path,):
-        yield path
-
-
-@contextlib.contextmanager
 def open_views(disks: Sequence[Chain]) -> Iterator[list[str]]:
     """Yield the paths of several disks' raw files. Views cannot be nested."""
     from ...lib.cloud.fuse_mount import mount  # noqa: PLC0415 - the service must not hold pyfuse3 in memory
