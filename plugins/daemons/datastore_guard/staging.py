@@ -24,7 +24,7 @@ from xml.etree.ElementTree import Element, SubElement
 
 from ...module_utils._ceph.rbd_command import read_access
 from ...module_utils._system.ssh_command import ssh_command
-from ..lib import workspace
+from ..lib import process, workspace
 from .policy import RefusedError
 
 DEFAULT_DIRECTORY = "/var/tmp"  # noqa: S108 - OpenNebula's default
@@ -92,7 +92,7 @@ def select_attribute(action: str, request: Element) -> str:
 def _ask_driver(file: str, script: str, *arguments: str) -> str:
     """Return the output of a script that uses one of the driver's shell files."""
     command = ["bash", "-c", f'. "$0"; {script}', f"{REMOTES}/{file}", *arguments]
-    return subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False).stdout.strip()
+    return process.run(*command, timeout=None, accepted=process.ANY_STATUS).stdout.strip()
 
 
 def read_setting(request: Element, name: str) -> str:
@@ -160,13 +160,13 @@ def work_in(space: Plan, begin: Callable[[str], Future[Result]]) -> Result:
     parent, place, command = space
     lost = f"The connection to {place}, where the image is prepared, failed. Try again."
     with _LOGINS:
-        process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0)
-        orders, output = cast(IO[bytes], process.stdin), cast(IO[bytes], process.stdout)
+        keeper = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0)
+        orders, output = cast(IO[bytes], keeper.stdin), cast(IO[bytes], keeper.stdout)
         offer = _receive(output)
-    with process:
+    with keeper:
         if "name" not in offer:
             # An operator's own bridge host may lack Python.
-            if process.wait() == COMMAND_NOT_FOUND:
+            if keeper.wait() == COMMAND_NOT_FOUND:
                 return begin("").result()
             raise RefusedError(offer.get("error", lost))
         response = begin(f"{parent}/{offer['name']}")
@@ -191,6 +191,4 @@ def delete_upload(request: Element) -> None:
             os.unlink(path)
         except OSError:
             # Another host's directory is mounted read-only.
-            subprocess.run(
-                [*SSH, upload[1], f"rm -f {path}"], stdin=subprocess.DEVNULL, capture_output=True, check=False
-            )
+            process.run(*SSH, upload[1], f"rm -f {path}", timeout=None, accepted=process.ANY_STATUS)

@@ -10,12 +10,12 @@ missed. It never waits for a unit, so a unit that does not stop delays neither t
 from __future__ import annotations
 
 import argparse
-import subprocess
 from collections.abc import Mapping
 from pathlib import Path
 from typing import NamedTuple
 
 from ...module_utils._system.atomic_file import write_atomically
+from ..lib import process
 from ..lib.journal import ERROR, NOTICE, log
 
 # The hook manager loads the list of hooks only at startup, and only on the leader.
@@ -93,14 +93,11 @@ def read(path: str) -> str | None:
 def systemctl(*arguments: str) -> str:
     """Run systemctl and return its output."""
     command = ["systemctl", *arguments]
-    try:
-        done = subprocess.run(command, capture_output=True, text=True, check=False, timeout=TIMEOUT_S)
-    except subprocess.TimeoutExpired:
-        raise SystemctlError(f"{' '.join(command)} timed out after {TIMEOUT_S} s") from None
-    if done.returncode != 0:
-        lines = done.stderr.strip().splitlines() or [f"exit status {done.returncode}"]
-        raise SystemctlError(f"{' '.join(command)}: {lines[-1]}")
-    return done.stdout
+
+    def explain(output: str) -> SystemctlError:
+        return SystemctlError(f"{' '.join(command)}: {output.splitlines()[-1]}")
+
+    return process.run(*command, timeout=TIMEOUT_S, error=explain).stdout
 
 
 def reconcile(term: str | None, memory: str) -> list[str]:

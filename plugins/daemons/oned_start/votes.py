@@ -6,9 +6,9 @@
 from __future__ import annotations
 
 import os
-import subprocess
 from collections.abc import Sequence
 
+from ..lib import process
 from ..lib.journal import log
 
 TABLE = "inet nebula_ha_starting"
@@ -52,8 +52,8 @@ def release() -> None:
 
 def _load(script: str) -> bool:
     try:
-        subprocess.run(["/usr/sbin/nft", "-f", "-"], input=script, text=True, check=True, timeout=EXPIRY_S)
-    except (OSError, subprocess.SubprocessError) as error:
+        process.run("/usr/sbin/nft", "-f", "-", stdin=script, timeout=EXPIRY_S)
+    except OSError as error:
         log(f"Cannot update the nftables table {TABLE}: {error}")
         return False
     return True

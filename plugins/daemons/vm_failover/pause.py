@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import subprocess
 import time
 from collections.abc import Collection, Iterable, Mapping
 from concurrent.futures import ThreadPoolExecutor
@@ -13,7 +12,7 @@ from xml.etree import ElementTree
 
 from ...module_utils._api.client import MERGE, Client
 from ...module_utils._api.model import template_text
-from ..lib import ssh
+from ..lib import process, ssh
 from ..lib.attributes import PAUSE_ATTRIBUTE, SHUTDOWN, TIMED, ZONE
 
 # Identifies one boot of one host. Containers may share a boot ID, so the start time of init is included.
@@ -55,7 +54,7 @@ def is_shutdown(pause: str) -> bool:
 
 def read_own_boot() -> str:
     """Identify this host's current boot."""
-    return subprocess.run(["/bin/sh", "-c", BOOT_COMMAND], capture_output=True, text=True, check=False).stdout.strip()
+    return process.run("/bin/sh", "-c", BOOT_COMMAND, timeout=None, accepted=process.ANY_STATUS).stdout.strip()
 
 
 def read_boots(frontends: Collection[str]) -> dict[str, str]:

@@ -10,7 +10,6 @@ from __future__ import annotations
 
 import os
 import signal
-import subprocess
 import time
 from collections.abc import Callable, Collection, Mapping
 from contextlib import suppress
@@ -18,6 +17,7 @@ from contextlib import suppress
 from ....module_utils._api.client import CallError, Client
 from ....module_utils._api.model import ServerState
 from ....module_utils._fencing.ceph_blocklist import Blocklist
+from ...lib import process
 from ...lib.journal import WARNING, log
 from ..agent.protocol import CEPH
 from ..ceph import Ceph, CephError
@@ -47,8 +47,8 @@ def should_step_down(
 def kill_oned() -> None:
     """Kill oned, which systemd then restarts as a follower. A graceful stop would not be restarted."""
     command = ["systemctl", "show", "--value", "--property=MainPID", "opennebula.service"]
-    with suppress(OSError, ValueError, subprocess.SubprocessError):
-        if pid := int(subprocess.run(command, capture_output=True, text=True, check=True, timeout=POLL_S).stdout):
+    with suppress(OSError, ValueError):
+        if pid := int(process.run(*command, timeout=POLL_S).stdout):
             os.kill(pid, signal.SIGKILL)
 
 

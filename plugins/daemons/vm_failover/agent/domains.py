@@ -7,12 +7,12 @@ from __future__ import annotations
 
 import json
 import os
-import subprocess
 from collections.abc import Callable, Mapping
 from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 
+from ...lib import process
 from ...lib.files import write_durably
 from ...lib.journal import WARNING, log
 from ...lib.libvirt import STATUS_DIRECTORY, list_vms
@@ -32,10 +32,10 @@ _THREADS = 17
 def system_is_stopping() -> bool:
     """Return whether the host is shutting down."""
     try:
-        done = subprocess.run(["systemctl", "is-system-running"], capture_output=True, check=False, timeout=10)
-    except (OSError, subprocess.TimeoutExpired):
+        done = process.run("systemctl", "is-system-running", timeout=10, accepted=process.ANY_STATUS)
+    except OSError:
         return False
-    return done.stdout.strip() == b"stopping"
+    return done.stdout.strip() == "stopping"
 
 
 def _read(path: Path) -> str:
