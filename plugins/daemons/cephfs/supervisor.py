@@ -54,10 +54,14 @@ def main(arguments: list[str]) -> int:
     resident.on_stop(lambda: None)
     # systemd would end the client together with this process, while VMs have files open on it.
     resident.start(limit_s=60, watchdog=resident.Watchdog.NONE)
+    # With a timeout, Popen.wait would wake up twenty times a second.
+    waiter = threading.Thread(target=client.wait, daemon=True)
+    waiter.start()
     while True:
         resident.beat()
-        with suppress(subprocess.TimeoutExpired):
-            return client.wait(POLL_S)
+        waiter.join(POLL_S)
+        if client.returncode is not None:
+            return client.returncode
         if is_evicted(path):
             log("Ceph has evicted this client: mounting the shared storage again.", WARNING)
             client.kill()
