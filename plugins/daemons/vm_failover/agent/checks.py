@@ -87,7 +87,9 @@ def ceph_works(ceph: Ceph) -> bool | None:
 
     The object does not exist, so the check stores nothing and also succeeds in a full pool.
     """
-    command = ["rados", "--conf", ceph.conf, "--id", ceph.user, "--pool", ceph.pool, "stat", CEPH_OBJECT]
+    # librados 18.2 fetches the monitors' settings in any case. The command would do that first, in a further session.
+    access = ["--no-mon-config", "--conf", ceph.conf, "--id", ceph.user]
+    command = ["rados", *access, "--pool", ceph.pool, "stat", CEPH_OBJECT]
     try:
         done = subprocess.run(command, capture_output=True, check=False, timeout=CEPH_TIMEOUT_S)
     except subprocess.TimeoutExpired:

@@ -54,11 +54,11 @@ def test_full_storage_does_not_count_as_lost(share, monkeypatch, error, works):
 @pytest.mark.parametrize(
     ("script", "works"),
     [
-        ('echo " error stat-ing $6/$8: (2) No such file or directory" >&2; exit 1', True),
-        ('echo " error stat-ing $6/$8: (108) Cannot send after transport endpoint shutdown" >&2; exit 1', None),
-        ('echo "error opening pool $6: (2) No such file or directory" >&2; exit 1', None),
+        ('echo " error stat-ing $7/$9: (2) No such file or directory" >&2; exit 1', True),
+        ('echo " error stat-ing $7/$9: (108) Cannot send after transport endpoint shutdown" >&2; exit 1', None),
+        ('echo "error opening pool $7: (2) No such file or directory" >&2; exit 1', None),
         ("exec sleep 60", False),
-        ('echo " error stat-ing $6/$8: (110) Connection timed out" >&2; exit 1', False),
+        ('echo " error stat-ing $7/$9: (110) Connection timed out" >&2; exit 1', False),
     ],
 )
 def test_ceph_check_succeeds_only_if_an_osd_answers_and_fails_only_if_nothing_does(
