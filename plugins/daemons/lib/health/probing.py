@@ -25,7 +25,7 @@ INTERVAL_S = 20.0
 # Probes that are costly, or whose result rarely changes. After a failure they repeat in every round.
 SLOW_S = {
     **dict.fromkeys(("blocklist", "capacity", "ceph", "cephfs", "share"), 60.0),
-    **dict.fromkeys(("certificate", "login", "names", "networks", "package", "web_interface"), 120.0),
+    **dict.fromkeys(("certificate", "issuers", "login", "names", "networks", "package", "web_interface"), 120.0),
     **dict.fromkeys(("bonds", "conntrack", "memory", "raid"), 60.0),
     "scheduler": 120.0,
     **dict.fromkeys(("ceph_crashes", "clock", "image_sandboxes"), 300.0),
