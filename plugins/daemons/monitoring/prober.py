@@ -20,6 +20,7 @@ from ...module_utils._api.client import (
 from ...module_utils._gray.meter import Meter
 from ...module_utils._gray.published import PROBER_SURVEY
 from ...module_utils._health import checks
+from ...module_utils._health.checks.patches import reprobe_patches
 from ...module_utils._health.checks.vms import read_mode
 from ...module_utils._health.probes import ProbeError, Probes, ProbeValues, run_probes
 from ...module_utils._health.store import Moment, Store
@@ -59,6 +60,8 @@ class Prober:
             self._probes["zone"] = partial(probe_zone, config), 5 * ZONE_TIMEOUT_S
             self._probes["capacity"] = partial(probe_capacity, config), 2 * ZONE_TIMEOUT_S
         self._results: dict[str, ProbeValues] = {}
+        if patches := self._probes.get("patches"):
+            self._probes["patches"] = lambda: reprobe_patches(self._results.get("patches")), patches[1]
         self._ran = dict.fromkeys(self._probes, float("-inf"))
         self._abandoned: dict[str, int] = {}
         self._session = ""

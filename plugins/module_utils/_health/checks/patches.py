@@ -5,7 +5,10 @@
 
 from __future__ import annotations
 
+import os
+import stat
 from collections.abc import Iterator
+from contextlib import suppress
 
 from ..._opennebula import patch_installer
 from .. import probes
@@ -25,6 +28,31 @@ def probe_patches(_options: probes.Options, root: str = "") -> probes.ProbeValue
         return None
     plan = patch_installer.plan_host(table, root=root)
     return {"missing": sorted(plan.missing | {fault.patch.name for fault in plan.faults})}
+
+
+def reprobe_patches(last: probes.ProbeValues | None, root: str = "") -> probes.ProbeValues | None:
+    """Keep a faultless result while none of its files has changed. A plan would parse all patched drivers again."""
+    stamp = hash(frozenset(_stat_inputs(root)))
+    if last and last.get("stamp") == stamp and not last["missing"]:
+        return last
+    found = probe_patches({}, root)
+    return found and {**found, "stamp": stamp}
+
+
+def _stat_inputs(root: str) -> Iterator[tuple[object, ...]]:
+    """Yield the state of the table, of the files that it names, and of their directories."""
+    names = {"remotes/VERSION"}
+    for patch in patch_installer.read_table(root).patches:
+        names.update(patch.files, patch.needs, *(edit.paths for edit in patch.edits))
+    names.update([name[:end] for name in names for end, char in enumerate(name) if char == "/"])
+    trees = (*patch_installer.FRONTEND.items(), *patch_installer.NODE.items())
+    paths = [top + name.removeprefix(tree) for tree, top in trees for name in names if name.startswith(tree)]
+    for path in (patch_installer.TABLE, *paths):
+        with suppress(OSError):
+            for one in (os.lstat(root + path), os.stat(root + path)):
+                # Unlike mtime, ctime cannot be preserved. That of a directory also changes with unrelated files.
+                changed = 0 if stat.S_ISDIR(one.st_mode) else one.st_ctime_ns
+                yield path, one.st_ino, one.st_mode, one.st_uid, one.st_gid, changed
 
 
 # Checks

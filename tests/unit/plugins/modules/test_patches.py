@@ -3,12 +3,13 @@
 
 import errno
 import json
+import os
 import shutil
 from unittest import mock
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.patches import restore
-from ansible_collections.nebula.ha.plugins.module_utils._health.checks.patches import probe_patches
+from ansible_collections.nebula.ha.plugins.module_utils._health.checks.patches import probe_patches, reprobe_patches
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.patch_installer import TABLE, check_release
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.patches import Edit, Patch, insert_line, remove_line
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.ruby_outline import find_methods
@@ -112,6 +113,39 @@ def test_patch_that_an_update_removed_is_reported_and_restored(install, driver, 
     assert probe_patches({}, str(tmp_path)) == {"missing": ["fix"]}
     assert restore.main([], str(tmp_path)) == 0
     assert (driver.read_bytes(), probe_patches({}, str(tmp_path))) == (PATCHED, {"missing": []})
+
+
+def overwrite_unnoticeably(path):
+    before = path.stat()
+    path.write_bytes(b"#" * before.st_size)
+    os.utime(path, ns=(before.st_atime_ns, before.st_mtime_ns))
+
+
+@pytest.mark.parametrize("copy", COPIES)
+@pytest.mark.parametrize(
+    "damage",
+    [
+        lambda top: overwrite_unnoticeably(top / "driver"),
+        lambda top: overwrite_unnoticeably(top / "needed"),
+        lambda top: (top / "new/fix").chmod(0o600),
+        lambda top: (top / "new/fix").unlink(),
+        lambda top: (top / "VERSION").write_text("7.4.0\n"),
+    ],
+    ids=["edited file", "target of a link", "mode", "deletion", "version"],
+)
+def test_monitoring_plans_again_only_after_a_change(install, driver, tmp_path, copy, damage):
+    for top in (tmp_path / one for one in COPIES):
+        (top / "needed").write_text(RUBY)
+        (top / "link").symlink_to("needed")
+    install({**FIX, "needs": {"remotes/link": ["Store#save"]}}, {**OTHER, "since": "7.0"})
+    first = reprobe_patches(None, str(tmp_path))
+    (tmp_path / copy / "unrelated").touch()
+    assert reprobe_patches(first, str(tmp_path)) is first
+    assert first["missing"] == []
+    damage(tmp_path / copy)
+    second = reprobe_patches(first, str(tmp_path))
+    assert second["missing"]
+    assert reprobe_patches(second, str(tmp_path)) is not second
 
 
 @pytest.mark.parametrize("guard", [False, True])

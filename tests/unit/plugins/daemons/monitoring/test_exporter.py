@@ -86,6 +86,15 @@ def test_probe_results_and_events_reach_the_collector(config, server):
     assert [event["message"] for event in found["events"]] == ["fenced"]
 
 
+def test_probe_of_the_patches_gets_its_last_result(config, monkeypatch):
+    monkeypatch.setattr(prober.checks, "probes", lambda _options: {"patches": (dict, TIMEOUT_S)})
+    monkeypatch.setattr(prober, "reprobe_patches", lambda last: {"round": last["round"] + 1 if last else 1})
+    probing = prober.Prober(replace(config, probes=complete_probes({})))
+    probing.run_once()
+    probing.run_once()
+    assert json.loads(config.results.read_text())["looks"]["patches"]["round"] == 2
+
+
 def test_hung_probe_is_not_restarted_until_its_process_exits(config, monkeypatch):
     """On hung FUSE storage, a process outlives SIGKILL."""
     signal_group, killed = os.killpg, []
