@@ -11,7 +11,7 @@ from __future__ import annotations
 
 from xml.etree import ElementTree
 
-from ....module_utils._api.client import CallError, Client
+from ....module_utils._api.client import ALL_OWNERS, CallError, Client
 from ....module_utils._placement.scheduler import Guest
 from ...lib.journal import WARNING, log
 from ..observe import vms
@@ -27,7 +27,7 @@ def is_saving(guest: Guest) -> bool:
 def delete_empty(oned: Client, guest: Guest) -> None:
     """Delete the images without a source that a VM's failed disk-saveas has left."""
     try:
-        pool = ElementTree.fromstring(oned.call("one.imagepool.info", vms.ALL_OWNERS, vms.ALL, vms.ALL))
+        pool = ElementTree.fromstring(oned.call("one.imagepool.info", ALL_OWNERS, vms.ALL, vms.ALL))
         # The VM is read after the images, so that the image of a new disk-saveas is never taken for an abandoned one.
         if (current := vms.read(oned, guest.id)) and is_saving(current):
             return

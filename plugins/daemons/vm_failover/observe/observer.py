@@ -8,7 +8,7 @@ from __future__ import annotations
 import time
 from collections.abc import Mapping
 
-from ....module_utils._api.client import Client
+from ....module_utils._api.client import ALL_OWNERS, Client
 from ....module_utils._api.model import HostState
 from ....module_utils._placement.scheduler import ACTIVE, UNKNOWN, VmGroup, needs_monitoring, parse_groups
 from ....module_utils._system.mounts import read_mounts
@@ -21,7 +21,7 @@ from ..hosts import EMPTY_POOL, HostPool
 from ..pause import read_pause
 from .datastores import select_shared
 from .monitor import Observation
-from .vms import ALL, ALL_OWNERS, Entry, VmCache
+from .vms import ALL, Entry, VmCache
 
 # The interval between readings of all VMs. It grows with the cloud, so that they take at most 1 % of the time.
 FULL_POLL_S = 60.0
