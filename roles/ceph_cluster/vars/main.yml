@@ -69,6 +69,8 @@ __ceph_cluster_users: >-
 __ceph_cluster_timers:
   osd_heartbeat_grace: [6, 20]
   osd_heartbeat_interval: [1, 6]
+  # An OSD ignores heartbeats once a thread has waited this long for its disk. With the grace, a busy disk keeps its 35 s.
+  osd_op_thread_timeout: [29, 15]
   osd_mon_report_interval: [1, 5]
   mon_osd_adjust_heartbeat_grace: [false, true]
   mon_lease: [2, 5]
