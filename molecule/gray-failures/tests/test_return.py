@@ -1,0 +1,157 @@
+"""A daemon or a host fails and returns. The scenario leader-rejoin has the return of a leader, and of a cut link."""
+
+from __future__ import annotations
+
+import contextlib
+import re
+
+import pytest
+
+from lab.hosts import access, machines
+from tests.support.faults.injectors import lock_database, main_process
+from tests.support.faults.site import term
+from tests.support.gray import load
+from tests.support.gray.cloud import choose_hosts, wait_until_healthy
+from tests.support.guests import trial
+from tests.support.guests.hyperconverged import ceph
+from tests.support.status import read_status
+from tests.support.zone import api, raft
+from tests.support.zone.api import wait_for
+
+# Half of the first delay, and six times that of an ordinary restart.
+HELD_S = 30
+STOPS_WITHIN_S, RETURNS_WITHIN_S = 60, 240
+# These VMs idle in their firmware, which costs no CPU time.
+NO_KERNEL = "OS=[BOOT=disk0]"
+EPILOG, RECOVER_DELETE = 11, 3
+# Kill oned when it has deleted a VM's first disk, and print the state in which that leaves the VM.
+INTERRUPT = """
+timeout 150 sh -c 'while rbd info one/{disk} >/dev/null; do sleep 0.3; done'
+systemctl kill --kill-whom=main --signal=KILL opennebula
+mariadb -BN opennebula -e 'SELECT lcm_state FROM vm_pool WHERE oid = {number}'
+"""
+
+
+@pytest.fixture(scope="module", autouse=True)
+def healthy(site):
+    wait_until_healthy(site)
+    yield
+    wait_until_healthy(site)
+
+
+def read_leadership(site):
+    servers = api.servers(list(site.endpoints.values()), site.session)
+    return raft.leader(servers), term(servers)
+
+
+def test_osd_that_keeps_exiting_stays_out_until_an_operator_starts_it(site):
+    (osd,) = ceph(site, "osd ls-tree one3")
+    unit, record, machine = f"ceph-osd@{osd}.service", f"/run/nebula-ceph-restarts/{osd}", site.machines["one3"]
+
+    def read_start():
+        """Return the epoch in which the OSD came up, or 0 if it is down."""
+        return next(one["up"] * one["up_from"] for one in ceph(site, "osd dump")["osds"] if one["osd"] == osd)
+
+    def exit_osd():
+        # The status is 0, as when an OSD has been marked down too often.
+        machine.check_output("kill -TERM %s", str(main_process(machine, unit)))
+
+    def read_substate():
+        return machine.check_output("systemctl show --property=SubState --value %s", unit)
+
+    site.shell("one3", f"rm -f {record}")
+    first = read_start()
+    try:
+        exit_osd()
+        assert wait_for(read_start, first.__lt__, 120, 2) > first
+        exit_osd()
+        assert wait_for(read_substate, "start-pre".__eq__, STOPS_WITHIN_S) == "start-pre"
+        assert wait_for(read_substate, "start-pre".__ne__, HELD_S, 2) == "start-pre"
+        assert "ceph_osd_down" in [problem["code"] for problem in read_status(site.lab, "one1")["problems"]]
+    finally:
+        site.shell("one3", f"systemctl restart {unit}", 120)
+    assert not machine.file(record).exists
+    assert wait_for(read_start, bool, 120, 2)
+
+
+def list_disks(site, numbers):
+    names = site.shell("one1", "rbd ls one").split()
+    return [name for name in names for number in numbers if re.fullmatch(rf"one-\d+-{number}-0", name)]
+
+
+@pytest.fixture
+def guests(site):
+    """A running VM on each host."""
+    names = {f"ending-{host.name}": host.name for host in site.lab.hosts}
+    try:
+        for name, node in names.items():
+            site.create(name, NO_KERNEL, node)
+        yield [site.running(name) for name in names]
+    finally:
+        site.wait_for_api()
+        for guest in site.guests().values():
+            if guest.name in names:
+                site.call("one.vm.recover", guest.number, RECOVER_DELETE)
+
+
+def test_terminations_that_an_election_interrupts_complete(site, guests):
+    numbers = [guest.number for guest in guests]
+    (disk,) = list_disks(site, numbers[:1])
+    leader, (_endpoint, before) = site.leader(), read_leadership(site)
+    for number in numbers:
+        site.call("one.vm.action", "terminate-hard", number)
+    assert int(site.shell(leader.name, INTERRUPT.format(disk=disk, number=numbers[0]), 180)) == EPILOG
+    site.wait_for_api()
+    assert read_leadership(site)[1] > before
+
+    def list_left():
+        return [guest for guest in site.guests().values() if guest.number in numbers]
+
+    assert wait_for(list_left, [].__eq__, RETURNS_WITHIN_S, 3) == []
+    assert list_disks(site, numbers) == []
+
+
+@contextlib.contextmanager
+def locked_database(site, host):
+    lock = lock_database(site.machines[host.name])
+    lock.do()
+    try:
+        yield
+    finally:
+        lock.heal()
+
+
+@contextlib.contextmanager
+def power_loss(site, host):
+    trial.off(host)
+    try:
+        yield
+    finally:
+        machines.power_on(site.lab, host)
+        access.close_masters(site.lab.masters)
+
+
+@pytest.mark.parametrize("fault", [locked_database, power_loss])
+def test_follower_returns_without_an_election(site, fault):
+    site.wait_for_api()
+    host, before, writer = choose_hosts(site, "follower")[0], read_leadership(site), load.ApiWriter(site)
+
+    def follows():
+        server = api.server(site.endpoints[host.name], site.session)
+        return bool(server and server.state == raft.FOLLOWER)
+
+    def await_writes(count):
+        wanted = len(writer.list_acknowledged()) + count
+        assert wait_for(lambda: len(writer.list_acknowledged()), wanted.__le__, STOPS_WITHIN_S) >= wanted
+
+    with writer.running():
+        with fault(site, host):
+            assert not wait_for(follows, lambda found: not found, STOPS_WITHIN_S)
+            # That outlasts the 10 s after which the agent has oned killed for its database.
+            await_writes(15)
+        assert wait_for(follows, bool, RETURNS_WITHIN_S, 2)
+        # A lagging server catches up only with a write.
+        await_writes(3)
+    site.wait_for_api()
+    assert read_leadership(site) == before
+    assert writer.list_violations() == []
