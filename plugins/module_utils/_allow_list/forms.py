@@ -60,7 +60,7 @@ FORBIDDEN = RESERVED._replace(danger=_ALWAYS)
 FIXED = FORBIDDEN._replace(is_kept=True)
 # oned checks VLANs against the group's rules, but not their removal.
 VLAN = Form("VLAN IDs, as in 100 or 100-110,120", _list_of("[0-9]{1,8}", "[,-]"), rf"{SYNTAX}|\A\Z", is_kept=True)
-# oned takes the value from a datastore or a network. Clients copy it from a VM, and the gate leaves it out.
+# oned derives the value, as from a datastore or a network. Clients copy it from a VM, and the gate leaves it out.
 DERIVED = Form("left to OpenNebula", _NEVER)
 
 TEXT = Form("text", ".*")

@@ -184,6 +184,12 @@ def test_saved_vm_loses_what_its_datastore_gave_it(enforcing):
     assert enforcing.forwarded[-1].string(2) == "<TEMPLATE><DISK><IMAGE>a</IMAGE></DISK></TEMPLATE>"
 
 
+def test_saved_vm_loses_the_boot_positions_of_its_devices(enforcing):
+    enforcing.put("template", 9)
+    enforcing.call("template.update", 9, "DISK=[IMAGE=a, ORDER=1] NIC=[NETWORK_MODE=auto, ORDER=2]", 1)
+    assert "ORDER" not in enforcing.forwarded[-1].string(2)
+
+
 def test_guest_of_an_administrator_is_a_tenant(recording):
     recording.put("vm", 9, owner=0)
     recording.call("vm.update", 9, "READY=YES", 1, user="oneadmin", via="onegate")
