@@ -19,7 +19,7 @@
     msg: >-
       Nothing was changed. {{ inventory_hostname }} relays the traffic of two hosts whose direct path is broken.
       Run nebula.ha.health, resolve link_faulty, then run the playbook again.
-  when: (__maintain_relief.stdout | default('{"done":{}}', true) | from_json).done | select('match', 'relay ') is any
+  when: (__maintain_relief.stdout | default('{}', true) | from_json).done | default([]) | select('match', 'relay ') is any
 
 - name: Plan the migrations
   nebula.ha.evacuation:
