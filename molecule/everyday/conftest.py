@@ -1,4 +1,7 @@
-"""Fixtures of the cloud that the first stage deploys. Each file has its own users, so files can run in parallel."""
+"""Fixtures of the cloud that the first stage deploys.
+
+Each file has its own users, so files can run in parallel, unless one starts a backup round, which holds each VM.
+"""
 
 from __future__ import annotations
 
