@@ -167,8 +167,8 @@ def collect_host_warnings(
             systems.setdefault((_describe_system(facts), problem), []).append(name)
     return (
         [
-            f"{', '.join(names)}: the system is {system}, and {problem}; reinstall the hosts one at a time with "
-            f"{_describe_systems(settings.series.tried)}."
+            f"{', '.join(names)}: the system is {system}, and {problem}; reinstall the hosts with "
+            f"{_describe_systems(settings.series.tried)}, as docs/series.md describes."
             for (system, problem), names in systems.items()
         ]
         + [
