@@ -181,17 +181,16 @@ def role_links() -> str:
     )
 
 
-def plugin_rows(folder: str) -> list[str]:
-    """List every public plugin in a directory with its short description."""
-    rows = []
+def plugin_names(folder: str) -> str:
+    """List every public plugin in a directory."""
+    names = []
     for path in sorted((ROOT / "plugins" / folder).glob("*.py")):
         found = re.search(
             r'^DOCUMENTATION = r?"""\n(.*?)^"""', path.read_text(encoding="utf-8"), re.MULTILINE | re.DOTALL
         )
         if found and "- nebula.ha.internal" not in found[1]:
-            said = sentence(yaml.safe_load(found[1])["short_description"])
-            rows.append(f"| `nebula.ha.{path.stem}` | {said} |")
-    return rows
+            names.append(f"`nebula.ha.{path.stem}`")
+    return ",\n".join(names)
 
 
 def former_table() -> str:
@@ -204,14 +203,10 @@ def former_table() -> str:
 
 def reference(text: str) -> str:
     """Update docs/reference.md with every playbook, role, public plugin and former name."""
-    tables = {
-        "Playbooks": ("Playbook", playbook_rows()),
-        "Modules": ("Module", plugin_rows("modules")),
-        "Filters": ("Filter", plugin_rows("filter")),
-        "Callbacks": ("Callback", plugin_rows("callback")),
-    }
-    for heading, (kind, rows) in tables.items():
-        text = replaced(text, f"## {heading}", "\n".join([f"| {kind} | Description |", "|---|---|", *rows]))
+    playbooks = ["| Playbook | Description |", "|---|---|", *playbook_rows()]
+    text = replaced(text, "## Playbooks", "\n".join(playbooks))
+    for heading, folder in (("Modules", "modules"), ("Filters", "filter"), ("Callbacks", "callback")):
+        text = replaced(text, f"## {heading}", plugin_names(folder))
     text = replaced(text, "## Roles", role_links())
     return replaced(text, "## Former names", former_table())
 

@@ -95,7 +95,7 @@ def makefiles() -> list[Path]:
 def test_generated_reference_page_is_current() -> None:
     page = read("docs/reference.md")
     assert page == role_docs.reference(page), "docs/reference.md: run make docs"
-    assert role_docs.reference("# Reference\n").count("\n| `nebula.ha.") == page.count("\n| `nebula.ha.") > 0
+    assert role_docs.reference("# Reference\n").count("\n`nebula.ha.") == page.count("\n`nebula.ha.") > 0
 
 
 def test_documented_workarounds_match_those_in_the_code() -> None:
