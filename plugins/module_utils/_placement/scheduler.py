@@ -1,7 +1,11 @@
 # Copyright: Nebula HA contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Choose hosts for the VMs of another host, by capacity, requirements, CPU model, VM groups and priority. No I/O."""
+"""Choose hosts for the VMs of another host, by capacity, requirements, CPU model, VM groups and priority. No I/O.
+
+OpenNebula's scheduler applies VM groups strictly: a third anti-affine VM would stay down on two surviving nodes, and
+affine VMs would stay tied to their failed node. It also knows neither priorities nor which nodes are fenced.
+"""
 
 from __future__ import annotations
 

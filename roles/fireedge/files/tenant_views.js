@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Written by nebula.ha.fireedge: makes the tenants' views offer what tenants can do. docs/web-interface.md gives the reasons.
+// Written by nebula.ha.fireedge: makes the tenants' views offer what tenants can do. The role's README gives the reasons.
 //
 // The views are adjusted in FireEdge's response, so their files stay as packaged and an update has nothing to undo.
 'use strict'

@@ -1,10 +1,23 @@
 # Copyright: Nebula HA contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A node's watchdog lease on the shared storage. docs/watchdog.md has the safety argument.
+"""A node's watchdog lease on the shared storage: a directory with a random name, which the zone records.
 
 A client may answer a lookup from its cache, but a mkdir or rmdir succeeds only on the server. Every operation ends with
 one, so the server decides whether a renewal or release came before the revocation.
+
+Fencing is safe, under the assumptions in docs/watchdog.md, because:
+
+1. The node renews by a mkdir in the directory, and the leader revokes by removing it, so no storage renewal follows a
+   revocation. A release leaves an entry that makes the removal fail, so a lease is never both released and revoked.
+2. The leader then records the revocation and stops renewing. Its renewals count from a time at which a quorum confirmed
+   its term, so a deposed leader cannot extend a lease. A new leader repeats the revocation and the wait.
+3. The agent stops feeding LEASE_S after the last renewal. A restarted agent does not open a running watchdog before it
+   has a renewal.
+4. A node without VMs may be given one while it responds, so the leader also waits from the node's last report.
+
+sanlock renews only on the storage, so an outage of that kills the VMs or resets the host. SBD needs shared block
+devices, or Pacemaker and Corosync: a second cluster with a quorum of its own beside OpenNebula's.
 """
 
 from __future__ import annotations
