@@ -50,7 +50,7 @@ def test_draining_refuses_new_connections_briefly_and_keeps_open_ones(tmp_path: 
     done = subprocess.run(
         ["unshare", "--net", "sh", "-ec", script, sys.executable, CALLS],
         cwd=tmp_path,
-        env={**os.environ, "PYTHONPATH": str(ROOT)},
+        env={**os.environ, "PYTHONPATH": f"{ROOT}:{ROOT}/.cache/collections"},
         capture_output=True,
         text=True,
         check=False,
