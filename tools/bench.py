@@ -16,6 +16,7 @@
     python tools/bench.py fairness        a tenant's write beside a busy or stalling client; needs ONE_SOURCE
     python tools/bench.py web             requests of the web interface beside their API calls; needs ONE_SOURCE
     python tools/bench.py dozen           a host with twelve VMs loses power, and one with one; needs ONE_SOURCE
+    python tools/bench.py migration       a guest of 6 GiB rewrites its memory through maintain; needs ONE_SOURCE
     python tools/bench.py aged            the slowest write in a new cloud and after three years; needs ONE_SOURCE
     python tools/bench.py scale           the HA manager with 50 nodes and 2,000 VMs; needs no lab
     python tools/bench.py failover        a simulated node with 30 VMs and a dead BMC fails and returns; needs no lab
@@ -64,6 +65,7 @@ STEPS = {
     "backup": "large-backups",
     "aged": "aged",
     "dozen": "everyday-soak",
+    "migration": "everyday-soak",
     "blocks": "everyday",
     "restore": "everyday-soak",
     "snapshot": "everyday",
@@ -374,6 +376,14 @@ def dozen() -> bool:
     return passed and all(one["priority_s"] <= limit and one["last_s"] <= DOZEN_LAST_S for one in records)
 
 
+def migration() -> bool:
+    """Measure a busy guest's live migration. Return whether all tests passed."""
+    passed, (record,) = trials("migration", {"PYTEST_ADDOPTS": "-k 'test_0_install or test_z_migration_cost'"})
+    rows = [[key.replace("_", " ").upper() for key in record], [str(value) for value in record.values()]]
+    print("\nA guest that rewrites its memory, through maintain at 1 Gbit/s", *aligned(rows), sep="\n")
+    return passed
+
+
 def gate() -> bool:
     """Measure the API gate. Return whether all tests passed and all targets were met."""
     selection = "-k 'test_0_install or test_api_gate_cost'"
@@ -493,6 +503,7 @@ def main(arguments: Sequence[str]) -> int:
         restore,
         snapshot,
         dozen,
+        migration,
         aged,
         gate,
         fairness,
