@@ -18,6 +18,7 @@
     python tools/bench.py dozen           a host with twelve VMs loses power, and one with one; needs ONE_SOURCE
     python tools/bench.py migration       a guest of 6 GiB rewrites its memory through maintain; needs ONE_SOURCE
     python tools/bench.py aged            the slowest write in a new cloud and after three years; needs ONE_SOURCE
+    python tools/bench.py monitoring      probes, records and writes with 200 simulated VMs; needs ONE_SOURCE
     python tools/bench.py scale           the HA manager with 50 nodes and 2,000 VMs; needs no lab
     python tools/bench.py failover        a simulated node with 30 VMs and a dead BMC fails and returns; needs no lab
     python tools/bench.py imports         users' confined imports of images beside the driver's; needs ONE_SOURCE
@@ -73,6 +74,7 @@ STEPS = {
     "fairness": "everyday",
     "web": "everyday",
     "imports": "everyday-soak",
+    "monitoring": "everyday-soak",
 }
 # The timing profile that molecule deploys comes first, because each further profile costs a run of site.yml.
 PROFILES = "default:10,fast:10,upstream:3"
@@ -426,6 +428,14 @@ def imports() -> bool:
     return passed and all(ours <= IMPORT_RATIO * theirs for ours, theirs in record.values())
 
 
+def monitoring() -> bool:
+    """Measure the monitoring of many VMs. Return whether all tests passed."""
+    passed, records = trials("monitoring", {"PYTEST_ADDOPTS": "-k 'test_0_install or test_monitoring_cost'"})
+    rows = [[name, str(value)] for record in records for name, value in record.items()]
+    print("\nThe monitoring of 200 VMs", *aligned([["MEASURE", "RESULT"], *rows]), sep="\n")
+    return passed
+
+
 def simulate(module: str) -> int:
     """Measure the HA manager in a network namespace, where it may ping and can reach nothing but its mocks."""
     script = 'ip link set lo up && echo 0 0 >/proc/sys/net/ipv4/ping_group_range && exec "$0" -m "$1"'
@@ -509,6 +519,7 @@ def main(arguments: Sequence[str]) -> int:
         fairness,
         web,
         imports,
+        monitoring,
     ):
         if list(arguments) == [benchmark.__name__]:
             return 0 if benchmark() else 1

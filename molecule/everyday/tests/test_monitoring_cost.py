@@ -1,0 +1,59 @@
+"""The monitoring of 200 simulated VMs on the two survivors of a failover. `make bench ROUNDS=monitoring` prints it."""
+
+from __future__ import annotations
+
+import json
+import statistics
+import timeit
+import xml.etree.ElementTree as ET
+
+import pytest
+
+from tests.support.aged.writer import write_for
+from tests.support.drift.play import ROOT
+from tests.support.guests.cloud import ALL_OWNERS
+from tests.support.monitored import vms
+from tests.support.zone.api import wait_for
+
+pytestmark = pytest.mark.soak
+RECORDS = ROOT / "tests/output/monitoring.jsonl"
+VMS, ROUNDS = 200, 2
+
+
+def record(figures, values):
+    with RECORDS.open("a") as lines:
+        print(json.dumps(values), file=lines)
+    figures.append(f"Monitoring of {VMS} VMs: {values}")
+
+
+def test_node_reports_on_100_vms_without_waiting_for_all_forecasts(site, figures):
+    first, expired, renewed, reported = vms.probe(site, site.lab.of("nodes")[-1].name, VMS // 2)
+    record(figures, {"probe_s": round(first, 1), "probe_with_expired_forecasts_s": round(expired, 1)})
+    assert (renewed, reported) == (10, VMS // 2)
+
+
+def test_twelve_hours_of_records_cost_no_write_or_report(site, figures):
+    def time_ms(method, *arguments):
+        return round(1000 * statistics.median(timeit.repeat(lambda: site.call(method, *arguments), number=1, repeat=5)))
+
+    def count_latest(cpu):
+        pool = ET.fromstring(site.call("one.vmpool.monitoring", ALL_OWNERS, 0))
+        return sum(int(one.findtext("ID")) in numbers and float(one.findtext("CPU")) == cpu for one in pool)
+
+    before = write_for(site, vms.PERIOD_S)
+    with vms.simulate(site, VMS) as numbers:
+        writes = []
+        for cpu in range(1, ROUNDS + 1):
+            size = vms.report(site, numbers, cpu)
+            writes.append(write_for(site, vms.PERIOD_S))
+            assert wait_for(lambda cpu=cpu: count_latest(cpu), VMS.__eq__, 120, 2) == VMS
+        values = {
+            "report_kib": round(size / 1024),
+            "slowest_write_before_s": round(before.slowest, 2),
+            "slowest_write_s": round(max(one.slowest for one in writes), 2),
+            "latest_records_ms": time_ms("one.vmpool.monitoring", ALL_OWNERS, 0),
+            "one_history_ms": time_ms("one.vm.monitoring", numbers[0]),
+            "one_vm_ms": time_ms("one.vm.info", numbers[0]),
+        }
+    record(figures, values)
+    assert [(one.failures, one.elections) for one in writes] == [([], 0)] * ROUNDS

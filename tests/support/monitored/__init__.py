@@ -1,0 +1,1 @@
+"""Simulated VMs for OpenNebula's monitoring."""
