@@ -11,18 +11,25 @@ from tests.support.guests.cloud import Site
 from tests.support.tenants.users import list_ids
 from tests.support.zone.api import wait_for
 
-# The lab has no room for a TiB, so the file is sparse. Ceph still deletes each of its possible objects.
+# The lab has no room for a TiB, so the file is sparse. Ceph still deletes each of its possible objects, so it gets
+# objects of 1 GiB, which only the administrator may ask for.
 WRITE_BEYOND_1_TIB = """
 file=/var/lib/one/datastores/0/.large-file
 trap 'rm -f $file' EXIT
-printf mark | dd of=$file bs=1G seek=1024 conv=fsync status=none
+python3 -c '
+import cephfs
+with cephfs.LibCephFS(conffile="") as root:
+    root.close(root.open("/0/.large-file", "w", 0o600))
+    root.setxattr("/0/.large-file", "ceph.file.layout.object_size", b"%d" % 2**30, 0)
+'
+printf mark | dd of=$file bs=1M seek=1M conv=fsync,notrunc status=none
 tail --bytes=4 $file
 """
 
 
 @pytest.mark.soak
 def test_system_datastore_can_stage_a_file_above_1_tib(site: Site) -> None:
-    assert site.shell(site.leader().name, WRITE_BEYOND_1_TIB) == "mark"
+    assert site.shell(site.leader().name, WRITE_BEYOND_1_TIB, site.timeout) == "mark"
 
 
 @pytest.mark.soak

@@ -53,7 +53,7 @@ def save_and_restore(site: Site, tenant: Tenant, data: int) -> tuple[Cost, Cost]
     restore = measure_call(site, guest, repository, lambda: site.shell(leader, command, TIMEOUT_S))
     restored = site.guests()[guest.name]
     assert restored.number != vm.id
-    site.reaches(restored, RUNNING)
+    site.reaches(restored, RUNNING, timeout=site.timeout)
     assert Disk.of(site, site.guests()[guest.name]).summarize() == contents
     return backup, restore
 
@@ -63,10 +63,10 @@ def save_and_restore(site: Site, tenant: Tenant, data: int) -> tuple[Cost, Cost]
 def test_random_data_returns_unchanged_at_a_steady_cost(site: Site, figures: list[str]) -> None:
     memories = []
     for data in SIZES:
+        import_s = time_import(site, data)
         with temporary_tenant(site, "restore-cost", GROUP) as tenant:
             backup, restore = save_and_restore(site, tenant, data)
-        import_s = time_import(site, data)
-        figures.append(f"{data // MIB} MiB: backup {backup}; restore {restore}; rbd import {import_s:.0f} s")
+            figures.append(f"{data // MIB} MiB: backup {backup}; restore {restore}; rbd import {import_s:.0f} s")
         costs = {"backup": dataclasses.asdict(backup), "restore": dataclasses.asdict(restore)}
         RECORDS.parent.mkdir(exist_ok=True)
         with RECORDS.open("a") as lines:
