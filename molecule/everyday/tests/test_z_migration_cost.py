@@ -65,7 +65,11 @@ def rate(steps, start, end):
 
 
 def read_job(site, guest):
-    return parse_job(site.shell(guest.node, f"{VIRSH} domjobinfo one-{guest.number} || true"))
+    """Return the VM's job on its first node, or None once the VM has left."""
+    try:
+        return parse_job(site.shell(guest.node, f"{VIRSH} domjobinfo one-{guest.number}"))
+    except AssertionError:
+        return None
 
 
 @pytest.mark.soak
