@@ -102,6 +102,7 @@ DRIVER = """
         def initialize(action) = @doc = REXML::Document.new(action).root
         def restic(command, options = {}) = ["restic --no-cache #{command}", *options.keys].join(' --')
         def resticenv_sh = 'export RESTIC_PASSWORD=test'
+        def [](path) = @doc.text(path)
         def execute(command) = run_action('', "#{resticenv_sh}; #{restic(command)}").stdout
         private
         def safe_get(path, default) = @doc.text(path) || default
@@ -111,7 +112,10 @@ DRIVER = """
         end
     end
     require 'nebula_restic_ids'
-    print Restic.new("<ACTION>#{ENV['IMAGE']}</ACTION>").execute(ENV['COMMAND'])
+    driver = Restic.new("<ACTION>#{ENV['IMAGE']}</ACTION>")
+    # Like `stat`, change the document's own string.
+    driver['IMAGE/PATH']&.delete_prefix!('restic://')
+    print driver.execute(ENV['COMMAND'])
 """
 BACKUP = "<IMAGE><VMS><ID>{}</ID></VMS></IMAGE>"
 

@@ -8,7 +8,8 @@ module NebulaResticIds
 
     # The IDs with which a command begins, quoted or not.
     IDS = /\A(?:snapshots|dump|forget)\K(?: '?\h{8}'?(?= |\z))+/.freeze
-    URL = %r{\Arestic\S*://\S+/(\d+)/backup/[^/]+\z}.freeze
+    # `stat` cuts the scheme from the string that REXML keeps as the image's PATH.
+    URL = %r{\A(?:restic\S*://)?\d+/\S+/(\d+)/backup/[^/]+\z}.freeze
 
     def restic(command, options = {})
         return super unless IDS.match?(command) && backed_up_vm
