@@ -11,6 +11,7 @@ from typing import Any
 from ansible.errors import AnsibleConnectionFailure
 from ansible.plugins.action import ActionBase
 from ansible.utils.display import Display
+from ansible_collections.nebula.ha.plugins.module_utils._punctuation import make_printable
 
 RENEW_S = 120.0
 
@@ -44,7 +45,7 @@ class ActionModule(ActionBase):
             if "resume" not in result:
                 return result
             # Users choose the names of VMs, which must not control the terminal.
-            Display().display("".join(char if char.isprintable() else "?" for char in result["progress"]))
+            Display().display(make_printable(result["progress"]))
             arguments["resume"] = result["resume"]
             if silence and time.monotonic() - renewed >= RENEW_S:
                 self._execute_module("nebula.ha.alert_silence", dict(silence), task_vars=task_vars)

@@ -1,7 +1,7 @@
 # Copyright: Nebula HA contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""End a message without adding punctuation to text that the operator will copy."""
+"""Finish a message: add no punctuation to text that the operator will copy, and pass on no control character."""
 
 from __future__ import annotations
 
@@ -26,3 +26,8 @@ def ends_in_literal(text: str) -> bool:
 def end_sentence(text: str) -> str:
     """Add a period, unless the operator would copy it with the end of the message."""
     return text if ends_in_literal(text) else f"{text}."
+
+
+def make_printable(text: str) -> str:
+    """Keep users' text, such as the names of VMs, from controlling the terminal."""
+    return "".join(char if char.isprintable() else "?" for char in text)

@@ -16,11 +16,12 @@ from typing import Any
 
 from ...module_utils._api.client import Client
 from ...module_utils._health.probes import ProbeError
+from ...module_utils._punctuation import make_printable
 from ..lib.health.config import Config
 from ..lib.health.probing import probe_zone, read_own_session
 from . import audit, events, protocol, report, status, unlisted
 from .redaction import Redactor
-from .screen import format_status, make_printable
+from .screen import format_status
 
 CLEAR_SCREEN = "\033[H\033[2J"
 # Time limits of the checks: for those that wait for a dead host, and for busy hosts.

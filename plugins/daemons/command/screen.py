@@ -13,6 +13,7 @@ from ...module_utils._health.model import PARTS
 from ...module_utils._health.reports.grouping import group_problems
 from ...module_utils._health.reports.terminal import format_problems, format_table
 from ...module_utils._health.vm_protection import abridge
+from ...module_utils._punctuation import make_printable
 from ..lib.health.config import Config
 from .status import RARE, UNKNOWN
 
@@ -21,11 +22,6 @@ Status = Mapping[str, Any]
 # In a larger cloud, the table omits the healthy hosts that are not front-ends.
 LISTED_HOSTS = 12
 HOLDERS = {"two_holders": "several hosts", "no_holder": "no host"}
-
-
-def make_printable(text: str) -> str:
-    """Keep users' text, such as the names of VMs, from controlling the terminal."""
-    return "".join(char if char.isprintable() else "?" for char in text)
 
 
 def format_status(config: Config, status: Status) -> str:

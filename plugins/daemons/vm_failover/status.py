@@ -21,7 +21,7 @@ from ...module_utils._health.vm_protection import (
     summarize_protection,
 )
 from ...module_utils._placement.scheduler import ACTIVE
-from ...module_utils._punctuation import end_sentence
+from ...module_utils._punctuation import end_sentence, make_printable
 from .account import Account
 from .agent.protocol import Report
 from .config import Config
@@ -137,8 +137,7 @@ def format_lines(found: Protection, mode: str, paused: bool) -> list[str]:
         lines += [_format_row(row) for row in (*rows, ("", "", remedy))]
     problems = [*(one.message for one in found.nodes), *(one.message for one in found.conflicts)]
     lines += ["", *map(end_sentence, problems)] if problems else []
-    # Users choose the names, which must not control the terminal.
-    return ["".join(char if char.isprintable() else "?" for char in line) for line in lines]
+    return [make_printable(line) for line in lines]
 
 
 def _format_row(cells: Sequence[str]) -> str:

@@ -18,7 +18,7 @@ from collections.abc import Iterator, Mapping
 from typing import IO, Any
 
 from ...module_utils._api.client import CallError, CredentialsError
-from ...module_utils._punctuation import end_sentence
+from ...module_utils._punctuation import end_sentence, make_printable
 from ..lib.cloud.config import ZoneConfig
 from ..lib.cloud.system import SERVICE_USER, CloudError
 from ..lib.cloud.writer import LOCKS
@@ -50,8 +50,8 @@ def read_request(options: Mapping[str, Any]) -> Request:
 
 
 def _show(line: str, stream: IO[str]) -> None:
-    """Print a line. The source chooses names, which must not control the terminal."""
-    print("".join(char if char.isprintable() else "?" for char in line), file=stream, flush=True)
+    """Print a line, which may have names that the source has chosen."""
+    print(make_printable(line), file=stream, flush=True)
 
 
 def _become_service_user() -> None:

@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import Any
 
 from ..._opennebula.paths import LEADER_MARKER
-from ..._punctuation import end_sentence
+from ..._punctuation import end_sentence, make_printable
 from ..._runtime.layout import read_entry
 from .. import manager_progress, probes
 from ..cloud_view import Checks, Problem, View
@@ -145,7 +145,7 @@ def defuse(values: dict[str, Any]) -> dict[str, Any]:
     """Keep users' text, such as names and requirements, from controlling the terminal or becoming a template."""
 
     def clean(text: str) -> str:
-        return TEMPLATE_START.sub(r"\g<0> ", "".join(char if char.isprintable() else "?" for char in text))
+        return TEMPLATE_START.sub(r"\g<0> ", make_printable(text))
 
     return {key: clean(value) if isinstance(value, str) else value for key, value in values.items()}
 
