@@ -11,7 +11,7 @@ from __future__ import annotations
 import os
 import time
 
-from . import files
+from ..lib import files
 
 # Maximum drain time of the agent in seconds. New user calls wait during that time.
 MAX_DRAIN_SECONDS = 1.5
@@ -29,7 +29,7 @@ def marker_path(held_file: str) -> str:
 def announce(path: str) -> None:
     """Write the marker that announces oned's shutdown."""
     os.makedirs(os.path.dirname(path), mode=0o755, exist_ok=True)
-    files.write(path, "oned is shutting down")
+    files.write_text(path, "oned is shutting down")
 
 
 def announced(path: str) -> bool:
@@ -42,7 +42,7 @@ def announced(path: str) -> bool:
 
 def calls(port: int, except_uid: int) -> int:
     """Count the established connections to a local port, except those opened by the local UID `except_uid`."""
-    return sum(count(files.read(path) or "", port, except_uid) for path in TABLES)
+    return sum(count(files.read_text(path) or "", port, except_uid) for path in TABLES)
 
 
 def count(table: str, port: int, except_uid: int) -> int:

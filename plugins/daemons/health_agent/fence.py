@@ -12,8 +12,8 @@ import os
 import time
 
 from ...module_utils._fencing.raft_peers import Fence, PeerState, Snapshot
+from ..lib import files
 from ..lib.journal import log
-from . import files
 from .state import AgentState
 
 # systemd misses a file change while it handles the previous one. The file is therefore rewritten after REPEAT seconds,
@@ -61,6 +61,6 @@ class FenceProbe:
                 if names
                 else "No longer blocking oned's traffic with any peer"
             )
-        files.write(self._file, "\n".join(names))
+        files.write_text(self._file, "\n".join(names))
         self._written = names
         self._due = now + (REPEAT if changed else RENEW if names else float("inf"))

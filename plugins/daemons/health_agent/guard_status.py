@@ -10,7 +10,7 @@ import os
 import time
 
 from ...module_utils._api.model import Awaited, StartDelay
-from . import files
+from ..lib import files
 
 # A file older than this was left by a guard that was killed.
 SECONDS = 10.0
@@ -18,7 +18,7 @@ SECONDS = 10.0
 
 def write(path: str, held: StartDelay) -> None:
     """Record why the start guard is waiting."""
-    files.write(path, json.dumps({"awaited": held.awaited.value, "sentence": held.sentence}))
+    files.write_text(path, json.dumps({"awaited": held.awaited.value, "sentence": held.sentence}))
 
 
 def read(path: str) -> StartDelay | None:
@@ -26,7 +26,7 @@ def read(path: str) -> StartDelay | None:
     try:
         if time.time() - os.stat(path).st_mtime > SECONDS:
             return None
-        value = json.loads(files.read(path) or "")
+        value = json.loads(files.read_text(path) or "")
         return StartDelay(Awaited(value["awaited"]), str(value["sentence"]))
     except (OSError, ValueError, KeyError, TypeError):
         # The guard has just started or exited.

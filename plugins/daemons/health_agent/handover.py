@@ -10,8 +10,8 @@ from typing import Callable
 
 from ...module_utils._api.model import HostFacts
 from ...module_utils._raft.handover import HandoverRule
+from ..lib import files
 from ..lib.journal import WARNING, log
-from . import files
 from .state import AgentState
 
 # Seconds that systemd has to kill oned. Behind a stalled system disk it cannot, and the peers must fence the leader.
@@ -36,5 +36,5 @@ class Handover:
         peers = [(peer.view, peer.machine) for peer in agent.peers if members.has(peer.view)]
         if fault := self._rule.update(agent.own, self._read_host(), peers, members.quorum, now):
             self._stopping, agent.kill_deadline = agent.start, now + KILL_SECONDS
-            files.write(agent.config.outlived_file, fault)
+            files.write_text(agent.config.outlived_file, fault)
             log(f"This server cannot serve, and a quorum of others can: restarting oned, because {fault}.", WARNING)

@@ -8,7 +8,7 @@ from __future__ import annotations
 import os
 
 from ...module_utils._raft.leadership import NEVER, Leadership, Limits, services_run
-from . import files
+from ..lib import files
 
 # systemd misses a change while the unit that it triggers is exiting, so each change is signaled a second time.
 REPEAT_SECONDS = 1.0
@@ -19,7 +19,7 @@ class LeaderFile:
 
     def __init__(self, path: str, now: float) -> None:
         self._path = path
-        self._term = files.read(path)
+        self._term = files.read_text(path)
         # The time of the last quorum confirmation is lost on restart, so count from now.
         self._confirmed = NEVER if self._term is None else now
         self._repeat = float("inf")
@@ -40,6 +40,6 @@ class LeaderFile:
         if wanted is None:
             files.remove(self._path)
         else:
-            files.write(self._path, wanted)
+            files.write_text(self._path, wanted)
         self._term = wanted
         return True

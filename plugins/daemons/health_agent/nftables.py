@@ -15,8 +15,8 @@ import subprocess
 from collections.abc import Iterable
 from urllib.parse import urlsplit
 
+from ..lib import files
 from ..lib.journal import log
-from . import files
 
 SECONDS = 60
 NFT = "/usr/sbin/nft"
@@ -65,7 +65,7 @@ def main(arguments: list[str]) -> int:
     try:
         with open(arguments[0], encoding="utf-8") as handle:
             config = json.load(handle)
-        named = (files.read(config["fence_file"]) or "").splitlines()
+        named = (files.read_text(config["fence_file"]) or "").splitlines()
         peers = [
             (str(socket.getaddrinfo(peer["address"], None)[0][4][0]), urlsplit(peer["endpoint"]).port or 80)
             for peer in config["peers"]

@@ -21,7 +21,7 @@ from ...module_utils._api.client import CallError, Client
 from ...module_utils._api.model import FailureKind, ServerState, endpoint_key
 from ...module_utils._raft.leadership import leadership
 from ...module_utils._raft.log_tail import outlived
-from . import files
+from ..lib import files
 from .state import AgentState
 
 
@@ -87,7 +87,7 @@ class QuorumProbe:
     def _request_stop(self, stop: bool) -> None:
         if stop != self._stop_requested:
             if stop:
-                files.write(self._file, "oned is the leader but has lost its quorum")
+                files.write_text(self._file, "oned is the leader but has lost its quorum")
             else:
                 files.remove(self._file)
             self._stop_requested = stop

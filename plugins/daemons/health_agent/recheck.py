@@ -11,8 +11,8 @@ from __future__ import annotations
 
 from ...module_utils._api.model import LogFacts
 from ...module_utils._raft.log_tail import Peer, Step, decide
+from ..lib import files
 from ..lib.journal import WARNING, log
-from . import files
 from .config import Config
 from .state import AgentState
 
@@ -38,7 +38,7 @@ class Recheck:
         path, due = self._agent.config.outlived_file, self._has_uncommitted_records()
         if due:
             # At each poll, because systemd may not have started oned yet.
-            files.write(path, "oned is starting with uncommitted records")
+            files.write_text(path, "oned is starting with uncommitted records")
             if not self._requested:
                 log("A leader without this server's last records was elected meanwhile: restarting oned.", WARNING)
         elif self._requested:
@@ -47,7 +47,7 @@ class Recheck:
 
     def _has_uncommitted_records(self) -> bool:
         agent, own = self._agent, self._agent.log
-        if not agent.own.gone or own is None or files.read(marker_path(agent.config)) != name_last_record(own):
+        if not agent.own.gone or own is None or files.read_text(marker_path(agent.config)) != name_last_record(own):
             return False
         members = agent.members()
         heard = [(peer.view, peer.machine) for peer in agent.peers if members.has(peer.view)]

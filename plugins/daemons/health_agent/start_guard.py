@@ -35,9 +35,10 @@ from ...module_utils._api.model import (
 )
 from ...module_utils._opennebula.paths import ONE_AUTH
 from ...module_utils._raft.log_tail import Decision, Peer, Step, decide
+from ..lib import files
 from ..lib.journal import log
 from ..lib.systemd import Systemd
-from . import files, guard_status, recheck
+from . import guard_status, recheck
 from .config import Config, ConfigError, parse
 from .database import INDEX_LIMIT
 from .peers import AgentConnection, PeerError
@@ -233,7 +234,7 @@ class Guard:
                 decision = decide(facts, list(pool.map(lambda other: other(), others)), time.monotonic() - began)
                 self._report(decision.sentence)
                 if decision.step is Step.START:
-                    files.write(recheck.marker_path(self._config), recheck.name_last_record(facts))
+                    files.write_text(recheck.marker_path(self._config), recheck.name_last_record(facts))
                     return
                 self._execute(decision, own)
                 facts = own.facts()

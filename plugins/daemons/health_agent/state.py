@@ -8,11 +8,11 @@ Each field is written by one probe, in a single assignment. Other threads only r
 
 from __future__ import annotations
 
+import os
 from dataclasses import dataclass
 
 from ...module_utils._api.model import DatabaseState, HostFacts, LogFacts, ServerResponse, StartDelay, Zone
 from ...module_utils._raft.leadership import NEVER, Limits, Membership, Observation, leaderless, membership
-from . import files
 from .config import Config
 
 # Fast polling stops after FAST_POLL_SECONDS seconds without a leader. It starts when no leader was seen for LEADER_SEEN
@@ -110,7 +110,10 @@ class AgentState:
     @property
     def start(self) -> str:
         """The start ID of the local oned. Not cached, because oned may have restarted since the last poll."""
-        return files.target(self.config.start_link)
+        try:
+            return os.readlink(self.config.start_link)
+        except OSError:
+            return ""
 
     @property
     def limits(self) -> Limits:

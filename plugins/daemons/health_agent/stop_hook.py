@@ -21,8 +21,9 @@ from concurrent.futures import ThreadPoolExecutor
 from ...module_utils._api.client import CallError, Client, CredentialsError, read_session
 from ...module_utils._api.model import endpoint_key
 from ...module_utils._opennebula.paths import ONE_AUTH
+from ..lib import files
 from ..lib.journal import log
-from . import draining, files
+from . import draining
 from .config import Config, ConfigError, parse
 from .nftables import load
 
@@ -94,7 +95,7 @@ def main(arguments: list[str]) -> int:
     try:
         with open(arguments[0], encoding="utf-8") as handle:
             config = parse(handle.read(), ONE_AUTH)
-        if config.peers and files.read(config.leads_file) is not None:
+        if config.peers and files.read_text(config.leads_file) is not None:
             drain(config, read_session(config.session_file))
     except (ConfigError, CredentialsError, OSError) as error:
         log(f"Stopping oned without draining it: {error}")

@@ -11,11 +11,10 @@ from __future__ import annotations
 
 import argparse
 from collections.abc import Mapping
-from pathlib import Path
 from typing import NamedTuple
 
-from ...module_utils._system.atomic_file import write_atomically
 from ..lib import process
+from ..lib.files import read_text, write_text
 from ..lib.journal import ERROR, NOTICE, log
 
 # The hook manager loads the list of hooks only at startup, and only on the leader.
@@ -82,14 +81,6 @@ def parse_units(text: str) -> dict[str, Unit]:
     return units
 
 
-def read(path: str) -> str | None:
-    """Return a file's contents, or None if it does not exist. Any other error is raised."""
-    try:
-        return Path(path).read_text(encoding="utf-8").strip()
-    except FileNotFoundError:
-        return None
-
-
 def systemctl(*arguments: str) -> str:
     """Run systemctl and return its output."""
     command = ["systemctl", *arguments]
@@ -103,7 +94,7 @@ def systemctl(*arguments: str) -> str:
 def reconcile(term: str | None, memory: str) -> list[str]:
     """Start and stop units to match the leadership. Continue if a unit fails, and return the errors."""
     units = parse_units(systemctl("show", "--property=Id,LoadState,ActiveState", *STOPPED))
-    started_term = read(memory)
+    started_term = read_text(memory)
     errors = {}
     for planned in plan(term, units, started_term):
         try:
@@ -114,7 +105,7 @@ def reconcile(term: str | None, memory: str) -> list[str]:
         why = "this server is not the leader" if term is None else f"this server is the leader in term {term}"
         log(f"{planned.verb} {planned.unit}: {why}", NOTICE)
     if term is not None and term != started_term and not errors.keys() & set(EACH_TERM):
-        write_atomically(memory, f"{term}\n".encode())
+        write_text(memory, term)
     return list(errors.values())
 
 
@@ -127,9 +118,9 @@ def main(arguments: list[str]) -> int:
     errors: list[str] = []
     try:
         for _round in range(ROUNDS):
-            term = read(options.leads)
+            term = read_text(options.leads)
             errors = reconcile(term, options.memory)
-            if read(options.leads) == term:
+            if read_text(options.leads) == term:
                 break
     except (SystemctlError, OSError) as error:
         errors = [str(error)]
