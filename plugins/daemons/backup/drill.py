@@ -9,7 +9,7 @@ import time
 
 from ..lib.cloud.ceph import is_in_ceph, rbd
 from ..lib.cloud.guest import CONTENTS, TIMEOUT_S, Guest, report_step
-from ..lib.cloud.model import Image, number
+from ..lib.cloud.model import number
 from ..lib.cloud.system import CloudError, Command, run
 from ..lib.cloud.zone import Zone, wait_for
 from .config import Config
@@ -38,7 +38,7 @@ def restore_guest(config: Config) -> float:
 
 
 def _read_disk(zone: Zone, vm: int) -> bytes:
-    image = Image.parse(zone.read("one.image.info", number(zone.read("one.vm.info", vm), "TEMPLATE/DISK/IMAGE_ID")))
+    image = zone.image(number(zone.read("one.vm.info", vm), "TEMPLATE/DISK/IMAGE_ID"))
     datastore = zone.datastores()[image.datastore]
     if is_in_ceph(datastore):
         return run(rbd(datastore, "export", "--no-progress", image.source, "-"))

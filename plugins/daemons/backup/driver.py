@@ -13,7 +13,7 @@ from xml.etree.ElementTree import Element
 from ...module_utils._api.client import CallError, CredentialsError
 from ...module_utils._opennebula.patch_installer import is_switched_off
 from ...module_utils._punctuation import end_sentence
-from ..lib.cloud.model import INCREMENT, SHARED_DRIVERS, Image, Vm, number
+from ..lib.cloud.model import INCREMENT, SHARED_DRIVERS, Vm, number
 from ..lib.cloud.system import CloudError
 from ..lib.cloud.zone import LeadershipLostError, Zone, read_term
 from ..lib.disks import switch
@@ -100,7 +100,7 @@ def _is_own(target: Element | None) -> bool:
 
 def restore(config: Config, zone: Zone, vm_id: int, image_id: int, increment: int, disk: int) -> str:
     """Restore a VM in place, or return FOREIGN to leave that to OpenNebula's driver."""
-    vm, image = zone.vm(vm_id), Image.parse(zone.read("one.image.info", image_id))
+    vm, image = zone.vm(vm_id), zone.image(image_id)
     if not _is_own(zone.datastores()[image.datastore]) or vm.driver not in SHARED_DRIVERS:
         _require_foreign_restore(zone, vm)
         return FOREIGN

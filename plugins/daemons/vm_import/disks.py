@@ -15,14 +15,12 @@ import uuid
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from xml.etree.ElementTree import Element
 
-from ...module_utils._api.model import template_text
 from ..lib.cloud import target
-from ..lib.cloud.ceph import is_in_ceph
 from ..lib.cloud.config import ZoneConfig
-from ..lib.cloud.model import DISABLED, ERROR, READY, Image, number
-from ..lib.cloud.system import MIB, QUICK_S, CloudError, Command, summarize
+from ..lib.cloud.model import DISABLED, Image
+from ..lib.cloud.system import MIB, CloudError, Command
 from ..lib.cloud.transfer import Progress, transfer
-from ..lib.cloud.writer import BATCH, COPIED, COPYING, MONITOR_S, STREAMER, place_writer, set_stage
+from ..lib.cloud.writer import BATCH, COPIED, COPYING, MONITOR_S, STREAMER, allocate_image, place_writer, set_stage
 from ..lib.cloud.zone import Zone, wait_for
 from .model import MARK, InputError
 from .volume import Part, Volume
@@ -95,16 +93,9 @@ class DiskCopy:
 
     def allocate(self, zone: Zone, name: str, size: int, datastore: Element) -> Image:
         """Create an empty, disabled image."""
-        attributes = {"NAME": name, "TYPE": "OS", "PERSISTENT": "YES", "SIZE": str(-(-size // MIB)), MARK: self._key}
-        attributes["FORMAT"] = "raw" if is_in_ceph(datastore) else "qcow2"
-        # The last argument skips oned's capacity check, which compares the free space with the virtual size.
-        oid = int(zone.call("one.image.allocate", template_text(attributes), number(datastore, "ID"), True))
-        wait_for(lambda: _read_image(zone, oid).state in (READY, ERROR), f"the new image {oid}", QUICK_S)
-        if (image := _read_image(zone, oid)).state == ERROR:
-            raise InputError(f"The image {image} was not created: {summarize(image.error)}")
-        zone.call("one.image.enable", oid, False)
-        set_stage(zone, oid, COPYING, 0, self._run)
-        return _read_image(zone, oid)
+        image = allocate_image(zone, {"NAME": name, MARK: self._key}, size, datastore, InputError)
+        set_stage(zone, image.id, COPYING, 0, self._run)
+        return zone.image(image.id)
 
     def write(self, zone: Zone, image: Image, batches: Sequence[Batch]) -> None:
         """Write the batches that an image lacks."""
@@ -131,7 +122,7 @@ class DiskCopy:
         set_stage(zone, image.id, COPIED)
 
     def _require_claim(self, zone: Zone, image: Image) -> None:
-        current = _read_image(zone, image.id)
+        current = zone.image(image.id)
         if current.restore[2:] != (self._run,):
             raise TakenOverError(f"Another import of this VM has taken over the image {image}")
         if current.state != DISABLED:
@@ -140,7 +131,3 @@ class DiskCopy:
     def _report_progress(self, batch: Progress) -> None:
         done = self.done + min(batch.done, self.remaining)
         self._report(Progress(done, self.done + self.remaining, time.monotonic() - self._began))
-
-
-def _read_image(zone: Zone, image: int) -> Image:
-    return Image.parse(zone.read("one.image.info", image))

@@ -19,13 +19,21 @@ from pathlib import Path
 from typing import TypeVar
 
 from ....module_utils._api.client import CallError
-from ....module_utils._api.model import template_text
 from ...lib.cloud import target
-from ...lib.cloud.ceph import is_in_ceph
-from ...lib.cloud.model import DISABLED, ERROR, READY, Image
-from ...lib.cloud.system import MIB, QUICK_S, CloudError, Command, UnresponsiveError, summarize
+from ...lib.cloud.model import DISABLED, Image
+from ...lib.cloud.system import MIB, CloudError, Command, UnresponsiveError
 from ...lib.cloud.transfer import STALL_S, Progress, Report, transfer
-from ...lib.cloud.writer import ATTEMPTS, BATCH, COPIED, COPYING, MONITOR_S, PAUSE_S, place_writer, set_stage
+from ...lib.cloud.writer import (
+    ATTEMPTS,
+    BATCH,
+    COPIED,
+    COPYING,
+    MONITOR_S,
+    PAUSE_S,
+    allocate_image,
+    place_writer,
+    set_stage,
+)
 from ...lib.cloud.zone import Zone, wait_for
 from ..config import Config
 from ..restic import Repository
@@ -176,9 +184,6 @@ class DiskRestore(Copier):
             self.zone.call("one.image.enable", image_id, True)
         return result
 
-    def _read_image(self, image: int) -> Image:
-        return Image.parse(self.zone.read("one.image.info", image))
-
     def _claim(self, image: Image | None, disk: SavedDisk, source: Chain) -> tuple[Image, int]:
         """Return the image to write, and the position from which to write it."""
         if image and image.id in self._claimed:
@@ -195,7 +200,7 @@ class DiskRestore(Copier):
         return image, position
 
     def _require_claim(self, image: Image) -> None:
-        current = self._read_image(image.id)
+        current = self.zone.image(image.id)
         if current.state != DISABLED or current.restore[2:] != (self._run,):
             self._claimed.clear()
             raise PermanentError(f"The image {image} was enabled, or another restore has taken it over")
@@ -204,15 +209,7 @@ class DiskRestore(Copier):
         datastores = self.zone.datastores()
         if (datastore := target.select_datastore(disk.datastore, datastores)) < 0:
             raise PermanentError("There is no image datastore with files or Ceph")
-        attributes = {"NAME": disk.name, "TYPE": "OS", "PERSISTENT": "YES", "SIZE": str(-(-size // MIB))}
-        attributes["FORMAT"] = "raw" if is_in_ceph(datastores[datastore]) else "qcow2"
-        # The last argument skips oned's capacity check, which compares the free space with the virtual size.
-        oid = int(self.zone.call("one.image.allocate", template_text(attributes), datastore, True))
-        wait_for(lambda: self._read_image(oid).state in (READY, ERROR), f"the new image {oid}", QUICK_S)
-        if (image := self._read_image(oid)).state == ERROR:
-            raise PermanentError(f"The image {image} was not created: {summarize(image.error)}")
-        self.zone.call("one.image.enable", oid, False)
-        return image
+        return allocate_image(self.zone, {"NAME": disk.name}, size, datastores[datastore], PermanentError)
 
     def _copy(self, source: Chain, image: Image, position: int) -> None:
         writer = place_writer(self._config, self.zone, image, self.zone.read("one.datastore.info", image.datastore))

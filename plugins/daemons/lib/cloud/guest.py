@@ -85,7 +85,7 @@ class Guest:
             oid = int(zone.call("one.image.allocate", template_text(attributes), target, False))
 
             def is_ready() -> bool:
-                image = Image.parse(zone.read("one.image.info", oid))
+                image = zone.image(oid)
                 if image.state == ERROR:
                     raise CloudError(f"The test image was not created: {summarize(image.error)}")
                 return image.state == READY

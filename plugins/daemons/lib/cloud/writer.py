@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import shlex
+from collections.abc import Mapping
 from dataclasses import replace
 from pathlib import Path
 from xml.etree.ElementTree import Element
@@ -15,9 +16,9 @@ from ....module_utils._api.model import template_text
 from . import diff_stream
 from .ceph import is_in_ceph, rbd
 from .config import ZoneConfig
-from .model import RESTORE_ATTRIBUTE, Image
-from .system import MIB, CloudError, Command, is_reachable, remote
-from .zone import Zone
+from .model import ERROR, READY, RESTORE_ATTRIBUTE, Image, number
+from .system import MIB, QUICK_S, CloudError, Command, is_reachable, remote, summarize
+from .zone import Zone, wait_for
 
 # The stages of an image. COPYING is followed by the position and by the run that writes.
 COPYING, COPIED = "copying", "copied"
@@ -36,6 +37,21 @@ def set_stage(zone: Zone, image: int, *stage: object) -> None:
     """Record an image's stage. Without one, it becomes an ordinary image."""
     value = " ".join(map(str, (image, *stage))) if stage else ""
     zone.call("one.image.update", image, template_text({RESTORE_ATTRIBUTE: value}), MERGE)
+
+
+def allocate_image(
+    zone: Zone, attributes: Mapping[str, str], size: int, datastore: Element, error: type[Exception]
+) -> Image:
+    """Create an empty, persistent image, and disable it. Raise `error` if its driver fails."""
+    values = {**attributes, "TYPE": "OS", "PERSISTENT": "YES", "SIZE": str(-(-size // MIB))}
+    values["FORMAT"] = "raw" if is_in_ceph(datastore) else "qcow2"
+    # The last argument skips oned's capacity check, which compares the free space with the virtual size.
+    oid = int(zone.call("one.image.allocate", template_text(values), number(datastore, "ID"), True))
+    wait_for(lambda: zone.image(oid).state in (READY, ERROR), f"the new image {oid}", QUICK_S)
+    if (image := zone.image(oid)).state == ERROR:
+        raise error(f"The image {image} was not created: {summarize(image.error)}")
+    zone.call("one.image.enable", oid, False)
+    return image
 
 
 def build_writer(image: Image, datastore: Element) -> Command:

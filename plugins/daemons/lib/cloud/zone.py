@@ -119,6 +119,10 @@ class Zone:
         """Return one VM."""
         return Vm.parse(self.record(vm), self._config.vms)
 
+    def image(self, image: int) -> Image:
+        """Return one image."""
+        return Image.parse(self.read("one.image.info", image))
+
     def images(self) -> list[Image]:
         """Return all images and VM backups."""
         return [Image.parse(item) for item in self.pool("image")]

@@ -119,7 +119,7 @@ def test_restore_in_place_needs_the_workaround_disk_switch(monkeypatch, off):
     monkeypatch.setattr(driver, "is_switched_off", lambda name: name == off)
     monkeypatch.setattr(driver.datastore, "find", lambda *_: 9)
     zone = Mock(vm=lambda _id: Mock(driver="shared"), vms=list, datastores=lambda: {9: None})
-    zone.read.return_value = ET.fromstring("<IMAGE><DATASTORE_ID>9</DATASTORE_ID></IMAGE>")
+    zone.image.return_value.datastore = 9
     with pytest.raises(CloudError, match=off) if off == "disk_switch" else contextlib.nullcontext():
         driver.restore(Mock(), zone, 7, 3, -1, -1)
     assert driver.InPlaceRestore.called == (off != "disk_switch")
