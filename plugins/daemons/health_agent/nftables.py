@@ -11,11 +11,10 @@ from __future__ import annotations
 
 import json
 import socket
-import subprocess
 from collections.abc import Iterable
 from urllib.parse import urlsplit
 
-from ..lib import files
+from ..lib import files, process
 from ..lib.journal import log
 
 SECONDS = 60
@@ -55,9 +54,7 @@ def rules(peers: Iterable[tuple[str, int]]) -> str:
 
 def load(text: str) -> None:
     """Load an nft script. Raise OSError with nft's message on failure."""
-    done = subprocess.run([NFT, "-f", "-"], input=text, text=True, capture_output=True, check=False)
-    if done.returncode:
-        raise OSError(done.stderr.strip())
+    process.run(NFT, "-f", "-", stdin=text, timeout=None, error=OSError)
 
 
 def main(arguments: list[str]) -> int:

@@ -10,7 +10,6 @@ import base64
 import fcntl
 import json
 import re
-import subprocess
 import sys
 import time
 from collections.abc import Sequence
@@ -22,6 +21,7 @@ from ...module_utils._network import vm_filter
 from ...module_utils._network.vm_networks import Hosts, describe_interfaces
 from ...module_utils._system.mounts import find_nfs_servers
 from ..lib.files import write_json
+from ..lib.process import ANY_STATUS
 from . import dhcp, dhcp_servers, drops, early_groups
 from .commands import run, run_script
 from .nics import Nic, find_vm, merge_nics, read_nics
@@ -71,7 +71,7 @@ def plan(zone: Zone) -> tuple[Config, dict[str, Nic], list[dhcp.Lease]]:
 def list_tables() -> list[bytes]:
     """Return the live tables without what traffic changes. A missing table is empty."""
     commands = (["nft", "--stateless", "list", "table", family, vm_filter.TABLE] for family in (*FAMILIES, "netdev"))
-    tables = (subprocess.run(command, capture_output=True, check=False).stdout for command in commands)
+    tables = (run(*command, accepted=ANY_STATUS).data for command in commands)
     return [re.sub(rb"(?s)\tset wrong_.*?\n\t}", b"", table) for table in tables]
 
 

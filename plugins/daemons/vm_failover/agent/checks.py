@@ -7,12 +7,12 @@ from __future__ import annotations
 
 import errno
 import os
-import subprocess
 import time
 from collections.abc import Callable
 from pathlib import Path
 
 from ...lib.journal import NOTICE, WARNING, log
+from ...lib.process import ANY_STATUS, run
 from ..ceph import Ceph
 from .lease import DIRECTORY
 from .protocol import STALL_S
@@ -91,15 +91,15 @@ def ceph_works(ceph: Ceph) -> bool | None:
     access = ["--no-mon-config", "--conf", ceph.conf, "--id", ceph.user]
     command = ["rados", *access, "--pool", ceph.pool, "stat", CEPH_OBJECT]
     try:
-        done = subprocess.run(command, capture_output=True, check=False, timeout=CEPH_TIMEOUT_S)
-    except subprocess.TimeoutExpired:
+        done = run(*command, timeout=CEPH_TIMEOUT_S, accepted=ANY_STATUS)
+    except TimeoutError:
         return False
     except OSError:
         return None
-    if not done.returncode or f"/{CEPH_OBJECT}: ({errno.ENOENT}) ".encode() in done.stderr:
+    if not done.returncode or f"/{CEPH_OBJECT}: ({errno.ENOENT}) " in done.stderr:
         return True
     # A site's ceph.conf may set shorter timeouts.
-    return False if b"timed out" in done.stderr else None
+    return False if "timed out" in done.stderr else None
 
 
 class StorageCheck:

@@ -23,6 +23,7 @@ from xml.etree import ElementTree
 
 from ...lib.journal import NOTICE, WARNING, log
 from ...lib.libvirt import STATUS_DIRECTORY, list_vms
+from ...lib.process import ANY_STATUS, run
 from . import domains
 from .checks import StorageCheck
 from .protocol import CEPH, DISCONNECTED, DISK_FAULTS, ERRORS, MEDIUM, PAUSED, SHARE, STALL_S, STALLED
@@ -217,8 +218,7 @@ class DiskMonitor:
         counters = {}
         if script and _libvirt_runs():
             # No timeout: libvirtd would keep a worker for each call that is abandoned.
-            done = subprocess.run([*VIRSH, script], capture_output=True, check=False)
-            counters = parse_counters(done.stdout.decode(errors="replace"))
+            counters = parse_counters(run(*VIRSH, script, timeout=None, accepted=ANY_STATUS).stdout)
         for (vm, target), disk in doubted.items():
             if counters.get((vm, target), 0) > self._counters.get((vm, target), float("inf")):
                 self._note_progress(vm, disk)
