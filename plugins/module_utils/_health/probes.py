@@ -14,6 +14,7 @@ import codecs
 import contextlib
 import http.client
 import json
+import mmap
 import os
 import re
 import select
@@ -232,10 +233,13 @@ def package(name: str) -> str | None:
 
     A round of probes asks about ten times, and dpkg-query would parse all packages each time.
     """
-    with contextlib.suppress(FileNotFoundError), open(DPKG_STATUS, "rb") as file:
-        for rest in (b"\n" + file.read()).split(f"\nPackage: {name}\n".encode())[1:]:
-            fields = dict(re.findall(rb"(?m)^(Status|Version): (.*)", rest[: rest.find(b"\n\n")]))
-            if fields.get(b"Status", b"").endswith(b" ok installed"):
+    # mmap refuses an empty file. dpkg never truncates this one, but renames a new one over it.
+    with contextlib.suppress(FileNotFoundError, ValueError), open(DPKG_STATUS, "rb") as file:
+        status = mmap.mmap(file.fileno(), 0, prot=mmap.PROT_READ)
+        for stanza in re.finditer(rb"Package: %s\n(?:.+\n)+" % re.escape(name.encode()), status):
+            fields = dict(re.findall(rb"(?m)^(Status|Version): (.*)", stanza[0]))
+            begins_line = status[stanza.start() - 1 : stanza.start()] in (b"", b"\n")
+            if begins_line and fields.get(b"Status", b"").endswith(b" ok installed"):
                 return str(fields[b"Version"].decode())
     return None
 
