@@ -92,7 +92,7 @@ def check_frozen_programs(site: Site, figures: list[str]) -> None:
     assert not list_hangs(site, hosts[0])
     with temporary_vm(site, hosts[0]) as guest:
         # A frozen QEMU has the state T.
-        script = f"pidof ceph-fuse; pgrep --runstates R,S,D --full '[g]uest=one-{guest.number},' || true"
+        script = f"pidof ceph-fuse; pgrep --runstates R,S,D --full '[g]uest=one-{guest.number},' || [ $? = 1 ]"
         before = site.shell(hosts[0], script).splitlines()
         assert len(before) == 2, before
         outcomes = {unit: freeze(site, host, unit) for unit, host in residents.items()}
