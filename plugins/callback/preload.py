@@ -12,7 +12,7 @@ short_description: Speed up runs by loading plugins only once
 version_added: 0.2.0
 description:
   - Ansible forks a worker for every task on every host. Without this callback, each worker loads the filters,
-    tests and lookups again.
+    tests and lookups again, and reads the source code of the programs that it installs.
   - It also makes Python collect garbage less often, because a collection in a worker copies the memory that the worker
     shares with the main process.
   - The callback prints nothing and does not change what is sent to the hosts.
@@ -47,6 +47,7 @@ from typing import Any
 
 from ansible.plugins.callback import CallbackBase
 from ansible.plugins.loader import action_loader, filter_loader, lookup_loader, test_loader
+from ansible_collections.nebula.ha.plugins.plugin_utils._runtime.sources import SOURCES
 
 # The plugins that most tasks of the roles need. One built-in filter or test loads all others.
 PLUGINS = (
@@ -81,6 +82,8 @@ class CallbackModule(CallbackBase):
         os.register_at_fork(after_in_child=gc.freeze)
         for loader, name in PLUGINS:
             loader.get(name, class_only=True)
+        for module in SOURCES.list_entry_modules():
+            SOURCES.name_entry(module)
         for name in self.get_option("filters"):
             # The filter's collection may not be installed.
             with contextlib.suppress(KeyError):

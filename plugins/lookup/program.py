@@ -62,7 +62,7 @@ from typing import Any
 from ansible.errors import AnsibleLookupError
 from ansible.plugins.lookup import LookupBase
 from ansible_collections.nebula.ha.plugins.module_utils._runtime.layout import BASE, ROOT, checksum, render_launcher
-from ansible_collections.nebula.ha.plugins.plugin_utils._runtime.sources import PLUGINS, Sources
+from ansible_collections.nebula.ha.plugins.plugin_utils._runtime.sources import PLUGINS, SOURCES
 
 SHEBANG = "#!/usr/bin/python3 -I\n"
 PRIVATE_LAUNCHER = """\
@@ -81,17 +81,17 @@ def program_files(
     program: str, directory: str, launchers: Mapping[str, str], executable: bool = False
 ) -> dict[str, str]:
     """Return a program's files by path on the host: a private copy if it needs one, data files, then launchers."""
-    package, sources = PLUGINS / "daemons" / program, Sources(PLUGINS)
-    if not launchers or not all(sources.is_entry_module(package / f"{name}.py") for name in launchers.values()):
+    package = PLUGINS / "daemons" / program
+    if not launchers or not all(SOURCES.is_entry_module(package / f"{name}.py") for name in launchers.values()):
         raise AnsibleLookupError(
             f"launchers must name modules in {package} that define main(), but names {list(launchers.values())}."
         )
     modules = {path: f"{program}.{name}" for path, name in launchers.items()}
     if directory.startswith(f"{BASE}/"):
         files = {}
-        scripts = {path: render_launcher(sources.name_entry(module), ROOT) for path, module in modules.items()}
+        scripts = {path: render_launcher(SOURCES.name_entry(module), ROOT) for path, module in modules.items()}
     else:
-        code = sources.collect(modules.values())
+        code = SOURCES.collect(modules.values())
         library = f"{directory}/lib-{checksum(code)}"
         files = {f"{library}/{name}": source.decode() for name, source in code.items()}
         scripts = {path: PRIVATE_LAUNCHER.format(library=library, module=module) for path, module in modules.items()}

@@ -8,18 +8,16 @@ from __future__ import annotations
 import base64
 import io
 import zipfile
-from pathlib import Path
 
 from ansible_collections.nebula.ha.plugins.module_utils._runtime.layout import ENTRIES, checksum
 
-from .sources import PLUGINS, Sources
+from .sources import SOURCES, Sources
 
 
 class Archive:
     """All programs with the modules that they import, and the list of their entries."""
 
-    def __init__(self, plugins: Path = PLUGINS) -> None:
-        sources = Sources(plugins)
+    def __init__(self, sources: Sources = SOURCES) -> None:
         modules = sources.list_entry_modules()
         self.imports = {sources.name_entry(module): list(sources.collect([module])) for module in modules}
         self.files = {**sources.collect(modules), ENTRIES: "".join(f"{entry}\n" for entry in self.imports).encode()}

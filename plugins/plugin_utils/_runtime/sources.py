@@ -36,6 +36,7 @@ class Sources:
     def __init__(self, plugins: Path = PLUGINS) -> None:
         self._plugins = plugins
         self._list, self._load = cache(self._list_directory), cache(self._load_module)
+        self.name_entry = cache(self._name_entry)
 
     def _list_directory(self, name: str) -> list[str]:
         path = f"{self._plugins}/{name}"
@@ -68,6 +69,10 @@ class Sources:
             pending = {imported for name in pending for imported in self._load(name)[1]} - found
         return {f"{PACKAGE}/{name}": self._load(name)[0] for name in sorted(found)}
 
-    def name_entry(self, module: str) -> str:
+    def _name_entry(self, module: str) -> str:
         """Return the name of an entry module's present code."""
         return f"{module}-{checksum(self.collect([module]))}"
+
+
+# The callback preload fills this before Ansible forks its workers.
+SOURCES = Sources()

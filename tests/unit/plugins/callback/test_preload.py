@@ -95,3 +95,12 @@ def test_ansible_workers_inherit_preloaded_lookups_and_the_gc_threshold(tmp_path
     probe = FILTER.replace("value: value", f"value: value if {loaded} and gc.get_threshold()[0] > 10000 else 0")
     (directory / "same.py").write_text("import gc, sys\n" + probe)
     assert "failed=0" in run_playbook(tmp_path, PLAY, "")
+
+
+def test_ansible_workers_do_not_read_the_programs_again(tmp_path):
+    directory = tmp_path / "ansible_collections/scratch/it/plugins/filter"
+    directory.mkdir(parents=True)
+    imports = "from ansible_collections.nebula.ha.plugins.plugin_utils._runtime.sources import SOURCES\n"
+    known = "SOURCES.name_entry.cache_info().currsize == len(SOURCES.list_entry_modules())"
+    (directory / "same.py").write_text(imports + FILTER.replace("value: value", f"value: value if {known} else 0"))
+    assert "failed=0" in run_playbook(tmp_path, PLAY, "")

@@ -18,7 +18,7 @@ from plugins.lookup.program import PLUGINS, program_files
 from plugins.module_utils._runtime.cleanup import LAUNCHERS, MAX_LAUNCHER_BYTES
 from plugins.module_utils._runtime.layout import BASE, read_entry
 from plugins.plugin_utils._runtime.archive import Archive
-from plugins.plugin_utils._runtime.sources import RELATIVE_IMPORT, find_imports
+from plugins.plugin_utils._runtime.sources import RELATIVE_IMPORT, Sources, find_imports
 from tests.support.programs import write
 
 PROGRAMS = sorted({path.parent.name for path in PLUGINS.glob("daemons/*/__init__.py")} - {"lib"})
@@ -77,6 +77,7 @@ def test_program_runs_its_previous_version_after_an_interrupted_update(
     def release(number: int) -> dict[str, str]:
         entry = f"from . import part\ndef main(arguments): print({number}, part.VERSION)"
         write({f"{package}/cli.py": entry, f"{package}/part.py": f"VERSION = {number}"})
+        monkeypatch.setattr(program, "SOURCES", Sources(tmp_path / "plugins"))
         return program_files("demo", str(host), {f"{host}/__main__.py": "cli"})
 
     write(release(1))

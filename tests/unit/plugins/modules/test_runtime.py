@@ -14,6 +14,7 @@ from ansible_collections.nebula.ha.plugins.lookup.program import PRIVATE_LAUNCHE
 from ansible_collections.nebula.ha.plugins.module_utils._runtime.layout import render_launcher
 from ansible_collections.nebula.ha.plugins.modules import service
 from ansible_collections.nebula.ha.plugins.plugin_utils._runtime.archive import Archive
+from ansible_collections.nebula.ha.plugins.plugin_utils._runtime.sources import Sources
 
 from tests.support.programs import write
 
@@ -41,7 +42,7 @@ class Host:
         for name, version in programs.items():
             package = self.plugins / "daemons" / name
             write({f"{package}/cli.py": PROGRAM, f"{package}/part.py": f"VERSION = {version}\n"})
-        self.archive = Archive(self.plugins)
+        self.archive = Archive(Sources(self.plugins))
         return self.archive.version
 
     def install(self, check=False):
