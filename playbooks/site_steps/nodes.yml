@@ -15,7 +15,7 @@
   gather_facts: false
   tasks:
     - name: Install libvirt and QEMU
-      ansible.builtin.import_role: {name: nebula.ha.kvm_node, rolespec_validate: false}
+      ansible.builtin.import_role: {name: nebula.ha.kvm_node, tasks_from: host.yml, rolespec_validate: false}
 
 - name: Install the Ceph clients
   hosts: frontends:nodes
@@ -33,7 +33,7 @@
   tags: [storage]
   tasks:
     - name: Mount the datastore directory
-      ansible.builtin.import_role: {name: nebula.ha.datastore, rolespec_validate: false}
+      ansible.builtin.import_role: {name: nebula.ha.datastore, tasks_from: host.yml, rolespec_validate: false}
 
 # After the role datastore, whose migration option this extends.
 - name: Configure live migration
@@ -43,9 +43,7 @@
   tags: [storage]
   tasks:
     - name: Configure the KVM driver
-      ansible.builtin.import_role: {name: nebula.ha.kvm_node, rolespec_validate: false}
-      vars:
-        kvm_node_stage: drivers
+      ansible.builtin.import_role: {name: nebula.ha.kvm_node, tasks_from: drivers.yml, rolespec_validate: false}
 
 # Before the nodes are registered, which copies the drivers' hooks to them.
 - name: Isolate the VMs
@@ -73,9 +71,7 @@
   tags: [storage]
   tasks:
     - name: Set the transfer driver
-      ansible.builtin.import_role: {name: nebula.ha.datastore, rolespec_validate: false}
-      vars:
-        datastore_stage: zone
+      ansible.builtin.import_role: {name: nebula.ha.datastore, tasks_from: zone.yml, rolespec_validate: false}
 
 - name: Register the nodes in the zone
   hosts: nodes
@@ -83,9 +79,7 @@
   gather_facts: false
   tasks:
     - name: Register the node
-      ansible.builtin.import_role: {name: nebula.ha.kvm_node, rolespec_validate: false}
-      vars:
-        kvm_node_stage: zone
+      ansible.builtin.import_role: {name: nebula.ha.kvm_node, tasks_from: zone.yml, rolespec_validate: false}
 
 - name: Set up VM failover
   hosts: frontends:nodes

@@ -39,10 +39,11 @@
     - not (ansible_check_mode and __ceph_cluster_installed.missing | default([]) | length > 0)
   tags: [configure]
 
+- name: End the role on Ceph's clients
+  ansible.builtin.meta: end_role
+  when: not __ceph_cluster_runs_daemons
+  tags: [service]
+
 - name: Start the daemons and create the pools
-  ansible.builtin.include_tasks:
-    file: daemons.yml
-    apply:
-      tags: [service]
-  when: __ceph_cluster_runs_daemons
+  ansible.builtin.import_tasks: daemons.yml
   tags: [service]

@@ -1,4 +1,9 @@
 ---
+- name: End the role without shared storage
+  ansible.builtin.meta: end_role
+  when: datastore_source | length == 0
+  tags: "{{ 'install configure service' | nebula.ha.step_tags }}"
+
 - name: Install the shared storage client
   nebula.ha.packages:
     name: "{{ datastore_packages }}"

@@ -1,5 +1,4 @@
 ---
 - name: Mount the shared storage, or configure the zone's datastores
   ansible.builtin.include_tasks: "{{ datastore_stage }}.yml"
-  when: datastore_source | length > 0
   tags: "{{ 'install configure service' | nebula.ha.step_tags }}"

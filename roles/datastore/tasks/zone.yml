@@ -1,4 +1,9 @@
 ---
+- name: End the role without shared storage
+  ansible.builtin.meta: end_role
+  when: datastore_source | length == 0
+  tags: [service]
+
 - name: Set the transfer driver of the datastores without images and VMs
   nebula.ha.datastore:
     host: "{{ datastore_address }}"

@@ -35,5 +35,6 @@
 
 # The role frontend has patched the nodes that are also front-ends.
 - name: Patch the node's copy of the drivers
-  ansible.builtin.import_role: {name: nebula.ha.patches, rolespec_validate: false}
+  ansible.builtin.include_role: {name: nebula.ha.patches, rolespec_validate: false}
   when: "'frontends' not in group_names"
+  tags: [configure]
