@@ -48,6 +48,11 @@
   register: __balancer_service
   tags: "{{ 'configure service' | nebula.ha.step_tags }}"
 
+- name: End the role if nothing is left to reload or start
+  ansible.builtin.meta: end_role
+  when: not (__balancer_turns or __balancer_is_new or __balancer_acme)
+  tags: "{{ 'configure service' | nebula.ha.step_tags }}"
+
 # A reload keeps existing connections in the old HAProxy process. The holder of the virtual IP goes last, once the others are serving.
 - name: Reload the load balancers one at a time
   ansible.builtin.include_role:

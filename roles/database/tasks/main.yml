@@ -37,6 +37,11 @@
   when: __database_available
   tags: "{{ 'configure service' | nebula.ha.step_tags }}"
 
+- name: End the role if MariaDB needs no change
+  ansible.builtin.meta: end_role
+  when: not (__database_restart or __database_needs_packet or __database_needs_grants)
+  tags: "{{ 'configure service' | nebula.ha.step_tags }}"
+
 # In check mode, a settings change shows as a change of the configuration file, which is not written yet.
 - name: Apply MariaDB's new settings
   ansible.builtin.include_tasks:
@@ -48,7 +53,7 @@
 
 - name: Raise MariaDB's limit for statements without a restart
   ansible.builtin.import_tasks: packet.yml
-  when: __database_available and not ansible_check_mode and __database_row.max_packet | int < __database_max_packet
+  when: __database_needs_packet
   tags: [configure]
 
 - name: Create OpenNebula's database and database user

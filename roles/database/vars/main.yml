@@ -17,3 +17,4 @@ __database_restart: >-
 __database_needs_grants: >-
   {{ __database_available and ([__database_row.has_database, __database_row.has_rights] != [1, 1]
   or ([__database_row.has_user, __database_row.has_anonymous] != [1, 0] and 'nebula_adopting' not in group_names)) }}
+__database_needs_packet: "{{ __database_available and not ansible_check_mode and __database_row.max_packet | int < __database_max_packet }}"

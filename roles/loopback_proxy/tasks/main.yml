@@ -17,14 +17,17 @@
   when: __loopback_proxy_wanted
   tags: "{{ 'install configure service' | nebula.ha.step_tags }}"
 
+- name: End the role on a host that needs the loopback proxy
+  ansible.builtin.meta: end_role
+  when: __loopback_proxy_wanted
+  tags: [configure, service]
+
 # On a front-end that is no longer a load balancer, oned listens on all addresses again, so the old proxies must release its port.
 - name: Check for a leftover loopback proxy
   nebula.ha.unit_info:
     name: nebula-loopback
   register: __loopback_proxy_leftover
-  when:
-    - not __loopback_proxy_wanted
-    - "'haproxy' in ansible_facts['packages'] | default(['haproxy'])"
+  when: "'haproxy' in ansible_facts['packages'] | default(['haproxy'])"
   tags: [configure, service]
 
 # Stop the loopback proxy last. While it runs, the next run knows that this cleanup is incomplete.

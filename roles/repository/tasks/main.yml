@@ -21,6 +21,11 @@
   register: __repository_written
   tags: [install, configure]
 
+- name: End the role if the source and the packages are current
+  ansible.builtin.meta: end_role
+  when: not (__repository_written is changed or __repository_needed or ansible_facts['onecfg_due'] | default(false))
+  tags: [install, configure]
+
 - name: Check that the source offers the cloud's release
   ansible.builtin.include_tasks:
     file: candidate.yml
