@@ -33,15 +33,10 @@
     manage_units: "{{ 'service' not in ansible_skip_tags }}"
   tags: "{{ 'configure service' | nebula.ha.step_tags }}"
 
-- name: Exclude the monitoring client's files from the cleanup of temporary files
-  nebula.ha.text_files:
-    files:
-      /etc/tmpfiles.d/nebula-node.conf: "{{ lookup('ansible.builtin.file', 'tmpfiles.conf', rstrip=false) }}"
-  tags: [configure]
-
-- name: Size the connection tracking table
+- name: Size the connection tracking table, and protect the monitoring client's temporary files
   nebula.ha.service:
     files:
+      /etc/tmpfiles.d/nebula-node.conf: "{{ lookup('ansible.builtin.file', 'tmpfiles.conf', rstrip=false) }}"
       /usr/local/lib/nebula-ha/size-conntrack: "{{ lookup('ansible.builtin.file', 'size-conntrack', rstrip=false) }}"
       /etc/systemd/system/nebula-conntrack.service: "{{ lookup('nebula.ha.template', 'nebula-conntrack.service.j2') }}"
     units:
