@@ -161,6 +161,9 @@ ansible_facts:
       description: The names that C(/etc/hosts) gives to C(127.0.1.1), in lower case.
       type: list
       elements: str
+    ldap_configured:
+      description: Whether the host has settings for directory logins.
+      type: bool
     proxy_configured:
       description: Whether the host has settings of M(nebula.ha.http_proxy).
       type: bool
@@ -739,6 +742,7 @@ def main() -> None:
             "own_timezone": own_timezone(root),
             "hosts_template": HOSTS_TEMPLATE if os.path.isfile(os.path.join(root, HOSTS_TEMPLATE[1:])) else "",
             "loopback_names": loopback_names(root),
+            "ldap_configured": os.path.lexists(os.path.join(root, "etc/nebula-ha/ldap")),
             "proxy_configured": has_proxy_settings(root),
         },
     )

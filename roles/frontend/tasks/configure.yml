@@ -37,6 +37,7 @@
   ansible.builtin.stat:
     path: "{{ __frontend_ldap_directory }}"
   register: __frontend_ldap_state
+  when: __frontend_has_ldap or ansible_facts['ldap_configured'] | default(true)
 
 # Before oned.conf names the login guard.
 - name: Configure directory logins

@@ -35,3 +35,13 @@ def test_one_ldap_installs_the_guard_and_its_removal_restores_the_earlier_config
         sections = [oned_conf.section_from(section) for section in edits[host]["sections"]]
         text = 'DEFAULT_AUTH = "ldap"\nAUTH_MAD = [ EXECUTABLE = "{}", AUTHN = "ldap" ]\n'
         assert oned_conf.edit(text.format(before), edits[host]["settings"], sections).startswith(text.format(after))
+
+
+def test_only_a_host_on_which_preflight_found_directory_logins_is_asked_again(tmp_path: Path) -> None:
+    play = role_play("frontend").replace("gather_facts: false", "gather_facts: true")
+    results = {
+        name: {"setup": [{"ansible_facts": {"ldap_configured": name == "former"}}]} for name in ("never", "former")
+    }
+    results["all"] = {"stat": [{"stat": {"exists": True}}]}
+    calls = run_play(tmp_path, play, {"never": {}, "former": {}}, results, "--tags=configure")
+    assert [call[:2] for call in calls if call[1] in ("stat", "file")] == [("former", "stat"), ("former", "file")]

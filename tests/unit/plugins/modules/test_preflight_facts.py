@@ -443,3 +443,9 @@ def test_traces_of_an_update_are_reported(run, root):
         (root / path).write_text(text)
     facts = run("preflight_facts", root=str(root))["ansible_facts"]
     assert (facts["source_release"], facts["drivers_version"], facts["update_unfinished"]) == ("7.4.0", "7.4.1", True)
+
+
+def test_settings_for_directory_logins_are_detected(run, root):
+    assert not run("preflight_facts", root=str(root))["ansible_facts"]["ldap_configured"]
+    (root / "etc/nebula-ha/ldap").mkdir(parents=True)
+    assert run("preflight_facts", root=str(root))["ansible_facts"]["ldap_configured"]
