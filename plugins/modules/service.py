@@ -124,6 +124,11 @@ started:
   returned: success
   type: list
   elements: str
+inactive:
+  description: Those of O(units) that were not active before.
+  returned: if no package was missing
+  type: list
+  elements: str
 restart:
   description: Running units that need a restart to read a changed file.
   returned: success
@@ -347,6 +352,7 @@ def main() -> None:
         needs_turn=waiting,
         removed=removed,
         started=newly_started,
+        inactive=[name for name in units if states[name].get("ActiveState") != "active"],
         restart=[name for name in restart if name not in refreshed],
         reload=[name for name in reload if name not in refreshed],
         written=changes.written,

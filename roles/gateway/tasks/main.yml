@@ -31,5 +31,7 @@
 - name: Start the gateways
   nebula.ha.service:
     units: {nebula-gateway.service: {}, nebula-gateway-vrrp.service: {}}
-  when: __gateway_routes and not ansible_check_mode
+  when:
+    - __gateway_routes and not ansible_check_mode
+    - __gateway_services is changed or __gateway_services.restart | default([]) != [] or __gateway_services.inactive | default(none) != []
   tags: [service]

@@ -45,3 +45,18 @@ def test_gateways_are_installed_only_with_an_uplink(tmp_path):
         "service_address": "192.0.2.10",
         "open_ports": [443, 2633, 2643, 2474, 5030],
     }
+
+
+def test_gateways_are_started_unless_they_run_unchanged(tmp_path):
+    found = {
+        "running": {},
+        "stopped": {"inactive": ["nebula-gateway-vrrp.service"]},
+        "restarted": {"restart": ["nebula-gateway.service"]},
+        "changed": {"changed": True},
+    }
+    results = {name: {"service": [{"inactive": [], "restart": [], **state}]} for name, state in found.items()}
+    results["all"] = {"command": [{"rc": 0, "stdout": "3: br0"}]}
+    hosts = {name: {"one_address": f"192.0.2.{number}"} for number, name in enumerate(found, 1)}
+    calls = run_play(tmp_path, PLAY, hosts, results, one_gateway_uplinks="lan")
+    started = {host for host, module, given in calls if module == "service" and "files" not in given}
+    assert started == {"stopped", "restarted", "changed"}

@@ -159,6 +159,7 @@ def test_externally_started_unit_is_disabled_but_not_stopped(run: Run, host: Fak
     other = {"enabled": False, "started": False}
     result = run("service", units={"flow": other, "gate": other})
     assert (result["started"], host.calls) == (["flow"], ["disable flow"])
+    assert result["inactive"] == ["gate"]
 
 
 def test_activating_unit_is_not_awaited_if_wait_is_false(run: Run, host: FakeHost) -> None:
