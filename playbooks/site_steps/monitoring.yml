@@ -15,3 +15,4 @@
     # The last programs have been restarted.
     - name: Delete the code of earlier versions
       ansible.builtin.import_role: {name: nebula.ha.runtime, rolespec_validate: false}
+      when: __runtime_result.has_earlier | default(true)

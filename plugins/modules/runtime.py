@@ -55,6 +55,10 @@ removed:
   returned: success
   type: list
   elements: str
+has_earlier:
+  description: Whether the host still has other trees or private copies.
+  returned: success
+  type: bool
 needs_archive:
   description: Tells the action plugin to run the module again with O(archive).
   returned: if the tree is missing or differs
@@ -71,7 +75,11 @@ from pathlib import Path
 from typing import Any, Dict, Iterable, List
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils._runtime.cleanup import read_launchers, remove_unused
+from ansible_collections.nebula.ha.plugins.module_utils._runtime.cleanup import (
+    find_earlier,
+    read_launchers,
+    remove_unused,
+)
 from ansible_collections.nebula.ha.plugins.module_utils._runtime.layout import (
     CURRENT,
     ENTRIES,
@@ -167,7 +175,9 @@ def main() -> None:
         # Check mode cannot tell what would be unused after a switch that it has not made.
         removed = [] if module.check_mode and diff else remove_unused(root, module.check_mode)
     diff += [make_diff(path, "directory\n", "") for path in removed]
-    module.exit_json(changed=bool(diff), version=version, removed=removed, diff=diff)
+    module.exit_json(
+        changed=bool(diff), version=version, removed=removed, has_earlier=any(find_earlier(root)), diff=diff
+    )
 
 
 if __name__ == "__main__":

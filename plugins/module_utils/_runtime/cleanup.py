@@ -32,16 +32,22 @@ def read_launchers(base: Path) -> dict[Path, str]:
     return {path: path.read_text(encoding="utf-8", errors="replace") for path in small}
 
 
-def remove_unused(root: Path, check_mode: bool) -> list[str]:
-    """Delete the unused trees and private copies, and return their paths."""
+def find_earlier(root: Path) -> tuple[list[Path], list[Path]]:
+    """Return the trees other than the current one, and the private copies."""
     current = root / read_current(root)
     trees = [path for path in root.glob("*") if path != current and path.is_dir() and not path.is_symlink()]
     copies = [path for path in root.parent.glob(COPIES) if path.is_dir() and not path.is_symlink()]
+    return trees, copies
+
+
+def remove_unused(root: Path, check_mode: bool) -> list[str]:
+    """Delete the unused trees and private copies, and return their paths."""
+    trees, copies = find_earlier(root)
     if not trees and not copies:
         return []
     launchers = read_launchers(root.parent)
     lasting = [text for path, text in launchers.items() if path.parent.name not in ON_DEMAND]
-    needed = set(map(read_entry, lasting)) - read_entries(current)
+    needed = set(map(read_entry, lasting)) - read_entries(root / read_current(root))
     unused = []
     for tree in sorted(trees):
         if needed & read_entries(tree):

@@ -121,6 +121,15 @@ def test_switch_moves_unchanged_programs_and_a_changed_one_waits_for_its_launche
     assert host.install()["removed"] == [str(host.root / old)]
 
 
+def test_earlier_code_is_reported_until_it_is_deleted(host):
+    host.deploy(gate=1)
+    assert not host.install()["has_earlier"]
+    host.release(gate=2)
+    assert host.install()["has_earlier"]
+    write(host.launcher("gate"))
+    assert not host.install()["has_earlier"]
+
+
 def test_old_tree_stays_until_its_last_process_has_ended(host):
     old = host.deploy(gate=1)
     with host.started("gate") as process:
