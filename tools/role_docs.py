@@ -184,10 +184,9 @@ def role_links() -> str:
 def plugin_names(folder: str) -> str:
     """List every public plugin in a directory."""
     names = []
-    for path in sorted((ROOT / "plugins" / folder).glob("*.py")):
-        found = re.search(
-            r'^DOCUMENTATION = r?"""\n(.*?)^"""', path.read_text(encoding="utf-8"), re.MULTILINE | re.DOTALL
-        )
+    for path in sorted((ROOT / "plugins" / folder).glob("*.*")):
+        pattern = r'^DOCUMENTATION(?::| = r?""")\n(.*?)^(?:EXAMPLES:|""")'
+        found = re.search(pattern, path.read_text(encoding="utf-8"), re.MULTILINE | re.DOTALL)
         if found and "- nebula.ha.internal" not in found[1]:
             names.append(f"`nebula.ha.{path.stem}`")
     return ",\n".join(names)

@@ -7,6 +7,7 @@ from pathlib import Path
 
 import pytest
 import yaml
+from ansible_collections.nebula.ha.plugins.filter.collection import FilterModule
 from ansible_collections.nebula.ha.plugins.plugin_utils._settings.role_specs import load_options
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -24,8 +25,8 @@ PUBLIC = {
 
 @pytest.mark.parametrize("directory", PUBLIC)
 def test_every_plugin_is_listed_as_public_or_documented_as_internal(directory):
-    files = (PLUGINS / directory).glob("*.py")
-    unmarked = {path.stem for path in files if "\n  - nebula.ha.internal\n" not in path.read_text(encoding="utf-8")}
+    files = (PLUGINS / directory).glob("*.yml" if directory == "filter" else "*.py")
+    unmarked = {path.stem for path in files if "  - nebula.ha.internal\n" not in path.read_text(encoding="utf-8")}
     assert unmarked == PUBLIC[directory]
 
 
@@ -46,7 +47,8 @@ def read_released(kind):
 
 
 def test_released_playbooks_roles_and_plugins_still_exist():
-    assert [name for name in read_released("files") if not (ROOT / name).exists()] == []
+    filters = {f"plugins/filter/{name}.py" for name in FilterModule().filters()}
+    assert [name for name in read_released("files") if name not in filters and not (ROOT / name).exists()] == []
 
 
 def test_released_variables_still_have_a_default_or_are_declared_without_one():

@@ -9,7 +9,7 @@ import subprocess
 from pathlib import Path
 
 import pytest
-from ansible_collections.nebula.ha.plugins.filter.firewall_rules import firewall_rules
+from ansible_collections.nebula.ha.plugins.plugin_utils._filters.firewall_rules import firewall_rules
 
 from tests.unit.roles.balancer.proxy import render_template
 

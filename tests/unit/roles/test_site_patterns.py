@@ -6,7 +6,7 @@ import yaml
 from ansible import constants
 from ansible.inventory.manager import InventoryManager
 from ansible.parsing.dataloader import DataLoader
-from ansible_collections.nebula.ha.plugins.filter.hosts import resolve_pattern
+from ansible_collections.nebula.ha.plugins.plugin_utils._filters.hosts import resolve_pattern
 
 from .simulated_hosts import ROOT
 

@@ -6,12 +6,12 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
-from ansible_collections.nebula.ha.plugins.filter.ceph_keyring import ceph_keyring
-from ansible_collections.nebula.ha.plugins.filter.ceph_layout import ceph_layout
-from ansible_collections.nebula.ha.plugins.filter.node_services import node_services
-from ansible_collections.nebula.ha.plugins.filter.setting import setting
 from ansible_collections.nebula.ha.plugins.module_utils._ceph.identity import derive_fsid, derive_key
 from ansible_collections.nebula.ha.plugins.module_utils._ceph.layout import IMPLIED
+from ansible_collections.nebula.ha.plugins.plugin_utils._filters.ceph_keyring import ceph_keyring
+from ansible_collections.nebula.ha.plugins.plugin_utils._filters.ceph_layout import ceph_layout
+from ansible_collections.nebula.ha.plugins.plugin_utils._filters.node_services import node_services
+from ansible_collections.nebula.ha.plugins.plugin_utils._filters.setting import setting
 from ansible_collections.nebula.ha.plugins.plugin_utils._settings.cloud_variables import SETTINGS
 from jinja2 import Environment
 

@@ -7,8 +7,8 @@ import json
 
 import pytest
 from ansible.errors import AnsibleFilterError
-from ansible_collections.nebula.ha.plugins.filter.cloud_health import cloud_health
-from ansible_collections.nebula.ha.plugins.filter.cloud_report import cloud_report
+from ansible_collections.nebula.ha.plugins.plugin_utils._filters.cloud_health import cloud_health
+from ansible_collections.nebula.ha.plugins.plugin_utils._filters.cloud_report import cloud_report
 
 from tests.unit.plugins.module_utils._health.reports.samples import CLOUDS
 

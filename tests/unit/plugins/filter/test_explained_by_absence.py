@@ -2,7 +2,7 @@
 """Which problems fail a run that has left one1 out."""
 
 import pytest
-from ansible_collections.nebula.ha.plugins.filter.explained_by_absence import explained_by_absence
+from ansible_collections.nebula.ha.plugins.plugin_utils._filters.explained_by_absence import explained_by_absence
 
 
 @pytest.mark.parametrize(

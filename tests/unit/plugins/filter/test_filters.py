@@ -1,22 +1,22 @@
 # SPDX-License-Identifier: Apache-2.0
 from __future__ import annotations
 
-import importlib
 from pathlib import Path
 from typing import Any
 
 import pytest
 import yaml
 from ansible.errors import AnsibleFilterError
-from ansible_collections.nebula.ha.plugins.filter.cloud_networks import cloud_networks
-from ansible_collections.nebula.ha.plugins.filter.host_address import host_address
-from ansible_collections.nebula.ha.plugins.filter.members import members
-from ansible_collections.nebula.ha.plugins.filter.of_series import of_series
-from ansible_collections.nebula.ha.plugins.filter.ssh_blocks import ssh_blocks
-from ansible_collections.nebula.ha.plugins.filter.works_around import works_around
-from ansible_collections.nebula.ha.plugins.filter.yaml_values import yaml_values
-from ansible_collections.nebula.ha.plugins.filter.zone_endpoints import zone_endpoints
-from ansible_collections.nebula.ha.plugins.filter.zone_plan import zone_plan
+from ansible_collections.nebula.ha.plugins.filter.collection import FilterModule
+from ansible_collections.nebula.ha.plugins.plugin_utils._filters.cloud_networks import cloud_networks
+from ansible_collections.nebula.ha.plugins.plugin_utils._filters.host_address import host_address
+from ansible_collections.nebula.ha.plugins.plugin_utils._filters.members import members
+from ansible_collections.nebula.ha.plugins.plugin_utils._filters.of_series import of_series
+from ansible_collections.nebula.ha.plugins.plugin_utils._filters.ssh_blocks import ssh_blocks
+from ansible_collections.nebula.ha.plugins.plugin_utils._filters.works_around import works_around
+from ansible_collections.nebula.ha.plugins.plugin_utils._filters.yaml_values import yaml_values
+from ansible_collections.nebula.ha.plugins.plugin_utils._filters.zone_endpoints import zone_endpoints
+from ansible_collections.nebula.ha.plugins.plugin_utils._filters.zone_plan import zone_plan
 from jinja2 import Environment
 
 from tests.unit.plugins.plugin_utils._raft.test_planner import healthy
@@ -25,10 +25,9 @@ FILTERS = Path(__file__).resolve().parents[4] / "plugins" / "filter"
 HOSTVARS = {"fe1": {"one_address": "10.0.0.1", "ansible_host": "x"}, "fe2": {"ansible_host": "10.0.0.2"}, "fe3": {}}
 
 
-@pytest.mark.parametrize("name", [path.stem for path in FILTERS.glob("*.py") if path.stem != "__init__"])
-def test_each_file_exports_the_filter_of_its_name(name: str) -> None:
-    module = importlib.import_module(f"ansible_collections.nebula.ha.plugins.filter.{name}")
-    assert module.FilterModule().filters() == {name: getattr(module, name)}
+def test_one_file_registers_every_documented_filter() -> None:
+    assert [path.name for path in FILTERS.glob("*.py")] == ["collection.py"], "each further file slows every task"
+    assert set(FilterModule().filters()) == {path.stem for path in FILTERS.glob("*.yml")}
 
 
 def test_host_address_falls_back_to_ansible_host_and_name() -> None:

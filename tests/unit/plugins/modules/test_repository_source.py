@@ -10,8 +10,8 @@ from typing import Any
 import jinja2
 import pytest
 from ansible.module_utils.parsing.convert_bool import boolean
-from ansible_collections.nebula.ha.plugins.filter.release_source import release_source
 from ansible_collections.nebula.ha.plugins.modules import repository_source
+from ansible_collections.nebula.ha.plugins.plugin_utils._filters.release_source import release_source
 
 from .conftest import Run
 from .upstream import TOKEN, build_repository, serve

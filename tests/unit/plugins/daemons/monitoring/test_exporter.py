@@ -16,9 +16,9 @@ from ansible_collections.nebula.ha.plugins.daemons.lib.files import write_json
 from ansible_collections.nebula.ha.plugins.daemons.lib.health import collector
 from ansible_collections.nebula.ha.plugins.daemons.monitoring import exporter, prober
 from ansible_collections.nebula.ha.plugins.daemons.monitoring.login import digest_session, parse_authorization
-from ansible_collections.nebula.ha.plugins.filter.monitoring_config import complete_probes
 from ansible_collections.nebula.ha.plugins.module_utils._health.reports.page import cloud_page
 from ansible_collections.nebula.ha.plugins.module_utils._health.vm_protection import VmStatus
+from ansible_collections.nebula.ha.plugins.plugin_utils._filters.monitoring_config import complete_probes
 from hypothesis import given, settings
 from hypothesis import strategies as st
 from selenium.webdriver.common.by import By

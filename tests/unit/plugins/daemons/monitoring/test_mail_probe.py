@@ -7,10 +7,10 @@ from dataclasses import replace
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.monitoring import prober
-from ansible_collections.nebula.ha.plugins.filter.monitoring_config import complete_probes
 from ansible_collections.nebula.ha.plugins.module_utils._health import checks
 from ansible_collections.nebula.ha.plugins.module_utils._health.checks import monitoring
 from ansible_collections.nebula.ha.plugins.module_utils._monitoring import config
+from ansible_collections.nebula.ha.plugins.plugin_utils._filters.monitoring_config import complete_probes
 
 from tests.support.doubles.mailbox import Mailbox
 from tests.support.ports import free_port

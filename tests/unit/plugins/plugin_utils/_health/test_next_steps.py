@@ -8,7 +8,7 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from ansible_collections.nebula.ha.plugins.filter.next_steps import next_steps
+from ansible_collections.nebula.ha.plugins.plugin_utils._filters.next_steps import next_steps
 from ansible_collections.nebula.ha.plugins.plugin_utils._health.next_steps import Secrets, Start, next_lines
 
 from tests.unit.plugins.module_utils._health.clouds import Scenario

@@ -10,9 +10,9 @@ from typing import Any
 import pytest
 import yaml
 from ansible.errors import AnsibleFilterError
-from ansible_collections.nebula.ha.plugins.filter.firewall_rules import firewall_rules
 from ansible_collections.nebula.ha.plugins.module_utils._network import ports
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.series import SERIES, of_every
+from ansible_collections.nebula.ha.plugins.plugin_utils._filters.firewall_rules import firewall_rules
 from ansible_collections.nebula.ha.plugins.plugin_utils._network.firewall import networks, rules
 
 ROOT = Path(__file__).resolve().parents[5]

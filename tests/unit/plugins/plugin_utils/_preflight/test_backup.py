@@ -6,8 +6,8 @@ from datetime import time
 
 import pytest
 from ansible.parsing.dataloader import DataLoader
-from ansible_collections.nebula.ha.plugins.filter.backup_access import backup_access
 from ansible_collections.nebula.ha.plugins.module_utils._backup.location import parse_location
+from ansible_collections.nebula.ha.plugins.plugin_utils._filters.backup_access import backup_access
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.findings import InvalidSetting
 from ansible_collections.nebula.ha.plugins.plugin_utils._settings.cloud_variables import read
 from hypothesis import given, settings

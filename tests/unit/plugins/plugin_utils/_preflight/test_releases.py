@@ -4,8 +4,8 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.nebula.ha.plugins.filter.release_source import release_source
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.releases import PackageHost
+from ansible_collections.nebula.ha.plugins.plugin_utils._filters.release_source import release_source
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.releases import (
     Offer,
     PackageSettings,

@@ -2,7 +2,7 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.nebula.ha.plugins.filter.removal_faults import removal_faults
+from ansible_collections.nebula.ha.plugins.plugin_utils._filters.removal_faults import removal_faults
 
 GROUPS = {
     "all": ["fe1", "fe2", "fe3", "web1", "cache1", "cache2", "lb1", "n1", "other"],

@@ -7,7 +7,7 @@ import itertools
 
 import pytest
 from ansible.errors import AnsibleFilterError
-from ansible_collections.nebula.ha.plugins.filter.raft_timers import raft_timers
+from ansible_collections.nebula.ha.plugins.plugin_utils._filters.raft_timers import raft_timers
 from ansible_collections.nebula.ha.plugins.plugin_utils._raft.timing import (
     OWN,
     PROFILES,

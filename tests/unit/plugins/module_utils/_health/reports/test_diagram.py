@@ -7,8 +7,8 @@ import re
 from xml.etree import ElementTree
 
 import pytest
-from ansible_collections.nebula.ha.plugins.filter.cloud_report import cloud_report
 from ansible_collections.nebula.ha.plugins.module_utils._health.reports.diagram import WIDTH
+from ansible_collections.nebula.ha.plugins.plugin_utils._filters.cloud_report import cloud_report
 
 from tests.unit.plugins.module_utils._health.clouds import Scenario
 

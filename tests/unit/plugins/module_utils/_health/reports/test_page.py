@@ -7,7 +7,7 @@ import re
 from html.parser import HTMLParser
 
 import pytest
-from ansible_collections.nebula.ha.plugins.filter.cloud_report import cloud_report
+from ansible_collections.nebula.ha.plugins.plugin_utils._filters.cloud_report import cloud_report
 
 from tests.unit.plugins.module_utils._health.clouds import Scenario
 

@@ -3,9 +3,9 @@ from __future__ import annotations
 
 import pytest
 from ansible.errors import AnsibleFilterError
-from ansible_collections.nebula.ha.plugins.filter.health_table import health_table
 from ansible_collections.nebula.ha.plugins.module_utils._api.model import ServerState
 from ansible_collections.nebula.ha.plugins.module_utils._health.zone_evaluation import evaluate_zone
+from ansible_collections.nebula.ha.plugins.plugin_utils._filters.health_table import health_table
 
 from tests.unit.plugins.module_utils._api.zones import down, expected, up, zone
 
