@@ -4,7 +4,7 @@
   nebula.ha.packages:
     name: "{{ __balancer_packages }}"
     install_recommends: false
-  when: __balancer_packages | difference(ansible_facts['packages'] | default({}) | list) | length > 0
+  when: __balancer_packages | reject('in', ansible_facts['packages'] | default({})) | length > 0
   tags: [install]
 
 - name: Check the certificate and find the interface for the virtual IP

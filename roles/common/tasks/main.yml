@@ -7,7 +7,7 @@
   # Checking preflight's facts is faster than running apt.
   when: >-
     ansible_facts['packages_half_installed'] | default(false)
-    or __common_packages | difference(ansible_facts['packages'] | default({}) | list) | length > 0
+    or __common_packages | reject('in', ansible_facts['packages'] | default({})) | length > 0
   tags: [install]
 
 # Uses only the inventory, so a run with --limit writes the same lines as a full run. cloud-init's template is edited too: with

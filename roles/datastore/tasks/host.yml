@@ -8,7 +8,7 @@
   nebula.ha.packages:
     name: "{{ datastore_packages }}"
     install_recommends: false
-  when: datastore_packages | difference(ansible_facts['packages'] | default({}) | list) | length > 0
+  when: datastore_packages | reject('in', ansible_facts['packages'] | default({})) | length > 0
   tags: [install]
 
 - name: Mount the shared storage

@@ -3,5 +3,5 @@
   nebula.ha.packages:
     name: "{{ frontend_packages }}"
     install_recommends: false
-  when: frontend_packages | difference(ansible_facts['packages'] | default({}) | list) | length > 0
+  when: frontend_packages | reject('in', ansible_facts['packages'] | default({})) | length > 0
   tags: [install]

@@ -1,5 +1,5 @@
 ---
-__kvm_node_packages_missing: "{{ kvm_node_packages | difference(ansible_facts['packages'] | default({}) | list) | length > 0 }}"
+__kvm_node_packages_missing: "{{ kvm_node_packages | reject('in', ansible_facts['packages'] | default({})) | length > 0 }}"
 
 # VMs run as oneadmin, who owns their disks. libvirt must not change that ownership.
 __kvm_node_qemu_conf:

@@ -3,7 +3,7 @@
   nebula.ha.packages:
     name: "{{ nft_table_packages }}"
     install_recommends: false
-  when: nft_table_packages | difference(ansible_facts['packages'] | default({}) | list) | length > 0
+  when: nft_table_packages | reject('in', ansible_facts['packages'] | default({})) | length > 0
   tags: [install]
 
 # The module compares the live rules, because they may have been flushed, edited by hand, or never loaded by an interrupted run.

@@ -4,7 +4,7 @@
     file: install.yml
     apply:
       tags: [install]
-  when: oneadmin_ssh_packages | difference(ansible_facts['packages'] | default({}) | list) | length > 0
+  when: oneadmin_ssh_packages | reject('in', ansible_facts['packages'] | default({})) | length > 0
   tags: [install]
 
 # Each host has its own key pair, and the private key never leaves it.
