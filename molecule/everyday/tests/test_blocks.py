@@ -24,7 +24,9 @@ def attach(vm: Vm, target: str, image_format: str, mib: int) -> int:
 def restore_image(site: Site, vm: Vm, backup: int, disk: int) -> Disk:
     """Restore a disk as `oneimage restore` does."""
     datastore = int(vm.read().findtext("TEMPLATE/DISK/DATASTORE_ID", ""))
-    image = int(str(site.call("one.image.restore", backup, datastore, f"DISK_ID={disk}")).split()[-1])
+    # oned responds only after the driver has read the backup.
+    response = site.call("one.image.restore", backup, datastore, f"DISK_ID={disk}", timeout=site.timeout)
+    image = int(str(response).split()[-1])
     site.call("one.image.chown", image, vm.owner.id, -1)
     return Disk(site, vm.guest.node, vm.owner.wait_for_image(image).findtext("SOURCE", ""))
 

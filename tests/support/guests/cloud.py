@@ -132,9 +132,9 @@ class Site:
     # Seconds in which a VM has to reach the state RUNNING.
     timeout: float = 120
 
-    def call(self, method: str, *arguments: object) -> Any:
+    def call(self, method: str, *arguments: object, timeout: float = CALL_S) -> Any:
         """Call the API at the VIP, require success, and return the payload."""
-        answer = call(self.api, method, (self.session, *arguments), CALL_S, self.ca)
+        answer = call(self.api, method, (self.session, *arguments), timeout, self.ca)
         assert answer.outcome == "acknowledged", f"{method}{arguments}: {answer.reason}"
         return answer.payload
 
