@@ -1,14 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
 """Migration address, AppArmor rules and UEFI firmware paths of a node on each system."""
 
+import json
 import os
 import re
 import subprocess
 from contextlib import ExitStack
 
 import pytest
+import yaml
 
-from tests.unit.roles.simulated_hosts import ROOT, run_play
+from tests.unit.roles.simulated_hosts import DEFAULT_VARIABLES, ROOT, run_play
 
 PLAY = """
 - hosts: frontends
@@ -233,3 +235,13 @@ def test_connection_tracking_table_grows_with_the_memory(calls, tmp_path, memory
     (tmp_path / "meminfo").write_text(f"MemTotal:   {memory_gib * 2**20} kB\nMemFree: 1 kB\n")
     subprocess.run(["sh", "-c", script, "sh", str(given)], cwd=tmp_path, check=True)
     assert [int(path.read_text()) for path in settings] == [expected] * 2
+
+
+@pytest.mark.parametrize("tag", ["storage", "configure"])
+def test_site_patches_the_drivers_of_a_node_that_is_no_front_end(tmp_path, tag):
+    plays = yaml.safe_load((ROOT / "playbooks/site_steps/nodes.yml").read_text())
+    play = [one | {"become": False} for one in plays if one["name"] == "Configure live migration"]
+    groups = tmp_path / "groups.yml"
+    groups.write_text(json.dumps({"nodes": {"hosts": {"fe1": {}, "node1": DEFAULT_VARIABLES}}}))
+    calls = run_play(tmp_path, json.dumps(play), {"fe1": {}}, {"all": {}}, f"--inventory={groups}", f"--tags={tag}")
+    assert [call[:2] for call in calls if call[1] != "kvmrc"] == [("node1", "service"), ("node1", "patches")]
