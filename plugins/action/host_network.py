@@ -22,8 +22,6 @@ LOG_LINES = 8
 class ActionModule(ActionBase):
     """Run the steps of a change, during which the connection may break at any time."""
 
-    TRANSFERS_FILES = False
-
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         super().run(tmp, task_vars)
         if self._task.args.get("state", "applied") != "applied" or self._task.check_mode:

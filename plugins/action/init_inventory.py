@@ -39,7 +39,6 @@ DEFAULT_KEYS = ("~/.ssh/id_ed25519", "~/.ssh/id_ecdsa", "~/.ssh/id_rsa")
 class ActionModule(ActionBase):
     """Read the registered results directly, so that an existing cloud's passwords pass through no task."""
 
-    TRANSFERS_FILES = False
     _requires_connection = False
     _VALID_ARGS = frozenset(("state", "vm_range", "directory"))
 

@@ -27,8 +27,6 @@ LOCK_S = 5
 class ActionModule(ActionBase):
     """Run the apt module, retrying while a lock is held."""
 
-    TRANSFERS_FILES = False
-
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         result = super().run(tmp, task_vars)
         requested = dict(self._task.args)

@@ -60,7 +60,6 @@ def open_typed_text(loader: Any) -> TypedText:
 class ActionModule(ActionBase):
     """Report all inventory errors at once."""
 
-    TRANSFERS_FILES = False
     _requires_connection = False
     _VALID_ARGS: frozenset[str] = frozenset()
 

@@ -53,7 +53,6 @@ from ansible_collections.nebula.ha.plugins.plugin_utils._settings.cloud_variable
 class ActionModule(ActionBase):
     """Report the errors of all hosts at once."""
 
-    TRANSFERS_FILES = False
     _requires_connection = False
     _VALID_ARGS = frozenset(
         (
