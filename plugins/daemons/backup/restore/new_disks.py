@@ -8,10 +8,8 @@ They are listed in the VM's directory, so that any front-end can settle the rest
 
 from __future__ import annotations
 
-import contextlib
-import fcntl
 import json
-from collections.abc import Iterator, Mapping
+from collections.abc import Mapping
 from dataclasses import asdict
 from pathlib import Path
 from xml.etree.ElementTree import Element
@@ -30,6 +28,7 @@ class NewDisks:
 
     def __init__(self, directory: Path, began: int) -> None:
         self._directory = directory
+        self._lock = directory / ".restore.lock"
         self._began = str(began)
         self._images: list[switch.Replacement] = []
         self._files: dict[str, str] = {}
@@ -41,7 +40,7 @@ class NewDisks:
 
     def begin(self) -> None:
         """Finish or discard what an earlier restore has left."""
-        with self._locked():
+        with switch.locked(self._lock):
             switch.finish(self._directory)
             self._discard()
             write_durably(self._directory / BEGUN, self._began.encode())
@@ -49,7 +48,7 @@ class NewDisks:
 
     def prepare(self, vm: int, disks: Mapping[int, Element], firmware: Mapping[str, bytes]) -> dict[int, str]:
         """Stage the firmware's files, and return the RBD image or file to create for each disk."""
-        with self._locked():
+        with switch.locked(self._lock):
             self._require_current()
             names = {
                 key: self._add_image(rbd.Image.of_disk(vm, disk)) if is_rbd(disk) else self._add_disk_file(key, disk)
@@ -65,13 +64,13 @@ class NewDisks:
 
     def commit(self) -> None:
         """Switch to the new disks, unless another front-end has settled the restore."""
-        with self._locked():
+        with switch.locked(self._lock):
             self._require_current()
             switch.commit(self._directory, switch.Plan(self._images, self._files, self._obsolete))
 
     def settle(self) -> None:
         """Complete a committed switch, and delete what the VM does not use. No commit can follow."""
-        with self._locked():
+        with switch.locked(self._lock):
             switch.finish(self._directory)
             self._discard()
             if self.is_committed():
@@ -80,7 +79,7 @@ class NewDisks:
     def discard_leftovers(self) -> None:
         """Delete what an ended restore has staged. Ceph refuses that while a former leader has an image open."""
         if self._read(STAGED):
-            with self._locked():
+            with switch.locked(self._lock):
                 switch.finish(self._directory)
                 self._discard()
 
@@ -135,9 +134,3 @@ class NewDisks:
             return (self._directory / name).read_text(encoding="utf-8")
         except FileNotFoundError:
             return ""
-
-    @contextlib.contextmanager
-    def _locked(self) -> Iterator[None]:
-        with (self._directory / ".restore.lock").open("a") as lock:
-            fcntl.flock(lock, fcntl.LOCK_EX)
-            yield

@@ -23,6 +23,7 @@ from ..files import write_durably
 from .rbd import DiskError, Image
 
 JOURNAL = "disk-switch.json"
+LOCK = ".disk-switch.lock"
 # The snapshots from which backups find changed blocks.
 BACKUP_BASES = ("nebula_backup", "one_backup_")
 
@@ -100,7 +101,7 @@ def is_pending(directory: Path) -> bool:
 
 def commit(directory: Path, plan: Plan) -> None:
     """Carry out a plan. After a failure the VM has its new disks if `is_pending`, and otherwise its old ones."""
-    with _locked(directory):
+    with locked(directory / LOCK):
         if is_pending(directory):
             raise DiskError("An earlier revert or restore is incomplete. Start the VM to complete it.")
         for one in plan.images:
@@ -118,7 +119,7 @@ def commit(directory: Path, plan: Plan) -> None:
 def finish(directory: Path) -> None:
     """Complete an interrupted switch, or wait for one that is in progress."""
     if is_pending(directory):
-        with _locked(directory):
+        with locked(directory / LOCK):
             if is_pending(directory):
                 _apply(directory, _read_journal(directory), interrupted=True)
 
@@ -161,8 +162,9 @@ def _remove_old(directory: Path, plan: Plan) -> None:
 
 
 @contextmanager
-def _locked(directory: Path) -> Iterator[None]:
-    with (directory / ".disk-switch.lock").open("a") as handle:
+def locked(path: Path) -> Iterator[None]:
+    """Hold an exclusive lock on a file, which is created if necessary."""
+    with path.open("a") as handle:
         fcntl.flock(handle, fcntl.LOCK_EX)
         yield
 
