@@ -16,8 +16,7 @@ from ...module_utils._health.vm_protection import (
     DOWN,
     PROTECTED,
     abridge,
-    discount_manager,
-    discount_zone,
+    discount_outage,
     summarize_protection,
 )
 from ...module_utils._placement.scheduler import ACTIVE
@@ -49,9 +48,9 @@ def show(config: Config, oned: Client, as_json: bool, peer_timeout: float = PEER
     setup = Setup(frozenset(config.addresses), bool(config.share), config.watchdog, bool(config.witnesses))
     found = evaluate(state, config.policy, setup)
     if stalled.result():
-        found = replace(found, vms=discount_zone(found.vms))
+        found = replace(found, vms=discount_outage(found.vms, "zone"))
     if config.leads.exists() and is_hung(config.alive):
-        found = replace(found, vms=discount_manager(found.vms))
+        found = replace(found, vms=discount_outage(found.vms, "manager"))
     mode = "report" if config.policy.reports else "act"
     if as_json:
         print(json.dumps({**as_dict(found, mode, state.paused), "failed": list_failed(state, oned)}))

@@ -16,6 +16,12 @@ PROTECTED, UNPROTECTED, DOWN = "protected", "unprotected", "down"
 BMC, WATCHDOG, CEPH = "bmc", "watchdog", "ceph"
 # The cause for a VM that only nodes with stalled storage could take.
 STORAGE = "storage"
+# The causes that prevent every restart. The HA manager may be hung or stopped, and the driver is a VM or transfer one.
+OUTAGES = {
+    "manager": "the leader's HA manager does not work",
+    "driver": "a driver of the leader hangs",
+    "zone": "the zone commits no writes",
+}
 # The remedy for each cause of an unprotected VM.
 REMEDIES = {
     "network": "On a front-end, with the VM's ID: sudo -u oneadmin nebula-vm-failover finish-network ID",
@@ -97,22 +103,10 @@ def discount_bmcs(vms: Sequence[VmStatus], nodes: Collection[str]) -> list[VmSta
     return found
 
 
-def discount_manager(vms: Sequence[VmStatus]) -> list[VmStatus]:
-    """Return the VMs as they are while the leader's HA manager is hung or stopped."""
-    reason = "cannot be restarted while the leader's HA manager does not work"
-    return [vm.unprotected("manager", reason) if vm.state == PROTECTED else vm for vm in vms]
-
-
-def discount_driver(vms: Sequence[VmStatus]) -> list[VmStatus]:
-    """Return the VMs as they are while the leader's VM or transfer driver hangs."""
-    reason = "cannot be restarted while a driver of the leader hangs"
-    return [vm.unprotected("driver", reason) if vm.state == PROTECTED else vm for vm in vms]
-
-
-def discount_zone(vms: Sequence[VmStatus]) -> list[VmStatus]:
-    """Return the VMs as they are while the zone commits no writes."""
-    reason = "cannot be restarted while the zone commits no writes"
-    return [vm.unprotected("zone", reason) if vm.state == PROTECTED else vm for vm in vms]
+def discount_outage(vms: Sequence[VmStatus], cause: str) -> list[VmStatus]:
+    """Return the VMs as they are during one of the OUTAGES."""
+    reason = f"cannot be restarted while {OUTAGES[cause]}"
+    return [vm.unprotected(cause, reason) if vm.state == PROTECTED else vm for vm in vms]
 
 
 def find_critical_nodes(vms: Sequence[VmStatus]) -> list[str]:

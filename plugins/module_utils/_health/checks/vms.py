@@ -26,9 +26,7 @@ from ..vm_protection import (
     VmStatus,
     abridge,
     discount_bmcs,
-    discount_driver,
-    discount_manager,
-    discount_zone,
+    discount_outage,
     find_critical_nodes,
     summarize_protection,
 )
@@ -219,12 +217,12 @@ def protection(view: View) -> dict[str, Any] | None:
         return None
     vms = _list_vms(view, status)
     if view.zone is not None and not view.zone["serving"]:
-        vms = discount_zone(vms)
+        vms = discount_outage(vms, "zone")
     leader = view.by_name[view.leader or ""]
     if leader.value("ha_manager", "state") not in (None, "active"):
-        vms = discount_manager(vms)
+        vms = discount_outage(vms, "manager")
     if processes.has_hung_vm_driver(leader):
-        vms = discount_driver(vms)
+        vms = discount_outage(vms, "driver")
     return {
         "sentence": summarize_protection(vms),
         "mode": status["mode"],
