@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from .._database.mariadb import NO_TLS
+from .._database.sqlite import identifier
 from .files import MARIADB_CONF, has_header
 from .host import Host
 
@@ -20,10 +21,6 @@ _LOG_INDEX = "SELECT COALESCE(MAX(log_index), 0) FROM logdb WHERE applied = 1"
 
 def _execute(host: Host, statements: str, *database: str) -> list[str]:
     return host.query("mariadb", *NO_TLS, "--batch", "--skip-column-names", "--execute", statements, *database).split()
-
-
-def _quote(name: str) -> str:
-    return "`" + name.replace("`", "``") + "`"
 
 
 def _encode(name: str) -> str:
@@ -54,5 +51,5 @@ def erase(host: Host, databases: Sequence[str], users: Sequence[str]) -> None:
     """Drop databases and their users. MariaDB is left running."""
     if host.module.get_bin_path("mariadbd") and host.act(f"Drop the databases {', '.join(databases)}"):
         host.query("systemctl", "start", UNIT)
-        statements = [f"DROP DATABASE IF EXISTS {_quote(name)}" for name in databases]
-        _execute(host, "; ".join(statements + [f"DROP USER IF EXISTS {_quote(name)}@localhost" for name in users]))
+        statements = [f"DROP DATABASE IF EXISTS {identifier(name)}" for name in databases]
+        _execute(host, "; ".join(statements + [f"DROP USER IF EXISTS {identifier(name)}@localhost" for name in users]))
