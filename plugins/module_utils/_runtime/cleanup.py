@@ -85,6 +85,8 @@ def _find_programs_without_tree(launchers: Mapping[Path, str]) -> Iterator[str]:
     }
     # With a shebang, a process has the first 15 characters of the script's name.
     commands = ("python", *(os.path.basename(path)[:15] for path in programs))
+    running: dict[str, set[str]] = {}
+    parents = {}
     for process in PROCESSES.glob("[0-9]*"):
         with suppress(OSError):
             # Reading the command line of a VM could wait for dead storage.
@@ -92,8 +94,12 @@ def _find_programs_without_tree(launchers: Mapping[Path, str]) -> Iterator[str]:
                 continue
             words = (process / "cmdline").read_text(errors="replace").split("\0")
             names = {programs.get(word.removesuffix("/__main__.py"), "") for word in words} - {""}
+            running[process.name] = names
             if names and not _holds_tree(process):
-                yield from names
+                parents[process.name] = (process / "stat").read_text(errors="replace").rpartition(")")[2].split()[1]
+    # A forked child, such as a probe, may have closed its descriptors. It runs its parent's code.
+    for child, parent in parents.items():
+        yield from running[child] - running.get(parent, set())
 
 
 def _holds_tree(process: Path) -> bool:

@@ -20,8 +20,12 @@ from tests.support.programs import write
 
 # It imports `part` late, as a service may, and stays until its input ends.
 PROGRAM = """\
-import sys
+import os, sys
 def main(arguments):
+    if arguments == ["fork"]:
+        if os.fork():
+            return os.wait()[1]
+        os.closerange(3, 1024)
     print("started", flush=True)
     sys.stdin.read()
     from . import part
@@ -65,8 +69,8 @@ class Host:
         return version
 
     @contextmanager
-    def started(self, name):
-        command = [sys.executable, "-IBS", self.base / name]
+    def started(self, name, *arguments):
+        command = [sys.executable, "-IBS", self.base / name, *arguments]
         with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as process:
             assert process.stdout.readline() == "started\n"
             yield process
@@ -161,6 +165,15 @@ def test_private_copy_stays_while_a_launcher_or_a_process_uses_it(host):
             assert host.install()["removed"] == [str(copies["agent"])]
         assert process.communicate()[0].split() == ["1", "lib-gate"]
     assert host.install()["removed"] == [str(copies["gate"])]
+
+
+def test_forked_child_without_descriptors_keeps_no_private_copy(host):
+    """Monitoring runs each probe in such a child."""
+    host.deploy(gate=1)
+    copy = host.base / "gate/lib-gate"
+    write({f"{copy}/nebula_ha/daemons/gate/cli.py": PROGRAM})
+    with host.started("gate", "fork"):
+        assert host.install()["removed"] == [str(copy)]
 
 
 DRIFT = {
