@@ -29,9 +29,9 @@ from lab.hosts.plan import Lab, LabError
 from lab.hosts.state import CHECKOUT
 from lab.molecule import earlier
 
-BASELINE_FORMAT = 4
+BASELINE_FORMAT = 6
 LAYOUTS = {
-    # Both commits accept this inventory. That of format 4 describes only the lab's hosts.
+    # Both commits accept this inventory. Those of later formats describe only the lab's hosts.
     "hyperconverged": CHECKOUT / "molecule/takeover/format3/inventory",
     "scale": CHECKOUT / "molecule/scale/inventory",
 }
@@ -43,18 +43,26 @@ SSH_ARGS = "-o ControlMaster=auto -o ControlPersist=30m -o ConnectTimeout=90 -o 
 
 @dataclass(frozen=True)
 class Timing:
-    """A run's duration, its number of tasks, and its results summed over the hosts."""
+    """A run's duration, the controller's CPU time, its number of tasks, and its results summed over the hosts."""
 
     seconds: float
+    cpu_seconds: float
     tasks: int
     ok: int
     skipped: int
 
     def __str__(self) -> str:
-        return f"{self.seconds:.0f} s, {self.tasks} tasks, {self.ok} ok and {self.skipped} skipped on all hosts"
+        results = f"{self.tasks} tasks, {self.ok} ok and {self.skipped} skipped on all hosts"
+        return f"{self.seconds:.0f} s, {self.cpu_seconds:.0f} s of CPU time, {results}"
 
 
-def parse_timing(log: Path, seconds: float) -> Timing:
+def read_cpu_time() -> float:
+    """Return the CPU time of all child processes that have ended. SSH's shared connections are not among them."""
+    times = os.times()
+    return times.children_user + times.children_system
+
+
+def parse_timing(log: Path, seconds: float, cpu_seconds: float) -> Timing:
     """Count the tasks and results in the log of a run, which must have changed nothing."""
     output = log.read_text(encoding="utf-8", errors="replace")
     hosts = [tuple(map(int, counts)) for counts in RECAP.findall(output)]
@@ -63,7 +71,7 @@ def parse_timing(log: Path, seconds: float) -> Timing:
     ok, changed, skipped = map(sum, zip(*hosts, strict=True))
     if changed:
         raise LabError(f"The timed run is invalid, because it has changed={changed}: see {log}.")
-    return Timing(seconds, len(re.findall(r"^TASK \[", output, re.MULTILINE)), ok, skipped)
+    return Timing(seconds, cpu_seconds, len(re.findall(r"^TASK \[", output, re.MULTILINE)), ok, skipped)
 
 
 @dataclass(frozen=True)
@@ -127,7 +135,9 @@ class Bench:
     def time_site(self, step: str, checkout: Path) -> Timing:
         """Connect to all hosts, and then time site.yml."""
         self.execute("connect", checkout, "ansible", "all", "--module-name=ansible.builtin.ping")
-        return parse_timing(self.log(step), self.execute(step, checkout, "ansible-playbook", "playbooks/site.yml"))
+        used = read_cpu_time()
+        seconds = self.execute(step, checkout, "ansible-playbook", "playbooks/site.yml")
+        return parse_timing(self.log(step), seconds, read_cpu_time() - used)
 
     def time_resources(self) -> float:
         """Add a network with --tags resources. Its name is new, because a lab may be kept."""
@@ -164,7 +174,9 @@ class Bench:
         self.deploy("takeover", CHECKOUT)
         after = self.time_site("checkout", CHECKOUT)
         self.report(f"this checkout without changes: {after}")
-        self.report(f"ratio {after.seconds / before.seconds:.2f}")
+        self.report(
+            f"ratio {after.seconds / before.seconds:.2f}, of CPU time {after.cpu_seconds / before.cpu_seconds:.2f}"
+        )
         seconds = self.time_resources()
         self.report(f"a new network with --tags resources: {seconds:.0f} s, {seconds / after.seconds:.2f} of a run")
 

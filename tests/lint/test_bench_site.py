@@ -27,7 +27,7 @@ class Programs:
     """Replaces Bench.execute: records the steps, and fails those in `failing` once."""
 
     def __init__(self):
-        self.steps, self.failing = [], set()
+        self.steps, self.failing, self.cpu_seconds = [], set(), 0.0
 
     def execute(self, bench, step, checkout, *command):
         self.steps.append(f"{step}@{'new' if checkout == state.CHECKOUT else 'old'}")
@@ -37,6 +37,7 @@ class Programs:
         if step == "create":
             bench.lab.folder.mkdir()
         bench.log(step).write_text(OUTPUT.format(int("--tags=resources" in command)))
+        self.cpu_seconds += {"baseline": 80.0, "checkout": 60.0}.get(step, 7.0)
         return {"baseline": 200.0, "checkout": 90.0, "resources": 18.0}.get(step, 1.0)
 
 
@@ -48,6 +49,7 @@ def programs(tmp_path, monkeypatch):
     monkeypatch.setattr(state, "STATE", tmp_path)
     monkeypatch.setattr(earlier, "checkout", lambda number: tmp_path / earlier.read_formats()[number])
     monkeypatch.setattr(bench_site, "LOGS", tmp_path)
+    monkeypatch.setattr(bench_site, "read_cpu_time", lambda: programs.cpu_seconds)
     monkeypatch.setattr(bench_site, "read_lab", lambda inventory: lab)
 
     def execute(bench, *arguments):
@@ -64,8 +66,8 @@ def test_site_benchmark_times_the_baseline_and_the_current_commit_after_the_same
         "takeover@new connect@new checkout@new resources@new destroy@new"
     )
     printed = capsys.readouterr().out
-    assert "scale: f25e803 without changes: 200 s, 2 tasks, 302 ok and 121 skipped on all hosts\n" in printed
-    assert printed.endswith("ratio 0.45\nscale: a new network with --tags resources: 18 s, 0.20 of a run\n")
+    assert "scale: bb0f8a9 without changes: 200 s, 80 s of CPU time, 2 tasks, 302 ok and 121 skipped on all" in printed
+    assert printed.endswith("0.45, of CPU time 0.75\nscale: a new network with --tags resources: 18 s, 0.20 of a run\n")
 
 
 @pytest.mark.parametrize(
@@ -80,14 +82,14 @@ def test_failed_benchmark_resumes_on_the_existing_lab(programs, capsys, failing,
     bench_site.main(["scale", "keep"])
     assert programs.steps[0] == resumed_at
     assert "destroy@new" not in programs.steps
-    assert "scale: ratio 0.45\n" in capsys.readouterr().out
+    assert "scale: ratio 0.45, of CPU time 0.75\n" in capsys.readouterr().out
 
 
 @pytest.mark.parametrize(("output", "error"), [(OUTPUT.format(3), "changed=3"), ("ERROR", "no recap")])
 def test_benchmark_rejects_a_playbook_run_that_changed_something_or_has_no_recap(tmp_path, output, error):
     (tmp_path / "log").write_text(output)
     with pytest.raises(LabError, match=error):
-        bench_site.parse_timing(tmp_path / "log", 1.0)
+        bench_site.parse_timing(tmp_path / "log", 1.0, 1.0)
 
 
 @pytest.mark.parametrize(("arguments", "error"), [(["twenty"], "no layout twenty"), (["keep"], "select one of")])
