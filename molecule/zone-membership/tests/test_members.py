@@ -34,10 +34,6 @@ class Members(Zone):
 
     inventory: Path
 
-    # While a playbook runs on two cores, five test doubles commit as few as seven writes per second. At a higher rate
-    # the client's queue grows until every call times out, which would count as an outage.
-    write_interval = 0.2
-
     def play(self, playbook: str, names: Sequence[str], **variables: Any) -> Run:
         """Run a playbook with these front-ends in the inventory."""
         lines = self.folder / f"{'-'.join(names)}.yml"

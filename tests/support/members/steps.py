@@ -34,8 +34,9 @@ class Zone:
     cloud: Any
     auth_file: Path
 
-    # Seconds between two writes to the virtual IP.
-    write_interval: ClassVar[float] = 0.1
+    # Seconds between two writes to the virtual IP. While a playbook runs on two cores, the test doubles commit seven to
+    # nine a second. At a higher rate the client's queue grows until every call times out, which looks like an outage.
+    write_interval: ClassVar[float] = 0.2
 
     def endpoints(self, names: Sequence[str]) -> list[str]:
         """Return the endpoints of these front-ends."""
