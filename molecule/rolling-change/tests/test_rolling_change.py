@@ -1,4 +1,4 @@
-"""Settings and passwords change while clients write, and the cloud recovers by itself from a power outage."""
+"""Settings, passwords and code change while clients write, and the cloud recovers by itself from a power outage."""
 
 from __future__ import annotations
 
@@ -21,7 +21,10 @@ from tests.support.client.open_connections import held
 from tests.support.client.rpc import call
 from tests.support.client.web import find_start_page
 from tests.support.drift.play import Run, run
+from tests.support.interrupt.kill_points import KillPoint
+from tests.support.interrupt.run import kill
 from tests.support.members.steps import Step, Zone, check, settled, under_writes, writing
+from tests.support.status import read_status
 from tests.support.zone import api, database
 from tests.support.zone.raft import leader, problems
 
@@ -34,6 +37,10 @@ DECLARED = ("--extra-vars", f"one_version={NEXT_RELEASE}")
 LONGER = ("--extra-vars", '{"balancer_certificate_days": 3000, "balancer_certificate_renew_days": 1000}')
 KEY = "/etc/haproxy/one.pem.key"
 BOOTED_WITHIN = 180.0
+# Every resident program imports this file.
+FRAME = "ansible_collections/nebula/ha/plugins/daemons/lib/resident.py"
+FIRST_RESTART = KillPoint("rolling_restart : Restart the units whose files changed", results=1)
+PROCESSES = "for unit in $(ls /run/nebula-alive); do echo $unit $(systemctl show --value -p MainPID $unit); done"
 
 
 def term(zone: Zone) -> int:
@@ -334,3 +341,38 @@ def test_site_changes_nothing_after_the_password_change(password_change: Passwor
     """A run of site.yml without changes shows that the vault has the passwords that the cloud uses."""
     password_change.again.must_succeed()
     assert not any(password_change.again.changed.values()), password_change.again.changes
+
+
+def list_processes(machines):
+    """Return the host, unit and process ID of each resident program on the front-ends."""
+    return {(name, *line.split()) for name in NAMES for line in machines[name].check_output(PROCESSES).splitlines()}
+
+
+def test_update_that_is_killed_between_two_hosts_is_finished_by_the_next_run(
+    lab, zone, machines, inventory, declared, from_tarball: Path, monkeypatch, tmp_path, figures
+):
+    """This test leaves other code on the hosts, so it runs last."""
+    with (from_tarball / FRAME).open("a") as frame:
+        frame.write("\nLATER_VERSION = True\n")
+    monkeypatch.setenv("ANSIBLE_COLLECTIONS_PATH", str(from_tarball))
+    before = list_processes(machines)
+
+    def await_status(versions_differ):
+        def agrees(status):
+            codes = {problem["code"] for problem in status["problems"]}
+            return status["healthy"] and ("versions_differ" in codes) == versions_differ
+
+        status = api.wait_for(lambda: read_status(lab, NAMES[0]), agrees, 120)
+        assert agrees(status), status["problems"]
+
+    def update():
+        kill("nebula.ha.site", inventory, FIRST_RESTART, tmp_path, *declared)
+        await_status(versions_differ=True)
+        kept = before & list_processes(machines)
+        assert {unit for _, unit, _ in kept} & {unit for _, unit, _ in before - kept}, "no program has two versions"
+        return run("nebula.ha.site", inventory, *declared)
+
+    check(under_writes(zone, "update-", NAMES, update), "A killed update", figures)
+    await_status(versions_differ=False)
+    assert not before & list_processes(machines)
+    assert not run("nebula.ha.site", inventory, *declared).must_succeed().changes
