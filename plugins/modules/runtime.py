@@ -9,7 +9,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: runtime
 short_description: Install the tree of code from which the host's programs run
-version_added: 0.8.0
+version_added: 0.9.0
 author:
   - Nebula HA contributors (@nebula-ha)
 description:
