@@ -319,8 +319,7 @@ def takeover(request, customized, lab, zone, machines, inventory) -> Takeover:
             if not FIRST_FORMAT:
                 client = Client(request.getfixturevalue("guest").address, *GUEST_TIMING_S)
                 answers = served(clients.enter_context(client)).answers
-            # A failed attempt leaves its writes behind, so each has its own prefix.
-            step = under_writes(zone, f"takeover-{time.time():.0f}-", NAMES, play)
+            step = under_writes(zone, "takeover-", NAMES, play)
         return Takeover(*original, step, answers, time.time())
 
     if HYPERCONVERGED:

@@ -113,6 +113,8 @@ def under_writes(
 ) -> Step:
     """Run a playbook while clients write, by default one at the VIP, and inspect the zone afterwards."""
     ordered = time.time()
+    # An earlier attempt on the same lab has left its writes behind.
+    prefix += f"{ordered:.0f}-"
     with writing(zone, prefix, servers or [zone.cloud.api]) as calls:
         done = play().must_succeed()
     every = [call for one in calls for call in one]
