@@ -27,6 +27,7 @@ from tools import role_defaults, role_docs
 ROOT = Path(__file__).resolve().parents[2]
 ROLES = sorted(path for path in (ROOT / "roles").iterdir() if path.is_dir())
 INTERNAL = {"cli", "gateway", "one", "rolling_restart", "runtime", "uploads", "vm_filter", "vm_logs"}
+OWN_TASKS = "{{ role_path }}/tasks/"
 TYPED = {name for name, setting in SETTINGS.items() if setting.reader is not keep_unchanged}
 
 
@@ -226,27 +227,35 @@ def test_looped_include_without_loop_var_is_detected() -> None:
     ]
 
 
-def find_included_files(tasks: Any, path: Path) -> list[list[Path]]:
-    """Return the possible locations of each task file that the tasks of the file `path` name literally."""
-    found: list[list[Path]] = []
+def find_included_files(tasks: Any, role: Path) -> list[Path]:
+    """Return the task files that these tasks of a role name literally."""
+    found: list[Path] = []
     for task in tasks if isinstance(tasks, list) else ():
         for key, value in task.items():
             if key in ("block", "rescue", "always"):
-                found += find_included_files(value, path)
+                found += find_included_files(value, role)
             elif key.endswith(("include_role", "import_role")):
-                role = ROOT / "roles" / value["name"].removeprefix("nebula.ha.")
-                found.append([role / "tasks" / value.get("tasks_from", "main.yml")])
+                other = ROOT / "roles" / value["name"].removeprefix("nebula.ha.")
+                found.append(other / "tasks" / value.get("tasks_from", "main.yml"))
             elif key.endswith(("include_tasks", "import_tasks")):
                 name = value if isinstance(value, str) else value["file"]
-                found.append([parent / name for parent in path.parents if "tasks" in parent.parts])
-    return [locations for locations in found if "{{" not in str(locations)]
+                found.append(role / "tasks" / name.removeprefix(OWN_TASKS))
+    return [path for path in found if "{{" not in str(path)]
 
 
 @pytest.mark.parametrize("role", ROLES, ids=lambda role: role.name)
 def test_included_task_files_exist(role: Path) -> None:
     """Ansible finds a missing dynamic include only when a run reaches it."""
-    included = [found for path in role.glob("tasks/**/*.yml") for found in find_included_files(load(path), path)]
-    assert [locations[0] for locations in included if not any(map(Path.is_file, locations))] == []
+    included = [found for path in role.glob("tasks/**/*.yml") for found in find_included_files(load(path), role)]
+    assert [path for path in included if not path.is_file()] == []
+
+
+def test_task_files_in_subdirectories_include_others_by_absolute_path() -> None:
+    """From there, Ansible would first find a file of that name beside the playbook, or in the user's tasks/."""
+    texts = [path.read_text(encoding="utf-8") for path in ROOT.glob("roles/*/tasks/*/**/*.yml")]
+    included = [name for text in texts for name in re.findall(r"(?:import|include)_tasks:(.*)", text)]
+    assert included
+    assert [name for name in included if not name.startswith(f' "{OWN_TASKS}')] == []
 
 
 @pytest.mark.parametrize("role", [role for role in ROLES if role.name != "one"], ids=lambda role: role.name)
@@ -309,20 +318,20 @@ def test_tags_that_includes_apply_evaluate_to_strings(tmp_path: Path) -> None:
     run(str(tmp_path / "play.yml"), Path("localhost,")).must_succeed()
 
 
-def read_static_lines(path: Path) -> Iterator[str]:
+def read_static_lines(role: Path, path: Path) -> Iterator[str]:
     """Yield the lines of a task file and of its imports. A name that is an expression may be any file it quotes."""
     for line in path.read_text(encoding="utf-8").splitlines():
         yield line
-        for name in re.findall(r"[\w./]+(?=\.yml|')", line.partition("import_tasks:")[2]):
-            if (imported := path.parent / f"{name}.yml").exists():
-                yield from read_static_lines(imported)
+        for name in re.findall(r"[\w./]+(?=\.yml|')", line.partition("import_tasks:")[2].replace(OWN_TASKS, "")):
+            if (imported := role / "tasks" / f"{name}.yml").exists():
+                yield from read_static_lines(role, imported)
 
 
 @pytest.mark.parametrize("role", ROLES, ids=lambda role: role.name)
 def test_no_role_is_imported_after_end_role(role: Path) -> None:
     """In ansible-core 2.19, end_role skips to the next end of any role, so the host would run the tasks after it."""
     for path in role.glob("tasks/**/*.yml"):
-        skipped = "\n".join(read_static_lines(path)).partition("meta: end_role")[2]
+        skipped = "\n".join(read_static_lines(role, path)).partition("meta: end_role")[2]
         assert "builtin.import_role" not in skipped, f"{path}: use include_role"
 
 

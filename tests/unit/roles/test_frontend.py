@@ -27,12 +27,12 @@ COMMON = {"do", "hosts", "name", "seed", "seed_address"}
 
 def read_with_includes(path: Path) -> str:
     """Return the text of a task file, the files that it includes, and their templates."""
-    text = path.read_text(encoding="utf-8")
+    text = re.sub(r'"\{\{ role_path }}/tasks/(.*)"', r"\1", path.read_text(encoding="utf-8"))
     tasks = re.findall(r"(?:import|include)_tasks: ([\w./]+\.yml)", text)
     for directory, choice in re.findall(r"include_tasks: ([\w./]*)\{\{(.*)}}\.yml", text):
         tasks += [f"{directory}{name}.yml" for name in re.findall(r"'(\w+)'", choice)]
     templates = re.findall(r"lookup\('[\w.]+.template', '([\w.-]+)'\)", text)
-    others = [path.parent / name for name in tasks] + [ROLE / "templates" / name for name in templates]
+    others = [ROLE / "tasks" / name for name in tasks] + [ROLE / "templates" / name for name in templates]
     return "\n".join([text, *map(read_with_includes, others)])
 
 

@@ -10,7 +10,7 @@
   when: inventory_hostname in step.stop
 
 - name: Let a single front-end finish its operations
-  ansible.builtin.import_tasks: parts/idle.yml
+  ansible.builtin.import_tasks: "{{ role_path }}/tasks/steps/parts/idle.yml"
   when: step.in_use and inventory_hostname == step.seed
 
 - name: Create the zone on the first front-end

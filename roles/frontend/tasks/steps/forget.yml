@@ -1,7 +1,7 @@
 ---
 # Removes one server. oned is stopped before its zone entry is deleted, because without an entry it would request votes forever.
 - name: Let the leaving server finish its operations if it leads
-  ansible.builtin.import_tasks: parts/idle.yml
+  ansible.builtin.import_tasks: "{{ role_path }}/tasks/steps/parts/idle.yml"
   when: step.stops
 
 - name: Wait until the zone has a quorum without the leaving server

@@ -2,7 +2,7 @@
 # Adds a new front-end to the zone. The database is copied before the zone entry is added, so that the server counts toward the quorum only
 # when it is ready. SERVER_ID is written last, so a front-end with an ID always has the zone's database.
 - name: Copy the zone to the joining front-end
-  ansible.builtin.import_tasks: parts/copy.yml
+  ansible.builtin.import_tasks: "{{ role_path }}/tasks/steps/parts/copy.yml"
 
 - name: Add the joining front-end to the zone
   nebula.ha.zone_server:
@@ -20,4 +20,4 @@
         SERVER_ID: "{{ __frontend_server.server.id }}"
 
 - name: Start the joining front-end
-  ansible.builtin.import_tasks: parts/serve.yml
+  ansible.builtin.import_tasks: "{{ role_path }}/tasks/steps/parts/serve.yml"

@@ -1,7 +1,7 @@
 ---
 # Gives a server of the zone a fresh copy of the database. It keeps its entry and its id.
 - name: Copy the zone to the front-end
-  ansible.builtin.import_tasks: parts/copy.yml
+  ansible.builtin.import_tasks: "{{ role_path }}/tasks/steps/parts/copy.yml"
 
 - name: Write SERVER_ID of the refreshed front-end
   nebula.ha.oned_conf:
@@ -11,4 +11,4 @@
         SERVER_ID: "{{ step.id }}"
 
 - name: Start the refreshed front-end
-  ansible.builtin.import_tasks: parts/serve.yml
+  ansible.builtin.import_tasks: "{{ role_path }}/tasks/steps/parts/serve.yml"

@@ -6,7 +6,7 @@
     __frontend_next: "{{ (__frontend_pending | reject('equalto', __frontend_before.leader.name) + __frontend_pending) | first }}"
   block:
     - name: Let the last front-end finish its operations if it leads
-      ansible.builtin.import_tasks: parts/idle.yml
+      ansible.builtin.import_tasks: "{{ role_path }}/tasks/steps/parts/idle.yml"
       when: __frontend_pending | list == [inventory_hostname]
 
     - name: Wait until the zone is healthy before the restart
@@ -18,7 +18,7 @@
       register: __frontend_before
 
     - name: Restart the next front-end
-      ansible.builtin.include_tasks: parts/{{ 'update' if inventory_hostname in step.outdated else 'turn' }}.yml
+      ansible.builtin.include_tasks: "{{ role_path }}/tasks/steps/parts/{{ 'update' if __frontend_next in step.outdated else 'turn' }}.yml"
       when: inventory_hostname == __frontend_next
 
     - name: Wait until the zone is healthy after the restart

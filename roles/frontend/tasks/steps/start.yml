@@ -7,7 +7,7 @@
   when: inventory_hostname in step.outdated
 
 - name: Upgrade OpenNebula on stopped front-ends
-  ansible.builtin.include_tasks: parts/upgrade.yml
+  ansible.builtin.include_tasks: "{{ role_path }}/tasks/steps/parts/upgrade.yml"
   when: inventory_hostname in step.outdated
 
 - name: Restart MariaDB with its new settings

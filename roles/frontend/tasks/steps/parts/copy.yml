@@ -24,7 +24,7 @@
 
 # Upgrade before joining. In a zone of two, the quorum needs both servers, so no write could commit while apt runs.
 - name: Upgrade OpenNebula on the joining front-end
-  ansible.builtin.include_tasks: upgrade.yml
+  ansible.builtin.include_tasks: "{{ role_path }}/tasks/steps/parts/upgrade.yml"
   when: step.outdated
 
 - name: Restart MariaDB with its new settings

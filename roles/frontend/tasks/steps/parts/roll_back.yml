@@ -25,4 +25,4 @@
   when: __frontend_serves_web
 
 - name: Start the services that the packages have stopped
-  ansible.builtin.import_tasks: other_services.yml
+  ansible.builtin.import_tasks: "{{ role_path }}/tasks/steps/parts/other_services.yml"

@@ -6,7 +6,7 @@
     state: stopped
 
 - name: Upgrade OpenNebula if outdated
-  ansible.builtin.include_tasks: upgrade.yml
+  ansible.builtin.include_tasks: "{{ role_path }}/tasks/steps/parts/upgrade.yml"
   when: inventory_hostname in step.outdated
 
 - name: Restart MariaDB with its new settings
@@ -24,5 +24,5 @@
   when: inventory_hostname not in step.staged
 
 - name: Try the operator's staged settings
-  ansible.builtin.include_tasks: trial.yml
+  ansible.builtin.include_tasks: "{{ role_path }}/tasks/steps/parts/trial.yml"
   when: inventory_hostname in step.staged

@@ -27,7 +27,7 @@
 
 # These can take minutes, so the step's own waits are outdated.
 - name: Let the front-end finish its operations if it leads
-  ansible.builtin.import_tasks: idle.yml
+  ansible.builtin.import_tasks: "{{ role_path }}/tasks/steps/parts/idle.yml"
 
 - name: Wait until the zone is healthy before the update
   nebula.ha.zone_health:
@@ -38,7 +38,7 @@
   any_errors_fatal: false
   block:
     - name: Restart the front-end with the new release
-      ansible.builtin.import_tasks: turn.yml
+      ansible.builtin.import_tasks: "{{ role_path }}/tasks/steps/parts/turn.yml"
 
     - name: Wait until the updated front-end works in the zone
       nebula.ha.zone_health:
@@ -46,11 +46,11 @@
         missing: "{{ __frontend_other_endpoints }}"
 
     - name: Check the updated web interface
-      ansible.builtin.import_tasks: web.yml
+      ansible.builtin.import_tasks: "{{ role_path }}/tasks/steps/parts/web.yml"
       when: __frontend_web_before.works | default(false)
   rescue:
     - name: Return to the saved release
-      ansible.builtin.import_tasks: roll_back.yml
+      ansible.builtin.import_tasks: "{{ role_path }}/tasks/steps/parts/roll_back.yml"
 
     - name: Report the rollback
       ansible.builtin.fail:
@@ -64,4 +64,4 @@
     state: absent
 
 - name: Start the services that the packages have stopped
-  ansible.builtin.import_tasks: other_services.yml
+  ansible.builtin.import_tasks: "{{ role_path }}/tasks/steps/parts/other_services.yml"
