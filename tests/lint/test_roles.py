@@ -250,10 +250,13 @@ def test_included_task_files_exist(role: Path) -> None:
     assert [path for path in included if not path.is_file()] == []
 
 
-def test_task_files_in_subdirectories_include_others_by_absolute_path() -> None:
-    """From there, Ansible would first find a file of that name beside the playbook, or in the user's tasks/."""
-    texts = [path.read_text(encoding="utf-8") for path in ROOT.glob("roles/*/tasks/*/**/*.yml")]
-    included = [name for text in texts for name in re.findall(r"(?:import|include)_tasks:(.*)", text)]
+def test_nested_task_files_are_named_by_absolute_path() -> None:
+    """Ansible would first find a file of that name beside the playbook, or in tasks/ of the working directory."""
+    included = []
+    for path in ROOT.glob("roles/*/tasks/**/*.yml"):
+        if path.name != "main.yml":
+            keyword = "import" if path.parent.name == "tasks" else "(?:import|include)"
+            included += re.findall(rf"{keyword}_tasks:(.*)", path.read_text(encoding="utf-8"))
     assert included
     assert [name for name in included if not name.startswith(f' "{OWN_TASKS}')] == []
 

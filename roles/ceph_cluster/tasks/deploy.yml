@@ -45,5 +45,5 @@
   tags: [service]
 
 - name: Start the daemons and create the pools
-  ansible.builtin.import_tasks: daemons.yml
+  ansible.builtin.import_tasks: "{{ role_path }}/tasks/daemons.yml"
   tags: [service]

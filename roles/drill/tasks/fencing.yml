@@ -10,10 +10,10 @@
     group/nebula.ha.zone: "{{ __drill_zone }}"
   block:
     - name: Clean up after an earlier drill
-      ansible.builtin.import_tasks: clean.yml
+      ansible.builtin.import_tasks: "{{ role_path }}/tasks/clean.yml"
 
     - name: Set the cleanup timer
-      ansible.builtin.import_tasks: cleanup_timer.yml
+      ansible.builtin.import_tasks: "{{ role_path }}/tasks/cleanup_timer.yml"
 
     - name: Reserve the node so that it gets no new VMs
       ansible.builtin.command:
@@ -29,7 +29,7 @@
       failed_when: false
 
     - name: Restart the cleanup timer
-      ansible.builtin.import_tasks: cleanup_timer.yml
+      ansible.builtin.import_tasks: "{{ role_path }}/tasks/cleanup_timer.yml"
 
     - name: Start the test VM on the node
       ansible.builtin.command:
@@ -84,7 +84,7 @@
           else (__drill_placed if __drill_placed.rc else __drill_failover).stdout | from_json }}
 
     - name: Delete the test VM and release the node
-      ansible.builtin.import_tasks: clean.yml
+      ansible.builtin.import_tasks: "{{ role_path }}/tasks/clean.yml"
 
     # A node whose fencing has failed may need an operator first.
     - name: Migrate the node's VMs back

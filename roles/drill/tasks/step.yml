@@ -7,14 +7,14 @@
   run_once: true
 
 - name: Record the start of the step
-  ansible.builtin.import_tasks: record.yml
+  ansible.builtin.import_tasks: "{{ role_path }}/tasks/record.yml"
 
 - name: Inject the fault, and undo it
   ansible.builtin.include_tasks:
     file: "{{ 'stop' if __drill_step in __drill_units else 'test_vm' if __drill_step in __drill_vm_commands else __drill_step }}.yml"
 
 - name: Record the measurement
-  ansible.builtin.import_tasks: record.yml
+  ansible.builtin.import_tasks: "{{ role_path }}/tasks/record.yml"
 
 - name: Check that the cloud has passed the step
   ansible.builtin.fail:
@@ -37,4 +37,4 @@
   run_once: true
 
 - name: Record the result
-  ansible.builtin.import_tasks: record.yml
+  ansible.builtin.import_tasks: "{{ role_path }}/tasks/record.yml"

@@ -4,10 +4,10 @@
   delegate_to: "{{ __drill_observer }}"
   block:
     - name: Clean up after an earlier drill
-      ansible.builtin.import_tasks: clean.yml
+      ansible.builtin.import_tasks: "{{ role_path }}/tasks/clean.yml"
 
     - name: Set the cleanup timer
-      ansible.builtin.import_tasks: cleanup_timer.yml
+      ansible.builtin.import_tasks: "{{ role_path }}/tasks/cleanup_timer.yml"
 
     - name: Create and check the test VM
       ansible.builtin.command:
@@ -22,7 +22,7 @@
 
     # What has failed the step can also fail the cleanup.
     - name: Record the measurement before the cleanup
-      ansible.builtin.import_tasks: record.yml
+      ansible.builtin.import_tasks: "{{ role_path }}/tasks/record.yml"
 
     - name: Delete what the step has created
-      ansible.builtin.import_tasks: clean.yml
+      ansible.builtin.import_tasks: "{{ role_path }}/tasks/clean.yml"

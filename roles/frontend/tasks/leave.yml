@@ -9,6 +9,6 @@
   run_once: true
 
 - name: Remove leaving front-ends from the zone
-  ansible.builtin.import_tasks: zone.yml
+  ansible.builtin.import_tasks: "{{ role_path }}/tasks/zone.yml"
   vars:
     __frontend_only: [move, relist, forget]

@@ -58,7 +58,7 @@
       port: "{{ frontend_port }}"
   block:
     - name: Let oned finish its operations
-      ansible.builtin.import_tasks: steps/parts/idle.yml
+      ansible.builtin.import_tasks: "{{ role_path }}/tasks/steps/parts/idle.yml"
 
     # oned stays stopped until the zone plan starts it with its new settings.
     - name: Stop oned and convert its database

@@ -23,4 +23,4 @@
   tags: "{{ 'install configure service' | nebula.ha.step_tags }}"
 
 - name: Install OpenNebula
-  ansible.builtin.import_tasks: install.yml
+  ansible.builtin.import_tasks: "{{ role_path }}/tasks/install.yml"

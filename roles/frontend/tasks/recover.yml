@@ -7,7 +7,7 @@
       port: "{{ frontend_port }}"
   block:
     - name: Read all front-ends and compute the plan
-      ansible.builtin.import_tasks: plan.yml
+      ansible.builtin.import_tasks: "{{ role_path }}/tasks/plan.yml"
 
     - name: Compare databases that would be replaced
       ansible.builtin.include_tasks: compare.yml
@@ -32,7 +32,7 @@
         - __frontend_discovered.member.database.populated
 
     - name: Resume stalled commits
-      ansible.builtin.import_tasks: resume_commits.yml
+      ansible.builtin.import_tasks: "{{ role_path }}/tasks/resume_commits.yml"
       when: not __frontend_plan.lost and __frontend_plan.move | length == 0
 
     - name: Find log records that the database rejects

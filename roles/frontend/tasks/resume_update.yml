@@ -15,7 +15,7 @@
   any_errors_fatal: false
   block:
     - name: Check the updated web interface
-      ansible.builtin.import_tasks: steps/parts/web.yml
+      ansible.builtin.import_tasks: "{{ role_path }}/tasks/steps/parts/web.yml"
   rescue:
     - name: Record that the unfinished update has failed
       ansible.builtin.set_fact:
@@ -28,7 +28,7 @@
     - not 0 < __frontend_resumed.answering | default(0) < __frontend_resumed.quorum | default(0)
   block:
     - name: Return to the saved release
-      ansible.builtin.import_tasks: steps/parts/roll_back.yml
+      ansible.builtin.import_tasks: "{{ role_path }}/tasks/steps/parts/roll_back.yml"
 
     - name: Repeat the update in this run
       ansible.builtin.set_fact:  # noqa: var-naming[no-role-prefix] - a fact that other roles read

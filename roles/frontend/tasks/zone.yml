@@ -16,7 +16,7 @@
           | reject('contains', 'python3-pymysql') | list | length > 0
 
     - name: Read all front-ends and compute the plan
-      ansible.builtin.import_tasks: plan.yml
+      ansible.builtin.import_tasks: "{{ role_path }}/tasks/plan.yml"
 
     - name: End the role if nothing is left to do
       ansible.builtin.meta: end_role

@@ -21,7 +21,7 @@
     ansible_become: false
 
 - name: Read the state of the hosts again
-  ansible.builtin.import_tasks: probe.yml
+  ansible.builtin.import_tasks: "{{ role_path }}/tasks/probe.yml"
 
 # The clock is read once, so that all hosts stop in the same round.
 - name: Compare the time with the deadline

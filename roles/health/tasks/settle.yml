@@ -5,4 +5,4 @@
   run_once: true
 
 - name: Poll the cloud's health
-  ansible.builtin.import_tasks: poll.yml
+  ansible.builtin.import_tasks: "{{ role_path }}/tasks/poll.yml"

@@ -1,7 +1,7 @@
 ---
 # A host that failed to update or boot must not get VMs, so it stays out of service and raises alerts.
 - name: End the host's alert silence
-  ansible.builtin.import_tasks: unsilence.yml
+  ansible.builtin.import_tasks: "{{ role_path }}/tasks/unsilence.yml"
 
 - name: Report the failure and the state of the host
   ansible.builtin.fail:

@@ -5,7 +5,7 @@
   when: __maintain_connects
 
 - name: Wait until the zone and Ceph can do without the host
-  ansible.builtin.import_tasks: redundancy.yml
+  ansible.builtin.import_tasks: "{{ role_path }}/tasks/redundancy.yml"
 
 - name: Read the node's measures against gray failures
   ansible.builtin.shell: test ! -e /run/nebula-vm-agent/relief.json || cat /run/nebula-vm-agent/relief.json

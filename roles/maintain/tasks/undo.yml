@@ -1,7 +1,7 @@
 ---
 # Reverts what leave.yml has changed. Each step is tried whatever happened to the others, and the last task reports those that failed.
 - name: End the host's alert silence
-  ansible.builtin.import_tasks: unsilence.yml
+  ansible.builtin.import_tasks: "{{ role_path }}/tasks/unsilence.yml"
 
 - name: Revert the changes
   ignore_unreachable: true

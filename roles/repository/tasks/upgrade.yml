@@ -18,7 +18,7 @@
   when: "'service' not in ansible_skip_tags"
 
 - name: Migrate the configuration
-  ansible.builtin.import_tasks: onecfg.yml
+  ansible.builtin.import_tasks: "{{ role_path }}/tasks/onecfg.yml"
   when: __repository_needs_onecfg
 
 # A host in several groups gets here again, after other roles have edited the files. A retry would undo their changes.

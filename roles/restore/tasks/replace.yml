@@ -11,7 +11,7 @@
     daemon_reload: true
 
 - name: Find the most recent database, now that it no longer changes
-  ansible.builtin.import_tasks: position.yml
+  ansible.builtin.import_tasks: "{{ role_path }}/tasks/position.yml"
 
 - name: Save the database that will be replaced
   when: (__restore_position.stdout | from_json).applied >= 0 and not __restore_source.prepared
@@ -27,7 +27,7 @@
       when: ansible_failed_result is defined
 
 - name: Restart oned on the current database if the dump failed
-  ansible.builtin.import_tasks: start.yml
+  ansible.builtin.import_tasks: "{{ role_path }}/tasks/start.yml"
   when: __restore_dump_errors | length > 0
 
 - name: Report why the database was not saved
@@ -49,7 +49,7 @@
   run_once: true
 
 - name: Restart oned on the current database if the preparation failed
-  ansible.builtin.import_tasks: start.yml
+  ansible.builtin.import_tasks: "{{ role_path }}/tasks/start.yml"
   when: __restore_prepared.rc != 0 and not __restore_source.prepared
 
 - name: Report why the backup cannot be restored

@@ -29,7 +29,7 @@
   when: __restore_not_ready | length == 0
   block:
     - name: Find the most recent database
-      ansible.builtin.import_tasks: position.yml
+      ansible.builtin.import_tasks: "{{ role_path }}/tasks/position.yml"
 
     - name: Compare the backup with the cloud
       ansible.builtin.command:
@@ -51,7 +51,7 @@
       when: __restore_needed and not ansible_check_mode
 
     - name: Start the restored zone
-      ansible.builtin.import_tasks: start.yml
+      ansible.builtin.import_tasks: "{{ role_path }}/tasks/start.yml"
       when: not ansible_check_mode
 
     - name: Wait until the restored zone is healthy

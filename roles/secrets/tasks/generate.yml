@@ -42,7 +42,7 @@
   no_log: true
 
 - name: Create the cloud's CA
-  ansible.builtin.import_tasks: ca.yml
+  ansible.builtin.import_tasks: "{{ role_path }}/tasks/ca.yml"
   when: __secrets_ca_missing
 
 - name: Add missing secrets to the vault

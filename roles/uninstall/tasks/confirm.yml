@@ -14,7 +14,7 @@
   run_once: true
 
 - name: Check the hosts
-  ansible.builtin.import_tasks: check.yml
+  ansible.builtin.import_tasks: "{{ role_path }}/tasks/check.yml"
   vars:
     __uninstall_outcome: Nothing was uninstalled.
 
@@ -38,6 +38,6 @@
 
     # The prompt may have waited for long.
     - name: Check the hosts again
-      ansible.builtin.import_tasks: check.yml
+      ansible.builtin.import_tasks: "{{ role_path }}/tasks/check.yml"
       vars:
         __uninstall_outcome: Nothing was uninstalled.
