@@ -152,7 +152,7 @@ def fail_maintenance(tmp_path, **results):
 
 def test_vm_that_cannot_migrate_is_refused_before_any_change(tmp_path):
     calls, output = fail_maintenance(tmp_path, evacuation=[{**PLAN, "stays": {"gpu (7)": "uses a PCI device"}}])
-    assert [module for module, _given in calls] == ["zone_health", "evacuation"]
+    assert [module for module, _given in calls] == ["zone_health", "command", "evacuation"]  # the command reads a file
     assert "Nothing was changed. fe1 cannot be evacuated: gpu (7) uses a PCI device" in output
 
 
