@@ -9,6 +9,7 @@ import fcntl
 import os
 import re
 import shutil
+import time
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from pathlib import Path
@@ -23,6 +24,8 @@ ON_DEMAND = ("drill", "vm_import")
 # The private copies of releases up to 0.8.
 COPIES = "*/lib-*"
 PROCESSES = Path("/proc")
+# From the start of a process until its launcher has locked a tree.
+LONGEST_START_S = 10
 
 
 def read_launchers(base: Path) -> dict[Path, str]:
@@ -95,11 +98,28 @@ def _find_programs_without_tree(launchers: Mapping[Path, str]) -> Iterator[str]:
             words = (process / "cmdline").read_text(errors="replace").split("\0")
             names = {programs.get(word.removesuffix("/__main__.py"), "") for word in words} - {""}
             running[process.name] = names
-            if names and not _holds_tree(process):
-                parents[process.name] = (process / "stat").read_text(errors="replace").rpartition(")")[2].split()[1]
+            parents[process.name] = _read_stat(process)[1]
     # A forked child, such as a probe, may have closed its descriptors. It runs its parent's code.
     for child, parent in parents.items():
-        yield from running[child] - running.get(parent, set())
+        own = running[child] - running.get(parent, set())
+        with suppress(OSError):
+            if own and _stays_without_tree(PROCESSES / child):
+                yield from own
+
+
+def _read_stat(process: Path) -> list[str]:
+    """Return the fields of /proc/PID/stat, from the state on."""
+    return (process / "stat").read_text(errors="replace").rpartition(")")[2].split()
+
+
+def _stays_without_tree(process: Path) -> bool:
+    """Return whether a process runs without a tree. Wait for a new one, which may be about to lock a tree."""
+    started = int(_read_stat(process)[19]) / os.sysconf("SC_CLK_TCK")
+    while not _holds_tree(process) and _read_stat(process)[0] != "Z":
+        if time.clock_gettime(time.CLOCK_BOOTTIME) - started > LONGEST_START_S:
+            return True
+        time.sleep(0.1)
+    return False
 
 
 def _holds_tree(process: Path) -> bool:

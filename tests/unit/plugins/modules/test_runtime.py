@@ -11,6 +11,7 @@ from pathlib import Path
 import pytest
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.nebula.ha.plugins.lookup.program import PRIVATE_LAUNCHER
+from ansible_collections.nebula.ha.plugins.module_utils._runtime import cleanup
 from ansible_collections.nebula.ha.plugins.module_utils._runtime.layout import render_launcher
 from ansible_collections.nebula.ha.plugins.modules import service
 from ansible_collections.nebula.ha.plugins.plugin_utils._runtime.archive import Archive
@@ -151,7 +152,8 @@ def test_launcher_of_a_playbook_keeps_no_tree_and_still_runs(host):
     assert (host.trees(), host.ask("drill")) == ({new}, ["2", new])
 
 
-def test_private_copy_stays_while_a_launcher_or_a_process_uses_it(host):
+def test_private_copy_stays_while_a_launcher_or_a_process_uses_it(host, monkeypatch):
+    monkeypatch.setattr(cleanup, "LONGEST_START_S", 1)
     host.release(gate=1, agent=1)
     copies = {name: host.base / name / f"lib-{name}" for name in ("gate", "agent")}
     for name, copy in copies.items():
@@ -174,6 +176,19 @@ def test_forked_child_without_descriptors_keeps_no_private_copy(host):
     write({f"{copy}/nebula_ha/daemons/gate/cli.py": PROGRAM})
     with host.started("gate", "fork"):
         assert host.install()["removed"] == [str(copy)]
+
+
+@pytest.mark.parametrize("then", ["runpy.run_path(sys.argv[1], run_name='__main__')", "sys.exit()"])
+def test_program_that_is_just_starting_keeps_no_private_copy(host, then):
+    """Timers and hooks start programs at any time, and Python needs seconds for that on a busy host."""
+    host.deploy(gate=1)
+    copy = host.base / "gate/lib-gate"
+    write({f"{copy}/nebula_ha/daemons/gate/cli.py": PROGRAM})
+    command = [sys.executable, "-IBSc", f"import runpy, sys, time; time.sleep(1); {then}", host.base / "gate"]
+    with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as process:
+        assert host.install()["removed"] == [str(copy)]
+        process.communicate()
+    assert process.returncode == 0
 
 
 DRIFT = {
