@@ -1,4 +1,4 @@
 ---
 minor_changes:
-  - site - a run without changes makes fewer module calls, and needs less CPU time on the controller.
+  - Filters are registered in one file. Their names and functions stay, but ``plugins.filter.NAME`` has no class ``FilterModule``.
   - kvm_node - the tag ``service`` also writes ``/etc/tmpfiles.d/nebula-node.conf``.
