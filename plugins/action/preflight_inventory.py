@@ -114,6 +114,8 @@ class ActionModule(ActionBase):
             result["warnings"] = unknown_names
         advice = [] if findings else [*collect_inventory_warnings(groups, hosts), *watchdog.warn(watchdogs)]
         advice += [] if findings else warn_about_isolation(cloud)
+        if "secrets_rotation_began" in variables:
+            advice.append("A rotation of all secrets is unfinished: run nebula.ha.passwords -e passwords_all=true")
         advice += [warning.sentence for warning in text.warnings]
         result.update(
             changed=False,

@@ -17,7 +17,7 @@ from ...module_utils._api.client import CallError, CredentialsError
 from ...module_utils._punctuation import end_sentence
 from ..lib.cloud.system import CloudError
 from ..lib.cloud.zone import Zone
-from . import commands, copies, repair, request
+from . import commands, copies, rekey, repair, request
 from .config import CONFIG, Config
 from .restore import files
 from .restore.control_plane import ControlPlaneRestore, read_position
@@ -54,6 +54,9 @@ def parse_arguments(arguments: list[str]) -> argparse.Namespace:
     confirm = actions.add_parser("confirm", help="resume HA and pruning after a restore of the control plane")
     actions.add_parser("serve", help="run the service (internal)")
     actions.add_parser("position", help="show how recent the local database is (internal)")
+    actions.add_parser("rekey", help="run a step of nebula.ha.passwords (internal)").add_argument(
+        "step", choices=["add", "revoke"]
+    )
     zone = actions.add_parser("restore-zone", help="run a step of nebula.ha.restore (internal)")
     zone.add_argument("step", choices=["plan", "prepare", "load", "finish"])
     zone.add_argument("--whole", action="store_true")
@@ -123,6 +126,8 @@ def _execute(config: Config, options: argparse.Namespace) -> Iterator[str]:
         yield from repair.repair(config, Zone.of_leader(config), options.delete)
     elif options.command == "confirm":
         yield from commands.confirm(config, options.dry_run)
+    elif options.command == "rekey":
+        yield from rekey.rekey(config, json.load(sys.stdin), options.step == "revoke")
     elif options.command == "position":
         yield json.dumps(read_position(config))
     elif options.command == "restore-vm":

@@ -113,6 +113,12 @@ def offer(config: Config, zone: Zone, repository_id: str) -> None:
             log(f"Owners cannot back up VMs yet: {error}", WARNING)
 
 
+def set_password(config: Config, zone: Zone, repository_id: str) -> None:
+    """Give the datastore the present password. A restored zone may have one that was replaced since."""
+    if (datastore := find(zone, repository_id)) >= 0:
+        zone.call("one.datastore.update", datastore, template_text({"RESTIC_PASSWORD": config.vms_password}), MERGE)
+
+
 def share(zone: Zone, datastore: int) -> None:
     """Let all users back up their VMs to the datastore. That gives no access to the backups in it."""
     other_use = (*[UNCHANGED] * 6, 1, UNCHANGED, UNCHANGED)

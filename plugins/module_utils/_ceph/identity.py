@@ -10,12 +10,15 @@ from __future__ import annotations
 
 import base64
 import hmac
+import re
 import struct
 import uuid
 
 KEY_BYTES = 16
 # The type CEPH_CRYPTO_AES, a creation time of zero, and the length (CryptoKey::encode in Ceph's src/auth/Crypto.h).
 _KEY_HEADER = struct.pack("<HIIH", 1, 0, 0, KEY_BYTES)
+# A secret that has replaced another begins with the cluster's ID, which cannot change.
+_KEPT_FSID = re.compile(r"([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}):keys:")
 
 
 def _derive(secret: str, purpose: str) -> bytes:
@@ -24,7 +27,8 @@ def _derive(secret: str, purpose: str) -> bytes:
 
 def derive_fsid(secret: str) -> str:
     """Return the cluster's ID."""
-    return str(uuid.UUID(bytes=_derive(secret, "fsid"), version=4))
+    kept = _KEPT_FSID.match(secret)
+    return kept[1] if kept else str(uuid.UUID(bytes=_derive(secret, "fsid"), version=4))
 
 
 def derive_key(secret: str, entity: str) -> str:

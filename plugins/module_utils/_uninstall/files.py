@@ -33,6 +33,7 @@ UNMARKED = (
         "var/lib/nebula-ha-onecfg",
         "var/lib/nebula-ha-rollback",
         "var/lib/nebula-ha-updating",
+        "var/lib/nebula-ha-remounting",
         "var/lib/nebula-ha-adoption",
     ),
     *("var/lib/nebula-ha-conversion", "var/lib/one/.nebula-logs.status", "var/lib/nebula-vm-filter"),

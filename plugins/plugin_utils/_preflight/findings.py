@@ -14,7 +14,8 @@ from ansible_collections.nebula.ha.plugins.module_utils._punctuation import end_
 # Values that must never appear in a message.
 PASSWORDS = ("one_oneadmin_password", "one_db_password")
 # playbooks/passwords.yml keeps these in the vault until no host uses them.
-OLD_PASSWORDS = tuple(f"{name}_before" for name in PASSWORDS)
+OLD_KEYS = ("one_ceph_secret_before", "one_backup_password_before")
+OLD_PASSWORDS = (*(f"{name}_before" for name in PASSWORDS), *OLD_KEYS)
 SECRETS = (
     *PASSWORDS,
     *OLD_PASSWORDS,

@@ -28,7 +28,7 @@ from .ceph import check_ceph_inventory
 from .certificate import Files, check_certificate
 from .cloud import Cloud, check_group_names, check_topology, warn_about_topology
 from .dedicated_networks import check_dedicated_networks
-from .findings import OLD_PASSWORDS, PASSWORDS, Finding, InvalidSetting, Unrenderable, format_value
+from .findings import OLD_KEYS, OLD_PASSWORDS, PASSWORDS, Finding, InvalidSetting, Unrenderable, format_value
 from .gateways import check_gateways
 from .host_network import VARIABLES as NETWORK_VARIABLES
 from .host_network import check_declarations
@@ -250,7 +250,9 @@ def _check_passwords(cloud: Cloud) -> List[Finding]:
     for variable in OLD_PASSWORDS:
         if variable in cloud.values:
             problem = "a password rotation was interrupted, and some hosts may still use the old password"
-            findings.append(Finding(variable, "", None, problem, "run nebula.ha.passwords again to complete it"))
+            option = " with -e passwords_all=true" if variable in OLD_KEYS else ""
+            fix = f"run nebula.ha.passwords again{option} to complete it"
+            findings.append(Finding(variable, "", None, problem, fix))
     return findings
 
 

@@ -39,3 +39,6 @@ __backup_ssh:
       content: "{{ __backup_access.private_key }}"
       owner: oneadmin
       group: oneadmin
+
+# The step of rekey.yml: add or revoke.
+__backup_rekey_step: add

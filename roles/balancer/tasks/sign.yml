@@ -9,7 +9,7 @@
     owner: root
     group: root
     mode: "0600"
-  when: not __balancer_state.key_usable
+  when: not __balancer_keeps_key
 
 - name: Create the certificate signing request
   community.crypto.openssl_csr_pipe:

@@ -48,6 +48,8 @@ __ceph_cluster_daemon_keyrings: >-
   '/var/lib/ceph/mds/ceph-' ~ inventory_hostname ~ '/keyring':
   {'content': ('mds.' ~ inventory_hostname) | nebula.ha.ceph_keyring(__ceph_cluster_secret), 'owner': 'ceph'}}
   if __ceph_cluster_runs_monitor else {} }}
+__ceph_cluster_monitor_keyring: /var/lib/ceph/mon/ceph-{{ inventory_hostname }}/keyring
+__ceph_cluster_monitor_key: "{{ 'mon.' | nebula.ha.ceph_keyring(__ceph_cluster_secret) }}\tcaps mon = \"allow *\"\n"
 
 __ceph_cluster_capabilities:
   mgr: {mon: allow profile mgr, osd: allow *, mds: allow *}

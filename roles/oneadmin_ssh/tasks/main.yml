@@ -12,7 +12,7 @@
 - name: Create oneadmin's SSH key pair and add all hosts to ssh_known_hosts
   nebula.ha.ssh_client:
     user: oneadmin
-    path: /var/lib/one/.ssh/id_rsa
+    path: "{{ __oneadmin_ssh_key }}"
     key_only: "{{ __preflight_facts.facts.sshd.usepam | default([]) == ['no'] }}"
     author: nebula.ha.oneadmin_ssh
     known_hosts: "{{ __oneadmin_ssh_play_hosts | nebula.ha.ssh_blocks('known_hosts', hostvars) | combine(__oneadmin_ssh_removed_blocks) }}"

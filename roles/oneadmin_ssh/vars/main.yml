@@ -5,3 +5,5 @@ __oneadmin_ssh_play_hosts: "{{ oneadmin_ssh_hosts | union(oneadmin_ssh_web_serve
 __oneadmin_ssh_authorized_hosts: >-
   {{ __oneadmin_ssh_play_hosts | select('in', oneadmin_ssh_hosts if inventory_hostname in oneadmin_ssh_hosts else groups['frontends']) }}
 __oneadmin_ssh_removed_blocks: "{{ dict(oneadmin_ssh_leaving | product([''])) }}"
+__oneadmin_ssh_key: /var/lib/one/.ssh/id_rsa
+__oneadmin_ssh_newline: "\n"

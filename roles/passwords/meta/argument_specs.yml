@@ -5,6 +5,11 @@ argument_specs:
     description:
       - Used by nebula.ha.passwords, which runs the stages in order.
     options:
+      passwords_all:
+        description: Whether nebula.ha.passwords replaces every secret that the collection has generated. Pass it with C(-e).
+        type: bool
+        default: false
+        version_added: 0.9.0
       passwords_stage:
         description: >-
           The stage to run. V(health) checks that all hosts are reachable, V(both) accepts old and new passwords, and V(new) revokes the old

@@ -1,4 +1,11 @@
 ---
+- name: Require that no rotation of Ceph's keys is unfinished
+  ansible.builtin.fail:
+    msg: >-
+      No host was removed. VMs that still have Ceph's old key would lose their disks when a monitor stops. First finish
+      the rotation: nebula.ha.passwords -e passwords_all=true
+  when: remove_stage == 'confirm' and __one_own_ceph and secrets_rotation_began is defined
+
 - name: Validate and confirm the removal
   ansible.builtin.include_tasks: confirm.yml
   when: remove_stage == 'confirm'

@@ -22,6 +22,12 @@ secrets_names:
   - one_oneadmin_password
   - one_db_password
 
+# When an unfinished run with passwords_all began. That run keeps it in the vault. Without a default.
+# secrets_rotation_began:
+
+# Set in the vault once that run has only the VMs' migrations and the vault password left. Without a default.
+# secrets_rotation_migrates:
+
 # Length of each generated password.
 secrets_length: 32
 

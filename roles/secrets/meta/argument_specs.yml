@@ -31,6 +31,14 @@ argument_specs:
         default:
           - one_oneadmin_password
           - one_db_password
+      secrets_rotation_began:
+        description: When an unfinished run with C(passwords_all) began. That run keeps it in the vault. Without a default.
+        type: str
+        version_added: 0.9.0
+      secrets_rotation_migrates:
+        description: Set in the vault once that run has only the VMs' migrations and the vault password left. Without a default.
+        type: str
+        version_added: 0.9.0
       secrets_length:
         description: Length of each generated password.
         type: int

@@ -5,7 +5,14 @@
   loop: "{{ [secrets_vault, secrets_password_file] }}"
   when: item is not file
 
+# The lookup `file` would use the password with which this run began.
 - name: Read the vault
+  ansible.builtin.slurp:
+    src: "{{ secrets_vault }}"
+  register: __secrets_encrypted
+  no_log: true
+
+- name: Decrypt the vault
   ansible.builtin.set_fact:
-    __secrets_plain: "{{ lookup('ansible.builtin.file', secrets_vault, rstrip=false) | ansible.builtin.unvault(__secrets_password) }}"
+    __secrets_plain: "{{ __secrets_encrypted.content | b64decode | ansible.builtin.unvault(__secrets_password) }}"
   no_log: true

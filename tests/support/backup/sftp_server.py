@@ -76,6 +76,7 @@ class BackupServer:
     def authorize(self, key: str) -> None:
         self.keys.write_text(f"{key}\n")
         self.keys.chmod(0o644)
+        os.chown(self.keys, USER_ID, USER_ID)
 
     def erase(self) -> None:
         """Leave what a reinstalled server has: no backups, no authorized key, and none of OpenNebula's files."""

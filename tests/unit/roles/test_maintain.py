@@ -208,3 +208,10 @@ def test_returned_host_has_its_silence_shortened_before_its_vms_migrate_back(tmp
     calls = run_play(tmp_path, play, {"fe1": {}, "fe2": {}}, {"all": results}, one_monitoring=True)
     steps = [given.get("duration", module) for _host, module, given in calls]
     assert [step for step in steps if step in (14400, "host", 300, "evacuation")] == [14400, "host", 300, "evacuation"]
+
+
+def test_no_monitor_stops_while_vms_may_have_an_old_ceph_key(tmp_path):
+    (tmp_path / "ceph.ini").write_text("[ceph_hosts]\nfe1\n")
+    hosts, given = {"fe1": {}, "fe2": {}, "fe3": {}}, "-emaintain_update=false secrets_rotation_began=20270103T120000Z"
+    with pytest.raises(AssertionError, match="First finish the rotation"):
+        run_play(tmp_path, PLAY, hosts, {"all": {}}, f"--inventory={tmp_path / 'ceph.ini'}", "--limit=fe1", given)

@@ -9,6 +9,8 @@ from typing import Any
 
 import pytest
 import yaml
+from ansible.parsing.vault import VaultLib, VaultSecret
+from ansible_collections.nebula.ha.plugins.module_utils._ceph.identity import derive_fsid
 from ansible_collections.nebula.ha.plugins.modules.server_password import STRONG
 
 from tests.unit.roles.simulated_hosts import ROOT, run_play
@@ -68,8 +70,8 @@ FE1_DOWN = '--extra-vars={"__preflight_machines": {"absent": ["fe1"]}}'
         (SITE, "weak", "--limit=frontends", {}),
         (SITE, "weak", FE1_DOWN, {}),
         (SITE, "rejected", FE1_DOWN, {"stored": ["fe2"], "written": ["fe2", "web1"]}),
-        ("passwords.yml", "strong", "-v", EVERYWHERE),
-        ("passwords.yml", "strong", '--extra-vars={"secrets_names": ["one_db_password"]}', {}),
+        ("passwords_steps/accounts.yml", "strong", "-v", EVERYWHERE),
+        ("passwords_steps/accounts.yml", "strong", '--extra-vars={"secrets_names": ["one_db_password"]}', {}),
     ],
 )
 def test_serveradmins_password_is_replaced_only_when_it_is_due_and_safe(
@@ -81,3 +83,71 @@ def test_serveradmins_password_is_replaced_only_when_it_is_due_and_safe(
 def test_no_host_gets_a_password_that_the_zone_refused(tmp_path: Path) -> None:
     results = [{"status": "weak"}, {"failed": True, "msg": "no leader"}]
     assert run_serveradmin(tmp_path, SITE, results, status=2) == {"stored": ["fe1"]}
+
+
+KEYS_PLAY = """
+- hosts: localhost
+  connection: local
+  gather_facts: false
+  tasks: {}
+"""
+CEPH_SECRET, BACKUP_PASSWORD = "Lw9sTnkX3vR8mQ2pLw9sTn12", "p2Qm8Rv3XknTs9wLp2Qm8Rv3"
+
+
+def run_secrets(directory: Path, option: str, *steps: str, status: int = 0) -> dict[str, str]:
+    """Run task files of the role secrets for a cloud with Ceph and backups, and return the vault's values."""
+    tasks = [{"ansible.builtin.import_role": {"name": "nebula.ha.secrets", "tasks_from": step}} for step in steps]
+    (directory / "ceph.ini").write_text("[ceph_hosts]\nfe1\n")
+    options = (
+        *option.split(),
+        f"--inventory={directory / 'ceph.ini'}",
+        f"-e__secrets_ceph_id={derive_fsid(CEPH_SECRET)}",
+    )
+    run_play(directory, KEYS_PLAY.format(json.dumps(tasks)), {"fe1": {}}, {"all": {}}, *options, status=status)
+    secret = VaultSecret((directory / ".vault-password").read_bytes().strip())
+    return yaml.safe_load(
+        VaultLib([("default", secret)]).decrypt((directory / "group_vars/all/vault.yml").read_bytes())
+    )
+
+
+@pytest.fixture
+def vault_option(tmp_path: Path) -> str:
+    text = f"{VAULT_TEXT}one_ceph_secret: {CEPH_SECRET}\none_backup_password: {BACKUP_PASSWORD}\none_ca_key: old\n"
+    vault, option = create_vault(tmp_path, f"{text}one_ca_certificate: old\n")
+    vault.with_name("cloud.yml").write_text(
+        "one_backup_repository: sftp:backup@nas.invalid:/srv\none_subnet: 192.0.2.0/24"
+    )
+    return option
+
+
+def test_interrupted_rotation_resumes_with_the_secrets_that_it_generated(tmp_path: Path, vault_option: str) -> None:
+    first = run_secrets(tmp_path, vault_option, "require_stored", "renew_keys")
+    assert derive_fsid(first["one_ceph_secret"]) == derive_fsid(CEPH_SECRET)
+    assert first["one_ceph_secret_before"] == CEPH_SECRET != first["one_ceph_secret"]
+    steps = "renew_keys use_renewed retire_backup_password publish_ca retire_keys replace_vault_password"
+    last = run_secrets(tmp_path, vault_option, *steps.split())
+    kept = {name: value for name, value in first.items() if not name.endswith(("_before", "_began"))}
+    began = first["secrets_rotation_began"].lower()
+    assert last == {
+        **kept,
+        f"retired_backup_password_{began}": BACKUP_PASSWORD,
+        f"retired_vault_password_{began}": "one",
+    }
+    assert (tmp_path / "group_vars/all/ca.crt").read_text() == last["one_ca_certificate"]
+    assert (tmp_path / ".vault-password").read_text() != "one\n"
+    assert last["one_backup_password"] not in (tmp_path / "output").read_text()
+
+
+def test_secret_that_is_overridden_outside_the_vault_is_refused(tmp_path: Path, vault_option: str) -> None:
+    run_secrets(tmp_path, f"{vault_option} -eone_backup_password=elsewhere", "require_stored", status=2)
+    assert "The new value of one_backup_password would have no effect" in (tmp_path / "output").read_text()
+
+
+@pytest.mark.parametrize(
+    ("options", "message"),
+    [("-epasswords_all=ture", "write true"), ("-epasswords_all=true --limit=fe1", "without --limit")],
+)
+def test_partial_or_mistyped_request_touches_no_host(tmp_path: Path, options: str, message: str) -> None:
+    play, hosts = "- import_playbook: nebula.ha.passwords\n", {"fe1": {}, "fe2": {}}
+    assert run_play(tmp_path, play, hosts, {"all": {}}, *options.split(), status=2) == []
+    assert message in (tmp_path / "output").read_text()

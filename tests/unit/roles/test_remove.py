@@ -48,3 +48,10 @@ def test_host_removal_changes_nothing_if_ansible_limit_skips_its_confirmation(tm
     with pytest.raises(AssertionError, match="add localhost to the limit"):
         run_play(tmp_path, CONFIRM + ZONE, HOSTS, {"all": {}}, "--limit=!fe1", "--extra-vars=remove_host=fe4,fe5")
     assert (tmp_path / "calls").read_text() == ""
+
+
+def test_no_host_is_removed_while_vms_may_have_an_old_ceph_key(tmp_path: Path) -> None:
+    (tmp_path / "ceph.ini").write_text("[ceph_hosts]\nfe1\n")
+    given = "--extra-vars=remove_host=fe4,fe5 remove_confirm=yes secrets_rotation_began=20270103T120000Z"
+    with pytest.raises(AssertionError, match="First finish the rotation"):
+        run_play(tmp_path, CONFIRM, HOSTS, {"all": {}}, f"--inventory={tmp_path / 'ceph.ini'}", given)

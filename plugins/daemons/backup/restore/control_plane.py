@@ -137,6 +137,7 @@ class ControlPlaneRestore:
         # The marks of an earlier restore stay, and their VMs have successors.
         lost = {vm: marked[vm] for vm, (backup, _space, _wish) in marks.items() if backup == self.backup.id}
         starts = {vm for vm in lost if marks[vm][2] == START}
+        datastore.set_password(self._config, Zone.of_leader(self._config), self._repository.identify())
         return DataRestore(self._config, self._repository).execute(self._parts, lost, starts)
 
     @contextlib.contextmanager

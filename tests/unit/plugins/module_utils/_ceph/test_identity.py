@@ -24,3 +24,10 @@ def test_quotes_in_ceph_capabilities_are_escaped() -> None:
         f"\tkey = {derive_key('s', 'client.one')}",
         '\tcaps mon = "allow command \\"osd blocklist\\""',
     ]
+
+
+def test_replacing_secret_keeps_the_id_and_changes_the_keys() -> None:
+    second = f"{derive_fsid('first')}:keys:second"
+    assert derive_fsid(second) == derive_fsid(f"{derive_fsid(second)}:keys:third") == derive_fsid("first")
+    assert derive_key(second, "client.admin") != derive_key("first", "client.admin")
+    assert derive_fsid(derive_fsid("first")) != derive_fsid("first")

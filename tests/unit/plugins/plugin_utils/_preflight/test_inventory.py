@@ -49,6 +49,12 @@ def test_interrupted_password_change_must_be_finished_first() -> None:
     assert "kNo8" not in finding.sentence
 
 
+@pytest.mark.parametrize("variable", ["one_ceph_secret_before", "one_backup_password_before"])
+def test_interrupted_replacement_of_all_secrets_names_its_option(variable: str) -> None:
+    (finding,) = list_errors(hosts(**{variable: "kNo8zq2LmVx0"}))
+    assert "-e passwords_all=true" in finding.sentence and "kNo8" not in finding.sentence
+
+
 @pytest.mark.parametrize("groups", [{}, {"frontends": []}])
 def test_inventory_without_front_ends_is_rejected(groups: dict[str, list[str]]) -> None:
     (finding,) = check_inventory(groups, {})

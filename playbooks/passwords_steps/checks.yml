@@ -1,0 +1,18 @@
+---
+- name: Check the option and the hosts
+  hosts: "{{ 'cloud,backup_copy_hosts' | nebula.ha.hosts }}"
+  become: true
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Check that every secret can be replaced
+      ansible.builtin.import_role: {name: nebula.ha.passwords, tasks_from: check.yml, rolespec_validate: false}
+
+- name: Check the vault
+  hosts: localhost
+  connection: local
+  gather_facts: false
+  tasks:
+    - name: Require that the secrets come from the vault
+      ansible.builtin.import_role: {name: nebula.ha.secrets, tasks_from: require_stored.yml, rolespec_validate: false}
+      when: passwords_all | default(false) | bool

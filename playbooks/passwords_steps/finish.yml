@@ -1,0 +1,20 @@
+---
+- name: Restart Ceph's clients one host at a time
+  hosts: "{{ 'frontends,nodes' | nebula.ha.hosts }}"
+  become: true
+  gather_facts: false
+  serial: 1
+  any_errors_fatal: true
+  tasks:
+    - name: Migrate the VMs and mount CephFS again
+      ansible.builtin.import_role: {name: nebula.ha.passwords, tasks_from: ceph_clients.yml, rolespec_validate: false}
+      when: __one_own_ceph
+
+- name: Replace the vault password
+  hosts: localhost
+  connection: local
+  gather_facts: false
+  tasks:
+    - name: Encrypt the inventory again
+      ansible.builtin.import_role: {name: nebula.ha.secrets, tasks_from: replace_vault_password.yml, rolespec_validate: false}
+      when: ansible_limit is undefined
