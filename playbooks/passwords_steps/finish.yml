@@ -1,4 +1,14 @@
 ---
+- name: Check the shared storage
+  hosts: "{{ 'frontends,nodes' | nebula.ha.hosts }}"
+  become: true
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Require that CephFS responds
+      ansible.builtin.import_role: {name: nebula.ha.passwords, tasks_from: check_mount.yml, rolespec_validate: false}
+      when: __one_cephfs
+
 - name: Restart Ceph's clients one host at a time
   hosts: "{{ 'frontends,nodes' | nebula.ha.hosts }}"
   become: true
@@ -9,6 +19,15 @@
     - name: Migrate the VMs and mount CephFS again
       ansible.builtin.import_role: {name: nebula.ha.passwords, tasks_from: ceph_clients.yml, rolespec_validate: false}
       when: __one_own_ceph
+
+- name: Let Ceph's clients leave a silent monitor again
+  hosts: "{{ 'ceph_hosts' | nebula.ha.hosts }}"
+  become: true
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Restore the keepalive's timeout
+      ansible.builtin.import_role: {name: nebula.ha.ceph_cluster, tasks_from: hold_monitors.yml, rolespec_validate: false}
 
 - name: Replace the vault password
   hosts: localhost

@@ -48,6 +48,7 @@ class Rotation:
     prefix: str
     writes: dict[str, float]
     answers: list[Answer]
+    began: float
     seconds: float
 
 
@@ -84,12 +85,12 @@ def rotation(operator: Operator, before: Before) -> Rotation:
             kill("nebula.ha.passwords", operator.inventory, moment, operator.lab.folder, *options)
 
     def rotate() -> Rotation:
-        began = time.monotonic()
+        began = time.time()
         with Writer(operator.connect(), WRITER) as writer, Client(before.guest.address, 10, 1) as client:
             once(operator.lab, "killed-in-keys", lambda: interrupt(WORST_MOMENT))
             once(operator.lab, "killed-in-migrations", lambda: interrupt(MIGRATIONS))
             operator.run("passwords", EVERYTHING).must_succeed()
-        return Rotation(writer.prefix, writer.acknowledged, client.answers, time.monotonic() - began)
+        return Rotation(writer.prefix, writer.acknowledged, client.answers, began, time.time() - began)
 
     return once(operator.lab, "rotation", rotate)
 
@@ -130,10 +131,21 @@ def test_vm_keeps_running_and_writing(rotation: Rotation, before: Before, figure
     assert pause(rotation.answers) < 60
 
 
+def test_cephfs_clients_kept_their_monitors(rotation: Rotation, rotated: Site) -> None:
+    """Without its monitor, ceph-fuse hangs in statfs, and so do the agent and the probes."""
+    for name in NAMES:
+        journal = rotated.shell(name, f"journalctl --unit=nebula-cephfs --since=@{rotation.began:.0f}")
+        assert "Started" in journal
+        assert "handle_auth_bad_method" not in journal
+    timeouts = [item for item in ceph(rotated, "config dump") if item["name"] == "mon_client_ping_timeout"]
+    assert [item["section"] for item in timeouts] == ["global"]
+
+
 def test_every_secret_has_changed(before: Before, after: Secrets) -> None:
     old = before.secrets
     assert [key for key, text in old.files.items() if after.files[key].split() == text.split()] == []
-    assert [name for name, value in old.vault.items() if after.vault[name] == value] == []
+    in_use = [name for name in old.vault if not name.startswith("retired_")]
+    assert [name for name in in_use if after.vault[name] == old.vault[name]] == []
     retired = [value for name, value in sorted(after.vault.items()) if name not in old.vault]
     assert retired == [old.vault["one_backup_password"], old.vault_password.decode()]
 

@@ -12,6 +12,11 @@
     wait: "{{ ceph_cluster_wait_s }}"
   throttle: 1
 
+- name: Keep the OSDs and the cloud's clients connected to their monitors
+  ansible.builtin.import_tasks: "{{ role_path }}/tasks/hold_monitors.yml"
+  vars:
+    __ceph_cluster_holding: [osd, "{{ __ceph_cluster_cloud_user }}"]
+
 - name: Write the monitors' new key
   nebula.ha.text_files:
     secret_files: "{{ {__ceph_cluster_monitor_keyring: {'content': __ceph_cluster_monitor_key, 'owner': 'ceph', 'group': 'ceph'}} }}"
@@ -49,6 +54,11 @@
     wait: "{{ ceph_cluster_wait_s }}"
   throttle: 1
 
+- name: Let the OSDs leave a silent monitor again
+  ansible.builtin.import_tasks: "{{ role_path }}/tasks/hold_monitors.yml"
+  vars:
+    __ceph_cluster_holding: ["{{ __ceph_cluster_cloud_user }}"]
+
 - name: Wait until the other hosts' monitors and OSDs are up
   nebula.ha.ceph_maintenance:
     name: "{{ inventory_hostname }}"
@@ -65,6 +75,6 @@
 - name: Replace the cloud's key
   nebula.ha.ceph_keys:
     secret: "{{ __ceph_cluster_secret }}"
-    users: ["client.{{ 'one_ceph_user' | nebula.ha.setting }}"]
+    users: ["{{ __ceph_cluster_cloud_user }}"]
     wait: "{{ ceph_cluster_wait_s }}"
   run_once: true

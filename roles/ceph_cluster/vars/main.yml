@@ -48,6 +48,9 @@ __ceph_cluster_daemon_keyrings: >-
   '/var/lib/ceph/mds/ceph-' ~ inventory_hostname ~ '/keyring':
   {'content': ('mds.' ~ inventory_hostname) | nebula.ha.ceph_keyring(__ceph_cluster_secret), 'owner': 'ceph'}}
   if __ceph_cluster_runs_monitor else {} }}
+__ceph_cluster_cloud_user: client.{{ 'one_ceph_user' | nebula.ha.setting }}
+# The sections of Ceph's configuration for which hold_monitors.yml turns the keepalive's timeout off.
+__ceph_cluster_holding: []
 __ceph_cluster_monitor_keyring: /var/lib/ceph/mon/ceph-{{ inventory_hostname }}/keyring
 __ceph_cluster_monitor_key: "{{ 'mon.' | nebula.ha.ceph_keyring(__ceph_cluster_secret) }}\tcaps mon = \"allow *\"\n"
 

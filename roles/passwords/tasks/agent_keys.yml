@@ -1,11 +1,17 @@
 ---
-# An agent creates a missing key when it starts.
+- name: Find the node's agent
+  ansible.builtin.stat:
+    path: /var/lib/nebula-vm-agent
+  register: __passwords_agent
+
+# An agent creates a missing key when it starts. A repeated run skips it, because it cannot stop while CephFS hangs.
 - name: Replace the key of the node's agent
-  ansible.builtin.shell: rm -f /var/lib/nebula-vm-agent/key && systemctl try-restart nebula-vm-agent.service
-  args:
-    removes: /var/lib/nebula-vm-agent
+  ansible.builtin.shell:
+    cmd: rm -f key && systemctl try-restart nebula-vm-agent.service && rm -f rotated-* && touch {{ __passwords_agent_marker }}
+    chdir: /var/lib/nebula-vm-agent
+    creates: "{{ __passwords_agent_marker }}"
   throttle: 1
-  when: "'nodes' in group_names"
+  when: __passwords_agent.stat.exists
 
 - name: Read the agent's new key
   ansible.builtin.shell: test ! -e /var/lib/nebula-vm-agent/key || cat /var/lib/nebula-vm-agent/key

@@ -21,6 +21,7 @@ __passwords_keyring: "{{ __one_ceph_conf | dirname }}/nebula-ha.keyring"
 __passwords_marker: /var/lib/nebula-ha-remounting
 # Whether pause.yml pauses HA or resumes it.
 __passwords_pauses: true
+__passwords_agent_marker: rotated-{{ hostvars['localhost'].secrets_renewed.secrets_rotation_began }}
 # The nodes that run an agent.
 __passwords_agents: >-
   {{ ansible_play_hosts | zip(ansible_play_hosts | map('extract', hostvars, ['__passwords_agent_key', 'stdout']))

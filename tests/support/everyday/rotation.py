@@ -40,10 +40,10 @@ def open_vault(inventory: Path, password: bytes) -> dict[str, str]:
 
 def read_secrets(site: Site, inventory: Path) -> Secrets:
     password, files = (inventory / ".vault-password").read_bytes().strip(), {}
-    patterns = (
-        f"{SSH_KEY} {AGENT_KEY} {TLS_KEY} {KEYRINGS} /var/lib/one/.one/sunstone_auth /etc/nebula-ha/backup/ssh_key"
-    )
+    balancers = yaml.safe_load((inventory / "hosts.yml").read_text())["balancers"]["hosts"]
     for name in site.machines:
+        patterns = f"{SSH_KEY} {AGENT_KEY} {KEYRINGS} /var/lib/one/.one/sunstone_auth /etc/nebula-ha/backup/ssh_key"
+        patterns += f" {TLS_KEY}" * (name in balancers)
         words = site.shell(name, f"for path in {patterns}; do printf '%s\\0' $path; cat $path; printf '\\0'; done")
         parts = words.split("\0")[:-1]
         files |= {(name, path): text for path, text in zip(parts[::2], parts[1::2], strict=True)}
