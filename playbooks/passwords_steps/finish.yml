@@ -28,6 +28,7 @@
   tasks:
     - name: Restore the keepalive's timeout
       ansible.builtin.import_role: {name: nebula.ha.ceph_cluster, tasks_from: hold_monitors.yml, rolespec_validate: false}
+      when: ansible_limit is undefined
 
 - name: Replace the vault password
   hosts: localhost

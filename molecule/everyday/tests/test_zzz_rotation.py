@@ -137,8 +137,8 @@ def test_cephfs_clients_kept_their_monitors(rotation: Rotation, rotated: Site) -
         journal = rotated.shell(name, f"journalctl --unit=nebula-cephfs --since=@{rotation.began:.0f}")
         assert "Started" in journal
         assert "handle_auth_bad_method" not in journal
-    timeouts = [item for item in ceph(rotated, "config dump") if item["name"] == "mon_client_ping_timeout"]
-    assert [item["section"] for item in timeouts] == ["global"]
+    held = ("mon_client_ping_timeout", "mon_lease")
+    assert {item["section"] for item in ceph(rotated, "config dump") if item["name"] in held} == {"global"}
 
 
 def test_every_secret_has_changed(before: Before, after: Secrets) -> None:

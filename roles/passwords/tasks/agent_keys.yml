@@ -11,7 +11,7 @@
     chdir: /var/lib/nebula-vm-agent
     creates: "{{ __passwords_agent_marker }}"
   throttle: 1
-  when: __passwords_agent.stat.exists
+  when: "'nodes' in group_names and __passwords_agent.stat.exists"
 
 - name: Read the agent's new key
   ansible.builtin.shell: test ! -e /var/lib/nebula-vm-agent/key || cat /var/lib/nebula-vm-agent/key
