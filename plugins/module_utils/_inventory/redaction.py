@@ -11,7 +11,7 @@ from collections.abc import Iterable, Mapping
 MASK = "********"
 # Variables that are secrets, or free-form structures that can hold one anywhere, such as in a VM's start script.
 _SENSITIVE = re.compile(
-    r"\w*_(password(_before)?|token|secret)|(\w+_)?(ca|ceph)_key|one_http_proxy|one_ldap"
+    r"\w*_((password|secret)(_before)?|token)|(\w+_)?(ca|ceph)_key|one_http_proxy|one_ldap"
     r"|one_(oned|monitord|kvm)_settings"
     r"|vm_failover_(bmc|board)s?|(one|resources)_(networks|images|templates|users)|one_alert_webhook|one_heartbeat_url"
     r"|one_acme_dns_credentials|one_server_accounts"
