@@ -122,6 +122,7 @@ def test_the_role_switches_from_a_given_certificate_to_the_clouds_ca(run, instal
         "__balancer_key": str(installed[1]),
         "__balancer_san": ["DNS:cloud.example.org"],
         "__balancer_acme": "",
+        "__balancer_keeps_key": "{{ __balancer_state.key_usable }}",
         "balancer_name": "cloud.example.org",
         "balancer_certificate": "",
         "balancer_certificate_days": 365,
