@@ -22,6 +22,12 @@ options:
     description: Global options for the monitors' configuration database.
     type: dict
     default: {}
+  overrides:
+    description:
+      - Temporary values of options, as strings by C(SECTION/NAME).
+      - An option that an earlier call overrode and this one omits gets its earlier value back.
+    type: dict
+    version_added: 0.9.0
   secret:
     description: The secret from which the keys of O(users) are derived.
     type: str
@@ -71,6 +77,9 @@ def plan(params: Mapping[str, Any]) -> Iterator[cluster.Change]:
     """Yield the changes in the order in which they must be made."""
     if params["settings"]:
         yield from cluster.plan_options(params["settings"], query("config", "dump"))
+    if params["overrides"] is not None:
+        keys = query("config-key", "dump", cluster.OVERRIDDEN_KEY)
+        yield from cluster.plan_overrides(params["overrides"], query("config", "dump"), keys)
     if params["users"]:
         yield from cluster.plan_users(params["secret"], params["users"], query("auth", "ls")["auth_dump"])
     if params["pools"]:
@@ -84,6 +93,7 @@ def main() -> None:
     module = AnsibleModule(
         argument_spec={
             "settings": {"type": "dict", "default": {}},
+            "overrides": {"type": "dict"},
             "secret": {"type": "str", "default": "", "no_log": True},
             "users": {"type": "dict", "default": {}},
             "pools": {"type": "dict", "default": {}},

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
@@ -16,6 +17,8 @@ from .layout import REPLICAS
 MIN_REPLICAS = 2
 # CephFS's limit for a file, by default and here. A backup stages a disk's data as one file.
 DEFAULT_FILE_SIZE, MAX_FILE_SIZE = 2**40, 64 * 2**40
+# The monitors keep the values that overrides have replaced under this key.
+OVERRIDDEN_KEY = "nebula-ha/overridden"
 
 
 @dataclass(frozen=True)
@@ -46,6 +49,27 @@ def plan_options(wanted: Mapping[str, Any], dump: Sequence[Mapping[str, Any]]) -
         if name not in stored or _normalize(stored[name]) != _normalize(value):
             text = str(value).lower() if isinstance(value, bool) else str(value)
             yield Change(("config", "set", "global", name, text))
+
+
+def plan_overrides(
+    wanted: Mapping[str, str], dump: Sequence[Mapping[str, Any]], keys: Mapping[str, str]
+) -> Iterator[Change]:
+    """Override options, named SECTION/NAME, and restore those that are no longer wanted.
+
+    `keys` is the output of `config-key dump`. Earlier values are recorded first and forgotten last, so that the next
+    run can finish an interrupted one.
+    """
+    stored = {f"{item['section']}/{item['name']}": item["value"] for item in dump if not item.get("mask")}
+    recorded = json.loads(keys.get(OVERRIDDEN_KEY, "{}"))
+    earlier = {option: stored.get(option) for option in wanted} | recorded
+    if earlier != recorded:
+        yield Change(("config-key", "set", OVERRIDDEN_KEY, json.dumps(earlier)))
+    for option, value in {**earlier, **wanted}.items():
+        if _normalize(stored.get(option)) != _normalize(value):
+            target = option.split("/")
+            yield Change(("config", "rm", *target) if value is None else ("config", "set", *target, value))
+    if len(wanted) < len(earlier):
+        yield Change(("config-key", "set", OVERRIDDEN_KEY, json.dumps({option: earlier[option] for option in wanted})))
 
 
 def plan_users(

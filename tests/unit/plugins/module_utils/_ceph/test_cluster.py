@@ -30,6 +30,38 @@ def test_option_set_for_some_daemons_only_is_still_set_globally(scope: dict[str,
     assert commands(cluster.plan_options({"x": 1}, dump)) == ["config set global x 1"]
 
 
+def apply_overrides(wanted, options, keys, limit=None) -> int:
+    """Make the first changes of a plan, and return how many it has."""
+    dump = [{"section": section, "name": name, "value": value} for (section, name), value in options.items()]
+    changes = list(cluster.plan_overrides(wanted, dump, keys))
+    for change in changes[:limit]:
+        match change.words:
+            case ("config-key", "set", key, value):
+                keys[key] = value
+            case ("config", "set", section, name, value):
+                options[section, name] = f"{float(value):f}"
+            case ("config", "rm", section, name):
+                del options[section, name]
+    return len(changes)
+
+
+@pytest.mark.parametrize("killed_after", range(4))
+def test_overridden_options_get_their_earlier_values_back(killed_after: int) -> None:
+    own = {("global", "lease"): "2.000000", ("mon", "lease"): "3.000000"}
+    options, keys = dict(own), {}
+    for wanted, expected in [
+        ({"mon/lease": "5", "osd/timeout": "0"}, {("mon", "lease"): "5.000000", ("osd", "timeout"): "0.000000"}),
+        ({"mon/lease": "5"}, {("mon", "lease"): "5.000000"}),
+        ({}, {}),
+    ]:
+        apply_overrides(wanted, options, keys, killed_after)
+        apply_overrides(wanted, options, keys)
+        assert options == own | expected
+        assert apply_overrides(wanted, options, keys) == 0
+    options["osd", "timeout"] = "9.000000"
+    assert apply_overrides({}, options, keys) == 0
+
+
 def test_only_changed_ceph_users_are_imported_and_their_keys_are_passed_on_stdin() -> None:
     caps = {"mon": "allow r"}
     dump = [{"entity": name, "key": derive_key("s", name), "caps": caps} for name in ("same", "caps", "key")]
