@@ -13,16 +13,16 @@ from typing import Any
 import pytest
 import yaml
 
-from lab.hosts import disks, machines
-from lab.hosts.inventory import read_lab
+from lab.hosts import machines
 from tests.support.backup.sftp_server import BackupServer
 from tests.support.backup.steps import ask, terminate
+from tests.support.fourth_host import NEW, add_fourth_host
 from tests.support.guests import cloud, trial
 from tests.support.guests.hyperconverged import ceph
 from tests.support.new_inventory import Operator, get_source
 from tests.support.zone.api import wait_for
 
-DEAD, SURVIVORS, NEW = "one1", ("one2", "one3"), "one4"
+DEAD, SURVIVORS = "one1", ("one2", "one3")
 QUORUM_PROCESSES = "ps -o pid=,comm= -C mariadbd,ceph-mon,ceph-osd; systemctl show -p InvocationID opennebula"
 FILES = "/etc/hosts /etc/ssh/ssh_known_hosts /var/lib/one/.ssh/authorized_keys /etc/haproxy/haproxy.cfg"
 
@@ -47,18 +47,6 @@ def list_storing_hosts(site: cloud.Site) -> set[str]:
     nodes = ceph(site, "osd tree", host=SURVIVORS[0])["nodes"]
     up = {node["id"] for node in nodes if node.get("status") == "up"}
     return {node["name"] for node in nodes if node["type"] == "host" and up & set(node["children"])}
-
-
-def add_fourth_host(operator: Operator, inventory: Path) -> None:
-    larger = read_lab(inventory, Path(__file__).parents[1] / "fourth.yml")
-    machines.create(larger, inventory, [larger.host(NEW)])
-    cloud.provide(larger)
-    path = operator.inventory / "hosts.yml"
-    groups = yaml.safe_load(path.read_text())
-    groups["all"]["hosts"][NEW] = {"ansible_host": str(larger.host(NEW).address), "one_ceph_disks": [disks.path_of(1)]}
-    for group in ("nodes", "ceph_hosts"):
-        groups[group]["hosts"][NEW] = {}
-    path.write_text(yaml.safe_dump(groups, sort_keys=False))
 
 
 def change_settings(operator: Operator) -> None:
