@@ -48,6 +48,12 @@ options:
       - Replace the database even if it has applied records that are not in the peer's log.
     type: bool
     default: false
+  only_zones:
+    description:
+      - Update only the zones' documents, which list their servers, in an earlier copy. O(force) has no effect then.
+    type: bool
+    default: false
+    version_added: 0.9.0
 notes:
   - An interrupted load leaves a database without the table C(zone_pool), which MariaDB dumps last;
     M(nebula.ha.zone_member) reports it
@@ -174,7 +180,7 @@ def fetch_dump(command: List[str], defaults: str, path: str, source: str, timeou
 
 
 def load_dump(client: List[str], path: str, timeout: float) -> None:
-    """Load the dump, which drops and recreates the database."""
+    """Load the dump into the local MariaDB."""
     with open(path, "rb") as source:
         try:
             process = subprocess.run(
@@ -229,15 +235,15 @@ def replace_database(module: AnsibleModule, defaults: str, database: str) -> Dic
     for leftover in glob.glob(os.path.join(glob.escape(params["scratch"]), f"{SCRATCH_PREFIX}*.sql")):
         os.unlink(leftover)
     client = [find_program("mariadb"), f"--socket={params['socket']}", *NO_TLS]
-    if not params["force"]:
+    subject = f"--add-drop-database --databases {shlex.quote(database)}"
+    if params["only_zones"]:
+        subject = f"--no-create-info --replace {shlex.quote(database)} zone_pool"
+        client.append(f"--database={database}")
+    elif not params["force"]:
         query = "SELECT log_index, term FROM logdb WHERE log_index > 0"
         log = f"mariadb --batch --skip-column-names --execute '{query}' {shlex.quote(database)}"
         require_log_not_ahead(module, client, ssh_command(params, log, find_program), defaults, database)
-    remote = ssh_command(
-        params,
-        f"mariadb-dump --single-transaction --quick --add-drop-database --databases {shlex.quote(database)}",
-        find_program,
-    )
+    remote = ssh_command(params, f"mariadb-dump --single-transaction --quick {subject}", find_program)
     # mkstemp uses mode 0600, which matters because the dump contains the zone's credentials.
     descriptor, path = tempfile.mkstemp(prefix=SCRATCH_PREFIX, suffix=".sql", dir=params["scratch"])
     os.close(descriptor)
@@ -260,6 +266,7 @@ def main() -> None:
             **peer_spec(),
             "scratch": {"type": "path", "default": "/var/tmp"},  # noqa: S108 - mkstemp
             "force": {"type": "bool", "default": False},
+            "only_zones": {"type": "bool", "default": False},
         },
         supports_check_mode=True,
     )

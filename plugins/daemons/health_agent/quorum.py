@@ -9,6 +9,9 @@ apply its uncommitted records when the partition heals.
 A leader that a quorum follows is never stopped: after half the time limit, the peers' oned processes are queried
 directly, regardless of what their agents report. A leader that was frozen learns from the peers that it has been
 deposed (`fence.py`).
+
+Nor is the leader of a zone of two, whose follower cannot be elected without it. It has no quorum for as long as a
+second server takes to join.
 """
 
 from __future__ import annotations
@@ -45,12 +48,13 @@ class QuorumProbe:
         if any(start in peer.machine.overtaken for peer in agent.peers if peer.machine is not None):
             self._request_stop(True)
             return
-        if own.raft is None or own.raft.state is not ServerState.LEADER or own.gone:
+        members = agent.members()
+        if own.raft is None or own.raft.state is not ServerState.LEADER or own.gone or members.total <= members.quorum:
             self._last_confirmed = now
             self._request_stop(False)
             return
         self._last_confirmed = max(
-            self._last_confirmed, leadership(own, agent.views, agent.members(), now, agent.limits).confirmed
+            self._last_confirmed, leadership(own, agent.views, members, now, agent.limits).confirmed
         )
         if now - self._last_confirmed > limit / 2:
             self._read_log()

@@ -12,6 +12,13 @@
   delegate_to: "{{ step.seed }}"
   register: __frontend_server
 
+# oned counts votes by its own list of servers. With the copy's older list, a second server would elect itself alone.
+- name: Copy the zone's new list of servers to the joining front-end
+  nebula.ha.database_clone:
+    source: "{{ step.seed_address }}"
+    database: "{{ frontend_db_name }}"
+    only_zones: true
+
 - name: Write SERVER_ID of the joining front-end
   nebula.ha.oned_conf:
     path: /etc/one/oned.conf

@@ -34,6 +34,14 @@ def test_clone_replaces_the_local_database_with_a_copy_from_the_peer(
 
 
 @needs_mariadb
+def test_copy_of_the_zones_keeps_the_other_tables(run: Run, servers: tuple[Server, Server], machine: Machine) -> None:
+    local = servers[1]
+    local.sql(f"{SCHEMA} INSERT INTO logdb VALUES (40,2,1,''); INSERT INTO zone_pool VALUES (0, 'older')")
+    assert run("database_clone", only_zones=True, **machine.arguments(local))["index"] == 40
+    assert local.sql("SELECT body FROM opennebula.zone_pool") == "<ZONE/>"
+
+
+@needs_mariadb
 def test_password_reaches_the_peer_when_stdin_is_a_socket(
     run: Run, servers: tuple[Server, Server], machine: Machine
 ) -> None:
