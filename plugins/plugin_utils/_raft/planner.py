@@ -188,6 +188,8 @@ class _StepPlanner:
         member = self.found[item["name"]]
         keep = member.name in self.plan.keep
         listed = {} if item["id"] is None else {"id": item["id"]}
+        # An interrupted join leaves a second server listed, but without its ID.
+        second = item["kind"] == REFRESH and len(self.found[self.plan.seed].servers) == 2
         return JOINS[item["kind"]](
             **self._common_fields(member.name),
             name=member.name,
@@ -198,5 +200,6 @@ class _StepPlanner:
             outdated=member.outdated,
             database=member.database_stale,
             missing=[other for other in [*later, *self.absent] if other != member.endpoint],
+            awaited=second and member.running is None,
             **listed,
         )

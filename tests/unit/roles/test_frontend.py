@@ -81,6 +81,7 @@ PLAY = """
 RESULTS: dict[str, Any] = {
     "zone_health": [{"leader": {"name": "fe1"}}],
     "zone_credentials": [{"files": {}}],
+    "zone_server": [{"server": {"id": 7}}],
     "stat": [{"stat": {"exists": False}}],
 }
 
@@ -138,6 +139,24 @@ def test_planned_front_end_steps_run_on_their_hosts_in_plan_order(tmp_path: Path
     assert {given["host"] for given in gates} == {"10.0.0.1"}
     assert [given.get("missing") for given in gates if given.get("stopping")] == [[endpoint(3), endpoint(2)]]
     assert calls[-1][1] == "zone_health"
+
+
+def list_join_calls(directory: Path, members: list[dict[str, Any]]) -> list[str]:
+    """Return the modules that copy a database, change the zone or wait for it."""
+    calls = run_steps(directory, members, frontend_zone_name="")
+    watched = ("zone_health", "database_clone", "zone_server", "oned_conf")
+    return ["zones" if given.get("only_zones") else module for _host, module, given in calls if module in watched]
+
+
+def test_joining_server_knows_its_own_entry_before_it_gets_its_id(tmp_path: Path) -> None:
+    calls = list_join_calls(tmp_path, [healthy(0, 1), fresh(1), fresh(2)])
+    assert calls[:6] == ["zone_health", "zone_health", "database_clone", "zone_server", "zones", "oned_conf"]
+
+
+def test_interrupted_join_of_a_second_server_does_not_wait_for_a_quorum_without_it(tmp_path: Path) -> None:
+    second = stopped(1, 2) | {"server_id": -1, "own": []}
+    calls = list_join_calls(tmp_path, [healthy(0, 2), second, fresh(2)])
+    assert calls[:3] == ["database_clone", "oned_conf", "zone_server"]
 
 
 def test_recover_skips_hosts_without_the_zones_database(tmp_path: Path) -> None:

@@ -7,6 +7,7 @@
     missing: "{{ step.missing + [step.endpoint] }}"
     stopping: "{{ step.endpoint }}"
   delegate_to: "{{ step.seed }}"
+  when: not step.awaited
 
 # Disable the unit too. After an interrupted run and a reboot, an oned without its ID would run in solo mode on a copy of the zone.
 - name: Stop and disable oned on the joining front-end
@@ -21,6 +22,7 @@
     wait: "{{ frontend_health_timeout_s }}"
     until: leader
   delegate_to: "{{ step.seed }}"
+  when: not step.awaited
 
 # Upgrade before joining. In a zone of two, the quorum needs both servers, so no write could commit while apt runs.
 - name: Upgrade OpenNebula on the joining front-end

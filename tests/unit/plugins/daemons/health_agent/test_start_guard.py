@@ -294,6 +294,14 @@ def test_leader_without_quorum_is_marked_for_systemd_to_stop(directory: Path, da
         wait_for("the stop marker's removal", lambda: not one.outlived.exists())
 
 
+def test_leader_is_not_stopped_while_a_second_server_joins(directory: Path, databases: list[Database]) -> None:
+    with zone(directory, databases, size=2, limits={"outlived": 0.5}) as (one, two):
+        write_log(one, [4, 5, 5, 5], applied=3)
+        two.oned.stop()
+        wait_for("the loss of quorum", lambda: one.status_of("/leader") != 200)
+        assert_holds(lambda: not one.outlived.exists(), 3)
+
+
 def test_leader_is_not_stopped_while_its_followers_are_busy_with_their_logs(
     directory: Path, databases: list[Database]
 ) -> None:
