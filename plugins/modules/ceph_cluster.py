@@ -45,7 +45,9 @@ options:
     type: dict
     default: {}
   wait:
-    description: Seconds to wait until O(pools) are active and O(file_system) has an active metadata server.
+    description:
+      - Seconds to wait until O(pools) are active and O(file_system) has an active metadata server. The time starts
+        again while a recovery makes progress.
     type: float
     default: 300
 """
@@ -70,7 +72,13 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.nebula.ha.plugins.module_utils._ceph import cluster
-from ansible_collections.nebula.ha.plugins.module_utils._ceph.client import CephError, ceph, query, wait_until
+from ansible_collections.nebula.ha.plugins.module_utils._ceph.client import (
+    CephError,
+    ceph,
+    query,
+    read_backlog,
+    wait_until,
+)
 
 
 def plan(params: Mapping[str, Any]) -> Iterator[cluster.Change]:
@@ -111,8 +119,9 @@ def main() -> None:
             if not module.check_mode:
                 ceph(*change.words, stdin=change.stdin)
         if params["pools"] and not module.check_mode:
-            needs_mds = bool(params["file_system"])
-            wait_until("Ceph serves", lambda: cluster.describe_outage(query("status"), needs_mds), params["wait"])
+            needs_mds, wait = bool(params["file_system"]), params["wait"]
+            # Data with a single replica is inactive until Ceph has copied it, which can take hours.
+            wait_until("Ceph serves", lambda: cluster.describe_outage(query("status"), needs_mds), wait, read_backlog)
     except CephError as error:
         module.fail_json(msg=f"{error}. See `ceph health detail` on this host, then run this again.")
     module.exit_json(changed=bool(commands), commands=commands, diff={"prepared": "\n".join(commands)})

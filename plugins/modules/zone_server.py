@@ -52,8 +52,9 @@ options:
       - V(reset) makes the leader restart replication to a follower from the end of its log. Use it once the follower
         runs with a fresh database copy. An idle leader replicates nothing, so the module writes a no-op record to make
         the follower catch up.
+      - V(replicated) does the same without the restart, for a follower whose position the leader knows.
     type: str
-    choices: [present, absent, reset]
+    choices: [present, absent, reset, replicated]
     default: present
   force:
     description:
@@ -258,7 +259,7 @@ class ServerTask:
         )
 
     def reset(self, local: Zone) -> None:
-        """Restart replication to a follower and wait until it has caught up."""
+        """Wait until a follower has caught up, for the state `reset` after restarting the replication to it."""
         found = self.find_matching(local)
         if len(found) != 1:
             # one.zone.resetserver succeeds for any ID, so the server must be validated here.
@@ -272,14 +273,15 @@ class ServerTask:
         if not self.module.check_mode:
             best = authority(self.poll_zone(local)[1])
             last = 0 if best is None or best.raft is None else best.raft.log_index
-            # A reset is safe to repeat. Replication of the following record verifies it.
-            change(
-                f"resetting {server.name}",
-                lambda: self.client.reset_server(local.id, server.id),
-                lambda: True,
-                "",
-                self.params["wait"],
-            )
+            if self.params["state"] == "reset":
+                # A reset is safe to repeat. Replication of the following record verifies it.
+                change(
+                    f"resetting {server.name}",
+                    lambda: self.client.reset_server(local.id, server.id),
+                    lambda: True,
+                    "",
+                    self.params["wait"],
+                )
             change(
                 f"a test write for {server.name}",
                 lambda: self.client.touch_zone(local),
@@ -330,7 +332,7 @@ def main() -> None:
             "name": {"type": "str"},
             "endpoint": {"type": "str"},
             "id": {"type": "int"},
-            "state": {"type": "str", "choices": ["present", "absent", "reset"], "default": "present"},
+            "state": {"type": "str", "choices": ["present", "absent", "reset", "replicated"], "default": "present"},
             "force": {"type": "bool", "default": False},
             "wait": {"type": "float", "default": 30},
         },

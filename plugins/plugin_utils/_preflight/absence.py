@@ -136,7 +136,7 @@ def _check_quorum(absent: Sequence[str], run: Run) -> Iterator[Finding]:
         left = [name for name in members if name in run.monitors or name not in (*run.found, *absent)]
         if 2 * len(left) <= len(members):
             problem = f"without {', '.join(down)}, only {len(left)} of {len(members)} monitors are left"
-            fix = "start the hosts that are down, or see docs/ceph.md if they are permanently lost"
+            fix = "start the hosts that are down, or see docs/runbook.md if they are permanently lost"
             yield Finding("Ceph's quorum", "", None, problem, fix)
 
 

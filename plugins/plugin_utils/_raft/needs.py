@@ -282,7 +282,9 @@ class _ZonePlanner:
             self.available += 1
         wrong = self._find_copy_reason(member, entry)
         if wrong:
-            kind = JOIN if entry is None else REFRESH if member.populated else REJOIN
+            # A zone of two has no quorum to delete an entry with, and its leader has every committed record.
+            keeps_entry = member.populated or len(self.authority.servers) == 2
+            kind = JOIN if entry is None else REFRESH if keeps_entry else REJOIN
             self.plan.join.append({"name": member.name, "kind": kind, "id": entry.id if entry else None})
             self.plan.why.append(f"{member.name} {wrong}: it gets a fresh copy of the zone's database.")
             self._protect_local_data(member, entry, wrong)
@@ -319,6 +321,8 @@ class _ZonePlanner:
             return f"runs as server {member.running.server_id}, but its endpoint is that of server {entry.id}"
         if member.running is None and member.server_id != entry.id:
             return f"{listed}, but is configured as {member.server_id} and is not running"
+        if member.running is None and _find_entry(member, member.servers) is None:
+            return f"{listed}, but its copy of the database is older than that entry"
         if self.authority.admits and not member.admits:
             # Its authentication error is misread as a term that no server can follow, which would leave the zone
             # without a leader.

@@ -188,7 +188,7 @@ class _StepPlanner:
         member = self.found[item["name"]]
         keep = member.name in self.plan.keep
         listed = {} if item["id"] is None else {"id": item["id"]}
-        # An interrupted join leaves a second server listed, but without its ID.
+        # A zone of two, as an interrupted join leaves it, has no quorum without its follower.
         second = item["kind"] == REFRESH and len(self.found[self.plan.seed].servers) == 2
         return JOINS[item["kind"]](
             **self._common_fields(member.name),
@@ -200,6 +200,6 @@ class _StepPlanner:
             outdated=member.outdated,
             database=member.database_stale,
             missing=[other for other in [*later, *self.absent] if other != member.endpoint],
-            awaited=second and member.running is None,
+            awaited=second and member.name != self.plan.leader,
             **listed,
         )

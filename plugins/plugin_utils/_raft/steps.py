@@ -143,7 +143,7 @@ class Join(Step):
     outdated: bool
     database: bool  # restart MariaDB
     missing: list[str]
-    awaited: bool  # the leader has no quorum until this server runs
+    awaited: bool  # the leader has no quorum without this server
 
     def describe(self) -> dict[str, str]:
         return {self.name: f"{self.name} would get a copy of the zone's database."}

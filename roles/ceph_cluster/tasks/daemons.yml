@@ -13,7 +13,8 @@
   nebula.ha.ceph_monitor:
     name: "{{ inventory_hostname }}"
     secret: "{{ __ceph_cluster_secret }}"
-    members: "{{ __ceph_cluster_layout.monitors }}"
+    members: >-
+      {{ dict(__ceph_cluster_layout.monitors | items | selectattr('0', 'in', __ceph_cluster_established + [inventory_hostname])) }}
     wait: "{{ ceph_cluster_wait_s }}"
   throttle: 1
   when:

@@ -11,6 +11,11 @@ __ceph_cluster_runs_daemons: "{{ inventory_hostname in ceph_cluster_hosts and 'c
 __ceph_cluster_bootstraps: >-
   {{ inventory_hostname == __ceph_cluster_layout.monitors | first and ceph_cluster_hosts is subset ansible_play_hosts
   and ceph_cluster_hosts | map('extract', hostvars, ['__ceph_cluster_info', 'monitor']) | select | list | length == 0 }}
+# The monitors that a new one may contact. Two new ones that knew each other would have a quorum, and could found a second cluster.
+__ceph_cluster_established: >-
+  {{ __ceph_cluster_layout.monitors | reject('in', ansible_play_hosts | map('extract', hostvars)
+  | selectattr('__ceph_cluster_info.monitor', 'defined') | rejectattr('__ceph_cluster_info.monitor') | map(attribute='inventory_hostname')
+  | list) | list or [__ceph_cluster_layout.monitors | first] }}
 # The host that runs commands for the whole cluster. In check mode, only a host with a monitor has access to it.
 __ceph_cluster_admin: >-
   {{ ansible_play_hosts | select('in', ceph_cluster_hosts) | map('extract', hostvars)

@@ -11,10 +11,10 @@ SECRET = "kX3vR8mQ2pLw9sTnkX3vR8mQ"
 HOSTS = {f"one{number}": {"one_address": f"192.0.2.{number}"} for number in (1, 2, 3)}
 
 
-def run(directory, monitors, *options):
-    """Run both roles with one1 and one2 in ceph_hosts. Return each host's calls of modules."""
+def run(directory, monitors, *options, ceph_hosts=("one1", "one2")):
+    """Run both roles, and return each host's calls of modules."""
     groups = directory / "groups.yml"
-    groups.write_text(json.dumps({"ceph_hosts": {"hosts": {"one1": {}, "one2": {}}}}))
+    groups.write_text(json.dumps({"ceph_hosts": {"hosts": {name: {} for name in ceph_hosts}}}))
     results = {name: {"ceph_host_info": [{"monitor": "192.0.2.1" * (name in monitors)}]} for name in HOSTS}
     results["all"] = {"service": [{"missing": []}], "ceph_osds": [{"actions": [], "lost": []}]}
     play = role_play("ceph_cluster") + "    - nebula.ha.ceph\n"
@@ -62,6 +62,12 @@ def test_only_the_first_host_bootstraps_a_new_cluster(tmp_path):
     hosts = run(tmp_path, [], "--tags=service")
     members = [[list(given["members"]) for module, given in calls if module == "ceph_monitor"] for calls in hosts]
     assert members == [[["one1"]], [["one1", "one2"]], []]
+
+
+def test_two_new_monitors_cannot_form_a_quorum_of_their_own(tmp_path):
+    hosts = run(tmp_path, ["one3"], "--tags=service", ceph_hosts=HOSTS)
+    members = [[list(given["members"]) for module, given in calls if module == "ceph_monitor"] for calls in hosts]
+    assert members == [[["one1", "one3"]], [["one2", "one3"]], []]
 
 
 def test_skipping_the_tag_configure_starts_no_ceph_daemon(tmp_path):

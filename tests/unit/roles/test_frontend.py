@@ -145,6 +145,7 @@ def list_join_calls(directory: Path, members: list[dict[str, Any]]) -> list[str]
     """Return the modules that copy a database, change the zone or wait for it."""
     calls = run_steps(directory, members, frontend_zone_name="")
     watched = ("zone_health", "database_clone", "zone_server", "oned_conf")
+    assert {given.get("state") for _host, module, given in calls if module == "zone_server"} == {None, "replicated"}
     return ["zones" if given.get("only_zones") else module for _host, module, given in calls if module in watched]
 
 

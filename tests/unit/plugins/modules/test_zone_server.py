@@ -157,8 +157,9 @@ def test_server_reset_waits_until_the_server_has_caught_up(run: Run, auth: str) 
         assert (result["changed"], result["server"]["id"], copied.index) == (True, 4, 51)
         assert (leader.calls.count("zone.resetserver"), leader.calls.count("zone.update")) == (1, 1)
         leader.followers = []
-        result = run_module(run, leader, auth, name="fe2", state="reset", wait=0.5)
+        result = run_module(run, leader, auth, name="fe2", state="replicated", wait=0.5)
         assert "fe2 has not replicated record 52 after 0.5 s" in result["msg"]
+        assert (leader.calls.count("zone.resetserver"), leader.calls.count("zone.update")) == (1, 2)
 
 
 def test_server_reset_without_a_response_is_verified_by_replication(run: Run, auth: str) -> None:

@@ -6,11 +6,13 @@
     wait: "{{ __frontend_start_timeout_s }}"
     enabled: true
 
-- name: Reset replication to the joining front-end
+# A reset would skip the records that the leader's callers wait for, and they would hang. It is needed only if the leader has
+# committed records without this server.
+- name: Verify the replication to the joining front-end
   nebula.ha.zone_server:
     endpoint: "{{ step.endpoint }}"
     host: "{{ step.seed_address }}"
-    state: reset
+    state: "{{ 'reset' if step.do == 'refresh' and not step.awaited else 'replicated' }}"
     wait: "{{ frontend_health_timeout_s }}"
   delegate_to: "{{ step.seed }}"
 

@@ -158,6 +158,22 @@ def test_additional_front_ends_join_the_existing_zone() -> None:
     assert not result.credentials, "a joining server gets the credentials while it joins"
 
 
+def copied_before_its_entry() -> dict[str, Any]:
+    member = stopped(1, 2)
+    member["database"]["servers"] = servers(1)
+    return member
+
+
+@pytest.mark.parametrize(
+    "second",
+    [fresh(1), copied_before_its_entry(), stopped(1, 2) | {"server_id": -1, "own": []}],
+    ids=["no database", "an older list of servers", "no ID"],
+)
+def test_interrupted_join_of_a_second_server_keeps_its_entry(second: dict[str, Any]) -> None:
+    steps = plan([healthy(0, 2), second, fresh(2)]).steps
+    assert [(step["do"], step["awaited"]) for step in steps] == [("refresh", True), ("join", False)]
+
+
 def test_first_server_without_database_rejoins_instead_of_bootstrapping() -> None:
     result = plan([fresh(0), healthy(1, leader=1), healthy(2, leader=1)])
     assert not result.bootstrap
