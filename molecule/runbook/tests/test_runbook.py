@@ -16,11 +16,15 @@ from tests.support.fourth_host import NEW, add_fourth_host, forget_fourth_host
 from tests.support.guests import cloud, trial
 from tests.support.guests.client import Client, pause
 from tests.support.guests.hyperconverged import ceph
+from tests.support.interrupt.kill_points import KillPoint
+from tests.support.interrupt.run import kill
 from tests.support.new_inventory import Operator
 from tests.support.zone import database
 from tests.support.zone.api import wait_for
 
 SURVIVOR, LOST = "one3", ("one1", "one2")
+# The survivor has no quorum from then on, until the second server runs.
+ZONE_OF_TWO = KillPoint("frontend : Add the joining front-end to the zone", results=1)
 
 
 def wait_for_writes(writer: Writer) -> None:
@@ -71,6 +75,10 @@ def test_1_site_deploys_the_proposed_cloud(operator: Operator) -> None:
 def test_2_old_hosts_rejoin_after_a_loss_of_quorum(operator: Operator, site: cloud.Site, writer: Writer) -> None:
     recover_without_two_hosts(operator, site)
     machines.each(lambda host: machines.power_on(site.lab, host), map(site.lab.host, LOST))
+    with pytest.MonkeyPatch.context() as environment:
+        environment.setenv("ANSIBLE_VAULT_PASSWORD_FILE", str(operator.inventory / ".vault-password"))
+        environment.setenv("ANSIBLE_TIMEOUT", "60")
+        kill("nebula.ha.site", operator.inventory, ZONE_OF_TWO, operator.lab.folder)
     operator.run("site").must_succeed()
 
 
