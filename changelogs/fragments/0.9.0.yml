@@ -1,4 +1,7 @@
 ---
+release_summary: >-
+  Released on 2027-01-04. Fixes vulnerabilities that any OpenNebula user could exploit: update soon. Read the next two sections, then run
+  ``nebula.ha.site`` without tags and with all hosts up. oned restarts on one front-end at a time, while the VMs run.
 security_fixes:
   - >-
     Any user could read oneadmin's files, other users' disks and the datastores' secrets, through an image, a guest's disk, an RDP console
@@ -47,6 +50,7 @@ bugfixes:
   - backup - a stopped VM, or one with increments, had no backup if a disk held over 1 TiB.
   - backup - two backups whose IDs began alike neither restored nor expired.
   - frontend - a slow start of oned, or a follower with a bad link, no longer causes an election.
+  - frontend - after ``recover`` or an adoption, the second front-end could elect itself as it joined, and **overwrite recent writes**.
   - recover - get an oversized log record committed.
   - vm_failover - a lack of CPU alone keeps no VM down, and a VM counts as protected only if there is memory for QEMU's overhead.
   - A host that runs out of memory kills backups first, and oned, MariaDB, HAProxy and the HA manager last.
