@@ -10,8 +10,8 @@ A leader that a quorum follows is never stopped: after half the time limit, the 
 directly, regardless of what their agents report. A leader that was frozen learns from the peers that it has been
 deposed (`fence.py`).
 
-Nor is the leader of a zone of two, whose follower cannot be elected without it. It has no quorum for as long as a
-second server takes to join.
+The leader of a zone of two is not stopped either, because its follower cannot be elected without it. Such a leader has
+no quorum for as long as the second server takes to join.
 """
 
 from __future__ import annotations
