@@ -8,7 +8,7 @@ A task file may use only the fields of its class, as `step.FIELD`, and the role'
 
 from __future__ import annotations
 
-from dataclasses import asdict, dataclass, replace
+from dataclasses import asdict, dataclass, field, replace
 from typing import Any, Optional, Sequence
 
 
@@ -143,7 +143,7 @@ class Join(Step):
     outdated: bool
     database: bool  # restart MariaDB
     missing: list[str]
-    awaited: bool  # the leader has no quorum without this server
+    awaited: bool = field(default=False, kw_only=True)  # the leader has no quorum without this server
 
     def describe(self) -> dict[str, str]:
         return {self.name: f"{self.name} would get a copy of the zone's database."}
