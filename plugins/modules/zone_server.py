@@ -63,7 +63,8 @@ options:
     default: false
   wait:
     description:
-      - Seconds to wait for oned to respond, and again for the change to become visible.
+      - Seconds to wait for oned to respond, and again for the change to become visible. The time starts again while a
+        follower catches up.
     type: float
     default: 30
 """
@@ -282,19 +283,27 @@ class ServerTask:
                     "",
                     self.params["wait"],
                 )
-            change(
-                f"a test write for {server.name}",
-                lambda: self.client.touch_zone(local),
-                lambda: self.has_replicated(server, last + 1),
-                f"{server.name} has not replicated record {last + 1}",
-                self.params["wait"],
-            )
+            self.replicate(local, server, last + 1)
         self.finish(True, server, local, local)
 
-    def has_replicated(self, server: ZoneServer, index: int) -> Optional[bool]:
-        """Return True if the server's log has reached `index`, otherwise None."""
-        raft = Client(server.endpoint, self.client.session, self.client.timeout).raft_status()
-        return True if raft.log_index >= index else None
+    def replicate(self, zone: Zone, server: ZoneServer, index: int) -> None:
+        """Write a record, and wait until the server's log has reached `index` or has stopped growing."""
+        follower = Client(server.endpoint, self.client.session, self.client.timeout)
+        missing = 0
+
+        def poll() -> Optional[bool]:
+            nonlocal missing
+            missing = index - follower.raft_status().log_index
+            return missing <= 0 or None
+
+        change(
+            f"a test write for {server.name}",
+            lambda: self.client.touch_zone(zone),
+            poll,
+            f"{server.name} has not replicated record {index}",
+            self.params["wait"],
+            lambda: missing,
+        )
 
     def change(
         self, description: str, call: Callable[[], None], is_visible: Callable[[Zone], bool], timeout_message: str

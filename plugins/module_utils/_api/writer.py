@@ -9,6 +9,7 @@ import time
 from collections.abc import Callable
 from typing import Any, Protocol, TypeVar
 
+from .._system.progress import ProgressDeadline
 from .call_errors import cause_of
 from .client import CallError
 from .model import FailureKind
@@ -53,13 +54,22 @@ def retry_read(module: Module, read: Callable[[], Seen], wait: float) -> Seen | 
         time.sleep(PAUSE)
 
 
-def change(what: str, call: Callable[[], None], look: Callable[[], Seen | None], otherwise: str, wait: float) -> Seen:
+def change(
+    what: str,
+    call: Callable[[], None],
+    look: Callable[[], Seen | None],
+    otherwise: str,
+    wait: float,
+    backlog: Callable[[], int] = lambda: 0,
+) -> Seen:
     """Make a call once, then poll `look` until it returns a value. `otherwise` is the error message on timeout.
 
     The call is retried only if it was rejected without any effect, which happens while there is no leader.
+    The wait starts again for as long as `backlog` shrinks.
     """
-    deadline = time.monotonic() + wait
-    why = _call_once(what, call, deadline)
+    start = time.monotonic()
+    deadline = ProgressDeadline(start, wait)
+    why = _call_once(what, call, start + wait)
     while True:
         try:
             seen = look()
@@ -67,7 +77,7 @@ def change(what: str, call: Callable[[], None], look: Callable[[], Seen | None],
                 return seen
         except CallError as error:
             why = f" {error}."
-        if time.monotonic() >= deadline:
+        if deadline.update(backlog(), time.monotonic()) <= 0:
             raise ChangeError(
                 f"{otherwise} after {wait:g} s.{why} "
                 "Check that the zone has a leader, then run the playbook again, which is safe."

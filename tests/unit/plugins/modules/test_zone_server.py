@@ -162,6 +162,25 @@ def test_server_reset_waits_until_the_server_has_caught_up(run: Run, auth: str) 
         assert (leader.calls.count("zone.resetserver"), leader.calls.count("zone.update")) == (1, 2)
 
 
+class SlowFollower(Oned):
+    """A follower that receives one record for each poll, up to `limit`."""
+
+    limit = 0
+
+    def _zone_raftstatus(self) -> str:
+        self.index = min(self.index + 1, self.limit)
+        return super()._zone_raftstatus()
+
+
+@pytest.mark.parametrize(("limit", "failed"), [(51, False), (45, True)])
+def test_follower_is_awaited_while_it_catches_up(run: Run, auth: str, limit: int, failed: bool) -> None:
+    with Oned(state=3, server_id=0) as leader, SlowFollower(state=2, server_id=4, index=30) as follower:
+        follower.limit = limit
+        leader.servers = follower.servers = [(0, "fe1", leader.url), (4, "fe2", follower.url)]
+        result = run_module(run, leader, auth, name="fe2", state="replicated", wait=2)
+        assert (result["failed"], follower.index) == (failed, limit), result
+
+
 def test_server_reset_without_a_response_is_verified_by_replication(run: Run, auth: str) -> None:
     with Oned(state=3, server_id=0, trouble={"zone.resetserver": "drop"}) as oned:
         oned.servers = [(0, "fe1", oned.url)]
