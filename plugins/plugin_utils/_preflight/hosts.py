@@ -242,7 +242,7 @@ def _warn_about_mixed_frontends(found: Mapping[str, Mapping[str, Any]], settings
         return []
     message = (
         f"The front-ends run different systems ({summary}), with different releases of MariaDB and of the libraries "
-        "that OpenNebula uses. Reinstall them one at a time until all run the same system."
+        "that OpenNebula uses. Give them the same system, as docs/series.md describes."
     )
     return [message]
 
