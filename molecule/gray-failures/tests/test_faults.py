@@ -19,7 +19,7 @@ RECORDS = ROOT / "tests/output/gray.jsonl"
 # Writes are judged from RELIEF_S after the fault until its end.
 RELIEF_S, FAULT_S = 60, 110
 # The status is taken before that, because its probes take the CPU from the emulated guests.
-STATUS_S = 40
+STATUS_S = 47
 SLOWDOWN, PAUSE_S = 2, 10
 # The fault of a host and its peer, and the words with which health names it.
 FAULTS = {

@@ -23,6 +23,8 @@ SILENT_S, CUT_S = 2.5, 6.0
 NOTICE_S = 4.0
 # A link that stays down for this long no longer flaps.
 DOWN_S = 30.0
+# A path counts the outages of both its ends, so only the third shows that something fails repeatedly.
+OUTAGES = 3
 LOSS, LOSSY_SECONDS = 0.03, 5
 DELAY_MS = 100.0
 ETHERNET_MTU = 1500
@@ -143,7 +145,7 @@ class _Network:
         if symptom is not Symptom.SIZE and any(self._links[host].saturated for host in pair if host in self._links):
             return False, False
         if symptom is Symptom.FLAPPING:
-            return all(path.outages for path in views), all(map(_flaps, views))
+            return all(path.outages >= OUTAGES - 1 for path in views), all(map(_flaps, views))
         if symptom is Symptom.SIZE:
             # TCP works between hosts whose own MTUs differ. A host without a survey may have the usual one.
             mtu = min(self._links[host].mtu if host in self._links else ETHERNET_MTU for host in pair)
@@ -172,7 +174,7 @@ class _Network:
 
 
 def _flaps(path: Path) -> bool:
-    return path.outages > 1 and path.silent_s < DOWN_S
+    return path.outages >= OUTAGES and path.silent_s < DOWN_S
 
 
 def _is_struggling(disk: Disk) -> bool:

@@ -87,8 +87,29 @@ def test_lossy_link_is_blamed_on_its_host(seed, hosts, loss):
 @pytest.mark.parametrize(("period", "down"), [(20, 10), (20, 3), (40, 20)])
 def test_link_that_fails_repeatedly_stays_named(period, down):
     drops = unless(lambda _net, pair, _size, now: "a" in pair and now % period < down)
-    found = simulate(drops, 90, reports=lambda host, now: host != "a" or now % period >= down)
-    assert_named(found, "link:a", "flapping", period + 3)
+    found = simulate(drops, 130, reports=lambda host, now: host != "a" or now % period >= down)
+    assert_named(found, "link:a", "flapping", 2 * period + 3)
+
+
+@pytest.mark.parametrize(("hosts", "absent"), [("abc", ""), ("abc", "b"), ("abcde", ""), ("abcd", "bcd")])
+@pytest.mark.parametrize("starts", [(0, 19, 99), (19, 0, 99), (0, 12, 24), (0, 25, 50), (19, 0, 19), (25, 0, 0)])
+def test_one_outage_each_of_several_hosts_makes_no_suspect(starts, hosts, absent):
+    begins = dict(zip("abc", starts, strict=True))
+    drops = unless(lambda _net, pair, _size, now: any(0 <= now - begins[one] < 9 for one in begins if one in pair))
+    assert not any(simulate(drops, 95, hosts, reports=without(absent)))
+
+
+@pytest.mark.parametrize(("flapping", "other"), ["ab", "ba"])
+def test_flapping_link_is_not_confused_with_a_host_that_had_one_outage(flapping, other):
+    def lost(_network, pair, _size, now):
+        return (flapping in pair and now % 20 < 5) or (other in pair and 8 < now < 15)
+
+    assert_named(simulate(unless(lost), 70), f"link:{flapping}", "flapping", 43)
+
+
+def test_flapping_link_is_named_beside_a_cut_path():
+    found = simulate(unless(lambda _net, pair, _size, now: "a" not in pair or now % 20 < 5), 70)
+    assert "link:a" in [one.key for one in found[-1]]
 
 
 def test_late_replies_are_delay_and_not_loss():
@@ -152,7 +173,7 @@ def test_no_link_is_blamed(case):
     [
         (Path(loss=0.3, lossy_seconds=9), True),
         (Path(delay_ms=300.0), True),
-        (Path(outages=2), True),
+        (Path(outages=3), True),
         (Path(largest=1400), False),
     ],
 )
