@@ -2,6 +2,7 @@
 
 import json
 import secrets
+import time
 
 import pytest
 
@@ -38,6 +39,9 @@ def deployed(play, lab, cloud, session, endpoints, machines):
 
 @pytest.fixture
 def site(deployed):
-    """The cloud without faults or VMs."""
+    """The cloud without faults or VMs. Afterwards the HA managers' logs are printed for pytest's report."""
+    journal = f"journalctl --no-pager --output=short-precise --unit=nebula-vm-failover --since=@{time.time():.0f}"
     yield deployed
     scenario.reset(deployed)
+    for host in deployed.lab.of("frontends"):
+        print(deployed.shell(host.name, journal))

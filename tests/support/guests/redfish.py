@@ -12,7 +12,7 @@ from collections.abc import Iterator
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
-from lab.hosts import machines
+from lab.hosts import machines, network
 from lab.hosts.cgroups import groups
 from lab.hosts.plan import Lab
 
@@ -41,6 +41,8 @@ class BmcServer(ThreadingHTTPServer):
         """Power a host on or off, unless it is already in that state."""
         if kind == "ForceOff" and self.runs(name):
             self.fenced.append(name)
+            # The link goes first, or the shared kernel would answer for the host while its processes end.
+            network.switch(self.lab.host(name), "down")
             machines.power_cut(self.lab.host(name))
         elif kind == "On" and not self.runs(name) and name not in self.defective:
             machines.start(self.lab, self.lab.host(name), groups())

@@ -166,8 +166,9 @@ def heal(site: Site) -> None:
 
 
 def served(client: Client) -> Client:
-    """Return the client after it has received responses for a while."""
-    assert wait_for(lambda: client.answers, bool, 60), f"{client.address} does not respond"
+    """Return the client after it has received new responses for a while."""
+    before = len(client.answers)
+    assert wait_for(lambda: client.answers[before:], bool, 60), f"{client.address} does not respond"
     time.sleep(STEADY_S)
     return client
 
@@ -204,6 +205,6 @@ def watched(guest: Guest, during: Callable[[], object]) -> Move:
     with Client(guest.address) as client:
         served(client)
         during()
-        time.sleep(STEADY_S)
-        found = client.end()
+        # After an outage, the disk is unreadable until the node's storage client has reconnected.
+        found = served(client).end()
     return Move(pause(client.answers), found, len({answer.record.boot for answer in client.answers}) != 1)
