@@ -8,6 +8,7 @@ from ipaddress import IPv4Network
 from lab.hosts import access, network
 from lab.hosts.cgroups import groups
 from tests.support.gray.faults import STORAGE_NIC
+from tests.support.guests.cloud import provide
 from tests.support.guests.hyperconverged import ceph
 
 STORAGE_SUBNET = IPv4Network("10.213.74.0/24")
@@ -38,6 +39,7 @@ def test_site_deploys_the_proposed_cloud(operator):
         add_storage_nics(operator)
         variables["one_storage_subnet"] = str(STORAGE_SUBNET)
     operator.init_with_guest(**variables)
+    provide(operator.lab)
     operator.run("site").must_succeed()
     subnet = variables.get("one_storage_subnet", str(operator.lab.subnet))
     monitors = ceph(operator.connect(), "mon dump")["mons"]
