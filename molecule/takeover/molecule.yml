@@ -10,15 +10,15 @@ scenario:
     - destroy
 ansible:
   env:
-    NEBULA_INVENTORY: molecule/takeover/format${NEBULA_FORMAT:-6}/inventory
-    ANSIBLE_VAULT_PASSWORD_FILE: ${MOLECULE_SCENARIO_DIRECTORY}/format${NEBULA_FORMAT:-6}/inventory/.vault-password
+    NEBULA_INVENTORY: molecule/takeover/format${NEBULA_FORMAT:-7}/inventory
+    ANSIBLE_VAULT_PASSWORD_FILE: ${MOLECULE_SCENARIO_DIRECTORY}/format${NEBULA_FORMAT:-7}/inventory/.vault-password
   executor:
     args:
       ansible_playbook:
-        - --inventory=${MOLECULE_SCENARIO_DIRECTORY}/format${NEBULA_FORMAT:-6}/inventory
+        - --inventory=${MOLECULE_SCENARIO_DIRECTORY}/format${NEBULA_FORMAT:-7}/inventory
 verifier:
   options:
-    ansible-inventory: ${MOLECULE_SCENARIO_DIRECTORY}/format${NEBULA_FORMAT:-6}/inventory
+    ansible-inventory: ${MOLECULE_SCENARIO_DIRECTORY}/format${NEBULA_FORMAT:-7}/inventory
 # Generate the inventory's vault with the earlier release.
 dependency:
-  command: python -m lab.molecule.earlier secrets molecule/takeover/format${NEBULA_FORMAT:-6}/inventory
+  command: python -m lab.molecule.earlier secrets molecule/takeover/format${NEBULA_FORMAT:-7}/inventory

@@ -27,6 +27,8 @@ FROM_INIT = earlier.selected_format() >= 4
 SELF_SERVICE = earlier.selected_format() >= 5
 # From format 6 on, the API gates keep an audit log, and a backup's source has a label.
 AUDITED = earlier.selected_format() >= 6
+# Up to format 6, oned's unit or settings differ from the current ones on every front-end.
+ONED_OUTDATED = earlier.selected_format() <= 6
 
 
 def once(lab: Lab, name: str, stage: Callable[[], Result]) -> Result:

@@ -40,6 +40,7 @@ from tests.support.takeover import (
     FIRST_FORMAT,
     FROM_INIT,
     HYPERCONVERGED,
+    ONED_OUTDATED,
     SELF_SERVICE,
     Backup,
     Before,
@@ -431,12 +432,13 @@ class TestHyperconverged:
     """Checks of the upgraded hyperconverged cloud. The last ones crash and restore the VM, so their order matters."""
 
     def test_collection_upgrade_restarts_the_front_ends_one_at_a_time(self, takeover: Takeover, site: Site) -> None:
-        """Every oned has to restart, because its settings or its unit have changed since the earlier release."""
+        """An oned has to restart if its unit or settings have changed. On one1, the operator has edited oned.conf."""
         downtimes = sorted(downtime for name in NAMES for downtime in list_downtimes(site, name, takeover.began))
-        assert {name for _, _, name in downtimes} == set(NAMES)
+        restarted = {name for _, _, name in downtimes}
+        assert restarted >= set(NAMES if ONED_OUTDATED else ["one1"])
         assert all(first[1] < second[0] for first, second in pairwise(downtimes)), downtimes
         if FROM_INIT:
-            assert len(downtimes) == len(NAMES), downtimes
+            assert len(downtimes) == len(restarted), downtimes
 
     def test_owner_still_sees_the_vm_and_the_template(self, owner: Site, before: Before) -> None:
         assert owner.running(before.running.name) == before.running

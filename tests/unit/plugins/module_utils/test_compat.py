@@ -71,7 +71,7 @@ def test_every_released_name_can_be_imported_and_accepts_its_released_arguments(
 @pytest.mark.parametrize("kind", ["action"])
 def test_released_filter_functions_can_be_imported_from_their_former_files(run_plugin):
     files = (ROOT / "tests/unit/fixtures/released_files.txt").read_text(encoding="utf-8").splitlines()
-    names = [Path(file).stem for file in files if file.startswith("plugins/filter/")]
+    names = [Path(file).stem for file in files if Path(file).match("plugins/filter/*.py")]
     lines = [f"from {PLUGINS}.filter.{name} import {name}\nFOUND.append({name}.__name__)" for name in names]
     assert "setting" in names
     assert run_plugin("\n".join(["FOUND = []", *lines])) == names
