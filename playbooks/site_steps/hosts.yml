@@ -7,6 +7,8 @@
     # First, because every apt run triggers needrestart.
     - name: Exclude clustered services from automatic updates
       ansible.builtin.import_role: {name: nebula.ha.update_policy, rolespec_validate: false}
+    - name: Restart packaged services however they end
+      ansible.builtin.import_role: {name: nebula.ha.restart_policy, rolespec_validate: false}
     - name: Configure the HTTP proxy
       ansible.builtin.import_role: {name: nebula.ha.http_proxy, rolespec_validate: false}
     - name: Configure packages, host names and time

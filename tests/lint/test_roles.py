@@ -26,7 +26,7 @@ from tools import role_defaults, role_docs
 
 ROOT = Path(__file__).resolve().parents[2]
 ROLES = sorted(path for path in (ROOT / "roles").iterdir() if path.is_dir())
-INTERNAL = {"cli", "gateway", "one", "rolling_restart", "runtime", "uploads", "vm_filter", "vm_logs"}
+INTERNAL = {"cli", "gateway", "one", "restart_policy", "rolling_restart", "runtime", "uploads", "vm_filter", "vm_logs"}
 OWN_TASKS = "{{ role_path }}/tasks/"
 TYPED = {name for name, setting in SETTINGS.items() if setting.reader is not keep_unchanged}
 

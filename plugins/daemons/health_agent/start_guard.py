@@ -46,8 +46,6 @@ from .peers import AgentConnection, PeerError
 # Poll interval and request timeout in seconds.
 PAUSE = 0.5
 TIMEOUT = 1.0
-# MariaDB may still be starting. If it does not come up, oned exits and the guard runs again on the restart.
-DATABASE_SECONDS = 30.0
 # Maximum age in seconds of a Raft status reported by a peer's agent.
 FRESH = 2.0
 # The time by which the guard repeatedly extends systemd's start timeout while it waits.
@@ -259,15 +257,14 @@ class Guard:
             time.sleep(PAUSE)
 
     def _database(self) -> LocalLog:
-        deadline = float("inf")
+        """Wait for MariaDB without a limit, because it could return just in time for an unchecked oned."""
         while True:
             try:
                 return LocalLog(self._config)
             except pymysql.OperationalError as error:
-                # The first attempt lasts for as long as MariaDB hangs.
-                deadline = min(deadline, time.monotonic() + DATABASE_SECONDS)
-                if error.args[0] not in RESTART_ERRORS or time.monotonic() >= deadline:
+                if error.args[0] not in RESTART_ERRORS:
                     raise
+                self._report("Waiting for the database: MariaDB does not run.")
                 self._systemd.notify(f"EXTEND_TIMEOUT_USEC={EXTENSION_US}")
                 time.sleep(PAUSE)
 

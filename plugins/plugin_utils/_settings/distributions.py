@@ -32,6 +32,8 @@ class System:
     ceph_volume_packaged: bool = True
     # Whether the system's bcrypt keeps the modules of Ceph's manager from loading.
     bcrypt_breaks_ceph: bool = False
+    # Whether systemd can lengthen the pause between restarts, as from version 254.
+    restart_backoff: bool = True
 
 
 # edk2 2023.11-2 dropped the 2 MB images. OpenNebula 7.4.0 still copies OVMF_VARS.fd for every VM that names a firmware
@@ -49,6 +51,7 @@ SYSTEMS = {
         codename="bookworm",
         qemu_packages=(),
         ceph_volume_packaged=False,
+        restart_backoff=False,
         apparmor_vm_rules="/etc/apparmor.d/local/abstractions/libvirt-qemu",
         firmware_links={},
         fence_packages=("fence-agents",),

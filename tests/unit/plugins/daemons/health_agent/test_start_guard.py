@@ -257,7 +257,8 @@ def test_start_guard_delays_oned_until_the_database_responds(directory: Path, da
         one = set_up_deposed_leader(agents)
         later = directory / "later.sock"
         guard = Guard(one, database=one.config["database"] | {"socket": str(later)})
-        time.sleep(1)
+        reason = "STATUS=Waiting for the database: MariaDB does not run."
+        wait_for("the guard's status notification", lambda: reason in guard.read_notifications())
         assert guard.process.poll() is None
         later.symlink_to(one.database.socket)
         assert "Removing uncommitted" in guard.wait_for_output()

@@ -1,0 +1,6 @@
+---
+# This precedes the packages' installation. A running service needs no restart for these settings.
+- name: Restart packaged services however they end
+  nebula.ha.service:
+    files: "{{ __restart_policy_files }}"
+  tags: [configure]

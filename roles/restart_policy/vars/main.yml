@@ -1,0 +1,22 @@
+---
+# The packaged services of each group, with the seconds before their first restart. Ceph's daemons have their own rules in the role
+# ceph_cluster, and nebula-leader-services restarts what runs only on the leader.
+__restart_policy_delays:
+  cloud: {chrony: 1, ssh: 1}
+  # oned exits with status 0 when it loses its database.
+  frontends: {mariadb: 5, opennebula: 5, opennebula-scheduler: 5, opennebula-ssh-agent: 1}
+  one_web_hosts: {opennebula-fireedge: 1, opennebula-guacd: 1, opennebula-novnc: 1, opennebula-sunstone: 5}
+  caches: {memcached: 1}
+  # HAProxy is back before keepalived's check would move the virtual IP.
+  balancers: {haproxy: 0.1, keepalived: 1}
+  nodes: {libvirtd: 1, virtlogd: 1}
+
+__restart_policy_files: >-
+  {%- set files = [] -%}
+  {%- for group, units in __restart_policy_delays.items() if group == 'cloud' or inventory_hostname in group | nebula.ha.staying -%}
+  {%- for unit, delay in units.items() -%}
+  {%- set _ = files.append(['/etc/systemd/system/' ~ unit ~ '.service.d/nebula-restart.conf',
+  lookup('nebula.ha.template', 'drop-in.conf.j2', template_vars={'delay': delay})]) -%}
+  {%- endfor -%}
+  {%- endfor -%}
+  {{ dict(files) }}

@@ -1,0 +1,27 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The services that a lab host runs for the cloud, as the host itself lists them."""
+
+from __future__ import annotations
+
+import re
+
+from tests.support.guests.cloud import Site
+
+# What a blank Debian runs too, and one-off jobs. All else counts, so that a new service is tested without an entry.
+OTHERS = re.compile(r"(systemd-.*|dbus|.*getty.*|user@.*|cron|polkit|run-.*|lab-.*|nebula-(status|image)@.*)\.service")
+
+
+def read_units(site: Site, host: str) -> dict[str, dict[str, str]]:
+    """Return the properties of each running service of the cloud."""
+    properties = "Id,Transient,Restart,RestartPreventExitStatus,StartLimitIntervalUSec,MainPID,InvocationID"
+    running = "systemctl list-units --type=service --state=running --plain --no-legend | cut -d' ' -f1"
+    blocks = (
+        site.shell(host, f"{running} | xargs -d '\\n' systemctl show --property={properties}").strip().split("\n\n")
+    )
+    units = (dict(line.split("=", 1) for line in block.splitlines()) for block in blocks)
+    return {unit["Id"]: unit for unit in units if unit["Transient"] == "no" and not OTHERS.fullmatch(unit["Id"])}
+
+
+def list_units(site: Site, host: str) -> list[str]:
+    """Return the names of the running services of the cloud."""
+    return sorted(read_units(site, host))
