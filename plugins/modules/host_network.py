@@ -215,6 +215,7 @@ def observe(module: AnsibleModule) -> Host:
     """Read the host's interfaces and their configuration."""
     document = query_ip(module, "-details", "address", "show")
     paths = [RECORD, KEEPALIVED, ifupdown.CLOUD_INIT, networkd.NETPLAN_WAIT, networkd.OWN_WAIT]
+    paths += [networkd.MTU_UNIT, networkd.MTU_DROP_IN]
     paths += glob.glob(f"{networkd.PREFIX}*") + sorted(glob.glob(sysctl.FILES))
     files = {path: read(path) for path in paths if os.path.isfile(path)}
     backends: List[Backend] = []

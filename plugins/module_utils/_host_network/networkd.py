@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import posixpath
 import re
+import shlex
 from typing import AbstractSet, Dict, Iterator, List, Mapping, Optional, Sequence, Set, Tuple
 
 from . import bonds
@@ -17,6 +18,8 @@ from .quoting import quote
 PREFIX = "/etc/systemd/network/00-nebula-ha-"
 NETPLAN_WAIT = "/run/systemd/system/systemd-networkd-wait-online.service.d/10-netplan.conf"
 OWN_WAIT = "/etc/systemd/system/systemd-networkd-wait-online.service.d/20-nebula-ha.conf"
+MTU_UNIT = "/etc/systemd/system/nebula-bridge-mtu.service"
+MTU_DROP_IN = "/etc/systemd/system/systemd-networkd.service.d/nebula-bridge-mtu.conf"
 _WAIT_ONLINE = "/lib/systemd/systemd-networkd-wait-online"
 _HEADER = "# Written by nebula.ha.host_network, which keeps changes to the IP settings.\n"
 # Sections and keys of [Network] that configure the device.
@@ -48,6 +51,8 @@ _BOND_KEYS = {
     "tlb_dynamic_lb": "DynamicTransmitLoadBalancing",
     "packets_per_slave": "PacketsPerSlave",
 }
+# The keys that both [NetDev] and a .network file's [Link] have.
+_SHARED_KEYS = ("MACAddress", "MTUBytes")
 _MASTER_KEYS = ("Bond", "Bridge", "VRF", "BatmanAdvanced", "KeepMaster")
 _WRITE_KEEP_MASTER = r'mkdir -p "$1" && printf "[Network]\nKeepMaster=yes\n" >"$1/nebula-ha.conf"'
 _NO_IP = (("LinkLocalAddressing", "no"), ("IPv6AcceptRA", "no"))
@@ -78,6 +83,37 @@ def format_sections(sections: Sequence[Section]) -> str:
 
 def _select(sections: Sequence[Section], name: str) -> List[Entry]:
     return [entry for section, entries in sections if section == name for entry in entries]
+
+
+def _list_effective(content: str) -> List[Section]:
+    """Parse a file without what [NetDev] repeats of the .network file, for which no interface needs a restart."""
+    return [
+        (name, [entry for entry in entries if name != "NetDev" or entry[0] not in _SHARED_KEYS])
+        for name, entries in parse(content)
+    ]
+
+
+def pin_mtu(bridge: str, mtu: int) -> List[List[str]]:
+    """Return the commands that keep a bridge from following the smallest MTU of its ports, such as a VM's."""
+    return [["ip", "link", "set", "dev", bridge, "mtu", str(value)] for value in (choose_interim_mtu(mtu), mtu)]
+
+
+def pin_new_mtu(bridge: str, mtu: int) -> List[List[str]]:
+    """Return the commands that pin the MTU of a bridge that networkd is creating, even if it gets no carrier."""
+    wait = f"until test -d {shlex.quote(f'/sys/class/net/{bridge}')}; do sleep 0.1; done"
+    return [["timeout", "15", "sh", "-c", wait], *pin_mtu(bridge, mtu)]
+
+
+def _render_mtu_unit(bridges: Mapping[str, int]) -> Dict[str, Optional[str]]:
+    """Return the unit that pins the bridges' MTUs at boot, which networkd's own files cannot do."""
+    if not bridges:
+        return dict.fromkeys((MTU_UNIT, MTU_DROP_IN))
+    header, name = "# Written by nebula.ha.host_network.", posixpath.basename(MTU_UNIT)
+    lines = [header, "[Unit]", "Description=Keep the bridges from following their ports' MTU"]
+    lines += ["After=systemd-networkd.service", "[Service]", "Type=oneshot", "RemainAfterExit=yes"]
+    for bridge, mtu in sorted(bridges.items()):
+        lines += [f"ExecStart=-{shlex.join(command)}" for command in pin_new_mtu(bridge, mtu)]
+    return {MTU_UNIT: "\n".join([*lines, ""]), MTU_DROP_IN: f"{header}\n[Unit]\nWants={name}\n"}
 
 
 def _rename(sections: Sequence[Section], old: str, new: str) -> List[Section]:
@@ -167,14 +203,16 @@ class Networkd:
         }
         changed = set()
         for name, target in targets.items():
-            own = {f"{PREFIX}{name}.network": self._build_network(name, targets, removed, declared)}
+            network = self._build_network(name, targets, removed, declared)
+            own = {f"{PREFIX}{name}.network": network}
             if target.defined:
-                own[f"{PREFIX}{name}.netdev"] = _build_netdev(name, target.link, self._read_netdev(name))
+                own[f"{PREFIX}{name}.netdev"] = _build_netdev(name, target.link, self._read_netdev(name), network)
             for path, sections in own.items():
                 files[path] = format_sections(sections)
-                if parse(files[path] or "") != parse(self._files.get(path, "")):
+                if _list_effective(files[path] or "") != _list_effective(self._files.get(path, "")):
                     changed.add(name)
-        return files, changed
+        bridges = {name: one.link.mtu for name, one in targets.items() if one.defined and one.link.kind == BRIDGE}
+        return {**files, **_render_mtu_unit(bridges)}, changed
 
     def _build_network(
         self, name: str, targets: Mapping[str, Target], removed: AbstractSet[str], declared: AbstractSet[str]
@@ -282,14 +320,18 @@ def _build_bond(link: Link, current: Sequence[Entry]) -> List[Entry]:
     return entries if monitored else [*entries, ("MIIMonitorSec", "100ms")]
 
 
-def _build_netdev(name: str, link: Link, current: Sequence[Section]) -> List[Section]:
-    """Merge the declaration into the current .netdev file, which the new one shadows."""
+def _build_netdev(name: str, link: Link, current: Sequence[Section], network: Sequence[Section]) -> List[Section]:
+    """Merge the declaration into the current .netdev file, which the new one shadows.
+
+    From systemd 257 on, a restart of networkd applies this file to the existing interface, and not the .network file
+    after it. Both must therefore have the same MTU and MAC address.
+    """
     if dict(_select(current, "NetDev")).get("Kind") != link.kind:
         current = []
-    device = [entry for entry in _select(current, "NetDev") if entry[0] not in ("Name", "Kind", "MTUBytes")]
-    if link.kind == BRIDGE:
-        # A bridge follows its ports' MTU until its own is changed, so the .network file must find another value.
-        device.append(("MTUBytes", str(choose_interim_mtu(link.mtu))))
+    shared = {key: value for key, value in _select(network, "Link") if key in _SHARED_KEYS}
+    device = [entry for entry in _select(current, "NetDev") if entry[0] not in ("Name", "Kind", *shared)]
+    # A VLAN cannot be created with a larger MTU than its parent has at that moment.
+    device += [(key, value) for key, value in shared.items() if key != "MTUBytes" or link.kind == BRIDGE]
     section = {BOND: "Bond", BRIDGE: "Bridge", VLAN: "VLAN"}[link.kind]
     details = _select(current, section)
     if link.kind == BOND:

@@ -12,7 +12,7 @@ from fnmatch import fnmatch
 from typing import AbstractSet, Any, Dict, Iterator, List, Mapping, Optional, Sequence, Set, Tuple, Union
 
 from . import sysctl
-from .declaration import MANAGEMENT, Problem, check_networks, check_structure, choose_interim_mtu, parse
+from .declaration import MANAGEMENT, Problem, check_networks, check_structure, parse
 from .ifupdown import Ifupdown
 from .layout import Layout, Record, add_bridge
 from .links import (
@@ -29,7 +29,7 @@ from .links import (
     sort_for_start,
     strip_prefix,
 )
-from .networkd import Networkd
+from .networkd import Networkd, pin_mtu, pin_new_mtu
 
 DIRECTORY = "/var/lib/nebula-ha-network"
 RECORD = f"{DIRECTORY}/record.json"
@@ -238,13 +238,16 @@ def _build_transition(
             # systemd 252 does not change an existing bond, and no file may have the value that a rollback restores.
             before += [_set(name, "type", "bond", *option) for option in new[name].bond_options.items()]
         if old[name].kind == BRIDGE:
-            before += [_set(name, "mtu", str(mtu)) for mtu in (choose_interim_mtu(new[name].mtu), new[name].mtu)]
+            before += pin_mtu(name, new[name].mtu)
         elif old[name].mtu != new[name].mtu:
             before.append(_set(name, "mtu", str(new[name].mtu)))
         if not new[name].up:
             before.append(_set(name, "down"))
     starting = [name for name in sort_for_start(names & new.keys(), new) if new[name].up]
     after = following.keep_masters(new) + following.start(starting, set(staying), tolerant)
+    for name in starting:
+        if isinstance(following, Networkd) and new[name].kind == BRIDGE and name not in staying:
+            after += pin_new_mtu(name, new[name].mtu)
     # OpenNebula puts a network's PHYDEV into a bridge that is not in the system's configuration.
     after += [
         _set(name, "master", new[name].master) for name in staying if new[name].master and new[name].master not in names

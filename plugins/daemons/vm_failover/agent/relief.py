@@ -28,7 +28,7 @@ DETOUR_TIMEOUT_S = 10.0
 CONNECT_TIMEOUT_S = 1.5
 # systemd misses a change while the service runs, so each request is repeated. Later repetitions restore what a
 # restart of the network has undone.
-REPEAT_S, REFRESH_S = 3.0, 60.0
+REPEAT_S, REFRESH_S = 3.0, 30.0
 # How often the stopped units are checked, and how long their stop may take to begin.
 UNITS_INTERVAL_S, STOP_S = 5.0, 30.0
 

@@ -14,7 +14,12 @@ import pytest
 import yaml
 from ansible_collections.nebula.ha.plugins.module_utils._host_network.ifupdown import CLOUD_INIT, MAIN, Ifupdown, parse
 from ansible_collections.nebula.ha.plugins.module_utils._host_network.links import Link
-from ansible_collections.nebula.ha.plugins.module_utils._host_network.networkd import PREFIX, Networkd
+from ansible_collections.nebula.ha.plugins.module_utils._host_network.networkd import (
+    MTU_DROP_IN,
+    MTU_UNIT,
+    PREFIX,
+    Networkd,
+)
 from ansible_collections.nebula.ha.plugins.module_utils._host_network.plan import (
     KEEPALIVED,
     Host,
@@ -133,6 +138,30 @@ def test_networkd_gets_files_that_override_those_of_netplan() -> None:
     assert moved <= set(bridge) - set(port)
     assert {"Bridge=br0", "LLDP=yes"} <= set(port) - set(bridge)
     assert "Kind=bridge" in host.files[f"{PREFIX}br0.netdev"]
+
+
+@pytest.mark.parametrize("mtu", [1500, 9000])
+def test_restart_of_networkd_keeps_the_bridges_mtu_and_mac_address(mtu: int) -> None:
+    """systemd 257 applies only the .netdev file again."""
+    host = FakeHost({})
+    plan = host.apply(declared=f"br0: {{type: bridge, ports: eno1, mtu: {mtu}, networks: management}}")
+    for suffix in ("netdev", "network"):
+        assert {f"MTUBytes={mtu}", f"MACAddress={MAC}"} <= set(host.files[f"{PREFIX}br0.{suffix}"].split())
+    pins = [f"ip link set dev br0 mtu {value}" for value in (mtu + 1, mtu)]
+    assert list_commands(plan.forward)[-2:] == pins
+    assert host.files[MTU_UNIT].splitlines()[-2:] == [f"ExecStart=-{pin}" for pin in pins]
+    assert "Wants=nebula-bridge-mtu.service" in host.files[MTU_DROP_IN]
+
+
+def test_netdev_file_with_the_interim_mtu_is_corrected_without_a_restart() -> None:
+    host = FakeHost({})
+    host.apply("br0")
+    current = dict(host.files)
+    host.files[f"{PREFIX}br0.netdev"] = "[NetDev]\nName=br0\nKind=bridge\nMTUBytes=1501\n[Bridge]\nSTP=no\n"
+    del host.files[MTU_UNIT], host.files[MTU_DROP_IN]
+    plan = host.apply("br0")
+    assert (plan.restarted, plan.stops_keepalived, list_commands(plan.forward)) == ([], False, ["networkctl reload"])
+    assert host.files == current
 
 
 def test_existing_bridge_is_unchanged() -> None:
