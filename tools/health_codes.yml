@@ -7,6 +7,7 @@ disk_slow: A [Ceph disk](health.md#links-and-disks) is much slower than those of
 machine_unreachable: A host does not respond. Check its power and network.
 machine_unknown: A host responds, but a probe fails there.
 probe_timeout: A check did not finish in time, as on an overloaded host.
+bridge_mtu_wrong: A bridge has a larger MTU than its ports, so large packets are lost.
 settings_outdated: A host was down during a run of `site`. Run it again.
 raid_degraded: An md array lacks a disk. [Replace it](runbook.md#replace-a-failing-disk).
 raid_rebuilding: An md array is restoring its redundancy. Remove no disk meanwhile.
@@ -108,6 +109,7 @@ conntrack_nearly_full: >-
   A node's [connection table](../roles/kvm_node/README.md#connection-tracking) is 80% full. A full one drops new connections.
 scheduler_stalled: VMs are pending, but [none was placed](../roles/health/README.md#scheduler) for 10 minutes.
 vm_filter_down: A node has not loaded its filter, so VMs can spoof addresses.
+vm_disconnected: Running VMs are no longer connected to their bridge.
 vm_unfiltered: Some VMs have no spoofing filter, such as those started before it.
 vm_filter_stale: The leader has not sent a node the networks for 10 minutes.
 vm_dhcp_down: A node's DHCP server has failed, so its guests get no lease.

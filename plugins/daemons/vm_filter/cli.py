@@ -22,7 +22,7 @@ from ...module_utils._network.vm_networks import Hosts, describe_interfaces
 from ...module_utils._system.mounts import find_nfs_servers
 from ..lib.files import write_json
 from ..lib.process import ANY_STATUS
-from . import dhcp, dhcp_servers, drops, early_groups
+from . import dhcp, dhcp_servers, drops, early_groups, saved_groups
 from .commands import run, run_script
 from .nics import Nic, find_vm, merge_nics, read_nics
 from .rules import FAMILIES, WRONG, Config, render, render_deletion
@@ -99,6 +99,28 @@ def serve_dhcp() -> None:
         failure.unlink(missing_ok=True)
 
 
+def preserve_groups() -> bool:
+    """Save the security groups' rules, or restore them. Return whether all rules may have been flushed.
+
+    A failure stops no VM: health reports it, and the next call tries again.
+    """
+    failure = vm_filter.STATE / vm_filter.GROUPS_FAILURE
+    try:
+        flushed = saved_groups.preserve()
+    except OSError as error:
+        failure.write_text(str(error))
+        return True
+    failure.unlink(missing_ok=True)
+    return flushed
+
+
+def repair_flush() -> None:
+    """Load all rules again after a flush that nftables.service has not made, such as an operator's `nft -f`."""
+    if preserve_groups():
+        load()
+        serve_dhcp()
+
+
 def hand_over_groups(vm: ElementTree.Element, action: str) -> None:
     """Apply the security groups of new NICs (`pre`) or of all (`hold`), until the driver has or they are gone."""
     devices = vm_filter.list_devices()
@@ -116,6 +138,8 @@ def hand_over_groups(vm: ElementTree.Element, action: str) -> None:
 def run_hook(action: str, enabled: bool, document: str) -> None:
     """Filter a VM's NICs. While isolation is off, only keep the records current, and refuse no VM."""
     vm = ElementTree.fromstring(base64.b64decode(document))
+    if enabled:
+        repair_flush()
     if action in ("hold", "release"):
         if enabled:
             hand_over_groups(vm, action)
@@ -139,6 +163,7 @@ def run_hook(action: str, enabled: bool, document: str) -> None:
 
 def sync(zone: Zone) -> dict[str, str]:
     """Apply what the leader has sent, and return a message for each VM that sends from a wrong address."""
+    repair_flush()
     known = read_zone()
     config, nics, leases = planned = plan(zone)
     messages = collect_drops(nics)
@@ -168,6 +193,7 @@ def converge(enabled: bool) -> bool:
     """Load the tables, or delete them if isolation is off. Return whether that is a change."""
     before = list_tables()
     if enabled:
+        preserve_groups()
         load()
         serve_dhcp()
         # Health takes the age of this file as the time without a call of the leader.

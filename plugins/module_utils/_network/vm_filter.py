@@ -17,6 +17,8 @@ ENABLED = Path("/etc/systemd/system/multi-user.target.wants/nebula-vm-filter.ser
 DEVICES = Path("/proc/net/dev")
 # In STATE: the messages about wrong addresses by VM, as of the leader's last call, and why DHCP could not be set up.
 REPORT, DHCP_FAILURE = "report", "dhcp-failure"
+# In STATE: why the security groups' rules could not be saved or restored.
+GROUPS_FAILURE = "groups-failure"
 DHCP_UNIT = "nebula-dhcp@{}.service"
 # The values of a network's attribute DHCP.
 DHCP_ON, DHCP_OFF, DHCP_SITE = "YES", "NO", "SITE"

@@ -26,6 +26,7 @@ KINDS = {
         "Check each member of the hosts' bonds, and the links between their switches.",
         "Check the switches, and that no firewall limits the rate of pings between the hosts.",
         "Set the MTU of the switch ports of {name} to at least {mtu}.",
+        after=("bridge_mtu_wrong",),
     ),
     "disk_slow": row(
         WARNING,

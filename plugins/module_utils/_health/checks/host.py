@@ -33,6 +33,7 @@ KINDS = {
         "Check the load and the disks of {name} (vmstat 1). On a slow host, raise health_timeout_s.",
         "If /etc/hosts on {name} lacks a node, run nebula.ha.site. Otherwise check the host's load (vmstat 1).",
     ),
+    "bridge_mtu_wrong": row(WARNING, YOU, "wrong MTU", "On {name}: ip link set dev {bridge} mtu {mtu}"),
     "settings_outdated": row(WARNING, RUN, "has missed a run", "Run nebula.ha.site on all hosts, without tags."),
 }
 
@@ -88,6 +89,17 @@ def reach(view: View) -> Iterator[Problem]:
             yield view.problem("machine_unreachable", host, None, message)
 
 
+def bridge_mtus(view: View) -> Iterator[Problem]:
+    """Report a bridge with addresses whose MTU exceeds that of all its ports, which drop the host's large packets."""
+    for host in view.machines:
+        interfaces = host.value("addresses", "interfaces", {})
+        for name, bridge in interfaces.items():
+            mtu = max((port["mtu"] or 0 for port in interfaces.values() if port["master"] == name), default=0)
+            if 0 < mtu < (bridge["mtu"] or 0) and not all(one.startswith("fe80:") for one in bridge["addresses"]):
+                message = f"{name} on {host.name} has the MTU {bridge['mtu']}, but its ports carry only {mtu} bytes."
+                yield view.problem("bridge_mtu_wrong", host, None, message, bridge=name, mtu=mtu)
+
+
 def separate_timeouts(host: Host) -> Host:
     """Move the inconclusive timeouts out of a host's results, so that no check takes one for a finding."""
     found = {probe: str(host.failed(probe)) for probe in INCONCLUSIVE if probes.is_timeout(host.failed(probe))}
@@ -119,6 +131,6 @@ def outdated(view: View) -> Iterator[Problem]:
 
 CHECKS = Checks(
     KINDS,
-    problems=(reach, timeouts, outdated),
+    problems=(reach, bridge_mtus, timeouts, outdated),
     probes=(probes.Probe("addresses", probe_addresses), probes.Probe("missed", probe_missed)),
 )

@@ -8,6 +8,7 @@ from __future__ import annotations
 import json
 import time
 from collections.abc import Iterator
+from contextlib import suppress
 from dataclasses import replace
 
 from ..._network import vm_filter
@@ -21,6 +22,9 @@ STALE_S = 600
 RESTART_S = 1.0
 KINDS = {
     "vm_filter_down": row(WARNING, RUN, "VMs can spoof addresses", "On {name}: nebula-vm-filter load"),
+    "vm_disconnected": row(
+        WARNING, YOU, "VMs have lost their network", "Migrate them: onevm migrate --live {vms} OTHER_NODE"
+    ),
     "vm_unfiltered": row(
         ADVICE,
         YOU,
@@ -56,13 +60,27 @@ def probe_filter(_options: probes.Options) -> probes.ProbeValues | None:
         return None
     if "drop" not in probes.output("nft", "list", "chain", "bridge", vm_filter.TABLE, "any_nic"):
         raise probes.ProbeError("its rules were flushed")
+    if (failure := vm_filter.STATE / vm_filter.GROUPS_FAILURE).exists():
+        raise probes.ProbeError("its security groups may be lost: " + failure.read_text().partition("\n")[0])
     report = vm_filter.STATE / vm_filter.REPORT
     return {
         "unfiltered": [vm for vm in vm_filter.list_connected_vms() if not vm_filter.locate_record(vm).exists()],
+        "disconnected": _list_disconnected_vms(),
         "drops": json.loads(report.read_text()) if report.exists() else {},
         "stale": report.exists() and time.time() - report.stat().st_mtime > STALE_S,
         "dhcp_failure": _find_dhcp_failure(),
     }
+
+
+def _list_disconnected_vms() -> list[int]:
+    """Return the VMs with a tap device that has left its bridge. The records omit the NICs that never had one."""
+    bridged = set()
+    for vm in vm_filter.list_connected_vms():
+        with suppress(FileNotFoundError):
+            bridged |= set(json.loads(vm_filter.locate_record(vm).read_text()))
+    links = json.loads(probes.output("ip", "-json", "link", "show", "up")) if bridged else ()
+    taps = (link["ifname"] for link in links if link.get("ifname") in bridged and "master" not in link)
+    return sorted({int(tap.split("-")[1]) for tap in taps})
 
 
 def _find_dhcp_failure() -> str:
@@ -87,6 +105,17 @@ def filters(view: View) -> Iterator[Problem]:
         elif vms := node.value("vm_filter", "unfiltered"):
             message = f"{node.name} does not filter the VMs with these IDs: {listed([str(vm) for vm in vms])}."
             yield view.problem("vm_unfiltered", node, "nodes", message)
+
+
+def ports(view: View) -> Iterator[Problem]:
+    """Report VMs whose bridge has lost their ports. A migration also restores their VLAN tags and tunnels."""
+    for node in view.of("nodes"):
+        if vms := [str(vm) for vm in node.value("vm_filter", "disconnected", ())]:
+            message = (
+                f"The VMs with these IDs are no longer connected to their bridge on {node.name}, as after an ifdown: "
+                f"{listed(vms)}."
+            )
+            yield view.problem("vm_disconnected", node, "nodes", message, vms=",".join(vms))
 
 
 def services(view: View) -> Iterator[Problem]:
@@ -116,5 +145,7 @@ def security_groups(view: View) -> Iterator[Problem]:
 
 
 CHECKS = Checks(
-    KINDS, problems=(filters, services, security_groups), probes=(probes.Probe("vm_filter", probe_filter, of="node"),)
+    KINDS,
+    problems=(filters, ports, services, security_groups),
+    probes=(probes.Probe("vm_filter", probe_filter, of="node"),),
 )

@@ -21,7 +21,25 @@ def miss_run(scenario: Scenario) -> None:
     scenario.unreachable("node2")
 
 
+def give_mtus(bridge: int, *ports: int, addresses=("10.0.0.8",)):
+    interfaces = {f"eno{number}": {"addresses": [], "master": "br0", "mtu": mtu} for number, mtu in enumerate(ports)}
+    interfaces["br0"] = {"addresses": addresses, "master": None, "mtu": bridge}
+    return lambda scenario: scenario.probes("node1")["addresses"].update(interfaces=interfaces)
+
+
+HEALTHY_NODE = ({}, "healthy", ("node1", "healthy", "MONITORED"), [])
 CASES = {
+    "a bridge has a larger MTU than its port": Case(
+        give_mtus(1501, 1500),
+        {"bridge_mtu_wrong": ["node1"]},
+        "degraded",
+        ("node1", "degraded", "wrong MTU"),
+        ["has the MTU 1501", "ip link set dev br0 mtu 1500"],
+    ),
+    "a bridge has a smaller MTU than its port": Case(give_mtus(1500, 9000), *HEALTHY_NODE),
+    "one port of a bridge has a smaller MTU": Case(give_mtus(9000, 9000, 1500), *HEALTHY_NODE),
+    "a bridge has no port": Case(give_mtus(1500), *HEALTHY_NODE),
+    "a private network's bridge exceeds its tunnel": Case(give_mtus(1500, 1450, addresses=["fe80::1"]), *HEALTHY_NODE),
     "one of the hosts that missed a run has returned": Case(
         miss_run,
         {"machine_unreachable": ["node2"], "settings_outdated": ["node1"]},

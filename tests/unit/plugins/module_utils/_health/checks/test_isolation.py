@@ -17,6 +17,13 @@ CASES = {
         ("node1", "degraded", "VMs can spoof addresses"),
         ["were flushed", "nebula-vm-filter load"],
     ),
+    "a bridge was created again without the VMs' ports": Case(
+        probe_returns("node1", "vm_filter", disconnected=[3, 8]),
+        {"vm_disconnected": ["node1"]},
+        "degraded",
+        ("node1", "degraded", "lost their network"),
+        ["3 and 8", "onevm migrate --live 3,8 "],
+    ),
     "VMs started before the filter": Case(
         probe_returns("node1", "vm_filter", unfiltered=[3, 8]),
         {"vm_unfiltered": ["node1"]},
