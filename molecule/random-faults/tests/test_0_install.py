@@ -16,7 +16,9 @@ from tests.support.random_faults.workload import start_guests
 def test_site_deploys_the_proposed_cloud_with_monitoring_and_backups(operator: Operator) -> None:
     operator.init_with_guest()
     write_settings(operator)
-    (operator.inventory / "group_vars/all/monitoring.yml").write_text("one_monitoring: true\n")
+    # Each API write of a tenant creates a document.
+    settings = "one_monitoring: true\napi_gate_objects_per_user: 100000\n"
+    (operator.inventory / "group_vars/all/random_faults.yml").write_text(settings)
     provide(operator.lab, shell.built())
     operator.run("secrets").must_succeed()
     operator.run("site").must_succeed()
