@@ -181,6 +181,9 @@ SOAK = [
     *other_scenarios([*TEST, *TEST_ALL]),
     *(scenario("takeover", f"NEBULA_FORMAT={number}", suffix=str(number), markers=EVERY) for number in FORMATS),
     scenario("gray-failures", "LAB_STORAGE_NETWORK=1", "PYTEST_ADDOPTS=-k 'install or host1'", suffix="storage"),
+    scenario(
+        "random-faults", "FAULT_SEEDS=new new new new new", "PYTEST_ADDOPTS=-k 'install or seeds'", suffix="often"
+    ),
     scenario("hyperconverged", DEBIAN_12, suffix="debian-12"),
     scenario("own-kernel", DEBIAN_12, suffix="debian-12"),
     scenario("default", DEBIAN_13, suffix="debian-13"),

@@ -34,11 +34,15 @@ def send_single_packets(site: Site) -> None:
 
 @contextlib.contextmanager
 def drop(site: Site, port: str, received: str, sent: str) -> Iterator[None]:
-    """Drop the matching frames that a switch port receives and sends, and require that there were some."""
-    table = f"{site.lab.table}_fault"
+    """Drop the matching frames that a switch port receives and sends, and require that there were some.
+
+    An empty match leaves its direction alone.
+    """
+    table = f"fault_{port}"
     chains = (
         f'chain {hook}_frames {{ type filter hook {hook} device "{port}" priority 0; {match} counter drop; }};'
         for hook, match in (("ingress", received), ("egress", sent))
+        if match
     )
     run(["nft", "-f", "-"], stdin=f"table netdev {table} {{ {' '.join(chains)} }}\n")
     try:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import dataclasses
 import os
+import re
 import time
 from pathlib import Path
 
@@ -25,18 +26,23 @@ class Process:
     started: float = dataclasses.field(compare=False)
 
 
-def processes(site: Site, guest: Guest) -> list[Process]:
-    """List the VM's qemu processes on all nodes."""
-    found = []
+def list_processes(site: Site) -> dict[int, list[Process]]:
+    """List the qemu processes on all nodes, by VM ID."""
+    found: dict[int, list[Process]] = {}
     for node in site.lab.of(NODE):
         for pid in groups().pids(node):
             with contextlib.suppress(OSError):  # the process has ended
                 name, _, fields = Path(f"/proc/{pid}/stat").read_text().rpartition(")")
-                if "(qemu" in name and f"guest=one-{guest.number}," in Path(f"/proc/{pid}/cmdline").read_text():
+                if "(qemu" in name and (vm := re.search(r"guest=one-(\d+),", Path(f"/proc/{pid}/cmdline").read_text())):
                     since_boot = int(fields.split()[STARTTIME]) / os.sysconf("SC_CLK_TCK")
                     age = time.clock_gettime(time.CLOCK_BOOTTIME) - since_boot
-                    found.append(Process(node.name, pid, time.monotonic() - age))
+                    found.setdefault(int(vm[1]), []).append(Process(node.name, pid, time.monotonic() - age))
     return found
+
+
+def processes(site: Site, guest: Guest) -> list[Process]:
+    """List the VM's qemu processes on all nodes."""
+    return list_processes(site).get(guest.number, [])
 
 
 def running(site: Site, guest: Guest) -> Process:

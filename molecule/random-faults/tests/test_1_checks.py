@@ -1,0 +1,41 @@
+"""The checks fail on a cloud that breaks its promises."""
+
+from __future__ import annotations
+
+import pytest
+
+from tests.support.guests.cloud import Site
+from tests.support.random_faults.run import QUERY, Run
+from tests.support.zone.api import wait_for
+
+DROP_IN = "/run/systemd/system/opennebula.service.d/zz-lab.conf"
+# oned exits with 0 when it loses its database, so this unit of an earlier release leaves it down.
+OLD_UNIT = f"""
+printf '[Service]\\nRestart=on-failure\\n' | install -D --mode=644 /dev/stdin {DROP_IN}
+systemctl daemon-reload
+systemctl kill --kill-whom=main --signal=KILL mariadb
+"""
+
+
+@pytest.mark.usefixtures("backup_server")
+def test_checks_report_lost_writes_and_an_oned_that_stays_down(site: Site) -> None:
+    run = Run(site, "broken")
+    leader, owner = site.leader().name, run.owners[0]
+    follower = next(name for name in site.endpoints if name != leader)
+    try:
+        with run.checked(recovery_s=90):
+            lost = next(write.mark for write in run.history.api_writes[owner.name] if not write.error)
+            number = site.shell(leader, f"{QUERY} \"SELECT oid FROM document_pool WHERE name = '{lost}'\"")
+            site.call("one.document.delete", int(number))
+            record = run.history.guest_writes[owner.guest.number][0].record.number
+            owner.writer.run(f"dd if=/dev/zero of=/dev/vda bs=512 seek={record} count=1 conv=notrunc,fsync")
+            site.shell(follower, OLD_UNIT)
+            state = "systemctl show --value --property=SubState opennebula"
+            assert wait_for(lambda: site.shell(follower, state).strip(), "dead".__eq__, 120, 2) == "dead"
+    finally:
+        site.shell(follower, f"rm -f {DROP_IN}; systemctl daemon-reload; systemctl start opennebula", 300)
+    report = "\n".join(map(str, run.findings))
+    assert f"units: opennebula.service is down on {follower}" in report
+    assert "health: " in report
+    assert f"lost writes: the database of {leader} lacks 1 documents, such as {lost}" in report
+    assert f"lost writes: VM {owner.guest.number}: record {record} was acknowledged but is not on the disk" in report

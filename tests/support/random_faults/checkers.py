@@ -1,0 +1,136 @@
+"""Pure checks of a run. Each yields all its violations."""
+
+from __future__ import annotations
+
+import re
+from collections import Counter
+from collections.abc import Collection, Iterator, Sequence
+from typing import NamedTuple
+
+from tests.support.guests.client import Record, wrong
+from tests.support.random_faults.history import History, Snapshot
+
+# The operations that a fault may fail, by "Interrupted operations" in docs/vm-ha.md.
+MAY_FAIL = ("migrate", "snapshot", "backup")
+RUNNING, GONE = "RUNNING", "gone"
+
+
+class Finding(NamedTuple):
+    check: str
+    text: str
+    # The unit or the ID of the VM whose logs explain it.
+    subject: str | int = ""
+
+    def __str__(self) -> str:
+        return f"{self.check}: {self.text}"
+
+
+def check_units(before: Snapshot, after: Snapshot) -> Iterator[Finding]:
+    """Each unit runs on as many hosts as before the faults. Hosts are counted because the leader's services move."""
+    had = Counter(unit for host in before.hosts.values() for unit in host.units)
+    has = {name: {*host.units, *host.on_demand} for name, host in after.hosts.items()}
+    for unit in sorted(had - Counter(unit for units in has.values() for unit in units)):
+        hosts = [name for name, host in before.hosts.items() if unit in host.units and unit not in has[name]]
+        yield Finding("units", f"{unit} is down on {', '.join(hosts)}", unit)
+
+
+def check_libvirt(cloud: Snapshot) -> Iterator[Finding]:
+    nodes = {vm.id: vm.node for vm in cloud.vms if vm.state == RUNNING}
+    for name, host in cloud.hosts.items():
+        for vm in sorted({*host.domains, *nodes}):
+            expected, found = "running" if nodes.get(vm) == name else "absent", host.domains.get(vm, "absent")
+            if found != expected:
+                yield Finding("libvirt", f"VM {vm} is {found} on {name}, but {expected} according to OpenNebula", vm)
+
+
+def check_ceph(before: Snapshot, after: Snapshot) -> Iterator[Finding]:
+    """Running VMs have their disk and snapshots, and terminated ones have left nothing."""
+    known, earlier = ({vm.id for vm in one.vms} for one in (after, before))
+    for volume in after.volumes:
+        disk = re.fullmatch(r"one-\d+-(\d+)-\d+", volume)
+        if disk and int(disk[1]) not in known and (volume not in before.volumes or int(disk[1]) in earlier):
+            yield Finding("ceph", f"{volume} belongs to no VM", int(disk[1]))
+    for vm in (vm for vm in after.vms if vm.state == RUNNING):
+        own = [volume for volume in after.volumes if re.match(rf"one-\d+-{vm.id}-0", volume)]
+        listed, stored = sum("snapshot" in one for one in vm.saved), sum("@nebula_vm_" in one for one in own)
+        if not own:
+            yield Finding("ceph", f"VM {vm.id} has no disk", vm.id)
+        elif stored < listed:
+            yield Finding("ceph", f"VM {vm.id} lists {listed} snapshots, but has {stored}", vm.id)
+
+
+def check_filters(cloud: Snapshot) -> Iterator[Finding]:
+    for vm in (vm for vm in cloud.vms if vm.state == RUNNING):
+        nic = f"one-{vm.id}-0"
+        for rule in (f"jump {nic}", f"-j {nic}-i", f"-j {nic}-o", "-j opennebula"):
+            if rule not in cloud.hosts[vm.node].rules:
+                yield Finding("filters", f"{vm.node} lacks the rule `{rule}` for VM {vm.id}", vm.id)
+
+
+def check_owners(history: History, cloud: Snapshot) -> Iterator[Finding]:
+    """Each VM is as its owner last asked. A request that was not acknowledged may or may not have had its effect."""
+    vms, allowed = {vm.name: vm for vm in cloud.vms}, dict[str, set[str]]()
+    for one in history.operations:
+        binding = one.outcome == "acknowledged" and one.kind not in MAY_FAIL
+        if wanted := {"create": RUNNING, "terminate": GONE}.get(one.kind):
+            allowed[one.vm] = {wanted} if binding else {wanted, *allowed.get(one.vm, {GONE})}
+    for name, states in allowed.items():
+        if (state := vms[name].state if name in vms else GONE) not in states:
+            subject = vms[name].id if name in vms else name
+            yield Finding("owners", f"VM {name} is {state}, not {' or '.join(sorted(states))}", subject)
+    for one in history.operations:
+        subject = vms[one.vm].id if one.vm in vms else one.vm
+        if one.calm and not one.succeeded:
+            yield Finding("operations", f"{one.kind} of {one.vm} failed without a fault: {one.reason}", subject)
+        if one.vm in vms and (lost := set(one.made) - vms[one.vm].saved):
+            yield Finding("lost writes", f"VM {one.vm} has lost its {', '.join(sorted(lost))}", subject)
+
+
+def check_convergence(history: History, before: Snapshot, after: Snapshot) -> list[Finding]:
+    """Return the violations that may still end by themselves."""
+    return [
+        *(Finding("health", problem) for problem in after.problems),
+        *check_units(before, after),
+        *check_libvirt(after),
+        *check_ceph(before, after),
+        *check_filters(after),
+        *check_owners(history, after),
+    ]
+
+
+def check_progress(history: History, since: float) -> Iterator[Finding]:
+    """Every writer works again."""
+    for tenant, writes in history.api_writes.items():
+        if not any(write.sent > since and not write.error for write in writes):
+            yield Finding("progress", f"the API acknowledges no write of {tenant}")
+    for vm, answers in history.guest_writes.items():
+        if not any(answer.at > since for answer in answers):
+            yield Finding("progress", f"the guest of VM {vm} does not write", vm)
+
+
+def check_api_writes(history: History, host: str, documents: Collection[str]) -> Iterator[Finding]:
+    acknowledged = {write.mark for writes in history.api_writes.values() for write in writes if not write.error}
+    if lost := sorted(acknowledged.difference(documents)):
+        yield Finding("lost writes", f"the database of {host} lacks {len(lost)} documents, such as {lost[0]}")
+
+
+def check_guest_writes(history: History, vm: int, disk: Sequence[Record]) -> Iterator[Finding]:
+    for text in wrong(history.guest_writes[vm], disk):
+        yield Finding("ran twice" if "two instances" in text else "lost writes", f"VM {vm}: {text}", vm)
+
+
+def check_single_runs(history: History) -> Iterator[Finding]:
+    """A QEMU that is paused, frozen or fenced cannot write, and is no second run."""
+    twice = {
+        one.vm: hosts
+        for one in history.sightings
+        if len(hosts := [copy.host for copy in one.copies if copy.state == "running" and not copy.fenced]) > 1
+    }
+    for vm, hosts in twice.items():
+        yield Finding("ran twice", f"VM {vm} ran on {' and '.join(hosts)}", vm)
+
+
+def check_no_restarts(history: History) -> Iterator[Finding]:
+    for vm, answers in history.guest_writes.items():
+        if len({answer.record.boot for answer in answers}) > 1:
+            yield Finding("restarts", f"the guest of VM {vm} has restarted", vm)

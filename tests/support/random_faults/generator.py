@@ -1,0 +1,62 @@
+"""Turn a seed into a schedule of faults. This module is pure, so a seed replays its faults."""
+
+from __future__ import annotations
+
+import random
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import dataclass
+
+OUTAGES = ("power", "reboot", "freeze", "link")
+UNIT_FAULTS = ("kill-unit", "terminate-unit", "freeze-unit", "restart-unit")
+# A host has dozens of units, so their faults come twice as often.
+KINDS = (*OUTAGES, "loss", "reinstall", *UNIT_FAULTS * 2)
+# Seconds that a fault occupies its host, and from its start to that of the next.
+LENGTH_S, GAP_S = (10, 60), (0, 45)
+# The share of outages during which a second host goes down.
+DOUBLE = 0.25
+
+
+@dataclass(frozen=True)
+class Fault:
+    at: int
+    seconds: int
+    host: str
+    kind: str
+    # Selects the unit, package or kind of loss, because only the host knows the candidates.
+    pick: int
+
+    def choose(self, candidates: Iterable[str]) -> str:
+        """Select by rendezvous hashing, so that other candidates may come and go without changing the choice."""
+        return max(candidates, key=lambda name: random.Random(f"{self.pick} {name}").random())
+
+
+def deal(rng: random.Random, kinds: Sequence[str]) -> Iterator[str]:
+    """Yield the kinds in one random order after another, so that even a short run has all of them."""
+    while True:
+        yield from rng.sample(kinds, len(kinds))
+
+
+def generate(seed: int, hosts: Sequence[str], seconds: int) -> list[Fault]:
+    """Return the faults of a run. They overlap on different hosts, and leave one host up."""
+    rng, faults, at = random.Random(seed), list[Fault](), 0
+
+    def add(kind: str) -> None:
+        nonlocal at
+        while True:
+            current = [fault for fault in faults if fault.at + fault.seconds > at]
+            free = [host for host in hosts if all(fault.host != host for fault in current)]
+            if free and sum(one in OUTAGES for one in (kind, *(fault.kind for fault in current))) < len(hosts):
+                break
+            at += 1
+        if at + LENGTH_S[0] <= seconds:
+            length = min(rng.randint(*LENGTH_S), seconds - at)
+            faults.append(Fault(at, length, rng.choice(free), kind, rng.getrandbits(32)))
+
+    kinds = deal(rng, KINDS)
+    while at < seconds:
+        add(kind := next(kinds))
+        if kind in OUTAGES and rng.random() < DOUBLE:
+            at += rng.randrange(LENGTH_S[0])
+            add(rng.choice(OUTAGES))
+        at += rng.randint(*GAP_S)
+    return faults

@@ -1,0 +1,105 @@
+"""Inject a schedule's faults. The nemesis ends what it has begun, and repairs nothing else."""
+
+from __future__ import annotations
+
+import contextlib
+import re
+import time
+from collections.abc import Collection, Sequence
+
+from lab.hosts import machines, network
+from lab.hosts.cgroups import groups
+from lab.hosts.plan import Host
+from tests.support.gray.faults import drop
+from tests.support.guests import trial
+from tests.support.guests.cloud import Site
+from tests.support.random_faults.generator import UNIT_FAULTS, Fault
+from tests.support.random_faults.history import History, Injection
+from tests.support.random_faults.observe import ERRORS, list_packages, run_inside
+from tests.support.units import list_units
+from tests.support.zone.api import wait_for
+
+SIGNAL = "systemctl kill --kill-whom=main --signal="
+COMMANDS = {
+    "kill-unit": f"{SIGNAL}KILL",
+    "terminate-unit": f"{SIGNAL}TERM",
+    "freeze-unit": "systemctl kill --signal=STOP",
+    "restart-unit": "systemctl restart --no-block",
+}
+LOSSES = [f"{share} % {way}" for share in (20, 50, 100) for way in ("sent", "received")]
+# A shutdown waits five minutes for a guest that ignores the power button.
+REBOOT_S, REINSTALL_S = 480, 2400
+
+
+def reinstall(site: Site, host: str, packages: Collection[str]) -> None:
+    """Reinstall packages, which runs the scripts of an upgrade."""
+    command = "DEBIAN_FRONTEND=noninteractive apt-get install --reinstall --yes --option=DPkg::Lock::Timeout=120"
+    output = site.shell(host, f"{command} {' '.join(packages)} </dev/null", REINSTALL_S)
+    skipped = set(packages).difference(re.findall(r"^Setting up ([^ :]+)", output, re.MULTILINE))
+    assert not skipped, f"apt has not reinstalled {sorted(skipped)}"
+
+
+def list_service_packages(site: Site, host: str) -> set[str]:
+    """Return Debian's packages that have a systemd service. The others' scripts restart nothing."""
+    owners = site.shell(host, "dpkg-query --search '*/systemd/system/*.service'")
+    return set(re.findall(r"^([^ :]+)", owners, re.MULTILINE)) & list_packages(site, host).keys()
+
+
+def read_boot(site: Site, host: Host) -> str:
+    with contextlib.suppress(*ERRORS):
+        return site.shell(host.name, "cat /proc/sys/kernel/random/boot_id", 20)
+    return ""
+
+
+def inject(site: Site, fault: Fault, record: Injection, undo: contextlib.ExitStack) -> None:
+    host = site.lab.host(fault.host)
+    if fault.kind in UNIT_FAULTS:
+        record.target = unit = fault.choose(list_units(site, host.name))
+        run_inside(host, f"{COMMANDS[fault.kind]} {unit}")
+        if fault.kind == "freeze-unit":  # a watchdog may have ended the unit meanwhile
+            undo.callback(run_inside, host, f"systemctl kill --signal=CONT {unit} || true")
+    elif fault.kind == "reinstall":
+        record.target = fault.choose(list_service_packages(site, host.name))
+        reinstall(site, host.name, [record.target])
+    elif fault.kind == "loss":
+        record.target = fault.choose(LOSSES)
+        match = f"numgen random mod 100 <= {int(record.target.split()[0]) - 1}"
+        undo.enter_context(drop(site, host.link, *((match, "") if "sent" in record.target else ("", match))))
+    elif fault.kind == "link":
+        network.switch(host, "down")
+        undo.callback(network.switch, host, "up")
+    elif fault.kind == "freeze":
+        undo.callback(groups().freeze, host, thaw=True)
+        groups().freeze(host)
+    elif fault.kind == "power":
+        undo.callback(machines.power_on, site.lab, host)
+        trial.off(host)
+    else:
+        record.target = read_boot(site, host).strip()
+        run_inside(host, "systemctl reboot --no-block")
+
+
+def carry_out(site: Site, schedule: Sequence[Fault], history: History) -> None:
+    """Inject each host's faults in a thread of its own, and return when the last has ended."""
+    began = time.monotonic()
+
+    def disturb(host: Host) -> None:
+        for fault in (fault for fault in schedule if fault.host == host.name):
+            time.sleep(max(0.0, began + fault.at - time.monotonic()))
+            history.faults.append(record := Injection(time.monotonic(), host.name, fault.kind))
+            try:
+                with contextlib.ExitStack() as undo:
+                    inject(site, fault, record, undo)
+                    if fault.kind in ("power", "freeze", "link", "loss", "freeze-unit"):
+                        time.sleep(fault.seconds)
+            except ERRORS as error:
+                record.error = f"{type(error).__name__}: {error}"
+            record.ended = time.monotonic()
+            print(f"{record.at - began:4.0f} s: {host.name} {fault.kind} {record.target} {record.error}", flush=True)
+        # Only the last reboot is awaited, because later faults may hit a host that is still shutting down.
+        left = {"", *(one.target for one in history.faults if (one.host, one.kind) == (host.name, "reboot"))}
+        if len(left) > 1:
+            wait_for(lambda: read_boot(site, host).strip(), lambda boot: boot not in left, REBOOT_S, 3)
+            record.ended = time.monotonic()
+
+    machines.each(disturb, site.lab.hosts)

@@ -1,0 +1,125 @@
+"""Read the state of the cloud and its hosts, without changing it."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import re
+import subprocess
+import time
+import xml.etree.ElementTree as ET
+from collections.abc import Collection
+from pathlib import Path
+
+from lab.hosts.cgroups import groups
+from lab.hosts.plan import Host, LabError
+from plugins.module_utils._ceph.backoff import RECORDS
+from plugins.module_utils._gray.published import RELIEF
+from plugins.module_utils._network.vm_filter import TABLE
+from plugins.module_utils._placement.lcm_states import STATES
+from tests.support.faults.watch import inside
+from tests.support.gray.cloud import list_faults
+from tests.support.guests import qemu
+from tests.support.guests.cloud import ALL, ALL_OWNERS, Guest, Site
+from tests.support.random_faults.history import Copy, HostState, Sighting, Snapshot, Vm
+from tests.support.status import read_status
+from tests.support.units import list_units
+
+# What a request to a failed host or service raises.
+ERRORS = (AssertionError, LabError, OSError, subprocess.SubprocessError)
+VM_STATES = {1: "PENDING", 2: "HOLD", 4: "STOPPED", 5: "SUSPENDED", 8: "POWEROFF", 9: "UNDEPLOYED"}
+HOST_STATE = f"""
+virsh --readonly --connect qemu:///system list; echo ===
+nft list table bridge {TABLE} || true; iptables -S; echo ===
+test ! -e {RELIEF} || cat {RELIEF}; echo ===
+systemctl list-sockets --state=listening; echo ===
+for record in {RECORDS}/*; do
+    test ! -e $record || systemctl show --value --property=SubState ceph-osd@${{record##*/}}
+done
+"""
+
+
+def run_inside(host: Host, script: str, timeout: float = 30) -> str:
+    """Run a script as root on a host whose network or sshd may be down."""
+    command, path = inside(host, "timeout", str(timeout), "sh", "-ec", script), {"PATH": "/usr/sbin:/usr/bin"}
+    done = subprocess.run(command, input="", env=path, capture_output=True, text=True, timeout=timeout + 5, check=False)
+    assert done.returncode == 0, f"{host.name}: `{script}` exited with {done.returncode}: {done.stderr.strip()}"
+    return done.stdout
+
+
+def list_vms(site: Site) -> list[Vm]:
+    """Return the VMs that the site's user can see, oldest first."""
+
+    def parse(item: ET.Element) -> Vm:
+        guest = Guest.read(item)
+        state, lcm_state = guest.state
+        saved = {f"snapshot {one.text}" for one in item.iterfind("TEMPLATE/SNAPSHOT/SNAPSHOT_ID")}
+        saved |= {f"backup {one.text}" for one in item.iterfind("BACKUPS/BACKUP_IDS/ID")}
+        name = STATES[lcm_state].name if lcm_state else VM_STATES.get(state, f"in state {state}")
+        return Vm(guest.number, guest.name, name, guest.node, frozenset(saved))
+
+    pool = ET.fromstring(site.call("one.vmpool.infoextended", ALL_OWNERS, ALL, ALL, ALL))
+    return sorted(map(parse, pool), key=lambda vm: vm.id)
+
+
+def read_host(site: Site, name: str) -> HostState:
+    domains, rules, relief, sockets, osds = site.shell(name, HOST_STATE).split("===\n")
+    states = {int(vm): state for vm, state in re.findall(r" one-(\d+) +(\S+)", domains)}
+    backs_off = bool(json.loads(relief or "{}").get("done")) or "start-pre" in osds
+    return HostState(list_units(site, name), states, rules, backs_off, re.findall(r"\S+\.service", sockets))
+
+
+def take_snapshot(site: Site) -> Snapshot:
+    first = site.lab.hosts[0].name
+    status = read_status(site.lab, first)
+    problems = [f"{one['code']}: {one['sentence']}" for one in list_faults(status)]
+    assert status["healthy"] or problems, status
+    hosts, vms = {host.name: read_host(site, host.name) for host in site.lab.hosts}, list_vms(site)
+    listing = json.loads(site.shell(first, "timeout 30 rbd ls --long --format=json one"))
+    volumes = [f"{one['image']}@{one['snapshot']}" if "snapshot" in one else one["image"] for one in listing]
+    return Snapshot(problems, hosts, vms, volumes)
+
+
+def list_packages(site: Site, host: str) -> dict[str, str]:
+    """Return the packages that a host has from Debian, each with its source package."""
+    script = "apt list '?installed ?origin(^Debian$)' | sed -n 's,/.*,,p' | xargs dpkg-query --show"
+    listing = site.shell(host, f"{script} --showformat='${{Package}} ${{source:Package}}\\n'")
+    return dict(map(str.split, listing.splitlines()))
+
+
+def read_qemu_state(site: Site, vm: int, process: qemu.Process) -> str:
+    """The VM guard freezes QEMU with SIGSTOP, which libvirt does not notice."""
+    host = site.lab.host(process.node)
+    with contextlib.suppress(*ERRORS):
+        if groups().frozen(host) or Path(f"/proc/{process.pid}/stat").read_text().rpartition(") ")[2][0] == "T":
+            return "frozen"
+        return run_inside(host, f"virsh --readonly --connect qemu:///system domstate one-{vm}", 5).strip()
+    return "unknown"
+
+
+def list_fenced(site: Site, hosts: Collection[str]) -> Collection[str]:
+    """Return the hosts that cannot write to Ceph: those in its blocklist, or all if none of them reaches it."""
+    for name in hosts:
+        with contextlib.suppress(*ERRORS):
+            blocklist = run_inside(site.lab.host(name), "ceph osd blocklist ls", 5)
+            return [one for one in hosts if f"{site.lab.host(one).address}:0/0 " in blocklist]
+    return hosts
+
+
+def find_copies(site: Site) -> list[Sighting]:
+    """Describe each VM that has several QEMUs.
+
+    A state counts only if a second reading confirms it, or a live migration's source and target could both seem to run.
+    """
+    found = []
+    for vm, processes in qemu.list_processes(site).items():
+        if len(processes) > 1:
+            at, fenced = time.monotonic(), list[str]()
+            states = [read_qemu_state(site, vm, one) for one in processes]
+            if states.count("running") > 1:
+                fenced += list_fenced(site, [one.node for one in processes])
+                again = [read_qemu_state(site, vm, one) for one in processes]
+                states = [old if old == new else f"{old}, then {new}" for old, new in zip(states, again, strict=True)]
+            copies = [Copy(one.node, state, one.node in fenced) for one, state in zip(processes, states, strict=True)]
+            found.append(Sighting(at, vm, copies))
+    return found
