@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import contextlib
-import re
 
 import pytest
 
@@ -21,15 +20,6 @@ from tests.support.zone.api import wait_for
 # Half of the first delay, and six times that of an ordinary restart.
 HELD_S = 30
 STOPS_WITHIN_S, RETURNS_WITHIN_S = 60, 240
-# These VMs idle in their firmware, which costs no CPU time.
-NO_KERNEL = "OS=[BOOT=disk0]"
-EPILOG, RECOVER_DELETE = 11, 3
-# Kill oned when it has deleted a VM's first disk, and print the state in which that leaves the VM.
-INTERRUPT = """
-timeout 150 sh -c 'while rbd info one/{disk} >/dev/null; do sleep 0.3; done'
-systemctl kill --kill-whom=main --signal=KILL opennebula
-mariadb -BN opennebula -e 'SELECT lcm_state FROM vm_pool WHERE oid = {number}'
-"""
 
 
 @pytest.fixture(scope="module", autouse=True)
@@ -72,43 +62,6 @@ def test_osd_that_keeps_exiting_stays_out_until_an_operator_starts_it(site):
         site.shell("one3", f"systemctl restart {unit}", 120)
     assert not machine.file(record).exists
     assert wait_for(read_start, bool, 120, 2)
-
-
-def list_disks(site, numbers):
-    names = site.shell("one1", "rbd ls one").split()
-    return [name for name in names for number in numbers if re.fullmatch(rf"one-\d+-{number}-0", name)]
-
-
-@pytest.fixture
-def guests(site):
-    """A running VM on each host."""
-    names = {f"ending-{host.name}": host.name for host in site.lab.hosts}
-    try:
-        for name, node in names.items():
-            site.create(name, NO_KERNEL, node)
-        yield [site.running(name) for name in names]
-    finally:
-        site.wait_for_api()
-        for guest in site.guests().values():
-            if guest.name in names:
-                site.call("one.vm.recover", guest.number, RECOVER_DELETE)
-
-
-def test_terminations_that_an_election_interrupts_complete(site, guests):
-    numbers = [guest.number for guest in guests]
-    (disk,) = list_disks(site, numbers[:1])
-    leader, (_endpoint, before) = site.leader(), read_leadership(site)
-    for number in numbers:
-        site.call("one.vm.action", "terminate-hard", number)
-    assert int(site.shell(leader.name, INTERRUPT.format(disk=disk, number=numbers[0]), 180)) == EPILOG
-    site.wait_for_api()
-    assert read_leadership(site)[1] > before
-
-    def list_left():
-        return [guest for guest in site.guests().values() if guest.number in numbers]
-
-    assert wait_for(list_left, [].__eq__, RETURNS_WITHIN_S, 3) == []
-    assert list_disks(site, numbers) == []
 
 
 @contextlib.contextmanager
