@@ -9,6 +9,7 @@ import sys
 import time
 from collections.abc import Iterator
 
+from ...module_utils._backup.location import SFTP
 from ..lib.attributes import PAUSE_ATTRIBUTE
 from ..lib.cloud.model import DONE
 from ..lib.cloud.system import CloudError, UnresponsiveError
@@ -34,10 +35,15 @@ def check(config: Config) -> Iterator[str]:
     try:
         repository_id = open_repository(config, create=False)[1]
     except CloudError as error:
-        is_new = state.location != config.location_digest
-        if is_new and str(error).endswith(advice := advise_key(config)):
+        is_new, advice = state.location != config.location_digest, advise_key(config)
+        if is_new and str(error).endswith(advice):
             # The role looks for the first words.
             raise UnresponsiveError(f"One step remains for backups to {config.location.host}: {advice}") from None
+        if is_new and isinstance(error, UnresponsiveError) and config.location.kind == SFTP:
+            # Operators often prepare the server afterwards, and need the key for that.
+            raise UnresponsiveError(
+                f"{str(error).rstrip('.')}. If the server lacks the cloud's key, {advice}"
+            ) from None
         if isinstance(error, UnresponsiveError) or not is_new:
             raise
         repository_id = open_repository(config, create=True)[1]

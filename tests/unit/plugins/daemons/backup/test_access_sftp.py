@@ -73,6 +73,24 @@ def test_unreachable_sftp_server_is_contacted_once_and_reported_once(server, tmp
     assert (tmp_path / "calls").read_text() == "ssh\n"
 
 
+@pytest.mark.parametrize(
+    ("repository", "has_backups", "shown"),
+    [(CONFIG.repository, False, True), (CONFIG.repository, True, False), ("s3:http://127.0.0.1:{}/one", False, False)],
+    ids=["new", "in use", "S3"],
+)
+def test_refused_connection_shows_the_key_only_for_a_new_sftp_repository(
+    server, monkeypatch, repository, has_backups, shown
+):
+    server.stop()
+    config = replace(CONFIG, repository=repository.format(free_port()))
+    state = SimpleNamespace(location=config.location_digest if has_backups else "")
+    monkeypatch.setattr(commands, "Zone", lambda _config: SimpleNamespace(attributes=dict))
+    monkeypatch.setattr(commands.State, "parse", lambda _text: state)
+    with pytest.raises(CloudError, match="Connection refused") as caught:
+        list(commands.check(config))
+    assert str(caught.value).endswith("~backup/.ssh/authorized_keys there: the-public-key") == shown
+
+
 def test_restic_error_is_reported_unchanged_if_the_sftp_login_works(server, tmp_path):
     server.authorize((tmp_path / "key.pub").read_text())
     assert fail_to_open() == f"Cannot open {CONFIG.repository}: {RESTIC_ERROR}"
