@@ -23,7 +23,7 @@ SETTINGS, WATCHING, INJECTED, ISOLATED = (
 )
 
 
-def _execute(step: str, target: str, skipped: list[str]) -> float | None:
+def _execute(step: str, target: str, passed: list[str], skipped: list[str]) -> float | None:
     """Run a step, and return the time that it has measured."""
     settings = json.loads(SETTINGS.read_text(encoding="utf-8"))
     config = ZoneConfig(settings["name"], settings["frontends"])
@@ -40,7 +40,8 @@ def _execute(step: str, target: str, skipped: list[str]) -> float | None:
             WATCHING.unlink(missing_ok=True)
             INJECTED.unlink(missing_ok=True)
     if step == "tenant":
-        return features.check_all(config, outage.Api(**settings["api"]), features.Options(**settings[step]), skipped)
+        options = features.Options(**settings[step])
+        return features.check_all(config, outage.Api(**settings["api"]), options, passed, skipped)
     if step == "failover":
         try:
             return node.await_failover(config, target, settings["timeout"])
@@ -68,5 +69,6 @@ def main(arguments: list[str]) -> int:
     parser.add_argument("step", choices=["watch", "reserve", "place", "failover", "return", "tenant", "clean"])
     parser.add_argument("node", nargs="?", default="")
     options = parser.parse_args(arguments)
+    passed: list[str] = []
     skipped: list[str] = []
-    return report_step(partial(_execute, options.step, options.node, skipped), skipped)
+    return report_step(partial(_execute, options.step, options.node, passed, skipped), passed, skipped)

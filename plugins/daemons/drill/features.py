@@ -189,8 +189,8 @@ class Checks:
         guards.check(name, self._tenant, self._vm)
 
 
-def check_all(config: ZoneConfig, api: Api, options: Options, skipped: list[str]) -> float:
-    """Run all checks, add those that do not apply to `skipped`, and return the duration. Raise all failures at once."""
+def check_all(config: ZoneConfig, api: Api, options: Options, passed: list[str], skipped: list[str]) -> float:
+    """Run all checks, add their names to `passed` or `skipped`, and return the duration. Raise all failures at once."""
     began, checks, failures = time.monotonic(), Checks(config, api, options), []
     # The last two can leave the VM stopped.
     steps: dict[str, Callable[[], None]] = {
@@ -208,6 +208,8 @@ def check_all(config: ZoneConfig, api: Api, options: Options, skipped: list[str]
             skipped.append(f"{name} ({reason})")
         except (CloudError, CallError) as error:
             failures.append(end_sentence(f"Check {name}: {error}"))
+        else:
+            passed.append(name)
     if failures:
         raise CloudError(" ".join(failures).removesuffix("."))
     return time.monotonic() - began

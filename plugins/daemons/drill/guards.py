@@ -47,7 +47,7 @@ def check(name: str, tenant: Tenant, vm: int) -> None:
     """Raise CloudError unless a guard refuses its request."""
     message, request = GUARDS[name]
     try:
-        request(tenant if name == "api_gate" else tenant.behind_gate(), vm)
+        request(tenant if name == "api_gate" else tenant.bypassing_gate(), vm)
     except UnknownMethodError as error:
         raise NotApplicableError(str(error)) from None
     except CloudError as error:

@@ -56,7 +56,7 @@ class Tenant:
         """Call a method as the user."""
         return self._api.call(f"{self.name}:{self.password}", method, *arguments, timeout=TIMEOUT_S)
 
-    def behind_gate(self) -> Tenant:
+    def bypassing_gate(self) -> Tenant:
         """Return the same user at oned's own port, where the API gate does not refuse a request before a guard can."""
         user, url = copy.copy(self), urlsplit(self.zone.endpoint)
         user._api = _Oned(url.hostname or "", url.port or 0, "", "")

@@ -6,7 +6,7 @@ argument_specs:
       - Runs on all hosts of the cloud, after a confirmation. Fails if something does not recover.
     options:
       drill_confirm:
-        description: Skip the question for confirmation.
+        description: Skip the confirmation prompt. C(restore) and C(tenant) alone need none.
         type: bool
         default: false
       drill_steps:

@@ -3,10 +3,11 @@
   ansible.builtin.pause:
     prompt: >-
       The drill will do this, one step at a time: {{ __drill_planned | map('extract', __drill_titles) | join('; ') }}.
-      {{ 'Users will notice short outages, and alerts will be sent.' if __drill_planned | reject('in', __drill_vm_commands) | list
-      else 'This causes no outage.' }} Type yes to continue
+      Users will notice short outages, and alerts will be sent. Type yes to continue
   register: __drill_answer
-  when: not drill_confirm | bool
+  when:
+    - not drill_confirm | bool
+    - __drill_planned | reject('in', __drill_vm_commands) | list | length > 0
   run_once: true
 
 - name: Cancel an unconfirmed drill

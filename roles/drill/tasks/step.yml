@@ -30,6 +30,7 @@
   vars:
     health_attempts: "{{ health_looks }}"  # so that -e works with either name
     health_looks: "{{ drill_health_attempts if __drill_step != 'alert' else 3 }}"
+    __health_quiet: true
 
 - name: Mark the step as passed
   ansible.builtin.set_fact:

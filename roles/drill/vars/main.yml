@@ -32,6 +32,20 @@ __drill_measures:
   restore: until the restored VM ran
   alert: until the delivery
   tenant: for all checks
+# The checks of the step tenant.
+__drill_checks:
+  dhcp: The guest gets its address by DHCP
+  security_group: A security group admits only its port, also after a change
+  console: The web interface shows the guest's screen
+  api_gate: A user cannot query the database
+  restricted_attributes: A user cannot set a VM's priority
+  datastore_guard: An image's path cannot contain a backslash
+  disk_guard: A disk with an invalid attribute is refused
+  domain_guard: An invalid value does not reach libvirt
+  shell_guard: An invalid command for a guest is refused
+  snapshot: A snapshot's revert undoes a later write
+  backup: A restore in place undoes a later write
+# The steps that affect only test VMs.
 __drill_vm_commands:
   restore: [/usr/bin/python3, -B, "{{ __drill_program }}/restore.py"]
   tenant: "{{ __drill_command + ['tenant'] }}"

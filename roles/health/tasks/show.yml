@@ -2,6 +2,7 @@
 - name: Show the health report
   ansible.builtin.debug:
     msg: "{{ __health_lines[health_format] }}"
+  when: not (__health_quiet | default(false) and __health_result.healthy)  # set by a caller that has shown a report before
   run_once: true
   vars:
     # Preflight has read these facts before the run's changes.

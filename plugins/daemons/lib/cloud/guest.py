@@ -129,12 +129,13 @@ def _is_drill(zone: Zone, vm: int) -> bool:
     return bool(zone.record(vm).findtext(f"USER_TEMPLATE/{ATTRIBUTE}"))
 
 
-def report_step(step: Callable[[], float | None], skipped: Sequence[str] = ()) -> int:
-    """Run a step of the drill, print its error or its time and skipped checks as JSON, and return the exit status."""
+def report_step(step: Callable[[], float | None], passed: Sequence[str] = (), skipped: Sequence[str] = ()) -> int:
+    """Run a step of the drill, print its checks and its error or time as JSON, and return the exit status."""
+    checks = {"passed_checks": passed, "skipped_checks": skipped}  # the step fills the lists
     try:
         seconds = step()
     except (CloudError, CallError, CredentialsError) as error:
-        print(json.dumps({"error": end_sentence(str(error))}))
+        print(json.dumps({"error": end_sentence(str(error)), **checks}))
         return 1
-    print(json.dumps({"error": "", "seconds": seconds and round(seconds, 1), "skipped_checks": skipped}))
+    print(json.dumps({"error": "", "seconds": seconds and round(seconds, 1), **checks}))
     return 0

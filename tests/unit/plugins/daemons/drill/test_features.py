@@ -2,6 +2,7 @@
 
 import base64
 import functools
+import json
 import re
 import subprocess
 import xml.etree.ElementTree as ET
@@ -9,11 +10,13 @@ import xmlrpc.client
 from types import SimpleNamespace
 
 import pytest
+import yaml
 from ansible_collections.nebula.ha.plugins.daemons.api_gate import calls, rules, templates
 from ansible_collections.nebula.ha.plugins.daemons.datastore_guard import policy
 from ansible_collections.nebula.ha.plugins.daemons.drill import features, guards, outage, tenant
 from ansible_collections.nebula.ha.plugins.daemons.lib.cloud import zone
 from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.config import ZoneConfig
+from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.guest import report_step
 from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import CloudError
 from ansible_collections.nebula.ha.plugins.module_utils._allow_list.checker import AllowList
 from ansible_collections.nebula.ha.plugins.module_utils._allow_list.table import METHODS
@@ -169,13 +172,29 @@ def cloud(monkeypatch):
 
 def list_skipped(off=(), backups=True):
     skipped = []
-    features.check_all(None, outage.Api("", 0, "", ""), features.Options(0, backups, off), skipped)
+    features.check_all(None, outage.Api("", 0, "", ""), features.Options(0, backups, off), [], skipped)
     return [one.split()[0] for one in skipped]
 
 
 def test_working_cloud_passes_all_checks(cloud):
     assert list_skipped() == []
     assert "keep_empty_bridge=false" in next(call[1] for call in cloud.writes if call[0] == "one.vn.allocate")
+
+
+def test_report_has_a_description_of_every_check(cloud):
+    passed = []
+    features.check_all(None, outage.Api("", 0, "", ""), features.Options(0, True, ()), passed, [])
+    assert passed == list(yaml.safe_load((ROOT / "roles/drill/vars/main.yml").read_text())["__drill_checks"])
+
+
+def test_failed_step_reports_which_checks_passed_and_which_were_skipped(cloud, capsys):
+    cloud.broken = {"dhcp"}
+    passed, skipped, options = [], [], features.Options(0, False, ())
+    step = functools.partial(features.check_all, None, outage.Api("", 0, "", ""), options, passed, skipped)
+    assert report_step(step, passed, skipped) == 1
+    result = json.loads(capsys.readouterr().out)
+    assert result["passed_checks"] == ["security_group", "console", *guards.GUARDS, "snapshot"]
+    assert [check.split()[0] for check in result["skipped_checks"]] == ["backup"]
 
 
 @pytest.mark.parametrize(
