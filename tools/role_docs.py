@@ -56,6 +56,8 @@ LISTENS = {
     ports.YIELDING: "all addresses; `one_address` on a load balancer",
     ports.OUTSIDE: "outside this cloud",
 }
+# How the default of a variable begins that means the same as a cloud-wide variable or group.
+CLOUD_WIDE = "the cloud's "
 FORMER_NAMES = """\
 A former name works wherever the current one does, and preflight lists those that the inventory uses. If both names are
 set, preflight requires the same value. When you rename one, also rename it in your own expressions, and for a group in
@@ -96,11 +98,19 @@ def series_packages(option: dict[str, Any], role: str) -> str:
 
 
 def table(role: Path) -> str:
-    rows = [
-        f"| `{name}` | {default(option)} | {sentence(option['description'])}{series_packages(option, role.name)} |"
-        for name, option in role_defaults.load_variables(role).items()
-    ]
-    return "\n".join(["| Variable | Default | Meaning |", "|---|---|---|", *rows]) if rows else "None."
+    """Render a role's variables. One that only passes on a cloud-wide setting is described there, not again."""
+    rows, inherited, parts = [], [], []
+    for name, option in role_defaults.load_variables(role).items():
+        value, meaning = default(option), sentence(option["description"]) + series_packages(option, role.name)
+        if value.startswith(CLOUD_WIDE):
+            inherited.append(f"`{name}` ({value.removeprefix(CLOUD_WIDE)})")
+        else:
+            rows.append(f"| `{name}` | {value} | {meaning} |")
+    if rows:
+        parts.append("\n".join(["| Variable | Default | Meaning |", "|---|---|---|", *rows]))
+    if inherited:
+        parts.append("[Cloud-wide settings](../one/README.md#variables) provide the defaults of\n" + ",\n".join(inherited) + ".")
+    return "\n\n".join(parts) or "None."
 
 
 def port_number(port: ports.Port) -> str:

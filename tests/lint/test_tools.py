@@ -263,6 +263,16 @@ def test_readme_variable_table_is_rendered_from_the_argument_spec(role: Path) ->
     assert rows == ['| `x_a` | `""` | Use `a\\|b`. |', "| `x_b` | - | B |"]
 
 
+def test_variable_that_only_passes_on_a_cloud_wide_one_gets_no_row(role: Path) -> None:
+    (role / "defaults").mkdir(exist_ok=True)
+    (role / "defaults" / "main.yml").write_text('x_port: "{{ one_port }}"')
+    (role / "meta" / "argument_specs.yml").write_text(
+        "argument_specs: {main: {options: {x_port: {description: A port. Defaults to the cloud's C(one_port).}}}}"
+    )
+    assert role_docs.table(role).endswith("defaults of\n`x_port` (`one_port`).")
+    assert "|" not in role_docs.table(role)
+
+
 @pytest.mark.parametrize(
     ("readme", "kept"),
     [("# x\n", "# x\n"), ("# x\n\n## Variables\n\nold\n\n## Example\n\ntext\n", "\n## Example\n\ntext\n")],

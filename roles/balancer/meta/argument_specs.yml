@@ -18,10 +18,11 @@ argument_specs:
           - iproute2
           - python3-cryptography
       balancer_address:
-        description: Address at which other hosts reach this host. Defaults to C(one_address).
+        description: Address at which other hosts reach this host. Defaults to the cloud's C(one_address).
         type: str
       balancer_virtual_ip:
-        description: The virtual IP. If empty, users connect to a single load balancer's own address. Defaults to C(one_virtual_ip).
+        description: >-
+          The virtual IP. If empty, users connect to a single load balancer's own address. Defaults to the cloud's C(one_virtual_ip).
         type: str
       balancer_floating_address:
         description: Former name of O(balancer_virtual_ip).
@@ -30,44 +31,45 @@ argument_specs:
         description: The address that users connect to. Defaults to O(balancer_virtual_ip), or else O(balancer_address).
         type: str
       balancer_name:
-        description: DNS name that users connect to, for the certificate. Defaults to C(one_service_name).
+        description: DNS name that users connect to, for the certificate. Defaults to the cloud's C(one_service_name).
         type: str
       balancer_web_port:
-        description: Port of the web interface, with TLS. Defaults to C(one_web_port).
+        description: Port of the web interface, with TLS. Defaults to the cloud's C(one_web_port).
         type: int
       balancer_redirect_port:
         description: HTTP port that redirects to HTTPS.
         type: int
         default: 80
       balancer_api_port:
-        description: TLS port of the API, routed to the leader. Defaults to C(one_api_port).
+        description: TLS port of the API, routed to the leader. Defaults to the cloud's C(one_api_port).
         type: int
       balancer_api_read_port:
-        description: TLS port for read-only API calls, routed to any front-end that can serve reads. Defaults to C(one_api_read_port).
+        description: >-
+          TLS port for read-only API calls, routed to any front-end that can serve reads. Defaults to the cloud's C(one_api_read_port).
         type: int
       balancer_flow_port:
-        description: Port of OneFlow, with TLS. Defaults to C(one_flow_port).
+        description: Port of OneFlow, with TLS. Defaults to the cloud's C(one_flow_port).
         type: int
       balancer_gate_port:
-        description: Port of OneGate, which VMs call without TLS. Defaults to C(one_gate_port).
+        description: Port of OneGate, which VMs call without TLS. Defaults to the cloud's C(one_gate_port).
         type: int
       balancer_stats_port:
         description: Loopback port for HAProxy's statistics and keepalived's health check.
         type: int
         default: 8404
       balancer_web_servers:
-        description: Hosts that run the web interface. Defaults to the group C(one_web_hosts).
+        description: Hosts that run the web interface. Defaults to the cloud's group C(one_web_hosts).
         type: list
         elements: str
       balancer_web_server_port:
-        description: Port of the web interface on the web hosts. Defaults to C(one_sunstone_port).
+        description: Port of the web interface on the web hosts. Defaults to the cloud's C(one_sunstone_port).
         type: int
       balancer_console_server_port:
         description: Port of Sunstone's console proxy on the web hosts. FireEdge serves consoles on its main port.
         type: int
         default: 29876
       balancer_api_servers:
-        description: Hosts that run oned. Defaults to the group C(frontends).
+        description: Hosts that run oned. Defaults to the cloud's group C(frontends).
         type: list
         elements: str
       balancer_status_servers:
@@ -88,7 +90,8 @@ argument_specs:
         default: 5030
       balancer_check_port:
         description: >-
-          Port of the health agents, which report whether each oned is up and whether it is the leader. Defaults to C(one_health_port).
+          Port of the health agents, which report whether each oned is up and whether it is the leader. Defaults to the cloud's
+          C(one_health_port).
         type: int
       balancer_check_interval_ms:
         description: Health check interval in milliseconds. After two failed checks, a front-end gets no more calls.
@@ -110,7 +113,8 @@ argument_specs:
           Raft. Defaults to a quarter of C(one_rpc_connections).
         type: int
       balancer_leader_wait_s:
-        description: Seconds that a call which has not reached any server waits for a new leader. Defaults to C(one_leader_wait_s).
+        description: >-
+          Seconds that a call which has not reached any server waits for a new leader. Defaults to the cloud's C(one_leader_wait_s).
         type: int
       balancer_patience_s:
         description: Former name of O(balancer_leader_wait_s).
@@ -134,10 +138,10 @@ argument_specs:
       balancer_certificate:
         description: >-
           PEM file on the controller with the certificate and chain. If empty, the cloud's CA issues a certificate. Defaults to
-          C(one_certificate).
+          the cloud's C(one_certificate).
         type: str
       balancer_certificate_key:
-        description: PEM file on the controller with the certificate's private key. Defaults to C(one_certificate_key).
+        description: PEM file on the controller with the certificate's private key. Defaults to the cloud's C(one_certificate_key).
         type: str
       balancer_certificate_names:
         description: Additional DNS names or IP addresses for a generated certificate.

@@ -10,10 +10,10 @@ argument_specs:
         type: list
         elements: str
       ceph_user:
-        description: The cloud's Ceph user, without the C(client.) prefix. Defaults to C(one_ceph_user).
+        description: The cloud's Ceph user, without the C(client.) prefix. Defaults to the cloud's C(one_ceph_user).
         type: str
       ceph_key:
-        description: The Ceph user's key. Defaults to C(one_ceph_key).
+        description: The Ceph user's key. Defaults to the cloud's C(one_ceph_key).
         type: str
         no_log: true
       ceph_packages:
@@ -27,6 +27,6 @@ argument_specs:
         elements: str
         default: [qemu-block-extra]
       ceph_nodes:
-        description: The nodes. Defaults to the group C(nodes).
+        description: The nodes. Defaults to the cloud's group C(nodes).
         type: list
         elements: str

@@ -32,10 +32,10 @@ argument_specs:
         type: int
         default: 86400
       common_timezone:
-        description: Time zone. Defaults to C(one_timezone).
+        description: Time zone. Defaults to the cloud's C(one_timezone).
         type: str
       common_ntp_servers:
-        description: NTP servers. If empty, the distribution's defaults are used. Defaults to C(one_ntp_servers).
+        description: NTP servers. If empty, the distribution's defaults are used. Defaults to the cloud's C(one_ntp_servers).
         type: list
         elements: str
   variables:

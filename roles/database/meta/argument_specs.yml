@@ -6,13 +6,13 @@ argument_specs:
       - MariaDB listens only on its socket and the loopback address, and uses the isolation level that OpenNebula's Raft requires.
     options:
       database_name:
-        description: Name of the database. Defaults to C(one_db_name).
+        description: Name of the database. Defaults to the cloud's C(one_db_name).
         type: str
       database_user:
-        description: User with all privileges on the database, from localhost only. Defaults to C(one_db_user).
+        description: User with all privileges on the database, from localhost only. Defaults to the cloud's C(one_db_user).
         type: str
       database_password:
-        description: Password of the database user, from the vault. Defaults to C(one_db_password).
+        description: Password of the database user, from the vault. Defaults to the cloud's C(one_db_password).
         type: str
         no_log: true
       database_packages:

@@ -19,7 +19,7 @@ argument_specs:
           C(one_datastore_source).
         type: str
       datastore_fstype:
-        description: File system type of the shared storage. Defaults to C(one_datastore_fstype).
+        description: File system type of the shared storage. Defaults to the cloud's C(one_datastore_fstype).
         type: str
       datastore_options:
         description: >-
@@ -51,8 +51,8 @@ argument_specs:
         type: list
         elements: int
       datastore_address:
-        description: Address of the local oned. Defaults to C(one_address).
+        description: Address of the local oned. Defaults to the cloud's C(one_address).
         type: str
       datastore_port:
-        description: Port of the local oned. Defaults to C(one_rpc_port).
+        description: Port of the local oned. Defaults to the cloud's C(one_rpc_port).
         type: int

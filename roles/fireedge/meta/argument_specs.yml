@@ -7,10 +7,10 @@ argument_specs:
       - For the 7.x series, in which FireEdge is the only web interface. Apply the loopback_proxy role first.
     options:
       fireedge_address:
-        description: Address on which FireEdge listens, for the balancers. Defaults to C(one_address).
+        description: Address on which FireEdge listens, for the balancers. Defaults to the cloud's C(one_address).
         type: str
       fireedge_port:
-        description: Port of FireEdge. Defaults to C(one_sunstone_port).
+        description: Port of FireEdge. Defaults to the cloud's C(one_sunstone_port).
         type: int
       fireedge_xmlrpc:
         description: URL of oned. Defaults to the loopback proxy, which selects a working server.

@@ -13,7 +13,7 @@ argument_specs:
         default:
           - nftables
       firewall_trusted_sources:
-        description: Addresses and networks that may access all ports. Defaults to C(one_trusted_sources).
+        description: Addresses and networks that may access all ports. Defaults to the cloud's C(one_trusted_sources).
         type: list
         elements: str
       firewall_ssh_ports:
@@ -32,6 +32,6 @@ argument_specs:
         description: Former name of O(firewall_virtual_ip).
         type: raw
       firewall_leaving:
-        description: Hosts that are being removed and no longer get access. Defaults to C(one_leaving).
+        description: Hosts that are being removed and no longer get access. Defaults to the cloud's C(one_leaving).
         type: list
         elements: str

@@ -15,10 +15,10 @@ argument_specs:
         description: Rank of this front-end, from 0. Defaults to its position in O(frontend_hosts).
         type: int
       frontend_address:
-        description: Address by which the other servers reach this one. Defaults to C(one_address).
+        description: Address by which the other servers reach this one. Defaults to the cloud's C(one_address).
         type: str
       frontend_port:
-        description: Port of oned. Defaults to C(one_rpc_port).
+        description: Port of oned. Defaults to the cloud's C(one_rpc_port).
         type: int
       frontend_listen_address:
         description: >-
@@ -35,7 +35,7 @@ argument_specs:
           O(frontend_port).
         type: str
       frontend_zone_name:
-        description: Name of the zone. Defaults to C(one_zone_name).
+        description: Name of the zone. Defaults to the cloud's C(one_zone_name).
         type: str
       frontend_zone_endpoint:
         description: >-
@@ -54,21 +54,21 @@ argument_specs:
         type: int
         default: 90
       frontend_oneadmin_password:
-        description: Password of oneadmin, from the vault. Defaults to C(one_oneadmin_password).
+        description: Password of oneadmin, from the vault. Defaults to the cloud's C(one_oneadmin_password).
         type: str
         no_log: true
       frontend_db_password:
-        description: Password of the database user, from the vault. Defaults to C(one_db_password).
+        description: Password of the database user, from the vault. Defaults to the cloud's C(one_db_password).
         type: str
         no_log: true
       frontend_db_name:
-        description: Name of the database. Defaults to C(one_db_name).
+        description: Name of the database. Defaults to the cloud's C(one_db_name).
         type: str
       frontend_db_user:
-        description: User of the database. Defaults to C(one_db_user).
+        description: User of the database. Defaults to the cloud's C(one_db_user).
         type: str
       frontend_db_connections:
-        description: Number of database connections that oned keeps open. Defaults to C(one_db_connections).
+        description: Number of database connections that oned keeps open. Defaults to the cloud's C(one_db_connections).
         type: int
       frontend_timers:
         description: >-
@@ -87,13 +87,13 @@ argument_specs:
         description: Timeout in milliseconds for calls between servers. Defaults to the value in O(frontend_timers).
         type: int
       frontend_log_retention:
-        description: Number of records to keep in the Raft log. Defaults to C(one_log_retention).
+        description: Number of records to keep in the Raft log. Defaults to the cloud's C(one_log_retention).
         type: int
       frontend_limit_purge:
-        description: Maximum number of records deleted by one log purge. Defaults to C(one_limit_purge).
+        description: Maximum number of records deleted by one log purge. Defaults to the cloud's C(one_limit_purge).
         type: int
       frontend_log_purge_timeout:
-        description: Seconds between two purges of the log. Defaults to C(one_log_purge_timeout).
+        description: Seconds between two purges of the log. Defaults to the cloud's C(one_log_purge_timeout).
         type: int
       frontend_restrict_vlan_trunks:
         description: >-

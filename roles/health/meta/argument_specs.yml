@@ -29,16 +29,16 @@ argument_specs:
         type: list
         elements: dict
       health_address:
-        description: Address on which this host's services listen. Defaults to C(one_address).
+        description: Address on which this host's services listen. Defaults to the cloud's C(one_address).
         type: str
       health_port:
-        description: Port of oned. Defaults to C(one_rpc_port).
+        description: Port of oned. Defaults to the cloud's C(one_rpc_port).
         type: int
       health_agent_port:
         description: Port of the front-ends' health agents. 0 skips the agents. Defaults to C(one_health_port).
         type: int
       health_database:
-        description: The name of OpenNebula's database on the front-ends. Defaults to C(one_db_name).
+        description: The name of OpenNebula's database on the front-ends. Defaults to the cloud's C(one_db_name).
         type: str
       health_wait:
         description: Seconds to wait for the zone to become healthy. 0 checks once.
@@ -79,7 +79,7 @@ argument_specs:
           the values of the cloud-wide variables and C(vm_failover_mode).
         type: dict
       health_leaving:
-        description: Hosts that are being removed and are not evaluated. Defaults to C(one_leaving).
+        description: Hosts that are being removed and are not evaluated. Defaults to the cloud's C(one_leaving).
         type: list
         elements: str
       health_balancer_socket:
@@ -91,14 +91,14 @@ argument_specs:
         type: str
         default: /etc/haproxy/one.pem
       health_memcached_port:
-        description: Port of memcached on a cache. Defaults to C(one_memcached_port).
+        description: Port of memcached on a cache. Defaults to the cloud's C(one_memcached_port).
         type: int
       health_console_port:
         description: Port of Sunstone's console proxy on the web hosts. 0 skips the console probe, also for FireEdge.
         type: int
         default: 29876
       health_sunstone_port:
-        description: Port of the web interface on the web hosts. Defaults to C(one_sunstone_port).
+        description: Port of the web interface on the web hosts. Defaults to the cloud's C(one_sunstone_port).
         type: int
       health_loopback_cache_port:
         description: The web hosts' loopback port for memcached.

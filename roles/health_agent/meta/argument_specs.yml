@@ -14,16 +14,16 @@ argument_specs:
           - nftables
           - python3-pymysql
       health_agent_address:
-        description: Address on which the agent and the local oned listen. Defaults to C(one_address).
+        description: Address on which the agent and the local oned listen. Defaults to the cloud's C(one_address).
         type: str
       health_agent_port:
-        description: Port on which every agent listens. Defaults to C(one_health_port).
+        description: Port on which every agent listens. Defaults to the cloud's C(one_health_port).
         type: int
       health_agent_rpc_port:
-        description: Port of oned. Defaults to C(one_rpc_port).
+        description: Port of oned. Defaults to the cloud's C(one_rpc_port).
         type: int
       health_agent_frontends:
-        description: The servers of the zone, each of which has an agent. Defaults to the group C(frontends).
+        description: The servers of the zone, each of which has an agent. Defaults to the cloud's group C(frontends).
         type: list
         elements: str
       health_agent_clients:

@@ -75,7 +75,7 @@ argument_specs:
         description: The front-end whose oned is called. Defaults to the first in this play, or else the first that is not down.
         type: str
       kvm_node_port:
-        description: Port of oned on the front-end. Defaults to C(one_rpc_port).
+        description: Port of oned on the front-end. Defaults to the cloud's C(one_rpc_port).
         type: int
   variables:
     short_description: Further variables, which are not validated when the role starts

@@ -9,7 +9,7 @@ argument_specs:
         description: Listen address of OneFlow and OneGate, to which the load balancers connect on the leader. Defaults to C(one_address).
         type: str
       leader_services_oned_port:
-        description: Port of the local oned, which is queried for the leader. Defaults to C(one_rpc_port).
+        description: Port of the local oned, which is queried for the leader. Defaults to the cloud's C(one_rpc_port).
         type: int
       leader_services_stop_timeout_s:
         description: Seconds after which systemd kills a service that does not stop. Stopping or starting oned may have to wait that long.

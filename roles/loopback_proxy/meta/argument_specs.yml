@@ -13,14 +13,14 @@ argument_specs:
         default:
           - haproxy
       loopback_proxy_address:
-        description: Address at which the other web hosts reach this host. Defaults to C(one_address).
+        description: Address at which the other web hosts reach this host. Defaults to the cloud's C(one_address).
         type: str
       loopback_proxy_web_servers:
-        description: Hosts that run the web interface. Defaults to the group C(one_web_hosts).
+        description: Hosts that run the web interface. Defaults to the cloud's group C(one_web_hosts).
         type: list
         elements: str
       loopback_proxy_frontends:
-        description: Hosts that run oned. Defaults to the group C(frontends).
+        description: Hosts that run oned. Defaults to the cloud's group C(frontends).
         type: list
         elements: str
       loopback_proxy_balancers:
@@ -29,7 +29,7 @@ argument_specs:
         type: list
         elements: str
       loopback_proxy_caches:
-        description: Hosts that run memcached, in failover order. Defaults to the group C(caches).
+        description: Hosts that run memcached, in failover order. Defaults to the cloud's group C(caches).
         type: list
         elements: str
       loopback_proxy_cache_port:
@@ -55,10 +55,11 @@ argument_specs:
         default: 2474
       loopback_proxy_health_port:
         description: >-
-          Port of the health agents, which report whether each oned is up and whether it is the leader. Defaults to C(one_health_port).
+          Port of the health agents, which report whether each oned is up and whether it is the leader. Defaults to the cloud's
+          C(one_health_port).
         type: int
       loopback_proxy_memcached_port:
-        description: Port of memcached on the caches. Defaults to C(one_memcached_port).
+        description: Port of memcached on the caches. Defaults to the cloud's C(one_memcached_port).
         type: int
       loopback_proxy_peers_port:
         description: Port on which the web hosts' proxies synchronize which cache holds the sessions.

@@ -46,7 +46,7 @@ argument_specs:
         description: Former name of O(maintain_migration_timeout_s).
         type: raw
       maintain_migration_stall_s:
-        description: Seconds without progress after which a VM's migration is aborted. Defaults to C(one_migration_stall_s).
+        description: Seconds without progress after which a VM's migration is aborted. Defaults to the cloud's C(one_migration_stall_s).
         type: int
       maintain_operation_wait_s:
         description: Seconds to wait for operations on VMs and images before the leader's oned stops. 0 interrupts them.
@@ -65,10 +65,10 @@ argument_specs:
         type: list
         elements: dict
       maintain_balancers:
-        description: Hosts that may hold the virtual IP. Defaults to the group C(balancers).
+        description: Hosts that may hold the virtual IP. Defaults to the cloud's group C(balancers).
         type: list
         elements: str
       maintain_nodes:
-        description: Hosts that run VMs. Defaults to the group C(nodes).
+        description: Hosts that run VMs. Defaults to the cloud's group C(nodes).
         type: list
         elements: str

@@ -17,10 +17,10 @@ argument_specs:
         default:
           - memcached
       memcached_address:
-        description: Address on which memcached listens. Defaults to C(one_address).
+        description: Address on which memcached listens. Defaults to the cloud's C(one_address).
         type: str
       memcached_port:
-        description: Port on which memcached listens. Defaults to C(one_memcached_port).
+        description: Port on which memcached listens. Defaults to the cloud's C(one_memcached_port).
         type: int
       memcached_memory_mb:
         description: >-

@@ -21,10 +21,10 @@ argument_specs:
         description: Former name of O(passwords_stage).
         type: raw
       passwords_address:
-        description: Address of the local oned. Defaults to C(one_address).
+        description: Address of the local oned. Defaults to the cloud's C(one_address).
         type: str
       passwords_port:
-        description: The port of every oned. Defaults to C(one_rpc_port).
+        description: The port of every oned. Defaults to the cloud's C(one_rpc_port).
         type: int
       passwords_oneadmin:
         description: New password of oneadmin, which nebula.ha.passwords stores in the vault. Defaults to C(one_oneadmin_password).
@@ -39,7 +39,7 @@ argument_specs:
         type: str
         no_log: true
       passwords_db_user:
-        description: The user of OpenNebula's database. Defaults to C(one_db_user).
+        description: The user of OpenNebula's database. Defaults to the cloud's C(one_db_user).
         type: str
       passwords_db_socket:
         description: Unix socket of MariaDB, on which root can log in without a password.

@@ -58,10 +58,10 @@ argument_specs:
       - The role reads these itself, so that an invalid cloud-wide variable is reported together with all other errors.
     options:
       preflight_database:
-        description: Name of OpenNebula's database. Defaults to C(one_db_name).
+        description: Name of OpenNebula's database. Defaults to the cloud's C(one_db_name).
         type: str
       preflight_source:
-        description: The package source. Defaults to C(one_source).
+        description: The package source. Defaults to the cloud's C(one_source).
         type: str
       preflight_virtual_ip:
         description: The virtual IP. Only the load balancers may respond on it. Defaults to C(one_virtual_ip).

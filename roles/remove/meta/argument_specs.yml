@@ -34,22 +34,22 @@ argument_specs:
         description: Former name of O(remove_stage).
         type: raw
       remove_frontends:
-        description: Hosts that run oned. Defaults to the group C(frontends).
+        description: Hosts that run oned. Defaults to the cloud's group C(frontends).
         type: list
         elements: str
       remove_web_servers:
-        description: Hosts that run the web interface. Defaults to the group C(one_web_hosts).
+        description: Hosts that run the web interface. Defaults to the cloud's group C(one_web_hosts).
         type: list
         elements: str
       remove_caches:
-        description: Hosts that run memcached. Defaults to the group C(caches).
+        description: Hosts that run memcached. Defaults to the cloud's group C(caches).
         type: list
         elements: str
       remove_balancers:
-        description: Hosts that run HAProxy and keepalived. Defaults to the group C(balancers).
+        description: Hosts that run HAProxy and keepalived. Defaults to the cloud's group C(balancers).
         type: list
         elements: str
       remove_nodes:
-        description: Hosts that run VMs. Defaults to the group C(nodes).
+        description: Hosts that run VMs. Defaults to the cloud's group C(nodes).
         type: list
         elements: str

@@ -11,10 +11,10 @@ argument_specs:
           C(one_version).
         type: str
       repository_source:
-        description: C(upstream), a URL, or an absolute directory on the hosts. Defaults to C(one_source).
+        description: C(upstream), a URL, or an absolute directory on the hosts. Defaults to the cloud's C(one_source).
         type: str
       repository_allow_standin:
-        description: Accept the test double of the lab. Defaults to C(one_allow_standin).
+        description: Accept the test double of the lab. Defaults to the cloud's C(one_allow_standin).
         type: bool
       repository_exclusive:
         description: >-

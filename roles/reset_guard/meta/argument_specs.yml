@@ -13,5 +13,5 @@ argument_specs:
         default:
           - nftables
       reset_guard_port:
-        description: Port of oned. Defaults to C(one_rpc_port).
+        description: Port of oned. Defaults to the cloud's C(one_rpc_port).
         type: int

@@ -6,31 +6,31 @@ argument_specs:
       - Creates missing resources and updates those that differ. Nothing is deleted.
     options:
       resources_groups:
-        description: Groups by name, with their administrators, quotas and what they may use. Defaults to C(one_groups).
+        description: Groups by name, with their administrators, quotas and what they may use. Defaults to the cloud's C(one_groups).
         type: dict
       resources_users:
-        description: Users by name, with their groups, passwords and quotas. Defaults to C(one_users).
+        description: Users by name, with their groups, passwords and quotas. Defaults to the cloud's C(one_users).
         type: dict
         no_log: true
       resources_datastores:
         description: Datastores by name, with their attributes. Defaults to one Ceph datastore if Ceph is configured.
         type: dict
       resources_security_groups:
-        description: Security groups by name, with their rules. Defaults to C(one_security_groups).
+        description: Security groups by name, with their rules. Defaults to the cloud's C(one_security_groups).
         type: dict
       resources_networks:
-        description: Virtual networks by name, with their attributes. Defaults to C(one_networks).
+        description: Virtual networks by name, with their attributes. Defaults to the cloud's C(one_networks).
         type: dict
         no_log: true
       resources_images:
-        description: Images by name, with their attributes. Defaults to C(one_images).
+        description: Images by name, with their attributes. Defaults to the cloud's C(one_images).
         type: dict
         no_log: true
       resources_vm_groups:
-        description: VM groups by name, with their roles and affinity rules. Defaults to C(one_vm_groups).
+        description: VM groups by name, with their roles and affinity rules. Defaults to the cloud's C(one_vm_groups).
         type: dict
       resources_templates:
-        description: Templates of virtual machines by name, with their attributes. Defaults to C(one_templates).
+        description: Templates of virtual machines by name, with their attributes. Defaults to the cloud's C(one_templates).
         type: dict
         no_log: true
       resources_image_wait_s:

@@ -7,10 +7,10 @@ argument_specs:
       - For the Ruby Sunstone of the 6.x series. Apply the loopback_proxy role first.
     options:
       sunstone_address:
-        description: Address on which Sunstone listens, for the balancers. Defaults to C(one_address).
+        description: Address on which Sunstone listens, for the balancers. Defaults to the cloud's C(one_address).
         type: str
       sunstone_port:
-        description: Port of Sunstone. Defaults to C(one_sunstone_port).
+        description: Port of Sunstone. Defaults to the cloud's C(one_sunstone_port).
         type: int
       sunstone_xmlrpc:
         description: URL of oned. Defaults to the loopback proxy, which selects a working server.

@@ -14,6 +14,6 @@ argument_specs:
         default:
           - sshfs
       uploads_web_servers:
-        description: The web hosts whose uploaded files the front-ends read. Defaults to the group C(one_web_hosts).
+        description: The web hosts whose uploaded files the front-ends read. Defaults to the cloud's group C(one_web_hosts).
         type: list
         elements: str
