@@ -31,7 +31,7 @@ from plugins.module_utils._inventory import former_names
 from plugins.module_utils._monitoring import settings as monitoring
 from plugins.module_utils._network import ports
 from plugins.module_utils._opennebula.series import NEWEST, SERIES, of_every
-from plugins.module_utils._opennebula.workarounds import TABLE
+from plugins.module_utils._opennebula.workarounds import DESIGN, TABLE
 from plugins.plugin_utils._preflight.hosts import DISK_MB, MEMORY_MB
 from plugins.plugin_utils._settings.role_specs import load_entry_points
 from tools import allow_list_docs, role_defaults
@@ -56,8 +56,9 @@ LISTENS = {
     ports.YIELDING: "all addresses; `one_address` on a load balancer",
     ports.OUTSIDE: "outside this cloud",
 }
-# How the default of a variable begins that means the same as a cloud-wide variable or group.
+# A default that begins like this only passes on a cloud-wide variable or group.
 CLOUD_WIDE = "the cloud's "
+SEVERITIES = {"fatal": "Fatal", "warning": "Warnings", "advice": "Advice"}
 FORMER_NAMES = """\
 A former name works wherever the current one does, and preflight lists those that the inventory uses. If both names are
 set, preflight requires the same value. When you rename one, also rename it in your own expressions, and for a group in
@@ -109,7 +110,9 @@ def table(role: Path) -> str:
     if rows:
         parts.append("\n".join(["| Variable | Default | Meaning |", "|---|---|---|", *rows]))
     if inherited:
-        parts.append("[Cloud-wide settings](../one/README.md#variables) provide the defaults of\n" + ",\n".join(inherited) + ".")
+        parts.append(
+            "[Cloud-wide settings](../one/README.md#variables) provide the defaults of\n" + ",\n".join(inherited) + "."
+        )
     return "\n\n".join(parts) or "None."
 
 
@@ -143,14 +146,21 @@ def replaced(readme: str, heading: str, body: str) -> str:
 
 
 def rendered(readme: str, role: Path) -> str:
-    """Update a README's Variables and Ports sections from the argument spec and the port table."""
-    return replaced(replaced(readme, "## Variables", table(role)), "## Ports", port_table(role))
+    """Update a README's Variables and Ports sections from the argument spec and the port table. Add no empty one."""
+    for heading, body in (("## Variables", table(role)), ("## Ports", port_table(role))):
+        if body != "None." or heading in readme.splitlines():
+            readme = replaced(readme, heading, body)
+    return readme
 
 
 def code_table(meanings: Mapping[str, str]) -> str:
-    """Render a table of these problem codes."""
-    rows = [f"| `{code}` | {checks.KINDS[code].severity.value} | {meaning} |" for code, meaning in meanings.items()]
-    return "\n".join(["| Code | Severity | Meaning |", "|---|---|---|", *rows])
+    """Render a table of these problem codes for each severity."""
+    tables = []
+    for severity, title in SEVERITIES.items():
+        codes = [code for code in meanings if checks.KINDS[code].severity.value == severity]
+        rows = [f"| `{code}` | {meanings[code]} |" for code in codes]
+        tables.append("\n".join([f"### {title}", "", "| Code | Meaning |", "|---|---|", *rows]))
+    return "\n\n".join(tables)
 
 
 def health(text: str) -> str:
@@ -222,11 +232,12 @@ def reference(text: str) -> str:
 
 def upstream(text: str) -> str:
     """Update docs/upstream.md with every workaround and its switch."""
-    rows = [
-        f"| {row.number} | {row.notice} | {row.releases} | {f'`{row.name}`' if row.name else row.switch} |"
-        for row in TABLE
-    ]
-    heading = ["| | Symptom | Releases | Switch |", "|---|---|---|---|"]
+    rows = []
+    for row in TABLE:
+        releases = "" if row.releases == "all" else f" ({row.releases})"
+        switch = f"`{row.name}`" if row.name else row.switch.replace(DESIGN, "none")
+        rows.append(f"| {row.number} | {row.notice}{releases} | {switch} |")
+    heading = ["| | Symptom | Switch |", "|---|---|---|"]
     return replaced(text, "## Workarounds", "\n".join([*heading, *rows]))
 
 

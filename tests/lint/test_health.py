@@ -19,7 +19,7 @@ def test_outdated_table_of_health_problems_is_detected() -> None:
     text = role_docs.HEALTH.read_text(encoding="utf-8")
     for code in CODES:
         assert f"| `{code}` |" in text
-    changed = text.replace("| `candidate` | warning |", "| `candidate` | fatal |")
+    changed = text.replace("| `candidate` |", "| `elected` |")
     assert changed != text == role_docs.health(changed)
 
 

@@ -82,8 +82,8 @@ frontend_limit_purge: "{{ 'one_limit_purge' | nebula.ha.setting }}"
 # Seconds between two purges of the log.
 frontend_log_purge_timeout: "{{ 'one_log_purge_timeout' | nebula.ha.setting }}"
 
-# Whether only administrators may set VLAN_TAGGED_ID on a VM's NIC. 6.10 does not restrict it by default, which lets any user reach every
-# VLAN of an Open vSwitch trunk. 7.0 and later restrict it by default (https://github.com/OpenNebula/one/commit/cee0b7a75d).
+# Whether only administrators may set VLAN_TAGGED_ID on a VM's NIC, as 7.0 and later do by default
+# (https://github.com/OpenNebula/one/commit/cee0b7a75d).
 frontend_restrict_vlan_trunks: true
 
 # Nice value of OpenNebula's drivers, from 0 to 19. With OpenNebula's 19, logins and oned's start fail on a busy host.

@@ -7,8 +7,8 @@ argument_specs:
     options:
       frontend_hosts:
         description: >-
-          The front-ends in rank order. The first creates the zone, and each rank gets a different election timeout. Defaults to the group
-          C(frontends).
+          The front-ends in rank order. The first creates the zone, and each rank gets a different election timeout. Defaults to the cloud's
+          group C(frontends).
         type: list
         elements: str
       frontend_rank:
@@ -27,7 +27,8 @@ argument_specs:
         type: str
       frontend_connections:
         description: >-
-          Maximum number of concurrent connections to oned, and the size of its listen backlog. Defaults to C(one_rpc_connections).
+          Maximum number of concurrent connections to oned, and the size of its listen backlog. Defaults to the cloud's
+          C(one_rpc_connections).
         type: int
       frontend_endpoint:
         description: >-
@@ -97,8 +98,8 @@ argument_specs:
         type: int
       frontend_restrict_vlan_trunks:
         description: >-
-          Whether only administrators may set VLAN_TAGGED_ID on a VM's NIC. 6.10 does not restrict it by default, which lets any user reach
-          every VLAN of an Open vSwitch trunk. 7.0 and later restrict it by default (https://github.com/OpenNebula/one/commit/cee0b7a75d).
+          Whether only administrators may set VLAN_TAGGED_ID on a VM's NIC, as 7.0 and later do by default
+          (https://github.com/OpenNebula/one/commit/cee0b7a75d).
         type: bool
         default: true
       frontend_driver_nice:

@@ -33,8 +33,7 @@ health_attempts: "{{ health_looks }}"
 # Its former name
 health_looks: 1
 
-# Seconds for which the checks are repeated after the last attempt, while all hosts respond and a problem may end by itself. nebula.ha.site
-# uses 180.
+# Seconds for which the checks are repeated after the last attempt, while all hosts respond and a problem may end by itself.
 health_settle_s: 0
 
 # Timeout in seconds for each probe. The login gets three times as long.

@@ -54,7 +54,6 @@ argument_specs:
       health_settle_s:
         description: >-
           Seconds for which the checks are repeated after the last attempt, while all hosts respond and a problem may end by itself.
-          nebula.ha.site uses 180.
         type: int
         default: 0
       health_timeout_s:

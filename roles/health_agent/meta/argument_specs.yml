@@ -32,7 +32,8 @@ argument_specs:
         elements: str
       health_agent_trusted_sources:
         description: >-
-          Additional addresses or networks (CIDR) that may query the agent, such as a monitoring system. Defaults to C(one_trusted_sources).
+          Additional addresses or networks (CIDR) that may query the agent, such as a monitoring system. Defaults to the cloud's
+          C(one_trusted_sources).
         type: list
         elements: str
       health_agent_zone_database:

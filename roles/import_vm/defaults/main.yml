@@ -7,8 +7,7 @@ import_vm_source: ""
 # The VM's name, if not the source's.
 import_vm_name: ""
 
-# One network for all NICs, or the cloud's network for each of the source's, as a mapping or as vmbr0:lan,vmbr0.20:dmz. none leaves a NIC
-# out. Without an entry, the network must have the same name as in the source.
+# One network for all NICs, or the cloud's network for each of the source's (docs/import.md). none leaves a NIC out.
 import_vm_networks: ""
 
 # Keep the MAC addresses and the UUID. Without them, the VM leases new addresses.

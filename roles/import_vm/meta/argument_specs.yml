@@ -14,9 +14,7 @@ argument_specs:
         type: str
         default: ""
       import_vm_networks:
-        description:
-          - One network for all NICs, or the cloud's network for each of the source's, as a mapping or as C(vmbr0:lan,vmbr0.20:dmz).
-            V(none) leaves a NIC out. Without an entry, the network must have the same name as in the source.
+        description: One network for all NICs, or the cloud's network for each of the source's (docs/import.md). C(none) leaves a NIC out.
         type: raw
         default: ""
       import_vm_keep_mac:

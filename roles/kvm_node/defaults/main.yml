@@ -25,12 +25,10 @@ kvm_node_name: "{{ inventory_hostname }}"
 # Name of the host's cluster. Empty means the default cluster.
 kvm_node_cluster: ""
 
-# CPU model of the VMs in the host's cluster whose template sets none. auto selects the best that all nodes share, once, for a cluster
-# without VMs. Also a libvirt model name, host-passthrough, or none for QEMU's default.
+# CPU model of the VMs in the host's cluster whose template sets none. auto, a libvirt model name, host-passthrough or none.
 kvm_node_cpu_model: auto
 
-# Memory in MiB that VMs may not use. auto computes it for the host's services, backups and QEMU. A number replaces that, and 0 leaves the
-# host's setting in OpenNebula unchanged.
+# Memory in MiB that VMs may not use, or auto (docs/sizing.md). 0 leaves the host's setting in OpenNebula unchanged.
 kvm_node_reserved_memory_mb: auto
 
 # Memory in MiB to add to the computed reserve, for other software on the host.

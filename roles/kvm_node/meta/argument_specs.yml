@@ -42,14 +42,12 @@ argument_specs:
         default: ""
       kvm_node_cpu_model:
         description: >-
-          CPU model of the VMs in the host's cluster whose template sets none. C(auto) selects the best that all nodes share, once, for
-          a cluster without VMs. Also a libvirt model name, C(host-passthrough), or C(none) for QEMU's default.
+          CPU model of the VMs in the host's cluster whose template sets none. C(auto), a libvirt model name, C(host-passthrough) or
+          C(none).
         type: str
         default: auto
       kvm_node_reserved_memory_mb:
-        description: >-
-          Memory in MiB that VMs may not use. C(auto) computes it for the host's services, backups and QEMU. A number replaces that, and 0
-          leaves the host's setting in OpenNebula unchanged.
+        description: Memory in MiB that VMs may not use, or C(auto) (docs/sizing.md). 0 leaves the host's setting in OpenNebula unchanged.
         type: raw
         default: auto
       kvm_node_extra_reserved_memory_mb:

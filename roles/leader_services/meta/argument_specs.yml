@@ -6,7 +6,8 @@ argument_specs:
       - Must run on all front-ends in one play, after the zone has been formed and the health_agent role has been applied.
     options:
       leader_services_address:
-        description: Listen address of OneFlow and OneGate, to which the load balancers connect on the leader. Defaults to C(one_address).
+        description: >-
+          Listen address of OneFlow and OneGate, to which the load balancers connect on the leader. Defaults to the cloud's C(one_address).
         type: str
       leader_services_oned_port:
         description: Port of the local oned, which is queried for the leader. Defaults to the cloud's C(one_rpc_port).

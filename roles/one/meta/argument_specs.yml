@@ -7,8 +7,7 @@ argument_specs:
     options:
       one_version:
         description: >-
-          The OpenNebula version. If empty, an existing cloud keeps its release and a new one gets the newest tested one. A series
-          (C('6.10'), in quotes) tracks its latest patch, and a release (C('6.10.0.1')) is used exactly.
+          The OpenNebula release (C('6.10.0.1')), or a series (C('6.10')) for its latest patch. If empty, a cloud keeps its release.
         type: str
         default: ""
       one_source:
@@ -27,9 +26,7 @@ argument_specs:
         no_log: true
         default: ""
       one_http_proxy:
-        description: >-
-          The HTTP proxy for packages, image downloads, backups and alerts, as C(http://HOST:PORT) or C(http://USER:PASSWORD@HOST:PORT).
-          With a password, keep it in the vault.
+        description: The HTTP proxy, as C(http://HOST:PORT) or with a login (docs/networking.md).
         type: str
         no_log: true
         default: ""
@@ -130,9 +127,7 @@ argument_specs:
         description: Former name of O(one_leader_wait_s).
         type: raw
       one_timing:
-        description: >-
-          Timing profile for leader failover. C(default), C(fast), or C(upstream) for OpenNebula's equal timeouts, which can cause split
-          votes.
+        description: Timing profile for leader failover. C(default), C(fast) or C(upstream) (docs/timing.md).
         type: str
         choices: [default, fast, upstream]
         default: default
@@ -155,8 +150,7 @@ argument_specs:
         type: str
         default: ""
       one_log_retention:
-        description: >-
-          Number of records to keep in the Raft log. A server that falls further behind is rebuilt by the next run of site.
+        description: Number of records to keep in the Raft log (docs/growth.md).
         type: int
         default: 50000
       one_limit_purge:
@@ -184,7 +178,7 @@ argument_specs:
         description: Former name of O(one_virtual_ip).
         type: raw
       one_service_name:
-        description: DNS name that users connect to. It is included in the certificate together with the address.
+        description: DNS name that users connect to, for the certificate.
         type: str
         default: ""
       one_web_port:
@@ -257,8 +251,8 @@ argument_specs:
         default: 2640
       one_trusted_sources:
         description: >-
-          Additional addresses or networks (CIDR) that the firewall allows on all ports, such as a monitoring system. Users of the web
-          interface and API need not be listed.
+          Additional addresses or networks (CIDR) that the firewall allows on all ports, such as a monitoring system. Users need not be
+          listed.
         type: list
         elements: str
         default: []
@@ -284,8 +278,7 @@ argument_specs:
         default: {}
       one_vm_isolation:
         description: >-
-          C(true) lets each VM send only with its leased addresses, from its next start or migration. C(false) removes the filter. If
-          empty, the nodes stay as they are, and preflight advises a choice.
+          Whether nodes apply the spoofing filter (docs/isolation.md). If empty, they stay as they are, and preflight advises a choice.
         type: str
         default: ""
       one_gateway_uplinks:
@@ -303,8 +296,7 @@ argument_specs:
         type: bool
         default: false
       one_datastore_source:
-        description: >-
-          Mount source of the shared storage for C(/var/lib/one/datastores). If empty, nothing is mounted and images are copied over SSH.
+        description: Mount source of the shared storage (docs/storage.md). If empty, images are copied over SSH.
         type: str
         default: ""
       one_security_groups:
@@ -356,9 +348,7 @@ argument_specs:
         type: int
         default: 300
       one_rebalance:
-        description: >-
-          Live-migrate running VMs with OneDRS, to spread them evenly (C(balance)) or to use few nodes (C(pack)). Needs OpenNebula 7.4 and
-          shared storage.
+        description: Whether OneDRS live-migrates running VMs. C(off), C(balance) or C(pack) (docs/operate.md).
         type: str
         choices: ["off", balance, pack]
         default: "off"
@@ -399,19 +389,17 @@ argument_specs:
         type: bool
         default: true
       one_alert_webhook:
-        description: >-
-          The webhook of Slack, Microsoft Teams, Discord or Telegram, or a URL that receives alerts in Alertmanager's JSON format.
+        description: The URL of a chat service or another receiver of alerts (docs/monitoring.md).
         type: str
         default: ""
         no_log: true
       one_alert_format:
-        description: >-
-          Alertmanager's integration for one_alert_webhook. C(auto) selects it by the URL, and C(webhook) is Alertmanager's JSON.
+        description: Alertmanager's integration for one_alert_webhook. C(auto) selects it by the URL.
         type: str
         choices: [auto, webhook, slack, discord, telegram, msteams, msteamsv2]
         default: auto
       one_heartbeat_url:
-        description: A URL outside the cloud that gets a POST request about every minute, and should raise an alarm when they stop.
+        description: A URL outside the cloud that raises an alarm when the heartbeat stops (docs/monitoring.md).
         type: str
         default: ""
         no_log: true
@@ -470,8 +458,8 @@ argument_specs:
         default: true
       one_backup_incremental:
         description: >-
-          Whether VMs get incremental backups by default. OpenNebula refuses to take a snapshot of such a VM. Without a default:
-          a new cloud makes full backups, and an existing one keeps its mode.
+          Whether VMs get incremental backups by default, which prevent snapshots. Without a default: a new cloud makes full backups, and an
+          existing one keeps its mode.
         type: bool
       one_backup_bandwidth_mbit:
         description: Mbit/s that a backup may send to the repository. 0 is no limit.
@@ -495,9 +483,8 @@ argument_specs:
         type: str
         default: ""
       one_allow_local_images:
-        description:
-          - Allow a new cloud with nodes but without shared storage. An image then exists only on the front-end that was the leader when it
-            was created. Other leaders cannot start VMs from it, and it is lost with that host.
+        description: >-
+          Allow a new cloud with nodes but without shared storage, in which an image is lost with its front-end (docs/storage.md).
         type: bool
         default: false
       one_images_without_share:

@@ -16,7 +16,7 @@ argument_specs:
         type: list
         elements: str
       oneadmin_ssh_leaving:
-        description: Hosts whose keys are removed from all other hosts. Defaults to C(one_leaving).
+        description: Hosts whose keys are removed from all other hosts. Defaults to the cloud's C(one_leaving).
         type: list
         elements: str
       oneadmin_ssh_address:

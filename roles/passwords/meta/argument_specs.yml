@@ -27,11 +27,12 @@ argument_specs:
         description: The port of every oned. Defaults to the cloud's C(one_rpc_port).
         type: int
       passwords_oneadmin:
-        description: New password of oneadmin, which nebula.ha.passwords stores in the vault. Defaults to C(one_oneadmin_password).
+        description: >-
+          New password of oneadmin, which nebula.ha.passwords stores in the vault. Defaults to the cloud's C(one_oneadmin_password).
         type: str
         no_log: true
       passwords_db:
-        description: New password of the database user, from the vault. Defaults to C(one_db_password).
+        description: New password of the database user, from the vault. Defaults to the cloud's C(one_db_password).
         type: str
         no_log: true
       passwords_db_before:

@@ -6,8 +6,6 @@ argument_specs:
       - Used by nebula.ha.recover, which shows the plan first and runs nebula.ha.site afterwards.
     options:
       recover_survivor:
-        description: >-
-          The front-end from which to recover the zone after a permanent loss of quorum. Run nebula.ha.recover to see what would be lost,
-          then pass -e recover_survivor=NAME.
+        description: The front-end from which to recover the zone.
         type: str
         default: ""

@@ -42,8 +42,8 @@ argument_specs:
         type: bool
         default: false
       resources_address:
-        description: Address of the oned to call. A follower forwards changes to the leader. Defaults to C(one_address).
+        description: Address of the oned to call. A follower forwards changes to the leader. Defaults to the cloud's C(one_address).
         type: str
       resources_port:
-        description: XML-RPC port of that oned. Defaults to C(one_rpc_port).
+        description: XML-RPC port of that oned. Defaults to the cloud's C(one_rpc_port).
         type: int

@@ -4,8 +4,7 @@
 # Whether to skip the confirmation prompt.
 uninstall_confirm: false
 
-# The data to erase, as all or any of database, images, ceph and backups. Data that the collection has not created also needs adoption or
-# other_pools.
+# The data to erase. all, or any of database, images, ceph, backups, adoption and other_pools.
 uninstall_erase: []
 
 # Whether to uninstall although the cloud has VMs that do not run, or its database cannot be read.

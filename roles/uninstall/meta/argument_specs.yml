@@ -10,9 +10,7 @@ argument_specs:
         type: bool
         default: false
       uninstall_erase:
-        description: >-
-          The data to erase, as C(all) or any of C(database), C(images), C(ceph) and C(backups). Data that the collection has not created
-          also needs C(adoption) or C(other_pools).
+        description: The data to erase. C(all), or any of C(database), C(images), C(ceph), C(backups), C(adoption) and C(other_pools).
         type: list
         elements: str
         default: []
