@@ -118,6 +118,11 @@ class Config:
         return Path(self.waits).with_name("fenced")
 
     @property
+    def stalls(self) -> Path:
+        """The file in which the manager lists the operations that make no progress."""
+        return Path(self.waits).with_name("stalls")
+
+    @property
     def alive(self) -> Path:
         """The file that the manager touches whenever it makes progress."""
         return Path(self.waits).with_name("alive")

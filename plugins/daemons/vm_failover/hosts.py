@@ -20,6 +20,9 @@ LEASE_ATTRIBUTE = "NEBULA_HA_WATCHDOG"
 REVOKED = "revoked"
 # The IDs of the VMs whose network is unfinished on the node.
 NETWORK_ATTRIBUTE = "NEBULA_HA_UNFINISHED"
+# A node is closed to new VMs by reserving all its CPUs, so that enabling and disabling it remain the operator's.
+# The attribute keeps the former reservation, as in "RESERVED_CPU=-300%".
+CLOSED_ATTRIBUTE, RESERVED_CPU, ALL_CPUS = "NEBULA_HA_CLOSED", "RESERVED_CPU", "100%"
 
 
 def format_lease(lease: Lease | None) -> str:
@@ -40,12 +43,15 @@ class HostPool:
     waiting: Mapping[str, tuple[int, ...]]
     leases: Mapping[str, Lease]
     unfinished: Mapping[str, frozenset[int]]
+    # Each node's RESERVED_CPU, and the former one of each closed node.
+    reserved: Mapping[str, str]
+    closed: Mapping[str, str]
 
     @classmethod
     def read(cls, oned: Client, clusters: str = "", monitoring: str = "") -> HostPool:
         """Fetch and parse the host pool. Placement requirements may refer to the two other documents."""
         document = oned.call("one.hostpool.info")
-        states, marks, leases, unfinished = {}, {}, {}, {}
+        states, marks, leases, unfinished, reserved, closed = {}, {}, {}, {}, {}, {}
         for item in ElementTree.fromstring(document).findall("HOST"):
             name = item.findtext("NAME", "")
             states[name] = HostState(int(item.findtext("STATE", "")))
@@ -56,6 +62,9 @@ class HostPool:
                 leases[name] = Lease(words[0], int(words[1]), REVOKED in words)
             if words := (item.findtext(f"TEMPLATE/{NETWORK_ATTRIBUTE}") or "").split():
                 unfinished[name] = frozenset(int(word) for word in words if word.isdecimal())
+            reserved[name] = item.findtext(f"TEMPLATE/{RESERVED_CPU}", "")
+            if saved := item.findtext(f"TEMPLATE/{CLOSED_ATTRIBUTE}"):
+                closed[name] = saved.partition("=")[2]
         return cls(
             document,
             parse_nodes(document, clusters, monitoring),
@@ -65,10 +74,12 @@ class HostPool:
             {name: tuple(int(word) for word in words[1:] if word.isdigit()) for name, words in marks.items()},
             leases,
             unfinished,
+            reserved,
+            closed,
         )
 
 
-EMPTY_POOL = HostPool("", (), {}, {}, {}, {}, {}, {})
+EMPTY_POOL = HostPool("", (), {}, {}, {}, {}, {}, {}, {}, {})
 
 
 def mark(oned: Client, node: Node, value: str, *more: object) -> None:
@@ -79,6 +90,19 @@ def mark(oned: Client, node: Node, value: str, *more: object) -> None:
 def mark_off(oned: Client, node: Node, pool: HostPool) -> None:
     """Record that a node is off, and keep the rest of its mark."""
     mark(oned, node, OFF, *pool.blocklisted.get(node.name, ()), *pool.waiting.get(node.name, ()))
+
+
+def close(oned: Client, node: Node, pool: HostPool) -> bool:
+    """Keep the scheduler off a node, unless the operator or the drill already does. Return whether that was new."""
+    if (reserved := pool.reserved[node.name]) != ALL_CPUS:
+        oned.update_host(node.id, {CLOSED_ATTRIBUTE: f"{RESERVED_CPU}={reserved}", RESERVED_CPU: ALL_CPUS})
+    return reserved != ALL_CPUS
+
+
+def reopen(oned: Client, node: Node, pool: HostPool) -> None:
+    """Undo `close`. A reservation that was set meanwhile stays."""
+    former = {RESERVED_CPU: pool.closed[node.name]} if pool.reserved[node.name] == ALL_CPUS else {}
+    oned.update_host(node.id, {CLOSED_ATTRIBUTE: "", **former})
 
 
 def list_unfinished(oned: Client, node: Node, vms: Collection[int]) -> None:

@@ -9,6 +9,7 @@ import threading
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from concurrent.futures import wait
+from contextlib import contextmanager
 from dataclasses import replace
 from functools import partial
 from itertools import groupby
@@ -18,7 +19,7 @@ from ...module_utils._api.client import CallError, CredentialsError
 from ...module_utils._placement.scheduler import Guest, Node
 from ..lib import events
 from ..lib.journal import NOTICE, WARNING, log
-from . import background, pause
+from . import background, hosts, pause, stalls
 from .account import Account
 from .act import locks
 from .act.advice import Adviser
@@ -28,12 +29,14 @@ from .act.node_steps import NodeSteps
 from .act.step_down import StepDown
 from .act.vm_steps import CLAIMS, VmSteps
 from .config import CALL_TIMEOUT_S, Config
+from .decide.admission import select_to_close, select_to_open
 from .decide.advice import explain
 from .decide.faults import describe_fault
 from .decide.fencing import manual_fencing_hint, suspects
 from .decide.head_start import HeadStarts
 from .decide.holds import ZONE
 from .decide.notes import plan_notes
+from .decide.operations import is_stalled
 from .decide.restarts import RESTARTING
 from .decide.rules import decide
 from .decide.state import BLOCKLISTED, OFF, Action, ClusterState, Decision, Step
@@ -91,7 +94,7 @@ class HaManager:
         self._vms = VmSteps(self._oned, account, self._agents)
         self._stops = StopTracker()
         self._head_starts = HeadStarts()
-        self._orphans = OrphanFinder(self._config.witnesses)
+        self._orphans = OrphanFinder(self._config.witnesses, self._config.policy)
         self._networks.close()
         self._networks = NetworkSteps(self._oned, self._config.policy)
         self._monitor.deactivate()
@@ -139,6 +142,7 @@ class HaManager:
             self._begin_term()
             self._nodes.reset(term)
             self._publish([])
+            stalls.write(self._config.stalls, ())
         if not term:
             return
         try:
@@ -175,7 +179,12 @@ class HaManager:
     def _reconcile(self, seen: Observation) -> None:
         now = time.monotonic()
         self._logged = {text: when for text, when in self._logged.items() if now - when < REPEAT_S}
-        state = self._orphans.update(self._observer.read(seen))
+        state = self._observer.read(seen)
+        if self._reopen_nodes(state):
+            # The VMs of a failed node may need that capacity now.
+            state = self._observer.read(seen)
+        state = self._orphans.update(state)
+        stalls.write(self._config.stalls, (guest for guest in state.guests if is_stalled(guest, state)))
         state = replace(state, stops=self._stops.update(state, pause.is_shutdown(self._observer.pause)))
         locks.restore_all(self._oned, self._observer.pool.document)
         if pause.has_ended(self._observer.pause):
@@ -212,6 +221,31 @@ class HaManager:
             self._log_once(message)
         self._write_notes(found.steps, state)
         self._execute(found.steps, state)
+        self._close_nodes(state)
+
+    def _close_nodes(self, state: ClusterState) -> None:
+        for node in select_to_close(state, self._config.policy):
+            with self._logging_refusal(node):
+                if hosts.close(self._oned, node, self._observer.pool):
+                    log(f"{node.name} gets no new VMs until it works again", NOTICE)
+
+    def _reopen_nodes(self, state: ClusterState) -> bool:
+        """Return whether any node was due."""
+        nodes = select_to_open(state, self._observer.pool.closed)
+        for node in nodes:
+            with self._logging_refusal(node):
+                hosts.reopen(self._oned, node, self._observer.pool)
+                log(f"{node.name} takes new VMs again", NOTICE)
+        return bool(nodes)
+
+    @contextmanager
+    def _logging_refusal(self, node: Node) -> Iterator[None]:
+        try:
+            yield
+        except CallError as error:
+            if not error.refused:
+                raise
+            self._log_once(f"{node.name}: {error.failure.detail}")
 
     def _decide(self, state: ClusterState) -> Decision:
         return self._head_starts.apply(decide(state, self._config.policy), state, time.monotonic())
@@ -290,6 +324,7 @@ class HaManager:
         self._observer.watch(guest.id)
         self._last_change = time.monotonic()
         self._rejected.pop(guest.id, None)
+        self._orphans.forget(guest.id)
         fenced = state.marks.get(step.node.name) in (OFF, BLOCKLISTED)
         if step.action is Action.STOP:
             # The driver must not fail before the poweroff has been declared successful.

@@ -19,12 +19,13 @@ from ...module_utils._health.vm_protection import (
     discount_outage,
     summarize_protection,
 )
-from ...module_utils._placement.scheduler import ACTIVE
 from ...module_utils._punctuation import end_sentence, make_printable
+from . import stalls
 from .account import Account
 from .agent.protocol import Report
 from .config import Config
 from .decide.desired import is_up
+from .decide.operations import find_remedy
 from .decide.protection import Protection, Setup, evaluate
 from .decide.state import ClusterState
 from .observe.agents import SSH_PORT, Agents, Reply, probe_port
@@ -38,6 +39,8 @@ from .observe.vms import read_uncloned
 PEER_TIMEOUT_S = 5.0
 # After this time, the ports of a node without a report are probed, so that a dead node costs one timeout and not two.
 PROMPT_REPORT_S = 0.3
+# OpenNebula rejects `onevm recover --retry` in CLONING_FAILURE.
+REPAIR_IMAGE = "Replace the VM's image that is in the state ERROR (oneimage list), and create the VM again."
 
 
 def show(config: Config, oned: Client, as_json: bool, peer_timeout: float = PEER_TIMEOUT_S) -> int:
@@ -73,14 +76,15 @@ def read_state(config: Config, oned: Client, peer_timeout: float = PEER_TIMEOUT_
         reports[name] = replace(report, running=report.running | reports[name].running)
     state = replace(state, indispensable=needed.result() if needed else frozenset())
     last_reports = {**state.last_reports, **reports}
+    state = replace(state, orphaned=stalls.read(config.stalls, state.guests))
     return replace(state, reports=reports, last_reports=last_reports, unchanged={}, unverified=frozenset())
 
 
 def list_failed(state: ClusterState, oned: Client) -> list[dict[str, object]]:
     """Return the VMs in a failure state, whether or not they should run."""
-    failed = [(vm.id, vm.name, vm.lcm.name) for vm in state.guests if vm.vm_state == ACTIVE and vm.lcm.has_failed]
-    failed += [(number, name, "CLONING_FAILURE") for number, name in read_uncloned(oned)]
-    return [{"id": number, "name": name, "state": lcm} for number, name, lcm in sorted(failed)]
+    failed = [(vm.id, vm.name, vm.lcm.name, find_remedy(vm, state, "ID")) for vm in state.guests if vm.has_failed]
+    failed += [(number, name, "CLONING_FAILURE", REPAIR_IMAGE) for number, name in read_uncloned(oned)]
+    return [dict(zip(("id", "name", "state", "remedy"), row)) for row in sorted(failed)]
 
 
 def observe(config: Config, agents: Agents) -> Observation:

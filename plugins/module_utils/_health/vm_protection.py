@@ -25,6 +25,7 @@ OUTAGES = {
 # The remedy for each cause of an unprotected VM.
 REMEDIES = {
     "network": "On a front-end, with the VM's ID: sudo -u oneadmin nebula-vm-failover finish-network ID",
+    "operation": "On the leader: journalctl -u nebula-vm-failover",
     "medium": "When convenient, power the VM off (onevm poweroff) and start it again (onevm resume).",
     "opted_out": "To protect a VM, set NEBULA_HA_FAILOVER=YES in its user template (onevm update).",
     "report": "Set vm_failover_mode to act, and run nebula.ha.site.",
@@ -54,7 +55,7 @@ REMEDIES = {
 FAULT_REASON = "may not survive a further failure while a link or disk is faulty"
 # Causes in the VM itself, which say nothing about whether the cloud tolerates the failure of its node.
 OWN_CAUSES = frozenset(
-    {"network", "medium", "opted_out", "local_disks", "bound", "requirements", "cluster", "local_state"}
+    {"network", "operation", "medium", "opted_out", "local_disks", "bound", "requirements", "cluster", "local_state"}
 )
 # The number of names that a line for the terminal lists.
 NAMED = 5

@@ -55,6 +55,11 @@ def _find_vms(processes: Sequence[Process]) -> set[str]:
     return {number for one in processes for groups in _VM.findall(one.command) for number in groups if number}
 
 
+def has_drivers(processes: Sequence[Process]) -> bool:
+    """Return whether a front-end's VM driver is among its processes."""
+    return any(_DRIVER.search(one.command) and "one_vmm_exec" in one.command for one in processes)
+
+
 def are_drivers_idle(processes: Sequence[Process]) -> bool:
     """Return whether a front-end's drivers are among its processes, and none of them runs an action."""
     drivers = [one for one in processes if _DRIVER.search(one.command)]
@@ -77,16 +82,27 @@ def works_on_frontend(processes: Sequence[Process], vm: int, node: str) -> bool:
     return False
 
 
-def works_on_node(processes: Sequence[Process], vm: int, inherited_s: float) -> bool:
-    """Return whether a driver's shell may be working on a VM whose operation began over `inherited_s` seconds ago."""
+def _list_busy_shells(processes: Sequence[Process]) -> Iterator[tuple[Process, list[Process]]]:
+    """Yield each of the drivers' shells on a node that runs commands, with those commands."""
     by_pid = {one.pid: one for one in processes}
     for shell in processes:
         parent = by_pid.get(shell.parent)
         if not _SHELL.match(shell.command) or (parent and not parent.command.startswith("sshd")):
             continue
         # The idle shell of a front-end that lost power stays until TCP gives up.
-        commands = [one for one in _list_descendants(shell, processes) if not _SHELL.match(one.command)]
+        if commands := [one for one in _list_descendants(shell, processes) if not _SHELL.match(one.command)]:
+            yield shell, commands
+
+
+def are_shells_idle(processes: Sequence[Process]) -> bool:
+    """Return whether a node has listed its processes, and no driver runs a command there."""
+    return bool(processes) and not any(_list_busy_shells(processes))
+
+
+def works_on_node(processes: Sequence[Process], vm: int, inherited_s: float) -> bool:
+    """Return whether a driver's shell may be working on a VM whose operation began over `inherited_s` seconds ago."""
+    for shell, commands in _list_busy_shells(processes):
         named = _find_vms(commands)
-        if str(vm) in named or (commands and not named and shell.age >= inherited_s):
+        if str(vm) in named or (not named and shell.age >= inherited_s):
             return True
     return False

@@ -219,5 +219,6 @@ TABLE = (
     Workaround(
         76, "two backups with the same short ID neither restore nor expire", "7.4.0", ("patches",), "snapshot_ids"
     ),
+    Workaround(77, "a repeated deployment removes a running VM's network", "all", ("patches",), "repeated_deploy"),
 )
 NAMES = tuple(sorted(workaround.name for workaround in TABLE if workaround.name))

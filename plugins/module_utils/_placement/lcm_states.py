@@ -4,7 +4,8 @@
 """The LCM states of an ACTIVE VM, and how the VM leaves each if its operation is interrupted. No I/O.
 
 In most states oned waits for a driver's result. A new leader neither repeats the action nor receives that result, and
-monitoring ends only the boots and shutdowns. The VM then rejects all commands but `onevm recover`.
+monitoring ends only the boots and shutdowns, minutes later. The VM then rejects all commands but `onevm recover`.
+oned also starts a driver before it has stored the new state, so a node may be one step ahead of the zone.
 
 The table follows LifeCycleManager::recover and ::retry and the triggers in LifeCycleStates.cc. OpenNebula 6.10.5 and
 7.4.0 have the same states and the same recoveries.
@@ -35,12 +36,22 @@ class Kind(Enum):
 class Recovery(Enum):
     """How to end an interrupted operation."""
 
-    # There is no operation, or OpenNebula's monitoring or another rule of the HA manager ends it.
+    # There is no operation, the VM waits for its node, or another rule of the HA manager ends it.
     NONE = "none"
     # The options of `onevm recover`.
     FAILURE = "failure"
     SUCCESS = "success"
     RETRY = "retry"
+    # --recreate, which deletes the VM's disks and returns it to the scheduler. Only for a VM that has never run.
+    RECREATE = "recreate"
+    SUCCESS_IF_NEW = "success if new"
+    # --success for a VM that QEMU runs. That leaves a new VM without a DEPLOY_ID, so that a stop would miss its QEMU.
+    # It gets --retry instead, which the patch `repeated_deploy` lets succeed.
+    ADOPT = "adopt"
+    # Stop a VM that still runs. --retry destroys it unless it is being terminated, so a graceful stop is sent anew.
+    STOP_AGAIN = "stop again"
+    # Destroy the QEMU of a terminated VM. The driver takes an error of libvirt for the end of the domain.
+    DESTROY = "destroy"
     # Whether the device was being attached or detached, --success keeps it in the VM and --failure removes it and
     # releases its image or address. The VM keeps the device if its QEMU has it.
     BY_DEVICE = "by device"
@@ -60,9 +71,9 @@ class LcmState:
     kind: Kind
     # The node is fenced.
     fenced: Recovery
-    # The driver's action is lost, as after a leader change, and QEMU runs.
+    # The driver's action has failed or is lost, as after a leader change, and QEMU runs.
     running: Recovery
-    # The action is lost and QEMU does not run, as after a power cut or a crash.
+    # The same if QEMU does not run, as after a power cut or a crash.
     gone: Recovery
     remedy: str = ""
     # Whether the driver moves the VM's files. A repeated move first deletes the target, possibly the only copy.
@@ -80,9 +91,12 @@ class LcmState:
 
 
 _NONE, _FAILURE, _SUCCESS, _RETRY = Recovery.NONE, Recovery.FAILURE, Recovery.SUCCESS, Recovery.RETRY
-_MANUAL, _SAVED = Recovery.MANUAL, Recovery.SUCCESS_IF_SAVED
+_MANUAL, _SAVED, _ADOPT = Recovery.MANUAL, Recovery.SUCCESS_IF_SAVED, Recovery.ADOPT
+_UNLESS_CRASHED, _IF_NEW, _RECREATE = Recovery.RETRY_UNLESS_CRASHED, Recovery.SUCCESS_IF_NEW, Recovery.RECREATE
 
 _GIVE_UP = "Wait for the operation to end, or give it up: onevm recover --failure {id}"
+_STOP_ANEW = "If the VM does not stop, run `onevm recover --failure {id}`, and repeat the command."
+_COMPLETE = "If the operation makes no progress, complete it: onevm recover --success {id}"
 _REPEAT = "If the operation makes no progress, repeat it: onevm recover --retry {id}"
 _FIX = "Fix the cause (onevm show {id}), and run: onevm recover --retry {id}"
 _FIX_OR_BOOT = (
@@ -123,24 +137,28 @@ _GROW = LcmState("", Kind.COLD, _SUCCESS, _SUCCESS, _SUCCESS, _CHECK_SIZE)
 _REWRITE = LcmState("", Kind.COLD, _MANUAL, _MANUAL, _MANUAL, _CHECK_DISK)
 _COLD_MOVE = LcmState("", Kind.COLD, _SUCCESS, _MANUAL, _RETRY, _REPEAT, moves_files=True)
 # On a fenced node, --success makes a VM RUNNING, from where it fails over like the node's other VMs.
-_BOOT = LcmState("", Kind.STARTING, _SUCCESS, _NONE, _RETRY, _REPEAT)
-_RESTORE = replace(_BOOT, gone=Recovery.RETRY_UNLESS_CRASHED)
-_PROLOG = replace(_COLD_MOVE, kind=Kind.STARTING)
+_BOOT = LcmState("", Kind.STARTING, _SUCCESS, _ADOPT, _RETRY, _REPEAT)
+_RESTORE = replace(_BOOT, gone=_UNLESS_CRASHED)
+# QEMU starts only after a complete prolog, whose repetition would rewrite its disks.
+_PROLOG = replace(_COLD_MOVE, kind=Kind.STARTING, running=_SUCCESS)
 # A stop that fails leaves the VM RUNNING. If QEMU is gone, the HA manager then powers the VM off for its user.
-_SHUTDOWN = LcmState("", Kind.STOPPING, _FAILURE, _FAILURE, _NONE, _GIVE_UP)
-_SAVE = replace(_SHUTDOWN, gone=_SAVED)
+_SAVE = LcmState("", Kind.STOPPING, _FAILURE, _FAILURE, _SAVED, _GIVE_UP)
+_SHUTDOWN = LcmState("", Kind.STOPPING, _SUCCESS, Recovery.STOP_AGAIN, _SUCCESS, _STOP_ANEW)
 _EPILOG = LcmState("", Kind.STOPPING, _NONE, _MANUAL, _RETRY, _REPEAT, moves_files=True)
-_CLEANUP = LcmState("", Kind.STOPPING, _NONE, _MANUAL, _MANUAL, _CLEAN_UP)
-_START_FAILED = LcmState("", Kind.START_FAILED, _SUCCESS, _NONE, _NONE, _FIX)
-_NEVER_STARTED = replace(_START_FAILED, fenced=_NONE)
-_MOVE_FAILED = LcmState("", Kind.COLD_FAILED, _SUCCESS, _NONE, _NONE, _FIX, moves_files=True)
+# oned itself ignores the errors of a cleanup.
+_CLEANUP = LcmState("", Kind.STOPPING, _NONE, _MANUAL, _SUCCESS, _CLEAN_UP)
+_BOOT_FAILED = LcmState("", Kind.START_FAILED, _SUCCESS, _ADOPT, _RETRY, _FIX)
+_PROLOG_FAILED = replace(_BOOT_FAILED, running=_SUCCESS)
+_RESTORE_FAILED = replace(_BOOT_FAILED, gone=_UNLESS_CRASHED, remedy=_FIX_OR_BOOT)
+_MOVE_FAILED = LcmState("", Kind.COLD_FAILED, _SUCCESS, _MANUAL, _RETRY, _FIX, moves_files=True)
 _EPILOG_FAILED = replace(_MOVE_FAILED, fenced=_NONE)
 
 STATES = {
     number: replace(row, name=name)
     for number, name, row in (
-        (0, "LCM_INIT", _UP),
-        (1, "PROLOG", replace(_BOOT, fenced=_FAILURE, running=_MANUAL)),
+        # An ACTIVE VM has this state between the two writes of its deployment. Only --recreate has an effect.
+        (0, "LCM_INIT", replace(_UP, gone=_RECREATE)),
+        (1, "PROLOG", replace(_BOOT, fenced=_FAILURE, running=_SUCCESS)),
         (2, "BOOT", _BOOT),
         (3, "RUNNING", _UP),
         # The HA manager ends a live migration by where the VM runs.
@@ -152,12 +170,12 @@ STATES = {
         (9, "PROLOG_RESUME", replace(_PROLOG, fenced=_FAILURE)),
         (10, "EPILOG_STOP", _EPILOG),
         # A repeated copy of a persistent image drops the snapshots that the driver has already deleted on the node.
-        (11, "EPILOG", _EPILOG),
+        (11, "EPILOG", replace(_EPILOG, running=Recovery.DESTROY)),
         (12, "SHUTDOWN", _SHUTDOWN),
-        (15, "CLEANUP_RESUBMIT", _CLEANUP),
+        (15, "CLEANUP_RESUBMIT", replace(_CLEANUP, fenced=_IF_NEW, gone=_IF_NEW)),
         (16, "UNKNOWN", _UP),
         (17, "HOTPLUG", _HOTPLUG),
-        (18, "SHUTDOWN_POWEROFF", replace(_SHUTDOWN, fenced=_SUCCESS, remedy=_REPEAT)),
+        (18, "SHUTDOWN_POWEROFF", _SHUTDOWN),
         (19, "BOOT_UNKNOWN", _BOOT),
         (20, "BOOT_POWEROFF", _BOOT),
         (21, "BOOT_SUSPENDED", _RESTORE),
@@ -172,26 +190,26 @@ STATES = {
         (30, "EPILOG_UNDEPLOY", _EPILOG),
         (31, "PROLOG_UNDEPLOY", replace(_PROLOG, fenced=_FAILURE)),
         # Here --retry would restore a checkpoint that does not exist. From the failure state, it boots the VM.
-        (32, "BOOT_UNDEPLOY", LcmState("", Kind.STARTING, _FAILURE, _NONE, _FAILURE, _GIVE_UP)),
+        (32, "BOOT_UNDEPLOY", LcmState("", Kind.STARTING, _FAILURE, _ADOPT, _FAILURE, _GIVE_UP)),
         (33, "HOTPLUG_PROLOG_POWEROFF", _COLD),
         # Here --failure would keep a disk that the driver may have deleted.
-        (34, "HOTPLUG_EPILOG_POWEROFF", LcmState("", Kind.COLD, _SUCCESS, _MANUAL, _SUCCESS, _GIVE_UP)),
+        (34, "HOTPLUG_EPILOG_POWEROFF", LcmState("", Kind.COLD, _SUCCESS, _MANUAL, _SUCCESS, _COMPLETE)),
         (35, "BOOT_MIGRATE", _RESTORE),
-        (36, "BOOT_FAILURE", _START_FAILED),
-        (37, "BOOT_MIGRATE_FAILURE", replace(_START_FAILED, remedy=_FIX_OR_BOOT)),
-        (38, "PROLOG_MIGRATE_FAILURE", replace(_START_FAILED, moves_files=True)),
-        (39, "PROLOG_FAILURE", _NEVER_STARTED),
-        (40, "EPILOG_FAILURE", _EPILOG_FAILED),
+        (36, "BOOT_FAILURE", _BOOT_FAILED),
+        (37, "BOOT_MIGRATE_FAILURE", _RESTORE_FAILED),
+        (38, "PROLOG_MIGRATE_FAILURE", replace(_PROLOG_FAILED, moves_files=True)),
+        (39, "PROLOG_FAILURE", replace(_PROLOG_FAILED, fenced=_RECREATE)),
+        (40, "EPILOG_FAILURE", replace(_EPILOG_FAILED, running=Recovery.DESTROY)),
         (41, "EPILOG_STOP_FAILURE", _EPILOG_FAILED),
         (42, "EPILOG_UNDEPLOY_FAILURE", _EPILOG_FAILED),
         (43, "PROLOG_MIGRATE_POWEROFF", _COLD_MOVE),
         (44, "PROLOG_MIGRATE_POWEROFF_FAILURE", _MOVE_FAILED),
         (45, "PROLOG_MIGRATE_SUSPEND", _COLD_MOVE),
         (46, "PROLOG_MIGRATE_SUSPEND_FAILURE", _MOVE_FAILED),
-        (47, "BOOT_UNDEPLOY_FAILURE", _NEVER_STARTED),
-        (48, "BOOT_STOPPED_FAILURE", replace(_NEVER_STARTED, remedy=_FIX_OR_BOOT)),
-        (49, "PROLOG_RESUME_FAILURE", replace(_NEVER_STARTED, moves_files=True)),
-        (50, "PROLOG_UNDEPLOY_FAILURE", replace(_NEVER_STARTED, moves_files=True)),
+        (47, "BOOT_UNDEPLOY_FAILURE", replace(_BOOT_FAILED, fenced=_NONE)),
+        (48, "BOOT_STOPPED_FAILURE", replace(_RESTORE_FAILED, fenced=_NONE)),
+        (49, "PROLOG_RESUME_FAILURE", replace(_PROLOG_FAILED, fenced=_NONE, moves_files=True)),
+        (50, "PROLOG_UNDEPLOY_FAILURE", replace(_PROLOG_FAILED, fenced=_NONE, moves_files=True)),
         (51, "DISK_SNAPSHOT_POWEROFF", _COLD),
         (52, "DISK_SNAPSHOT_REVERT_POWEROFF", _REWRITE),
         (53, "DISK_SNAPSHOT_DELETE_POWEROFF", _COLD),
@@ -200,8 +218,8 @@ STATES = {
         (57, "DISK_SNAPSHOT", _HOT),
         (59, "DISK_SNAPSHOT_DELETE", _HOT),
         # In this state the drivers move no files.
-        (60, "PROLOG_MIGRATE_UNKNOWN", replace(_BOOT, running=_MANUAL)),
-        (61, "PROLOG_MIGRATE_UNKNOWN_FAILURE", _START_FAILED),
+        (60, "PROLOG_MIGRATE_UNKNOWN", replace(_BOOT, running=_SUCCESS)),
+        (61, "PROLOG_MIGRATE_UNKNOWN_FAILURE", _PROLOG_FAILED),
         (62, "DISK_RESIZE", replace(_GROW, kind=Kind.HOT)),
         (63, "DISK_RESIZE_POWEROFF", _GROW),
         (64, "DISK_RESIZE_UNDEPLOYED", replace(_GROW, fenced=_NONE)),
@@ -221,6 +239,14 @@ def look_up(number: int) -> LcmState:
     return STATES.get(number) or LcmState(f"LCM state {number}", Kind.HOT, _MANUAL, _MANUAL, _MANUAL, _GIVE_UP)
 
 
-def describe_remedy(state: LcmState, vm: int, copies_files: bool) -> str:
-    """Return what an operator can do for a VM that stays in a state."""
-    return (_CHECK_FILES if state.moves_files and copies_files else state.remedy).format(id=vm)
+def describe_remedy(state: LcmState, vm: object, copies_files: bool, recovery: Recovery = Recovery.NONE) -> str:
+    """Return what an operator can do for a VM that stays in a state. `recovery` suits what its node shows."""
+    if recovery is Recovery.DESTROY:
+        text = "On the VM's node, run `virsh destroy one-{id}`. Then run: onevm recover --retry {id}"
+    elif recovery is Recovery.SUCCESS and state.kind not in (Kind.HOT, Kind.COLD):
+        text = _COMPLETE
+    elif recovery is Recovery.RECREATE:
+        text = "If the VM stays in that state, schedule it again: onevm recover --recreate {id}"
+    else:
+        text = _CHECK_FILES if state.moves_files and copies_files else state.remedy
+    return text.format(id=vm)

@@ -134,6 +134,8 @@ class Guest:
     cpu_features: str | None = field(default=None, compare=False)
     # The ID of each NIC whose security groups have no effect, with the cause.
     ineffective_groups: Tuple[Tuple[str, str], ...] = field(default=(), compare=False)
+    # The name by which OpenNebula's drivers address the VM's QEMU. It is empty until they have reported a start.
+    deploy_id: str = field(default="", compare=False)
 
     @property
     def lcm(self) -> LcmState:
@@ -144,6 +146,16 @@ class Guest:
     def is_in_operation(self) -> bool:
         """Whether a driver of the leader works on the VM, so that a leader change would interrupt an operation."""
         return self.vm_state == ACTIVE and self.lcm.has_driver
+
+    @property
+    def has_failed(self) -> bool:
+        """Whether the VM is in one of the failure states."""
+        return self.vm_state == ACTIVE and self.lcm.has_failed
+
+    @property
+    def is_new(self) -> bool:
+        """Whether the VM has its whole history, and has never been booted."""
+        return bool(self.history) and self.history[0].seq == 0 and not any(one.run_began for one in self.history)
 
     @property
     def runs(self) -> bool:
@@ -245,6 +257,7 @@ def _parse_guest(item: ElementTree.Element, history: list[ElementTree.Element]) 
         network_drivers=parse_network_drivers(item),
         cpu_model=_child(template, "CPU_MODEL").findtext("MODEL"),
         cpu_features=_child(template, "CPU_MODEL").findtext("FEATURES"),
+        deploy_id=item.findtext("DEPLOY_ID", ""),
         copies_files=_copies_files(history),
         hotplugged=template.findtext("DISK[ATTACH='YES']/TARGET", "") or template.findtext("NIC[ATTACH='YES']/MAC", ""),
     )

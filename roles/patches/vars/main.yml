@@ -229,6 +229,17 @@ __patches_table:
       remotes/tm/ceph/delete: [^DELETE_CMD=, ^DISK_ID=, ^SRC=, ' RBD_SRC=', '^XPATH=.*--stdin']
       remotes/datastore/ceph/ceph_utils.sh: ['^rbd_rm_r\(\)', '^rbd_top_parent\(\)']
 
+  # Deploying a VM that already runs on the node succeeds. The HA manager relies on that.
+  - name: repeated_deploy
+    enabled: "{{ 'repeated_deploy' | nebula.ha.works_around }}"
+    files: [remotes/vmm/kvm/nebula_repeated_deploy.sh]
+    edits:
+      - paths: [remotes/vmm/kvm/deploy]
+        line: . "$(dirname "$0")/nebula_repeated_deploy.sh"
+        after: ^cat > \$DEP_FILE$
+    needs:
+      remotes/vmm/kvm/deploy: ['^DEP_FILE_LOCATION=', '\$LIBVIRT_URI', '^ *echo \$UUID']
+
   # Snapshots of whole VMs on Ceph. oned.conf names the first file.
   - name: vm_snapshots
     files: [lib/mads/nebula_vmm_exec, remotes/vmm/kvm/nebula_snapshot]

@@ -67,6 +67,8 @@ class Cloud(Pools):
     nics: dict[int, list[str]] = field(default_factory=dict)
     unfinished: dict[int, str] = field(default_factory=dict)
     arrived: set[int] = field(default_factory=set)
+    # Each host's RESERVED_CPU and NEBULA_HA_CLOSED.
+    reservations: dict[int, dict[str, str]] = field(default_factory=dict)
     # The accepted VM commands, with their senders.
     commands: list[tuple[str, int, int]] = field(default_factory=list)
 
@@ -112,12 +114,18 @@ class Cloud(Pools):
             mark = f"<TEMPLATE><NEBULA_HA_FENCED>{self.marks.get(node.id, '')}</NEBULA_HA_FENCED>"
             mark += f"<NEBULA_HA_UNLOCKED>{self.unlocked.get(node.id, '')}</NEBULA_HA_UNLOCKED>"
             mark += f"<NEBULA_HA_UNFINISHED>{self.unfinished.get(node.id, '')}</NEBULA_HA_UNFINISHED>"
-            share = f"<HOST_SHARE><MAX_MEM>{self.capacity}</MAX_MEM><MAX_CPU>800</MAX_CPU></HOST_SHARE>"
+            reservation = self.reservations.get(node.id, {})
+            mark += "".join(f"<{name}>{value}</{name}>" for name, value in reservation.items())
+            cpu = 0 if reservation.get("RESERVED_CPU") == "100%" else 800
+            share = f"<HOST_SHARE><MAX_MEM>{self.capacity}</MAX_MEM><MAX_CPU>{cpu}</MAX_CPU></HOST_SHARE>"
             more = f"<CLUSTER_ID>0</CLUSTER_ID>{share}</HOST>"
             text += node.document().replace("<TEMPLATE>", mark).replace("</HOST>", more)
         return f"<HOST_POOL>{text}</HOST_POOL>"
 
     def _host_update(self, number: int, template: str, merge: int) -> int:
+        if "NEBULA_HA_CLOSED" in template:
+            self.reservations.setdefault(number, {}).update(attributes(template))
+            return merge
         ((name, value),) = attributes(template).items()
         stores = {"FENCED": self.marks, "UNLOCKED": self.unlocked, "UNFINISHED": self.unfinished}
         stores[name.removeprefix("NEBULA_HA_")][number] = value

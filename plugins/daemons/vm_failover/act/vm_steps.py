@@ -17,15 +17,16 @@ from ...lib import ssh
 from ...lib.journal import ERROR, WARNING, log
 from .. import background
 from ..account import Account
-from ..decide.desired import DESIRED_ATTRIBUTE, SHUTDOWN_POWEROFF, read_error
+from ..decide.desired import DESIRED_ATTRIBUTE, GRACEFUL_STOPS, SHUTDOWN_POWEROFF, read_error
+from ..decide.retries import RETRIES_ATTRIBUTE
 from ..decide.state import Action, Step
 from ..observe import vms
 from ..observe.agents import Agents
 from . import locks, saved_images
 
 # The operation codes of one.vm.recover.
-FAILURE, SUCCESS, RETRY = 0, 1, 2
-RECOVERIES = {Action.RETRY: RETRY, Action.FAIL: FAILURE}
+FAILURE, SUCCESS, RETRY, RECREATE = 0, 1, 2, 4
+RECOVERIES = {Action.RETRY: RETRY, Action.FAIL: FAILURE, Action.STOP_AGAIN: FAILURE, Action.RECREATE: RECREATE}
 # The minimum interval between two equal steps for a VM. A step that is not listed may repeat at once.
 INTERVALS_S = {
     Action.CLAIM: 3.0,
@@ -35,6 +36,9 @@ INTERVALS_S = {
     Action.RESUME: 3.0,
     Action.RETRY: 5.0,
     Action.FAIL: 3.0,
+    Action.STOP_AGAIN: 3.0,
+    Action.RECREATE: 10.0,
+    Action.DESTROY: 20.0,
     Action.RESET: 10.0,
     Action.UNPAUSE: 60.0,
     Action.MIGRATE: 600.0,
@@ -124,6 +128,10 @@ class VmSteps:
                 background.spawn(partial(_unpause, step, guest))
             else:
                 with locks.unlocked(self._oned, guest.node, guest.id, current.lock):
+                    if step.retries:
+                        self._oned.call(
+                            "one.vm.update", guest.id, template_text({RETRIES_ATTRIBUTE: step.retries}), MERGE
+                        )
                     self._send(step, current)
                     if fenced and step.action is Action.STOP:
                         self._finish_stop(current)
@@ -131,7 +139,7 @@ class VmSteps:
             if error.failure.kind is FailureKind.CREDENTIALS:
                 self._account.forget_session()
                 self._next[key] = now + LOGIN_RETRY_S
-            elif error.refused and step.action in (Action.MOVE, Action.MOVE_STOPPED):
+            elif error.refused and step.action in (Action.MOVE, Action.MOVE_STOPPED, Action.FOLLOW):
                 self._rejections.setdefault(guest.id, []).append((now, error.failure.detail))
             elif error.refused:
                 self._next[key] = max(self._next[key], now + REJECTED_S)
@@ -145,7 +153,7 @@ class VmSteps:
 
         A VM that is in the same phase before and after a report was in that phase when the agent wrote the report.
         """
-        if not fenced and step.action in (*POWEROFFS, Action.MOVE, Action.RESET):
+        if not fenced and step.action in (*POWEROFFS, Action.MOVE, Action.FOLLOW, Action.RESET, Action.RECREATE):
             report = self._agents.query(step.node.name)
             if report is None or not report.lacks(guest.id):
                 return None
@@ -167,6 +175,13 @@ class VmSteps:
             client.call("one.vm.action", "resume", guest.id)
         elif action in (Action.MOVE, Action.MOVE_STOPPED):
             self._move(client, guest, target)
+        elif action is Action.FOLLOW:
+            # The VM already uses the target's capacity.
+            client.call("one.vm.migrate", guest.id, target, False, False, -1, 0)
+        elif action is Action.DESTROY:
+            background.spawn(
+                partial(ssh.run, step.node.name, f"{ssh.VIRSH} destroy one-{guest.id}", ssh.DESTROY_TIMEOUT_S)
+            )
         elif action is Action.MIGRATE:
             # Live, enforce the capacity, and keep the datastore.
             client.call("one.vm.migrate", guest.id, target, True, True, -1, 0)
@@ -175,6 +190,8 @@ class VmSteps:
         if action is Action.RESET and self._reaches(guest, RUNNING):
             # OpenNebula has no direct way from a failed boot to POWEROFF.
             client.call("one.vm.action", "poweroff-hard", guest.id)
+        elif action is Action.STOP_AGAIN and self._reaches(guest, RUNNING):
+            client.call("one.vm.action", GRACEFUL_STOPS[guest.history[-1].action], guest.id)
         elif action is Action.ABANDON and self._reaches(guest, SHUTDOWN_POWEROFF):
             client.call("one.vm.recover", guest.id, SUCCESS)
             # The driver would wait for minutes on a connection that the reboot cuts.
@@ -204,7 +221,7 @@ class VmSteps:
 
     def _choose_client(self, action: Action, guest: Guest) -> Client:
         """Return the sender of a step. The history must name the manager only if the VM should run afterwards."""
-        if action not in (Action.CLAIM, Action.ABANDON, Action.RESUME, Action.MOVE, Action.RESET):
+        if action not in (Action.CLAIM, Action.ABANDON, Action.RESUME, Action.MOVE, Action.FOLLOW, Action.RESET):
             return self._oned
         try:
             return self._account.client()

@@ -54,6 +54,8 @@ class Report:
     # False while `stopped` and `failed` may lag behind `running`.
     settled: bool = True
     shutting_down: bool = False
+    # Whether the host is shutting down, and none of OpenNebula's drivers runs a command on it.
+    drivers_idle: bool = False
     # Seconds for which writes to the root disk have been failing.
     disk_failed: float = 0.0
     # Seconds for which the check of each kind of storage has succeeded; negative while it does not.

@@ -22,7 +22,8 @@ from pathlib import Path
 
 from ....module_utils._gray.meter import Meter
 from ....module_utils._gray.published import AGENT_SURVEY
-from ...lib import resident
+from ....module_utils._opennebula import driver_processes
+from ...lib import process, resident
 from ...lib.files import write_durably
 from ...lib.journal import ERROR, WARNING, log
 from ..config import Config
@@ -37,6 +38,7 @@ from .watchdog import Watchdog
 
 TICK_S = 0.5
 DISK_CHECK_S = 5.0
+SHUTDOWN_CHECK_S = 3.0
 IDLE_TIMEOUT_S = 10.0
 # A node that no front-end has asked for this long was probably cut off. An election takes less.
 CUT_OFF_S = 30.0
@@ -111,7 +113,7 @@ class Agent:
         self._relief = relief.Relief(config)
         self._slots = threading.BoundedSemaphore(MAX_CONNECTIONS)
         self._server = socket.create_server((config.addresses[config.name], config.agent_port), backlog=BACKLOG)
-        self._shutdown_reported = False
+        self._shutdown_reported = self._drivers_idle = False
         self._asked = time.monotonic()
 
     def report(self) -> Report:
@@ -128,6 +130,7 @@ class Agent:
         found = replace(
             self._domains.describe(),
             clock=time.monotonic(),
+            drivers_idle=self._drivers_idle,
             disk_failed=self._disk.seconds(),
             storage={kind: round(check.seconds(), 1) for kind, check in known.items()},
             progress={kind: round(check.since_progress(), 1) for kind, check in known.items()},
@@ -148,10 +151,18 @@ class Agent:
         for check in self._storage.values():
             check.log_change()
 
+    def watch_shutdown(self) -> None:
+        """Notice the host's shutdown at its start. sshd stops at once, but a guest may take minutes."""
+        if self._domains.shutting_down or system_is_stopping():
+            self._domains.shutting_down, self._drivers_idle = True, False
+            listing = process.run(*driver_processes.COMMAND.split(), timeout=IDLE_TIMEOUT_S).stdout
+            self._drivers_idle = driver_processes.are_shells_idle(driver_processes.parse_processes(listing))
+
     def run(self, stop: threading.Event) -> None:
         """Run until `stop` is set."""
         self._meter.start()
         repeat(self._domains.update, TICK_S)
+        repeat(self.watch_shutdown, SHUTDOWN_CHECK_S)
         repeat(self._disk.update, DISK_CHECK_S)
         for kind, check in self._storage.items():
             repeat(check.update, checks.CEPH_INTERVAL_S if kind == CEPH else checks.INTERVAL_S, kind == SHARE)

@@ -15,7 +15,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from ....module_utils._placement.lcm_states import Kind
-from ....module_utils._placement.scheduler import ACTIVE, POWEROFF, RUNNING, UNKNOWN, Guest, HistoryRecord
+from ....module_utils._placement.scheduler import ACTIVE, POWEROFF, RUNNING, UNKNOWN, Guest, HistoryRecord, Node
 from .state import ON, ClusterState, Policy
 
 # The VM attribute that enables or disables failover.
@@ -25,6 +25,8 @@ DESIRED_ATTRIBUTE = "NEBULA_HA_DESIRED"
 DUE, STOPPED = "running", "stopped"
 # The ACTION of a history record (VMActions.h of 6.10 and 7.4). MONITOR means that OpenNebula found the VM gone.
 NO_ACTION, MIGRATE, LIVE_MIGRATE, RESUME, GRACEFUL_POWEROFF, HARD_POWEROFF, MONITOR = 0, 1, 2, 11, 19, 20, 44
+# The actions that `onevm recover --retry` would turn into hard ones, with their names in one.vm.action.
+GRACEFUL_STOPS = {5: "undeploy", GRACEFUL_POWEROFF: "poweroff"}
 # Backups, restores, resizes, and changes of disks and devices. Each overwrites the last record, and appends a copy
 # that has the earlier action but no user (DispatchManager::close_cp_history).
 EDITS = (*range(21, 27), 29, 35, 41, 46, 47, 50, 51, 58, 59, 60)
@@ -125,6 +127,9 @@ def should_run(guest: Guest, state: ClusterState) -> bool:
     is_off = guest.vm_state == POWEROFF or guest.state == BOOT_POWEROFF or guest.lcm.kind is Kind.COLD
     if not is_off or not guest.history or stopped:
         return False
+    if is_resumed(guest) and report is not None and guest.id in report.running:
+        # The resume has succeeded, and only its result was lost.
+        return True
     if is_waiting(guest, state):
         return guest.history[-1].action in (MONITOR, RESUME)
     if _last_command(guest).action != MONITOR or report is None:
@@ -144,14 +149,18 @@ def find_copy(guest: Guest, state: ClusterState) -> str:
     own = state.nodes_by_id[guest.node].name
     if state.running.get(guest.id, own) != own:
         return f"has a copy that runs on {state.running[guest.id]}"
-    # OpenNebula reverts a live migration whose result it has not received, although the VM may have arrived.
-    if len(guest.history) > 2:
-        source, attempt, last = guest.history[-3:]
-        target = state.nodes_by_id.get(attempt.node)
-        reverted = source.action == LIVE_MIGRATE and source.node == last.node and not attempt.run_began
-        if reverted and target is not None and target.name in state.unaccounted:
-            return f"may be running on {target.name}, the target of a failed migration"
+    if (target := find_reverted_target(guest, state)) and target.name in state.unaccounted:
+        return f"may be running on {target.name}, the target of a failed migration"
     return ""
+
+
+def find_reverted_target(guest: Guest, state: ClusterState) -> Node | None:
+    """Return the target of a live migration that has just failed. The VM may have arrived, and only the result not."""
+    if len(guest.history) < 3:
+        return None
+    source, attempt, last = guest.history[-3:]
+    reverted = source.action == LIVE_MIGRATE and source.node == last.node and not attempt.run_began
+    return state.nodes_by_id.get(attempt.node) if reverted else None
 
 
 def failed_restarts(guest: Guest, state: ClusterState) -> Sequence[HistoryRecord]:

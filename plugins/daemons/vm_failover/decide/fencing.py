@@ -10,7 +10,7 @@ from __future__ import annotations
 
 from ....module_utils._placement.scheduler import ACTIVE, MOVES, Guest, Node
 from ..agent.protocol import CEPH
-from .desired import FAILED, failover_enabled, find_copy, is_managed, is_resumed, is_up, should_run
+from .desired import failover_enabled, find_copy, is_managed, is_resumed, is_up, should_run
 from .faults import STORAGE_TIMEOUT_S, accepts_vms, describe_fault, has_dead_disk, has_disks_on, lost_storage
 from .moves import Planner, count_movable, evacuate, find_blocker
 from .operations import end_after_fencing
@@ -45,7 +45,8 @@ def _needs_fencing(node: Node, state: ClusterState, policy: Policy) -> bool:
             return False
         own = state.guests_by_node[node.id]
         left = [guest for guest in own if guest.vm_state != ACTIVE or should_run(guest, state)]
-        return any(end_after_fencing(guest, state) for guest in own) or count_movable(node, left, state, policy) > 0
+        ends = any(end_after_fencing(guest, state, policy) for guest in own)
+        return ends or count_movable(node, left, state, policy) > 0
     # A node that shut down gracefully is left to reboot, which may include a firmware update.
     last = state.last_reports.get(node.name)
     portable = (one for one in _wanted(node, state) if one.datastore in state.shared and not one.bound)
@@ -220,7 +221,7 @@ def _may_move_soon(node: Node, state: ClusterState, policy: Policy) -> bool:
     """Return whether more VMs may move soon: one is busy or blocked, or a target node is briefly unavailable."""
     own = state.guests_by_node[node.id]
     busy = any(
-        (guest.vm_state == ACTIVE and not is_up(guest) and guest.state not in FAILED)
+        (guest.vm_state == ACTIVE and not is_up(guest) and not guest.has_failed)
         or guest.id in state.blocked
         or find_copy(guest, state)
         for guest in own

@@ -23,6 +23,9 @@ from .faults import STORAGE_NAMES, accepts_vms, find_stalled_storage, storage_up
 from .operations import end_after_fencing, find_site
 from .state import BLOCKLISTED, Action, ClusterState, Decision, Policy, Step, notify, perform
 
+# EPILOG and EPILOG_FAILURE. Such a VM only waits for its node to delete its disks.
+TERMINATING = (11, 40)
+
 
 class Planner:
     """Place VMs, and reserve their capacity for the rest of one decision."""
@@ -107,11 +110,11 @@ def repeat_stop(guest: Guest, node: Node) -> Step:
 def evacuate(node: Node, state: ClusterState, policy: Policy, planner: Planner) -> Decision:
     """Move the VMs off a fenced node, those that should run first, and report those that must stay."""
     own, blocklisted = state.guests_by_node[node.id], state.marks.get(node.name) == BLOCKLISTED
-    steps = [
-        step for guest in own if find_site(guest, state).id == node.id if (step := end_after_fencing(guest, state))
-    ]
+    local = (guest for guest in own if find_site(guest, state).id == node.id)
+    steps = [step for guest in local if (step := end_after_fencing(guest, state, policy))]
     # A VM in another state may be about to run again, as after a failed stop.
     wanted = [one for one in own if should_run(one, state) or (one.vm_state == ACTIVE and not is_up(one))]
+    wanted = [one for one in wanted if one.state not in TERMINATING]
     # OpenNebula restarts only UNKNOWN VMs elsewhere, and sets that state when a probe of the host fails.
     unnoticed = [guest for guest in wanted if guest.state == RUNNING and guest.vm_state == ACTIVE]
     reasons = {guest: find_blocker(guest, state, policy, blocklisted) for guest in wanted}

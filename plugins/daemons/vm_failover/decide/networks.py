@@ -14,14 +14,15 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
 from ....module_utils._network.vm_security_groups import FILTERING
-from ....module_utils._placement.scheduler import ACTIVE, Guest
+from ....module_utils._placement.scheduler import ACTIVE, POWEROFF, Guest
 from .desired import MIGRATING, is_up, should_run
 from .state import BLOCKLISTED, ON, Action, ClusterState, Step
 
 # The LCM states in which the driver starts or restores a VM, and those after its failure (6.10 and 7.4).
 BOOTING = (2, 19, 20, 21, 22, 32, 35)
 BOOT_FAILED = (36, 37, 47, 48)
-HOTPLUG_NIC = 25
+# The states whose driver ends with `post` or `clean`: also a migration, the shutdowns, and the attachment of a NIC.
+WITH_NETWORK_STEP = (*BOOTING, MIGRATING, 12, 18, 29, 25)
 
 
 @dataclass(frozen=True)
@@ -51,11 +52,16 @@ def find_unfinished(state: ClusterState, steps: Iterable[Step]) -> Iterator[tupl
             yield state.nodes_by_id[guest.node].name, guest
         if _has_left_source(guest, state):
             yield state.nodes_by_id[guest.before].name, guest
+    for guest in state.guests:
+        # A driver that has lost its connection after QEMU's start reports a failure.
+        name, lost = state.nodes_by_id[guest.node].name, guest.vm_state == POWEROFF or guest.state in BOOT_FAILED
+        if lost and guest.network_drivers and state.running.get(guest.id) == name and guest.id not in state.unverified:
+            yield name, guest
     for step in steps:
         # A node that is powered off or reboots loses its rules anyway.
         skips = step.action in (Action.FINISH, Action.STOP) and state.marks.get(step.node.name) == BLOCKLISTED
-        keeps_nic = step.action is Action.FINISH and step.guest is not None and step.guest.state == HOTPLUG_NIC
-        if (skips or keeps_nic) and step.guest and step.guest.network_drivers:
+        finishes = step.action is Action.FINISH and step.guest is not None and step.guest.state in WITH_NETWORK_STEP
+        if (skips or (finishes and not state.is_fenced(step.node))) and step.guest and step.guest.network_drivers:
             yield step.node.name, step.guest
 
 

@@ -27,7 +27,7 @@ from .faults import STORAGE_NAMES, describe_fault, has_dead_disk, has_disks_on, 
 from .fencing import suspects
 from .holds import DISK, MONITOR, OSD, RELAY, ZONE, select
 from .moves import Planner
-from .operations import find_remedy, is_in_transit
+from .operations import find_remedy, is_in_transit, is_stalled
 from .restarts import RESTARTING
 from .rules import decide
 from .state import ON, ClusterState, Policy
@@ -125,8 +125,8 @@ def _describe_down(guest: Guest, reason: str, state: ClusterState, policy: Polic
             )
     elif describe_fault(node, state):
         cause, remedy = "node_fault", f"Repair {node.name}, or move the VM to another node."
-    elif reason != RESTARTING and find_remedy(guest):
-        cause, remedy = "operation", find_remedy(guest)
+    elif reason != RESTARTING and (recovery := find_remedy(guest, state)):
+        cause, remedy = "operation", recovery
     elif not managed:
         cause, remedy = "not_restarted", "Start the VM (onevm resume) once OpenNebula shows it as POWEROFF."
     elif state.paused:
@@ -186,6 +186,9 @@ class _Failure:
         if source and source.name in self.state.disabled:
             reason = f"is still migrating from {source.name}, which is disabled and therefore never fenced"
             return replace(vm, node=source.name).unprotected("disabled", reason)
+        if guest.has_failed or is_stalled(guest, self.state):
+            stuck = vm.unprotected("operation", f"makes no progress in the state {guest.lcm.name}")
+            return replace(stuck, remedy=find_remedy(guest, self.state) or stuck.remedy)
         obstacle = next(self._find_own_obstacles(guest), None) or next(self._find_obstacles(guest, fencing), None)
         return vm.unprotected(*obstacle) if obstacle else vm
 

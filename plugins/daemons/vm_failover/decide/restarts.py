@@ -15,11 +15,13 @@ from .desired import (
     FAILED,
     IN_PROGRESS,
     MIGRATING,
+    MONITOR,
     MOVE_FAILED,
     MOVING,
     failed_restarts,
     failover_enabled,
     find_copy,
+    find_reverted_target,
     has_failed_stop,
     is_managed,
     is_up,
@@ -70,6 +72,8 @@ class _Reconciler:
                 self.down.append((guest, f"waits for the agent on {node.name}"))
         elif is_up(guest) and guest.id in state.unverified:
             return
+        elif step := self._follow_migration(guest, node):
+            self.steps.append(step)
         elif should_run(guest, state):
             self._restart(guest, node)
         elif is_up(guest) and may_restart(guest, state, self.policy) and not state.paused:
@@ -90,6 +94,23 @@ class _Reconciler:
         if is_up(guest) and not explained and state.unaccounted:
             return f"is missing on {node.name}, and may be running on {', '.join(state.unaccounted)}"
         return ""
+
+    def _follow_migration(self, guest: Guest, node: Node) -> Step | None:
+        """Assign a VM to the target at which it has arrived, after OpenNebula has reverted its live migration.
+
+        OpenNebula moves a VM that is off without touching QEMU, and its monitoring then finds the VM running.
+        """
+        state, target = self.state, find_reverted_target(guest, self.state)
+        if target is None or state.running.get(guest.id) != target.name or target.name in state.marks:
+            return None
+        stopped = not should_run(guest, state) and guest.history[-1].action != MONITOR
+        if self.policy.reports or state.paused or stopped or guest.copies_files or guest.id in state.unverified:
+            return None
+        message = f"{guest} runs on {target.name} after its failed migration: recording that"
+        if is_up(guest):
+            return Step(Action.CLAIM, node, guest, message=message)
+        movable = guest.vm_state == POWEROFF and guest.id not in state.refused
+        return Step(Action.FOLLOW, node, guest, target, message=message) if movable else None
 
     def _restart(self, guest: Guest, node: Node) -> None:
         state = self.state
@@ -176,10 +197,11 @@ class _Reconciler:
             self.down.append((guest, f"did not {verb}. Fix the cause, and run: onevm recover --retry {guest.id}"))
 
     def settle_migration(self, guest: Guest, target: Node) -> None:
-        """End a live migration that died with an earlier leader, because a migrating VM cannot be restarted."""
+        """End a live migration that has lost its driver, because a migrating VM cannot be restarted."""
         state = self.state
         source = state.nodes_by_id.get(guest.before)
-        if source is None or state.paused or guest.id in state.unverified or not may_restart(guest, state, self.policy):
+        acts = not self.policy.reports or may_restart(guest, state, self.policy)
+        if source is None or state.paused or guest.id in state.unverified or not acts:
             return
         old, new = state.reports.get(source.name), state.reports.get(target.name)
         left = old is not None and old.lacks(guest.id)
@@ -252,7 +274,7 @@ def reconcile(state: ClusterState, policy: Policy, planner: Planner) -> Decision
     for node in state.nodes:
         own: Sequence[Guest] = state.guests_by_node[node.id]
         for guest in own:
-            if guest.state == MIGRATING and guest.id in state.interrupted:
+            if guest.state == MIGRATING and guest.id in state.interrupted | state.orphaned:
                 found.settle_migration(guest, node)
         if node.name in state.unresponsive or state.marks.get(node.name, ON) != ON:
             found.pending += [guest for guest in own if should_run(guest, state)]

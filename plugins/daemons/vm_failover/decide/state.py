@@ -60,11 +60,19 @@ class Action(Enum):
     MOVE = "move"
     # Assign a VM that a user stopped to another node.
     MOVE_STOPPED = "move stopped"
+    # Assign a powered-off VM to the node on which it runs.
+    FOLLOW = "follow"
     # Repeat an operation that failed or was interrupted, or declare it successful.
     RETRY = "retry"
     FINISH = "finish"
     # Declare an interrupted operation failed.
     FAIL = "fail"
+    # Return a VM that has never run to the scheduler.
+    RECREATE = "recreate"
+    # Declare a graceful stop failed, and send it again.
+    STOP_AGAIN = "stop again"
+    # Destroy the QEMU of a terminated VM.
+    DESTROY = "destroy"
     # Give up a failed start, and claim the VM.
     RESET = "reset"
     # Resume a paused VM on a working node.
@@ -88,6 +96,8 @@ class Step:
     stay: tuple[int, ...] = ()
     # BLOCKLIST then has the node's guard freeze the VMs, and leaves the node marked BLOCKLISTING.
     freeze: bool = False
+    # The value of RETRIES_ATTRIBUTE, which is written before the command.
+    retries: str = ""
     # For the journal.
     message: str = ""
 
@@ -174,7 +184,7 @@ class ClusterState:
     unverified: frozenset[int] = frozenset()
     # VMs whose operation was in progress when this leader first read them, and has not ended soon after.
     interrupted: frozenset[int] = frozenset()
-    # Those of them on which no driver works any more, and those of these whose QEMU lacks the hot-plugged device.
+    # VMs in an operation or a failure state on which no driver works, and those whose QEMU lacks the plugged device.
     orphaned: frozenset[int] = frozenset()
     unplugged: frozenset[int] = frozenset()
     # VMs that the manager has recently tried to live-migrate.

@@ -1,7 +1,7 @@
 # Copyright: Nebula HA contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Find the operations that an earlier leader began and that no driver works on any more, in the background."""
+"""Find the operations that no driver works on any more, in the background."""
 
 from __future__ import annotations
 
@@ -14,6 +14,7 @@ from functools import partial
 from ....module_utils._opennebula.driver_processes import (
     COMMAND,
     Process,
+    has_drivers,
     parse_processes,
     works_on_frontend,
     works_on_node,
@@ -22,29 +23,35 @@ from ....module_utils._placement.scheduler import Guest
 from ...lib import process, ssh
 from .. import background
 from ..decide.desired import MIGRATING
-from ..decide.operations import find_site
-from ..decide.state import ClusterState
+from ..decide.operations import find_site, is_held
+from ..decide.retries import has_attempts
+from ..decide.state import ClusterState, Policy
 
 # An operation is orphaned if this many checks in a row find no process, which covers the gaps between its steps.
 CHECKS = 3
 INTERVAL_S = 4.0
 WORKERS = 8
+# An operation of this leader is checked after this long: its driver may have crashed, or oned lost the result.
+OWN_OPERATION_S = 45.0
 
 
 @dataclass(frozen=True)
 class _Suspect:
-    """A VM, the node of its operation, for how long this leader has seen the operation, and whether QEMU runs."""
+    """A VM, the node of its operation, for how long that has been inherited or else 0, and whether QEMU runs."""
 
     guest: Guest
     node: str
     inherited_s: float
     runs: bool
+    # A fenced node is not asked.
+    fenced: bool = False
 
 
 class OrphanFinder:
-    """Check the inherited operations. One instance serves one period of leadership."""
+    """Check the inherited, the long and the failed operations. One instance serves one period of leadership."""
 
-    def __init__(self, frontends: Sequence[str]) -> None:
+    def __init__(self, frontends: Sequence[str], policy: Policy) -> None:
+        self._policy = policy
         self._frontends = [f"oneadmin@{one}" for one in frontends]
         self._check: Future[dict[int, bool]] | None = None
         self._next_check = float("-inf")
@@ -53,12 +60,7 @@ class OrphanFinder:
 
     def update(self, state: ClusterState) -> ClusterState:
         """Start a check if one is due, and return the state with the results so far."""
-        suspects = [
-            _Suspect(guest, node, state.unchanged.get(guest.id, 0.0), guest.id in state.reports[node].running)
-            for guest in state.guests
-            if guest.id in state.interrupted and guest.state != MIGRATING
-            if (node := find_site(guest, state).name) in state.reports
-        ]
+        suspects = [one for guest in state.guests if is_held(guest) if (one := self._suspect(guest, state))]
         if self._check and self._check.done():
             idle, self._check = self._check.result(), None
             self._idle = {vm: (self._idle.get(vm, (0, False))[0] + 1, lacks) for vm, lacks in idle.items()}
@@ -69,9 +71,38 @@ class OrphanFinder:
         orphaned = frozenset(vm for vm, (count, _lacks) in self._idle.items() if count >= CHECKS)
         return replace(state, orphaned=orphaned, unplugged=frozenset(vm for vm in orphaned if self._idle[vm][1]))
 
+    def forget(self, vm: int) -> None:
+        """Start anew after a command, whose driver may come and go between two checks."""
+        self._idle.pop(vm, None)
+
+    def _suspect(self, guest: Guest, state: ClusterState) -> _Suspect | None:
+        node, age = find_site(guest, state).name, state.unchanged.get(guest.id, 0.0)
+        inherited = guest.id in state.interrupted
+        if guest.has_failed:
+            # A command on the node outlives the loss of its SSH connection.
+            due = has_attempts(guest, state, self._policy)
+        else:
+            due = guest.state != MIGRATING if inherited else age >= OWN_OPERATION_S
+        if due and not inherited and not guest.has_failed and state.is_fenced(find_site(guest, state)):
+            return _Suspect(guest, node, 0.0, runs=False, fenced=True)
+        if not due or node not in state.reports:
+            return None
+        return _Suspect(guest, node, age if inherited else 0.0, guest.id in state.reports[node].running)
+
 
 def _find_idle(suspects: Sequence[_Suspect], frontends: Sequence[str]) -> dict[int, bool]:
     """Return the VMs on which no process works, and for each whether its QEMU lacks the hot-plugged device."""
+    # A long operation of this leader costs no SSH connection.
+    own = _list_local()
+    suspects = [one for one in suspects if own and not works_on_frontend(own, one.guest.id, one.node)]
+    # Its driver could not be seen if it were of an unknown kind.
+    suspects = [one for one in suspects if one.inherited_s or one.guest.has_failed or has_drivers(own)]
+    found = {one.guest.id: False for one in suspects if one.fenced}
+    asked = [one for one in suspects if not one.fenced]
+    return {**found, **_ask_hosts(asked, frontends)} if asked else found
+
+
+def _ask_hosts(suspects: Sequence[_Suspect], frontends: Sequence[str]) -> dict[int, bool]:
     hosts = [*frontends, *{one.node for one in suspects}]
     with ThreadPoolExecutor(WORKERS) as pool:
         answers = dict(zip(hosts, pool.map(lambda host: ssh.run(host, COMMAND), hosts)))
@@ -79,13 +110,15 @@ def _find_idle(suspects: Sequence[_Suspect], frontends: Sequence[str]) -> dict[i
     if any(answers[host] is None for host in frontends):
         return {}
     listings = {host: _parse_answer(done) for host, done in answers.items()}
-    own = _list_local()
     # A front-end that SSH cannot reach has usually failed. If its driver still works, the node shows that.
-    drivers = [own, *(listings[host] for host in frontends)]
+    drivers = [_list_local(), *(listings[host] for host in frontends)]
+    # A failed VM has few attempts, which a broken libvirt must not use up.
+    failed = {one.node for one in suspects if one.guest.has_failed and listings[one.node]}
+    broken = {node for node in failed if ssh.domains(node) is None}
     found = {}
     for one in suspects:
         vm, processes = one.guest.id, listings[one.node]
-        if not own or not processes or works_on_node(processes, vm, one.inherited_s):
+        if not processes or one.node in broken or works_on_node(processes, vm, one.inherited_s):
             continue
         if not any(works_on_frontend(listing, vm, one.node) for listing in drivers):
             lacks = _lacks_device(one)

@@ -45,6 +45,8 @@ TIMEOUTS = 3
 # How many VMs a message on failed VMs names, and with how many characters each. It gives the others' IDs.
 FAILED_NAMES, NAME_LENGTH = 5, 40
 FAILED_IDS = 200
+# The remedy for a failed VM if the HA manager is of an earlier release, and gives none.
+RETRY = "Fix the cause (onevm show ID), and run: onevm recover --retry ID"
 # What would make Ansible evaluate a string as a template.
 TEMPLATE_START = re.compile(r"\{(?=[{%#])|#(?=jinja2)")
 
@@ -84,8 +86,7 @@ KINDS = {
         ADVICE,
         YOU,
         "VM in a failure state",
-        "Fix the cause (onevm show ID), and run `onevm recover --retry ID`, or terminate the VM. To list them all: "
-        "onevm list --filter 'STAT=fail'",
+        "{remedy} A failed VM can also be terminated. To list them all: onevm list --filter 'STAT=fail'",
     ),
     "vm_unprotected": row(ADVICE, YOU, "VM not protected", "{remedy}"),
     "vm_group_conflict": row(
@@ -200,14 +201,14 @@ def guests(view: View) -> Iterator[Problem]:
 
 def failed_guests(view: View) -> Iterator[Problem]:
     """Report the VMs in each failure state. Any user can cause one, so it is advice and blocks no operation."""
-    by_state: dict[str, list[Mapping[str, Any]]] = {}
+    by_state: dict[tuple[str, str], list[Mapping[str, Any]]] = {}
     for vm in (_get_status(view) or {}).get("failed", ()):
-        by_state.setdefault(vm["state"], []).append(vm)
-    for state, vms in sorted(by_state.items()):
+        by_state.setdefault((vm["state"], vm.get("remedy") or RETRY), []).append(vm)
+    for (state, remedy), vms in sorted(by_state.items()):
         names = [f"{vm['name'][:NAME_LENGTH]} ({vm['id']})" for vm in vms[:FAILED_NAMES]]
         names += [str(vm["id"]) for vm in vms[FAILED_NAMES:]]
         subject = f"VM {names[0]} is" if len(names) == 1 else f"VMs {abridge(names, FAILED_IDS)} are"
-        yield view.problem("vm_failed", None, "nodes", f"{subject} in the state {state}.")
+        yield view.problem("vm_failed", None, "nodes", f"{subject} in the state {state}.", remedy=end_sentence(remedy))
 
 
 def protection(view: View) -> dict[str, Any] | None:

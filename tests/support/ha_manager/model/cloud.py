@@ -14,18 +14,33 @@ ONEADMIN, USER, MANAGER, NOBODY = 0, 5, 7, -1
 OFF, BOOT, RUNNING, MIGRATE, UNKNOWN, SHUTDOWN, BOOT_POWEROFF, BOOT_FAILURE = 0, 2, 3, 4, 16, 18, 20, 36
 MOVE_OFF, MOVE_OFF_FAILURE, MOVE_UNKNOWN, MOVE_UNKNOWN_FAILURE = 43, 44, 60, 61
 SAVE_MIGRATE, MOVE_SAVED, RESTORE, RESTORE_FAILURE, MOVE_SAVED_FAILURE = 7, 8, 35, 37, 38
+PROLOG, PROLOG_FAILURE, TERMINATE, EPILOG, EPILOG_FAILURE = 1, 39, 12, 11, 40
+# The VM states in which a VM has no host.
+PENDING, DONE = -1, -2
+STOPS, TERMINATED = (SHUTDOWN, TERMINATE), (EPILOG, EPILOG_FAILURE, DONE)
 # Users' long operations, each with the state before and after it: a NIC attachment, saved disks, snapshots and backups.
 LONG = {25: RUNNING, 26: RUNNING, 57: RUNNING, 69: RUNNING, 27: OFF, 51: OFF, 70: OFF}
 SAVING_DISK = (26, 27)
 RETRIES = {BOOT_FAILURE: BOOT, MOVE_OFF_FAILURE: MOVE_OFF, MOVE_UNKNOWN_FAILURE: MOVE_UNKNOWN}
-RETRIES |= {RESTORE_FAILURE: RESTORE, MOVE_SAVED_FAILURE: MOVE_SAVED}
+RETRIES |= {RESTORE_FAILURE: RESTORE, MOVE_SAVED_FAILURE: MOVE_SAVED, PROLOG_FAILURE: PROLOG, EPILOG_FAILURE: EPILOG}
 FAILURES = {state: failure for failure, state in RETRIES.items()}
-BUSY = (BOOT, MIGRATE, SHUTDOWN, BOOT_POWEROFF, MOVE_OFF, MOVE_UNKNOWN, SAVE_MIGRATE, MOVE_SAVED, RESTORE)
+BUSY: tuple[int, ...] = (
+    BOOT,
+    MIGRATE,
+    SHUTDOWN,
+    BOOT_POWEROFF,
+    MOVE_OFF,
+    MOVE_UNKNOWN,
+    SAVE_MIGRATE,
+    MOVE_SAVED,
+    RESTORE,
+)
+BUSY += (PROLOG, TERMINATE, EPILOG)
 MIGRATIONS = (MIGRATE, SAVE_MIGRATE)
 UP = (RUNNING, UNKNOWN)
 # The codes of the actions in a VM's history records.
 MIGRATED, LIVE_MIGRATED, RESUMED, POWERED_OFF, POWERED_OFF_HARD, MONITORED = 1, 2, 11, 19, 20, 44
-BACKED_UP = 50
+BACKED_UP, TERMINATED_HARD = 50, 28
 
 
 @dataclass(eq=False)
@@ -52,6 +67,7 @@ class Host:
     # Whether the host runs and the leader can reach it.
     reachable: bool = True
     error: bool = False
+    closed: bool = False
     mark: str = ""
     waiting: tuple[int, ...] = ()
     revoked: bool = False
@@ -100,6 +116,9 @@ class Vm:
     may_start: bool = False
     may_stay_off: bool = False
     boots: int = 0
+    # Whether the VM has yet to run for the first time, and whether OpenNebula has the name of its domain.
+    new: bool = False
+    deployed: bool = True
     resumed_by: int = NOBODY
     template: dict[str, str] = field(default_factory=dict)
 
@@ -147,8 +166,12 @@ class Cloud:
         """Return whether a host is still working on a VM's long operation."""
         return self.host(vm).jobs.get(vm.id, 0) > self.now and not self.host(vm).blocklisted
 
+    @property
+    def placed(self) -> list[Vm]:
+        return [vm for vm in self.vms if vm.state not in (PENDING, DONE)]
+
     def free(self, host: Host) -> int:
-        return self.slots - sum(vm.last.node == host.id for vm in self.vms)
+        return self.slots - sum(vm.last.node == host.id for vm in self.placed)
 
     def writers(self, vm: Vm) -> list[Host]:
         return [host for host in self.hosts.values() if vm.id in host.domains and not host.blocklisted]
@@ -167,6 +190,26 @@ class Cloud:
         vm.record(action=POWERED_OFF_HARD if hard else POWERED_OFF, user=user)
         self._enter(vm, SHUTDOWN)
         return True
+
+    def terminate(self, vm: Vm) -> None:
+        vm.record(action=TERMINATED_HARD, user=USER)
+        self._enter(vm, TERMINATE)
+
+    def create(self) -> None:
+        history = [HistoryRecord(-1, 0)]
+        self.vms.append(Vm(len(self.vms), 0, True, history, PENDING, new=True, deployed=False))
+
+    def recreate(self, vm: Vm) -> None:
+        assert not any(one.run_began for one in vm.history), f"vm{vm.id} loses its disks"
+        self._enter(vm, PENDING)
+
+    def schedule(self) -> None:
+        """Place the pending VMs. The scheduler takes a host for working until a probe has failed."""
+        for vm in (vm for vm in self.vms if vm.state == PENDING):
+            if hosts := [one for one in self.hosts.values() if not (one.error or one.closed) and self.free(one) > 0]:
+                vm.history = [one for one in vm.history if one.seq >= 0]
+                self._add_record(vm, self.random.choice(hosts).id)
+                self._enter(vm, PROLOG)
 
     def resume(self, vm: Vm, user: int) -> None:
         if vm.state == OFF:
@@ -223,9 +266,11 @@ class Cloud:
         elif state == SAVE_MIGRATE:
             vm.record(-2, run_ended=self.now)
             self._enter(vm, MOVE_SAVED)
-        elif state == MOVE_SAVED:
+        elif state in (MOVE_SAVED, PROLOG):
             vm.record(run_began=self.now)
-            self._enter(vm, RESTORE)
+            self._enter(vm, RESTORE if state == MOVE_SAVED else BOOT)
+        elif state in (TERMINATE, EPILOG):
+            self._enter(vm, EPILOG if state == TERMINATE else DONE)
         elif state in (BOOT, BOOT_POWEROFF, RESTORE):
             vm.record(action=0, user=NOBODY, run_ended=0)
             self._enter(vm, RUNNING)
@@ -241,8 +286,8 @@ class Cloud:
         """Apply a driver's failure, or `onevm recover --failure`."""
         if vm.state in LONG:
             self._enter(vm, LONG[vm.state])
-        elif vm.state == SHUTDOWN:
-            # OpenNebula forgets a poweroff that failed.
+        elif vm.state in STOPS:
+            # OpenNebula forgets a stop that failed.
             vm.stop_failed |= vm.last.user == USER
             vm.template["ERROR"] = f"{self.now}: {'CANCEL' if vm.last.action == POWERED_OFF_HARD else 'SHUTDOWN'}: ssh"
             vm.record(action=0, user=NOBODY)
@@ -269,8 +314,9 @@ class Cloud:
             return False
         if vm.state in LONG:
             return vm.id in host.jobs
-        if vm.state == SHUTDOWN:
-            hard = vm.last.action == POWERED_OFF_HARD
+        if vm.state in STOPS:
+            assert vm.deployed or vm.id not in host.domains, f"the stop of vm{vm.id} misses its QEMU"
+            hard = vm.last.action != POWERED_OFF
             if "libvirt" in host.faults:
                 # The driver mistakes an error of libvirt for a missing domain.
                 return hard
@@ -279,6 +325,12 @@ class Cloud:
         if not host.has_storage or host.blocklisted or host.disk_failed:
             return False
         if vm.state in (MOVE_OFF, MOVE_UNKNOWN, MOVE_SAVED):
+            return True
+        if vm.state in (PROLOG, EPILOG):
+            assert vm.state == EPILOG or vm.id not in host.domains, f"the prolog of vm{vm.id} runs under its QEMU"
+            return not host.reboots_at and not self.writers(vm)
+        if vm.state in (BOOT, BOOT_POWEROFF) and vm.id in host.domains and "libvirt" not in host.faults:
+            # The patch repeated_deploy.
             return True
         if vm.state == SAVE_MIGRATE:
             saved = vm.id in host.domains
@@ -307,6 +359,7 @@ class Cloud:
                 vm.result = self._act(vm)
                 vm.due = self.now + TICK_S * (1 if host.reachable else self.random.randint(1, 8))
             elif vm.result and host.reachable:
+                vm.deployed |= vm.state in (BOOT, BOOT_POWEROFF)
                 self.succeed(vm)
             else:
                 self.fail(vm)
@@ -314,11 +367,21 @@ class Cloud:
     def kill_drivers(self) -> None:
         """Abort all driver operations, as a leader failure does. The next leader does not continue them."""
         for vm in self.vms:
+            if vm.state == PROLOG and vm.result and self.host(vm).reachable:
+                # oned has started the next driver, and could not store the new state.
+                self.host(vm).domains.add(vm.id)
             vm.due = vm.result = None
+
+    def cut_connections(self) -> None:
+        """Have the drivers that are at work carry out their action, and then report a failure."""
+        for vm in self.vms:
+            if vm.due is not None and vm.state in (PROLOG, BOOT, MIGRATE, RESTORE, EPILOG):
+                vm.result = self._act(vm) if vm.result is None else vm.result
+                self.fail(vm)
 
     def probe(self, host: Host, forced: bool = False) -> None:
         """Monitor a host. Only the change to ERROR makes its VMs UNKNOWN."""
-        own = [vm for vm in self.vms if vm.last.node == host.id]
+        own = [vm for vm in self.placed if vm.last.node == host.id]
         was_error, host.error = host.error and not forced, not host.reachable or "libvirt" in host.faults
         for vm in own:
             if not host.error:
@@ -327,6 +390,7 @@ class Cloud:
                 self._enter(vm, UNKNOWN)
 
     def _monitor(self, vm: Vm, runs: bool) -> None:
+        vm.deployed |= runs
         if runs and self.now - max(vm.last.run_began, vm.last.run_ended) < 30:
             return
         if runs and vm.state == OFF:
@@ -335,7 +399,7 @@ class Cloud:
             self._enter(vm, RUNNING)
         elif runs and vm.state == UNKNOWN:
             self._enter(vm, RUNNING)
-        elif vm.state in ((BOOT, BOOT_POWEROFF, BOOT_FAILURE, RESTORE, RESTORE_FAILURE) if runs else (SHUTDOWN,)):
+        elif vm.state in ((BOOT, BOOT_POWEROFF, BOOT_FAILURE, RESTORE, RESTORE_FAILURE) if runs else STOPS):
             self.succeed(vm)
         elif not runs and vm.state in UP:
             vm.record(action=MONITORED, user=NOBODY, run_ended=self.now)

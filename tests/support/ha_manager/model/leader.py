@@ -10,14 +10,17 @@ from ansible_collections.nebula.ha.plugins.daemons.vm_failover.act.vm_steps impo
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agent.protocol import CEPH, SHARE, Report
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide import state as ha
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.desired import FAILOVER_ATTRIBUTE
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.retries import RETRIES_ATTRIBUTE
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.state import Action, ClusterState, Lease, Step
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.stops import StopTracker
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.observe.orphans import OWN_OPERATION_S
 from ansible_collections.nebula.ha.plugins.module_utils._placement.scheduler import ACTIVE, POWEROFF, Guest, Node
 
 from .cloud import (
     BOOT,
     BOOT_FAILURE,
     BOOT_POWEROFF,
+    BUSY,
     LONG,
     MANAGER,
     MIGRATE,
@@ -25,6 +28,8 @@ from .cloud import (
     ONEADMIN,
     RESTORE,
     RESTORE_FAILURE,
+    RETRIES,
+    TERMINATED,
     Cloud,
     Host,
     Vm,
@@ -49,9 +54,10 @@ class Leader:
         self._bmc_failed: dict[str, int] = {}
         # By VM: its current state, when this leader first saw that state, and whether that was at its first poll.
         self._phases: dict[int, tuple[object, int, bool]] = {}
-        self._next_retry: dict[int, int] = {}
+        self._next_retry: dict[tuple[int, int], int] = {}
         self._idle: dict[int, int] = {}
         self._stops = StopTracker()
+        self._first = True
 
     def _query(self, host: Host) -> Report | None:
         if not host.reachable or "agent" in host.faults:
@@ -63,6 +69,7 @@ class Leader:
             stopped=frozenset(vm for vm, outcome in host.outcomes.items() if outcome == "stopped"),
             failed=frozenset(vm for vm, outcome in host.outcomes.items() if outcome == "failed"),
             shutting_down=bool(host.reboots_at),
+            drivers_idle=bool(host.reboots_at),
             disk_failed=host.disk_failed and now - host.disk_failed,
             storage={CEPH if "ceph" in self.fencing else SHARE: seconds if host.has_storage else -seconds - 0.1},
         )
@@ -75,7 +82,7 @@ class Leader:
     def _describe(self, vm: Vm) -> Guest:
         phase = vm.state, vm.last.seq, vm.last.action, vm.last.user
         if vm.id not in self._phases or self._phases[vm.id][0] != phase:
-            self._phases[vm.id] = phase, self.cloud.now, vm.id not in self._phases
+            self._phases[vm.id] = phase, self.cloud.now, self._first
         return Guest(
             vm.id,
             f"vm{vm.id}",
@@ -91,24 +98,34 @@ class Leader:
             vm_state=POWEROFF if vm.state == OFF else ACTIVE,
             history=tuple(vm.history[-20:]),
             priority=vm.priority,
+            deploy_id=f"one-{vm.id}" if vm.deployed else "",
         )
 
     def observe(self, paused: bool) -> ClusterState:
         state = self._read(paused)
-        idle = (vm for vm in self.cloud.vms if vm.id in state.interrupted and self._seems_idle(vm))
+        self._first = False
+        idle = (vm for vm in self.cloud.placed if self._is_checked(vm, state) and self._seems_idle(vm))
         self._idle = {vm.id: self._idle.get(vm.id, 0) + 1 for vm in idle}
         orphaned = frozenset(vm for vm, checks in self._idle.items() if checks >= 3)
         return replace(state, stops=self._stops.update(state), orphaned=orphaned)
+
+    def _is_checked(self, vm: Vm, state: ClusterState) -> bool:
+        if vm.id in state.interrupted:
+            return vm.state != MIGRATE
+        return vm.state in RETRIES or (vm.state in (*BUSY, *LONG) and state.unchanged[vm.id] >= OWN_OPERATION_S)
 
     def _seems_idle(self, vm: Vm) -> bool:
         """Return whether the process lists of the front-ends and the node show no work on a VM."""
         site = self.cloud.site(vm)
         works = vm.due is not None or site.jobs.get(vm.id, 0) > self.cloud.now
-        return vm.state != MIGRATE and site.name in self.reports and not works
+        if site.mark in (ha.OFF, ha.BLOCKLISTED) and not site.reachable:
+            return vm.due is None and vm.state not in RETRIES
+        broken = site.reboots_at or (vm.state in RETRIES and "libvirt" in site.faults)
+        return site.name in self.reports and not broken and not works
 
     def _read(self, paused: bool) -> ClusterState:
         cloud, now, hosts = self.cloud, self.cloud.now, self.cloud.hosts.values()
-        guests = [self._describe(vm) for vm in cloud.vms]
+        guests = [self._describe(vm) for vm in cloud.placed]
         self._unresponsive = {host.name: self._unresponsive.get(host.name, now) for host in hosts if not host.reachable}
         self._back = {one.name for one in hosts if one.mark == ha.ON and (one.reachable or one.name in self._back)}
         self._withheld = {host.name: self._withheld.get(host.name, now) for host in hosts if host.revoked}
@@ -158,6 +175,7 @@ class Leader:
         cloud, action, host = self.cloud, step.action, self.cloud.host(vm)
         verified = (Action.CLAIM, Action.ABANDON, Action.RECORD_STOP, Action.MOVE, Action.RESET, Action.STOP)
         assert vm.state not in LONG or not cloud.progresses(vm), f"{action.name} while vm{vm.id}'s operation progresses"
+        self._idle.pop(vm.id, None)
         if action in CLAIMS:
             self._stops.note_claim(vm.id, cloud.now)
         if host.mark not in (ha.OFF, ha.BLOCKLISTED) and action in verified:
@@ -177,14 +195,29 @@ class Leader:
         elif action is Action.RESUME:
             cloud.resume(vm, MANAGER)
         elif step.target:
-            user = MANAGER if action is Action.MOVE else ONEADMIN
+            user = MANAGER if action in (Action.MOVE, Action.FOLLOW) else ONEADMIN
             cloud.migrate(vm, cloud.hosts[step.target.id], user, live=action is Action.MIGRATE)
-        elif action is Action.RETRY:
-            if cloud.now >= self._next_retry.get(vm.id, 0):
-                self._next_retry[vm.id] = cloud.now + (300 if vm.id in state.interrupted else 5)
+        else:
+            self._recover(step, vm, state, completes)
+
+    def _recover(self, step: Step, vm: Vm, state: ClusterState, completes: bool) -> None:
+        cloud, action, host = self.cloud, step.action, self.cloud.host(vm)
+        if step.retries:
+            vm.template[RETRIES_ATTRIBUTE] = step.retries
+        if action is Action.RETRY:
+            if cloud.now >= self._next_retry.get((vm.id, vm.state), 0):
+                self._next_retry[vm.id, vm.state] = cloud.now + (300 if vm.id in state.interrupted else 5)
                 cloud.retry(vm)
-        elif action is Action.FAIL:
+        elif action in (Action.FAIL, Action.STOP_AGAIN):
             cloud.fail(vm)
+            if action is Action.STOP_AGAIN and completes:
+                cloud.poweroff(vm, ONEADMIN, hard=False)
+        elif action is Action.RECREATE:
+            cloud.recreate(vm)
+        elif action is Action.DESTROY:
+            assert vm.state in TERMINATED, f"vm{vm.id} is destroyed"
+            if "libvirt" not in host.faults:
+                host.end(vm.id, "failed")
         else:
             # If the start never reached libvirt, the agent still reports the guest's earlier shutdown.
             vm.may_stay_off |= vm.state in STARTS and host.outcomes.get(vm.id) == "stopped"

@@ -8,6 +8,7 @@ from dataclasses import replace
 from random import Random
 
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agent.protocol import Report
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.admission import select_to_close, select_to_open
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.desired import DESIRED_ATTRIBUTE
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.notes import plan_notes
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.protection import Setup, evaluate
@@ -18,13 +19,12 @@ from ansible_collections.nebula.ha.plugins.module_utils._health.vm_protection im
 from .cloud import (
     BOOT_POWEROFF,
     BUSY,
+    EPILOG_FAILURE,
     LONG,
     MIGRATE,
     MIGRATIONS,
     MONITORED,
-    MOVE_SAVED_FAILURE,
     OFF,
-    RESTORE_FAILURE,
     RUNNING,
     TICK_S,
     UP,
@@ -42,6 +42,8 @@ HOST_FAULTS = ("power", "link", "route", "hang", "storage", "bmc", "libvirt", "a
 EVENTS = (*HOST_FAULTS, "disk", "reboot", "site", "nas", "pause", *["leader", "crash", "shutdown", "poweroff"] * 2)
 EVENTS += ("resume", "resume", "resume", "migrate", "migrate", "backup", "backup")
 EVENTS += ("operation", "operation", "operation", "cold migration")
+EVENTS += ("create", "create", "create", "terminate", "terminate", "driver", "ssh")
+MAX_VMS = 9
 # The time after which the status must name a VM that has stopped running.
 REPORT_S = 12
 FAULT_TICKS = 90
@@ -86,19 +88,14 @@ class Run:
             host.power_on(cloud.now + BOOT_S)
         self.resumed, deadline, healthy_ticks = 0, cloud.now + RECOVERY_S, 0
         while healthy_ticks < 15:
-            for vm in cloud.vms:
-                failed = vm.state in (RESTORE_FAILURE, MOVE_SAVED_FAILURE) and cloud.host(vm).reachable
-                if failed and vm.id in self._down and cloud.now >= self.elected:
-                    # The operator follows the remedy for a cold migration that has failed.
-                    cloud.retry(vm)
             self._tick(False)
-            missing = [vm for vm in cloud.vms if self._is_missing(vm, dead) or self._is_stuck(vm, dead)]
+            missing = [vm for vm in cloud.placed if self._is_missing(vm, dead) or self._is_stuck(vm, dead)]
             healthy_ticks = 0 if missing else healthy_ticks + 1
             assert not missing or cloud.now < deadline, f"stays down ({self._down.get(missing[0].id)}): {missing[0]}"
 
     def _is_stuck(self, vm: Vm, dead: Host | None) -> bool:
         hosts = (self.cloud.site(vm), self.cloud.host(vm))
-        return vm.state in (*LONG, *BUSY) and vm.state != MIGRATE and dead not in hosts
+        return vm.state in (*LONG, *BUSY, EPILOG_FAILURE) and vm.state != MIGRATE and dead not in hosts
 
     def _is_missing(self, vm: Vm, dead: Host | None) -> bool:
         cloud = self.cloud
@@ -138,6 +135,10 @@ class Run:
                 self._change_leader(end - now + random.choice((20, 60)))
         elif event == "leader":
             self._change_leader(random.choice((0, 8, 40)))
+        elif event == "driver":
+            cloud.kill_drivers()
+        elif event == "ssh":
+            cloud.cut_connections()
         elif event == "pause":
             self.resumed = end
         else:
@@ -155,6 +156,11 @@ class Run:
         elif cloud.now < self.elected:
             return
         elif event == "poweroff" and cloud.poweroff(vm, USER, self.random.random() < 0.5):
+            vm.want(stopped=True)
+        elif event == "create" and len(cloud.vms) < MAX_VMS:
+            cloud.create()
+        elif event == "terminate" and vm.state in UP:
+            cloud.terminate(vm)
             vm.want(stopped=True)
         elif event == "resume" and vm.state == OFF and not writers:
             vm.want(stopped=False)
@@ -198,11 +204,13 @@ class Run:
             self._advance(host)
         if cloud.now >= self.elected:
             self.leader.collect_reports()
+            cloud.schedule()
             cloud.run_drivers()
             for host in cloud.hosts.values():
                 if self.random.random() < 0.12:
                     cloud.probe(host)
-            for vm in cloud.vms:
+            for vm in cloud.placed:
+                vm.new &= vm.state != RUNNING
                 self._exempt(vm)
             self._manage(leader_may_die)
         for vm in cloud.vms:
@@ -234,7 +242,7 @@ class Run:
     def _check_reported(self, state: ClusterState) -> None:
         """Check that the status names each VM that should run and does not, even one whose failover is disabled."""
         cloud = self.cloud
-        absent = [vm for vm in cloud.vms if not (vm.stopped or vm.may_stay_off or cloud.writers(vm))]
+        absent = [vm for vm in cloud.placed if not (vm.new or vm.stopped or vm.may_stay_off or cloud.writers(vm))]
         self._absent = {vm.id: self._absent.get(vm.id, cloud.now) for vm in absent if self._is_observable(vm, state)}
         overdue = {vm for vm, since in self._absent.items() if cloud.now - since >= REPORT_S} - set(self._down)
         if overdue:
@@ -254,6 +262,10 @@ class Run:
     def _manage(self, leader_may_die: bool) -> None:
         cloud, leader = self.cloud, self.leader
         state = leader.observe(paused=cloud.now < self.resumed)
+        for node in select_to_open(state, [host.name for host in cloud.hosts.values() if host.closed]):
+            cloud.hosts[node.id].closed = False
+        for node in select_to_close(state, POLICY):
+            cloud.hosts[node.id].closed = True
         decision = decide(state, POLICY)
         self._down = {guest.id: why for guest, why in decision.down}
         self._check_reported(state)

@@ -174,7 +174,7 @@ def test_bmc_failure_is_reported_and_no_vm_is_moved(site):
     (site.directory / "bmc.broken").touch()
     site.unreachable = {"node0"}
     site.poll()
-    assert (site.cloud.changes, site.cloud.marks) == ([], {})
+    assert (site.cloud.commands, site.cloud.marks) == ([], {})
     assert "no route to the BMC" in site.waits
     assert "node0 could not be fenced" in site.waits and "nebula-vm-failover is-off node0" in site.waits
     assert site.bmc_log.count("off") == 4, "a failing BMC is tried every 30 s"

@@ -22,10 +22,12 @@ from ansible_collections.nebula.ha.plugins.module_utils._placement.scheduler imp
 
 from tests.support.ha_manager.states import (
     ACT_POLICY,
+    LIVE_MIGRATE,
     MANAGER,
     MIGRATE,
     MONITOR,
     NAMES,
+    RESUME,
     USER,
     cloud,
     make_unresponsive,
@@ -58,7 +60,7 @@ IN_TRANSIT = [
 FAIL, FINISH, RETRY = ([(action, "vm1")] for action in (Action.FAIL, Action.FINISH, Action.RETRY))
 RUNS, CRASHED, SAVED = report(running=[1]), report(failed=[1]), report(stopped=[1])
 ONE = frozenset({1})
-DISK_DETACH, TERMINATE = 22, 27
+SUSPEND, UNDEPLOY, POWEROFF, POWEROFF_HARD, DISK_DETACH, TERMINATE = 10, 5, 19, 20, 22, 27
 
 
 def busy(name: str, **more: object) -> Guest:
@@ -92,14 +94,11 @@ def test_vm_that_was_running_is_reported_as_down_after_any_fault(name: str) -> N
         assert (status(state).state, status(state).managed) == (DOWN, True)
 
 
-def test_orphaned_operation_of_any_state_is_ended_or_reported_unless_monitoring_ends_it() -> None:
-    left = set()
+def test_orphaned_operation_of_any_state_is_ended_or_reported() -> None:
     for row in (row for row in STATES.values() if row.has_driver and row.name != "MIGRATE"):
-        for qemu, seen in (("running", RUNS), ("gone", CRASHED)):
+        for seen in (RUNS, CRASHED):
             found = decide(orphan(cloud(busy(row.name), node1=seen)), ACT_POLICY)
-            if not found.steps and "onevm recover" not in "".join(found.messages):
-                left.add((row.name.partition("_")[0], qemu))
-    assert left == {("BOOT", "running"), ("SHUTDOWN", "gone")}
+            assert found.steps or "onevm recover" in "".join(found.messages), row.name
 
 
 def test_operation_of_any_state_is_left_alone_while_its_driver_may_work() -> None:
@@ -109,7 +108,8 @@ def test_operation_of_any_state_is_left_alone_while_its_driver_may_work() -> Non
 
 
 def test_vm_in_any_state_on_a_fenced_node_is_recovered_or_reported() -> None:
-    for row in STATES.values():
+    # A terminated VM only waits for its node to delete its disks.
+    for row in (row for row in STATES.values() if row.name not in ("EPILOG", "EPILOG_FAILURE")):
         found = decide(fence(busy(row.name)), ACT_POLICY)
         assert [guest.id for guest, _why in found.down] == [1], row.name
 
@@ -171,7 +171,7 @@ def test_orphaned_operation_is_only_reported_in_report_mode_and_during_a_pause()
 
 
 def test_users_stop_is_noted_before_it_is_failed_on_a_fenced_node() -> None:
-    state = replace(fence(vm(1, record(TERMINATE, USER), state=NUMBERS["SHUTDOWN"])), stops=ONE)
+    state = replace(fence(vm(1, record(SUSPEND, USER), state=NUMBERS["SAVE_SUSPEND"])), stops=ONE)
     assert steps(state) == FAIL
     assert [note for _guest, note in plan_notes(state, ACT_POLICY, decide(state, ACT_POLICY).steps)] == ["stopped 0"]
 
@@ -205,3 +205,81 @@ def test_start_that_waits_in_the_drivers_queue_is_reported_but_never_timed_out(n
     guest = vm(1, record(MIGRATE, MANAGER, 2), record(MIGRATE, MANAGER, ran=0, ago=3600), state=NUMBERS[name])
     assert steps(cloud(guest)) == []
     assert (status(cloud(guest)).state, status(cloud(guest)).managed) == (DOWN, True)
+
+
+@pytest.mark.parametrize("name", ["PROLOG", "PROLOG_FAILURE", "PROLOG_MIGRATE", "BOOT", "BOOT_FAILURE", "BOOT_STOPPED"])
+def test_start_whose_qemu_runs_is_completed_and_unprotected_until_then(name: str) -> None:
+    state = orphan(cloud(busy(name, deploy_id="one-1", copies_files=True), node1=RUNS))
+    assert steps(state) == FINISH
+    assert (status(state).state, status(state).cause) == ("unprotected", "operation")
+    assert "onevm recover --success 1" in status(state).remedy and "--retry" not in status(state).remedy
+
+
+def test_first_boot_whose_qemu_runs_is_repeated_so_that_opennebula_learns_the_domains_name() -> None:
+    assert steps(orphan(cloud(busy("BOOT"), node1=RUNS))) == RETRY
+
+
+@pytest.mark.parametrize(
+    ("name", "action", "expected"),
+    [
+        ("SHUTDOWN", TERMINATE, Action.RETRY),
+        ("SHUTDOWN_POWEROFF", POWEROFF_HARD, Action.RETRY),
+        ("SHUTDOWN_POWEROFF", POWEROFF, Action.STOP_AGAIN),
+        ("SHUTDOWN_UNDEPLOY", UNDEPLOY, Action.STOP_AGAIN),
+    ],
+)
+def test_interrupted_stop_ends_as_asked_and_stays_graceful(name: str, action: int, expected: Action) -> None:
+    guest = vm(1, record(action, USER), state=NUMBERS[name])
+    assert steps(orphan(cloud(guest, node1=RUNS))) == [(expected, "vm1")]
+    assert steps(orphan(cloud(guest, node1=SAVED))) == steps(replace(fence(guest), interrupted=frozenset())) == FINISH
+    assert "--success 1" in messages(orphan(cloud(guest, node1=SAVED)), Policy())
+
+
+def test_termination_deletes_no_disks_that_a_qemu_may_use() -> None:
+    guest = vm(1, record(TERMINATE, USER), state=NUMBERS["SHUTDOWN"])
+    assert steps(orphan(cloud(guest, node2=RUNS))) == []
+    assert steps(fence(guest, BLOCKLISTED)) == FAIL
+    assert steps(orphan(cloud(replace(guest, state=NUMBERS["EPILOG"]), node1=RUNS))) == [(Action.DESTROY, "vm1")]
+
+
+def test_terminated_vm_does_not_keep_its_fenced_node_powered_off() -> None:
+    assert steps(replace(fence(busy("EPILOG_FAILURE")), interrupted=frozenset())) == [(Action.START, "node1")]
+
+
+@pytest.mark.parametrize("name", ["RESTORE", "DISK_SNAPSHOT_REVERT_POWEROFF"])
+def test_restore_and_revert_are_only_reported(name: str) -> None:
+    assert "may be incomplete" in messages(orphan(cloud(busy(name))))
+    assert steps(fence(busy(name))) == []
+
+
+@pytest.mark.parametrize(("name", "seen"), [("BOOT", RUNS), ("SHUTDOWN", SAVED)])
+def test_driver_that_outlasts_its_work_is_reported(name: str, seen: object) -> None:
+    state = cloud(busy(name), node1=seen)
+    assert messages(replace(state, unchanged={1: 200.0})) == ""
+    assert "makes no progress" in messages(replace(state, unchanged={1: 300.0}))
+
+
+@pytest.mark.parametrize("name", ["BACKUP", "HOTPLUG_SAVEAS", "BOOT_MIGRATE", "SAVE_MIGRATE", "MIGRATE", "SHUTDOWN"])
+def test_operation_of_a_large_vm_may_take_a_day(name: str) -> None:
+    state = replace(cloud(busy(name), node1=RUNS), unchanged={1: 86400.0})
+    assert (messages(state), status(state).state) == ("", PROTECTED)
+
+
+def test_vm_follows_its_qemu_to_the_target_of_a_migration_whose_result_was_lost() -> None:
+    tried = record(LIVE_MIGRATE, USER), record(node=2, ran=0)
+    running, claimed = vm(1, *tried, record()), off(1, *tried, record(POWEROFF_HARD, MANAGER))
+    assert steps(cloud(running, node2=RUNS)) == [(Action.CLAIM, "vm1")]
+    assert steps(cloud(claimed, node2=RUNS)) == [(Action.FOLLOW, "vm1")]
+    assert steps(cloud(claimed, node2=RUNS), Policy()) == []
+    for state in (
+        cloud(claimed, node3=RUNS),
+        cloud(replace(claimed, copies_files=True), node2=RUNS),
+        cloud(off(1, *tried, record(POWEROFF, USER)), node2=RUNS),
+        replace(cloud(claimed, node2=RUNS), paused=True),
+    ):
+        assert steps(state) == []
+
+
+def test_vm_fails_over_if_its_node_failed_before_the_result_of_its_resume_arrived() -> None:
+    state = make_unresponsive(cloud(off(1, record(POWEROFF, USER), record(RESUME, USER)), node1=RUNS), OFF)
+    assert steps(state) == [(Action.MOVE, "vm1")]

@@ -258,7 +258,7 @@ def test_status_probes_a_slow_nodes_ports_while_it_waits_for_the_report(monkeypa
 def test_status_lists_failed_vms_with_and_without_a_node():
     oned = SimpleNamespace(call=lambda *_: "<VM_POOL><VM><ID>3</ID><NAME>new</NAME></VM></VM_POOL>")
     state = cloud(vm(), replace(vm(2, name="old"), state=40))
-    assert status.list_failed(state, oned) == [
-        {"id": 2, "name": "old", "state": "EPILOG_FAILURE"},
-        {"id": 3, "name": "new", "state": "CLONING_FAILURE"},
-    ]
+    old, new = status.list_failed(state, oned)
+    assert (old["id"], old["name"], old["state"]) == (2, "old", "EPILOG_FAILURE")
+    assert (new["id"], new["name"], new["state"]) == (3, "new", "CLONING_FAILURE")
+    assert "onevm recover --retry ID" in old["remedy"] and "--retry" not in new["remedy"]

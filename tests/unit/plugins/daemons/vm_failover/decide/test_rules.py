@@ -191,7 +191,9 @@ def test_stuck_vm_does_not_keep_its_fenced_node_powered_off() -> None:
     state = replace(FENCED, guests=[replace(LOST[0], state=restore)])
     assert "onevm show 0" in messages(state)
     assert steps(replace(state, unresponsive={"node1": START_TIMEOUT_S})) == [(Action.START, "node1")]
-    assert steps(replace(state, guests=[replace(LOST[0], state=START_FAILED[0])])) == [(Action.START, "node1")]
+    assert steps(replace(state, guests=[replace(LOST[0], state=START_FAILED[0])], clock=1e9)) == [
+        (Action.START, "node1")
+    ]
 
 
 def test_unresponsive_or_blocklisted_node_is_not_a_failover_target() -> None:

@@ -31,5 +31,5 @@ def test_ha_manager_invariants_hold_under_random_faults() -> None:
             raise AssertionError(f"FAILOVER_SEED={seed} FAILOVER_RUNS=1: {error}\n{log}") from None
         actions += run.actions
     if RUNS >= DEFAULT_RUNS:
-        rare = {Action.UNPAUSE, Action.MIGRATE, Action.UNBLOCK, Action.RESET}
+        rare = {Action.UNPAUSE, Action.MIGRATE, Action.UNBLOCK, Action.RESET, Action.FOLLOW, Action.DESTROY}
         assert set(Action) - set(actions) <= rare

@@ -14,12 +14,13 @@ from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.state impo
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.observe import orphans
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.driver_processes import (
     COMMAND,
+    are_shells_idle,
     parse_processes,
     works_on_frontend,
     works_on_node,
 )
 
-from tests.support.ha_manager.states import cloud, report, vm
+from tests.support.ha_manager.states import ACT_POLICY, cloud, make_unresponsive, record, report, vm
 
 NODE = """\
    10       1  9000 /usr/bin/qemu-system-x86_64 -name guest=one-5 -drive file=/var/lib/one//datastores/0/5/disk.0
@@ -103,10 +104,14 @@ def hosts(monkeypatch: pytest.MonkeyPatch) -> dict[str, str]:
 
 def check(times: int, device: str = "vda") -> ClusterState:
     state = replace(cloud(vm(5, state=17, hotplugged=device), node1=report(running=[5])), interrupted=frozenset({5}))
-    finder = orphans.OrphanFinder(["fe2"])
+    return watch(replace(state, unchanged={5: 15.0}), times)
+
+
+def watch(state: ClusterState, times: int = 4) -> ClusterState:
+    finder = orphans.OrphanFinder(["fe2"], ACT_POLICY)
     for _check in range(times):
         finder.update(state)
-        wait([finder._check])
+        wait([finder._check] if finder._check else [])
     return finder.update(state)
 
 
@@ -133,3 +138,38 @@ def test_operation_is_not_orphaned_while_a_frontend_is_too_slow_to_answer(monkey
     run = ssh.run
     monkeypatch.setattr(ssh, "run", lambda host, command: None if host == "oneadmin@fe2" else run(host, command))
     assert not check(4).orphaned
+
+
+def test_node_is_idle_unless_a_drivers_shell_runs_a_command() -> None:
+    listings = (NODE, f"{NODE}32 31 400 rbd clone a b", "")
+    assert [are_shells_idle(parse_processes(text)) for text in listings] == [True, False, False]
+
+
+VM_DRIVER = "50 39 9000 ruby /usr/lib/one/mads/one_vmm_exec.rb -t 15 -r 0 kvm -p\n"
+OWN_BACKUP = replace(cloud(vm(5, state=69), node1=report(running=[5])), unchanged={5: 7200.0})
+
+
+def test_operation_of_this_leader_is_orphaned_only_if_its_driver_is_known_and_idle(hosts: dict[str, str]) -> None:
+    assert not watch(OWN_BACKUP).orphaned
+    hosts["own"] += VM_DRIVER
+    assert not watch(replace(OWN_BACKUP, unchanged={5: 30.0})).orphaned
+    assert watch(OWN_BACKUP).orphaned == {5}
+    hosts["node1"] += "32 31 400 rbd export one/one-3 -"
+    assert not watch(OWN_BACKUP).orphaned
+    assert not watch(make_unresponsive(OWN_BACKUP)).orphaned
+    assert watch(make_unresponsive(OWN_BACKUP, "off")).orphaned == {5}
+
+
+def test_long_operation_of_this_leader_causes_no_ssh(hosts: dict[str, str], monkeypatch: pytest.MonkeyPatch) -> None:
+    hosts["own"] += f"{VM_DRIVER}51 50 7200 sh -c ssh node1 bash -s ; echo ExitSSHCode: $? 1>&2"
+    monkeypatch.delattr(ssh, "run")
+    assert not watch(OWN_BACKUP).orphaned
+
+
+def test_failed_vm_waits_for_libvirt_and_for_the_commands_on_its_node(hosts: dict[str, str]) -> None:
+    state = cloud(vm(5, record(ran=0), state=39))
+    assert watch(state).orphaned == {5}
+    domain = hosts.pop("domain")
+    assert not watch(state).orphaned
+    hosts.update(domain=domain, node1=f"{NODE}32 31 400 rbd clone one/one-3@snap one/one-3-5-0")
+    assert not watch(state).orphaned

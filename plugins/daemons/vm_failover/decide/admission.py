@@ -1,0 +1,29 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Decide which nodes are closed to OpenNebula's scheduler, which uses a node for minutes after its failure. No I/O."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+
+from ....module_utils._placement.scheduler import Node
+from .faults import accepts_vms, describe_fault
+from .state import ON, ClusterState, Policy
+
+
+def _is_out_of_service(node: Node, state: ClusterState) -> bool:
+    report = state.reports.get(node.name)
+    down = node.name in state.unresponsive or state.marks.get(node.name, ON) != ON
+    return down or bool(report and report.shutting_down) or bool(describe_fault(node, state))
+
+
+def select_to_close(state: ClusterState, policy: Policy) -> list[Node]:
+    """Return the nodes that must get no new VM."""
+    return [] if policy.reports or state.paused else [one for one in state.nodes if _is_out_of_service(one, state)]
+
+
+def select_to_open(state: ClusterState, closed: Collection[str]) -> list[Node]:
+    """Return the closed nodes that work again. They are opened in every mode, and during a pause."""
+    nodes = (node for node in state.nodes if node.name in closed)
+    return [node for node in nodes if accepts_vms(node, state) and not _is_out_of_service(node, state)]
