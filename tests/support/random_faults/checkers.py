@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import re
-from collections import Counter
 from collections.abc import Collection, Iterator, Sequence
 from typing import NamedTuple
 
@@ -26,12 +25,17 @@ class Finding(NamedTuple):
 
 
 def check_units(before: Snapshot, after: Snapshot) -> Iterator[Finding]:
-    """Each unit runs on as many hosts as before the faults. Hosts are counted because the leader's services move."""
-    had = Counter(unit for host in before.hosts.values() for unit in host.units)
-    has = {name: {*host.units, *host.on_demand} for name, host in after.hosts.items()}
-    for unit in sorted(had - Counter(unit for units in has.values() for unit in units)):
-        hosts = [name for name, host in before.hosts.items() if unit in host.units and unit not in has[name]]
-        yield Finding("units", f"{unit} is down on {', '.join(hosts)}", unit)
+    """Each unit runs on as many hosts as before the faults. Hosts are counted because the leader's services move.
+
+    A unit that ran only beside VMs, as the DHCP server does, may follow them instead.
+    """
+    had_vms, has_vms = ({name for name, host in one.hosts.items() if host.domains} for one in (before, after))
+    for unit in sorted({unit for host in before.hosts.values() for unit in host.units}):
+        had = {name for name, host in before.hosts.items() if unit in host.units}
+        has = {name for name, host in after.hosts.items() if unit in (*host.units, *host.on_demand)}
+        follows_vms = had == had_vms != set(before.hosts) and has and has >= has_vms
+        if len(has) < len(had) and not follows_vms:
+            yield Finding("units", f"{unit} is down on {', '.join(sorted(had - has))}", unit)
 
 
 def check_libvirt(cloud: Snapshot) -> Iterator[Finding]:

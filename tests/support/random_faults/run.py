@@ -72,7 +72,7 @@ class Run:
                 for owner in self.owners:
                     load.enter_context(owner.writing())
                 load.enter_context(
-                    repeating([lambda: self.history.sightings.extend(observe.find_copies(self.site))], 1)
+                    repeating([lambda: self.history.sightings.extend(observe.find_copies(self.site))], 2)
                 )
                 assert wait_for(lambda: list(checkers.check_progress(self.history, 0)), [].__eq__, 60) == []
                 yield

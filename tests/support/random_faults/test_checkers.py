@@ -74,6 +74,17 @@ def test_cloud_has_converged_only_if_all_its_parts_agree(changes: dict[str, obje
     assert list_failed(CREATE, **changes) == failed
 
 
+def test_unit_may_stop_only_on_a_host_that_its_vms_have_left() -> None:
+    def place(*hosts: HostState) -> Snapshot:
+        return replace(CLOUD, hosts=dict(zip(HOSTS, hosts, strict=True)))
+
+    busy = replace(ONE1, units=["oned", "dhcp"])
+    before = place(busy, busy, ONE2)
+    assert list(checkers.check_units(before, place(busy, ONE2, ONE2))) == []
+    (finding,) = checkers.check_units(before, place(busy, replace(busy, units=["oned"]), ONE2))
+    assert finding.text == "dhcp is down on one2"
+
+
 def test_only_an_acknowledged_request_binds_the_cloud() -> None:
     assert list_failed(CREATE, **EMPTY) == list_failed(CREATE, TERMINATE) == ["owners"]
     assert list_failed(CREATE, TERMINATE, **EMPTY) == []
