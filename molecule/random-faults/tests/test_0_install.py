@@ -16,7 +16,7 @@ from tests.support.random_faults.workload import start_guests
 def test_site_deploys_the_proposed_cloud_with_monitoring_and_backups(operator: Operator) -> None:
     operator.init_with_guest()
     write_settings(operator)
-    # Each API write of a tenant creates a document.
+    # Each API write of a tenant creates a template.
     settings = "one_monitoring: true\napi_gate_objects_per_user: 100000\n"
     (operator.inventory / "group_vars/all/random_faults.yml").write_text(settings)
     provide(operator.lab, shell.built())

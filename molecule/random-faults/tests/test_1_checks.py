@@ -25,8 +25,8 @@ def test_checks_report_lost_writes_and_an_oned_that_stays_down(site: Site) -> No
     try:
         with run.checked(recovery_s=90):
             lost = next(write.mark for write in run.history.api_writes[owner.name] if not write.error)
-            number = site.shell(leader, f"{QUERY} \"SELECT oid FROM document_pool WHERE name = '{lost}'\"")
-            site.call("one.document.delete", int(number))
+            number = site.shell(leader, f"{QUERY} \"SELECT oid FROM template_pool WHERE name = '{lost}'\"")
+            site.call("one.template.delete", int(number), False)
             record = run.history.guest_writes[owner.guest.number][0].record.number
             owner.writer.run(f"dd if=/dev/zero of=/dev/vda bs=512 seek={record} count=1 conv=notrunc,fsync")
             site.shell(follower, OLD_UNIT)
@@ -37,5 +37,5 @@ def test_checks_report_lost_writes_and_an_oned_that_stays_down(site: Site) -> No
     report = "\n".join(map(str, run.findings))
     assert f"units: opennebula.service is down on {follower}" in report
     assert "health: " in report
-    assert f"lost writes: the database of {leader} lacks 1 documents, such as {lost}" in report
+    assert f"lost writes: the database of {leader} lacks 1 templates, such as {lost}" in report
     assert f"lost writes: VM {owner.guest.number}: record {record} was acknowledged but is not on the disk" in report

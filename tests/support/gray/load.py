@@ -46,6 +46,8 @@ class Write:
 class Writer(abc.ABC):
     """Write in a thread of its own, one write at a time."""
 
+    interval_s = INTERVAL_S
+
     def __init__(self, name: str) -> None:
         self.name, self.prefix = name, f"gray-{time.time_ns()}-"
         self.writes: list[Write] = []
@@ -63,7 +65,7 @@ class Writer(abc.ABC):
         ends = threading.Event()
 
         def repeat() -> None:
-            while not ends.wait(INTERVAL_S):
+            while not ends.wait(self.interval_s):
                 number, sent = len(self.writes), time.monotonic()
                 seconds, error = self.write(number)
                 self.writes.append(Write(f"{self.prefix}{number}", sent, time.monotonic(), seconds, error))
@@ -94,13 +96,16 @@ def longest_pause(writes: Sequence[Write], start: float, end: float) -> float:
 
 
 class ApiWriter(Writer):
+    method = "one.document.allocate"
+    options: Sequence[object] = (DOCUMENT_TYPE,)
+
     def __init__(self, site: Site) -> None:
         super().__init__("API")
         self.site = site
 
     def write(self, number: int) -> tuple[float, str]:
-        began, arguments = time.monotonic(), (self.site.session, f'NAME = "{self.prefix}{number}"', DOCUMENT_TYPE)
-        answer = call(self.site.api, "one.document.allocate", arguments, TIMEOUT_S, self.site.ca)
+        began, arguments = time.monotonic(), (self.site.session, f'NAME = "{self.prefix}{number}"', *self.options)
+        answer = call(self.site.api, self.method, arguments, TIMEOUT_S, self.site.ca)
         return time.monotonic() - began, "" if answer.outcome == "acknowledged" else answer.reason or answer.outcome
 
     def list_violations(self) -> list[str]:

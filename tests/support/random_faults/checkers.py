@@ -106,16 +106,16 @@ def check_progress(history: History, since: float) -> Iterator[Finding]:
     """Every writer works again."""
     for tenant, writes in history.api_writes.items():
         if not any(write.sent > since and not write.error for write in writes):
-            yield Finding("progress", f"the API acknowledges no write of {tenant}")
+            yield Finding("progress", f"the API acknowledges no write of {tenant}: {writes[-1:]}")
     for vm, answers in history.guest_writes.items():
         if not any(answer.at > since for answer in answers):
             yield Finding("progress", f"the guest of VM {vm} does not write", vm)
 
 
-def check_api_writes(history: History, host: str, documents: Collection[str]) -> Iterator[Finding]:
+def check_api_writes(history: History, host: str, templates: Collection[str]) -> Iterator[Finding]:
     acknowledged = {write.mark for writes in history.api_writes.values() for write in writes if not write.error}
-    if lost := sorted(acknowledged.difference(documents)):
-        yield Finding("lost writes", f"the database of {host} lacks {len(lost)} documents, such as {lost[0]}")
+    if lost := sorted(acknowledged.difference(templates)):
+        yield Finding("lost writes", f"the database of {host} lacks {len(lost)} templates, such as {lost[0]}")
 
 
 def check_guest_writes(history: History, vm: int, disk: Sequence[Record]) -> Iterator[Finding]:

@@ -29,7 +29,7 @@ from tests.support.zone.database import SKIPPED
 
 RECOVERY_S = 300
 QUERY = "mariadb --batch --skip-column-names opennebula --execute"
-DOCUMENTS = f"{QUERY} 'SELECT name FROM document_pool'"
+TEMPLATES = f"{QUERY} 'SELECT name FROM template_pool'"
 
 
 def attempt(check: Callable[[], Iterable[Finding]]) -> list[Finding]:
@@ -112,7 +112,7 @@ class Run:
 
     def check_writes(self) -> None:
         def check_database(host: str) -> Iterator[Finding]:
-            yield from checkers.check_api_writes(self.history, host, self.site.shell(host, DOCUMENTS).split())
+            yield from checkers.check_api_writes(self.history, host, self.site.shell(host, TEMPLATES).split())
             if skipped := self.site.shell(host, f'{QUERY} "{SKIPPED}"').split():
                 yield Finding("lost writes", f"{host} has skipped the Raft records {', '.join(skipped)}")
 

@@ -55,6 +55,12 @@ def repeating(actions: Sequence[Callable[[], object]], pause_s: float) -> Iterat
         future.result()
 
 
+class TemplateWriter(ApiWriter):
+    """A tenant may create VM templates, but no documents."""
+
+    method, options, interval_s = "one.template.allocate", (), 2.0
+
+
 class Owner:
     """A tenant with a guest that writes throughout, and with VMs that come and go."""
 
@@ -70,7 +76,7 @@ class Owner:
 
     @contextlib.contextmanager
     def writing(self) -> Iterator[None]:
-        writer = ApiWriter(self.api)
+        writer = TemplateWriter(self.api)
         with writer.running(), Client(self.guest.address, 10, 1) as client:
             self.history.api_writes[self.name] = writer.writes
             self.history.guest_writes[self.guest.number] = client.answers
