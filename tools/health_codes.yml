@@ -142,7 +142,7 @@ node_disk_failed: A node's root disk returns I/O errors or is read-only.
 node_storage_lost: A node cannot access the shared storage or Ceph.
 watchdog_unarmed: A node's watchdog is not running, and so cannot fence it.
 vm_down: A VM that should run is off, or its node or disks have failed.
-vm_failed: VMs stay in a failure state, such as `EPILOG_FAILURE`, until somebody recovers them.
+vm_failed: VMs stay in a failure state, such as `EPILOG_FAILURE`, after any automatic attempts.
 vm_unprotected: A VM would not restart elsewhere if its node failed.
 vm_group_conflict: VMs run on nodes that break their group's affinity rule.
 migration_aborted: In the last 24 hours, a node's agent has aborted a VM's live migration. The VM runs on there.

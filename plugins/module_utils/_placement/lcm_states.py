@@ -242,7 +242,7 @@ def look_up(number: int) -> LcmState:
 def describe_remedy(state: LcmState, vm: object, copies_files: bool, recovery: Recovery = Recovery.NONE) -> str:
     """Return what an operator can do for a VM that stays in a state. `recovery` suits what its node shows."""
     if recovery is Recovery.DESTROY:
-        text = "On the VM's node, run `virsh destroy one-{id}`. Then run: onevm recover --retry {id}"
+        text = "On the node that runs the VM, run `virsh destroy one-{id}`. Then run: onevm recover --retry {id}"
     elif recovery is Recovery.SUCCESS and state.kind not in (Kind.HOT, Kind.COLD):
         text = _COMPLETE
     elif recovery is Recovery.RECREATE:

@@ -23,6 +23,8 @@ FAILOVER_ATTRIBUTE = "NEBULA_HA_FAILOVER"
 # The VM attribute for the manager's note: a desired state, and the number of the history record that it refers to.
 DESIRED_ATTRIBUTE = "NEBULA_HA_DESIRED"
 DUE, STOPPED = "running", "stopped"
+# The note for a boot that the manager has declared successful without a QEMU, in order to repeat it elsewhere.
+UNBOOTED = "unbooted"
 # The ACTION of a history record (VMActions.h of 6.10 and 7.4). MONITOR means that OpenNebula found the VM gone.
 NO_ACTION, MIGRATE, LIVE_MIGRATE, RESUME, GRACEFUL_POWEROFF, HARD_POWEROFF, MONITOR = 0, 1, 2, 11, 19, 20, 44
 # The actions that `onevm recover --retry` would turn into hard ones, with their names in one.vm.action.
@@ -132,6 +134,8 @@ def should_run(guest: Guest, state: ClusterState) -> bool:
         return True
     if is_waiting(guest, state):
         return guest.history[-1].action in (MONITOR, RESUME)
+    if _actions_since_note(guest, UNBOOTED) == [MONITOR]:
+        return True
     if _last_command(guest).action != MONITOR or report is None:
         return False
     return guest.id in report.failed or _never_arrived(guest, state)

@@ -8,7 +8,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from ....module_utils._placement.scheduler import POWEROFF, Guest
-from .desired import DESIRED_ATTRIBUTE, DUE, MONITOR, STOPPED, is_confirmed, is_managed, is_up, may_restart
+from .desired import DESIRED_ATTRIBUTE, DUE, MONITOR, STOPPED, UNBOOTED, is_confirmed, is_managed, is_up, may_restart
+from .networks import BOOT_FAILED, BOOTING
 from .state import Action, ClusterState, Policy, Step
 
 
@@ -17,6 +18,7 @@ def plan_notes(state: ClusterState, policy: Policy, steps: Sequence[Step]) -> li
     # A claim needs no note if the VM starts at once.
     busy = {step.guest.id for step in steps if step.guest}
     failing = {step.guest.id for step in steps if step.guest and step.action is Action.FAIL}
+    finishing = {step.guest.id for step in steps if step.guest and step.action is Action.FINISH}
     found = []
     for guest in state.guests:
         value = current = guest.user_template.get(DESIRED_ATTRIBUTE, "")
@@ -25,6 +27,9 @@ def plan_notes(state: ClusterState, policy: Policy, steps: Sequence[Step]) -> li
             value = f"{STOPPED} {guest.history[-1].seq}" if may_restart(guest, state, policy) else current
         elif guest.vm_state == POWEROFF and guest.id not in busy and is_managed(guest, state):
             value = f"{DUE} {guest.history[-1].seq}" if may_restart(guest, state, policy) else current
+        elif guest.id in finishing and guest.state in (*BOOTING, *BOOT_FAILED) and guest.id not in state.running:
+            # OpenNebula may find the VM off before it has moved, and no agent would report that as a crash.
+            value = f"{UNBOOTED} {guest.history[-1].seq}"
         elif current and is_confirmed(guest, state):
             value = ""
         if value != current:

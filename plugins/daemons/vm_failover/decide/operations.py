@@ -89,7 +89,9 @@ def _select(guest: Guest, state: ClusterState) -> Recovery:
     report = state.reports.get(find_site(guest, state).name)
     if report is None or not report.settled or guest.id in state.unverified:
         return Recovery.NONE
-    return _resolve(guest.lcm.running if guest.id in report.running else guest.lcm.gone, guest, state)
+    # A terminated VM may also run on the target of a failed migration.
+    runs = guest.id in report.running or (guest.lcm.running is Recovery.DESTROY and guest.id in state.running)
+    return _resolve(guest.lcm.running if runs else guest.lcm.gone, guest, state)
 
 
 def _resolve(recovery: Recovery, guest: Guest, state: ClusterState) -> Recovery:
@@ -141,7 +143,9 @@ def _build_step(recovery: Recovery, guest: Guest, state: ClusterState) -> Step |
     message = f"{verb} the {'' if guest.has_failed else 'interrupted '}{guest.lcm.name} of {guest}"
     counts = guest.has_failed and action in (Action.RETRY, Action.DESTROY)
     attempt = retries.count_attempt(guest) if counts else ""
-    return Step(action, state.nodes_by_id[guest.node], guest, retries=attempt, message=message)
+    name = state.running.get(guest.id) if action is Action.DESTROY else None
+    node = next((one for one in state.nodes if one.name == name), state.nodes_by_id[guest.node])
+    return Step(action, node, guest, retries=attempt, message=message)
 
 
 def _can_start_elsewhere(guest: Guest, state: ClusterState, policy: Policy) -> bool:
@@ -176,7 +180,7 @@ def end_after_fencing(guest: Guest, state: ClusterState, policy: Policy) -> Step
 def _is_ready(step: Step, guest: Guest, state: ClusterState) -> bool:
     """Return whether a step can have its effect now, and neither starts a second copy nor takes the disks of one."""
     site, kind = find_site(guest, state), guest.lcm.kind
-    if step.action is Action.FAIL or kind in (Kind.HOT, Kind.MIGRATING):
+    if step.action in (Action.FAIL, Action.DESTROY) or kind in (Kind.HOT, Kind.MIGRATING):
         return True
     if step.action is Action.RETRY:
         closed = state.reports[site.name].shutting_down or state.is_revoked(site)
@@ -194,6 +198,8 @@ def _end_operation(guest: Guest, state: ClusterState, policy: Policy) -> Decisio
     step = _build_step(recovery, guest, state) if acts else None
     if step and _is_ready(step, guest, state):
         return perform(step)
+    if step and (copy := find_copy(guest, state)):
+        return notify(f"{guest} makes no progress in the state {guest.lcm.name}, because it {copy}")
     if acts and recovery is not Recovery.MANUAL:
         # It waits for its node or for another rule.
         return Decision()

@@ -201,7 +201,7 @@ class Leader:
             self._recover(step, vm, state, completes)
 
     def _recover(self, step: Step, vm: Vm, state: ClusterState, completes: bool) -> None:
-        cloud, action, host = self.cloud, step.action, self.cloud.host(vm)
+        cloud, action, host = self.cloud, step.action, self.cloud.hosts[step.node.id]
         if step.retries:
             vm.template[RETRIES_ATTRIBUTE] = step.retries
         if action is Action.RETRY:

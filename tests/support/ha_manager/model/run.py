@@ -25,6 +25,7 @@ from .cloud import (
     MIGRATIONS,
     MONITORED,
     OFF,
+    RESUMED,
     RUNNING,
     TICK_S,
     UP,
@@ -235,7 +236,8 @@ class Run:
             and not host.reachable
         ):
             vm.may_start = True
-        crashed = LONG.get(vm.state, vm.state) == OFF and vm.last.action == MONITORED and vm.id not in report.failed
+        action = next(one.action for one in reversed(vm.history) if one.action != RESUMED)
+        crashed = LONG.get(vm.state, vm.state) == OFF and action == MONITORED and vm.id not in report.failed
         restarted = vm.state in UP and vm.id in report.stopped
         vm.may_stay_off |= not vm.stopped and not host.reachable and (crashed or restarted)
 

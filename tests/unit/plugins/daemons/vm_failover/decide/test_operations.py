@@ -237,9 +237,11 @@ def test_interrupted_stop_ends_as_asked_and_stays_graceful(name: str, action: in
 
 def test_termination_deletes_no_disks_that_a_qemu_may_use() -> None:
     guest = vm(1, record(TERMINATE, USER), state=NUMBERS["SHUTDOWN"])
-    assert steps(orphan(cloud(guest, node2=RUNS))) == []
+    assert "runs on node2" in messages(orphan(cloud(guest, node2=RUNS)))
     assert steps(fence(guest, BLOCKLISTED)) == FAIL
-    assert steps(orphan(cloud(replace(guest, state=NUMBERS["EPILOG"]), node1=RUNS))) == [(Action.DESTROY, "vm1")]
+    for name in ("node1", "node2"):
+        (step,) = decide(orphan(cloud(replace(guest, state=NUMBERS["EPILOG"]), **{name: RUNS})), ACT_POLICY).steps
+        assert (step.action, step.node.name) == (Action.DESTROY, name)
 
 
 def test_terminated_vm_does_not_keep_its_fenced_node_powered_off() -> None:

@@ -6,6 +6,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 import pytest
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.notes import plan_notes
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.retries import DELAYS_S, RETRIES_ATTRIBUTE
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.rules import decide
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.state import (
@@ -19,9 +20,13 @@ from ansible_collections.nebula.ha.plugins.module_utils._placement.scheduler imp
 
 from tests.support.ha_manager.states import (
     ACT_POLICY,
+    MONITOR,
+    POWEROFF_HARD,
+    USER,
     cloud,
     make_unresponsive,
     messages,
+    off,
     only,
     record,
     report,
@@ -104,3 +109,12 @@ def test_vm_is_not_recreated_if_it_may_have_run_or_keeps_failing(history: tuple)
 def test_deployment_that_was_interrupted_before_its_prolog_is_scheduled_again() -> None:
     assert steps(idle(replace(UNPREPARED, state=LCM_INIT))) == [(Action.RECREATE, "vm1")]
     assert steps(idle(replace(UNPREPARED, state=CLEANUP_RESUBMIT))) == [(Action.FINISH, "vm1")]
+
+
+def test_vm_that_opennebula_finds_off_before_it_has_left_its_node_starts_unless_its_owner_stopped_it() -> None:
+    state = cloud(UNBOOTED, node1=report(shutting_down=True, drivers_idle=True))
+    ((_guest, note),) = plan_notes(state, ACT_POLICY, decide(state, ACT_POLICY).steps)
+    noted = {"NEBULA_HA_DESIRED": note}
+    assert steps(cloud(off(1, record(MONITOR), user_template=noted))) == [(Action.RESUME, "vm1")]
+    assert steps(cloud(off(1, record(MONITOR), user_template=noted), node1=report(stopped=[1]))) == []
+    assert steps(cloud(off(1, record(POWEROFF_HARD, USER), user_template=noted))) == []
