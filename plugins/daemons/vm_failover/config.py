@@ -123,6 +123,11 @@ class Config:
         return Path(self.waits).with_name("stalls")
 
     @property
+    def acts(self) -> Path:
+        """The file that tells the patch `lost_stops` that this manager recovers operations."""
+        return Path(self.waits).with_name("acts")
+
+    @property
     def alive(self) -> Path:
         """The file that the manager touches whenever it makes progress."""
         return Path(self.waits).with_name("alive")

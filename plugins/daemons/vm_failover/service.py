@@ -9,7 +9,7 @@ import threading
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from concurrent.futures import wait
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from dataclasses import replace
 from functools import partial
 from itertools import groupby
@@ -143,6 +143,7 @@ class HaManager:
             self._nodes.reset(term)
             self._publish([])
             stalls.write(self._config.stalls, ())
+            self._announce(acts=False)
         if not term:
             return
         try:
@@ -183,6 +184,7 @@ class HaManager:
         if self._reopen_nodes(state):
             # The VMs of a failed node may need that capacity now.
             state = self._observer.read(seen)
+        self._announce(acts=not self._config.policy.reports and not state.paused)
         state = self._orphans.update(state)
         stalls.write(self._config.stalls, (guest for guest in state.guests if is_stalled(guest, state)))
         state = replace(state, stops=self._stops.update(state, pause.is_shutdown(self._observer.pause)))
@@ -222,6 +224,11 @@ class HaManager:
         self._write_notes(found.steps, state)
         self._execute(found.steps, state)
         self._close_nodes(state)
+
+    def _announce(self, acts: bool) -> None:
+        # A full /run must not stop VM failover.
+        with suppress(OSError):
+            (self._config.acts.touch if acts else self._config.acts.unlink)()
 
     def _close_nodes(self, state: ClusterState) -> None:
         for node in select_to_close(state, self._config.policy):

@@ -220,5 +220,6 @@ TABLE = (
         76, "two backups with the same short ID neither restore nor expire", "7.4.0", ("patches",), "snapshot_ids"
     ),
     Workaround(77, "a repeated deployment removes a running VM's network", "all", ("patches",), "repeated_deploy"),
+    Workaround(78, "a termination is forgotten if its node is unreachable", "all", ("patches",), "lost_stops"),
 )
 NAMES = tuple(sorted(workaround.name for workaround in TABLE if workaround.name))

@@ -240,6 +240,18 @@ __patches_table:
     needs:
       remotes/vmm/kvm/deploy: ['^DEP_FILE_LOCATION=', '\$LIBVIRT_URI', '^ *echo \$UUID']
 
+  # A termination or an undeployment that cannot reach its node is left to the HA manager.
+  - name: lost_stops
+    enabled: "{{ 'lost_stops' | nebula.ha.works_around }}"
+    files: [lib/ruby/nebula_lost_stops.rb]
+    edits:
+      - paths: [lib/mads/one_vmm_exec.rb]
+        line: require 'nebula_lost_stops'
+        before: ^exec_driver =
+    needs:
+      lib/mads/one_vmm_exec.rb: [VmmAction#run, VmmAction#execute_steps/1, '@main_action =', '@xml_data +=', ':failed_info\] =', '@ssh_src =']
+      lib/ruby/ssh_stream.rb: ['"Error connecting to #\{@host\}"']
+
   # Snapshots of whole VMs on Ceph. oned.conf names the first file.
   - name: vm_snapshots
     files: [lib/mads/nebula_vmm_exec, remotes/vmm/kvm/nebula_snapshot]

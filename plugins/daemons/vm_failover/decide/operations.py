@@ -40,6 +40,8 @@ SHUTDOWNS = (SHUTDOWN, SHUTDOWN_POWEROFF, SHUTDOWN_UNDEPLOY)
 BOOTS = (2, 19, 20, 32)
 # Longer than the driver waits for a guest's shutdown, by default.
 OVERDUE_S = 240.0
+# The same for a user's stop of a VM that still runs, as when SSH to its node stays broken.
+UNSTOPPED_S = 900.0
 # The ACTION of a history record: the three kinds of cold migration, and the detachment of a disk.
 COLD_MIGRATIONS = (1, 48, 49)
 DISK_DETACH = 22
@@ -69,7 +71,9 @@ def is_stalled(guest: Guest, state: ClusterState) -> bool:
     if report is None or not is_held(guest) or guest.has_failed:
         return False
     done = guest.id in report.running if guest.state in BOOTS else guest.state in SHUTDOWNS and report.lacks(guest.id)
-    return guest.id in state.orphaned or (done and state.unchanged.get(guest.id, 0.0) >= OVERDUE_S)
+    waited = state.unchanged.get(guest.id, 0.0)
+    unstopped = guest.state in SHUTDOWNS and waited >= UNSTOPPED_S and not is_managed(guest, state)
+    return guest.id in state.orphaned or unstopped or (done and waited >= OVERDUE_S)
 
 
 def find_remedy(guest: Guest, state: ClusterState, name: object = None) -> str:
@@ -213,7 +217,7 @@ def _leaves_stopping_node(guest: Guest, state: ClusterState, policy: Policy) -> 
     # sshd has stopped, so only the agent can tell that no transfer is left.
     if report is None or not report.drivers_idle or not report.lacks(guest.id) or guest.id in state.unverified:
         return False
-    ended = guest.has_failed or guest.id in state.interrupted
+    ended = guest.has_failed or guest.id in state.interrupted | state.orphaned
     return ended and not state.paused and _can_start_elsewhere(guest, state, policy)
 
 

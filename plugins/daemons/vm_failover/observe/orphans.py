@@ -31,7 +31,8 @@ from ..decide.state import ClusterState, Policy
 CHECKS = 3
 INTERVAL_S = 4.0
 WORKERS = 8
-# An operation of this leader is checked after this long: its driver may have crashed, or oned lost the result.
+# An operation of this leader is checked after this long: its driver sends no result if it has crashed, and often
+# none if SSH has failed (EPIPE in ssh_stream.rb of 7.4.0).
 OWN_OPERATION_S = 45.0
 
 
@@ -43,8 +44,8 @@ class _Suspect:
     node: str
     inherited_s: float
     runs: bool
-    # A fenced node is not asked.
-    fenced: bool = False
+    # False if the node is shutting down and has no command left, or is unresponsive, so that only fencing ends them.
+    asked: bool = True
 
 
 class OrphanFinder:
@@ -57,6 +58,7 @@ class OrphanFinder:
         self._next_check = float("-inf")
         # By VM: the checks in a row without a process, and whether QEMU lacked the hot-plugged device at the last.
         self._idle: dict[int, tuple[int, bool]] = {}
+        self._unasked: set[int] = set()
 
     def update(self, state: ClusterState) -> ClusterState:
         """Start a check if one is due, and return the state with the results so far."""
@@ -65,6 +67,11 @@ class OrphanFinder:
             idle, self._check = self._check.result(), None
             self._idle = {vm: (self._idle.get(vm, (0, False))[0] + 1, lacks) for vm, lacks in idle.items()}
         self._idle = {one.guest.id: self._idle[one.guest.id] for one in suspects if one.guest.id in self._idle}
+        unasked = {one.guest.id for one in suspects if not one.asked}
+        # A node that returns may still run the VM's command.
+        for vm in self._unasked - unasked:
+            self.forget(vm)
+        self._unasked = unasked
         if suspects and self._check is None and time.monotonic() >= self._next_check:
             self._next_check = time.monotonic() + INTERVAL_S
             self._check = background.spawn(partial(_find_idle, suspects, self._frontends), wake=False)
@@ -83,11 +90,13 @@ class OrphanFinder:
             due = has_attempts(guest, state, self._policy)
         else:
             due = guest.state != MIGRATING if inherited else age >= OWN_OPERATION_S
-        if due and not inherited and not guest.has_failed and state.is_fenced(find_site(guest, state)):
-            return _Suspect(guest, node, 0.0, runs=False, fenced=True)
-        if not due or node not in state.reports:
+        report = state.reports.get(node)
+        idle = report.drivers_idle and report.lacks(guest.id) if report else node in state.unresponsive
+        if due and idle and not inherited and not guest.has_failed:
+            return _Suspect(guest, node, 0.0, runs=False, asked=False)
+        if not due or report is None:
             return None
-        return _Suspect(guest, node, age if inherited else 0.0, guest.id in state.reports[node].running)
+        return _Suspect(guest, node, age if inherited else 0.0, guest.id in report.running)
 
 
 def _find_idle(suspects: Sequence[_Suspect], frontends: Sequence[str]) -> dict[int, bool]:
@@ -97,8 +106,8 @@ def _find_idle(suspects: Sequence[_Suspect], frontends: Sequence[str]) -> dict[i
     suspects = [one for one in suspects if own and not works_on_frontend(own, one.guest.id, one.node)]
     # Its driver could not be seen if it were of an unknown kind.
     suspects = [one for one in suspects if one.inherited_s or one.guest.has_failed or has_drivers(own)]
-    found = {one.guest.id: False for one in suspects if one.fenced}
-    asked = [one for one in suspects if not one.fenced]
+    found = {one.guest.id: False for one in suspects if not one.asked}
+    asked = [one for one in suspects if one.asked]
     return {**found, **_ask_hosts(asked, frontends)} if asked else found
 
 

@@ -361,6 +361,9 @@ class Cloud:
             elif vm.result and host.reachable:
                 vm.deployed |= vm.state in (BOOT, BOOT_POWEROFF)
                 self.succeed(vm)
+            elif not host.reachable and (vm.state == TERMINATE or self.random.random() < 0.3):
+                # With the patch lost_stops, and at random without, a driver whose SSH has failed sends no result.
+                vm.due = vm.result = None
             else:
                 self.fail(vm)
 

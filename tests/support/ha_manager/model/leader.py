@@ -57,6 +57,7 @@ class Leader:
         self._next_retry: dict[tuple[int, int], int] = {}
         self._idle: dict[int, int] = {}
         self._stops = StopTracker()
+        self._unasked: dict[int, Host] = {}
         self._first = True
 
     def _query(self, host: Host) -> Report | None:
@@ -105,7 +106,9 @@ class Leader:
         state = self._read(paused)
         self._first = False
         idle = (vm for vm in self.cloud.placed if self._is_checked(vm, state) and self._seems_idle(vm))
-        self._idle = {vm.id: self._idle.get(vm.id, 0) + 1 for vm in idle}
+        returned = {vm for vm, host in self._unasked.items() if host.reachable}
+        self._idle = {vm.id: self._idle.get(vm.id, 0) + 1 for vm in idle if vm.id not in returned}
+        self._unasked = {vm.id: site for vm in self.cloud.placed if not (site := self.cloud.site(vm)).reachable}
         orphaned = frozenset(vm for vm, checks in self._idle.items() if checks >= 3)
         return replace(state, stops=self._stops.update(state), orphaned=orphaned)
 
@@ -118,7 +121,7 @@ class Leader:
         """Return whether the process lists of the front-ends and the node show no work on a VM."""
         site = self.cloud.site(vm)
         works = vm.due is not None or site.jobs.get(vm.id, 0) > self.cloud.now
-        if site.mark in (ha.OFF, ha.BLOCKLISTED) and not site.reachable:
+        if not site.reachable:
             return vm.due is None and vm.state not in RETRIES
         broken = site.reboots_at or (vm.state in RETRIES and "libvirt" in site.faults)
         return site.name in self.reports and not broken and not works

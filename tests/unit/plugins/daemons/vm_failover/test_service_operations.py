@@ -95,3 +95,16 @@ def test_status_learns_of_a_stalled_operation_until_the_vm_leaves_it(site):
     assert stalls.read(site.config.stalls, guests) == {7}
     assert stalls.read(site.config.stalls, [replace(guest, state=2) for guest in guests]) == set()
     assert "onevm recover --success 7" in site.waits
+
+
+def test_driver_leaves_stops_only_to_a_leading_manager_that_acts(site):
+    site.poll(1)
+    assert site.config.acts.exists()
+    site.restart(policy=Policy())
+    site.poll(1)
+    assert not site.config.acts.exists()
+    site.restart(policy=Policy(reports=False))
+    site.poll(1)
+    site.config.leads.unlink()
+    site.poll(1)
+    assert not site.config.acts.exists()

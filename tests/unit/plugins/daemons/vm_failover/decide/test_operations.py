@@ -254,14 +254,16 @@ def test_restore_and_revert_are_only_reported(name: str) -> None:
     assert steps(fence(busy(name))) == []
 
 
-@pytest.mark.parametrize(("name", "seen"), [("BOOT", RUNS), ("SHUTDOWN", SAVED)])
-def test_driver_that_outlasts_its_work_is_reported(name: str, seen: object) -> None:
+@pytest.mark.parametrize(
+    ("name", "seen", "limit"), [("BOOT", RUNS, 240), ("SHUTDOWN", SAVED, 240), ("SHUTDOWN", RUNS, 900)]
+)
+def test_driver_that_outlasts_its_work_is_reported(name: str, seen: object, limit: float) -> None:
     state = cloud(busy(name), node1=seen)
-    assert messages(replace(state, unchanged={1: 200.0})) == ""
-    assert "makes no progress" in messages(replace(state, unchanged={1: 300.0}))
+    assert messages(replace(state, unchanged={1: limit - 1})) == ""
+    assert "makes no progress" in messages(replace(state, unchanged={1: limit}))
 
 
-@pytest.mark.parametrize("name", ["BACKUP", "HOTPLUG_SAVEAS", "BOOT_MIGRATE", "SAVE_MIGRATE", "MIGRATE", "SHUTDOWN"])
+@pytest.mark.parametrize("name", ["BACKUP", "HOTPLUG_SAVEAS", "BOOT_MIGRATE", "SAVE_MIGRATE", "MIGRATE", "EPILOG"])
 def test_operation_of_a_large_vm_may_take_a_day(name: str) -> None:
     state = replace(cloud(busy(name), node1=RUNS), unchanged={1: 86400.0})
     assert (messages(state), status(state).state) == ("", PROTECTED)

@@ -92,9 +92,10 @@ def test_failed_start_leaves_a_node_that_is_fenced_or_shuts_down_without_a_trans
     assert steps(cloud(guest, node1=report(shutting_down=True, drivers_idle=True, running=[1]))) == []
 
 
-def test_prolog_on_a_node_that_shuts_down_is_failed_only_if_an_earlier_leader_began_it() -> None:
+def test_prolog_on_a_node_that_shuts_down_is_failed_only_without_a_driver() -> None:
     state = cloud(replace(UNPREPARED, state=PROLOG), node1=report(shutting_down=True, drivers_idle=True))
     assert (steps(state), steps(replace(state, interrupted=frozenset({1})))) == ([], [(Action.FAIL, "vm1")])
+    assert steps(replace(state, orphaned=frozenset({1}))) == [(Action.FAIL, "vm1")]
 
 
 @pytest.mark.parametrize(

@@ -107,8 +107,8 @@ def check(times: int, device: str = "vda") -> ClusterState:
     return watch(replace(state, unchanged={5: 15.0}), times)
 
 
-def watch(state: ClusterState, times: int = 4) -> ClusterState:
-    finder = orphans.OrphanFinder(["fe2"], ACT_POLICY)
+def watch(state: ClusterState, times: int = 4, finder: orphans.OrphanFinder | None = None) -> ClusterState:
+    finder = finder or orphans.OrphanFinder(["fe2"], ACT_POLICY)
     for _check in range(times):
         finder.update(state)
         wait([finder._check] if finder._check else [])
@@ -156,8 +156,14 @@ def test_operation_of_this_leader_is_orphaned_only_if_its_driver_is_known_and_id
     assert watch(OWN_BACKUP).orphaned == {5}
     hosts["node1"] += "32 31 400 rbd export one/one-3 -"
     assert not watch(OWN_BACKUP).orphaned
-    assert not watch(make_unresponsive(OWN_BACKUP)).orphaned
-    assert watch(make_unresponsive(OWN_BACKUP, "off")).orphaned == {5}
+    finder = orphans.OrphanFinder(["fe2"], ACT_POLICY)
+    assert watch(make_unresponsive(OWN_BACKUP), finder=finder).orphaned == {5}
+    assert not finder.update(OWN_BACKUP).orphaned
+    wait([finder._check])
+    del hosts["node1"]
+    for running, orphaned in (([5], set()), ([], {5})):
+        stopping = report(running=running, shutting_down=True, drivers_idle=True)
+        assert watch(replace(OWN_BACKUP, reports={"node1": stopping})).orphaned == orphaned
 
 
 def test_long_operation_of_this_leader_causes_no_ssh(hosts: dict[str, str], monkeypatch: pytest.MonkeyPatch) -> None:

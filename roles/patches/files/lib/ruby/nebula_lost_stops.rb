@@ -1,0 +1,37 @@
+# frozen_string_literal: true
+
+# Written by nebula.ha.patches (docs/upstream.md, lost_stops).
+# oned forgets a termination or an undeployment whose driver fails. If SSH has failed, the driver therefore sends no
+# result. The VM keeps its state, and the HA manager completes the operation when the node is fenced or responds again.
+module NebulaLostStops
+
+    # The file exists while this front-end's HA manager recovers operations.
+    MANAGER = '/run/nebula-vm-failover/acts'
+    # SHUTDOWN and SHUTDOWN_UNDEPLOY.
+    STATES = %w[12 29].freeze
+
+    def run(*)
+        catch(:nebula_lost_stop) { super }
+    end
+
+    private
+
+    def execute_steps(steps)
+        result = super
+        return result unless DriverExecHelper.failed?(result) && nebula_lost_stop?
+
+        @ssh_src&.close
+        @vmm.log(@id, "#{@data[:host]} is unreachable. The HA manager will complete the operation.")
+        throw :nebula_lost_stop
+    end
+
+    def nebula_lost_stop?
+        %i[shutdown cancel].include?(@main_action) &&
+            STATES.include?(@xml_data.elements['VM/LCM_STATE']&.text) &&
+            @data[:failed_info].to_s.include?("Error connecting to #{@data[:host]}") &&
+            File.exist?(MANAGER)
+    end
+
+end
+
+VmmAction.prepend(NebulaLostStops)

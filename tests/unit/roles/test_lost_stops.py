@@ -1,0 +1,48 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The patch with which the VM driver withholds the result of a termination that has not reached its node."""
+
+import subprocess
+
+import pytest
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.config import WAITS
+
+from tests.unit.roles.simulated_hosts import ROOT
+
+PATCH = ROOT / "roles/patches/files/lib/ruby/nebula_lost_stops.rb"
+UNREACHABLE = "ssh: connect to host node1 port 22: Connection refusedExitSSHCode: 255Error connecting to node1"
+DRIVER = """
+module DriverExecHelper
+    def self.failed?(result) = result == 'FAILURE'
+end
+class VmmAction
+    def initialize(action, state, error)
+        @main_action, @data, @vmm = action.to_sym, {:host => 'node1', :failed_info => error}, self
+        @xml_data = Struct.new(:elements).new({'VM/LCM_STATE' => Struct.new(:text).new(state)})
+    end
+    def log(*) = nil
+    def run(steps, _extra = nil) = print(execute_steps(steps))
+    private def execute_steps(_steps) = @data[:failed_info].empty? ? 'SUCCESS' : 'FAILURE'
+end
+eval $stdin.read
+VmmAction.new(*ARGV).run([])
+"""
+
+
+@pytest.mark.parametrize(
+    ("action", "state", "error", "acts", "result"),
+    [
+        ("cancel", "12", UNREACHABLE, True, ""),
+        ("shutdown", "29", UNREACHABLE, True, ""),
+        ("cancel", "12", "", True, "SUCCESS"),
+        ("cancel", "12", UNREACHABLE, False, "FAILURE"),
+        ("shutdown", "12", "Timeout reached", True, "FAILURE"),
+        ("cancel", "18", UNREACHABLE, True, "FAILURE"),
+        ("deploy", "12", UNREACHABLE, True, "FAILURE"),
+    ],
+)
+def test_result_is_withheld_only_if_the_manager_completes_the_stop(tmp_path, action, state, error, acts, result):
+    if acts:
+        (tmp_path / "acts").touch()
+    patch = PATCH.read_text().replace(WAITS.rpartition("/")[0], str(tmp_path))
+    command = ["ruby", "-e", DRIVER, action, state, error]
+    assert subprocess.run(command, input=patch, capture_output=True, text=True, check=True).stdout == result
