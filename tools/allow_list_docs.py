@@ -6,7 +6,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping
 from pathlib import Path
 
-from plugins.daemons.api_gate.calls import is_read
+from plugins.daemons.lib.user_input.calls import is_read
 from plugins.module_utils._allow_list.forms import Form
 from plugins.module_utils._allow_list.table import ATTRIBUTES, METHODS
 

@@ -17,7 +17,7 @@ from typing import NamedTuple
 from xml.etree import ElementTree
 
 from ...module_utils._api.xml_names import without_namespaces
-from .calls import AUTHENTICATION, Refusal
+from ..lib.user_input.calls import AUTHENTICATION, Refusal
 
 SERVICE_ACCOUNT = "serveradmin"
 ADMIN_GROUP = 0

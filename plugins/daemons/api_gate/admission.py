@@ -20,14 +20,15 @@ from xml.etree import ElementTree
 
 from ...module_utils._allow_list.checker import ENFORCE, RECORD, AllowList
 from ...module_utils._api.xml_names import without_namespaces
-from . import calls, ciphertext, references, rules
+from ..lib.user_input import calls, ciphertext
+from ..lib.user_input.calls import AUTHENTICATION, Call, Refusal
+from ..lib.user_input.schema import SchemaFile
+from . import references, rules
 from .accounts import SERVICE_ACCOUNT, Directory, ServerSession, read_groups
-from .calls import AUTHENTICATION, Call, Refusal
 from .imports import Imports
 from .inspection import Inspection
 from .locks import Locks
 from .lookups import SELF, Lookups
-from .schema import SchemaFile
 from .screening import Screening, describe
 from .sizes import Write
 from .throttle import Throttle

@@ -14,7 +14,7 @@ from dataclasses import dataclass, field
 from logging.handlers import RotatingFileHandler
 from pathlib import Path
 
-from .calls import AUTHENTICATION, AUTHORIZATION, NOT_FOUND, Call, Result, is_read
+from ..lib.user_input.calls import AUTHENTICATION, AUTHORIZATION, NOT_FOUND, Call, Result, is_read
 
 MIB = 1024 * 1024
 ROTATED_FILES = 9

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Collection
 from typing import NamedTuple
 
-from .calls import AUTHORIZATION, Call, Refusal
+from ..lib.user_input.calls import AUTHORIZATION, Call, Refusal
 
 
 class Pool(NamedTuple):

@@ -8,7 +8,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Awaitable, Callable
 
-from .calls import Call
+from ..lib.user_input.calls import Call
 
 IsAdministrator = Callable[[], Awaitable[bool]]
 

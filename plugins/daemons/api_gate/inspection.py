@@ -15,12 +15,13 @@ from copy import deepcopy
 from dataclasses import dataclass
 from xml.etree.ElementTree import Element, SubElement
 
-from . import ciphertext, copies, counts, documents, sizes, templates, variables
+from ..lib.user_input import ciphertext, copies, documents, templates, variables
+from ..lib.user_input.calls import AUTHORIZATION, NOT_FOUND, Call, Refusal
+from ..lib.user_input.schema import Schema
+from . import counts, sizes
 from .accounts import ADMIN_GROUP
-from .calls import AUTHORIZATION, NOT_FOUND, Call, Refusal
 from .locks import Locks
 from .lookups import SELF, Lookups, Stored
-from .schema import Schema
 from .sizes import Write
 
 ALL = -1

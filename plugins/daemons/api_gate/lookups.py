@@ -10,9 +10,9 @@ from pathlib import Path
 from typing import NamedTuple
 from xml.etree.ElementTree import Element
 
-from . import documents
+from ..lib.user_input import documents
+from ..lib.user_input.calls import AUTHENTICATION, AUTHORIZATION, NOT_FOUND, Refusal
 from .accounts import ADMIN_GROUP, read_groups
-from .calls import AUTHENTICATION, AUTHORIZATION, NOT_FOUND, Refusal
 from .upstream import Upstream
 
 SELF = -1

@@ -10,9 +10,9 @@ import json
 import re
 from typing import Any
 
+from ..lib.user_input.calls import AUTHENTICATION, AUTHORIZATION, NOT_FOUND, Refusal, Result
+from ..lib.user_input.documents import MAX_ELEMENTS
 from .audit import Entry
-from .calls import AUTHENTICATION, AUTHORIZATION, NOT_FOUND, Refusal, Result
-from .documents import MAX_ELEMENTS
 from .rules import CDATA_END, refuse_text
 
 _PATH = re.compile(r"/+(service(?:_template|_pool)?)(?:/([0-9]{1,10}))?(?:/.*?([a-z_]{1,32})(?:/[0-9]+)?)?/?")

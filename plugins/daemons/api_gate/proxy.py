@@ -15,13 +15,14 @@ from dataclasses import dataclass, field, replace
 import aiohttp
 from aiohttp import web
 
-from . import calls, oneflow
+from ..lib.user_input import calls
+from ..lib.user_input.calls import Call, Refusal
+from ..lib.user_input.ciphertext import Masker
+from . import oneflow
 from .admission import Admission, Admitted, Caller, Client
 from .arrivals import BODY_S, Arrivals
 from .audit import MIB, UNLISTED, AuditLog, Entry
-from .calls import Call, Refusal
 from .changes import Changes
-from .ciphertext import Masker
 from .throttle import RefusalPace
 from .turns import Lane, Overload, Turns
 from .upstream import ERRORS, NotForwarded, Upstream

@@ -17,9 +17,10 @@ from collections.abc import Callable, Iterable
 from xml.etree.ElementTree import Element
 
 from ...module_utils._allow_list.checker import trim
-from . import copies, sizes, templates
+from ..lib.user_input import copies, templates
+from ..lib.user_input.calls import AUTHORIZATION, Call, Refusal
+from . import sizes
 from .accounts import ADMIN_GROUP
-from .calls import AUTHORIZATION, Call, Refusal
 from .lookups import Lookups
 from .sizes import Write
 

@@ -10,9 +10,9 @@ from collections.abc import Callable, Collection
 from typing import NamedTuple
 from xml.etree.ElementTree import Element
 
-from . import documents, templates
+from ..lib.user_input import documents, templates
+from ..lib.user_input.calls import AUTHORIZATION, Call, Refusal
 from .accounts import is_server_driver
-from .calls import AUTHORIZATION, Call, Refusal
 
 # oned stores text in CDATA sections without escaping their end (7.4.0, one_util::escape_xml).
 CDATA_END = "]]>"

@@ -10,11 +10,12 @@ from xml.etree.ElementTree import Element
 
 from ...module_utils._allow_list.checker import AllowList, Finding, tidy
 from ...module_utils._allow_list.table import METHODS
-from . import copies, sizes, templates
-from .calls import AUTHORIZATION, Call, Refusal
+from ..lib.user_input import copies, templates
+from ..lib.user_input.calls import AUTHORIZATION, Call, Refusal
+from ..lib.user_input.schema import Schema
+from . import sizes
 from .lookups import Lookups, Stored
 from .rules import APPEND
-from .schema import Schema
 
 MAX_SHOWN = 3
 # The calls that can remove a kept value, with the position of the parameter that makes them append.

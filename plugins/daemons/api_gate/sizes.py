@@ -14,9 +14,10 @@ from dataclasses import dataclass
 from xml.etree.ElementTree import Element
 
 from ...module_utils._allow_list.table import METHODS
-from . import copies, rules, templates
-from .calls import Call, Refusal
-from .copies import KIB
+from ..lib.user_input import copies, templates
+from ..lib.user_input.calls import Call, Refusal
+from ..lib.user_input.copies import KIB
+from . import rules
 
 MAX_OBJECT_BYTES = 512 * KIB
 MAX_WORD_BYTES = 8 * KIB

@@ -12,8 +12,8 @@ import time
 from collections.abc import AsyncIterator
 from pathlib import Path
 
+from ..lib.user_input.calls import AUTHENTICATION, Refusal, Result
 from .admission import Caller, Client
-from .calls import AUTHENTICATION, Refusal, Result
 from .shares import SLOW_S, SMALL_BYTES, Kind, Queue, Sessions, Share, Ticket
 
 MAX_WAIT_S = 30.0

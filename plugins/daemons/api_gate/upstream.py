@@ -13,8 +13,8 @@ from types import SimpleNamespace
 
 import aiohttp
 
-from . import calls
-from .calls import Call, Refusal
+from ..lib.user_input import calls
+from ..lib.user_input.calls import Call, Refusal
 
 # The load balancers end a request sooner. This only frees the connections to a service that hangs.
 TIMEOUT = aiohttp.ClientTimeout(total=None, sock_read=3600)

@@ -10,7 +10,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from plugins.daemons.api_gate import rules
-from plugins.daemons.api_gate.calls import Call, Refusal, Value
+from plugins.daemons.lib.user_input.calls import Call, Refusal, Value
 
 PIECES = st.sampled_from(["]", "]]", ">", "<", "&", "é", '"', "\n", " ", "$A"])
 SPELLINGS = st.sampled_from(

@@ -11,8 +11,8 @@ from xml.etree import ElementTree
 import pytest
 
 from lab.standin.oned import template as double
-from plugins.daemons.api_gate import documents, templates
-from plugins.daemons.api_gate.calls import Refusal
+from plugins.daemons.lib.user_input import documents, templates
+from plugins.daemons.lib.user_input.calls import Refusal
 from tests.support import tenant_templates
 
 from .conftest import GateClient

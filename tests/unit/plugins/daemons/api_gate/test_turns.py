@@ -14,8 +14,8 @@ import pytest
 
 from plugins.daemons.api_gate import turns
 from plugins.daemons.api_gate.admission import Caller, Client
-from plugins.daemons.api_gate.calls import AUTHENTICATION, Refusal, Result
 from plugins.daemons.api_gate.shares import Kind, Share, Ticket
+from plugins.daemons.lib.user_input.calls import AUTHENTICATION, Refusal, Result
 from tests.support.pace import TIMEOUT_S
 from tests.support.zone.api import wait_for
 from tests.unit.plugins.daemons.api_gate.conftest import GateClient

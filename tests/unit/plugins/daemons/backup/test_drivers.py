@@ -5,7 +5,7 @@ import subprocess
 import xml.etree.ElementTree as ET
 
 import pytest
-from ansible_collections.nebula.ha.plugins.daemons.api_gate import templates
+from ansible_collections.nebula.ha.plugins.daemons.lib.user_input import templates
 
 from tests.support.drift.play import ROOT
 

@@ -11,13 +11,14 @@ from types import SimpleNamespace
 
 import pytest
 import yaml
-from ansible_collections.nebula.ha.plugins.daemons.api_gate import calls, rules, templates
+from ansible_collections.nebula.ha.plugins.daemons.api_gate import rules
 from ansible_collections.nebula.ha.plugins.daemons.datastore_guard import policy
 from ansible_collections.nebula.ha.plugins.daemons.drill import features, guards, outage, tenant
 from ansible_collections.nebula.ha.plugins.daemons.lib.cloud import zone
 from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.config import ZoneConfig
 from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.guest import report_step
 from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import CloudError
+from ansible_collections.nebula.ha.plugins.daemons.lib.user_input import calls, templates
 from ansible_collections.nebula.ha.plugins.module_utils._allow_list.checker import AllowList
 from ansible_collections.nebula.ha.plugins.module_utils._allow_list.table import METHODS
 

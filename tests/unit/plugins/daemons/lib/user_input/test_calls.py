@@ -12,7 +12,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from plugins.daemons.api_gate import calls, rules
+from plugins.daemons.api_gate import rules
+from plugins.daemons.lib.user_input import calls
 from tests.support.api_gate import ROOT
 
 TEXT = st.text(st.characters(exclude_categories=("Cc", "Cs", "Cn")) | st.sampled_from("\r\n\t<>&]\"'"))

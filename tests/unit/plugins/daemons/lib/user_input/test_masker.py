@@ -8,7 +8,7 @@ import re
 from hypothesis import given
 from hypothesis import strategies as st
 
-from plugins.daemons.api_gate.ciphertext import Masker, mask
+from plugins.daemons.lib.user_input.ciphertext import Masker, mask
 
 NAMES = re.compile("PASSWORD")
 PIECES = [b"&lt;PASSWORD&gt;&lt;![CDATA[", b"&lt;NAME&gt;&lt;![CDATA[", b"]]&gt;", b"]", b"marker", b"x" * 1020]

@@ -7,8 +7,8 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from plugins.daemons.api_gate import documents, templates
-from plugins.daemons.api_gate.calls import Refusal
+from plugins.daemons.lib.user_input import documents, templates
+from plugins.daemons.lib.user_input.calls import Refusal
 
 NAMES = st.sampled_from(["A", "B_1", "CONTEXT"])
 VALUES = st.text('a é"#=,[]\n$<&', max_size=8).filter(lambda text: "]]>" not in text)
