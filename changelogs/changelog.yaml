@@ -482,7 +482,6 @@ releases:
           front-ends too.
         - OneFlow - a service changes only what its owner owns. If you have changed
           a service's owner, also ``onevnet chown`` its networks.
-        - Python - ``plugins.filter.NAME`` keeps its functions, but has no class ``FilterModule``.
         - '``one_server_accounts`` - an address with a prefix length, such as ``192.0.2.201/24``,
           is refused. Write the address alone.'
       bugfixes:

@@ -241,85 +241,85 @@ plugin_routing:
 
 import_redirection:
   ansible_collections.nebula.ha.plugins.filter.asked_folders:
-    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._filters.asked_folders
+    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._former_filters.asked_folders
   ansible_collections.nebula.ha.plugins.filter.backup_access:
-    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._filters.backup_access
+    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._former_filters.backup_access
   ansible_collections.nebula.ha.plugins.filter.ceph_keyring:
-    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._filters.ceph_keyring
+    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._former_filters.ceph_keyring
   ansible_collections.nebula.ha.plugins.filter.ceph_layout:
-    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._filters.ceph_layout
+    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._former_filters.ceph_layout
   ansible_collections.nebula.ha.plugins.filter.clock_faults:
-    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._filters.clock_faults
+    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._former_filters.clock_faults
   ansible_collections.nebula.ha.plugins.filter.cloud_health:
-    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._filters.cloud_health
+    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._former_filters.cloud_health
   ansible_collections.nebula.ha.plugins.filter.cloud_report:
-    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._filters.cloud_report
+    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._former_filters.cloud_report
   ansible_collections.nebula.ha.plugins.filter.explained_by_absence:
-    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._filters.explained_by_absence
+    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._former_filters.explained_by_absence
   ansible_collections.nebula.ha.plugins.filter.firewall_rules:
-    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._filters.firewall_rules
+    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._former_filters.firewall_rules
   ansible_collections.nebula.ha.plugins.filter.health_table:
-    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._filters.health_table
+    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._former_filters.health_table
   ansible_collections.nebula.ha.plugins.filter.host_address:
-    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._filters.host_address
+    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._former_filters.host_address
   ansible_collections.nebula.ha.plugins.filter.host_network:
-    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._filters.host_network
+    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._former_filters.host_network
   ansible_collections.nebula.ha.plugins.filter.host_variable:
-    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._filters.host_variable
+    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._former_filters.host_variable
   ansible_collections.nebula.ha.plugins.filter.hosts:
-    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._filters.hosts
+    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._former_filters.hosts
   ansible_collections.nebula.ha.plugins.filter.ldap_files:
-    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._filters.ldap_files
+    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._former_filters.ldap_files
   ansible_collections.nebula.ha.plugins.filter.leaving_units:
-    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._filters.leaving_units
+    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._former_filters.leaving_units
   ansible_collections.nebula.ha.plugins.filter.members:
-    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._filters.members
+    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._former_filters.members
   ansible_collections.nebula.ha.plugins.filter.monitoring_config:
-    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._filters.monitoring_config
+    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._former_filters.monitoring_config
   ansible_collections.nebula.ha.plugins.filter.next_steps:
-    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._filters.next_steps
+    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._former_filters.next_steps
   ansible_collections.nebula.ha.plugins.filter.no_proxy:
-    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._filters.no_proxy
+    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._former_filters.no_proxy
   ansible_collections.nebula.ha.plugins.filter.of_series:
-    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._filters.of_series
+    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._former_filters.of_series
   ansible_collections.nebula.ha.plugins.filter.of_system:
-    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._filters.of_system
+    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._former_filters.of_system
   ansible_collections.nebula.ha.plugins.filter.proxy_for:
-    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._filters.proxy_for
+    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._former_filters.proxy_for
   ansible_collections.nebula.ha.plugins.filter.raft_timers:
-    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._filters.raft_timers
+    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._former_filters.raft_timers
   ansible_collections.nebula.ha.plugins.filter.refused_settings:
-    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._filters.refused_settings
+    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._former_filters.refused_settings
   ansible_collections.nebula.ha.plugins.filter.release_source:
-    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._filters.release_source
+    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._former_filters.release_source
   ansible_collections.nebula.ha.plugins.filter.removal_faults:
-    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._filters.removal_faults
+    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._former_filters.removal_faults
   ansible_collections.nebula.ha.plugins.filter.repair_plan:
-    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._filters.repair_plan
+    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._former_filters.repair_plan
   ansible_collections.nebula.ha.plugins.filter.setting:
-    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._filters.setting
+    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._former_filters.setting
   ansible_collections.nebula.ha.plugins.filter.ssh_blocks:
-    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._filters.ssh_blocks
+    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._former_filters.ssh_blocks
   ansible_collections.nebula.ha.plugins.filter.staying:
-    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._filters.staying
+    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._former_filters.staying
   ansible_collections.nebula.ha.plugins.filter.step_tags:
-    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._filters.step_tags
+    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._former_filters.step_tags
   ansible_collections.nebula.ha.plugins.filter.turns:
-    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._filters.turns
+    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._former_filters.turns
   ansible_collections.nebula.ha.plugins.filter.uninstall_plan:
-    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._filters.uninstall_plan
+    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._former_filters.uninstall_plan
   ansible_collections.nebula.ha.plugins.filter.works_around:
-    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._filters.works_around
+    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._former_filters.works_around
   ansible_collections.nebula.ha.plugins.filter.yaml_values:
-    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._filters.yaml_values
+    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._former_filters.yaml_values
   ansible_collections.nebula.ha.plugins.filter.zone_endpoints:
-    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._filters.zone_endpoints
+    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._former_filters.zone_endpoints
   ansible_collections.nebula.ha.plugins.filter.zone_origin:
-    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._filters.zone_origin
+    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._former_filters.zone_origin
   ansible_collections.nebula.ha.plugins.filter.zone_plan:
-    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._filters.zone_plan
+    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._former_filters.zone_plan
   ansible_collections.nebula.ha.plugins.filter.zone_recovery:
-    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._filters.zone_recovery
+    redirect: ansible_collections.nebula.ha.plugins.plugin_utils._former_filters.zone_recovery
   ansible_collections.nebula.ha.plugins.module_utils.apt_lock:
     redirect: ansible_collections.nebula.ha.plugins.module_utils._compat.apt_lock
   ansible_collections.nebula.ha.plugins.module_utils.apt_question:
