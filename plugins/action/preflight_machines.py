@@ -46,6 +46,7 @@ from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.releases impo
 )
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.reserves import warn_about_reserve
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.resources import check_networks
+from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.trusted_addresses import RIGHTS
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.vm_networks import check_vm_networks
 from ansible_collections.nebula.ha.plugins.plugin_utils._settings.cloud_variables import read
 
@@ -281,6 +282,7 @@ class ActionModule(ActionBase):
             emulation=of_hosts("kvm_node_emulation", "auto"),
             networks=value("one_networks", {}),
             gateways=bool(value("one_gateway_uplinks", ())),
+            trusted={name: sources for name in RIGHTS if (sources := value(name, ()))},
             dedicated={
                 network: {name: address_on(network, name, variables["hostvars"][name]) for name in parts}
                 for network in subnets

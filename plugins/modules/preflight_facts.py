@@ -589,7 +589,8 @@ def zone_networks(module: AnsibleModule) -> Optional[List[Dict[str, Any]]]:
     """Return the zone's virtual networks, or None if they cannot be read."""
     out = query_database(module, "SELECT body FROM network_pool")
     try:
-        return None if out is None else [one.summarize() for one in parse_networks(f"<POOL>{out}</POOL>").values()]
+        networks = parse_networks(f"<POOL>{out}</POOL>").values() if out is not None else None
+        return None if networks is None else [{**one.summarize(), "floating": one.floating} for one in networks]
     except (ParseError, ValueError):
         return None
 

@@ -25,12 +25,15 @@ VXLAN_PORT = 8472
 DEFAULT_CLUSTER, NO_CLUSTER = "0", "-1"
 WIRING = ("VN_MAD", "BRIDGE", "PHYDEV", "VLAN_ID")
 GUEST_SETTINGS = ("NETWORK_MASK", "GATEWAY", "DNS", "SEARCH_DOMAIN", "GUEST_MTU", "MTU", "METRIC", "METHOD", "ROUTES")
+IP6_PREFIXES = ("GLOBAL_PREFIX", "ULA_PREFIX")
 _CHECKED = (
     *(*WIRING, *GUEST_SETTINGS, UPLINK, LAST_GATEWAY),
     *("IP", "SIZE", "SHARED", "NETWORK_ADDRESS", "IP_LINK_CONF", "VXLAN_MODE", "CVLANS", "NEBULA_HA_OWNER"),
+    *("IP6", *IP6_PREFIXES),
 )
 # PoolObjectSQL::VM, which a lease's owner has above the 32 bits of its ID.
 _VM, _ID_MASK = 1 << 36, (1 << 32) - 1
+_VIRTUAL_ROUTER = 1 << 50
 _DOMAIN = re.compile(r"([a-z0-9][a-z0-9-]{0,62}\.)*[a-z][a-z0-9-]{0,62}")
 # A DHCP option and a DNS name have at most 255 bytes.
 _MAX_SEARCH = 200
@@ -57,6 +60,8 @@ class Network:
     clusters: list[str] = field(default_factory=lambda: [DEFAULT_CLUSTER])
     # The VMs whose NIC has another GATEWAY or DNS than its range. See note_deviations.
     deviating: list[int] = field(default_factory=list)
+    # Those of `held` that a virtual router's VMs share.
+    floating: list[str] = field(default_factory=list)
 
     @property
     def ranges(self) -> list[dict[str, str]]:
@@ -79,7 +84,10 @@ class Network:
         )
         routers = {one.get("GATEWAY") for one in self.settings}
         leases = {address: vm for address, vm in self.leases.items() if address in routers}
-        return asdict(replace(self, attributes=own, all_ranges=ranges, leases=leases))
+        summary = asdict(replace(self, attributes=own, all_ranges=ranges, leases=leases))
+        # Only preflight needs this, and during an update the health checks of an earlier release read the rest.
+        del summary["floating"]
+        return summary
 
 
 @dataclass(frozen=True)
@@ -189,6 +197,7 @@ def _parse_network(item: Element) -> Network:
             # An address on hold belongs to the VM -1.
             if not owner & _VM or owner & _ID_MASK == _ID_MASK:
                 network.held.append(address)
+                network.floating.extend([address] if owner & _VIRTUAL_ROUTER else [])
             elif one in local:
                 network.leases[address] = owner & _ID_MASK
     clusters = [one.text or "" for one in item.findall("CLUSTERS/ID")]

@@ -44,6 +44,8 @@ class Settings:
     networks: Mapping[str, Any] = field(default_factory=dict)
     # Whether the front-ends run gateways.
     gateways: bool = False
+    # The variables that list trusted addresses, by name.
+    trusted: Mapping[str, Any] = field(default_factory=dict)
 
     @property
     def series(self) -> Series:

@@ -6,12 +6,9 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from ipaddress import ip_network
-from itertools import product
 
 from ansible_collections.nebula.ha.plugins.module_utils._inventory.variables import find_widened
 from ansible_collections.nebula.ha.plugins.module_utils._network.vm_filter import DHCP_ON, DRIVERS
-from ansible_collections.nebula.ha.plugins.module_utils._network.vm_networks import read_span
 from ansible_collections.nebula.ha.plugins.module_utils._network.vm_security_groups import IGNORING
 from ansible_collections.nebula.ha.plugins.module_utils._resources.attributes import Attributes, get_string, get_vectors
 from ansible_collections.nebula.ha.plugins.module_utils._resources.security_groups import SECURITY_GROUPS
@@ -33,17 +30,6 @@ def _warn_about_trusted(cloud: Cloud) -> Iterator[str]:
     """Find entries that trust more senders than they seem to."""
     for source, network in find_widened(cloud.values.get("one_prometheus_servers", [])).items():
         yield f"one_prometheus_servers has {source}, which admits all of {network}: write {source.partition('/')[0]}"
-    accounts = cloud.values.get("one_server_accounts", {})
-    trusted = [(account, ip_network(source)) for account, sources in accounts.items() for source in sources]
-    # A single address may be that of a portal that runs as a VM.
-    subnets = [(account, subnet) for account, subnet in trusted if subnet.version == 4 and subnet.num_addresses > 1]
-    for (account, subnet), (name, declared) in product(subnets, cloud.values.get("one_networks", {}).items()):
-        spans = filter(None, map(read_span, get_vectors(declared, "AR")))
-        if any(span[0] <= int(subnet[-1]) and int(subnet[0]) <= span[-1] for span in spans):
-            yield (
-                f"one_server_accounts trusts {subnet} for {account}, so the VMs that the network {name} places there "
-                "can act as an administrator: list only the portal's own addresses."
-            )
 
 
 def _warn_about_dhcp(cloud: Cloud) -> Iterator[str]:

@@ -24,6 +24,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._resources.ownership imp
 from .adoption import has_zone
 from .findings import Finding
 from .host_settings import Settings
+from .trusted_addresses import warn_about_trusted
 
 Facts = Mapping[str, Mapping[str, Any]]
 
@@ -61,7 +62,7 @@ def check_vm_networks(
                 errors.append(Finding("one_networks", "", None, f"{network.name}: {flaw.problem}", flaw.fix))
             else:
                 warnings.append(f"Warning: one_networks: {network.name}: {flaw}.")
-    return errors, warnings
+    return errors, [*warnings, *warn_about_trusted(settings.trusted, [*wanted.values(), *others])]
 
 
 def _keep_wiring(network: Network, routed: bool) -> Network:

@@ -228,6 +228,15 @@ def test_errors_of_all_hosts_are_reported(play: Play) -> None:
     ]
 
 
+def test_portal_address_that_a_vm_can_lease_is_named(play: Play) -> None:
+    lan = {"VN_MAD": "fw", "BRIDGE": "br0", "AR": {"TYPE": "IP4", "IP": "192.0.2.100", "SIZE": 50}}
+    accounts = {"billing": ["192.0.2.130"]}
+    play.inventory(create_hosts(play.directory), one_networks={"lan": lan}, one_server_accounts=accounts, **SECRETS)
+    show = {"ansible.builtin.debug": {"var": "checked.advice"}}
+    _code, text, _found = play.run("frontends", FACTS, {**CHECK_HOSTS, "register": "checked"}, show)
+    assert "one_server_accounts trusts 192.0.2.130" in text, text
+
+
 def test_unreachable_host_is_reported_with_other_errors(play: Play) -> None:
     hosts = create_hosts(play.directory, fe2="10")
     # A closed loopback port, so no traffic leaves this host.

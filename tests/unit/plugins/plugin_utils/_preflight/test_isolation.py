@@ -42,15 +42,6 @@ def test_dhcp_that_nothing_would_serve_is_reported(isolation, driver, mode, coun
     assert len(list_warnings(one_vm_isolation=isolation, one_networks=networks)) == count
 
 
-@pytest.mark.parametrize(
-    ("source", "count"), [("192.0.2.0/24", 1), ("192.0.2.148/30", 1), ("192.0.2.200/29", 0), ("192.0.2.130", 0)]
-)
-def test_trusted_network_that_contains_vms_is_reported(source, count):
-    networks = {"lan": {"VN_MAD": "fw", "BRIDGE": "br0", "AR": {"TYPE": "IP4", "IP": "192.0.2.100", "SIZE": 50}}}
-    accounts = {"billing": [source, "2001:db8::/64"]}
-    assert len(list_warnings(one_vm_isolation=True, one_networks=networks, one_server_accounts=accounts)) == count
-
-
 def test_prometheus_address_with_a_prefix_length_is_reported_but_accepted():
     (warning,) = list_warnings(one_vm_isolation=True, one_prometheus_servers=["192.0.2.200/24", "198.51.100.0/24"])
     assert warning.endswith("admits all of 192.0.2.0/24: write 192.0.2.200")
