@@ -1,12 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Generate the tables of docs/allow-list.md from the allow-list."""
+"""Generate the lists of docs/allow-list.md from the allow-list."""
 
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
+from itertools import groupby
 from pathlib import Path
 
 from plugins.daemons.lib.user_input.calls import is_read
+from plugins.module_utils._allow_list import forms
 from plugins.module_utils._allow_list.forms import Form
 from plugins.module_utils._allow_list.table import ATTRIBUTES, METHODS
 
@@ -30,6 +32,22 @@ TITLES = {
 }
 # A section shows only where it differs from its base, or else from what all objects have.
 BASES, COMMON = {"guest": "vm", "vntemplate": "network", "group": "user"}, "document"
+# Short names for the forms that many attributes have.
+TERMS = {
+    "address": forms.ADDRESS,
+    "expression": forms.EXPRESSION,
+    "ID": forms.ID,
+    "integer": forms.NUMBER,
+    "integers": forms.NUMBERS,
+    "name": forms.NAME,
+    "reserved": forms.RESERVED,
+    "switch": forms.YES_NO,
+    "word": forms.WORD,
+    "words": forms.WORDS,
+}
+_SHORT = {form.description: term for term, form in TERMS.items()}
+# A vector shows only where it differs from an earlier one. A range is like its network.
+LIKE = {"NIC_ALIAS": "NIC/", "AR": "", "SUNSTONE": "FIREEDGE/"}
 
 
 def _group(pairs: Iterable[tuple[str, str]]) -> dict[str, list[str]]:
@@ -53,35 +71,48 @@ def _list_methods() -> Iterator[str]:
         yield f"| {', '.join(sorted(same))} | `{verbs}` |"
 
 
-def _format_paths(paths: Iterable[str]) -> str:
-    vectors = _merge(_group((vector, key) for vector, _slash, key in (path.rpartition("/") for path in paths)))
-    cells = []
-    for keys, names in vectors.items():
-        cells += [f"`{keys}`"] * ("" in names)
-        if named := ",".join(filter(None, names)):
-            cells.append(f"`{named}=[{keys}]`")
-    return ", ".join(sorted(cells, key=lambda cell: ("=[" in cell, cell)))
+def _escape(text: str) -> str:
+    return "".join(f"\\{letter}" if letter in "\\|<>$*_`" else letter for letter in text)
 
 
-def _list_attributes(paths: Mapping[str, Form]) -> Iterator[str]:
-    def is_shown(path: str, form: Form) -> bool:
+def _describe(form: Form) -> str:
+    if form in forms.REMOVED:
+        return "removed" if form == forms.DERIVED else "removed from copies"
+    return _SHORT.get(form.description) or _escape(form.description.removeprefix("one of "))
+
+
+def _list_terms() -> Iterator[str]:
+    yield "| Term | Value |\n|---|---|"
+    yield from (f"| {term} | {_escape(form.description)} |" for term, form in TERMS.items())
+
+
+def _list_attributes(paths: Mapping[str, Form], base: Mapping[str, Form]) -> Iterator[str]:
+    """Yield an alphabetical index, with single values first. Neighbors with one form share a line."""
+    rows = {}
+    for path, form in paths.items():
+        vector, _slash, key = path.rpartition("/")
+        if base.get(path) == form:
+            continue
+        if vector in LIKE and paths.get(LIKE[vector] + key) == form:
+            rows[vector, "~", f"{vector}/*"] = f"as in `{LIKE[vector][:-1]}`" if LIKE[vector] else "as in the network"
+        elif vector == "NIC_DEFAULT" and not form.is_reserved:
+            rows[vector, key, path] = "as in `NIC`"
         # A vector without a wildcard has only the listed keys anyway.
-        return not form.is_reserved or "/" not in path or f"{path.partition('/')[0]}/*" in paths
-
-    rows = _group((form.description, path) for path, form in paths.items() if is_shown(path, form))
-    yield "| Attributes | Value |\n|---|---|"
-    for description, same in sorted(rows.items()):
-        text = "".join(f"\\{letter}" if letter in "\\|<>$*_" else letter for letter in description)
-        yield f"| {_format_paths(same)} | {text} |"
+        elif not (vector and form.is_reserved and form not in forms.REMOVED) or f"{vector}/*" in paths:
+            rows[vector, key.replace("*", "~"), path] = _describe(form)
+    if "USER_TEMPLATE/*" in paths and not base.get("USER_TEMPLATE/*"):
+        rows["USER_TEMPLATE", "~", "USER_TEMPLATE/*"] = "as for a tag of that name"
+    for text, same in groupby(sorted(rows), rows.__getitem__):
+        yield f"- {', '.join(f'`{path}`' for _vector, _key, path in same)}: {text}"
 
 
 def render(page: str) -> str:
     """Return the page with current tables."""
-    parts = [page.partition(HEADING)[0] + HEADING, *_list_methods()]
+    parts = [page.partition(HEADING)[0] + HEADING, *_list_methods(), "\n## Terms\n", *_list_terms()]
     for section in sorted(ATTRIBUTES, key=list(TITLES).index):
         paths = ATTRIBUTES[section]
         base = ATTRIBUTES[BASES.get(section, COMMON)] if section != COMMON and "*" in paths else {}
         parts.append(f"\n## {TITLES[section]}: `{section}`\n")
         parts += [f"As `{BASES[section]}`, except:\n"] if section in BASES else []
-        parts += _list_attributes({path: form for path, form in paths.items() if base.get(path) != form})
+        parts += _list_attributes(paths, base)
     return "\n".join([*parts, ""])

@@ -3,29 +3,29 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Check a write against the stored objects: their size, their number and their encrypted values.
 
-The decisions are in sizes.py, copies.py, variables.py, counts.py and ciphertext.py. Locks are taken in one order: a
-user's pool, the call's object, the source template, the VM's owner, a user's security groups.
+The decisions are in sizes.py, counts.py and lib/user_input. Locks are taken in one order: a user's pool, the call's
+object, the source template, the images and networks that variables copy, the VM's owner, a user's security groups.
 """
 
 from __future__ import annotations
 
 import asyncio
+from collections import Counter
 from contextlib import AsyncExitStack
-from copy import deepcopy
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from xml.etree.ElementTree import Element, SubElement
 
 from ..lib.user_input import ciphertext, copies, documents, templates, variables
 from ..lib.user_input.calls import AUTHORIZATION, NOT_FOUND, Call, Refusal
 from ..lib.user_input.schema import Schema
-from . import counts, sizes
+from . import counts, origins, sizes
 from .accounts import ADMIN_GROUP
 from .locks import Locks
 from .lookups import SELF, Lookups, Stored
 from .sizes import Write
 
 ALL = -1
-MAX_RULE_NETWORKS = 100
+MAX_RULE_NETWORKS, MAX_WHOLES = 100, 16
 # A follower learns of a new object with the leader's next heartbeat.
 REPLICATION_POLLS, POLL_S = 8, 0.2
 # Another zone's records, which this one cannot refuse without leaving the federation.
@@ -42,11 +42,16 @@ class Inspection:
     objects_per_user: int
     locks: Locks
     held: AsyncExitStack
+    # The encrypted values that the caller may send or that oned will expand.
+    _plain: dict[tuple[str, str], str] = field(default_factory=dict)
 
     async def check(self, call: Call, write: Write) -> Call:
         """Return the call to forward, or raise Refusal."""
         if call.method in _REPLICATION:
             return call
+        if write.kind in origins.KINDS:
+            named = _find_named(call, write)
+            self._plain.update(await origins.trace(self.lookups, self.schema, self.locks, write.template, named))
         await self._check_count(call, write)
         if write.verb == "instantiate" and write.kind in sizes.INSTANCES:
             result = await self._check_instance(call, write)
@@ -89,10 +94,10 @@ class Inspection:
             call = call.with_string(2, documents.write(write.template))
         if len(stored.document) and write.accumulates:
             before = sizes.measure_object(stored.document)
-            growth = sizes.measure_growth(write, stored.document) + await self._expand_change(write, stored.document)
-            sizes.check(before + growth, before)
+            size = before + sizes.measure_growth(write, stored.document)
         else:
-            sizes.check(sizes.measure_new(write) + await self._expand_change(write, stored.document))
+            before, size = 0, sizes.measure_new(write)
+        sizes.check_expanded(size, before, await self._expand_change(write, stored.document))
         if reservation is not None:
             target = (await self.lookups.read_object("vn", reservation)).document
             sizes.check(sizes.measure_object(target) + sizes.measure_growth(write, target) + copies.MAX_COPIED_BYTES)
@@ -107,34 +112,21 @@ class Inspection:
         is_merged = write.verb in ("update", "instantiate") and write.kind in copies.SOURCES
         result = templates.merge(known, write.template) if is_merged else write.template
         await self._refuse_user(copies.find_new_fault(write.kind, result, known, self.schema))
-        own = ciphertext.find(known, self.schema)
-        for value, path in ciphertext.find(write.template, self.schema).items():
-            is_saved = write.kind == "template" and write.verb != "instantiate"
-            if value not in own and not (is_saved and await self._owns(value)):
+        own = {*ciphertext.find(known, self.schema), *self._plain}
+        for path, value in ciphertext.find(write.template, self.schema):
+            if (path, value) not in own:
                 await self._refuse_user(ciphertext.refuse(path))
 
-    async def _owns(self, value: str) -> bool:
-        """Return whether one of the caller's templates or VMs has this encrypted value."""
-        account = await self.lookups.read_account()
-        if account.is_administrator or not ciphertext.BASE64.fullmatch(value):
-            return account.is_administrator
-        for kind in ("template", "vm"):
-            condition = f"uid = {account.number} AND INSTR(body, '{value}') > 0"
-            sql = f"SELECT oid AS N FROM {kind}_pool WHERE {condition} LIMIT 3"  # the value is Base64
-            for number in await self.lookups.query(sql):
-                stored = await self.lookups.read_as_oneadmin(f"one.{kind}.info", number)
-                if value in ciphertext.find(templates.list_sections(stored), self.schema):
-                    return True
-        return False
-
-    async def _expand_change(self, write: Write, stored: Element) -> int:
+    async def _expand_change(self, write: Write, stored: Element) -> Counter[str]:
         if (write.kind, write.verb) == ("vm", "allocate"):
             return await self._expand(write.template, write.template, _find_owner(write.template))
         if (write.kind, write.verb) != ("vm", "updateconf"):
-            return 0
+            return Counter()
         changed = sizes.list_changed_context(write, stored)
-        vm = templates.merge(templates.list_sections(stored), changed)
-        vm.extend([*templates.select(stored, "NAME", "SNAPSHOTS"), *write.template])
+        if any("$" in text for text in ciphertext.reveal(changed, self._plain).itertext()):
+            self._plain.update(await origins.read_plain(self.lookups, self.schema, "vm", write.target or 0, stored))
+        vm = Element("TEMPLATE")
+        vm.extend([*templates.select(stored, "NAME", "SNAPSHOTS"), *templates.list_sections(stored), *write.template])
         return await self._expand(changed, vm, int(stored.findtext("UID", "")))
 
     async def _check_instance(self, call: Call, write: Write) -> Element:
@@ -146,17 +138,17 @@ class Inspection:
         await self._check_values(write, source)
         base = sizes.read_section(source.document, "TEMPLATE")
         result = templates.merge(base, write.template)
-        result.extend(sizes.read_section(router.document, "TEMPLATE"))
+        result.extend(_list_router_attributes(router.document))
         size, before = (sizes.HEADER_BYTES + sizes.measure(template) for template in (result, base))
         if counts.find_pool(call):
             # The result is stored as a template or a network too.
             sizes.check(size, before)
+        shares: Counter[str] = Counter()
         if kind == "template":
-            SubElement(result, "NAME").text = write.name
-            if ciphertext.find(base, self.schema):
-                result = _decrypt(result, base, await self._read_decrypted(number))
-            size += await self._expand(result, result, _find_owner(result))
-        sizes.check(size, before + sizes.INSTANCE_BYTES)
+            result = templates.merge(result, _name_instance(write, source.document, router.document))
+            self._plain.update(await origins.read_plain(self.lookups, self.schema, kind, number or 0, source.document))
+            shares = await self._expand(result, result, _find_owner(result))
+        sizes.check_expanded(size, before + sizes.INSTANCE_BYTES, shares)
         return result
 
     async def _read_source(self, kind: str, number: int | None) -> Stored:
@@ -176,23 +168,21 @@ class Inspection:
             await asyncio.sleep(POLL_S)
         raise Refusal(f"Error getting {kind} [{number}].", NOT_FOUND)
 
-    async def _read_decrypted(self, number: int | None) -> Element:
-        """Read a template as oned expands it: an encrypted value may be a variable."""
-        extended, decrypted = False, True
-        stored = await self.lookups.read_as_oneadmin("one.template.info", number or 0, extended, decrypted)
-        return sizes.read_section(stored, "TEMPLATE")
-
-    async def _expand(self, template: Element, vm: Element, owner: int) -> int:
-        """Return the bytes that a template's variables add."""
-        user = Element("")
+    async def _expand(self, template: Element, vm: Element, owner: int) -> Counter[str]:
+        """Return the bytes that each of a template's variables adds."""
+        template, user, wholes = ciphertext.reveal(template, self._plain), Element(""), {}
+        for whole in sorted(variables.list_wholes(template))[:MAX_WHOLES]:
+            await self.held.enter_async_context(self.locks.read(whole))
+            if (stored := await self.lookups.read_object(*whole)).is_readable:
+                wholes[whole] = sizes.HEADER_BYTES + sizes.measure_object(stored.document)
         if variables.uses_user(template):
             number = (await self.lookups.read_account()).number if owner == SELF else owner
             await self.held.enter_async_context(self.locks.read(("user", number)))
             user = (await self.lookups.read_object("user", number)).document
-        expansion = variables.Expansion(vm, user, self.schema, sizes.MAX_OBJECT_BYTES)
+        expansion = variables.Expansion(vm, user, self.schema, self._plain, wholes)
         expansion.add(template)
         await self._refuse_user(expansion.refusal)
-        return expansion.growth
+        return expansion.shares
 
     async def _check_groups(self, write: Write, template: Element) -> None:
         """Treat a user's security groups as one object, because a VM can get the rules of all."""
@@ -251,11 +241,25 @@ def _find_owner(template: Element) -> int:
     return SELF if owner is None else owner
 
 
-def _decrypt(template: Element, stored: Element, decrypted: Element) -> Element:
-    """Return a copy of a template, with the plain text in place of the stored template's encrypted values."""
-    pairs = zip(templates.list_values(stored), templates.list_values(decrypted))
-    plain = {(path, before.text): after.text for (path, before), (_path, after) in pairs}
-    result = deepcopy(template)
-    for path, element in templates.list_values(result):
-        element.text = plain.get((path, (element.text or "").strip()), element.text)
-    return result
+def _find_named(call: Call, write: Write) -> tuple[str, int] | None:
+    """Return the template that a call instantiates, or the template or VM that it changes."""
+    if write.verb == "instantiate":
+        return "template", call.number(sizes.INSTANCES[write.kind][0]) or 0
+    return None if write.target is None or write.kind == "vrouter" else (write.kind, write.target)
+
+
+def _list_router_attributes(router: Element) -> list[Element]:
+    """Return what a virtual router gives to its VMs (7.4.0, VirtualRouter::get_vm_template)."""
+    attributes = router.findall("TEMPLATE/NIC")
+    for password in router.iterfind("TEMPLATE/KEEPALIVED_PASSWORD"):
+        attributes.append(Element("VROUTER_KEEPALIVED_PASSWORD"))
+        attributes[-1].text = password.text
+    return attributes
+
+
+def _name_instance(write: Write, source: Element, router: Element) -> Element:
+    """Return the attributes from which oned takes a new VM's name."""
+    names = Element("TEMPLATE")
+    SubElement(names, "TEMPLATE_NAME").text = source.findtext("NAME", "")
+    SubElement(names, "NAME").text = write.name or (f"vr-{router.findtext('NAME')}-%i" if len(router) else "")
+    return names

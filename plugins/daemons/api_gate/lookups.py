@@ -66,10 +66,11 @@ class Lookups:
         """Read an object that the call names. A call gets the same document each time, so take its lock first."""
         known = self._objects.get((kind, number))
         if known is None or not len(known.document):
-            known = self._objects[kind, number] = await self._ask_for_object(kind, number)
+            known = self._objects[kind, number] = await self.read_anew(kind, number)
         return known
 
-    async def _ask_for_object(self, kind: str, number: int) -> Stored:
+    async def read_anew(self, kind: str, number: int) -> Stored:
+        """Read an object as it is now, without remembering it."""
         method = f"one.{kind}.info"
         result = await self._oned.ask(method, self._session, number, tolerated=(AUTHORIZATION, NOT_FOUND))
         self._is_authenticated = True

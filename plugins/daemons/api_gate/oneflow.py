@@ -12,8 +12,9 @@ from typing import Any
 
 from ..lib.user_input.calls import AUTHENTICATION, AUTHORIZATION, NOT_FOUND, Refusal, Result
 from ..lib.user_input.documents import MAX_ELEMENTS
+from ..lib.user_input.variables import CDATA_END
 from .audit import Entry
-from .rules import CDATA_END, refuse_text
+from .rules import refuse_text
 
 _PATH = re.compile(r"/+(service(?:_template|_pool)?)(?:/([0-9]{1,10}))?(?:/.*?([a-z_]{1,32})(?:/[0-9]+)?)?/?")
 _VERBS = {"POST": "allocate", "PUT": "update", "DELETE": "delete"}

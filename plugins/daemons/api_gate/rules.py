@@ -12,10 +12,9 @@ from xml.etree.ElementTree import Element
 
 from ..lib.user_input import documents, templates
 from ..lib.user_input.calls import AUTHORIZATION, Call, Refusal
+from ..lib.user_input.variables import CDATA_END
 from .accounts import is_server_driver
 
-# oned stores text in CDATA sections without escaping their end (7.4.0, one_util::escape_xml).
-CDATA_END = "]]>"
 APPEND = 1
 BACKUP_JOB_TEMPLATES = {"one.backupjob.allocate": 1, "one.backupjob.update": 2}
 _DRIVERS = {"one.user.allocate": 3, "one.user.chauth": 2}

@@ -10,6 +10,7 @@ methods, also future ones: a call's text is added to the object that it names, u
 from __future__ import annotations
 
 import re
+from collections import Counter
 from dataclasses import dataclass
 from xml.etree.ElementTree import Element
 
@@ -174,6 +175,17 @@ def list_changed_context(write: Write, stored: Element) -> Element:
         changed.append(Element("CONTEXT"))
         changed[-1].extend(key for key in context if (key.tag, key.text) not in old)
     return changed
+
+
+def check_expanded(size: int, before: int, shares: Counter[str]) -> None:
+    """Check a size together with what each variable adds to it, and name the largest if the variables are the cause."""
+    check(size, before)
+    for name, _share in shares.most_common(1):
+        is_whole = name in ("$IMAGE[TEMPLATE]", "$NETWORK[TEMPLATE]")
+        fix = (
+            "Select the object by its ID, or read single attributes" if is_whole else "Shorten it, or use it less often"
+        )
+        check(size + sum(shares.values()), before, f"With {name}, the object would have {{}}. {fix}.")
 
 
 def check(size: int, before: int = 0, message: str = OBJECT_TOO_LARGE) -> None:

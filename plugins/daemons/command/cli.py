@@ -126,7 +126,7 @@ def build_parser() -> Parser:
     audit.add_argument("--limit", default=100, type=_parse_limit, metavar="N", help="entries to show (default: 100)")
     unlisted = commands.add_parser(
         "unlisted",
-        help="list users' stored objects that the allow-list would refuse",
+        help="list users' objects with unlisted values, and templates that tenants cannot use",
         epilog="Exit status: 0 none, 1 some, 3 unknown.",
     )
     unlisted.add_argument("--all", action="store_true", help="also list the objects of administrators")

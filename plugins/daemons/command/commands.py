@@ -130,7 +130,7 @@ def show_unlisted(config: Config, options: Namespace) -> int:
     except ProbeError as error:
         raise OSError(str(error)) from None
     found = []
-    for one in unlisted.scan(client.call, unlisted.read_list(), options.all):
+    for one in unlisted.scan(client.call, *unlisted.read_rules(), options.all):
         found.append(one)
         if not options.json:
             print("\n".join(map(make_printable, unlisted.format_object(one))))

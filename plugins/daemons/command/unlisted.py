@@ -1,7 +1,10 @@
 # Copyright: Nebula HA contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Find the stored objects with values that the allow-list does not admit. The API gate lets stored values pass."""
+"""Find the stored objects with values that the allow-list does not admit, and the templates that tenants cannot use.
+
+The API gate lets stored values pass, but judges what oned makes of a template's variables.
+"""
 
 from __future__ import annotations
 
@@ -11,9 +14,12 @@ from pathlib import Path
 from typing import Any
 from xml.etree.ElementTree import Element, ParseError, fromstring
 
-from ...module_utils._allow_list.checker import AllowList
+from ...module_utils._allow_list.checker import AllowList, Finding
 from ...module_utils._api.client import ALL_OWNERS, CallError
 from ...module_utils._api.xml_names import without_namespaces
+from ..lib.user_input import ciphertext, templates, variables
+from ..lib.user_input.calls import Refusal
+from ..lib.user_input.schema import Schema, SchemaFile
 
 Call = Callable[..., Any]
 
@@ -23,18 +29,19 @@ PAGE_SIZE = 100
 ADMIN_GROUP, NOT_TERMINATED = "0", -1
 # The allow-list's section for each kind that has an owner.
 SECTIONS = {
-    **dict.fromkeys(("vm", "template", "vrouter"), "vm"),
+    **dict.fromkeys(("vm", "template"), "vm"),
     "vn": "network",
-    **{kind: kind for kind in ("vntemplate", "image", "secgroup", "vmgroup", "backupjob", "marketapp")},
+    **{kind: kind for kind in ("vrouter", "vntemplate", "image", "secgroup", "vmgroup", "backupjob", "marketapp")},
 }
 
 
-def read_list() -> AllowList:
-    """Return the allow-list with the operator's additions, as this host's API gate has it."""
-    return AllowList(json.loads(GATE_CONFIG.read_text(encoding="utf-8")).get("allow_list_extra"))
+def read_rules() -> tuple[AllowList, Schema]:
+    """Return the allow-list with the operator's additions, and oned's settings, as this host's API gate has them."""
+    config = json.loads(GATE_CONFIG.read_text(encoding="utf-8"))
+    return AllowList(config.get("allow_list_extra")), SchemaFile(Path(config["oned_conf"])).read()
 
 
-def scan(call: Call, allow_list: AllowList, with_administrators: bool) -> Iterator[dict[str, Any]]:
+def scan(call: Call, allow_list: AllowList, schema: Schema, with_administrators: bool) -> Iterator[dict[str, Any]]:
     """Yield each object that has findings. These quote no values, which may be secrets."""
     users = _read(call, "one.userpool.info").findall("USER")
     administrators = {
@@ -42,10 +49,11 @@ def scan(call: Call, allow_list: AllowList, with_administrators: bool) -> Iterat
     }
     for kind, stored in _list_objects(call, users):
         owner = stored.findtext("ID" if kind == "user" else "UID")
-        if owner in administrators and not with_administrators:
-            continue
-        attributes = _list_attributes(call, kind, stored)
-        if findings := allow_list.check_stored(SECTIONS.get(kind, kind), attributes, is_completed=kind != "template"):
+        findings = _check_instance(call, allow_list, schema, stored) if kind == "template" else []
+        if with_administrators or owner not in administrators:
+            attributes = _list_attributes(call, kind, stored)
+            findings += allow_list.check_stored(SECTIONS.get(kind, kind), attributes, is_completed=kind != "template")
+        if findings:
             yield {
                 "kind": kind,
                 "id": int(stored.findtext("ID", "")),
@@ -55,6 +63,28 @@ def scan(call: Call, allow_list: AllowList, with_administrators: bool) -> Iterat
                     for one in findings
                 ],
             }
+
+
+def _check_instance(call: Call, allow_list: AllowList, schema: Schema, stored: Element) -> list[Finding]:
+    """Return why the gate would refuse a tenant who instantiates a template, and adds nothing."""
+    vm, findings = templates.list_sections(stored), []
+    plain: ciphertext.Plain = {}
+    if vm.findtext("VROUTER", "").upper() == "YES":
+        for one in allow_list.check_stored("vrouter", vm, is_completed=False):
+            findings.append(one._replace(problem=f"A tenant's service cannot make a router of it: {one.problem}"))
+    if ciphertext.find(vm, schema):
+        extended, decrypted = False, True
+        shown = _read(call, "one.template.info", int(stored.findtext("ID", "")), extended, decrypted)
+        plain = ciphertext.pair(stored, shown, schema)
+    expansion = variables.Expansion(vm, Element(""), schema, plain, {})
+    try:
+        expansion.add(ciphertext.reveal(vm, plain))
+    except Refusal as refusal:
+        expansion.refusal = refusal
+    if expansion.refusal:
+        problem = f"Tenants cannot instantiate it: {str(expansion.refusal).removesuffix('.')}"
+        findings.append(Finding("vm/CONTEXT", problem, False))
+    return findings
 
 
 def _list_attributes(call: Call, kind: str, stored: Element) -> list[Element]:

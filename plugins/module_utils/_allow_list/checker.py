@@ -18,8 +18,8 @@ from typing import NamedTuple
 from xml.etree.ElementTree import Element
 
 from . import forms
-from .forms import DERIVED, FORBIDDEN, RESERVED, Form
-from .table import ATTRIBUTES, GENERATED, METHODS, Method
+from .forms import DERIVED, FORBIDDEN, REMOVED, RESERVED, Form
+from .table import ATTRIBUTES, COPY_MARKS, GENERATED, METHODS, REMARKS, ROUTER_ATTRIBUTES, Method
 
 RECORD, ENFORCE = "record", "enforce"
 EXTRA_VARIABLE = "one_allow_list_extra"
@@ -31,12 +31,14 @@ _SPACE = " \t\n\r\v\f"
 _NICS = ("NIC", "NIC_ALIAS")
 # oned takes this for another key than the one in upper case. The network drivers join both, even if it is empty.
 _DOUBLE = FORBIDDEN._replace(may_be_empty=False)
+# A virtual router has a VM's forms where oned reads its attributes.
+_BASES = {"vrouter": "vm"}
 
 
 class Finding(NamedTuple):
     """Something that the list does not admit. It quotes no value, which may be a secret."""
 
-    # A method, or an attribute such as vm/NIC/MAC.
+    # A method, or an attribute such as vm/DISK/FS.
     subject: str
     # A sentence without its period.
     problem: str
@@ -46,11 +48,23 @@ class Finding(NamedTuple):
     remedy: str = ""
     # Whether the gate leaves the value out, and admits the rest.
     is_dropped: bool = False
+    # What the sender can do instead, as a sentence without its period.
+    advice: str = ""
 
     def __str__(self) -> str:
-        """Return the problem, and what the operator can do about it."""
-        advice = f" The operator can admit it with {EXTRA_VARIABLE}: {{{self.subject}: {self.remedy}}}."
-        return f"{self.problem}.{advice if self.remedy else ''}"
+        """Return the problem, and what the sender or the operator can do about it."""
+        remedy = self.remedy and f"The operator can admit it with {EXTRA_VARIABLE}: {{{self.subject}: {self.remedy}}}"
+        sentences = (self.problem, self.advice, "It is refused as unsafe" if self.is_dangerous else remedy)
+        return " ".join(f"{sentence}." for sentence in sentences if sentence)
+
+
+class Options(NamedTuple):
+    """What oned.conf says about one kind of object."""
+
+    # The names that pass from it to VMs, which are therefore no tags.
+    inherited: Collection[str] = ()
+    # The paths that oned refuses whatever the list says, each with the setting that names it.
+    restricted: Mapping[str, str] = {}
 
 
 def trim(text: str | None) -> str:
@@ -77,6 +91,9 @@ class Section:
             return forms.NAME
         if not key:
             return self._match(name)
+        if name == "USER_TEMPLATE" and name in self.vectors:
+            # A driver's search would take these keys for the VM's own tags.
+            return self.find(key.upper())
         if name in self.vectors:
             path = f"{name}/{key}"
             if key == key.upper() or self.is_named(path):
@@ -90,8 +107,9 @@ class Section:
     def _match(self, path: str) -> Form:
         if path in self._paths:
             return self._paths[path]
+        fallback = forms.REMARK if path.partition("/")[2] in REMARKS else RESERVED
         found = (one for one in self._prefixes if path.startswith(one) and ("/" in one) == ("/" in path))
-        return next((self._paths[f"{prefix}*"] for prefix in found), RESERVED)
+        return next((self._paths[f"{prefix}*"] for prefix in found), fallback)
 
 
 _SECTIONS = {name: Section(paths) for name, paths in ATTRIBUTES.items()}
@@ -108,6 +126,7 @@ class AllowList:
         listed, extra = METHODS.get(method), self._extra.get(method)
         if not extra and (listed is None or (listed.is_for_oneflow and not is_oneflow)):
             problem = f"Not authorized. Only administrators {'and OneFlow ' if listed else ''}may call {method}"
+            problem += "" if listed else ", if OpenNebula has that method"
             return [Finding(method, problem, False, _suggest(strings.values()))]
         listed, findings = listed or Method(), []
         for index, value in strings.items():
@@ -119,12 +138,15 @@ class AllowList:
         return findings
 
     def check_template(
-        self, section: str, template: Iterable[Element], stored: Iterable[Element] = (), inherited: Collection[str] = ()
+        self,
+        section: str,
+        template: Iterable[Element],
+        stored: Iterable[Element] = (),
+        options: Options = Options(),  # noqa: B008  # immutable
     ) -> list[Finding]:
-        """Check attributes. What one stored attribute of the same name has already, passes.
-
-        `inherited` has the names that oned.conf passes from this kind of object to VMs, which are therefore no tags.
-        """
+        """Check attributes. What one stored attribute of the same name has already, passes."""
+        template = list(template)
+        is_saved = any(attribute.tag == "SAVED_TEMPLATE_ID" for attribute in template)
         # For each stored value, one bit for each attribute that has it. Comparing all pairs would take too long.
         holders: dict[tuple[str, tuple[str, str]], int] = defaultdict(int)
         for position, attribute in enumerate(stored):
@@ -134,7 +156,7 @@ class AllowList:
         for attribute in template:
             found = [
                 (holders[attribute.tag, value], one)
-                for value, one in self._check_attribute(section, attribute, inherited)
+                for value, one in self._check_attribute(section, attribute, options, is_saved)
             ]
             is_mixed = not reduce(operator.and_, (bits for bits, _finding in found if bits), -1)
             findings.extend(finding for bits, finding in found if is_mixed or not bits)
@@ -142,8 +164,8 @@ class AllowList:
 
     def check_removal(self, section: str, given: Element, stored: Element, replaces: bool) -> list[Finding]:
         """Check what an update of a template, or of one vector, empties or omits."""
-        table, findings = _SECTIONS[section], []
-        vector = stored.tag if stored.tag in table.vectors else ""
+        table, findings = _SECTIONS[_BASES.get(section, section)], []
+        vector = "" if stored.tag == "TEMPLATE" else stored.tag
         # oned reads the first of several values.
         new = {one.tag: trim(one.text) for one in reversed(given)}
         for one in stored:
@@ -152,8 +174,8 @@ class AllowList:
             is_removed = not new[one.tag] if one.tag in new else replaces
             is_kept = form.is_kept and value and (form.is_reserved or form.admits(value))
             if is_kept and is_removed and f"{section}/{path}" not in self._extra:
-                problem = f"{path} must keep its value. Send it back, or append to the attributes"
-                findings.append(Finding(f"{section}/{path}", problem, form.is_dangerous(""), _suggest([value])))
+                problem = f"{path} must keep its value, so leave it as it is, or append to the attributes"
+                findings.append(Finding(f"{section}/{path}", problem, form.is_dangerous("")))
             # Without either, Open vSwitch makes a NIC a trunk of all VLANs.
             is_untagged = path == "AUTOMATIC_VLAN_ID" and value.upper() == "YES" and not new.get("VLAN_ID")
             if is_untagged and new.get(path, "" if replaces else value).upper() != "YES":
@@ -162,18 +184,23 @@ class AllowList:
 
     def check_stored(self, section: str, template: Iterable[Element], is_completed: bool = True) -> list[Finding]:
         """Check a stored object's attributes. Unless it is a VM template, oned has completed them."""
-        generated = GENERATED.get(section, "").split() if is_completed else []
+        base = _BASES.get(section, section)
+        generated = GENERATED.get(base, "").split() if is_completed else []
         return [
             finding
-            for finding in self.check_template(section, template)
-            if not (finding.is_dropped or any(fnmatchcase(finding.subject, f"{section}/{one}") for one in generated))
+            # A stored object may be a copy without saying so.
+            for finding in self.check_template(section, [*template, Element("SAVED_TEMPLATE_ID")])
+            if not (finding.is_dropped or any(fnmatchcase(finding.subject, f"{base}/{one}") for one in generated))
         ]
 
     def _check_attribute(
-        self, section: str, attribute: Element, inherited: Collection[str]
+        self, section: str, attribute: Element, options: Options, is_saved: bool
     ) -> Iterator[tuple[tuple[str, str], Finding]]:
+        is_unread = section == "vrouter" and attribute.tag not in ROUTER_ATTRIBUTES
+        section = _BASES.get(section, section)
         table, name = _SECTIONS[section], attribute.tag
         values = dict(_list_values(attribute))
+        is_copy = is_saved or not COPY_MARKS.isdisjoint(values)
         for key, value in values.items():
             path = f"{name}/{key}" if key else name
             if not _TAG.fullmatch(name) or (key and not (_VARIABLE if name == "CONTEXT" else _TAG).fullmatch(key)):
@@ -182,19 +209,18 @@ class AllowList:
                 # oned loses a namespace's prefix each time that it reads the object.
                 yield (key, value), Finding(f"{section}/{shown}", problem, ":" in path)
                 continue
+            if is_unread:
+                continue
             form, copied = table.find(name, key), path.upper() if name == "AR" else name
-            if copied.rpartition("/")[2] in inherited:
+            if copied.rpartition("/")[2] in options.inherited:
                 is_vector = key and name != "AR"
                 form = FORBIDDEN if is_vector else form if table.is_named(copied) else RESERVED
             subject = f"{section}/{path.upper()}"
             extra = self._extra.get(subject) or self._extra.get(f"{section}/{name}/*" if key else subject)
             if not (form.admits(value) or (extra and extra.admits(value))):
-                # After oned's words for a restricted attribute, the patch saved_templates tries again without it.
-                wanted = extra or form
-                rule = "is a restricted attribute" if wanted.is_reserved else f"must be {wanted.description}"
-                is_dangerous = form.is_dangerous(value)
-                is_dropped = form == DERIVED and not is_dangerous
-                yield (key, value), Finding(subject, f"{path} {rule}", is_dangerous, _suggest([value]), is_dropped)
+                finding = _object(subject, path, value, form, extra, options.restricted.get(path.upper(), ""))
+                is_dropped = (form == DERIVED or (form in REMOVED and is_copy)) and not finding.is_dangerous
+                yield (key, value), finding._replace(is_dropped=is_dropped)
             elif key and not value and form.is_reserved and not extra and name in (*_NICS, "NIC_DEFAULT"):
                 # The network drivers would take it for a setting, in place of the node's default.
                 yield (key, value), Finding(subject, f"{path} is empty", False, is_dropped=True)
@@ -204,13 +230,29 @@ class AllowList:
                 yield (key, values[key]), Finding(subject, f"{name}/{key} needs NETWORK or NETWORK_ID", False, "word")
 
 
+def _object(subject: str, path: str, value: str, form: Form, extra: Form | None, setting: str) -> Finding:
+    """Return the objection to a value, with advice that works. `setting` is where oned.conf restricts it, if at all."""
+    wanted, is_dangerous = extra or form, form.is_dangerous(value)
+    # After oned's words for a restricted attribute, the patch saved_templates tries again without it.
+    problem = f"{path} is a restricted attribute" if wanted.is_reserved else f"{path} must be {wanted.description}"
+    if setting:
+        way = ", for example in a template that you then instantiate" * subject.startswith("vm/")
+        advice = f"oned's {setting} lists it, so only an administrator can set it{way}"
+        return Finding(subject, f"{path} is a restricted attribute", is_dangerous, advice=advice)
+    if advice := wanted.advise(value):
+        return Finding(subject, problem, is_dangerous, advice=advice)
+    advice = "If it is only a tag, rename it" if wanted.is_reserved and "/" not in path else ""
+    return Finding(subject, problem, is_dangerous, _suggest([value]), advice=advice)
+
+
 def tidy(section: str, template: Element, findings: Collection[Finding]) -> None:
     """Remove the dropped values, and the white space around those that are not text, which oned 6.10 would keep."""
+    section = _BASES.get(section, section)
     table, dropped = _SECTIONS[section], {finding.subject for finding in findings if finding.is_dropped}
     for attribute in template:
         for key in list(attribute):
             form = table.find(attribute.tag, key.tag)
-            if f"{section}/{attribute.tag}/{key.tag}" in dropped and (form == DERIVED or not trim(key.text)):
+            if f"{section}/{attribute.tag}/{key.tag}" in dropped and (form in REMOVED or not trim(key.text)):
                 attribute.remove(key)
             elif form != forms.TEXT:
                 key.text = trim(key.text)

@@ -13,7 +13,7 @@ from .._inventory.errors import InvalidValueError
 from .forms import BY_NAME
 from .table import ATTRIBUTES
 
-_EXAMPLE = "{vm/NIC/MAC: word, one.vm.exec: text}"
+_EXAMPLE = "{vm/DISK/FS: word, one.vm.exec: text}"
 
 
 def read_extra(value: Any) -> dict[str, str]:

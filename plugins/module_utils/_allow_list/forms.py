@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Callable
 from typing import NamedTuple
 
 # What ends a word in a shell, or a value in libvirt's XML.
@@ -27,6 +28,8 @@ class Form(NamedTuple):
     # Whether a tenant may not remove or empty a stored value.
     is_kept: bool = False
     may_be_empty: bool = True
+    # What the sender of a value outside the form can do, if that is better than an addition to the list.
+    advise: Callable[[str], str] = lambda _value: ""
 
     def admits(self, value: str) -> bool:
         """Return whether a value has this form. Clients send empty values for whatever is not set."""
@@ -60,8 +63,12 @@ FORBIDDEN = RESERVED._replace(danger=_ALWAYS)
 FIXED = FORBIDDEN._replace(is_kept=True)
 # oned checks VLANs against the group's rules, but not their removal.
 VLAN = Form("VLAN IDs, as in 100 or 100-110,120", _list_of("[0-9]{1,8}", "[,-]"), rf"{SYNTAX}|\A\Z", is_kept=True)
-# oned derives the value, as from a datastore or a network. Clients copy it from a VM, and the gate leaves it out.
+# oned overwrites or ignores the value, so the gate leaves it out.
 DERIVED = Form("left to OpenNebula", _NEVER)
+# oned would prefer the value to its own. The gate leaves it out of a copy of a VM's device, and refuses it elsewhere.
+FROM_STORAGE = DERIVED._replace(advise=lambda _value: "Choose an image or a datastore that has this setting")
+FROM_LEASE = DERIVED._replace(advise=lambda _value: "An address without a lease is unsafe, so ask for one with IP6")
+REMOVED = (DERIVED, FROM_STORAGE, FROM_LEASE)
 
 TEXT = Form("text", ".*")
 # The gate does not know these values when a VM's variable reads them.
@@ -71,6 +78,18 @@ NAME = Form(
     # The context driver uses an image's name as a file's.
     r"""(?!\.\.?\Z)[^\x00-\x1f`$;|&<>'"\\^]{1,256}""",
     rf"`|\$\(|\A{_CLOSING}",
+)
+# Variables can read a remark, like the values that are unknown to the gate.
+REMARK = Form(
+    "up to 256 characters in one line, without ^ or a leading >", rf"(?!{_CLOSING})[^\x00-\x1f^]{{1,256}}", _NEVER
+)
+# oned stores these without any escaping (7.4.0, ScheduledAction::to_xml), and later makes a snapshot's name of them.
+_UNSTORABLE = rf"[<&]|(?:\A|,) *{_CLOSING}"
+ARGUMENTS = Form(
+    "IDs or a snapshot's name of up to 256 characters, without < & ^ or a leading >",
+    rf"(?!.*?(?:{_UNSTORABLE}))(?:[0-9]{{1,9}},)?[^\x00-\x1f^]{{1,256}}",
+    _UNSTORABLE,
+    advise=lambda _value: "A scheduled snapshot needs another name",
 )
 BASE64 = Form("Base64", r"[A-Za-z0-9+/=\r\n]+")
 
@@ -98,7 +117,12 @@ ACCOUNT = Form("a name of letters, digits and _ . + @ -", r"(?u:\w[\w.+@-]{0,127
 CHECKSUM = Form("hexadecimal digits", "[0-9A-Fa-f]{1,128}|-")
 DEVICE = Form("a device such as vda", "(?:hd|sd|vd|xvd)[a-z]{1,3}")
 CONSOLE_PASSWORD = Form("text without spaces, quotes or any of $ & < > \\", r"""[^\x00-\x20`$&<>'"\\]+""", "['<]")
-KERNEL_OPTIONS = Form("options of letters, digits and _ . , : ; = / ? % + @ -", r"[\w .,:;=/?%+@-]+", "['<`]")
+# oned writes these into a CDATA section of the domain, which the driver passes on standard input.
+KERNEL_OPTIONS = Form("options in one line, without any of ` $ < > \\ ^", r"[^\x00-\x1f`$<>\\^]+", "[<`]")
+FILE_SYSTEM = choice("ext2 ext3 ext4 xfs btrfs vfat ntfs swap")
+FORMAT = choice("raw qcow2")._replace(
+    advise=lambda value: f"For a file system, write FS={value.lower()} instead" * FILE_SYSTEM.admits(value)
+)
 
 _ADDRESS = "[0-9A-Fa-f:.]{2,45}"
 ADDRESS = Form("an IP or MAC address", _ADDRESS)
@@ -110,10 +134,23 @@ ROUTES = Form("routes, as in 10.1.0.0/16 via 10.0.0.1", _list_of(f"{_ADDRESS}(?:
 NETWORK_MODE = choice("auto network manual")._replace(description="auto if the NIC names no network, and never dummy")
 
 FIRMWARE = Form("BIOS, UEFI or a file below /usr/share", r"(?i:BIOS|UEFI)|/usr/share(?:/\w[\w.-]*){1,32}")
+_NOT_IN_URL = r"""\x00-\x20`$|<>'"\\^{}"""
+
+
+def _advise_source(value: str) -> str:
+    is_url = re.match("https?://", value)
+    found = re.search(f"[{_NOT_IN_URL}]" if is_url else r"[^\w/.+@-]|(?<=/)[.+@-]", value, re.ASCII)
+    if not (found and (is_url or value.startswith("/"))):
+        return ""
+    name = "space" if found[0] == " " else found[0] if found[0].isprintable() else "control character"
+    return f"Write each {name} in the URL as %{ord(found[0]):02X}" if is_url else f"Remove the {name} from the path"
+
+
 SOURCE = Form(
     "an HTTP or HTTPS URL, or the path of an upload",
-    r"""https?://[^\x00-\x20`$|<>'"\\^{}]+|(?:/\w[\w.+@-]*){1,32}""",
+    rf"https?://[^{_NOT_IN_URL}]+|(?:/\w[\w.+@-]*){{1,32}}",
     r"""[\x00-\x1f`'"]|\$\(""",
+    advise=_advise_source,
 )
 _FILE_KEY = r"""IMAGE(?:_ID|_UID|_UNAME)? *= *(?:\w+|"[^\x00-\x1f`$;|&<>'"\\^]+")"""
 FILES = Form(
@@ -124,10 +161,12 @@ FILES = Form(
 # oned expands the variables, so nothing may touch one that could form a delimiter with its value.
 EXPRESSION = Form(
     "an expression with a space or a quote on both sides of each variable",
-    r"""[^$]*(?:(?<=[ "=(&|])\$\w+(?:\[[\w ,="]*\])?(?=[ ")&|]|\Z)[^$]*){0,256}""",
+    r"""[^$]*(?:(?<=[ "=(&|])\$\w+(?:\[(?:[\w ,=]|"[^"$]*")*\])?(?=[ ")&|]|\Z)[^$]*){0,256}""",
     r"\]\n*[$\]>]|\$[\w\n]*[$\]>]",
 )
-SEARCH = Form("a search without quotes, ; or \\", r"""[^\x00-\x1f`;'"\\]+""", _NEVER)
+# oned escapes a search for the database, but assumes that no term is empty (7.4.0, VirtualMachinePoolAPI::info).
+_EMPTY_TERM = r"(?:\A|&)\s*=+(?![^\s&])"
+SEARCH = Form("a search in one line, in which no term is only =", rf"(?!.*?{_EMPTY_TERM})[^\x00-\x1f]+", _EMPTY_TERM)
 
 # The forms that an operator can name, from the narrowest.
 BY_NAME = {"number": DECIMAL, "word": WORD, "words": WORDS, "base64": BASE64, "name": NAME, "text": TEXT}

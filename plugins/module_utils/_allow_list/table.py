@@ -5,7 +5,7 @@
 
 A path is NAME or VECTOR/KEY. One that ends in * stands for all that begin so, and the longest applies. So * alone
 admits tags, and the RESERVED names are those of the rest that OpenNebula or this collection reads. A vector that
-appears here has only the keys that appear here.
+appears here has only the keys that appear here, and the REMARKS.
 """
 
 from __future__ import annotations
@@ -17,6 +17,7 @@ from .forms import (
     ACCOUNT,
     ADDRESS,
     ADDRESSES,
+    ARGUMENTS,
     BASE64,
     CHECKSUM,
     CONSOLE_PASSWORD,
@@ -27,10 +28,14 @@ from .forms import (
     DEVICE,
     EXPRESSION,
     FACTOR,
+    FILE_SYSTEM,
     FILES,
     FIRMWARE,
     FIXED,
     FORBIDDEN,
+    FORMAT,
+    FROM_LEASE,
+    FROM_STORAGE,
     ID,
     KERNEL_OPTIONS,
     LIMIT,
@@ -77,8 +82,13 @@ def _methods(kinds: str, verbs: str, method: Method = Method()) -> dict[str, Met
     return {f"one.{kind}.{verb}": method for kind in kinds.split() for verb in verbs.split()}
 
 
-_FORMAT = choice("raw qcow2")
-_FILE_SYSTEM = choice("ext2 ext3 ext4 xfs btrfs vfat ntfs swap")
+# Nothing reads these keys of a vector.
+REMARKS = ("COMMENT", "DESCRIPTION", "NOTE")
+# Of a virtual router's attributes, oned reads only these. OneFlow sends the whole template of the router's VMs.
+ROUTER_ATTRIBUTES = ("KEEPALIVED_ID", "NAME", "NIC", "NIC_ALIAS", "PCI", "TEMPLATE_ID")
+# Only oned or FireEdge writes these, so a template or a device that has one is a copy.
+COPY_MARKS = frozenset({"SAVED_TEMPLATE_ID", "AR_ID", "DATASTORE_ID", "IMAGE_STATE", "TM_MAD"})
+
 _BUS = choice("hd sd vd xvd")
 _IMAGE_TYPE = choice("OS CDROM DATABLOCK KERNEL RAMDISK CONTEXT")
 _ACTIONS = (
@@ -97,7 +107,8 @@ _SCHEDULE = _paths(
     (ID, "ID PARENT_ID REPEAT END_TYPE"),
     (NUMBERS, "DAYS"),
     (WORD, "TYPE PERIODIC"),
-    (NAME, "ARGS NAME"),
+    (ARGUMENTS, "ARGS"),
+    (NAME, "NAME"),
     (TEXT, "MESSAGE"),
 )
 _BACKUP = (
@@ -118,6 +129,7 @@ _GUEST_NETWORK = (
     (ROUTES, "ROUTES IP6_ROUTES"),
     (NUMBERS, "SECURITY_GROUPS"),
 )
+_CONSOLES = ((YES_NO, "RDP SSH"), (WORD, "RDP_*"))
 _BANDWIDTH = "INBOUND_AVG_BW INBOUND_PEAK_BW INBOUND_PEAK_KB OUTBOUND_AVG_BW OUTBOUND_PEAK_BW OUTBOUND_PEAK_KB"
 # A web host connects to this address and port for a console.
 _CONSOLE_TARGET = (FORBIDDEN, "EXTERNAL_IP EXTERNAL_PORT_RANGE INTERNAL_PORT_RANGE")
@@ -140,21 +152,23 @@ _VM = {
         (YES_NO, "VROUTER SUBMIT_ON_HOLD NEBULA_HA_FAILOVER"),
         (choice("YES FULL INCREMENT")._replace(is_kept=True), "NEBULA_HA_BACKUP"),
         (EXPRESSION, "SCHED_REQUIREMENTS SCHED_DS_REQUIREMENTS SCHED_RANK SCHED_DS_RANK REQUIREMENTS RANK"),
-        (RESERVED, "AUTOMATIC_* CLONING_TEMPLATE_ID CPU_COST CREATED_BY DEPLOY_ID DISK_COST EMULATOR HYPERV_OPTIONS"),
-        (RESERVED, "HYPERV_TIMERS IMPORTED IOMMU LXC_* MEMORY_COST MEMORY_TUNE_OFFSET NUMA_NODE"),
-        (RESERVED, "ONEDRS_BLOCKED PCI SPICE_OPTIONS USER_PRIORITY VMID VROUTER_ID VROUTER_KEEPALIVED_*"),
-        # Drivers search the whole document for these.
-        (RESERVED, "HISTORY_RECORDS TEMPLATE USER_TEMPLATE VMM_DRIVER_ACTION_DATA"),
-        (FORBIDDEN, "QEMU_GA_EXEC RESIZE SECURITY_GROUP_RULE SNAPSHOT TMP_CONTEXT TPM_STATE VNET_UPDATE"),
+        (RESERVED, "CLONING_TEMPLATE_ID CPU_COST DEPLOY_ID DISK_COST EMULATOR HYPERV_OPTIONS HYPERV_TIMERS IOMMU"),
+        (RESERVED, "LXC_* MEMORY_COST MEMORY_TUNE_OFFSET NUMA_NODE ONEDRS_BLOCKED PCI SPICE_OPTIONS USER_PRIORITY"),
+        (RESERVED, "VROUTER_ID VROUTER_KEEPALIVED_*"),
+        (FORBIDDEN, "TPM_STATE"),
     ),
+    # Drivers search the whole document for keys of these. See Section.find for USER_TEMPLATE.
+    **_paths("HISTORY_RECORDS TEMPLATE USER_TEMPLATE VMM_DRIVER_ACTION_DATA", (RESERVED, "*")),
+    # oned's records. As with any vector, a single value of the same name is a tag.
+    **_paths("QEMU_GA_EXEC RESIZE SECURITY_GROUP_RULE SNAPSHOT TMP_CONTEXT VNET_UPDATE", (FORBIDDEN, "*")),
     **_paths(
         "DISK",
         (NAME, "IMAGE IMAGE_UNAME DATASTORE NAME"),
         (NUMBER, "IMAGE_ID IMAGE_UID DISK_ID DATASTORE_ID IMAGE_STATE SIZE IOTHREAD IOTHREADS"),
         # FireEdge sends the number of an image's type, which oned replaces.
         (choice("fs swap CDROM FILE OS DATABLOCK 0 1 2 7"), "TYPE"),
-        (_FORMAT, "FORMAT DRIVER"),
-        (_FILE_SYSTEM, "FS"),
+        (FORMAT, "FORMAT DRIVER"),
+        (FILE_SYSTEM, "FS"),
         (_BUS, "DEV_PREFIX"),
         (DEVICE, "TARGET"),
         (choice("default none writethrough writeback directsync unsafe"), "CACHE"),
@@ -164,33 +178,36 @@ _VM = {
         (COUNT, "VIRTIO_BLK_QUEUES"),
         (WORD, "SERIAL SIZEUNIT"),
         (choice("FILE"), "DISK_TYPE"),
-        (DERIVED, "ALLOW_ORPHANS CEPH_* CLONE CLUSTER_ID DISK_SNAPSHOT_TOTAL_SIZE EC_POOL_NAME LVM_THIN_ENABLE ORDER"),
-        (DERIVED, "PERSISTENT PERSISTENT_SNAPSHOTS POOL_NAME QCOW2_STANDALONE RBD_FORMAT SAVE SIZE_PREV SPARSE TM_MAD"),
+        (DERIVED, "CLONE CLUSTER_ID DISK_SNAPSHOT_TOTAL_SIZE ORDER SAVE SIZE_PREV TM_MAD"),
+        (FROM_STORAGE, "ALLOW_ORPHANS CEPH_* EC_POOL_NAME LVM_THIN_ENABLE PERSISTENT PERSISTENT_SNAPSHOTS POOL_NAME"),
+        (FROM_STORAGE, "QCOW2_STANDALONE RBD_FORMAT SPARSE"),
     ),
     **_paths(
         "NIC NIC_ALIAS",
         *_GUEST_NETWORK,
+        *_CONSOLES,
         _CONSOLE_TARGET,
         (NAME, "NETWORK NETWORK_UNAME"),
         (ID, "NETWORK_ID NETWORK_UID NIC_ID"),
-        (WORD, "NAME PARENT MODEL PCI_TYPE RDP_*"),
+        (WORD, "NAME PARENT MODEL PCI_TYPE"),
         (NETWORK_MODE, "NETWORK_MODE"),
         (EXPRESSION, "SCHED_REQUIREMENTS SCHED_RANK"),
         (ADDRESS, "IP IP6"),
         (COUNT, "VIRTIO_QUEUES"),
-        (YES_NO, "RDP SSH FLOATING_IP FLOATING_ONLY VROUTER_MANAGEMENT AUTO_VIRTIO_QUEUES"),
+        (YES_NO, "FLOATING_IP FLOATING_ONLY VROUTER_MANAGEMENT AUTO_VIRTIO_QUEUES"),
         (RESERVED._replace(danger=r"\A\Z", is_kept=True), _BANDWIDTH),
-        (DERIVED, "ALIAS_IDS AR_ID CLUSTER_ID IP6_GLOBAL IP6_LINK IP6_ULA ORDER PARENT_NETWORK_ID"),
+        (DERIVED, "ALIAS_IDS AR_ID CLUSTER_ID ORDER PARENT_NETWORK_ID"),
+        (FROM_LEASE, "IP6_GLOBAL IP6_LINK IP6_ULA"),
     ),
     # A gateway's public address.
     "NIC_ALIAS/EXTERNAL": YES_NO,
-    **_paths("NIC_DEFAULT", _CONSOLE_TARGET, (WORD, "MODEL"), (COUNT, "VIRTIO_QUEUES"), (NUMBERS, "SECURITY_GROUPS")),
+    **_paths("NIC_DEFAULT", *_GUEST_NETWORK, *_CONSOLES, _CONSOLE_TARGET, (WORD, "MODEL"), (COUNT, "VIRTIO_QUEUES")),
     **_paths(
         "OS",
         (WORD, "ARCH MACHINE"),
         (WORDS, "BOOT"),
         (FIRMWARE, "FIRMWARE"),
-        (_FORMAT, "FIRMWARE_FORMAT"),
+        (FORMAT, "FIRMWARE_FORMAT"),
         (YES_NO, "FIRMWARE_SECURE"),
         (choice("scsi sata"), "SD_DISK_BUS"),
         (FILES, "KERNEL_DS INITRD_DS"),
@@ -243,10 +260,10 @@ _VM = {
     **_SCHEDULE,
 }
 
-_VLANS = "VLAN_ID OUTER_VLAN_ID CVLANS VLAN_TAGGED_ID"
+VLANS = "VLAN_ID OUTER_VLAN_ID CVLANS VLAN_TAGGED_ID"
 # A network passes these to its NICs, on which they are restricted.
 _WIRING = (
-    (VLAN, _VLANS),
+    (VLAN, VLANS),
     (FIXED, f"{_BANDWIDTH} MTU SPOOFCHK TRUST VXLAN_MC VXLAN_MODE VXLAN_TEP"),
     (FORBIDDEN, "BRIDGE BRIDGE_CONF BRIDGE_TYPE CONF FILTER FILTER_IP_SPOOFING FILTER_MAC_SPOOFING IP_LINK_CONF"),
     (FORBIDDEN, "OVS_BRIDGE_CONF PHYDEV QINQ_TYPE VN_MAD EXTERNAL EXTERNAL_IP AWS_ALLOCATION_ID VULTR_IP_ID"),
@@ -290,8 +307,8 @@ _IMAGE = {
         (_IMAGE_TYPE, "TYPE"),
         (SOURCE, "PATH"),
         (NUMBER, "SIZE FROM_APP"),
-        (_FORMAT, "FORMAT DRIVER"),
-        (_FILE_SYSTEM, "FS"),
+        (FORMAT, "FORMAT DRIVER"),
+        (FILE_SYSTEM, "FS"),
         (YES_NO, "PERSISTENT READONLY NO_DECOMPRESS"),
         (choice("IMMUTABLE SHAREABLE"), "PERSISTENT_TYPE"),
         (_BUS, "DEV_PREFIX"),
@@ -326,7 +343,7 @@ ATTRIBUTES: Mapping[str, Mapping[str, Form]] = {
     # Also address ranges, reservations and leases.
     "network": _NETWORK,
     # oned applies a group's VLAN rules neither when it stores a template, nor to what a network takes from one.
-    "vntemplate": {**_NETWORK, **_paths("", (FIXED, _VLANS)), **_paths("AR", (FIXED, _VLANS))},
+    "vntemplate": {**_NETWORK, **_paths("", (FIXED, VLANS)), **_paths("AR", (FIXED, VLANS))},
     "secgroup": {
         **_COMMON,
         **_paths(
@@ -375,7 +392,7 @@ ATTRIBUTES: Mapping[str, Mapping[str, Form]] = {
             (ID, "ORIGIN_ID MARKETPLACE_ID"),
             (choice("IMAGE VMTEMPLATE SERVICE_TEMPLATE"), "TYPE"),
             (BASE64, "APPTEMPLATE64 VMTEMPLATE64"),
-            (_FORMAT, "FORMAT"),
+            (FORMAT, "FORMAT"),
             (CHECKSUM, "MD5"),
             (NUMBER, "SIZE"),
             (RESERVED, "SOURCE IMPORT_ID"),
@@ -455,7 +472,7 @@ METHODS: Mapping[str, Method] = {
 
 # What oned and its drivers add to a stored object, besides the DERIVED attributes.
 GENERATED = {
-    "vm": "AUTOMATIC_* CLONING_TEMPLATE_ID CREATED_BY DEPLOY_ID VMID VROUTER_* NUMA_NODE/* SECURITY_GROUP_RULE/* "
+    "vm": "CLONING_TEMPLATE_ID DEPLOY_ID VROUTER_* NUMA_NODE/* SECURITY_GROUP_RULE/* "
     "SNAPSHOT/* RESIZE/* TPM_STATE* VNET_UPDATE/* OS/UUID OS/KERNEL OS/INITRD OS/*_DS_* CONTEXT/FILES_DS DISK/SOURCE "
     "DISK/*TYPE DISK/*_TARGET DISK/ORIGINAL_SIZE DISK/TM_MAD_SYSTEM NIC*/MAC NIC*/BRIDGE* NIC*/VN_MAD NIC*/PHYDEV "
     "DISK/HOTPLUG_SAVE_AS* DISK/DISK_SNAPSHOT_* DISK/RESIZE DISK/CLONING DISK/ATTACH NIC*/ATTACH "

@@ -185,7 +185,7 @@ one_server_accounts: {}
 # dangerous.
 one_allow_list: record
 
-# Further methods and attributes that tenants may use, such as one.vm.exec or vm/NIC/MAC, each with the form of its values: number, word,
+# Further methods and attributes that tenants may use, such as one.vm.exec or vm/DISK/FS, each with the form of its values: number, word,
 # words, base64, name or text.
 one_allow_list_extra: {}
 

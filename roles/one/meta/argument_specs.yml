@@ -272,7 +272,7 @@ argument_specs:
         default: record
       one_allow_list_extra:
         description: >-
-          Further methods and attributes that tenants may use, such as C(one.vm.exec) or C(vm/NIC/MAC), each with the form of its values:
+          Further methods and attributes that tenants may use, such as C(one.vm.exec) or C(vm/DISK/FS), each with the form of its values:
           C(number), C(word), C(words), C(base64), C(name) or C(text).
         type: dict
         default: {}

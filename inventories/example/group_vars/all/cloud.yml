@@ -124,7 +124,7 @@ one_vm_isolation: true
 # Tenants can send only what docs/allow-list.md lists. On OpenNebula 6.10, or in an adopted cloud, begin with record.
 one_allow_list: enforce
 # What tenants may send beyond that list (example).
-# one_allow_list_extra: {vm/NIC/MAC: word}
+# one_allow_list_extra: {vm/DISK/FS: word}
 # A private network with UPLINK: lan gets a gateway, through which its VMs cannot reach the BMCs (docs/gateways.md; example).
 # one_gateway_uplinks: [lan]
 # one_gateway_blocked: [198.51.100.0/24]

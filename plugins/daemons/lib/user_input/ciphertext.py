@@ -11,13 +11,17 @@ its form alone, because an answer that depends on the key would tell something a
 from __future__ import annotations
 
 import re
-from collections.abc import Collection
+from collections.abc import Collection, Mapping
+from copy import deepcopy
 from functools import lru_cache
 from xml.etree.ElementTree import Element
 
 from . import templates
 from .calls import AUTHORIZATION, Refusal
 from .schema import Schema
+
+# The plain text of encrypted values, by their path and text.
+Plain = Mapping[tuple[str, str], str]
 
 MASK = "***"
 BLOCK_BYTES, MIN_LENGTH = 16, 24
@@ -47,10 +51,26 @@ def looks_encrypted(value: str) -> bool:
     return is_base64 and 0 in (size % BLOCK_BYTES, (size - padding) % BLOCK_BYTES)
 
 
-def find(template: Element, schema: Schema) -> dict[str, str]:
-    """Return the values that oned might decrypt, each with its path."""
-    values = ((path, element.text or "") for path, element in templates.list_values(template))
-    return {value.strip(): path for path, value in values if schema.is_encrypted(path) and looks_encrypted(value)}
+def find(template: Element, schema: Schema) -> list[tuple[str, str]]:
+    """Return the values that oned might decrypt, each after its path."""
+    values = ((path, (element.text or "").strip()) for path, element in templates.list_values(template))
+    return [(path, value) for path, value in values if schema.is_encrypted(path) and looks_encrypted(value)]
+
+
+def pair(stored: Element, decrypted: Element, schema: Schema) -> Plain:
+    """Return the plain text of an object's encrypted values, from its two documents."""
+    before, after = (templates.list_sections(document) for document in (stored, decrypted))
+    pairs = zip(templates.list_values(before), templates.list_values(after))
+    texts = {(path, (old.text or "").strip()): new.text or "" for (path, old), (_path, new) in pairs}
+    return {value: texts[value] for value in find(before, schema) if value in texts}
+
+
+def reveal(template: Element, plain: Plain) -> Element:
+    """Return a template as oned expands it: an encrypted value may hide a variable."""
+    result = deepcopy(template) if plain else template
+    for path, element in templates.list_values(result) if plain else ():
+        element.text = plain.get((path, (element.text or "").strip()), element.text)
+    return result
 
 
 def refuse(path: str) -> Refusal:

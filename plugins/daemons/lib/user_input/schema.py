@@ -1,7 +1,7 @@
 # Copyright: Nebula HA contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Which attributes oned encrypts, and which it copies into VMs, as oned.conf says."""
+"""Which attributes oned encrypts, restricts and copies into VMs, as oned.conf says."""
 
 from __future__ import annotations
 
@@ -20,18 +20,22 @@ class Schema:
 
     encrypted: Mapping[str, frozenset[str]] = field(default_factory=lambda: {"VM": frozenset({"CONTEXT/PASSWORD"})})
     inherited: Mapping[str, frozenset[str]] = field(default_factory=dict)
+    restricted: Mapping[str, frozenset[str]] = field(default_factory=dict)
 
     @classmethod
     def parse(cls, configuration: str) -> Schema:
         """Read oned.conf, which has the syntax of a template."""
-        encrypted, inherited = defaultdict(set), defaultdict(set)
+        encrypted, inherited, restricted = defaultdict(set), defaultdict(set), defaultdict(set)
         for option in templates.read(configuration):
             words, path = option.tag.split("_"), (option.text or "").strip().upper()
             if words[1:] == ["ENCRYPTED", "ATTR"]:
                 encrypted[words[0]].add(path)
+            elif words[1:] == ["RESTRICTED", "ATTR"]:
+                restricted[words[0]].add(path)
             elif words[::2] == ["INHERIT", "ATTR"]:
                 inherited[words[1]].add(path)
-        return cls(*({kind: frozenset(paths) for kind, paths in found.items()} for found in (encrypted, inherited)))
+        found = (encrypted, inherited, restricted)
+        return cls(*({kind: frozenset(paths) for kind, paths in one.items()} for one in found))
 
     def is_encrypted(self, path: str) -> bool:
         """Return whether any kind of object has this attribute encrypted. A template may become another kind."""

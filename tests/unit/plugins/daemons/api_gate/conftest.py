@@ -67,6 +67,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
             result = [True, "<VM_POOL><VM><ID>7</ID></VM><VM><ID>8</ID></VM></VM_POOL>", 0]
         elif method == "one.system.sqlquery" and "COUNT" in arguments[0]:
             result = [True, "<SQL_COMMAND><RESULT><ROW><N>0</N></ROW></RESULT></SQL_COMMAND>", 0]
+        elif method == "one.system.sqlquery" and "INSTR" in arguments[0]:
+            result = [True, "<SQL_COMMAND><RESULT/></SQL_COMMAND>", 0]
         elif method in ("one.vm.info", "one.backupjob.info", "one.template.info") and arguments[0] in STORED_IDS:
             result = [True, "<OBJECT><ID>7</ID></OBJECT>", 0]
         else:

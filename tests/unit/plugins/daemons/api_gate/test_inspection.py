@@ -25,6 +25,9 @@ DATASTORE_ENCRYPTED_ATTR = "RESTIC_PASSWORD"
 INHERIT_IMAGE_ATTR = "SERIAL"
 VNET_ENCRYPTED_ATTR = "PSK"
 INHERIT_VNET_ATTR = "PSK"
+VM_RESTRICTED_ATTR = "RAW/DATA"
+VM_RESTRICTED_ATTR = "CPU_COST"
+VM_RESTRICTED_ATTR = "TEMPLATE_ID"
 """
 USERS = {"oneadmin": (0, 0), "alice": (5, 100), "bob": (6, 100)}
 OWN, FOREIGN = (base64.b64encode(bytes([number]) * 32).decode() for number in (1, 2))
@@ -46,7 +49,7 @@ class Oned(Upstream):
 
     def __init__(self, directory, is_enforced=False, extra=None):
         self.objects, self.asked, self.forwarded, self.count, self.plain = {}, [], [], 0, {}
-        self.unreadable = set()
+        self.unreadable, self.running_conf = set(), ONED_CONF
         for name, (number, group) in USERS.items():
             self.put("user", number, rest=f"<NAME>{name}</NAME><GROUPS><ID>{group}</ID></GROUPS>")
         (directory / "auth").write_text("oneadmin:right")
@@ -68,6 +71,8 @@ class Oned(Upstream):
         if "wrong" in session:
             raise Refusal("The user name or password is wrong.", calls.AUTHENTICATION)
         kind, user = method.split(".")[1], USERS[session.partition(":")[0]][0]
+        if method == "one.system.config":
+            return Result(True, write_stored(templates.read(self.running_conf)))
         if kind == "system":
             assert user == 0
             return Result(True, self.answer_query(parameters[0]))
@@ -81,15 +86,17 @@ class Oned(Upstream):
         if key not in self.objects or (user and key in self.unreadable):
             return Result(False, "", calls.AUTHORIZATION if key in self.objects else calls.NOT_FOUND)
         document = self.show(*key)
-        for encrypted, plain in self.plain.items() if parameters[1:] == (False, True) and user == 0 else ():
+        is_decrypted = user == 0 and parameters[1:] == ((True,) if kind == "vm" else (False, True))
+        for encrypted, plain in self.plain.items() if is_decrypted else ():
             document = document.replace(encrypted, plain)
         return Result(True, document)
 
     def answer_query(self, sql):
         rows = [self.count]
-        if found := re.search(r"FROM (\w+)_pool WHERE uid = (\d+) AND INSTR\(body, '(.*)'\)", sql):
+        if found := re.search(r"FROM (\w+)_pool WHERE (?:uid = (\d+) AND )?INSTR\(body, X'(\w*)'\)", sql):
             shown = {key[1]: self.show(*key) for key in self.objects if key[0] == found[1]}
-            rows = [number for number, text in shown.items() if found[3] in text and f"<UID>{found[2]}<" in text]
+            sought, owner = bytes.fromhex(found[3]).decode(), f"<UID>{found[2]}<" if found[2] else ""
+            rows = [number for number, text in shown.items() if sought in text and owner in text]
         return f"<SQL><RESULT>{''.join(f'<ROW><N>{row}</N></ROW>' for row in rows)}</RESULT></SQL>"
 
     async def pass_call(self, method, *parameters, user="alice", response=b"", via="api"):
@@ -103,7 +110,7 @@ class Oned(Upstream):
             self.count += verb == "allocate"
             if verb == "update":
                 stored, new = self.objects[kind, parameters[0]], templates.read(admitted.call.string(2))
-                stored[0] = templates.merge(stored[0], new) if parameters[2] else new
+                stored[0] = templates.merge(stored[0], new) if admitted.call.number(3) else new
             masker = await admitted.finish(response, is_whole=True)
             return masker.feed(response, is_last=True) if masker else response
 

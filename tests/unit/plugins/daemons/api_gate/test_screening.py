@@ -75,7 +75,7 @@ def test_unlisted_call_is_recorded_or_refused_but_passes_for_an_administrator(re
     ],
 )
 def test_dangerous_value_is_refused_while_recording(recording, call):
-    recording.refuses("one_allow_list_extra|must be a letter", *call)
+    recording.refuses(r"It is refused as unsafe\.( There are \d more\.)?$", *call)
 
 
 @pytest.mark.parametrize("call", [("vm.action", "resume", 9), ("vm.info", 9), ("vm.allocate", "CPU=1\nMY_TAG=x")])
@@ -180,8 +180,8 @@ def test_owner_cannot_exclude_a_vm_from_backups(enforcing):
 
 def test_saved_vm_loses_what_its_datastore_gave_it(enforcing):
     enforcing.put("template", 9)
-    enforcing.call("template.update", 9, 'DISK=[IMAGE=a, CEPH_HOST="a b", POOL_NAME=one]', 1)
-    assert enforcing.forwarded[-1].string(2) == "<TEMPLATE><DISK><IMAGE>a</IMAGE></DISK></TEMPLATE>"
+    enforcing.call("template.update", 9, 'DISK=[IMAGE=a, CEPH_HOST="a b", POOL_NAME=one] SAVED_TEMPLATE_ID=1', 1)
+    assert enforcing.forwarded[-1].string(2).startswith("<TEMPLATE><DISK><IMAGE>a</IMAGE></DISK>")
 
 
 def test_saved_vm_loses_the_boot_positions_of_its_devices(enforcing):

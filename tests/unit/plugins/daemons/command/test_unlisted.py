@@ -37,7 +37,7 @@ def pools(monkeypatch, tmp_path):
     monkeypatch.setattr(commands.Client, "call", call)
     monkeypatch.setattr(cli.os, "geteuid", lambda: 0)
     monkeypatch.setattr(unlisted, "GATE_CONFIG", tmp_path / "gate.json")
-    unlisted.GATE_CONFIG.write_text("{}")
+    unlisted.GATE_CONFIG.write_text(json.dumps({"oned_conf": str(tmp_path / "missing")}))
     return given
 
 
@@ -56,7 +56,7 @@ def test_findings_among_thousands_of_objects_quote_no_value(pools, capsys):
 def test_names_and_scheduled_actions_are_checked(pools, capsys):
     pools["imagepool"] = [stored(1, "<NAME>a`b</NAME>"), stored(2, "<NAME>Debian 13 (é)</NAME>")]
     pools["vmpool"] = [stored(7, "<SCHED_ACTIONS><ID>0</ID></SCHED_ACTIONS>")]
-    pools["one.vm.info"] = stored(7, "<TEMPLATE><SCHED_ACTION><ARGS>a;b</ARGS></SCHED_ACTION></TEMPLATE>")
+    pools["one.vm.info"] = stored(7, "<TEMPLATE><SCHED_ACTION><ARGS>a^b</ARGS></SCHED_ACTION></TEMPLATE>")
     assert cli.main(["unlisted", "--json"]) == 1
     found = json.loads(capsys.readouterr().out)["objects"]
     assert [one["attribute"] for each in found for one in each["findings"]] == ["vm/SCHED_ACTION/ARGS", "image/NAME"]
@@ -78,9 +78,23 @@ def test_administrators_objects_are_listed_on_request(pools, capsys):
     assert (found["id"], found["findings"][0]["attribute"]) == (1, "vm/OS/BOOTLOADER")
 
 
+def test_administrators_template_that_tenants_cannot_use_is_listed(pools, capsys):
+    password = "<TEMPLATE><CONTEXT><PASSWORD>{}</PASSWORD></CONTEXT></TEMPLATE>".format
+    router = "<TEMPLATE><VROUTER>YES</VROUTER><CPU_COST>1</CPU_COST><NIC><NETWORK>a</NETWORK>{}</NIC></TEMPLATE>".format
+    contents = password("Course$UNAME"), password("A" * 22 + "=="), router(""), router("<MTU>9000</MTU>")
+    pools["templatepool"] = [stored(number, content, owner=0) for number, content in enumerate(contents)]
+    pools["one.template.info"] = stored(1, password("secret$GNAME"))
+    pools["vrouterpool"] = [stored(0, router(""))]
+    assert cli.main(["unlisted"]) == 1
+    first, second = capsys.readouterr().out.splitlines()
+    assert first.startswith("- template 1 (oneadmin): Tenants cannot instantiate it: With $GNAME, CONTEXT/PASSWORD")
+    assert second.startswith("- template 3") and "NIC/MTU" in second and "secret" not in first
+
+
 def test_operators_additions_apply(pools):
     pools["templatepool"] = [stored(1, UNLISTED)]
-    unlisted.GATE_CONFIG.write_text(json.dumps({"allow_list_extra": {"vm/OS/BOOTLOADER": "word"}}))
+    config = json.loads(unlisted.GATE_CONFIG.read_text())
+    unlisted.GATE_CONFIG.write_text(json.dumps({**config, "allow_list_extra": {"vm/OS/BOOTLOADER": "word"}}))
     assert cli.main(["unlisted"]) == 0
 
 

@@ -8,14 +8,14 @@ from xml.etree.ElementTree import fromstring
 
 import pytest
 from ansible_collections.nebula.ha.plugins.module_utils._allow_list import forms
-from ansible_collections.nebula.ha.plugins.module_utils._allow_list.checker import AllowList
+from ansible_collections.nebula.ha.plugins.module_utils._allow_list.checker import AllowList, Options
 from ansible_collections.nebula.ha.plugins.module_utils._allow_list.extra import read_extra
 from ansible_collections.nebula.ha.plugins.module_utils._allow_list.table import ATTRIBUTES, METHODS
 from ansible_collections.nebula.ha.plugins.module_utils._inventory.errors import InvalidValueError
 
 FORMS = {form for paths in ATTRIBUTES.values() for form in paths.values()}
 # No driver reads these.
-FREE = {forms.TEXT, forms.SHARED_TEXT, forms.EXPRESSION}
+FREE = {forms.TEXT, forms.SHARED_TEXT, forms.EXPRESSION, forms.ARGUMENTS}
 SAMPLES = ("1", "a", "yes", "vda", "raw", "192.0.2.1", "5901", "/usr/share/a", "http://a/b", "$FILE[IMAGE_ID=1]")
 
 
@@ -26,17 +26,19 @@ def parse(attributes):
 @pytest.mark.parametrize("syntax", ["`", "$(", "'", '"', "<", ">", "\\", "\0"])
 def test_no_form_of_a_driver_admits_syntax(syntax):
     values = [text for one in SAMPLES for text in (syntax + one, one + syntax, one + syntax + one)]
-    assert not [(form, value) for form in FORMS - FREE for value in values if form.admits(value)]
+    # Only the guest splits its kernel's options at quotes.
+    checked = FORMS - FREE - ({forms.KERNEL_OPTIONS} if syntax in "'\"" else set())
+    assert not [(form, value) for form in checked for value in values if form.admits(value)]
 
 
 def test_every_template_has_a_section():
     assert {method.template[1] for method in METHODS.values() if method.template} == set(ATTRIBUTES) - {"guest"}
 
 
-@pytest.mark.parametrize("filler", ["1", "1,", " ", "a ", "$A ", "1:", "/a", "$FILE[IMAGE=a] "])
+@pytest.mark.parametrize("filler", ["1", "1,", " ", "a ", "$A ", "1:", "/a", "$FILE[IMAGE=a] ", '$A[""', "&="])
 def test_long_value_is_judged_in_linear_time(filler):
-    for form in FORMS - FREE:
-        assert not form.admits(filler * 20_000 + "'")
+    for form in (FORMS | {forms.SEARCH, forms.REMARK}) - {forms.TEXT, forms.SHARED_TEXT}:
+        assert not form.admits(filler * 20_000 + "\0$")
 
 
 def test_tags_and_context_variables_are_open():
@@ -64,7 +66,7 @@ def test_tag_cannot_be_read_as_another_name():
 
 def test_inherited_attribute_is_no_vector():
     template = parse("<LUKS_SECRET><A>1</A></LUKS_SECRET><SERIAL>a</SERIAL>")
-    findings = AllowList().check_template("image", template, inherited=("LUKS_SECRET", "SERIAL"))
+    findings = AllowList().check_template("image", template, options=Options(inherited=("LUKS_SECRET", "SERIAL")))
     assert [finding.is_dangerous for finding in findings] == [True]
 
 

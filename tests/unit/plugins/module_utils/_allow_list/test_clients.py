@@ -197,7 +197,7 @@ def test_every_field_of_fireedge_is_admitted_or_disabled(disabled):
 )
 def test_choice_that_no_view_can_hide_has_a_clear_refusal(section, attribute, problem):
     [finding] = AllowList().check_template(section, [fromstring(attribute)])
-    assert problem in str(finding) and "The operator can admit it" in str(finding)
+    assert problem in str(finding) and ("as unsafe" if finding.is_dangerous else "can admit it") in str(finding)
 
 
 def test_provider_is_refused_only_the_listed_arguments():

@@ -1,0 +1,131 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Values that come back from stored objects. alice is user 5, and cannot use the template CLOSED."""
+
+import pytest
+
+from plugins.daemons.lib.user_input import templates
+
+from .test_inspection import FOREIGN, OWN, Oned
+
+OPEN, CLOSED, PLAIN, VM, ROUTER = 1, 2, 3, 7, 8
+PASSWORD = f'CONTEXT=[PASSWORD="{OWN}"]'
+CALLS = [
+    ("vm.allocate",),
+    ("template.allocate",),
+    ("vrouter.allocate",),
+    ("template.update", PLAIN),
+    ("vm.updateconf", VM),
+    ("template.instantiate", PLAIN, "", False),
+    ("vrouter.instantiate", ROUTER, 1, PLAIN, "", False),
+]
+
+
+@pytest.fixture(params=["record", "enforce"])
+def oned(request, tmp_path):
+    oned = Oned(tmp_path, is_enforced=request.param == "enforce")
+    for kind, number in (("template", PLAIN), ("vm", VM), ("vrouter", ROUTER)):
+        oned.put(kind, number)
+    oned.unreadable.add(("template", CLOSED))
+    oned.plain[OWN] = "Blue.Harbor7"
+    return oned
+
+
+def send(oned, call, text, **options):
+    oned.count = 0
+    oned.call(*call, text, *[1] * (call[0] == "template.update"), **options)
+    return templates.read(oned.forwarded[-1].string(len(call)))
+
+
+@pytest.mark.parametrize(("kind", "owner"), [("template", 5), ("template", 0), ("vm", 5)])
+def test_password_of_a_usable_template_or_an_own_vm_passes_by_every_method(oned, kind, owner):
+    oned.put(kind, OPEN, PASSWORD, owner=owner)
+    for call in CALLS:
+        assert send(oned, call, PASSWORD).findtext("CONTEXT/PASSWORD") == OWN
+
+
+@pytest.mark.parametrize(
+    "origin",
+    [
+        ("template", CLOSED, PASSWORD, "", 6),
+        ("template", OPEN, PASSWORD, "<LOCK><LOCKED>1</LOCKED></LOCK>", 0),
+        ("vm", OPEN, PASSWORD, "", 6),
+        ("template", OPEN, f'PASSWORD="{OWN}"'),
+        ("template", PLAIN, f'SSH_PASSPHRASE="{OWN}"'),
+    ],
+    ids=["closed", "locked", "another's VM", "unencrypted attribute", "other encrypted attribute"],
+)
+def test_password_from_anywhere_else_stays_refused(oned, origin):
+    oned.put(*origin)
+    for call in CALLS:
+        oned.refuses("CONTEXT/PASSWORD .* not yours", *call, PASSWORD)
+
+
+def test_guest_has_no_origins_but_its_vm(oned):
+    oned.put("template", OPEN, PASSWORD)
+    oned.refuses("not yours", "vm.update", VM, PASSWORD, 1, via="onegate")
+
+
+@pytest.mark.parametrize("kind", ["template", "vm"])
+def test_variables_in_a_copied_password_are_judged(oned, kind):
+    oned.put(kind, OPEN, PASSWORD)
+    oned.plain[OWN] = "$TYPED"
+    for call in (("vm.allocate",), ("template.instantiate", PLAIN, "", False)):
+        send(oned, call, f"{PASSWORD} TYPED=horse")
+        oned.refuses(r"not yours\. Add .* to the value of \$TYPED", *call, f'{PASSWORD} TYPED="{FOREIGN}"')
+
+
+def test_copy_of_a_usable_template_may_have_its_unlisted_values(tmp_path):
+    oned, unlisted = Oned(tmp_path, is_enforced=True), "GRAPHICS=[COMMAND=a] NEBULA_HA_OWNER=b"
+    oned.put("template", CLOSED, unlisted)
+    oned.unreadable.add(("template", CLOSED))
+    oned.refuses("GRAPHICS/COMMAND", "vm.allocate", unlisted)
+    oned.put("template", OPEN, f"{unlisted} OS=[UUID=c] CPU_COST=0", owner=0)
+    oned.put("template", PLAIN, "OS=[BOOTLOADER=d]")
+    for call in CALLS[:2]:
+        assert send(oned, call, f"{unlisted} NIC=[NETWORK=lan]").findtext("GRAPHICS/COMMAND") == "a"
+        # A dangerous value, one that oned restricts, and one of a second template.
+        for more in ("OS=[UUID=c]", "CPU_COST=0", "OS=[BOOTLOADER=d]"):
+            oned.refuses("restricted", *call, f"{unlisted} {more}")
+
+
+@pytest.mark.parametrize("call", [*CALLS[:2], *CALLS[-2:]])
+def test_template_id_is_removed_unless_an_administrator_sends_it(oned, call):
+    assert [one.tag for one in send(oned, call, "CPU=1 TEMPLATE_ID=3 template_id=4")] == ["CPU"]
+    assert send(oned, call, "TEMPLATE_ID=3", user="oneadmin").findtext("TEMPLATE_ID") == "3"
+
+
+def test_template_id_is_removed_beside_a_recorded_value(tmp_path):
+    assert [one.tag for one in send(Oned(tmp_path), CALLS[0], "OS=[BOOTLOADER=a] TEMPLATE_ID=3")] == ["OS"]
+
+
+def test_router_takes_the_template_of_its_vms_but_no_wiring(tmp_path):
+    oned, text = Oned(tmp_path, is_enforced=True), 'CPU_COST=0.02 RAW=[DATA="<a/>"] NEBULA_HA_PRIORITY=1'
+    oned.put("template", OPEN, f"{text} NIC=[NETWORK_ID=1, BRIDGE=br0]", owner=0)
+    oned.put("vrouter", ROUTER, text)
+    oned.call("vrouter.allocate", f"{text} NIC=[NETWORK_ID=1, FLOATING_IP=yes]")
+    oned.call("vrouter.instantiate", ROUTER, 1, OPEN, "", False, text)
+    oned.refuses("^NIC/BRIDGE", "vrouter.allocate", f"{text} NIC=[NETWORK_ID=1, BRIDGE=br0]")
+    oned.refuses("^CPU_COST", "vrouter.instantiate", ROUTER, 1, OPEN, "", False, "CPU_COST=0")
+
+
+def test_labelled_range_keeps_its_vlan_and_mtu(oned):
+    stored = "<AR_ID>0</AR_ID><VLAN_ID>210</VLAN_ID><MTU>9000</MTU><OLD>a</OLD>"
+    oned.put("vn", 9, rest=f"<AR_POOL><AR>{stored}</AR></AR_POOL>")
+    label = "AR=[AR_ID=0, SERVICE_NAME=shop]"
+    (sent,) = send(oned, ("vn.update_ar", 9), label)
+    assert [key.text for key in sent] == ["0", "shop", "210", "9000"]
+    assert send(oned, ("vn.update_ar", 9), f"AR=a {label}").findtext("AR/MTU") == "9000"
+    assert send(oned, ("vn.update_ar", 9), label, user="oneadmin").find("AR/VLAN_ID") is None
+    oned.refuses(r"^AR/VLAN_ID must keep .* unsafe\.$", "vn.update_ar", 9, 'AR=[AR_ID=0, VLAN_ID=""]')
+
+
+def test_unchanged_vlan_is_left_out_only_where_oned_keeps_it(oned):
+    oned.put("vn", 9, "VLAN_ID=7 A=1", "<AR_POOL><AR><AR_ID>0</AR_ID><VLAN_ID>210</VLAN_ID></AR></AR_POOL>")
+    oned.running_conf = 'VNET_RESTRICTED_ATTR = "AR/VLAN_ID"'
+    for sent, forwarded in (("", None), (", VLAN_ID=210", None), (", VLAN_ID=211", "211")):
+        assert send(oned, ("vn.update_ar", 9), f"AR=[AR_ID=0{sent}]").findtext("AR/VLAN_ID") == forwarded
+    updates = ("A=2", 0, (None, 1)), ("B=1", 1, (None, 1)), ("C=1", 0, ("7", 0)), ('VLAN_ID=""', 1, ("7", 1))
+    for text, appends, forwarded in updates:
+        oned.call("vn.update", 9, f"VLAN_ID=7 {text}", appends)
+        call = oned.forwarded[-1]
+        assert (templates.read(call.string(2)).findtext("VLAN_ID"), call.number(3)) == forwarded
