@@ -17,6 +17,7 @@ from typing import Any
 
 import pymysql
 import pymysql.converters
+from pymysql.constants import CR
 
 from .conf import Conf
 from .raft import Record
@@ -75,6 +76,9 @@ def unpacked(text: str) -> str:
 class Store:
     """A pool of connections, opened on demand. Each runs one statement or transaction at a time."""
 
+    # Set when MariaDB refuses a connection. The real oned then stops itself, after 25 failed queries (SqlDB.cc, 7.4.0).
+    lost: threading.Event | None = None
+
     def __init__(self, conf: Conf) -> None:
         db = conf.vector("DB")
         port, server = int(db.get("PORT", "0")), db.get("SERVER", "localhost")
@@ -104,6 +108,8 @@ class Store:
                 except queue.Empty:
                     connection = pymysql.connect(**self._where)
             except pymysql.MySQLError as error:
+                if self.lost and error.args[0] == CR.CR_CONN_HOST_ERROR:
+                    self.lost.set()
                 text = f"the database does not answer: {error.args[-1]}; is MariaDB up, is DB in oned.conf right?"
                 raise StoreError(text) from error
             try:
