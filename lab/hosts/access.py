@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import shutil
-import stat
 import subprocess
 from collections.abc import Iterable
 from pathlib import Path
@@ -109,5 +108,5 @@ def close_masters(folder: Path) -> None:
     if not folder.is_dir():
         return
     for path in folder.iterdir():
-        if stat.S_ISSOCK(path.stat().st_mode):
+        if path.is_socket():
             succeeds(["ssh", "-F", "none", "-O", "exit", "-o", f"ControlPath={path}", "lab"])
