@@ -257,7 +257,10 @@ class Guard:
             time.sleep(PAUSE)
 
     def _database(self) -> LocalLog:
-        """Wait for MariaDB without a limit, because it could return just in time for an unchecked oned."""
+        """Wait for MariaDB until systemd's timeout fails this start, which frees the units that wait for oned.
+
+        If the guard gave up instead, MariaDB could return just in time for an unchecked oned.
+        """
         while True:
             try:
                 return LocalLog(self._config)
@@ -265,7 +268,6 @@ class Guard:
                 if error.args[0] not in RESTART_ERRORS:
                     raise
                 self._report("Waiting for the database: MariaDB does not run.")
-                self._systemd.notify(f"EXTEND_TIMEOUT_USEC={EXTENSION_US}")
                 time.sleep(PAUSE)
 
     def _report(self, message: str) -> None:

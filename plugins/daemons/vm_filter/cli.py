@@ -12,7 +12,8 @@ import json
 import re
 import sys
 import time
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager, nullcontext
 from dataclasses import asdict, replace
 from pathlib import Path
 from xml.etree import ElementTree
@@ -121,6 +122,14 @@ def repair_flush() -> None:
         serve_dhcp()
 
 
+@contextmanager
+def preserving_groups() -> Iterator[None]:
+    """Restore flushed rules before a hook reads them, and save what the hook has changed."""
+    repair_flush()
+    yield
+    repair_flush()
+
+
 def hand_over_groups(vm: ElementTree.Element, action: str) -> None:
     """Apply the security groups of new NICs (`pre`) or of all (`hold`), until the driver has or they are gone."""
     devices = vm_filter.list_devices()
@@ -138,8 +147,6 @@ def hand_over_groups(vm: ElementTree.Element, action: str) -> None:
 def run_hook(action: str, enabled: bool, document: str) -> None:
     """Filter a VM's NICs. While isolation is off, only keep the records current, and refuse no VM."""
     vm = ElementTree.fromstring(base64.b64decode(document))
-    if enabled:
-        repair_flush()
     if action in ("hold", "release"):
         if enabled:
             hand_over_groups(vm, action)
@@ -221,7 +228,8 @@ def main(arguments: Sequence[str]) -> int:
             elif action == "sync":
                 json.dump(sync(Zone.parse(json.loads(document))) if enabled else {}, sys.stdout)
             elif action != "load":
-                run_hook(action, enabled, document)
+                with preserving_groups() if enabled else nullcontext():
+                    run_hook(action, enabled, document)
             else:
                 sys.stdout.write("changed\n" if converge(enabled) else "unchanged\n")
     except (OSError, ValueError, ElementTree.ParseError) as error:

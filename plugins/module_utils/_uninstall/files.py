@@ -52,7 +52,11 @@ MARIADB_CONF = "etc/mysql/mariadb.conf.d/90-opennebula.cnf"
 ONED_DROP_IN = "etc/systemd/system/opennebula.service.d/nebula-ha.conf"
 # The host needs its network configuration to stay reachable.
 _BOOT_WAIT = "etc/systemd/system/systemd-networkd-wait-online.service.d/20-nebula-ha.conf"
-_KEPT = (CEPH_CONF, MARIADB_CONF, ONED_DROP_IN, _BOOT_WAIT)
+_BRIDGE_MTU = (
+    "etc/systemd/system/nebula-bridge-mtu.service",
+    "etc/systemd/system/systemd-networkd.service.d/nebula-bridge-mtu.conf",
+)
+_KEPT = (CEPH_CONF, MARIADB_CONF, ONED_DROP_IN, _BOOT_WAIT, *_BRIDGE_MTU)
 # The roles' programs and units all have the header, so one that has only the collection's name is the operator's.
 _HEADER_ONLY = ("etc/systemd/system", "usr/local/bin", "usr/local/sbin")
 HEADER_LINES = 4

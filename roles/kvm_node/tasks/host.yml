@@ -44,14 +44,8 @@
         restart: [/usr/local/lib/nebula-ha/size-conntrack, /etc/systemd/system/nebula-conntrack.service]
   tags: "{{ 'configure service' | nebula.ha.step_tags }}"
 
-- name: Keep the VMs' ports through a restart of ifupdown
+- name: Keep the VMs' ports through a restart of the host's network
   nebula.ha.service:
-    files:
-      /usr/local/lib/nebula-ha/stop-networking: "{{ lookup('ansible.builtin.file', 'stop-networking', rstrip=false) }}"
-      /etc/systemd/system/networking.service.d/nebula-ha.conf: |
-        # Written by nebula.ha.kvm_node: a restart must not disconnect the VMs.
-        [Service]
-        ExecStop=
-        ExecStop=/usr/bin/bash /usr/local/lib/nebula-ha/stop-networking
-  when: "'ifupdown' in ansible_facts['packages'] | default({})"
+    files: >-
+      {{ __kvm_node_networkd_files | combine(__kvm_node_ifupdown_files if 'ifupdown' in ansible_facts['packages'] | default({}) else {}) }}
   tags: [configure]

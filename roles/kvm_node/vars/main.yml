@@ -42,3 +42,19 @@ __kvm_node_names_first: >-
   or groups['frontends'] | map('extract', hostvars) | selectattr('__preflight_facts.facts.opennebula.ours', 'defined')
   | rejectattr('__preflight_facts.facts.opennebula.ours') | list | length > 0) }}
 __kvm_node_entries: "{{ ansible_play_batch | map('extract', hostvars, '__kvm_node_entry') | select('defined') | list }}"
+
+__kvm_node_networkd_files:
+  /usr/local/lib/nebula-ha/keep-bridge-ports: "{{ lookup('ansible.builtin.file', 'keep-bridge-ports', rstrip=false) }}"
+  /etc/systemd/system/systemd-networkd.service.d/nebula-bridge-ports.conf: |
+    # Written by nebula.ha.kvm_node: a restart must not disconnect the VMs.
+    [Service]
+    ExecStartPre=-+/usr/bin/bash /usr/local/lib/nebula-ha/keep-bridge-ports
+__kvm_node_ifupdown_files:
+  /usr/local/lib/nebula-ha/stop-networking: "{{ lookup('ansible.builtin.file', 'stop-networking', rstrip=false) }}"
+  /etc/systemd/system/networking.service.d/nebula-ha.conf: |
+    # Written by nebula.ha.kvm_node: a restart must not disconnect the VMs.
+    [Service]
+    ExecStop=
+    ExecStop=/usr/bin/bash /usr/local/lib/nebula-ha/stop-networking
+    # The interfaces that stay up need their DHCP clients.
+    KillMode=process

@@ -10,7 +10,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._health.checks.isolation
 from ansible_collections.nebula.ha.plugins.module_utils._network import vm_filter
 
 from .node import OTHER, TAP, ipv4, make_zone
-from .test_early_groups import GUARDED, reaches
+from .test_early_groups import GUARDED, reaches, rule
 
 PROGRAMS = ("iptables", "ip6tables")
 SHARED = ["-N opennebula", "-A FORWARD -m physdev --physdev-is-bridged -j opennebula", "-A opennebula -j ACCEPT"]
@@ -55,11 +55,11 @@ def guarded(node):
 
 @pytest.mark.parametrize("repair", [lambda _node: cli.main(["load"]), lambda node: node.sync(make_zone())])
 def test_groups_and_filter_return_after_a_flush(guarded, repair):
-    before = list_rules()
+    before = [sorted(rules.splitlines()) for rules in list_rules()]
     flush()
     assert reaches(guarded, 81)
     repair(guarded)
-    assert list_rules() == before
+    assert [sorted(rules.splitlines()) for rules in list_rules()] == before
     assert (reaches(guarded, 80), reaches(guarded, 81), guarded.passes(ipv4(OTHER))) == (True, False, False)
 
 
@@ -89,14 +89,39 @@ def test_rules_that_the_driver_is_replacing_are_left_to_it(guarded):
     assert not any(TAP in rules for rules in list_rules())
 
 
-def test_failed_restore_is_reported_and_stops_no_vm(guarded):
-    saved = vm_filter.STATE / "iptables.rules"
-    saved.write_text(f"{saved.read_text()}\n-A {TAP}-i -m set --match-set destroyed src -j RETURN")
+def test_groups_return_after_iptables_has_emptied_their_chains(guarded):
+    subprocess.run(["iptables", "-F"], check=True)
+    guarded.sync(make_zone())
+    assert (reaches(guarded, 80), reaches(guarded, 81)) == (True, False)
+
+
+def test_early_rules_return_until_the_driver_has_taken_over(guarded):
+    apply("-F INPUT", "-F opennebula", *(f"{action} {TAP}-{way}" for action in ("-F", "-X") for way in "io"))
+    guarded.hook("hold", GUARDED, rules=[rule("TCP", RANGE=22)])
+    flush()
+    cli.main(["load"])
+    assert (reaches(guarded, 22), reaches(guarded, 80)) == (True, False)
+    apply(*admit(80))
+    guarded.hook("release", GUARDED)
+    flush()
+    cli.main(["load"])
+    assert (reaches(guarded, 22), reaches(guarded, 80)) == (False, True)
+
+
+def test_failed_restore_of_one_nic_is_reported_and_affects_no_other(guarded):
+    guarded.plug("one-1-0")
+    apply(*admit(22, "one-1-0"))
+    cli.main(["load"])
+    saved = vm_filter.STATE / "iptables-filter.rules"
+    saved.write_text(f"{saved.read_text()}-A one-1-0-i -m set --match-set destroyed src -j RETURN")
     flush()
     assert guarded.hook("post", GUARDED) == 0
-    assert not guarded.passes(ipv4(OTHER))
-    with pytest.raises(probes.ProbeError, match="security groups may be lost"):
+    assert (reaches(guarded, 80), reaches(guarded, 81), guarded.passes(ipv4(OTHER))) == (True, False, False)
+    with pytest.raises(probes.ProbeError, match="security groups may be lost: one-1-0"):
         probe_filter({})
+    guarded.unplug("one-1-0")
+    cli.main(["load"])
+    assert probe_filter({})
 
 
 def test_vm_that_has_left_its_bridge_is_reported(node):
