@@ -45,6 +45,19 @@ def list_service_packages(site: Site, host: str) -> set[str]:
     return set(re.findall(r"^([^ :]+)", owners, re.MULTILINE)) & list_packages(site, host).keys()
 
 
+def await_units(site: Site, host: str) -> list[str]:
+    """sshd drops connections for a moment after a freeze, and while the host boots."""
+
+    def read() -> list[str]:
+        with contextlib.suppress(*ERRORS):
+            return list_units(site, host)
+        return []
+
+    units = wait_for(read, bool, 20, 2)
+    assert units, f"{host} does not respond"
+    return units
+
+
 def read_boot(site: Site, host: Host) -> str:
     with contextlib.suppress(*ERRORS):
         return site.shell(host.name, "cat /proc/sys/kernel/random/boot_id", 20)
@@ -54,7 +67,7 @@ def read_boot(site: Site, host: Host) -> str:
 def inject(site: Site, fault: Fault, record: Injection, undo: contextlib.ExitStack) -> None:
     host = site.lab.host(fault.host)
     if fault.kind in UNIT_FAULTS:
-        record.target = unit = fault.choose(list_units(site, host.name))
+        record.target = unit = fault.choose(await_units(site, host.name))
         run_inside(host, f"{COMMANDS[fault.kind]} {unit}")
         if fault.kind == "freeze-unit":  # a watchdog may have ended the unit meanwhile
             undo.callback(run_inside, host, f"systemctl kill --signal=CONT {unit} || true")

@@ -15,7 +15,7 @@ from tests.support.everyday.backups import find_datastore
 from tests.support.everyday.settings import GROUPS
 from tests.support.gray.load import ApiWriter
 from tests.support.guests.client import Client
-from tests.support.guests.cloud import CALL_S, TEMPLATE, Site
+from tests.support.guests.cloud import CALL_S, IMAGE, Site
 from tests.support.random_faults.checkers import RUNNING
 from tests.support.random_faults.generator import deal
 from tests.support.random_faults.history import History, Operation, Vm
@@ -24,9 +24,9 @@ from tests.support.zone.api import wait_for
 
 OPERATIONS = ("create", "migrate", "snapshot", "backup", "terminate")
 # These VMs idle in their firmware, which costs no CPU time.
-NO_KERNEL = "OS=[BOOT=disk0]"
+IDLE = "NAME=idle\nCPU=0.1\nMEMORY=96\nDISK=[IMAGE_ID={}]\nNIC=[NETWORK_ID={},MODEL=virtio]"
 # A tenant's pause between operations, and how long it watches one during the faults and in a healthy cloud.
-PAUSE_S, PATIENCE_S, CALM_PATIENCE_S = 15, 40, 180
+PAUSE_S, PATIENCE_S, CALM_PATIENCE_S = 10, 40, 180
 
 
 def start_guests(site: Site) -> list[tenant.Vm]:
@@ -67,7 +67,8 @@ class Owner:
     def __init__(self, site: Site, writer: tenant.Vm, history: History, seed: str) -> None:
         self.site, self.api, self.history = site, writer.owner.api, history
         self.name, self.writer, self.guest = writer.owner.name, writer, writer.guest
-        self.template, self.datastore = writer.owner.find("template", TEMPLATE), find_datastore(site)
+        idle = IDLE.format(writer.owner.find("image", IMAGE), writer.owner.find("vn", "lan"))
+        self.template, self.datastore = self.api.call("one.template.allocate", idle), find_datastore(site)
         self.hosts = {name: number for name, (number, *_) in site.hosts().items()}
         self.rng, self.kinds = random.Random(seed), deal(random.Random(seed), OPERATIONS)
         history.operations.append(
@@ -100,7 +101,7 @@ class Owner:
         target = random.Random(draw).choice(sorted(self.hosts.keys() - {vm.node}))
         user = self.site if kind == "migrate" else self.api  # only an administrator may migrate
         method, *arguments = {
-            "create": ("one.template.instantiate", self.template, vm.name, False, NO_KERNEL, False),
+            "create": ("one.template.instantiate", self.template, vm.name, False, "", False),
             "migrate": ("one.vm.migrate", vm.id, self.hosts[target], True, False, -1, 0),
             "snapshot": ("one.vm.snapshotcreate", vm.id, "random"),
             "backup": ("one.vm.backup", vm.id, self.datastore, False),
@@ -115,7 +116,10 @@ class Owner:
             if now is None or now.state != RUNNING:
                 return now is None and kind == "terminate"
             operation.made = sorted(one for one in now.saved - vm.saved if one.startswith(kind))
-            return kind == "create" or bool(operation.made) or (kind == "migrate" and now.node == target)
+            if kind == "migrate":  # oned shows the target while the VM still runs on its source
+                guest = tenant.Vm(self.writer.owner, vm.id).guest
+                return guest.came and guest.node == target
+            return kind == "create" or bool(operation.made)
 
         if answer.outcome == "acknowledged":
             operation.succeeded = wait_for(has_effect, bool, CALM_PATIENCE_S if calm else PATIENCE_S, 2)
