@@ -94,8 +94,9 @@ def bridge_mtus(view: View) -> Iterator[Problem]:
     for host in view.machines:
         interfaces = host.value("addresses", "interfaces", {})
         for name, bridge in interfaces.items():
-            mtu = max((port["mtu"] or 0 for port in interfaces.values() if port["master"] == name), default=0)
-            if 0 < mtu < (bridge["mtu"] or 0) and not all(one.startswith("fe80:") for one in bridge["addresses"]):
+            ports = (port for port in interfaces.values() if port.get("master") == name)
+            mtu = max((port.get("mtu") or 0 for port in ports), default=0)
+            if 0 < mtu < (bridge.get("mtu") or 0) and not all(one.startswith("fe80:") for one in bridge["addresses"]):
                 message = f"{name} on {host.name} has the MTU {bridge['mtu']}, but its ports carry only {mtu} bytes."
                 yield view.problem("bridge_mtu_wrong", host, None, message, bridge=name, mtu=mtu)
 
