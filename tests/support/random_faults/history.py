@@ -78,7 +78,7 @@ class HostState:
     units: Collection[str]
     # libvirt's state of each domain, by VM ID.
     domains: Mapping[int, str]
-    # The output of `nft list table` for the spoofing filter, and of `iptables -S` for the security groups.
+    # The output of `nft list ruleset bridge` for the spoofing filter, and of `iptables -S` for the security groups.
     rules: str
     # Whether a part is kept out of service for a time that the manual documents.
     backs_off: bool = False

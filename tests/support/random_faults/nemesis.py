@@ -70,7 +70,8 @@ def inject(site: Site, fault: Fault, record: Injection, undo: contextlib.ExitSta
         record.target = unit = fault.choose(await_units(site, host.name))
         run_inside(host, f"{COMMANDS[fault.kind]} {unit}")
         if fault.kind == "freeze-unit":  # a watchdog may have ended the unit meanwhile
-            undo.callback(run_inside, host, f"systemctl kill --signal=CONT {unit} || true")
+            has_ended = f"[ $(systemctl show --value --property=MainPID {unit}) = 0 ]"
+            undo.callback(run_inside, host, f"{has_ended} || systemctl kill --signal=CONT {unit}")
     elif fault.kind == "reinstall":
         record.target = fault.choose(list_service_packages(site, host.name))
         reinstall(site, host.name, [record.target])

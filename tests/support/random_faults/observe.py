@@ -15,7 +15,6 @@ from lab.hosts.cgroups import groups
 from lab.hosts.plan import Host, LabError
 from plugins.module_utils._ceph.backoff import RECORDS
 from plugins.module_utils._gray.published import RELIEF
-from plugins.module_utils._network.vm_filter import TABLE
 from plugins.module_utils._placement.lcm_states import STATES
 from tests.support.faults.watch import inside
 from tests.support.gray.cloud import list_faults
@@ -30,7 +29,7 @@ ERRORS = (AssertionError, LabError, OSError, subprocess.SubprocessError)
 VM_STATES = {1: "PENDING", 2: "HOLD", 4: "STOPPED", 5: "SUSPENDED", 8: "POWEROFF", 9: "UNDEPLOYED"}
 HOST_STATE = f"""
 virsh --readonly --connect qemu:///system list; echo ===
-nft list table bridge {TABLE} || true; iptables -S; echo ===
+nft list ruleset bridge; iptables -S; echo ===
 test ! -e {RELIEF} || cat {RELIEF}; echo ===
 systemctl list-sockets --state=listening; echo ===
 for record in {RECORDS}/*; do

@@ -28,6 +28,7 @@ from tests.support.zone.api import wait_for
 from tests.support.zone.database import SKIPPED
 
 RECOVERY_S = 300
+VM_LOGS = "find /var/log/one /var/log/libvirt -regex '.*[/-]{vm}[.]log' -exec cat {{}} +"
 QUERY = "mariadb --batch --skip-column-names opennebula --execute"
 TEMPLATES = f"{QUERY} 'SELECT name FROM template_pool'"
 
@@ -140,7 +141,7 @@ class Run:
         scripts = {
             "journal": f"journalctl --utc --no-pager --since=@{self.began:.0f}",
             "oned": "tail --lines=50000 /var/log/one/oned.log",
-            **{f"vm-{vm}": f"cat /var/log/one/{vm}.log /var/log/libvirt/qemu/one-{vm}.log || true" for vm in vms},
+            **{f"vm-{vm}": VM_LOGS.format(vm=vm) for vm in vms},
         }
         for host in self.site.lab.hosts:
             for name, script in scripts.items():
