@@ -24,7 +24,9 @@ def plan_notes(state: ClusterState, policy: Policy, steps: Sequence[Step]) -> li
         value = current = guest.user_template.get(DESIRED_ATTRIBUTE, "")
         # OpenNebula may find the VM off right after its stop has failed.
         if guest.id in state.stops and (is_up(guest) or guest.id in failing or guest.history[-1].action == MONITOR):
-            value = f"{STOPPED} {guest.history[-1].seq}" if may_restart(guest, state, policy) else current
+            # A VM whose failover is disabled also restarts, when its fenced node returns.
+            if not policy.reports or may_restart(guest, state, policy):
+                value = f"{STOPPED} {guest.history[-1].seq}"
         elif guest.vm_state == POWEROFF and guest.id not in busy and is_managed(guest, state):
             value = f"{DUE} {guest.history[-1].seq}" if may_restart(guest, state, policy) else current
         elif guest.id in finishing and guest.state in (*BOOTING, *BOOT_FAILED) and guest.id not in state.running:

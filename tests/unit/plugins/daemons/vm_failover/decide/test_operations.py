@@ -185,6 +185,12 @@ def test_users_failed_stop_is_noted_even_if_opennebula_has_found_the_vm_off() ->
     assert [note for _guest, note in plan_notes(state, ACT_POLICY, [])] == ["stopped 0"]
 
 
+def test_users_failed_stop_is_noted_with_failover_disabled_but_not_in_report_mode() -> None:
+    state = replace(cloud(vm(user_template={"NEBULA_HA_FAILOVER": "NO"}), node1=CRASHED), stops=ONE)
+    assert [note for _guest, note in plan_notes(state, ACT_POLICY, [])] == ["stopped 0"]
+    assert plan_notes(state, Policy(), []) == []
+
+
 def test_stale_copy_on_a_blocklisted_node_does_not_hide_a_failed_start() -> None:
     state = replace(cloud(busy("BOOT_MIGRATE_FAILURE"), node2=RUNS), marks={"node2": BLOCKLISTED}, paused=True)
     assert status(state).state == DOWN
