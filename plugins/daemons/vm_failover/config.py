@@ -18,6 +18,8 @@ from .decide.state import Policy
 CALL_TIMEOUT_S = 10.0
 CONFIG = "/etc/nebula-ha/vm-failover.json"
 RUNTIME_DIRECTORY = "/run/nebula-vm-failover"
+# oned copies this script to the nodes.
+DEPLOY_SCRIPT = "/var/lib/one/remotes/vmm/kvm/deploy"
 # Messages for the operator, which the health report reads.
 WAITS = f"{RUNTIME_DIRECTORY}/waits"
 # The measures against gray failures that the node agent requests, which the health report reads too.
@@ -64,6 +66,7 @@ class Config:
     relieves: bool = False
     relief_units: Mapping[str, Sequence[str]] = field(default_factory=dict)
     relief_request: str = RELIEF_REQUEST
+    deploy_script: str = DEPLOY_SCRIPT
 
     @classmethod
     def read(cls, path: str) -> Config:

@@ -229,7 +229,7 @@ __patches_table:
       remotes/tm/ceph/delete: [^DELETE_CMD=, ^DISK_ID=, ^SRC=, ' RBD_SRC=', '^XPATH=.*--stdin']
       remotes/datastore/ceph/ceph_utils.sh: ['^rbd_rm_r\(\)', '^rbd_top_parent\(\)']
 
-  # Deploying a VM that already runs on the node succeeds. The HA manager relies on that.
+  # Deploying a VM that already runs on the node succeeds. The HA manager looks for this line.
   - name: repeated_deploy
     enabled: "{{ 'repeated_deploy' | nebula.ha.works_around }}"
     files: [remotes/vmm/kvm/nebula_repeated_deploy.sh]

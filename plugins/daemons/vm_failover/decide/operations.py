@@ -95,7 +95,11 @@ def _select(guest: Guest, state: ClusterState) -> Recovery:
         return Recovery.NONE
     # A terminated VM may also run on the target of a failed migration.
     runs = guest.id in report.running or (guest.lcm.running is Recovery.DESTROY and guest.id in state.running)
-    return _resolve(guest.lcm.running if runs else guest.lcm.gone, guest, state)
+    recovery = _resolve(guest.lcm.running if runs else guest.lcm.gone, guest, state)
+    starts = guest.lcm.kind in (Kind.STARTING, Kind.START_FAILED)
+    deploys = starts and (recovery is Recovery.RETRY or guest.lcm.name.startswith("PROLOG"))
+    # Without the patch, the driver would fail and remove the running VM's network.
+    return Recovery.MANUAL if runs and deploys and not state.adopts else recovery
 
 
 def _resolve(recovery: Recovery, guest: Guest, state: ClusterState) -> Recovery:

@@ -187,6 +187,8 @@ class ClusterState:
     # VMs in an operation or a failure state on which no driver works, and those whose QEMU lacks the plugged device.
     orphaned: frozenset[int] = frozenset()
     unplugged: frozenset[int] = frozenset()
+    # Whether the deploy script has the patch `repeated_deploy`, and so succeeds for a VM that already runs.
+    adopts: bool = True
     # VMs that the manager has recently tried to live-migrate.
     migrated: frozenset[int] = frozenset()
     # Hosts that are also front-ends, and without which the zone has no quorum.

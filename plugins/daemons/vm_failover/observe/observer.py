@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import time
 from collections.abc import Mapping
+from pathlib import Path
 
 from ....module_utils._api.client import ALL_OWNERS, Client
 from ....module_utils._api.model import HostState
@@ -159,9 +160,18 @@ class Observer:
             unverified=frozenset(vm for vm, one in entries.items() if self._is_newer(one, names[one.guest.node], seen)),
             inherited=frozenset(vm for vm, one in entries.items() if one.inherited),
             unfinished=pool.unfinished,
+            adopts=_has_deploy_patch(self._config.deploy_script),
             interrupted=frozenset(
                 vm
                 for vm, one in entries.items()
                 if one.inherited and one.guest.is_in_operation and unchanged[vm] >= INTERRUPTED_S
             ),
         )
+
+
+def _has_deploy_patch(script: str) -> bool:
+    """Read the script itself, because an upgrade of OpenNebula removes the patch whatever the inventory says."""
+    try:
+        return b"nebula_repeated_deploy.sh" in Path(script).read_bytes()
+    except OSError:
+        return False

@@ -17,6 +17,7 @@ from tests.support.ha_manager.simulated_site import ADA, BOOT_FAILED, RUNNING, S
 
 site = simulated_site.site
 GRACEFUL_POWEROFF = 19
+PATCHED = '. "$(dirname "$0")/nebula_repeated_deploy.sh"'
 CLOSED = {"RESERVED_CPU": "100%", "NEBULA_HA_CLOSED": "RESERVED_CPU=-300%"}
 
 
@@ -87,6 +88,18 @@ def test_interrupted_graceful_poweroff_is_sent_again(site, monkeypatch):
 
 
 @pytest.mark.usefixtures("without_drivers")
+@pytest.mark.parametrize("script", [None, "cat > $DEP_FILE", PATCHED])
+def test_running_vm_is_deployed_again_only_with_the_patch(site, tmp_path, script):
+    if script:
+        (tmp_path / "deploy").write_text(script)
+    site.restart(deploy_script=str(tmp_path / "deploy"))
+    site.cloud.guests[7], site.cloud.arrived = ((3, 1), 0), {7}
+    site.poll()
+    assert bool(site.cloud.commands) == (script == PATCHED)
+    assert ("virsh shutdown one-7" in site.waits) == (script != PATCHED)
+
+
+@pytest.mark.usefixtures("without_drivers")
 def test_status_learns_of_a_stalled_operation_until_the_vm_leaves_it(site):
     site.restart(policy=Policy())
     site.cloud.guests[7], site.cloud.arrived = ((3, 1), 0), {7}
@@ -94,7 +107,7 @@ def test_status_learns_of_a_stalled_operation_until_the_vm_leaves_it(site):
     guests = vms.read_all(site.manager._oned)
     assert stalls.read(site.config.stalls, guests) == {7}
     assert stalls.read(site.config.stalls, [replace(guest, state=2) for guest in guests]) == set()
-    assert "onevm recover --success 7" in site.waits
+    assert "makes no progress" in site.waits
 
 
 def test_driver_leaves_stops_only_to_a_leading_manager_that_acts(site):

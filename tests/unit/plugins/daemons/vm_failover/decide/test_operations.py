@@ -293,3 +293,12 @@ def test_vm_follows_its_qemu_to_the_target_of_a_migration_whose_result_was_lost(
 def test_vm_fails_over_if_its_node_failed_before_the_result_of_its_resume_arrived() -> None:
     state = make_unresponsive(cloud(off(1, record(POWEROFF, USER), record(RESUME, USER)), node1=RUNS), OFF)
     assert steps(state) == [(Action.MOVE, "vm1")]
+
+
+@pytest.mark.parametrize("name", ["PROLOG", "PROLOG_MIGRATE_UNKNOWN", "BOOT"])
+def test_deploy_script_without_its_patch_is_not_run_for_a_running_vm(name: str) -> None:
+    state = replace(orphan(cloud(busy(name), node1=RUNS)), adopts=False)
+    assert steps(state) == []
+    assert "first run `virsh shutdown one-1`" in messages(state)
+    assert steps(replace(orphan(cloud(busy(name), node1=CRASHED)), adopts=False)) == RETRY
+    assert steps(replace(state, guests=[busy("BOOT", deploy_id="one-1")])) == FINISH
