@@ -13,6 +13,7 @@ from xml.etree.ElementTree import Element
 from ...module_utils._api.client import ENABLE, MERGE, CallError
 from ...module_utils._api.model import template_text
 from ...module_utils._health.vm_protection import PROTECTED
+from ...module_utils._placement.reservations import CLOSED_ATTRIBUTE
 from ...module_utils._placement.vm_pool import ACTIVE
 from ..lib.attributes import FENCE_ATTRIBUTE
 from ..lib.cloud.config import ZoneConfig
@@ -38,7 +39,8 @@ def reserve(config: ZoneConfig, name: str) -> None:
     """Reserve all CPUs of a node, so that the scheduler avoids it. ATTRIBUTE keeps the old value."""
     zone = Zone.of_leader(config)
     host = _find_host(zone, name)
-    if number(host, "STATE") != HOST_MONITORED:
+    # The reservation of a node that the HA manager has closed is not the operator's, and must not be restored.
+    if number(host, "STATE") != HOST_MONITORED or host.findtext(f"TEMPLATE/{CLOSED_ATTRIBUTE}"):
         raise CloudError(f"{name} is not in service; choose another node with drill_node")
     saved = host.findtext(f"TEMPLATE/{ATTRIBUTE}") or f"RESERVED_CPU={host.findtext('TEMPLATE/RESERVED_CPU', '')}"
     zone.call("one.host.update", number(host, "ID"), template_text({ATTRIBUTE: saved, "RESERVED_CPU": "100%"}), MERGE)

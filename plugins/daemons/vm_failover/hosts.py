@@ -11,6 +11,7 @@ from xml.etree import ElementTree
 
 from ...module_utils._api.client import Client
 from ...module_utils._api.model import HostState
+from ...module_utils._placement.reservations import ALL_CPUS, CLOSED_ATTRIBUTE, RESERVED_CPU
 from ...module_utils._placement.scheduler import Node, parse_nodes
 from ..lib.attributes import FENCE_ATTRIBUTE
 from .decide.state import OFF, Lease
@@ -20,9 +21,6 @@ LEASE_ATTRIBUTE = "NEBULA_HA_WATCHDOG"
 REVOKED = "revoked"
 # The IDs of the VMs whose network is unfinished on the node.
 NETWORK_ATTRIBUTE = "NEBULA_HA_UNFINISHED"
-# A node is closed to new VMs by reserving all its CPUs, so that enabling and disabling it remain the operator's.
-# The attribute keeps the former reservation, as in "RESERVED_CPU=-300%".
-CLOSED_ATTRIBUTE, RESERVED_CPU, ALL_CPUS = "NEBULA_HA_CLOSED", "RESERVED_CPU", "100%"
 
 
 def format_lease(lease: Lease | None) -> str:

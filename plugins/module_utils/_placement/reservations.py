@@ -17,6 +17,9 @@ from .vm_pool import Guest
 
 # The host attribute with the RESERVED_MEM that the inventory last set, as opposed to an operator's.
 OWN_ATTRIBUTE = "NEBULA_HA_RESERVED_MEM"
+# The HA manager closes a node to new VMs by reserving all its CPUs, so that enabling and disabling it remain the
+# operator's. The attribute keeps the former reservation, as in "RESERVED_CPU=-300%".
+CLOSED_ATTRIBUTE, RESERVED_CPU, ALL_CPUS = "NEBULA_HA_CLOSED", "RESERVED_CPU", "100%"
 
 
 @dataclass(frozen=True)
@@ -63,7 +66,7 @@ def plan_reservations(
     for name in requests.keys() & items.keys():
         item, request, attributes = items[name], requests[name], wanted.setdefault(name, {})
         if request.cpu_ratio:
-            attributes["RESERVED_CPU"] = f"{round(100 * (1 - request.cpu_ratio))}%"
+            attributes.update(_reserve_cpus(item, f"{round(100 * (1 - request.cpu_ratio))}%"))
         if request.memory_mb or (request.memory_mb == 0 and request.services is None):
             attributes["RESERVED_MEM"] = str(request.memory_mb * 1024)
         if request.services is None:
@@ -98,6 +101,12 @@ def plan_reservations(
         if changed := {key: (old, new) for key, (old, new) in pairs.items() if old != new}:
             found.changes[name] = changed
     return found
+
+
+def _reserve_cpus(host: ElementTree.Element, value: str) -> dict[str, str]:
+    """Return the attribute that sets a host's RESERVED_CPU. A closed host gets the value when it is opened."""
+    closed = host.findtext(f"TEMPLATE/{CLOSED_ATTRIBUTE}") and host.findtext(f"TEMPLATE/{RESERVED_CPU}") == ALL_CPUS
+    return {CLOSED_ATTRIBUTE: f"{RESERVED_CPU}={value}"} if closed else {RESERVED_CPU: value}
 
 
 def parse_waiting(text: str) -> list[int]:

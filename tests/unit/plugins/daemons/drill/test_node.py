@@ -80,6 +80,12 @@ def test_node_disabled_by_an_operator_stays_disabled_after_a_drill(cloud):
     assert (cloud.state, cloud.attributes) == (node.HOST_DISABLED, {"RESERVED_CPU": "50"})
 
 
+def test_drill_refuses_a_node_that_the_ha_manager_has_closed(cloud):
+    cloud.attributes = {"RESERVED_CPU": "100%", "NEBULA_HA_CLOSED": "RESERVED_CPU=50"}
+    with pytest.raises(CloudError, match="not in service"):
+        node.reserve(None, "node1")
+
+
 def test_drill_does_not_fence_a_node_that_runs_a_vm_other_than_its_test_vm(cloud):
     node.reserve(None, "node1")
     cloud.guests += [vm(1, "node2"), vm(2, state=(8, 0))]

@@ -58,6 +58,15 @@ def test_cpu_ratio_multiplies_the_threads(ratio, threads):
     assert [node.cpu for node in site.nodes] == [100 * threads] * 3
 
 
+def test_closed_node_stays_closed_and_gets_its_cpu_ratio_when_it_is_opened():
+    site = Site()
+    site.templates[1].update(RESERVED_CPU="100%", NEBULA_HA_CLOSED="RESERVED_CPU=")
+    site.configure(replace(AUTO, cpu_ratio=4))
+    assert [node.cpu for node in site.nodes] == [0, 25600, 25600]
+    assert site.templates[1]["NEBULA_HA_CLOSED"] == "RESERVED_CPU=-300%"
+    assert not site.configure(replace(AUTO, cpu_ratio=4)).changes
+
+
 def test_operators_reservations_in_opennebula_are_kept():
     site = Site(cluster_reserve="20%")
     site.templates[1].update(RESERVED_MEM="1024", RESERVED_CPU="-100%")
