@@ -127,7 +127,7 @@ class Config:
 
     @property
     def acts(self) -> Path:
-        """The file that tells the patch `lost_stops` that this manager recovers operations."""
+        """The file that tells the patch `lost_stops` on which nodes this manager recovers operations."""
         return Path(self.waits).with_name("acts")
 
     @property

@@ -18,6 +18,7 @@ from pathlib import Path
 from ...module_utils._api.client import CallError, CredentialsError
 from ...module_utils._placement.scheduler import Guest, Node
 from ..lib import events
+from ..lib.files import write_text
 from ..lib.journal import NOTICE, WARNING, log
 from . import background, hosts, pause, stalls
 from .account import Account
@@ -228,7 +229,10 @@ class HaManager:
     def _announce(self, acts: bool) -> None:
         # A full /run must not stop VM failover.
         with suppress(OSError):
-            (self._config.acts.touch if acts else self._config.acts.unlink)()
+            if not acts:
+                self._config.acts.unlink()
+            elif not self._config.acts.exists():
+                write_text(str(self._config.acts), "\n".join(self._config.addresses))
 
     def _close_nodes(self, state: ClusterState) -> None:
         for node in select_to_close(state, self._config.policy):

@@ -10,6 +10,7 @@ from tests.unit.roles.simulated_hosts import ROOT
 
 PATCH = ROOT / "roles/patches/files/lib/ruby/nebula_lost_stops.rb"
 UNREACHABLE = "ssh: connect to host node1 port 22: Connection refusedExitSSHCode: 255Error connecting to node1"
+NODES = "node0\nnode1\n"
 DRIVER = """
 module DriverExecHelper
     def self.failed?(result) = result == 'FAILURE'
@@ -31,18 +32,19 @@ VmmAction.new(*ARGV).run([])
 @pytest.mark.parametrize(
     ("action", "state", "error", "acts", "result"),
     [
-        ("cancel", "12", UNREACHABLE, True, ""),
-        ("shutdown", "29", UNREACHABLE, True, ""),
-        ("cancel", "12", "", True, "SUCCESS"),
-        ("cancel", "12", UNREACHABLE, False, "FAILURE"),
-        ("shutdown", "12", "Timeout reached", True, "FAILURE"),
-        ("cancel", "18", UNREACHABLE, True, "FAILURE"),
-        ("deploy", "12", UNREACHABLE, True, "FAILURE"),
+        ("cancel", "12", UNREACHABLE, NODES, ""),
+        ("shutdown", "29", UNREACHABLE, NODES, ""),
+        ("cancel", "12", "", NODES, "SUCCESS"),
+        ("cancel", "12", UNREACHABLE, "", "FAILURE"),
+        ("cancel", "12", UNREACHABLE, "node10\n", "FAILURE"),
+        ("shutdown", "12", "Timeout reached", NODES, "FAILURE"),
+        ("cancel", "18", UNREACHABLE, NODES, "FAILURE"),
+        ("deploy", "12", UNREACHABLE, NODES, "FAILURE"),
     ],
 )
 def test_result_is_withheld_only_if_the_manager_completes_the_stop(tmp_path, action, state, error, acts, result):
     if acts:
-        (tmp_path / "acts").touch()
+        (tmp_path / "acts").write_text(acts)
     patch = PATCH.read_text().replace(WAITS.rpartition("/")[0], str(tmp_path))
     command = ["ruby", "-e", DRIVER, action, state, error]
     assert subprocess.run(command, input=patch, capture_output=True, text=True, check=True).stdout == result

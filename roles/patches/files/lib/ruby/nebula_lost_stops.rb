@@ -5,7 +5,7 @@
 # result. The VM keeps its state, and the HA manager completes the operation when the node is fenced or responds again.
 module NebulaLostStops
 
-    # The file exists while this front-end's HA manager recovers operations.
+    # While this front-end's HA manager recovers operations, the file lists the nodes on which it does.
     MANAGER = '/run/nebula-vm-failover/acts'
     # SHUTDOWN and SHUTDOWN_UNDEPLOY.
     STATES = %w[12 29].freeze
@@ -29,7 +29,9 @@ module NebulaLostStops
         %i[shutdown cancel].include?(@main_action) &&
             STATES.include?(@xml_data.elements['VM/LCM_STATE']&.text) &&
             @data[:failed_info].to_s.include?("Error connecting to #{@data[:host]}") &&
-            File.exist?(MANAGER)
+            File.readlines(MANAGER, :chomp => true).include?(@data[:host])
+    rescue SystemCallError
+        false
     end
 
 end

@@ -112,7 +112,7 @@ def test_status_learns_of_a_stalled_operation_until_the_vm_leaves_it(site):
 
 def test_driver_leaves_stops_only_to_a_leading_manager_that_acts(site):
     site.poll(1)
-    assert site.config.acts.exists()
+    assert "node0" in site.config.acts.read_text().splitlines()
     site.restart(policy=Policy())
     site.poll(1)
     assert not site.config.acts.exists()
