@@ -41,3 +41,28 @@ def test_delete_succeeds_only_if_nothing_is_left_of_the_disk(tmp_path, source, k
     done = subprocess.run(["bash", "-c", DRIVER], cwd=tmp_path, env=variables, check=False)
     assert (done.returncode == 0) == deleted
     assert {path.name for path in (tmp_path / "one").iterdir()} == {*OTHERS, *after}
+
+
+@pytest.mark.parametrize(
+    ("state", "reachable", "host"),
+    [
+        ("6 0", "node2 node3", "node2"),
+        ("3 23", "node3", "node3"),
+        ("6 0", "node1 node2", "node1"),
+        ("6 0", "", "node1"),
+        pytest.param("3 11", "node2", "node1", id="epilog"),
+        pytest.param("3 15", "node2", "node1", id="recreation"),
+        pytest.param("", "node2", "node1", id="VM is unreadable"),
+    ],
+)
+def test_disk_of_a_deleted_vm_is_removed_through_another_host_if_its_node_is_down(state, reachable, host):
+    script = f"""
+    onevm() {{ printf '%s\\0' {state}; }}
+    onedatastore() {{ printf 'node2 node1 node3\\0'; }}
+    xpath() {{ cat; }}
+    connect() {{ [[ " {reachable} " == *" $2 "* ]]; }}
+    SRC=one/one-2 XPATH=xpath SSH=connect DST_HOST=node1
+    . {ROOT}/roles/patches/files/remotes/tm/lib/nebula_repeated_delete.sh
+    echo "$DST_HOST"
+    """
+    assert subprocess.run(["bash", "-c", script], capture_output=True, text=True, check=True).stdout == f"{host}\n"

@@ -8,6 +8,19 @@ if [ -z "$SRC" ]; then
     [[ ${NEBULA_TYPE,,} =~ ^(fs|swap)$ ]] || return 0
 fi
 
+# A VM that is terminated in a failure state is DONE (6), or in CLEANUP_DELETE (23), whatever this script returns. Nobody would repeat it, so
+# a host of the datastore's BRIDGE_LIST deletes the disk if the VM's node is unreachable.
+nebula_choose_host() {
+    local state lcm_state bridges host
+    { read -r -d '' state; read -r -d '' lcm_state; } < <(onevm show -x "$VM_ID" | $XPATH /VM/STATE /VM/LCM_STATE)
+    [[ $state == 6 || $lcm_state == 23 ]] || return 0
+    read -r -d '' bridges < <(onedatastore show -x "$DS_ID" | $XPATH /DATASTORE/TEMPLATE/BRIDGE_LIST)
+    for host in "$DST_HOST" $bridges; do
+        $SSH -n "$host" true 2>/dev/null && DST_HOST=$host && break
+    done
+}
+nebula_choose_host
+
 nebula_list_rest() {
     local names name
     names=$($RBD ls "${1%/*}") || return
