@@ -59,6 +59,8 @@ class Recovery(Enum):
     SUCCESS_IF_SAVED = "success if saved"
     # A VM that has run since its checkpoint must boot instead, because its disks no longer match that memory.
     RETRY_UNLESS_CRASHED = "retry unless crashed"
+    # The same for a VM that its user has stopped. QEMU also ends if it cannot load the memory, which a boot discards.
+    RETRY_OR_MANUAL = "retry or manual"
     # Any recovery could lose data, so an operator has to decide.
     MANUAL = "manual"
 
@@ -207,7 +209,7 @@ STATES = {
         (45, "PROLOG_MIGRATE_SUSPEND", _COLD_MOVE),
         (46, "PROLOG_MIGRATE_SUSPEND_FAILURE", _MOVE_FAILED),
         (47, "BOOT_UNDEPLOY_FAILURE", replace(_BOOT_FAILED, fenced=_NONE)),
-        (48, "BOOT_STOPPED_FAILURE", replace(_RESTORE_FAILED, fenced=_NONE)),
+        (48, "BOOT_STOPPED_FAILURE", replace(_RESTORE_FAILED, fenced=_NONE, gone=Recovery.RETRY_OR_MANUAL)),
         (49, "PROLOG_RESUME_FAILURE", replace(_PROLOG_FAILED, fenced=_NONE, moves_files=True)),
         (50, "PROLOG_UNDEPLOY_FAILURE", replace(_PROLOG_FAILED, fenced=_NONE, moves_files=True)),
         (51, "DISK_SNAPSHOT_POWEROFF", _COLD),

@@ -23,7 +23,7 @@ FAILOVER_ATTRIBUTE = "NEBULA_HA_FAILOVER"
 # The VM attribute for the manager's note: a desired state, and the number of the history record that it refers to.
 DESIRED_ATTRIBUTE = "NEBULA_HA_DESIRED"
 DUE, STOPPED = "running", "stopped"
-# The note for a boot that the manager has declared successful without a QEMU, in order to repeat it elsewhere.
+# The note for a VM that is due although its node reports no crash, as after a boot that was declared successful.
 UNBOOTED = "unbooted"
 # The ACTION of a history record (VMActions.h of 6.10 and 7.4). MONITOR means that OpenNebula found the VM gone.
 NO_ACTION, MIGRATE, LIVE_MIGRATE, RESUME, GRACEFUL_POWEROFF, HARD_POWEROFF, MONITOR = 0, 1, 2, 11, 19, 20, 44
@@ -134,11 +134,11 @@ def should_run(guest: Guest, state: ClusterState) -> bool:
         return True
     if is_waiting(guest, state):
         return guest.history[-1].action in (MONITOR, RESUME)
-    if _actions_since_note(guest, UNBOOTED) == [MONITOR]:
+    if [action for action in _actions_since_note(guest, UNBOOTED) if action != RESUME] == [MONITOR]:
         return True
     if _last_command(guest).action != MONITOR or report is None:
         return False
-    return guest.id in report.failed or _never_arrived(guest, state)
+    return guest.id in report.failed or _never_arrived(guest, state) or _crashed_on_target(guest, state)
 
 
 def _never_arrived(guest: Guest, state: ClusterState) -> bool:
@@ -146,6 +146,13 @@ def _never_arrived(guest: Guest, state: ClusterState) -> bool:
     name = state.nodes_by_id[guest.node].name
     moved = [(record.action, record.user) for record in guest.history[-2:-1]] == [(MIGRATE, state.account)]
     return moved and name in state.marks and name in state.reports and state.reports[name].lacks(guest.id)
+
+
+def _crashed_on_target(guest: Guest, state: ClusterState) -> bool:
+    """Return whether a VM has crashed on the target of a live migration that OpenNebula has reverted."""
+    target = find_reverted_target(guest, state)
+    report = state.last_reports.get(target.name) if target else None
+    return report is not None and guest.id in report.failed
 
 
 def find_copy(guest: Guest, state: ClusterState) -> str:

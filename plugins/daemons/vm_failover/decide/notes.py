@@ -19,6 +19,7 @@ def plan_notes(state: ClusterState, policy: Policy, steps: Sequence[Step]) -> li
     busy = {step.guest.id for step in steps if step.guest}
     failing = {step.guest.id for step in steps if step.guest and step.action is Action.FAIL}
     finishing = {step.guest.id for step in steps if step.guest and step.action is Action.FINISH}
+    resuming = {step.guest.id for step in steps if step.guest and step.action is Action.RESUME}
     found = []
     for guest in state.guests:
         value = current = guest.user_template.get(DESIRED_ATTRIBUTE, "")
@@ -32,8 +33,17 @@ def plan_notes(state: ClusterState, policy: Policy, steps: Sequence[Step]) -> li
         elif guest.id in finishing and guest.state in (*BOOTING, *BOOT_FAILED) and guest.id not in state.running:
             # OpenNebula may find the VM off before it has moved, and no agent would report that as a crash.
             value = f"{UNBOOTED} {guest.history[-1].seq}"
+        elif guest.id in resuming and _is_unexplained(guest, state):
+            # A resume that fails adds a history record, which hides why the VM was due.
+            value = f"{UNBOOTED} {guest.history[-1].seq}"
         elif current and is_confirmed(guest, state):
             value = ""
         if value != current:
             found.append((guest, value))
     return sorted(found, key=lambda note: note[0].id not in state.stops)
+
+
+def _is_unexplained(guest: Guest, state: ClusterState) -> bool:
+    """Return whether OpenNebula has found a VM off, of which its node reports no crash."""
+    report = state.reports.get(state.nodes_by_id[guest.node].name)
+    return guest.history[-1].action == MONITOR and report is not None and guest.id not in report.failed

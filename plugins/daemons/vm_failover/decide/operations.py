@@ -111,6 +111,8 @@ def _resolve(recovery: Recovery, guest: Guest, state: ClusterState) -> Recovery:
         recovery = Recovery.SUCCESS if guest.id in report.stopped else Recovery.FAILURE
     elif recovery is Recovery.RETRY_UNLESS_CRASHED:
         recovery = Recovery.SUCCESS if guest.id in report.failed else Recovery.RETRY
+    elif recovery is Recovery.RETRY_OR_MANUAL:
+        recovery = Recovery.MANUAL if guest.id in report.failed else Recovery.RETRY
     elif recovery is Recovery.ADOPT:
         recovery = Recovery.SUCCESS if guest.deploy_id else Recovery.RETRY
     elif recovery is Recovery.SUCCESS_IF_NEW:
@@ -191,7 +193,8 @@ def _is_ready(step: Step, guest: Guest, state: ClusterState) -> bool:
     if step.action in (Action.FAIL, Action.DESTROY) or kind in (Kind.HOT, Kind.MIGRATING):
         return True
     if step.action is Action.RETRY:
-        closed = state.reports[site.name].shutting_down or state.is_revoked(site)
+        report = state.reports[site.name]
+        closed = report.shutting_down or report.disk_failed or state.is_revoked(site)
         starts = kind is Kind.START_FAILED and not _runs_at_home(guest, state)
         if closed or storage_uptime(guest, site, state) < 0 or (starts and site.name in state.disabled):
             return False
@@ -272,6 +275,7 @@ def list_held(state: ClusterState) -> Iterator[tuple[Guest, str]]:
         if not (stuck or is_in_transit(guest) or should_run(guest, state)):
             continue
         report = state.reports.get(site.name)
+        gone = state.marks.get(site.name, ON) != ON or (report and report.lacks(guest.id))
         if lost:
             yield guest, f"is in the state {row.name} on {site.name}, which is unresponsive"
         elif guest.id in running:
@@ -282,5 +286,5 @@ def list_held(state: ClusterState) -> Iterator[tuple[Guest, str]]:
             yield guest, f"waits for an operation such as a backup (onevm show {guest.id})"
         elif not row.has_driver:
             yield guest, f"failed to start ({row.name})"
-        elif row.kind is Kind.STARTING or (report and report.lacks(guest.id) and guest.id not in state.unverified):
+        elif row.kind is Kind.STARTING or (gone and guest.id not in state.unverified):
             yield guest, f"does not run, and waits in the state {row.name}"

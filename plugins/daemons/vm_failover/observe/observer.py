@@ -11,12 +11,12 @@ from pathlib import Path
 
 from ....module_utils._api.client import ALL_OWNERS, Client
 from ....module_utils._api.model import HostState
-from ....module_utils._placement.scheduler import ACTIVE, UNKNOWN, VmGroup, needs_monitoring, parse_groups
+from ....module_utils._placement.scheduler import ACTIVE, UNKNOWN, Guest, VmGroup, needs_monitoring, parse_groups
 from ....module_utils._system.mounts import read_mounts
 from ..account import Account
 from ..agent.protocol import Report
 from ..config import Config
-from ..decide.desired import DESIRED_ATTRIBUTE, is_resumed, is_up, should_run
+from ..decide.desired import DESIRED_ATTRIBUTE, MONITOR, is_resumed, is_up, should_run
 from ..decide.state import ClusterState
 from ..hosts import EMPTY_POOL, HostPool
 from ..pause import read_pause
@@ -75,16 +75,24 @@ class Observer:
         self.pause = pause
         self._requested.update(seen.requested)
         self._identify_account()
-        # Only the records before a resume, or since a note, show whether the VM should run.
+        # Only the records before a resume, since a note, or of a failed migration show whether the VM should run.
         self._vms.complete(
             vm
             for vm, entry in self._vms.entries.items()
-            if is_resumed(entry.guest) or entry.guest.user_template.get(DESIRED_ATTRIBUTE)
+            if is_resumed(entry.guest)
+            or entry.guest.user_template.get(DESIRED_ATTRIBUTE)
+            or self._has_strayed(entry.guest, seen)
         )
         self._watched = self._find_unsettled(self._build(seen))
         self._vms.complete(self._watched)
         self._previous = self._build(seen)
         return self._previous
+
+    def _has_strayed(self, guest: Guest, seen: Observation) -> bool:
+        """Return whether OpenNebula has found a VM off that runs or has crashed on another node."""
+        others = (seen.reports.get(node.name) for node in self.pool.nodes if node.id != guest.node)
+        known = (guest.id in report.running or guest.id in report.failed for report in others if report)
+        return guest.history[-1].action == MONITOR and any(known)
 
     def _read_everything(self) -> None:
         self._shared = select_shared(self._oned.datastores(), self._config.share, read_mounts())

@@ -196,6 +196,11 @@ def test_stale_copy_on_a_blocklisted_node_does_not_hide_a_failed_start() -> None
     assert status(state).state == DOWN
 
 
+def test_stale_copy_on_the_blocklisted_source_does_not_hide_a_stuck_migration() -> None:
+    state = replace(cloud(busy("SAVE_MIGRATE"), node1=RUNS), marks={"node1": BLOCKLISTED}, paused=True)
+    assert status(state).state == DOWN
+
+
 def test_failed_first_start_is_reported_as_advice() -> None:
     found = status(cloud(busy("PROLOG_FAILURE")))
     assert (found.state, found.managed, found.cause) == (DOWN, False, "operation")
@@ -302,3 +307,15 @@ def test_deploy_script_without_its_patch_is_not_run_for_a_running_vm(name: str) 
     assert "first run `virsh shutdown one-1`" in messages(state)
     assert steps(replace(orphan(cloud(busy(name), node1=CRASHED)), adopts=False)) == RETRY
     assert steps(replace(state, guests=[busy("BOOT", deploy_id="one-1")])) == FINISH
+
+
+def test_vm_that_crashed_on_the_target_of_a_reverted_migration_restarts_even_after_a_failed_resume() -> None:
+    lost = off(1, record(LIVE_MIGRATE, USER), record(node=2, ran=0), replace(record(MONITOR), seq=2))
+    assert steps(cloud(lost)) == steps(cloud(lost, node1=SAVED, node2=CRASHED)) == []
+    state = cloud(lost, node2=CRASHED)
+    assert steps(state) == [(Action.RESUME, "vm1")]
+    ((_guest, note),) = plan_notes(state, ACT_POLICY, decide(state, ACT_POLICY).steps)
+    for action, managed in ((RESUME, [1]), (MONITOR, [])):
+        history = (*lost.history, replace(record(action), seq=3))
+        later = replace(lost, history=history, user_template={"NEBULA_HA_DESIRED": note})
+        assert [guest.id for guest, _why in decide(cloud(later), ACT_POLICY).down] == managed

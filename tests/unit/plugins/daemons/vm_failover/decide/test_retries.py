@@ -35,6 +35,7 @@ from tests.support.ha_manager.states import (
 )
 
 LCM_INIT, PROLOG, CLEANUP_RESUBMIT, BOOT_FAILURE, PROLOG_FAILURE, EPILOG_FAILURE = 0, 1, 15, 36, 39, 40
+BOOT_STOPPED_FAILURE = 48
 UNPREPARED, UNBOOTED = vm(1, record(ran=0), state=PROLOG_FAILURE), vm(1, record(ran=5), state=BOOT_FAILURE)
 ELSEWHERE = [(UNPREPARED, Action.RECREATE), (UNBOOTED, Action.FINISH)]
 
@@ -73,6 +74,7 @@ def test_failed_start_is_left_alone_in_doubt(guest: Guest) -> None:
         idle(replace(guest, user_template={"NEBULA_HA_FAILOVER": "NO"})),
         idle(guest, node1=report(-5.0)),
         idle(guest, node1=report(shutting_down=True)),
+        idle(guest, node1=report(disk_failed=5.0)),
         idle(guest, node1=None),
         idle(guest, node2=report(running=[1])),
         make_unresponsive(idle(guest), seconds=3.0),
@@ -119,3 +121,9 @@ def test_vm_that_opennebula_finds_off_before_it_has_left_its_node_starts_unless_
     assert steps(cloud(off(1, record(MONITOR), user_template=noted))) == [(Action.RESUME, "vm1")]
     assert steps(cloud(off(1, record(MONITOR), user_template=noted), node1=report(stopped=[1]))) == []
     assert steps(cloud(off(1, record(POWEROFF_HARD, USER), user_template=noted))) == []
+
+
+def test_saved_memory_of_a_stopped_vm_is_not_discarded_if_qemu_fails_to_load_it() -> None:
+    guest = replace(UNBOOTED, state=BOOT_STOPPED_FAILURE)
+    assert steps(idle(guest)) == [(Action.RETRY, "vm1")]
+    assert steps(idle(guest, node1=report(failed=[1]))) == []
