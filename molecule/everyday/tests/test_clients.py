@@ -24,18 +24,21 @@ STORED = {
 
 
 @pytest.fixture
-def share(site, request):
+def share(site, tenant):
     """Give all users a new template or network of oneadmin."""
 
     def create(kind, name, text):
         number = site.call(f"one.{kind}.allocate", f'NAME="{name}"\n{text}', *[-1] * (kind == "vn"))
         created.append((kind, number))
         site.call(f"one.{kind}.chmod", number, *[-1] * 6, 1, 0, 0)
+        if kind == "vn":
+            # oned adds the ranges once its driver has answered.
+            tenant.wait(kind, number, lambda one: one.find("AR_POOL/AR") is not None)
         return number
 
     created = []
     yield create
-    for vm in ElementTree.fromstring(site.call("one.vmpool.info", request.getfixturevalue("tenant").id, -1, -1, -1)):
+    for vm in ElementTree.fromstring(site.call("one.vmpool.info", tenant.id, -1, -1, -1)):
         site.call("one.vm.recover", int(vm.findtext("ID")), 3)
     for kind, number in reversed(created):
         site.call(f"one.{kind}.delete", number)
@@ -99,16 +102,43 @@ def test_search_finds_an_underscore_and_a_schedule_keeps_an_apostrophe(tenant):
     assert tenant.read("vm", vm).findtext("TEMPLATE/SCHED_ACTION/ARGS") == "Monday's > a"
 
 
-def test_labelled_reservation_keeps_its_vlans(tenant, share):
-    wiring = "VN_MAD=802.1Q PHYDEV=clients VLAN_ID=209 AR=[TYPE=IP4, IP=203.0.113.40, SIZE=2, VLAN_ID=210, MTU=1400]"
-    own = tenant.api.call("one.vn.reserve", share("vn", "tagged", wiring), "NAME=balancer SIZE=1")
-    tenant.api.call("one.vn.update_ar", own, "AR=[AR_ID=0, SERVICE_NAME=shop]")
+def test_labelled_reservation_keeps_its_vlans(site, tenant, stranger, share):
+    wired = "TYPE=IP4, IP=203.0.113.40, SIZE=2, VLAN_ID=210, MTU=1400, FILTER_IP_SPOOFING=YES"
+    parent = share("vn", "tagged", f"VN_MAD=802.1Q PHYDEV=clients VLAN_ID=209 OLD=a AR=[{wired}]")
+    own, label = tenant.api.call("one.vn.reserve", parent, "NAME=balancer SIZE=1"), "AR=[AR_ID=0, SERVICE_NAME=shop]"
+    tenant.api.call("one.vn.update_ar", own, label)
     whole = {one.tag: one.text or "" for one in tenant.read("vn", own).find("TEMPLATE")}
+    del whole["OLD"], whole["PHYDEV"]
     tenant.api.call("one.vn.update", own, to_xml({**whole, "TEAM": "web"}), 0)
+    for user, number, text in (
+        (stranger, own, label),
+        (tenant, parent, label),
+        (tenant, own, "AR=[AR_ID=0, VLAN_ID=5]"),
+    ):
+        with pytest.raises(AssertionError, match="ot authorized"):
+            user.api.call("one.vn.update_ar", number, text)
+    site.call("one.vn.lock", own, 2, False)
+    with pytest.raises(AssertionError, match="MANAGE NET"):
+        tenant.api.call("one.vn.update_ar", own, "AR=[AR_ID=0, SERVICE_NAME=other]")
+    site.call("one.vn.unlock", own)
     found = tenant.read("vn", own)
     tenant.api.call("one.vn.delete", own)
-    paths = ("TEMPLATE/TEAM", "VLAN_ID", *(f"AR_POOL/AR/{key}" for key in ("SERVICE_NAME", "VLAN_ID", "MTU")))
-    assert [found.findtext(path) for path in paths] == ["web", "209", "shop", "210", "1400"]
+    paths = ("TEMPLATE/TEAM", "TEMPLATE/OLD", "VLAN_ID", "PHYDEV")
+    assert [found.findtext(path) for path in paths] == ["web", None, "209", "clients"]
+    keys = ("SERVICE_NAME", "VLAN_ID", "MTU", "FILTER_IP_SPOOFING")
+    assert [found.findtext(f"AR_POOL/AR/{key}") for key in keys] == ["shop", "210", "1400", "YES"]
+
+
+def test_vlan_rule_of_a_group_covers_a_range(site, tenant, share):
+    parent = share("vn", "granted", "VN_MAD=802.1Q PHYDEV=clients VLAN_ID=219 AR=[TYPE=ETHER, SIZE=2, VLAN_ID=220]")
+    own = tenant.api.call("one.vn.reserve", parent, "NAME=moved SIZE=1")
+    group = int(tenant.read("vn", own).findtext("GID"))
+    site.call("one.group.vlan", group, 'RULE=[SCOPE=VLAN_ID, ID=221, VNTEMPLATE="-1"]')
+    tenant.api.call("one.vn.update_ar", own, "AR=[AR_ID=0, VLAN_ID=221]")
+    found = tenant.read("vn", own).findtext("AR_POOL/AR/VLAN_ID")
+    site.call("one.group.vlan", group, "")
+    tenant.api.call("one.vn.delete", own)
+    assert found == "221"
 
 
 def test_service_makes_a_router_of_a_template_with_prices(site, tenant, share):

@@ -13,7 +13,7 @@ import re
 import secrets
 import time
 from collections.abc import AsyncIterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any, NamedTuple
 from xml.etree import ElementTree
@@ -23,7 +23,7 @@ from ...module_utils._api.xml_names import without_namespaces
 from ..lib.user_input import calls, ciphertext
 from ..lib.user_input.calls import AUTHENTICATION, Call, Refusal
 from ..lib.user_input.schema import SchemaFile
-from . import references, rules
+from . import references, rules, vlans
 from .accounts import SERVICE_ACCOUNT, Directory, ServerSession, read_groups
 from .imports import Imports
 from .inspection import Inspection
@@ -76,6 +76,12 @@ class Admitted:
     secret_names: re.Pattern[str] | None = None
     # Why the allow-list would have refused the call.
     unlisted: str = ""
+    keeps_vlans: bool = False
+
+    async def find_retry(self, start: bytes) -> Admitted | None:
+        """Return what to forward instead, if oned has wrongly refused the call. The locks are still held."""
+        call = await vlans.find_retry(self.call, start, self.lookups) if self.keeps_vlans else None
+        return replace(self, call=call, keeps_vlans=False) if call else None
 
     async def finish(self, start: bytes, is_whole: bool) -> ciphertext.Masker | None:
         """Release the locks once oned has answered, and return the filter for a response that may contain secrets."""
@@ -99,9 +105,10 @@ class Admission:
         objects_per_user: int,
         allow_list: AllowList,
         is_enforced: bool,
+        keeps_vlans: bool = True,
     ) -> None:
         self._allow_list, self._is_enforced, self._unlisted = allow_list, is_enforced, 0
-        self._oned, self._auth_file = oned, auth_file
+        self._oned, self._auth_file, self._keeps_vlans = oned, auth_file, keeps_vlans
         self._schema, self._objects_per_user, self._locks = SchemaFile(oned_conf), objects_per_user, Locks()
         self._declared = {
             name: [ipaddress.ip_network(source, strict=False) for source in declared[name]] for name in declared
@@ -149,7 +156,7 @@ class Admission:
                 await references.check(call, write, lookups)
                 self.imports.note(call, lookups.is_administrator)
             self._unlisted += bool(screening.unlisted)
-            yield Admitted(call, lookups, held, secret_names, describe(screening.unlisted))
+            yield Admitted(call, lookups, held, secret_names, describe(screening.unlisted), self._keeps_vlans)
 
     async def _apply_rules(self, caller: Caller, call: Call, lookups: Lookups) -> Call:
         if call.string(0) != caller.session:

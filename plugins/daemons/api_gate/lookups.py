@@ -17,6 +17,7 @@ from .upstream import Upstream
 
 SELF = -1
 THREAD_LENGTH = 16 * 1024
+_NO_LOGIN = "The request cannot be checked, because the API gate cannot log in."
 
 
 class Account(NamedTuple):
@@ -83,14 +84,20 @@ class Lookups:
         if not self._is_authenticated:
             await self.read_account()
         try:
-            session = self._auth_file.read_text("utf-8").strip()
-            result = await self._oned.ask(method, session, *parameters, tolerated=(NOT_FOUND,))
-        except (OSError, Refusal) as error:
+            result = await self._oned.ask(method, self.read_oneadmin_session(), *parameters, tolerated=(NOT_FOUND,))
+        except Refusal as error:
             # A failed login here is not the caller's.
-            if isinstance(error, Refusal) and error.code != AUTHENTICATION:
+            if error.code != AUTHENTICATION:
                 raise
-            raise Refusal("The request cannot be checked, because the API gate cannot log in.") from None
+            raise Refusal(_NO_LOGIN) from None
         return await _parse(result.value) if result.success else Element("")
+
+    def read_oneadmin_session(self) -> str:
+        """Return oneadmin's credentials, or raise Refusal."""
+        try:
+            return self._auth_file.read_text("utf-8").strip()
+        except OSError:
+            raise Refusal(_NO_LOGIN) from None
 
     async def query(self, sql: str) -> list[int]:
         """Return the numbers in the column N of a query, which the leader answers."""

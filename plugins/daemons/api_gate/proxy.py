@@ -153,9 +153,11 @@ class Proxy:
         body = calls.encode(admitted.call)
         async with self.oned.send("POST", "/RPC2", {"Content-Type": "text/xml"}, body) as response:
             start = await _read_start(response)
-            masker = await admitted.finish(start, response.content.at_eof())
-            self._note_result(exchange, caller, start)
-            return await _relay(exchange.request, response, start, masker)
+            if not (retry := await admitted.find_retry(start)):
+                masker = await admitted.finish(start, response.content.at_eof())
+                self._note_result(exchange, caller, start)
+                return await _relay(exchange.request, response, start, masker)
+        return await self._forward_call(exchange, caller, retry)
 
     def _note_result(self, exchange: Exchange, caller: Caller, start: bytes) -> None:
         if exchange.entry.is_read and calls.has_succeeded(start):

@@ -76,9 +76,6 @@ class Screening:
             # Text that oned might read otherwise is forwarded as it came, so it cannot be completed.
             findings.append(Finding(call.method, f"The template has a syntax error from line {line} on", is_changed))
         await self._judge([finding for finding in findings if not finding.is_dropped])
-        is_update = call.method in ("one.vn.update", "one.vn.update_ar") and not line
-        if is_update and (spared := await vlans.leave_out(call, template, stored, self.lookups)):
-            call, is_changed = spared, True
         if not findings or (self.is_enforced and not await self.lookups.is_administrator()):
             tidy(section, template, findings)
         elif not is_changed:

@@ -37,7 +37,8 @@ async def serve(config: dict[str, Any], public: socket.socket, services: socket.
     auth_file, oned_conf = Path(config["auth_file"]), Path(config["oned_conf"])
     allow_list, is_enforced = AllowList(config.get("allow_list_extra")), config.get("allow_list") == ENFORCE
     accounts, objects_per_user = config["server_accounts"], int(config["objects_per_user"])
-    admission = Admission(oned, auth_file, accounts, oned_conf, objects_per_user, allow_list, is_enforced)
+    keeps_vlans = bool(config.get("keeps_vlans", True))
+    admission = Admission(oned, auth_file, accounts, oned_conf, objects_per_user, allow_list, is_enforced, keeps_vlans)
     log = AuditLog(Path(config["log_directory"]))
     running: set[asyncio.Task[web.StreamResponse]] = set()
     changes = Changes()

@@ -222,11 +222,7 @@ TABLE = (
     Workaround(77, "a repeated deployment removes a running VM's network", "all", ("patches",), "repeated_deploy"),
     Workaround(78, "a termination is forgotten if its node is unreachable", "all", ("patches",), "lost_stops"),
     Workaround(
-        79,
-        "a user's update of an address range fails or removes its VLAN",
-        "7.4.0",
-        ("frontend",),
-        switch="`frontend_restrict_range_vlans: false`",
+        79, "a user cannot update a network or an address range with a VLAN", "7.4.0", ("api_gate",), "kept_vlans"
     ),
 )
 NAMES = tuple(sorted(workaround.name for workaround in TABLE if workaround.name))

@@ -19,6 +19,7 @@ __api_gate_config:
   auth_file: /var/lib/one/.one/one_auth
   oned_conf: /etc/one/oned.conf
   objects_per_user: "{{ api_gate_objects_per_user | int }}"
+  keeps_vlans: "{{ 'kept_vlans' | nebula.ha.works_around }}"
   log_directory: /var/log/nebula-api-gate
 __api_gate_files:
   /etc/nebula-ha/api-gate.json: "{{ __api_gate_config | to_nice_json }}\n"

@@ -82,9 +82,6 @@ frontend_limit_purge: "{{ 'one_limit_purge' | nebula.ha.setting }}"
 # Seconds between two purges of the log.
 frontend_log_purge_timeout: "{{ 'one_log_purge_timeout' | nebula.ha.setting }}"
 
-# Whether only administrators may set an address range's VLANs, which then survive its owner's updates.
-frontend_restrict_range_vlans: true
-
 # Whether only administrators may set VLAN_TAGGED_ID on a VM's NIC, as 7.0 and later do by default
 # (https://github.com/OpenNebula/one/commit/cee0b7a75d).
 frontend_restrict_vlan_trunks: true

@@ -96,10 +96,6 @@ argument_specs:
       frontend_log_purge_timeout:
         description: Seconds between two purges of the log. Defaults to the cloud's C(one_log_purge_timeout).
         type: int
-      frontend_restrict_range_vlans:
-        description: Whether only administrators may set an address range's VLANs, which then survive its owner's updates.
-        type: bool
-        default: true
       frontend_restrict_vlan_trunks:
         description: >-
           Whether only administrators may set VLAN_TAGGED_ID on a VM's NIC, as 7.0 and later do by default

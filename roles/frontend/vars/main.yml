@@ -5,7 +5,6 @@ __frontend_conf_files:
     settings: "{{ __frontend_settings | combine(__frontend_grpc_settings, __frontend_console_settings, __frontend_ldap_settings) }}"
     sections: >-
       {{ (__frontend_restricted if frontend_restrict_vlan_trunks | bool else [])
-      + (__frontend_restricted_ranges if frontend_restrict_range_vlans | bool else [])
       + __frontend_restricted_sections + __frontend_unrestricted + [__frontend_restricted_origin]
       + __frontend_snapshot_drivers
       + __frontend_backup_attributes + [__frontend_qemu_driver] + ([] if __frontend_has_ldap else [__frontend_unguarded_logins]) }}
@@ -147,12 +146,6 @@ __frontend_rebalances: "{{ 'one_rebalance' | nebula.ha.setting != 'off' }}"
 __frontend_restricted:
   - name: VM_RESTRICTED_ATTR
     value: NIC/VLAN_TAGGED_ID
-# oned keeps only the restricted attributes that an update of a range omits, and refuses a user who repeats its VLAN.
-__frontend_restricted_ranges:
-  - {name: VNET_RESTRICTED_ATTR, value: AR/VLAN_ID}
-  - {name: VNET_RESTRICTED_ATTR, value: AR/OUTER_VLAN_ID}
-  - {name: VNET_RESTRICTED_ATTR, value: AR/VLAN_TAGGED_ID}
-  - {name: VNET_RESTRICTED_ATTR, value: AR/CVLANS}
 
 # What only administrators may set in a VM or template (docs/upstream.md, defect 37): our marks, a node's files, XML, and a NIC's wiring.
 # NIC/VROUTER_* is left out, because oned removes restricted attributes from a virtual router's floating NIC.

@@ -71,6 +71,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
             result = [True, "<SQL_COMMAND><RESULT/></SQL_COMMAND>", 0]
         elif method in ("one.vm.info", "one.backupjob.info", "one.template.info") and arguments[0] in STORED_IDS:
             result = [True, "<OBJECT><ID>7</ID></OBJECT>", 0]
+        elif method == "one.vn.info" and arguments[0] in STORED_IDS:
+            result = [True, "<VNET><ID>7</ID><TEMPLATE><VLAN_ID>7</VLAN_ID></TEMPLATE></VNET>", 0]
         else:
             self.server.received.append((method, session, *arguments))
             assert self.server.released.wait(TIMEOUT_S)

@@ -106,6 +106,8 @@ class Oned(Upstream):
             self.unlisted = admitted.unlisted
             await asyncio.sleep(0)
             self.forwarded.append(admitted.call)
+            if retry := await admitted.find_retry(response):
+                self.forwarded.append(retry.call)
             kind, _dot, verb = method.partition(".")
             self.count += verb == "allocate"
             if verb == "update":

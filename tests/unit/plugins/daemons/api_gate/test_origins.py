@@ -117,15 +117,3 @@ def test_labelled_range_keeps_its_vlan_and_mtu(oned):
     assert send(oned, ("vn.update_ar", 9), f"AR=a {label}").findtext("AR/MTU") == "9000"
     assert send(oned, ("vn.update_ar", 9), label, user="oneadmin").find("AR/VLAN_ID") is None
     oned.refuses(r"^AR/VLAN_ID must keep .* unsafe\.$", "vn.update_ar", 9, 'AR=[AR_ID=0, VLAN_ID=""]')
-
-
-def test_unchanged_vlan_is_left_out_only_where_oned_keeps_it(oned):
-    oned.put("vn", 9, "VLAN_ID=7 A=1", "<AR_POOL><AR><AR_ID>0</AR_ID><VLAN_ID>210</VLAN_ID></AR></AR_POOL>")
-    oned.running_conf = 'VNET_RESTRICTED_ATTR = "AR/VLAN_ID"'
-    for sent, forwarded in (("", None), (", VLAN_ID=210", None), (", VLAN_ID=211", "211")):
-        assert send(oned, ("vn.update_ar", 9), f"AR=[AR_ID=0{sent}]").findtext("AR/VLAN_ID") == forwarded
-    updates = ("A=2", 0, (None, 1)), ("B=1", 1, (None, 1)), ("C=1", 0, ("7", 0)), ('VLAN_ID=""', 1, ("7", 1))
-    for text, appends, forwarded in updates:
-        oned.call("vn.update", 9, f"VLAN_ID=7 {text}", appends)
-        call = oned.forwarded[-1]
-        assert (templates.read(call.string(2)).findtext("VLAN_ID"), call.number(3)) == forwarded
