@@ -97,7 +97,7 @@ class Inspection:
             size = before + sizes.measure_growth(write, stored.document)
         else:
             before, size = 0, sizes.measure_new(write)
-        sizes.check_expanded(size, before, await self._expand_change(write, stored.document))
+        sizes.check_expanded(size, before, await self._expand_change(write, stored))
         if reservation is not None:
             target = (await self.lookups.read_object("vn", reservation)).document
             sizes.check(sizes.measure_object(target) + sizes.measure_growth(write, target) + copies.MAX_COPIED_BYTES)
@@ -117,13 +117,17 @@ class Inspection:
             if (path, value) not in own:
                 await self._refuse_user(ciphertext.refuse(path))
 
-    async def _expand_change(self, write: Write, stored: Element) -> Counter[str]:
+    async def _expand_change(self, write: Write, target: Stored) -> Counter[str]:
         if (write.kind, write.verb) == ("vm", "allocate"):
             return await self._expand(write.template, write.template, _find_owner(write.template))
         if (write.kind, write.verb) != ("vm", "updateconf"):
             return Counter()
+        stored = target.document
         changed = sizes.list_changed_context(write, stored)
         if any("$" in text for text in ciphertext.reveal(changed, self._plain).itertext()):
+            # The verdict on the variables would tell something about the plain text.
+            if not target.is_readable and ciphertext.find(templates.list_sections(stored), self.schema):
+                raise Refusal(f"Not authorized to perform USE VM [{write.target}].", AUTHORIZATION)
             self._plain.update(await origins.read_plain(self.lookups, self.schema, "vm", write.target or 0, stored))
         vm = Element("TEMPLATE")
         vm.extend([*templates.select(stored, "NAME", "SNAPSHOTS"), *templates.list_sections(stored), *write.template])

@@ -9,7 +9,8 @@ origins of encrypted values only, because their guests get the plain text, but t
 
 from __future__ import annotations
 
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Sequence
+from itertools import islice
 from xml.etree.ElementTree import Element
 
 from ..lib.user_input import ciphertext, templates
@@ -17,20 +18,23 @@ from ..lib.user_input.schema import Schema
 from .locks import Locks
 from .lookups import Lookups
 
-MAX_CANDIDATES, MAX_SOUGHT_LENGTH = 8, 256
+MAX_CANDIDATES, MAX_SOUGHT, MAX_SOUGHT_LENGTH = 8, 16, 256
+# Each origin may cost two scans of a pool.
+MAX_ORIGINS = 4
 # The objects whose attributes oned treats as a VM's.
 KINDS = ("template", "vm", "vrouter")
 _LOCKS_OF_USE = ("1", "4")
 
 
-async def search(lookups: Lookups, kind: str, path: str, value: str) -> list[int]:
-    """Return the templates, or the caller's VMs, that seem to have a value. The likeliest to be readable are first."""
+async def search(lookups: Lookups, kind: str, values: Sequence[tuple[str, str]]) -> list[int]:
+    """Return the templates, or the caller's VMs, that seem to have all values, the likeliest to be readable first."""
     if lookups.is_guest:
         return []
     account = await lookups.read_account()
-    sought = f"<{path.rpartition('/')[2]}><![CDATA[{value[:MAX_SOUGHT_LENGTH]}".encode().hex()
+    sought = (f"<{path.rpartition('/')[2]}><![CDATA[{text[:MAX_SOUGHT_LENGTH]}" for path, text in values[:MAX_SOUGHT])
     owned, groups = f"uid = {account.number}", ", ".join(map(str, [*account.groups, -1]))
-    condition = f"{owned} AND " * (kind == "vm") + f"INSTR(body, X'{sought}') > 0"
+    terms = (f"INSTR(body, X'{text.encode().hex()}') > 0" for text in sought)
+    condition = f"{owned} AND " * (kind == "vm") + " AND ".join(terms)
     order = f"{owned} DESC, other_u + group_u * (gid IN ({groups})) > 0 DESC, uid, oid DESC"
     sql = f"SELECT oid AS N FROM {kind}_pool WHERE {condition} ORDER BY {order} LIMIT {MAX_CANDIDATES}"
     return await lookups.query(sql)
@@ -60,9 +64,8 @@ async def trace(
     `named` is the likeliest origin. This takes locks in no order, so the caller must hold none.
     """
     plain: dict[tuple[str, str], str] = {}
-    for value in ciphertext.find(template, schema):
-        if value in plain:
-            continue
+    unknown = (value for value in ciphertext.find(template, schema) if value not in plain)
+    for value in islice(unknown, MAX_ORIGINS):
         async for kind, number in _list_candidates(lookups, named, *value):
             async with locks.read((kind, number)):
                 document = await read_usable(lookups, kind, number)
@@ -80,5 +83,5 @@ async def _list_candidates(
     if named:
         yield named
     for kind in ("template", "vm"):
-        for number in await search(lookups, kind, path, value):
+        for number in await search(lookups, kind, [(path, value)]):
             yield kind, number

@@ -97,10 +97,10 @@ class Screening:
         paths = {one.subject.partition("/")[2]: one for one in findings if not one.is_dropped}
         is_excusable = not any(one.is_dangerous or path in options.restricted for path, one in paths.items())
         values = ((path, trim(one.text)) for path, one in templates.list_values(template) if path in paths)
-        sought = next((value for value in values if value[1]), None)
+        sought = [value for value in dict.fromkeys(values) if value[1]]
         if not (sought and is_excusable) or await self.lookups.is_administrator():
             return findings
-        for number in await origins.search(self.lookups, "template", *sought):
+        for number in await origins.search(self.lookups, "template", sought):
             document = await origins.read_usable(self.lookups, "template", number)
             left = self.allow_list.check_template(section, template, sizes.read_section(document, "TEMPLATE"), options)
             if all(finding.is_dropped for finding in left):

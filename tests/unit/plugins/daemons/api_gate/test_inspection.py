@@ -93,10 +93,11 @@ class Oned(Upstream):
 
     def answer_query(self, sql):
         rows = [self.count]
-        if found := re.search(r"FROM (\w+)_pool WHERE (?:uid = (\d+) AND )?INSTR\(body, X'(\w*)'\)", sql):
+        if found := re.search(r"FROM (\w+)_pool WHERE (?:uid = (\d+) AND )?INSTR.* LIMIT (\d+)", sql):
             shown = {key[1]: self.show(*key) for key in self.objects if key[0] == found[1]}
-            sought, owner = bytes.fromhex(found[3]).decode(), f"<UID>{found[2]}<" if found[2] else ""
-            rows = [number for number, text in shown.items() if sought in text and owner in text]
+            sought = [bytes.fromhex(text).decode() for text in re.findall(r"X'(\w*)'", sql)]
+            sought += [f"<UID>{found[2]}<"] * bool(found[2])
+            rows = [number for number, text in shown.items() if all(one in text for one in sought)][: int(found[3])]
         return f"<SQL><RESULT>{''.join(f'<ROW><N>{row}</N></ROW>' for row in rows)}</RESULT></SQL>"
 
     async def pass_call(self, method, *parameters, user="alice", response=b"", via="api"):

@@ -3,6 +3,7 @@
 
 import pytest
 
+from plugins.daemons.api_gate.origins import MAX_ORIGINS
 from plugins.daemons.lib.user_input import templates
 
 from .test_inspection import FOREIGN, OWN, Oned
@@ -86,6 +87,30 @@ def test_copy_of_a_usable_template_may_have_its_unlisted_values(tmp_path):
         # A dangerous value, one that oned restricts, and one of a second template.
         for more in ("OS=[UUID=c]", "CPU_COST=0", "OS=[BOOTLOADER=d]"):
             oned.refuses("restricted", *call, f"{unlisted} {more}")
+
+
+def test_copied_template_is_found_among_hundreds_that_share_a_value(tmp_path):
+    oned, text = Oned(tmp_path, is_enforced=True), "GRAPHICS=[COMMAND=a] OS=[BOOTLOADER=b{}]"
+    for number in range(100, 400):
+        oned.put("template", number, text.format(number), owner=0)
+    assert send(oned, CALLS[0], text.format(250)).findtext("OS/BOOTLOADER") == "b250"
+    assert oned.asked.count("one.template.info") == 1
+
+
+def test_one_call_causes_few_searches(oned):
+    texts = [f'CONTEXT=[PASSWORD="{number:0>43}="]' for number in range(100, 150)]
+    for number, text in enumerate(texts, 100):
+        oned.put("vm", number, text)
+    oned.refuses("not yours", "vm.update", VM, " ".join(texts), 1)
+    assert oned.asked.count("one.system.sqlquery") == 2 * MAX_ORIGINS
+
+
+@pytest.mark.parametrize("plain", ["Harbor7", "^@Harbor7"])
+def test_refusal_tells_nothing_about_the_password_of_an_unreadable_vm(oned, plain):
+    oned.put("vm", CLOSED, PASSWORD, owner=6)
+    oned.unreadable.add(("vm", CLOSED))
+    oned.plain[OWN] = plain
+    oned.refuses(r"^Not authorized to perform USE VM", "vm.updateconf", CLOSED, 'CONTEXT=[A="@^_$CONTEXT[PASSWORD]"]')
 
 
 @pytest.mark.parametrize("call", [*CALLS[:2], *CALLS[-2:]])
