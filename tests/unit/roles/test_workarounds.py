@@ -34,7 +34,7 @@ OFF: dict[str, Any] = {
 }
 OFF["fe3"] += ["restricted_attributes", "disk_guard", "log_access", "fireedge_commands", "showback"]
 OFF["fe3"] += ["owner_backup", "purge_index", "scan_indexes", "keep_applied", "api_gate", "oned_start"]
-OFF["fe3"] += ["fireedge_consoles", "fireedge_workers", "fireedge_updates", "pre_vote"]
+OFF["fe3"] += ["fireedge_consoles", "fireedge_workers", "fireedge_updates", "pre_vote", "kept_vlans"]
 
 # test_patches.py tests the workarounds that are only rows in the table of patches.
 IN_PLAY = set(NAMES) - {row.name for row in TABLE if row.roles == ("patches",) or "backup" in row.roles}
@@ -127,6 +127,7 @@ class HostConfig:
                 "Persistent=false" in self.text("timer.d/nebula-showback.conf"),
             ),
             "api_gate": ("nebula_ha_api_redirect" in self.tables, *(":2652/" in url for url in self.oned_urls)),
+            "kept_vlans": (json.loads(self.text("api-gate.json"))["keeps_vlans"],),
             "logs": ("nebula-logs.timer" in self.running, "nebula-logs.timer" not in self.stopped),
         }
         assert set(found) == IN_PLAY
