@@ -152,7 +152,7 @@ class Inspection:
             result = templates.merge(result, _name_instance(write, source.document, router.document))
             self._plain.update(await origins.read_plain(self.lookups, self.schema, kind, number or 0, source.document))
             shares = await self._expand(result, result, _find_owner(result))
-        sizes.check_expanded(size, before + sizes.INSTANCE_BYTES, shares)
+        sizes.check_expanded(size, before + copies.INSTANCE_BYTES, shares)
         return result
 
     async def _read_source(self, kind: str, number: int | None) -> Stored:

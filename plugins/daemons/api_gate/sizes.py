@@ -17,18 +17,15 @@ from xml.etree.ElementTree import Element
 from ...module_utils._allow_list.table import METHODS
 from ..lib.user_input import copies, templates
 from ..lib.user_input.calls import Call, Refusal
-from ..lib.user_input.copies import KIB
+from ..lib.user_input.copies import KIB, MAX_OBJECT_BYTES
 from . import rules
 
-MAX_OBJECT_BYTES = 512 * KIB
 MAX_WORD_BYTES = 8 * KIB
 # A persistent image takes its snapshots into each VM that uses it.
 MAX_NAME_LENGTH = 256
 # Room for what oned adds: an object's header, a snapshot's or a range's fields, and an entry for each leased address.
 HEADER_BYTES, ENTRY_BYTES, LEASE_BYTES = 2 * KIB, KIB // 2, 24
 NUMA_NODE_BYTES = 128
-# A VM may be this much larger than its template, so that a template near or above the limit stays usable.
-INSTANCE_BYTES = 32 * KIB
 OBJECT_TOO_LARGE = "The object would have {}. Remove something from it, or keep large data in an image."
 GROUPS_TOO_LARGE = (
     "The owner's security groups would together have {}, which is about 1,100 rules. A rule counts once for each "

@@ -17,7 +17,7 @@ from xml.etree.ElementTree import Element, ParseError, fromstring
 from ...module_utils._allow_list.checker import AllowList, Finding
 from ...module_utils._api.client import ALL_OWNERS, CallError
 from ...module_utils._api.xml_names import without_namespaces
-from ..lib.user_input import ciphertext, templates, variables
+from ..lib.user_input import ciphertext, copies, templates, variables
 from ..lib.user_input.calls import Refusal
 from ..lib.user_input.schema import Schema, SchemaFile
 
@@ -76,11 +76,16 @@ def _check_instance(call: Call, allow_list: AllowList, schema: Schema, stored: E
         extended, decrypted = False, True
         shown = _read(call, "one.template.info", int(stored.findtext("ID", "")), extended, decrypted)
         plain = ciphertext.pair(stored, shown, schema)
-    expansion = variables.Expansion(vm, Element(""), schema, plain, {})
+    expanded = ciphertext.reveal(vm, plain)
+    # The gate measures the images and networks that variables select by ID. Here they count as empty.
+    expansion = variables.Expansion(vm, Element(""), schema, plain, dict.fromkeys(variables.list_wholes(expanded), 0))
     try:
-        expansion.add(ciphertext.reveal(vm, plain))
+        expansion.add(expanded)
     except Refusal as refusal:
         expansion.refusal = refusal
+    if expansion.growth > max(copies.MAX_OBJECT_BYTES - templates.measure(vm), copies.INSTANCE_BYTES):
+        name = expansion.shares.most_common(1)[0][0]
+        expansion.refusal = expansion.refusal or Refusal(f"With {name}, the VM might be too large.")
     if expansion.refusal:
         problem = f"Tenants cannot instantiate it: {str(expansion.refusal).removesuffix('.')}"
         findings.append(Finding("vm/CONTEXT", problem, False))

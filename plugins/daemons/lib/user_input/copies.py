@@ -18,6 +18,9 @@ from .calls import Refusal
 from .schema import Schema
 
 KIB = 1024
+MAX_OBJECT_BYTES = 512 * KIB
+# A VM may be this much larger than its template, so that a template near or above the limit stays usable.
+INSTANCE_BYTES = 32 * KIB
 # All that one device takes from its image or network, and any other value that a variable can take from there.
 MAX_COPIED_BYTES, MAX_VALUE_BYTES = 2 * KIB, 16 * KIB
 DEVICES = ("DISK", "NIC", "NIC_ALIAS", "PCI")

@@ -12,10 +12,10 @@ from xml.etree import ElementTree
 import pytest
 
 from plugins.daemons.api_gate.admission import Admission, Caller, Client
-from plugins.daemons.api_gate.sizes import MAX_OBJECT_BYTES
 from plugins.daemons.api_gate.upstream import Upstream
 from plugins.daemons.lib.user_input import calls, templates
 from plugins.daemons.lib.user_input.calls import Call, Refusal, Result
+from plugins.daemons.lib.user_input.copies import MAX_OBJECT_BYTES
 from plugins.module_utils._allow_list.checker import AllowList
 
 ONED_CONF = """# As packaged, and two options of an operator.

@@ -91,6 +91,14 @@ def test_administrators_template_that_tenants_cannot_use_is_listed(pools, capsys
     assert second.startswith("- template 3") and "NIC/MTU" in second and "secret" not in first
 
 
+def test_template_whose_variables_exceed_the_size_limit_is_listed(pools, capsys):
+    context = "<TEMPLATE><CONTEXT><A>$NETWORK[TEMPLATE, {0}1] $NETWORK[TEMPLATE, {0}2]</A></CONTEXT></TEMPLATE>".format
+    pools["templatepool"] = [stored(1, context("NETWORK=dmz"), owner=0), stored(2, context("NETWORK_ID="), owner=0)]
+    assert cli.main(["unlisted"]) == 1
+    (line,) = capsys.readouterr().out.splitlines()
+    assert line.startswith("- template 1 (oneadmin): Tenants cannot instantiate it: With $NETWORK[TEMPLATE]")
+
+
 def test_operators_additions_apply(pools):
     pools["templatepool"] = [stored(1, UNLISTED)]
     config = json.loads(unlisted.GATE_CONFIG.read_text())
