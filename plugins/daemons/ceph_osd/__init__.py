@@ -1,4 +1,4 @@
 # Copyright: Nebula HA contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Helpers that run before an OSD of the cloud's own Ceph starts."""
+"""Helpers that systemd runs for the daemons of the cloud's own Ceph."""

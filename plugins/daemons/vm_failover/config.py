@@ -67,6 +67,7 @@ class Config:
     relief_units: Mapping[str, Sequence[str]] = field(default_factory=dict)
     relief_request: str = RELIEF_REQUEST
     deploy_script: str = DEPLOY_SCRIPT
+    removes_stale_domains: bool = False
 
     @classmethod
     def read(cls, path: str) -> Config:
@@ -98,6 +99,7 @@ class Config:
             values.get("relieves", False),
             values.get("relief_units", {}),
             values.get("relief_request", RELIEF_REQUEST),
+            removes_stale_domains=values.get("removes_stale_domains", False),
         )
 
     @property

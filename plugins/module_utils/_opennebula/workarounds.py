@@ -224,5 +224,8 @@ TABLE = (
     Workaround(
         79, "a user cannot update a network or an address range with a VLAN", "7.4.0", ("api_gate",), "kept_vlans"
     ),
+    Workaround(
+        80, "a VM that was killed in a migration cannot be powered off", "all", ("vm_failover",), "stale_domains"
+    ),
 )
 NAMES = tuple(sorted(workaround.name for workaround in TABLE if workaround.name))

@@ -32,8 +32,11 @@ __ceph_cluster_program: /usr/local/lib/nebula-ha/ceph-osd
 __ceph_cluster_drop_in: /etc/systemd/system/ceph-%s@.service.d/nebula-ha.conf
 __ceph_cluster_files: >-
   {{ lookup('nebula.ha.program', 'ceph_osd', directory=__ceph_cluster_program,
-  launchers={__ceph_cluster_program ~ '/__main__.py': 'activate', __ceph_cluster_program ~ '/backoff': 'backoff'})
+  launchers={__ceph_cluster_program ~ '/__main__.py': 'activate', __ceph_cluster_program ~ '/backoff': 'backoff',
+  __ceph_cluster_program ~ '/modules': 'modules'})
   | combine({'/etc/systemd/system/nebula-ceph-activate@.service': lookup('nebula.ha.template', 'activate.service.j2'),
+  '/etc/systemd/system/nebula-ceph-modules.path': lookup('nebula.ha.template', 'modules.path.j2'),
+  '/etc/systemd/system/nebula-ceph-modules.service': lookup('nebula.ha.template', 'modules.service.j2'),
   '/etc/udev/rules.d/95-nebula-ha-ceph.rules': lookup('ansible.builtin.file', 'udev.rules', rstrip=false),
   __ceph_cluster_drop_in % 'mon': lookup('nebula.ha.template', 'drop-in.conf.j2', template_vars={'daemon': 'mon'}),
   __ceph_cluster_drop_in % 'mgr': lookup('nebula.ha.template', 'drop-in.conf.j2', template_vars={'daemon': 'mgr'}),
