@@ -14,6 +14,7 @@ import re
 from ...lib import process
 from ...lib.journal import WARNING, log
 from ...lib.libvirt import STATUS_DIRECTORY
+from .disks import VIRSH
 
 INTERVAL_S = 15.0
 _KEEP_FILES = ("--keep-nvram", "--keep-tpm", "--snapshots-metadata", "--checkpoints-metadata")
@@ -21,7 +22,7 @@ _KEEP_FILES = ("--keep-nvram", "--keep-tpm", "--snapshots-metadata", "--checkpoi
 
 def virsh(*arguments: str, stdin: str = "") -> str:
     """Return the output of a virsh command."""
-    return process.run("virsh", "--quiet", "--connect", "qemu:///system", *arguments, stdin=stdin).stdout
+    return process.run(*VIRSH, *arguments, stdin=stdin).stdout
 
 
 class StaleDomains:
