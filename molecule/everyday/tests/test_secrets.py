@@ -10,6 +10,7 @@ import pytest
 from tests.support.client.rpc import call
 from tests.support.everyday.storage import on_cd
 from tests.support.everyday.tenant import RefusedError, to_xml
+from tests.support.zone.api import wait_for
 
 READ_PASSWORD = on_cd("sr0", '. ./context.sh; echo "$PASSWORD $NOTE"')
 PASSWORD = "TEMPLATE/CONTEXT/PASSWORD"
@@ -38,10 +39,17 @@ def test_only_administrators_see_a_datastores_secrets(site, tenant, datastore):
     encrypted = ET.fromstring(site.call("one.datastore.info", datastore)).findtext("TEMPLATE/NETAPP_PASS")
     assert len(encrypted) == 44
     assert MARKER in site.call("one.datastorepool.info")
+
+    def read_from_follower():
+        return call(
+            f"{tenant.url}:2643/RPC2", "one.datastorepool.info", (tenant.api.session,), 60, tenant.api.ca
+        ).payload
+
+    # Followers apply the last write only with the next heartbeat.
     seen = [
         tenant.api.call("one.datastorepool.info"),
         tenant.api.call("one.datastore.info", datastore, True),
-        call(f"{tenant.url}:2643/RPC2", "one.datastorepool.info", (tenant.api.session,), 60, tenant.api.ca).payload,
+        wait_for(read_from_follower, lambda pool: "NETAPP_PASS" in pool, 10),
         str(tenant.send("GET", f"datastore/info/{datastore}")),
     ]
     for document in seen:
