@@ -5,8 +5,8 @@ minor_changes:
     vm_failover - a VM in a failure state gets five attempts. A new VM starts on another node if its own is fenced or shutting down.
 bugfixes:
   - >-
-    vm_failover - interrupted deployments, terminations, undeployments and poweroffs are completed, also after the crash of a driver, and a VM
-    whose live migration lost its result is assigned to the node on which it runs.
+    vm_failover - interrupted deployments, terminations, undeployments and poweroffs are completed, also after the crash of a driver, and
+    a VM whose live migration lost its result is assigned to the node on which it runs.
   - health - a VM whose operation makes no progress is named and does not count as protected, and the remedy suits what its node shows.
   - patches - a termination or an undeployment that cannot reach its node is completed later (workaround ``lost_stops``).
   - patches - repeating the deployment of a running VM no longer removes its network (workaround ``repeated_deploy``).

@@ -1,6 +1,8 @@
 ---
 minor_changes:
-  - preflight - warns of every address in ``one_server_accounts``, ``one_trusted_sources`` or ``one_prometheus_servers`` that a VM can lease.
+  - >-
+    preflight - warns of every address in ``one_server_accounts``, ``one_trusted_sources`` or ``one_prometheus_servers`` that
+    a VM can lease.
   - nebula-ha unlisted - also lists the templates, an administrator's included, whose variables the API gate would refuse to tenants.
 bugfixes:
   - >-

@@ -249,7 +249,8 @@ __patches_table:
         line: require 'nebula_lost_stops'
         before: ^exec_driver =
     needs:
-      lib/mads/one_vmm_exec.rb: [VmmAction#run, VmmAction#execute_steps/1, '@main_action =', '@xml_data +=', ':failed_info\] =', '@ssh_src =']
+      lib/mads/one_vmm_exec.rb:
+        [VmmAction#run, VmmAction#execute_steps/1, '@main_action =', '@xml_data +=', ':failed_info\] =', '@ssh_src =']
       lib/ruby/ssh_stream.rb: ['"Error connecting to #\{@host\}"']
 
   # Snapshots of whole VMs on Ceph. oned.conf names the first file.
