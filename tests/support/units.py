@@ -13,7 +13,7 @@ OTHERS = re.compile(r"(systemd-.*|dbus|.*getty.*|user@.*|cron|polkit|run-.*|lab-
 
 def read_units(site: Site, host: str) -> dict[str, dict[str, str]]:
     """Return the properties of each running service of the cloud."""
-    properties = "Id,Transient,Restart,RestartPreventExitStatus,StartLimitIntervalUSec,MainPID,InvocationID"
+    properties = "Id,Transient,Restart,RestartPreventExitStatus,StartLimitIntervalUSec,InvocationID"
     running = "systemctl list-units --type=service --state=running --plain --no-legend | cut -d' ' -f1"
     blocks = (
         site.shell(host, f"{running} | xargs -d '\\n' systemctl show --property={properties}").strip().split("\n\n")

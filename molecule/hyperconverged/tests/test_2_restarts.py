@@ -106,7 +106,7 @@ def test_every_service_returns_after_sigterm(site: Site) -> None:
     # The leader's services come first, because the end of oned makes the host a follower.
     for name in sorted(read_units(site, host), key=lambda name: (name not in STARTED, name)):
         if unit := read_units(site, host).get(name):
-            site.shell(host, f"kill -s TERM {unit['MainPID']}")
+            site.shell(host, f"systemctl kill --signal=TERM {name}")
             access.wait_until_answering(site.lab, site.lab.host(host))
             assert has_restarted(site, host, unit), name
     wait_until_healthy(site)

@@ -33,19 +33,12 @@
     manage_units: "{{ 'service' not in ansible_skip_tags }}"
   tags: "{{ 'configure service' | nebula.ha.step_tags }}"
 
-- name: Size the connection tracking table, and protect the monitoring client's temporary files
+- name: Size the connection tracking table, and protect the VMs' ports and the monitoring client's files
   nebula.ha.service:
-    files:
-      /etc/tmpfiles.d/nebula-node.conf: "{{ lookup('ansible.builtin.file', 'tmpfiles.conf', rstrip=false) }}"
-      /usr/local/lib/nebula-ha/size-conntrack: "{{ lookup('ansible.builtin.file', 'size-conntrack', rstrip=false) }}"
-      /etc/systemd/system/nebula-conntrack.service: "{{ lookup('nebula.ha.template', 'nebula-conntrack.service.j2') }}"
+    files: >-
+      {{ __kvm_node_files | combine(__kvm_node_networkd_files)
+      | combine(__kvm_node_ifupdown_files if 'ifupdown' in ansible_facts['packages'] | default({}) else {}) }}
     units:
       nebula-conntrack:
         restart: [/usr/local/lib/nebula-ha/size-conntrack, /etc/systemd/system/nebula-conntrack.service]
   tags: "{{ 'configure service' | nebula.ha.step_tags }}"
-
-- name: Keep the VMs' ports through a restart of the host's network
-  nebula.ha.service:
-    files: >-
-      {{ __kvm_node_networkd_files | combine(__kvm_node_ifupdown_files if 'ifupdown' in ansible_facts['packages'] | default({}) else {}) }}
-  tags: [configure]

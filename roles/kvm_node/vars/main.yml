@@ -43,6 +43,10 @@ __kvm_node_names_first: >-
   | rejectattr('__preflight_facts.facts.opennebula.ours') | list | length > 0) }}
 __kvm_node_entries: "{{ ansible_play_batch | map('extract', hostvars, '__kvm_node_entry') | select('defined') | list }}"
 
+__kvm_node_files:
+  /etc/tmpfiles.d/nebula-node.conf: "{{ lookup('ansible.builtin.file', 'tmpfiles.conf', rstrip=false) }}"
+  /usr/local/lib/nebula-ha/size-conntrack: "{{ lookup('ansible.builtin.file', 'size-conntrack', rstrip=false) }}"
+  /etc/systemd/system/nebula-conntrack.service: "{{ lookup('nebula.ha.template', 'nebula-conntrack.service.j2') }}"
 __kvm_node_networkd_files:
   /usr/local/lib/nebula-ha/keep-bridge-ports: "{{ lookup('ansible.builtin.file', 'keep-bridge-ports', rstrip=false) }}"
   /etc/systemd/system/systemd-networkd.service.d/nebula-bridge-ports.conf: |

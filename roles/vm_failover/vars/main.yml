@@ -26,6 +26,7 @@ __vm_failover_runs_manager: "{{ __vm_failover_is_frontend and __vm_failover_mode
 __vm_failover_runs_agent: "{{ inventory_hostname in vm_failover_nodes and __vm_failover_mode != 'ignore' }}"
 __vm_failover_watchdog: "{{ vm_failover_watchdog | bool and __vm_failover_mode == 'act' and vm_failover_shared_storage | bool }}"
 __vm_failover_runs_guard: "{{ inventory_hostname in vm_failover_nodes and __vm_failover_mode == 'act' and vm_failover_ceph | length > 0 }}"
+__vm_failover_removes_stale_domains: "{{ 'stale_domains' | nebula.ha.works_around }}"
 __vm_failover_relieves: "{{ vm_failover_gray_failures | bool and __vm_failover_mode == 'act' }}"
 # What the measures against gray failures stop on this host: only services that other hosts can take over.
 __vm_failover_relief_units:

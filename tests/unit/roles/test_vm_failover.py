@@ -88,6 +88,7 @@ def test_failover_settings_render_as_valid_json(own_ceph: bool) -> None:
         "__vm_failover_mode": "act",
         "__vm_failover_is_frontend": True,
         "__vm_failover_others": [],
+        "__vm_failover_removes_stale_domains": True,
         "__vm_failover_relieves": True,
         "__vm_failover_relief_units": {},
         "__one_own_ceph": own_ceph,
@@ -99,7 +100,7 @@ def test_failover_settings_render_as_valid_json(own_ceph: bool) -> None:
     assert (written["witnesses"], written["policy"]["default"]) == ([], False)
     assert (written["virtual_ips"], written["health_port"]) == (["192.0.2.10"], 2640)
     assert (written["migration_pause_ms"], written["migration_stall_s"]) == (2000, 300)
-    assert written["policy"]["reports"] is False
+    assert (written["policy"]["reports"], written["removes_stale_domains"]) == (False, True)
     assert (written["name"], written["share"], written["watchdog"]) == ("fe1", "/var/lib/one/datastores", True)
     assert (written["policy"]["restarts"], written["policy"]["boot_timeout"]) == (3, 1800)
     assert (written.get("own_ceph"), written.get("cephfs")) == (own_ceph or None,) * 2

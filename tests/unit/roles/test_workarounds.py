@@ -38,7 +38,7 @@ OFF["fe3"] += ["fireedge_consoles", "fireedge_workers", "fireedge_updates", "pre
 
 # test_patches.py tests the workarounds that are only rows in the table of patches.
 IN_PLAY = set(NAMES) - {row.name for row in TABLE if row.roles == ("patches",) or "backup" in row.roles}
-IN_PLAY -= {"datastore_capacity", "volatile_disks", "onegate_json"}
+IN_PLAY -= {"datastore_capacity", "volatile_disks", "onegate_json", "stale_domains"}
 VARIABLES = {"one_version": "7.4", "vm_logs_web_servers": ["web1"]}
 
 
