@@ -14,6 +14,8 @@ KINDS = (*OUTAGES, "loss", "reinstall", *UNIT_FAULTS * 2)
 LENGTH_S, GAP_S = (10, 60), (0, 45)
 # The share of outages during which a second host goes down.
 DOUBLE = 0.25
+# Seconds of a run for each congestion, and its length, which exceeds the time that a diagnosis takes.
+CONGESTION_EVERY_S, CONGESTION_S = 200, (40, 90)
 
 
 @dataclass(frozen=True)
@@ -59,4 +61,19 @@ def generate(seed: int, hosts: Sequence[str], seconds: int) -> list[Fault]:
             at += rng.randrange(LENGTH_S[0])
             add(rng.choice(OUTAGES))
         at += rng.randint(*GAP_S)
-    return faults
+    return add_congestion(random.Random(f"congestion {seed}"), faults, hosts, seconds)
+
+
+def add_congestion(rng: random.Random, others: Sequence[Fault], hosts: Sequence[str], seconds: int) -> list[Fault]:
+    """Fit congestion between a host's other faults, which therefore stay as recorded seeds had them."""
+    faults = list(others)
+    for _ in range(seconds // CONGESTION_EVERY_S):
+        length = rng.randint(*CONGESTION_S)
+        free = [
+            Fault(at, length, host, "congestion", 0)
+            for host in hosts
+            for at in range(0, seconds - length, 5)
+            if not any(one.host == host and at - one.seconds < one.at < at + length for one in faults)
+        ]
+        faults += rng.sample(free, min(1, len(free)))
+    return sorted(faults, key=lambda fault: fault.at)

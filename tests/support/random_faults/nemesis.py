@@ -10,6 +10,7 @@ from collections.abc import Collection, Sequence
 from lab.hosts import machines, network
 from lab.hosts.cgroups import groups
 from lab.hosts.plan import Host
+from tests.support.gray.congestion import congest
 from tests.support.gray.faults import drop
 from tests.support.guests import trial
 from tests.support.guests.cloud import Site
@@ -79,6 +80,8 @@ def inject(site: Site, fault: Fault, record: Injection, undo: contextlib.ExitSta
         record.target = fault.choose(LOSSES)
         match = f"numgen random mod 100 <= {int(record.target.split()[0]) - 1}"
         undo.enter_context(drop(site, host.link, *((match, "") if "sent" in record.target else ("", match))))
+    elif fault.kind == "congestion":
+        undo.enter_context(congest(site.lab, host))
     elif fault.kind == "link":
         network.switch(host, "down")
         undo.callback(network.switch, host, "up")
@@ -104,7 +107,7 @@ def carry_out(site: Site, schedule: Sequence[Fault], history: History) -> None:
             try:
                 with contextlib.ExitStack() as undo:
                     inject(site, fault, record, undo)
-                    if fault.kind in ("power", "freeze", "link", "loss", "freeze-unit"):
+                    if fault.kind in ("power", "freeze", "link", "loss", "congestion", "freeze-unit"):
                         time.sleep(fault.seconds)
             except ERRORS as error:
                 record.error = f"{type(error).__name__}: {error}"

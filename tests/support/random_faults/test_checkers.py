@@ -10,7 +10,7 @@ import pytest
 from tests.support.gray.load import Write
 from tests.support.guests.client import Answer, Record
 from tests.support.random_faults import checkers
-from tests.support.random_faults.generator import KINDS, OUTAGES, generate
+from tests.support.random_faults.generator import KINDS, OUTAGES, Fault, generate
 from tests.support.random_faults.history import Copy, History, HostState, Operation, Sighting, Snapshot, Vm
 
 HOSTS = ("one1", "one2", "one3")
@@ -32,11 +32,16 @@ def test_seed_replays_its_faults() -> None:
     assert generate(1, HOSTS, 600) == generate(1, HOSTS, 600) != generate(2, HOSTS, 600)
 
 
+def test_recorded_seed_keeps_the_faults_that_it_had_without_congestion() -> None:
+    faults = [fault for fault in generate(643218, HOSTS, 600) if fault.kind != "congestion"]
+    assert (len(faults), faults[-1]) == (27, Fault(586, 14, "one1", "restart-unit", 2595814952))
+
+
 def test_schedules_have_every_kind_and_mostly_two_hosts_down_but_never_three() -> None:
     most_down = []
     for seed in range(100):
         faults = generate(seed, HOSTS, 600)
-        assert {fault.kind for fault in faults} == set(KINDS)
+        assert {fault.kind for fault in faults} == {*KINDS, "congestion"}
         assert max(fault.at + fault.seconds for fault in faults) <= 600
         moments = [[one for one in faults if one.at <= fault.at < one.at + one.seconds] for fault in faults]
         assert all(len({one.host for one in current}) == len(current) for current in moments)
