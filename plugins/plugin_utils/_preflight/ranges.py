@@ -41,6 +41,8 @@ RANGES: Mapping[str, Range] = {
     # VRRP 3 sends the interval as 12 bits of centiseconds (RFC 5798).
     "balancer_vrrp_interval": Range(0.01, 40.95),
     "balancer_waiting_calls": NON_NEGATIVE,
+    # A lower limit could kill a healthy manager.
+    "ceph_cluster_manager_memory_limit_mb": Range(1024),
     "common_apt_cache_valid_time": NON_NEGATIVE,
     "datastore_ids": NON_NEGATIVE,
     "frontend_driver_nice": NON_NEGATIVE,

@@ -28,6 +28,10 @@ argument_specs:
           Hide Python's bcrypt from the manager on systems where it breaks all manager modules (Debian 13). The dashboard cannot work then.
         type: bool
         default: true
+      ceph_cluster_manager_memory_limit_mb:
+        description: Memory in MiB at which a manager is killed and restarted.
+        type: int
+        default: 2048
       ceph_cluster_rebuild_delay_s:
         description: Seconds for which an OSD may be down before Ceph rebuilds its replicas elsewhere. Keep it above a host's reboot time.
         type: int

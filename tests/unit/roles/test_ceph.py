@@ -2,8 +2,11 @@
 """The tasks of the roles ceph_cluster and ceph, on simulated hosts."""
 
 import json
+import re
 
+import pytest
 from ansible_collections.nebula.ha.plugins.module_utils._ceph.identity import derive_key, render_keyring
+from ansible_collections.nebula.ha.plugins.module_utils._ceph.layout import MONITOR_MB
 
 from tests.unit.roles.simulated_hosts import role_play, run_play
 
@@ -75,3 +78,39 @@ def test_skipping_the_tag_configure_starts_no_ceph_daemon(tmp_path):
     assert [(module, given.get("units", {}), given["secret_files"]) for module, given in calls] == [
         ("service", {}, {})
     ] * 2
+
+
+@pytest.fixture(scope="module")
+def services(tmp_path_factory):
+    """The arguments of each call of the module `service` on a host with a monitor."""
+    return [given for module, given in run(tmp_path_factory.mktemp("ceph"), ["one1"])[0] if module == "service"]
+
+
+def read_drop_in(services, daemon):
+    text = services[0]["files"][f"/etc/systemd/system/ceph-{daemon}@.service.d/nebula-ha.conf"]
+    return dict(re.findall(r"(?m)^(\w+)=(.*)$", text))
+
+
+def test_manager_is_killed_before_vms_and_after_backups(services):
+    assert 500 < int(read_drop_in(services, "mgr")["OOMScoreAdjust"]) < 1000
+    for daemon in ("mon", "mds", "osd"):
+        settings = read_drop_in(services, daemon)
+        assert int(settings["OOMScoreAdjust"]) < 0 and "MemoryMax" not in settings
+
+
+def test_leaking_manager_restarts_within_the_hosts_reserve_without_swapping(services):
+    settings = read_drop_in(services, "mgr")
+    assert int(settings["MemoryMax"].removesuffix("M")) < MONITOR_MB
+    assert (settings["MemorySwapMax"], settings["Restart"], settings["StartLimitIntervalSec"]) == ("0", "always", "0")
+    assert "MemoryHigh" not in settings
+
+
+def test_cephfs_is_not_ordered_after_a_daemon_whose_start_can_wait(services):
+    drop_ins = [read_drop_in(services, daemon) for daemon in ("mon", "mgr", "mds", "osd")]
+    assert [one["Before"] for one in drop_ins if "ExecStartPre" in one] == ["libvirt-guests.service"]
+    assert all("libvirt-guests.service" in one["Before"] for one in drop_ins)
+
+
+def test_changed_drop_ins_restart_only_the_manager(services):
+    units = {name: unit for given in services for name, unit in given.get("units", {}).items()}
+    assert [name for name, unit in units.items() if unit.get("restart")] == ["ceph-mgr@one1.service"]
