@@ -114,7 +114,7 @@ class Agent:
         self._slots = threading.BoundedSemaphore(MAX_CONNECTIONS)
         self._server = socket.create_server((config.addresses[config.name], config.agent_port), backlog=BACKLOG)
         self._shutdown_reported = self._drivers_idle = False
-        self._removes_stale_domains = config.removes_stale_domains
+        self._stale_domains = stale_domains.StaleDomains(directory) if config.removes_stale_domains else None
         self._asked = time.monotonic()
 
     def report(self) -> Report:
@@ -175,8 +175,8 @@ class Agent:
         repeat(self._watchdog.store, TICK_S)
         repeat(FirmwareCopier().update, 1.0, opens_shared_files=True)
         repeat(leftovers.delete_old, leftovers.INTERVAL_S)
-        if self._removes_stale_domains:
-            repeat(stale_domains.StaleDomains().update, stale_domains.INTERVAL_S)
+        if self._stale_domains:
+            repeat(self._stale_domains.update, stale_domains.INTERVAL_S)
         repeat(self._migrations.update, migrations.INTERVAL_S)
         repeat(self._relief.update, relief.INTERVAL_S)
         repeat(self._relief.check_detours, 2 * relief.INTERVAL_S)
