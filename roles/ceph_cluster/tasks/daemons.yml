@@ -34,7 +34,7 @@
   nebula.ha.service:
     units: >-
       {{ {'ceph-mgr@' ~ inventory_hostname ~ '.service': {'at_once': true, 'restart': [__ceph_cluster_drop_in % 'mgr']}}
-      | combine({'nebula-ceph-modules.path': {}})
+      | combine({'nebula-ceph-modules.timer': {}})
       | combine({'ceph-mds@' ~ inventory_hostname ~ '.service': {}} if __one_cephfs else {}) }}
   when:
     - __ceph_cluster_runs_monitor

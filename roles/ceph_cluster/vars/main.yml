@@ -35,7 +35,7 @@ __ceph_cluster_files: >-
   launchers={__ceph_cluster_program ~ '/__main__.py': 'activate', __ceph_cluster_program ~ '/backoff': 'backoff',
   __ceph_cluster_program ~ '/modules': 'modules'})
   | combine({'/etc/systemd/system/nebula-ceph-activate@.service': lookup('nebula.ha.template', 'activate.service.j2'),
-  '/etc/systemd/system/nebula-ceph-modules.path': lookup('nebula.ha.template', 'modules.path.j2'),
+  '/etc/systemd/system/nebula-ceph-modules.timer': lookup('nebula.ha.template', 'modules.timer.j2'),
   '/etc/systemd/system/nebula-ceph-modules.service': lookup('nebula.ha.template', 'modules.service.j2'),
   '/etc/udev/rules.d/95-nebula-ha-ceph.rules': lookup('ansible.builtin.file', 'udev.rules', rstrip=false),
   __ceph_cluster_drop_in % 'mon': lookup('nebula.ha.template', 'drop-in.conf.j2', template_vars={'daemon': 'mon'}),

@@ -13,7 +13,7 @@
   block:
     - name: Stop and disable Ceph's daemons
       nebula.ha.service:
-        stopped: [ceph-mds@*.service, ceph-mgr@*.service, ceph-osd@*.service, ceph-mon@*.service, nebula-ceph-modules.path]
+        stopped: [ceph-mds@*.service, ceph-mgr@*.service, ceph-osd@*.service, ceph-mon@*.service, nebula-ceph-modules.timer]
 
     # A monitor that was removed refuses to start, so it would keep the host from being added again.
     - name: Delete the monitor's database
