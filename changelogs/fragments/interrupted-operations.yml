@@ -8,6 +8,6 @@ bugfixes:
     vm_failover - interrupted deployments, terminations, undeployments and poweroffs are completed, also after the crash of a driver, and
     a VM whose live migration lost its result is assigned to the node on which it runs.
   - health - a VM whose operation makes no progress is named and does not count as protected, and the remedy suits what its node shows.
-  - patches - a termination or an undeployment that cannot reach its node is completed later (workaround ``lost_stops``).
+  - patches - a termination or an undeployment that fails on its node is completed later (workaround ``lost_stops``).
   - patches - repeating the deployment of a running VM no longer removes its network (workaround ``repeated_deploy``).
   - patches - terminating a failed VM whose node is down deletes its Ceph volumes (workaround ``repeated_delete``).

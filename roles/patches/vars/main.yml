@@ -240,7 +240,7 @@ __patches_table:
     needs:
       remotes/vmm/kvm/deploy: ['^DEP_FILE_LOCATION=', '\$LIBVIRT_URI', '^ *echo \$UUID']
 
-  # A termination or an undeployment that cannot reach its node is left to the HA manager.
+  # A termination or an undeployment that a fault has interrupted is left to the HA manager.
   - name: lost_stops
     enabled: "{{ 'lost_stops' | nebula.ha.works_around }}"
     files: [lib/ruby/nebula_lost_stops.rb]

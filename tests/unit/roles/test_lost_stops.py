@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The patch with which the VM driver withholds the result of a termination that has not reached its node."""
+"""The patch with which the VM driver withholds the result of a termination that a fault has interrupted."""
 
 import subprocess
 
@@ -18,6 +18,7 @@ end
 class VmmAction
     def initialize(action, state, error)
         @main_action, @data, @vmm = action.to_sym, {:host => 'node1', :failed_info => error}, self
+        @data[:clean_info] = error if error.start_with?('clean')
         @xml_data = Struct.new(:elements).new({'VM/LCM_STATE' => Struct.new(:text).new(state)})
     end
     def log(*) = nil
@@ -34,10 +35,13 @@ VmmAction.new(*ARGV).run([])
     [
         ("cancel", "12", UNREACHABLE, NODES, ""),
         ("shutdown", "29", UNREACHABLE, NODES, ""),
+        ("cancel", "12", "Could not destroy one-7", NODES, ""),
+        ("shutdown", "12", "clean: iptables failed", NODES, ""),
         ("cancel", "12", "", NODES, "SUCCESS"),
         ("cancel", "12", UNREACHABLE, "", "FAILURE"),
         ("cancel", "12", UNREACHABLE, "node10\n", "FAILURE"),
         ("shutdown", "12", "Timeout reached", NODES, "FAILURE"),
+        ("cancel", "18", "Could not destroy one-7", NODES, "FAILURE"),
         ("cancel", "18", UNREACHABLE, NODES, "FAILURE"),
         ("deploy", "12", UNREACHABLE, NODES, "FAILURE"),
     ],

@@ -1,8 +1,9 @@
 # frozen_string_literal: true
 
 # Written by nebula.ha.patches (docs/upstream.md, lost_stops).
-# oned forgets a termination or an undeployment whose driver fails. If SSH has failed, the driver therefore sends no
-# result. The VM keeps its state, and the HA manager completes the operation when the node is fenced or responds again.
+# oned forgets a termination or an undeployment whose driver fails. The driver therefore sends no failure, unless a
+# graceful shutdown has reached the node and failed there. The VM keeps its state, and the HA manager completes the
+# operation when the node is fenced or responds again.
 module NebulaLostStops
 
     # While this front-end's HA manager recovers operations, the file lists the nodes on which it does.
@@ -21,17 +22,23 @@ module NebulaLostStops
         return result unless DriverExecHelper.failed?(result) && nebula_lost_stop?
 
         @ssh_src&.close
-        @vmm.log(@id, "#{@data[:host]} is unreachable. The HA manager will complete the operation.")
+        @vmm.log(@id, "The operation has failed on #{@data[:host]}. The HA manager will complete it.")
         throw :nebula_lost_stop
     end
 
     def nebula_lost_stop?
         %i[shutdown cancel].include?(@main_action) &&
             STATES.include?(@xml_data.elements['VM/LCM_STATE']&.text) &&
-            @data[:failed_info].to_s.include?("Error connecting to #{@data[:host]}") &&
+            !nebula_refused_shutdown? &&
             File.readlines(MANAGER, :chomp => true).include?(@data[:host])
     rescue SystemCallError
         false
+    end
+
+    # A guest may ignore the power button. The network's cleanup runs only after QEMU has ended.
+    def nebula_refused_shutdown?
+        @main_action == :shutdown && !@data.key?(:clean_info) &&
+            !@data[:failed_info].to_s.include?("Error connecting to #{@data[:host]}")
     end
 
 end
