@@ -138,6 +138,17 @@ def test_networks_share_a_server_unless_their_addresses_collide(node, servers):
     assert len(servers) == 1
 
 
+def test_record_of_a_vm_that_left_without_a_cleanup_does_not_affect_the_next_with_its_address(node, servers):
+    node.sync(make_zone(LAN))
+    boot(node)
+    node.unplug(TAP)
+    node.plug("one-8-0")
+    boot(node, {**LEASED, "TARGET": "one-8-0"}, vm=8)
+    assert vm_filter.locate_record(7).exists()
+    assert (ask(node, message(), "one-8-0")[0], len(servers)) == (IP, 1)
+    assert [node.passes(ipv4(source), "one-8-0") for source in (IP, OTHER)] == [True, False]
+
+
 @pytest.mark.usefixtures("servers")
 def test_imported_mac_gets_the_address_of_its_alias(node):
     imported = {**NIC, "MAC": "bc:24:11:00:00:01"}
