@@ -9,8 +9,6 @@ from typing import NamedTuple
 from tests.support.guests.client import Record, wrong
 from tests.support.random_faults.history import History, Snapshot
 
-# The operations that a fault may fail, by "Interrupted operations" in docs/vm-ha.md.
-MAY_FAIL = ("migrate", "snapshot", "backup")
 RUNNING, GONE = "RUNNING", "gone"
 
 
@@ -63,21 +61,37 @@ def check_ceph(before: Snapshot, after: Snapshot) -> Iterator[Finding]:
             yield Finding("ceph", f"VM {vm.id} lists {listed} snapshots, but has {stored}", vm.id)
 
 
-def check_filters(cloud: Snapshot) -> Iterator[Finding]:
-    for vm in (vm for vm in cloud.vms if vm.state == RUNNING):
-        nic = f"one-{vm.id}-0"
-        for rule in (f"jump {nic}", f"-j {nic}-i", f"-j {nic}-o", "-j opennebula"):
-            if rule not in cloud.hosts[vm.node].rules:
-                yield Finding("filters", f"{vm.node} lacks the rule `{rule}` for VM {vm.id}", vm.id)
+def check_filters(before: Snapshot, after: Snapshot) -> Iterator[Finding]:
+    """Each running VM's traffic reaches its chains, which end in a drop and still have the rules that they had."""
+    earlier = {vm.id: before.hosts[vm.node] for vm in before.vms if vm.state == RUNNING}
+    for vm in (vm for vm in after.vms if vm.state == RUNNING):
+        nic, host = f"one-{vm.id}-0", after.hosts[vm.node]
+        old, chains = earlier.get(vm.id, host), (f"{nic}-i", f"{nic}-o")
+        groups = ["-j opennebula", *(f"-j {one}" for one in chains), *(f"-A {one} -j DROP" for one in chains)]
+        for family, needed, had, has in (
+            ("IPv4", [f"jump {nic}", *groups], old.rules, host.rules),
+            ("IPv6", groups, old.ipv6_rules, host.ipv6_rules),
+        ):
+            for rule in dict.fromkeys([*needed, *re.findall(rf"(?m)^-A {nic}-[io] .*", had)]):
+                if rule not in has:
+                    yield Finding("filters", f"{vm.node} lacks the {family} rule `{rule}` for VM {vm.id}", vm.id)
 
 
 def check_owners(history: History, cloud: Snapshot) -> Iterator[Finding]:
-    """Each VM is as its owner last asked. A request that was not acknowledged may or may not have had its effect."""
+    """Each VM is as its owner last asked. A request that was not acknowledged may or may not have had its effect.
+
+    By "Interrupted operations" in docs/vm-ha.md, a leader that fails as it accepts a termination may leave the VM off.
+    """
     vms, allowed = {vm.name: vm for vm in cloud.vms}, dict[str, set[str]]()
+    for vm in cloud.vms:
+        if vms[vm.name] is not vm:
+            yield Finding("owners", f"VM {vm.name} was created twice", vm.id)
     for one in history.operations:
-        binding = one.outcome == "acknowledged" and one.kind not in MAY_FAIL
         if wanted := {"create": RUNNING, "terminate": GONE}.get(one.kind):
+            binding = one.outcome == "acknowledged" and not one.doubtful
             allowed[one.vm] = {wanted} if binding else {wanted, *allowed.get(one.vm, {GONE})}
+            if one.doubtful and one.outcome != "failed":
+                allowed[one.vm].add("POWEROFF")
     for name, states in allowed.items():
         if (state := vms[name].state if name in vms else GONE) not in states:
             subject = vms[name].id if name in vms else name
@@ -97,7 +111,7 @@ def check_convergence(history: History, before: Snapshot, after: Snapshot) -> li
         *check_units(before, after),
         *check_libvirt(after),
         *check_ceph(before, after),
-        *check_filters(after),
+        *check_filters(before, after),
         *check_owners(history, after),
     ]
 

@@ -33,6 +33,8 @@ class Operation:
     # Whether the owner has seen the effect, and the snapshots or backups that it added.
     succeeded: bool = False
     made: Collection[str] = ()
+    # Whether the leader may have failed before it stored an acknowledged termination, which the manual excuses.
+    doubtful: bool = False
 
 
 @dataclass(frozen=True)
@@ -76,7 +78,7 @@ class Vm:
 @dataclass(frozen=True)
 class HostState:
     units: Collection[str]
-    # libvirt's state of each domain, by VM ID.
+    # libvirt's state of each domain by VM ID, unless its QEMU is frozen or unknown to libvirt.
     domains: Mapping[int, str]
     # The output of `nft list ruleset bridge` for the spoofing filter, and of `iptables -S` for the security groups.
     rules: str
@@ -84,6 +86,8 @@ class HostState:
     backs_off: bool = False
     # The units that a listening socket starts when they are needed, such as virtlogd.
     on_demand: Collection[str] = ()
+    # The output of `ip6tables -S`.
+    ipv6_rules: str = ""
 
 
 @dataclass(frozen=True)

@@ -28,8 +28,9 @@ from tests.support.units import list_units
 ERRORS = (AssertionError, LabError, OSError, subprocess.SubprocessError)
 VM_STATES = {1: "PENDING", 2: "HOLD", 4: "STOPPED", 5: "SUSPENDED", 8: "POWEROFF", 9: "UNDEPLOYED"}
 HOST_STATE = f"""
-virsh --readonly --connect qemu:///system list; echo ===
+virsh --readonly --connect qemu:///system list --all; echo ===
 nft list ruleset bridge; iptables -S; echo ===
+ip6tables -S; echo ===
 test ! -e {RELIEF} || cat {RELIEF}; echo ===
 systemctl list-sockets --state=listening; echo ===
 for record in {RECORDS}/*; do
@@ -61,11 +62,24 @@ def list_vms(site: Site) -> list[Vm]:
     return sorted(map(parse, pool), key=lambda vm: vm.id)
 
 
+def read_term(site: Site) -> str:
+    return ET.fromstring(site.call("one.zone.raftstatus")).findtext("TERM", "")
+
+
+def is_stopped(process: qemu.Process) -> bool:
+    """The VM guard freezes QEMU with SIGSTOP, which libvirt does not notice."""
+    return Path(f"/proc/{process.pid}/stat").read_text().rpartition(") ")[2][0] == "T"
+
+
 def read_host(site: Site, name: str) -> HostState:
-    domains, rules, relief, sockets, osds = site.shell(name, HOST_STATE).split("===\n")
-    states = {int(vm): state for vm, state in re.findall(r" one-(\d+) +(\S+)", domains)}
+    domains, rules, ipv6_rules, relief, sockets, osds = site.shell(name, HOST_STATE).split("===\n")
+    states = {int(vm): state for vm, state in re.findall(r" one-(\d+) +(.*\S)", domains)}
+    for vm, processes in qemu.list_processes(site).items():
+        for process in (one for one in processes if one.node == name):
+            states[vm] = "frozen" if is_stopped(process) else states.get(vm, "a QEMU without a domain")
     backs_off = bool(json.loads(relief or "{}").get("done")) or "start-pre" in osds
-    return HostState(list_units(site, name), states, rules, backs_off, re.findall(r"\S+\.service", sockets))
+    on_demand = re.findall(r"\S+\.service", sockets)
+    return HostState(list_units(site, name), states, rules, backs_off, on_demand, ipv6_rules)
 
 
 def take_snapshot(site: Site) -> Snapshot:
@@ -87,10 +101,9 @@ def list_packages(site: Site, host: str) -> dict[str, str]:
 
 
 def read_qemu_state(site: Site, vm: int, process: qemu.Process) -> str:
-    """The VM guard freezes QEMU with SIGSTOP, which libvirt does not notice."""
     host = site.lab.host(process.node)
     with contextlib.suppress(*ERRORS):
-        if groups().frozen(host) or Path(f"/proc/{process.pid}/stat").read_text().rpartition(") ")[2][0] == "T":
+        if groups().frozen(host) or is_stopped(process):
             return "frozen"
         return run_inside(host, f"virsh --readonly --connect qemu:///system domstate one-{vm}", 5).strip()
     return "unknown"

@@ -14,9 +14,12 @@ from tests.support.random_faults.generator import KINDS, OUTAGES, Fault, generat
 from tests.support.random_faults.history import Copy, History, HostState, Operation, Sighting, Snapshot, Vm
 
 HOSTS = ("one1", "one2", "one3")
-RULES = "jump one-7-0\n-j one-7-0-i\n-j one-7-0-o\n-j opennebula"
+ADMITTED = "-A one-7-0-i -p tcp -j RETURN"
+GROUPS = f"-j one-7-0-i\n-j one-7-0-o\n-j opennebula\n{ADMITTED}\n-A one-7-0-i -j DROP\n-A one-7-0-o -j DROP"
+RULES = f"jump one-7-0\n{GROUPS}"
 VM = Vm(7, "web", "RUNNING", "one1", frozenset({"snapshot 0"}))
-ONE1, ONE2 = HostState(["oned", "oneflow"], {7: "running"}, RULES), HostState(["oned"], {}, "")
+ONE1 = HostState(["oned", "oneflow"], {7: "running"}, RULES, ipv6_rules=GROUPS)
+ONE2 = HostState(["oned"], {}, "")
 CLOUD = Snapshot([], {"one1": ONE1, "one2": ONE2}, [VM], ["one-0", "one-0-7-0", "one-0-7-0@nebula_vm_7_0"])
 EMPTY = {"vms": [], "volumes": [], "hosts": {"one1": replace(ONE1, domains={}), "one2": ONE2}}
 CREATE = Operation(0, "web", "create", outcome="acknowledged")
@@ -69,6 +72,9 @@ def test_choice_of_a_unit_does_not_depend_on_the_other_units() -> None:
         ({"hosts": {"one1": ONE1, "one2": replace(ONE2, domains={7: "paused"})}}, ["libvirt"]),
         ({"hosts": {"one1": replace(ONE1, domains={}), "one2": ONE2}}, ["libvirt"]),
         ({"hosts": {"one1": replace(ONE1, rules=RULES.replace("jump", "chain")), "one2": ONE2}}, ["filters"]),
+        ({"hosts": {"one1": replace(ONE1, rules=RULES.replace(ADMITTED, "")), "one2": ONE2}}, ["filters"]),
+        ({"hosts": {"one1": replace(ONE1, ipv6_rules=GROUPS.removesuffix("DROP")), "one2": ONE2}}, ["filters"]),
+        ({"vms": [replace(VM, id=6, state="PENDING"), VM]}, ["owners"]),
         ({"volumes": ["one-0"]}, ["ceph"]),
         ({"volumes": ["one-0-7-0"]}, ["ceph"]),
         ({"volumes": [*CLOUD.volumes, "one-0-8-0"]}, ["ceph"]),
@@ -95,6 +101,13 @@ def test_only_an_acknowledged_request_binds_the_cloud() -> None:
     assert list_failed(CREATE, TERMINATE, **EMPTY) == []
     for operations in ([replace(CREATE, outcome="unknown")], [CREATE, replace(TERMINATE, outcome="unknown")]):
         assert list_failed(*operations) == list_failed(*operations, **EMPTY) == []
+
+
+def test_termination_is_excused_only_if_the_leader_may_have_failed_as_it_accepted_it() -> None:
+    off, doubtful = {**EMPTY, "vms": [replace(VM, state="POWEROFF")]}, replace(TERMINATE, doubtful=True)
+    assert list_failed(CREATE, doubtful) == list_failed(CREATE, doubtful, **off) == []
+    for request in (TERMINATE, replace(doubtful, outcome="failed")):
+        assert list_failed(CREATE, request, **off) == ["owners"]
 
 
 def test_backup_may_fail_only_during_faults_and_must_not_vanish() -> None:

@@ -19,10 +19,11 @@ from tests.support.guests.cloud import CALL_S, IMAGE, Site
 from tests.support.random_faults.checkers import RUNNING
 from tests.support.random_faults.generator import deal
 from tests.support.random_faults.history import History, Operation, Vm
-from tests.support.random_faults.observe import ERRORS, list_vms
+from tests.support.random_faults.observe import ERRORS, list_vms, read_term
 from tests.support.zone.api import wait_for
 
 OPERATIONS = ("create", "migrate", "snapshot", "backup", "terminate")
+TERMINATING = ("SHUTDOWN", "EPILOG", "EPILOG_FAILURE")
 # These VMs idle in their firmware, which costs no CPU time.
 IDLE = "NAME=idle\nCPU=0.1\nMEMORY=96\nDISK=[IMAGE_ID={}]\nNIC=[NETWORK_ID={},MODEL=virtio]"
 # A tenant's pause between operations, and how long it watches one during the faults and in a healthy cloud.
@@ -107,12 +108,16 @@ class Owner:
             "backup": ("one.vm.backup", vm.id, self.datastore, False),
             "terminate": ("one.vm.action", "terminate-hard", vm.id),
         }[kind]
-        self.history.operations.append(operation := Operation(time.monotonic(), vm.name, kind, calm))
+        term = read_term(self.site) if kind == "terminate" else ""
+        operation = Operation(time.monotonic(), vm.name, kind, calm, doubtful=bool(term))
+        self.history.operations.append(operation)
         answer = call(user.api, str(method), (user.session, *arguments), CALL_S, user.ca)
         operation.outcome, operation.reason = answer.outcome, answer.reason
 
         def has_effect() -> bool:
             now = next((one for one in list_vms(self.api) if one.name == vm.name), None)
+            if now is None or now.state in TERMINATING:
+                operation.doubtful = False
             if now is None or now.state != RUNNING:
                 return now is None and kind == "terminate"
             operation.made = sorted(one for one in now.saved - vm.saved if one.startswith(kind))
@@ -123,6 +128,7 @@ class Owner:
 
         if answer.outcome == "acknowledged":
             operation.succeeded = wait_for(has_effect, bool, CALM_PATIENCE_S if calm else PATIENCE_S, 2)
+            operation.doubtful = operation.doubtful and read_term(self.site) != term
 
     def try_every_operation(self) -> None:
         for kind in OPERATIONS:
