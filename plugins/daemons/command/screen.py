@@ -25,7 +25,7 @@ HOLDERS = {"two_holders": "several hosts", "no_holder": "no host"}
 
 
 def format_status(config: Config, status: Status) -> str:
-    """Return any faulty link or disk, the summary, the hosts, and each other problem with its remedy."""
+    """Return the faults that have effects, the summary, the hosts, and each other problem with its remedy."""
     problems = _select_problems(status)
     faults = [one for one in problems if "fault" in one or "effect_of" in one]
     lines = [*format_problems(group_problems(faults))[1:], ""] if faults else []

@@ -13,6 +13,7 @@ from collections.abc import Mapping
 from dataclasses import asdict, dataclass, field, replace
 from typing import Any
 
+from ...module_utils._health.causes import QUORUM
 from ...module_utils._health.vm_protection import DOWN
 from ...module_utils._monitoring.config import LOGIN_SUBJECT
 from ...module_utils._monitoring.smtp import is_login_rejected
@@ -28,6 +29,8 @@ DELAY_S = 30.0
 CALM_S, RECOVERY_S = 45.0, 900.0
 # Probes and clocks differ, so an effect may be seen this much earlier than its cause.
 SKEW_S = 30.0
+# A problem that begins this close to a fault is its effect. The fault's alert, three minutes later, still lists it.
+TOGETHER_S = 120.0
 # Older fencing starts no incident, and older restarts no alert.
 RECENT_S = 300.0
 # Problems of the whole cloud that the outage of one host explains.
@@ -136,15 +139,29 @@ class Tracker:
             # An effect keeps its host when the host is back, as while Ceph recovers.
             if not host and problem["code"] in EFFECTS:
                 host = (before.host if before else "") or _find_cause(problem, snapshot)
-            finding = Finding(problem, host, before.since if before else snapshot.time)
+            finding = self._detach(Finding(problem, host, before.since if before else snapshot.time))
             self.findings.append(replace(finding, covered=self._is_covered(finding, snapshot)))
         current = {_identify(finding.problem) for finding in self.findings}
         self.findings += [one for key, one in earlier.items() if key not in current and self._persists(one, snapshot)]
 
+    def list_causes(self, problem: Problem) -> list[Finding]:
+        """Return the findings of which a problem is an effect. They precede it in the report."""
+        return [one for one in self.findings if one.problem.get("fault", "") == problem.get("effect_of")]
+
+    def _detach(self, finding: Finding) -> Finding:
+        """Make an effect a problem of its own, unless it began with its cause. Health cannot tell: it has no past."""
+        causes = self.list_causes(finding.problem)
+        if not causes or any(abs(finding.since - one.since) <= TOGETHER_S for one in causes):
+            return finding
+        problem = {key: value for key, value in finding.problem.items() if key != "effect_of"}
+        step = f"{problem.pop('own_step')}\n  First rule out this cause: {name_fault(causes[0].problem)}."
+        return replace(finding, problem={**problem, "next_step": step})
+
     def _is_covered(self, finding: Finding, snapshot: Snapshot) -> bool:
         """Return whether a problem began with its host's failure or return. Advice is late enough to be news."""
-        # The alert of a faulty link or disk lists its effects. An outage is worse news, and has its own.
-        if "effect_of" in finding.problem and finding.problem["severity"] != "fatal":
+        # The alert of a cause lists its effects, except that of a failed host. An outage is worse news.
+        listed = any(one.problem["code"] not in UNANSWERED for one in self.list_causes(finding.problem))
+        if listed and finding.problem["severity"] != "fatal":
             return True
         incident = self.incidents.get(finding.host)
         if incident is None or finding.problem["severity"] == "advice" or finding.since < incident.since - SKEW_S:
@@ -213,7 +230,14 @@ def find_subject(problem: Problem) -> str:
     if problem["code"] == "alerts_undelivered" and is_login_rejected(problem["sentence"]):
         return LOGIN_SUBJECT
     check = re.match(r"Ceph reports (\w+),", problem["sentence"])
-    return check[1] if check else str(problem.get("vm") or problem.get("fault", ""))
+    # A problem stays the same alert when a second failure makes it cost the quorum.
+    fault = "" if problem.get("fault") == QUORUM else problem.get("fault", "")
+    return check[1] if check else str(problem.get("vm") or fault)
+
+
+def name_fault(cause: Problem) -> str:
+    """Return the first sentence of a problem's message, without its period."""
+    return re.split(r"\.(?:\s|$)", cause["sentence"])[0]
 
 
 def _label(vm: Mapping[str, Any]) -> str:

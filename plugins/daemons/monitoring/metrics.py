@@ -15,7 +15,7 @@ from ...module_utils._health.vm_protection import DOWN, PROTECTED, UNPROTECTED, 
 from ...module_utils._punctuation import end_sentence
 from ..lib.events import Event
 from ..lib.health.collector import Snapshot
-from .incidents import Incident, Problem, Tracker, find_subject
+from .incidents import Incident, Problem, Tracker, find_subject, name_fault
 
 Sample = tuple[Mapping[str, str], float]
 # The most VMs, events or problems that one message names.
@@ -113,11 +113,10 @@ def _problems(tracker: Tracker) -> Iterator[Sample]:
 
 
 def _describe_problem(problem: Problem, tracker: Tracker) -> dict[str, str]:
-    """An outage behind a faulty link or disk alerts before that fault does, and so has to begin with it."""
-    for cause in (one.problem for one in tracker.findings if "effect_of" in problem):
-        if cause.get("fault") == problem["effect_of"]:
-            fault = cause["sentence"].partition(". ")[0].removesuffix(".")
-            return {"message": f"{fault}. Effect: {problem['sentence']}", "action": cause["next_step"]}
+    """An outage alerts before its cause does, and so has to begin with it."""
+    if causes := tracker.list_causes(problem):
+        cause = causes[0].problem
+        return {"message": f"{name_fault(cause)}. Effect: {problem['sentence']}", "action": cause["next_step"]}
     return {"message": problem["sentence"], "action": problem["next_step"] + _list_effects(problem, tracker)}
 
 

@@ -15,6 +15,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
+from .causes import put_lost_quorum_first
 from .checks import CHECKS, KINDS, backup, gateway, gray
 from .checks.host import separate_timeouts
 from .checks.vms import protection
@@ -159,7 +160,8 @@ def evaluate_cloud(
     view = View(cloud, machines, zone, now, zone_failure, KINDS)
     found = [problem for checks in CHECKS for check in checks.problems for problem in check(view)]
     faults = gray.find_faults(view)
-    problems = tuple(gray.put_causes_first(view, faults, _in_order(_drop_secondary(found))))
+    attributed = list(gray.put_causes_first(view, faults, _in_order(_drop_secondary(found))))
+    problems = tuple(put_lost_quorum_first(view, attributed))
     state = Health.of(problem.kind.severity for problem in problems)
     # None means that the package is not installed. An empty string means that there is no probe result.
     versions = [host.value("package", "version", "") for host in view.of("frontends")]

@@ -26,9 +26,11 @@ class Problem:
     next_step: str
     # The name and ID of the VM, if the problem is that of one VM.
     vm: str = ""
-    # The key of the faulty link or disk that the problem names, or of which it is an effect.
+    # The key of the fault that the problem names, such as a link or a disk, or of which it is an effect.
     fault: str = ""
     effect_of: str = ""
+    # The next step that an effect would have without that fault.
+    own_step: str = ""
 
     def as_dict(self) -> dict[str, Any]:
         """Return the problem as a JSON-serializable dict."""
@@ -39,7 +41,7 @@ class Problem:
             "part": self.part,
             "sentence": self.sentence,
             "next_step": self.next_step,
-            **{key: value for key in ("vm", "fault", "effect_of") if (value := getattr(self, key))},
+            **{key: value for key in ("vm", "fault", "effect_of", "own_step") if (value := getattr(self, key))},
         }
 
 

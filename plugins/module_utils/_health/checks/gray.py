@@ -13,6 +13,7 @@ from ..._gray.diagnosis import diagnose
 from ..._gray.model import MANAGEMENT, Part, Survey, Suspect, Symptom
 from ..._gray.published import PROBE, read_published
 from .. import probes
+from ..causes import EFFECT_STEP, as_effect, is_stopped
 from ..cloud_view import Checks, Problem, View
 from ..problems import WARNING, YOU, counted, listed, row
 from ..vm_protection import FAULT_REASON, PROTECTED, UNPROTECTED
@@ -36,7 +37,6 @@ KINDS = {
         "failing disk' in docs/runbook.md.",
     ),
 }
-EFFECT_STEP = "Repair that fault first, and check again."
 
 # What slow or unreachable storage causes on any host.
 STORAGE_EFFECTS = frozenset(
@@ -45,7 +45,7 @@ STORAGE_EFFECTS = frozenset(
 # What a bad path of the management network causes on any host.
 MANAGEMENT_EFFECTS = frozenset(
     """
-    no_zone no_quorum no_leader leader_unable commits_stalled two_leaders database_dead server_unreachable held_back
+    no_zone no_quorum no_leader leader_unable commits_stalled two_leaders server_unreachable held_back
     candidate out_of_window replication_stalled lagging no_document agent_silent zone_unknown machine_unknown
     no_holder backend_down api_closed api_double two_holders api_misled standby_closed service_closed server_down
     caches_dead web_unreachable web_session_lost web_unsteady web_without_cache web_without_zone web_session_unshared
@@ -58,6 +58,9 @@ STOPPED_STORAGE = frozenset(("ceph_daemon_down", "ceph_osd_down", "node_disabled
 STOPPED_SERVICES = frozenset(
     ("machine_unreachable", "keepalived_down", "gateway_stopped", "web_down", "consoles_closed", "program_down")
 )
+# What the mitigations cause: on the suspect's hosts, and in the whole cloud.
+OWN_SIDE_EFFECTS = STOPPED_STORAGE | STOPPED_SERVICES | {"server_unreachable", "server_down", "held_back", "lagging"}
+SIDE_EFFECTS = frozenset(("ceph_degraded", "ceph_noout", "vm_unprotected"))
 # Ceph's own health checks that report slowness.
 CEPH_EFFECTS = ("SLOW_OPS", "OSD_SLOW_PING_TIME", "MDS_SLOW", "BLUESTORE_SLOW_OP")
 
@@ -117,12 +120,29 @@ def _carries_storage(view: View, suspect: Suspect) -> bool:
     return suspect.part is Part.DISK or network in suspect.networks
 
 
+def _list_measures(view: View, suspect: Suspect) -> set[str]:
+    """Return the kinds of the measures in force on the hosts that act against a suspect."""
+    return {
+        measure.partition(" ")[0]
+        for host in view.machines
+        if any(Suspect.from_dict(one).key == suspect.key for one in host.value(PROBE, "suspects", ()))
+        for measure in host.value(PROBE, "done")
+    }
+
+
 def _explains(view: View, fault: Fault, problem: Problem) -> bool:
     suspect = fault.suspect
     own, code = problem.machine in suspect.hosts, problem.code
     host = view.by_name.get(problem.machine or "")
     # A host that is down is a second failure, unless its own link hides it right now.
     if host and not host.reached and not (own and fault.current and MANAGEMENT in suspect.networks):
+        return False
+    if is_stopped(view, problem):
+        return False
+    # A fault that has ceased or is bypassed can stand for days. An MTU limit does not help clients outside the cloud.
+    measures = _list_measures(view, suspect)
+    bypassed = ("detour" in measures and "cut" not in measures) or ("mtu" in measures and not own)
+    if (bypassed or not fault.current) and code not in SIDE_EFFECTS and not (own and code in OWN_SIDE_EFFECTS):
         return False
     if _carries_storage(view, suspect):
         slow = code == "ceph_warning" and any(name in problem.sentence for name in CEPH_EFFECTS)
@@ -136,7 +156,7 @@ def put_causes_first(view: View, faults: Sequence[Fault], problems: Sequence[Pro
     for fault in faults:
         yield _report(view, fault)
         effects = (one for one in problems if _explains(view, fault, one))
-        yield from (replace(one, next_step=EFFECT_STEP, effect_of=fault.suspect.key) for one in effects)
+        yield from (as_effect(one, fault.suspect.key) for one in effects)
         problems = [one for one in problems if not _explains(view, fault, one)]
     yield from problems
 

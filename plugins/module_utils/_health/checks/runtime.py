@@ -5,13 +5,16 @@
 
 from __future__ import annotations
 
+import json
 import os
 from collections.abc import Iterator
+from contextlib import suppress
 from pathlib import Path
 
 from ..._runtime.heartbeat import read_heartbeats
 from ..._runtime.layout import CURRENT, ROOT, read_current, read_entries
 from .. import probes
+from ..causes import UNITS, reports
 from ..cloud_view import Checks, Problem, View
 from ..problems import ADVICE, WARNING, YOU, row
 from ..store import INVOCATIONS
@@ -20,8 +23,10 @@ from ..vm_protection import abridge
 # Its restart would end ceph-fuse, so it keeps its code until the host reboots.
 CEPHFS = "nebula-cephfs"
 # The other programs have checks of their own, which notice when they are stopped.
-WITHOUT_OWN_CHECK = ("nebula-vm-filter-sync", "nebula-vm-guard", "nebula-vm-logs")
+WITHOUT_OWN_CHECK = UNITS["program_down"]
 ENABLED = "/etc/systemd/system/multi-user.target.wants"
+# What nebula-relief.service has changed as a mitigation.
+RELIEF_RECORD = Path("/run/nebula-relief/changes.json")
 
 KINDS = {
     "program_down": row(
@@ -48,12 +53,30 @@ def _is_stopped(unit: str) -> bool:
     return enabled and not os.path.lexists(f"{INVOCATIONS}/invocation:{unit}.service")
 
 
+def _list_abandoned() -> list[str]:
+    """List the enabled units that are stopped, unless systemd is about to start them or a mitigation stopped them."""
+    enabled = {path.stem for path in Path(ENABLED).parent.glob("*.wants/*.service")}
+    idle = {unit for unit in enabled if not os.path.lexists(f"{INVOCATIONS}/invocation:{unit}.service")}
+    with suppress(OSError, ValueError, KeyError):
+        idle -= {Path(unit).stem for unit in json.loads(RELIEF_RECORD.read_text(encoding="utf-8"))["units"]}
+    units = sorted(unit for unit in idle if any(reports(code, unit) for code in UNITS))
+    states = []
+    # The list only helps to order the report, so an error must not hide the probe's other results.
+    with suppress(probes.ProbeError):
+        text = probes.output("systemctl", "show", "--property=ActiveState,Job", *units) if units else ""
+        states = [dict(line.split("=", 1) for line in block.splitlines()) for block in text.strip().split("\n\n")]
+    return [
+        unit for unit, one in zip(units, states) if one["ActiveState"] in ("inactive", "failed") and not one.get("Job")
+    ]
+
+
 def read_runtime() -> probes.ProbeValues:
     """Return the host's version, and the units that are down, hang or run other code, for the probe `processes`."""
     heartbeats, entries = read_heartbeats(), read_entries(Path(ROOT, CURRENT))
     values = {
         "version": read_current(Path(ROOT)),
         "stopped": [unit for unit in WITHOUT_OWN_CHECK if _is_stopped(unit)],
+        "abandoned": _list_abandoned(),
         "overdue": [unit for unit, one in heartbeats.items() if one.is_overdue],
         "outdated": [unit for unit, one in heartbeats.items() if one.entry not in entries and unit != CEPHFS],
     }

@@ -55,7 +55,8 @@ def test_front_end_without_quorum_warns_that_it_may_be_cut_off():
     cloud.unreachable("fe2", "fe3")
     cloud.responses = [up(0, ServerState.CANDIDATE, zone(3)), down(1), down(2)]
     code, lines = show(cloud)
-    assert (code, lines[1]) == (2, "Leader none, 1 of 3 front-ends responding")
+    assert (code, lines[0].split()[1], lines[2].split()[1]) == (2, "fe2", "fe3")
+    assert "Leader none, 1 of 3 front-ends responding" in lines
     assert "VMs unknown" in lines
     assert "may be the one that is cut off" in lines[-2]
 

@@ -8,6 +8,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._health.vm_protection im
 from tests.unit.plugins.daemons.monitoring.timeline import Timeline, down, vms
 from tests.unit.plugins.module_utils._health.checks.test_gray import HOSTS, LOSSY, OWN, measures
 from tests.unit.plugins.module_utils._health.clouds import DAY, NOW, probe_fails, probe_returns
+from tests.unit.plugins.module_utils._health.test_causes import stop_oned
 
 WEB = VmStatus(7, "web", "node1")
 MOVED = VmStatus(7, "web", "node2")
@@ -28,6 +29,23 @@ def test_faulty_link_is_one_alert_with_its_effects_and_no_host_failure(cloud):
     cloud.run(60, measures(LOSSY, *OWN), down("node1"))
     assert (uncovered(cloud), cloud.series("nebula_host_failed")) == (["link_faulty"], [])
     assert "Effect: node1" in cloud.series("nebula_problem")[0]
+
+
+@pytest.mark.parametrize("fault_is_first", [True, False])
+@pytest.mark.parametrize(("apart_s", "is_own_alert"), [(60, False), (170, True), (3600, True)])
+def test_problem_has_its_own_alert_unless_it_began_with_a_faulty_link(cloud, fault_is_first, apart_s, is_own_alert):
+    cloud.config.probes["settings"]["networks"] = {"management": dict.fromkeys(HOSTS, "")}
+    fault, hang = measures(LOSSY, *OWN), probe_fails("node2", "share", "timed out")
+    link, share = cloud.run(apart_s, fault if fault_is_first else hang).run(600, fault, hang).series("nebula_problem")
+    assert ("share_silent" in uncovered(cloud), "Effect:" in link) == (is_own_alert, not is_own_alert)
+    for words in ('message="The shared storage', "Check the storage servers", "this cause: The management link"):
+        assert (words in share) == is_own_alert
+
+
+def test_alert_of_a_stopped_oned_keeps_its_labels_when_the_quorum_is_lost(cloud):
+    (alone,) = cloud.run(600, lambda scene: stop_oned(scene, "fe2")).series("nebula_problem")
+    first, *_others = cloud.run(10, lambda scene: stop_oned(scene, "fe2", "fe3")).series("nebula_problem")
+    assert first.partition("message=")[0] == alone.partition("message=")[0]
 
 
 def test_brief_host_outage_is_not_reported_as_a_host_failure(cloud):

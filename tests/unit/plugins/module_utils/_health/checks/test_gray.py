@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import pytest
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.holds import CUT, DETOUR, MTU
 from ansible_collections.nebula.ha.plugins.module_utils._gray.model import (
     Disk,
     Link,
@@ -16,7 +17,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._gray.model import (
 from ansible_collections.nebula.ha.plugins.module_utils._health.checks import KINDS, gray
 from ansible_collections.nebula.ha.plugins.module_utils._health.reports.terminal import cloud_lines
 
-from ..clouds import Case, Scenario, all_of, assert_catalog_is_covered, assert_reported, probe_returns
+from ..clouds import Case, Scenario, all_of, assert_catalog_is_covered, assert_reported, probe_fails, probe_returns
 
 HOSTS = ("node1", "node2", "lb1")
 SLOW = Disk(2, "/dev/sdb", "S3Z9", 400.0, 9, 5.0, 0.1)
@@ -118,6 +119,39 @@ def test_host_that_dies_behind_a_detour_is_a_second_failure():
     detour = probe_returns("node1", "gray", done={"detour": "traffic goes through lb1"}, suspects=[cut])
     fault, dead = evaluate(detour, unreachable("node2"))["problems"]
     assert "on node1, traffic goes through lb1" in fault["sentence"] and "power" in dead["next_step"]
+
+
+def mitigated(path, *kinds):
+    """Break the path between node1 and lb1, with measures on node1. Without a `path`, the fault has ceased."""
+    suspect = Suspect(Part.PATH, ("lb1", "node1"), Symptom.CUT, ("management",)).as_dict()
+    done = {f"{kind} 10.0.0.4": "something is done" for kind in kinds}
+    return all_of(measures(path or Path(), HOSTS[::2]), probe_returns("node1", "gray", done=done, suspects=[suspect]))
+
+
+SILENT = Path(silent_s=9.0, outages=1)
+
+
+@pytest.mark.parametrize(
+    ("fault", "host", "is_effect"),
+    [
+        (mitigated(SILENT), "node2", True),
+        (mitigated(SILENT, DETOUR, CUT), "node2", True),
+        (mitigated(SILENT, DETOUR), "node2", False),
+        (mitigated(SILENT, DETOUR), "node1", False),
+        (mitigated(Path(largest=1400), MTU), "node2", False),
+        (mitigated(None), "node2", False),
+    ],
+)
+def test_fault_that_is_bypassed_or_has_ceased_explains_no_hung_storage(fault, host, is_effect):
+    _link, share = evaluate(fault, probe_fails(host, "share", "timed out"))["problems"]
+    assert ("effect_of" in share, "storage servers" in share["next_step"]) == (is_effect, not is_effect)
+
+
+@pytest.mark.parametrize("abandoned", [["keepalived"], ["ceph-osd@1"], []])
+def test_stopped_unit_is_an_effect_only_if_a_mitigation_stopped_it(abandoned):
+    stopped = probe_returns("lb1", "units", units={"keepalived": "inactive"})
+    health = evaluate(mitigated(SILENT, DETOUR), stopped, probe_returns("lb1", "processes", abandoned=abandoned))
+    assert ("effect_of" in health["problems"][1]) == ("keepalived" not in abandoned)
 
 
 def test_migration_network_explains_nothing():

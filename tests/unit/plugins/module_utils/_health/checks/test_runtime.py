@@ -1,9 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 """Health names the programs that miss their heartbeat, and hosts and services of another version."""
 
+import json
 import time
 
 import pytest
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover import relief
 from ansible_collections.nebula.ha.plugins.module_utils._health.checks import processes, runtime
 from ansible_collections.nebula.ha.plugins.module_utils._runtime import heartbeat
 
@@ -70,3 +72,24 @@ def test_program_is_reported_only_if_it_is_enabled_and_stopped(report, tmp_path,
         if exists:
             (tmp_path / name).symlink_to("elsewhere")
     assert [one["code"] for one in report("nebula-probes", 600)] == ["program_down"] * (enabled and not running)
+
+
+def test_probe_lists_the_stopped_units_that_nothing_will_start(tmp_path, monkeypatch):
+    assert runtime.RELIEF_RECORD == relief.RECORD
+    states = {
+        "opennebula": "ActiveState=failed\nJob=",
+        "ceph-osd@1": "ActiveState=inactive\nJob=",
+        "opennebula-fireedge": "ActiveState=inactive\nJob=81",
+        "nebula-cephfs": "ActiveState=activating\nJob=",
+    }
+    for unit in (*states, "ceph-osd@2", "keepalived", "e2scrub_reap"):
+        wants = tmp_path / ("ceph-osd.target.wants" if "@" in unit else "multi-user.target.wants")
+        wants.mkdir(exist_ok=True)
+        (wants / f"{unit}.service").symlink_to(tmp_path)
+    (tmp_path / "invocation:keepalived.service").symlink_to("4f3a")
+    (tmp_path / "record").write_text(json.dumps(vars(relief.Changes(units=["ceph-osd@2.service"]))))
+    monkeypatch.setattr(runtime, "ENABLED", str(tmp_path / "multi-user.target.wants"))
+    monkeypatch.setattr(runtime, "INVOCATIONS", str(tmp_path))
+    monkeypatch.setattr(runtime, "RELIEF_RECORD", tmp_path / "record")
+    monkeypatch.setattr(runtime.probes, "output", lambda *words: "\n\n".join(states[one] for one in words[3:]) + "\n")
+    assert runtime.read_runtime()["abandoned"] == ["ceph-osd@1", "opennebula"]

@@ -22,7 +22,7 @@ def lose_all_front_ends(scenario: Scenario) -> None:
 CASES = {
     "no front-end is left": Case(
         lose_all_front_ends,
-        {"zone_unknown": [None], "machine_unreachable": ["fe1", "fe2", "fe3"]},
+        {"machine_unreachable": ["fe1", "fe2", "fe3"], "zone_unknown": [None]},
         "no_service",
         ("fe1", "down", "unreachable"),
         ["(fe1, fe2, fe3 queried)"],
