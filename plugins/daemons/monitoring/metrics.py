@@ -117,7 +117,8 @@ def _describe_problem(problem: Problem, tracker: Tracker) -> dict[str, str]:
     if causes := tracker.list_causes(problem):
         cause = causes[0].problem
         return {"message": f"{name_fault(cause)}. Effect: {problem['sentence']}", "action": cause["next_step"]}
-    return {"message": problem["sentence"], "action": problem["next_step"] + _list_effects(problem, tracker)}
+    action = "\n  ".join((*problem.get("measures", ()), problem["next_step"]))
+    return {"message": problem["sentence"], "action": action + _list_effects(problem, tracker)}
 
 
 def _list_effects(cause: Problem, tracker: Tracker) -> str:

@@ -28,15 +28,18 @@ RECORD = Path("/run/nebula-relief/changes.json")
 SYSCTLS = Path("/proc/sys/net/ipv4/conf")
 MAX_REQUEST = 1 << 20
 MIN_MTU, MAX_MTU = 552, 65535
-# TCP for a link that loses packets. Each loss would cost at least 200 ms, which doubles with the next, and CUBIC would
-# take it for congestion and all but stop a migration. Open connections adopt all but the algorithm.
-LOSSY_TCP = "rto_min 5ms quickack 1 congctl bbr"
-TABLE = 2641
+# TCP for a link that loses packets. Each loss would cost at least 200 ms, which doubles with the next.
+LOSSY_TCP = "rto_min 5ms quickack 1"
+# CUBIC takes loss for congestion, and all but stops a migration. BBR does not yield to loss, and would worsen real
+# congestion, so only new connections to QEMU's migration ports use it.
+MIGRATION_TCP = f"{LOSSY_TCP} congctl bbr"
+TABLE, MIGRATION_TABLE = 2641, 2642
 # Only this host's own packets use the table, so relayed ones cannot loop. Pings skip it, and go on measuring the
 # direct path.
 RULES = (
     "rule pref 2643 nop",
     "rule pref 2641 iif lo ipproto 1 goto 2643",
+    f"rule pref 2640 iif lo ipproto 6 dport 49152-49215 lookup {MIGRATION_TABLE}",
     f"rule pref 2642 iif lo lookup {TABLE}",
 )
 # Just before the main table. The prohibition follows the local table even where a VRF has moved that.
@@ -110,7 +113,10 @@ def plan_routes(measures: Collection[str], config: Config) -> list[str]:
         direct = _find_direct_route(peer)
         for address in _with_virtual_ips([peer], config):
             routes[address] = f"via {relay} dev {direct['dev']} src {direct['prefsrc']}"
-    return [*RULES, *(f"route {address} {how} table {TABLE}" for address, how in routes.items())] if routes else []
+    lines = [f"route {address} {how} table {TABLE}" for address, how in routes.items()]
+    lossy = {address: how.replace(LOSSY_TCP, MIGRATION_TCP) for address, how in routes.items() if LOSSY_TCP in how}
+    lines += [f"route {address} {how} table {MIGRATION_TABLE}" for address, how in lossy.items()]
+    return [*RULES, *lines] if lines else []
 
 
 def plan_relays(measures: Collection[str], config: Config, before: Changes) -> Changes:

@@ -5,6 +5,9 @@
 
 A round trip crosses a path in both directions, so both ends see a real fault. If only one does, the other filters or
 limits pings, or has just booted. A host that responds to nobody is down, which is no fault of a link.
+
+Congestion anywhere between two hosts loses and delays pings just as a fault does. A suspect is therefore `proven` only
+by what load does not cause: errors on the host's own ports, a sharp limit on the size, or lasting silence.
 """
 
 from __future__ import annotations
@@ -15,10 +18,12 @@ from dataclasses import replace
 from itertools import combinations
 from statistics import median
 
-from .model import FAULTLESS, MANAGEMENT, Disk, Networks, Part, Path, Survey, Suspect, Symptom, checksum
+from .model import FAULTLESS, MANAGEMENT, Disk, Networks, Part, Path, Port, Survey, Suspect, Symptom, checksum
 
 # After so long without any reply, a host counts as silent and a path as cut.
 SILENT_S, CUT_S = 2.5, 6.0
+# No congestion lets nothing pass for this long. A detour takes longer to fail, so the wait delays no measure.
+PROVEN_CUT_S = 15.0
 # A host may need this long to notice that another has gone silent.
 NOTICE_S = 4.0
 # A link that stays down for this long no longer flaps.
@@ -26,6 +31,8 @@ DOWN_S = 30.0
 # A path counts the outages of both its ends, so only the third shows that something fails repeatedly.
 OUTAGES = 3
 LOSS, LOSSY_SECONDS = 0.03, 5
+# That share of the 480 pings of a minute.
+LOST = 15
 DELAY_MS = 100.0
 ETHERNET_MTU = 1500
 
@@ -34,6 +41,7 @@ LATENCY_MS, PEER_FACTOR, SAMPLES = 100.0, 8.0, 5
 # Any working hard disk does more than this while requests wait. A disk that does as much is busy, not faulty.
 HARD_DISK_IOPS, HARD_DISK_MB_PER_S = 25.0, 20.0
 
+PATH_SYMPTOMS = [symptom for symptom in Symptom if symptom is not Symptom.COUNTERS]
 Pair = tuple[str, str]
 
 
@@ -46,13 +54,26 @@ def diagnose(networks: Networks, surveys: Mapping[str, Survey]) -> tuple[Suspect
     return tuple(found.values())
 
 
+def find_faulty_ports(surveys: Mapping[str, Survey]) -> Iterator[Suspect]:
+    """Yield each host with a faulty port, for reports. A cut-through switch also delivers others' CRC errors."""
+    for host, survey in sorted(surveys.items()):
+        if ports := {port.name: port for link in survey.links.values() for port in link.ports if port.faulty}:
+            yield Suspect(Part.LINK, (host,), Symptom.COUNTERS, ports=tuple(ports.values()))
+
+
 def _merge(worse: Suspect, other: Suspect) -> Suspect:
     """Make one suspect of the same hosts' faults on two networks."""
     interfaces = {
         host: ", ".join(dict.fromkeys(filter(None, (*names.split(", "), other.interfaces.get(host)))))
         for host, names in {**other.interfaces, **worse.interfaces}.items()
     }
-    return replace(worse, networks=(*worse.networks, *other.networks), interfaces=interfaces)
+    return replace(
+        worse,
+        networks=(*worse.networks, *other.networks),
+        interfaces=interfaces,
+        ports=tuple({port.name: port for port in (*worse.ports, *other.ports)}.values()),
+        proven=worse.proven + (other.proven if other.symptom is worse.symptom else ()),
+    )
 
 
 class _Network:
@@ -72,11 +93,11 @@ class _Network:
         yield from (self._suspect(Part.LINK, [host], Symptom.CUT, []) for host in silent if self._is_unplugged(host))
         hosts = [host for host in self._hosts if host not in silent]
         pairs = [pair for pair in combinations(hosts, 2) if self._views(pair)]
-        shown = {pair: [symptom for symptom in Symptom if self._shows(pair, symptom)[1]] for pair in pairs}
+        shown = {pair: [symptom for symptom in PATH_SYMPTOMS if self._shows(pair, symptom)[1]] for pair in pairs}
         bad = {pair: symptoms[0] for pair, symptoms in shown.items() if symptoms}
         if not bad:
             return
-        for symptom in Symptom:
+        for symptom in PATH_SYMPTOMS:
             ends = [host for pair in bad if bad[pair] is symptom for host in pair]
             # A link's paths cross the threshold one by one, and the first must not pass for a fault of its own.
             affected = [pair for pair in pairs if ends and any(self._shows(pair, symptom))]
@@ -88,7 +109,22 @@ class _Network:
                 if own and sum(host in pair for pair in affected) > max(sum(host in pair for pair in pairs) / 2, 1):
                     yield self._suspect(Part.LINK, [host], symptom, own)
                     bad = {pair: bad[pair] for pair in bad if host not in pair}
-        yield from (self._suspect(Part.PATH, pair, symptom, [pair]) for pair, symptom in bad.items())
+        for pair, symptom in bad.items():
+            # A bond's member carries only some of the paths, and may carry a detour too.
+            bonds = [host for host in pair if len(self._ports(host)) > 1 and self._has_faulty_port(host)]
+            if symptom is Symptom.LOSS and len(bonds) == 1:
+                yield replace(self._suspect(Part.LINK, bonds, symptom, [pair]), proven=())
+            else:
+                yield self._suspect(Part.PATH, pair, symptom, [pair])
+
+    def _ports(self, host: str) -> Sequence[Port]:
+        return self._links[host].ports if host in self._links else ()
+
+    def _has_faulty_port(self, host: str) -> bool:
+        return any(port.faulty for port in self._ports(host))
+
+    def _is_saturated(self, pair: Pair) -> bool:
+        return any(self._links[host].saturated for host in pair if host in self._links)
 
     def _path(self, source: str, target: str) -> Path:
         return self._links[source].paths.get(target, FAULTLESS)
@@ -131,7 +167,7 @@ class _Network:
         """Return whether two hosts that are both up cannot reach each other."""
         return all(
             (silent := self._path(source, target).silent_s) >= CUT_S
-            and self._responds(target, self._surveys[source].time - silent)
+            and all(self._responds(end, self._surveys[source].time - silent) for end in pair)
             for source, target in (pair, pair[::-1])
             if source in self._links
         )
@@ -141,8 +177,8 @@ class _Network:
         views = self._views(pair)
         if symptom is Symptom.CUT:
             return False, self._is_cut(pair)
-        # Any VM can fill its host's uplink, and would take that load along if the host were taken out of service.
-        if symptom is not Symptom.SIZE and any(self._links[host].saturated for host in pair if host in self._links):
+        # Any VM can fill its host's uplink. So can the migrations from a faulty link, which must not hide that fault.
+        if symptom is not Symptom.SIZE and self._is_saturated(pair) and not any(map(self._has_faulty_port, pair)):
             return False, False
         if symptom is Symptom.FLAPPING:
             return all(path.outages >= OUTAGES - 1 for path in views), all(map(_flaps, views))
@@ -152,10 +188,24 @@ class _Network:
             drops = [0 < path.largest < mtu for path in views]
             return any(drops), all(drops)
         if symptom is Symptom.LOSS:
-            signs = all(path.lossy_seconds > 1 for path in views)
-            return signs, signs and any(path.loss >= LOSS and path.lossy_seconds >= LOSSY_SECONDS for path in views)
+            signs = all(path.lossy_seconds > 1 or path.lost >= LOST / 3 for path in views)
+            current = any(path.loss >= LOSS and path.lossy_seconds >= LOSSY_SECONDS for path in views)
+            return signs, signs and current and sum(path.lost for path in views) >= LOST * len(views)
         delay = min(path.delay_ms for path in views)
         return delay >= DELAY_MS / 2, delay >= DELAY_MS
+
+    def _is_proven(self, part: Part, host: str, symptom: Symptom, pairs: Sequence[Pair]) -> bool:
+        """Return whether load cannot explain a symptom."""
+        views = [path for pair in pairs for path in self._views(pair)]
+        if symptom is Symptom.CUT:
+            return all(path.silent_s >= PROVEN_CUT_S for path in views)
+        if symptom is Symptom.SIZE:
+            # The limit must be the very same on at least two paths.
+            agreed = len(pairs) > 1 and len({path.largest for path in views}) == 1
+            return agreed and not any(map(self._is_saturated, pairs))
+        # A bond with a working member needs only its faulty one removed.
+        ports = self._ports(host) if part is Part.LINK and symptom is not Symptom.SLOW else ()
+        return bool(ports) and all(port.faulty for port in ports)
 
     def _suspect(self, part: Part, hosts: Sequence[str], symptom: Symptom, pairs: Sequence[Pair]) -> Suspect:
         views = [path for pair in pairs for path in self._views(pair)] or [FAULTLESS]
@@ -170,6 +220,8 @@ class _Network:
             delay_ms=median(path.delay_ms for path in views),
             largest=max(path.largest for path in views),
             mtu=min(mtus, default=0),
+            ports=tuple(port for port in self._ports(hosts[0]) if port.faulty and part is Part.LINK),
+            proven=(self._name,) if self._is_proven(part, hosts[0], symptom, pairs) else (),
         )
 
 

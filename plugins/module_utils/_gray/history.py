@@ -14,6 +14,8 @@ from .diagnosis import DELAY_MS, DOWN_S
 from .model import Disk, Path
 
 WINDOW_S = 20.0
+# Lost pings are counted for longer, because one window has too few to tell 3% from 1%.
+COUNT_S = 60.0
 # The size of a small IP packet.
 SMALL = 64
 # A ping counts as lost after this long, or twice the last delay, until its reply arrives after all.
@@ -71,6 +73,10 @@ class PathHistory:
         self._outages, self._outage_ended = 0, float("-inf")
         self._search = _Search()
         self._largest, self._limited = 0, float("-inf")
+        # When the full-size packets began to be lost, and when one last passed after several had not.
+        self._oversize_began, self._oversize_ended = 0.0, float("-inf")
+        # When the lost pings before the window were sent.
+        self._lost: deque[float] = deque()
 
     def begin(self, now: float, mtu: int) -> tuple[int, list[int]]:
         """Start a round, and return its number and the sizes of its packets."""
@@ -98,7 +104,10 @@ class PathHistory:
             self._follow_outage(one)
             self._follow_size(one)
         while self._rounds and now - self._rounds[0].sent > WINDOW_S:
-            self._rounds.popleft()
+            one = self._rounds.popleft()
+            self._lost.extend([one.sent] * (0 if one.explained else _count_lost(one)))
+        while self._lost and now - self._lost[0] > COUNT_S:
+            self._lost.popleft()
 
     @property
     def awaits_replies(self) -> bool:
@@ -107,7 +116,7 @@ class PathHistory:
 
     def _follow_outage(self, one: Round) -> None:
         if one.delay_s is not None or one.full:
-            if self._silent_since is not None and self._known:
+            if self._silent_since is not None:
                 self._outage_ended = one.sent
             self._known, self._silent_since, self._unanswered = True, None, []
         elif self._silent_since is not None:
@@ -123,10 +132,16 @@ class PathHistory:
 
     def _follow_size(self, one: Round) -> None:
         if one.full:
-            self._oversize, self._search = [], _Search()
+            if len(self._oversize) >= SEARCH_ROUNDS:
+                self._oversize_ended = one.sent
+            self._oversize, self._search, self._largest = [], _Search(), 0
         elif one.delay_s is not None:
+            if not self._oversize:
+                self._oversize_began = one.sent
             self._oversize = [*self._oversize[-2 * OVERSIZE_ROUNDS :], one]
-            if len(self._oversize) >= OVERSIZE_ROUNDS:
+            # A full queue has room for small packets too, but unlike an MTU it passes a large one now and then.
+            steady = max(self._oversize_began - self._oversize_ended, one.sent - self._oversize_began) > DOWN_S
+            if len(self._oversize) >= OVERSIZE_ROUNDS and steady:
                 for lost in self._oversize:
                     lost.explained = True
                 if one.largest:
@@ -150,7 +165,12 @@ class PathHistory:
             silent_s=0.0 if silent is None else round(now - silent, 1),
             outages=self._outages if recent else 0,
             known=self._known,
+            lost=len(self._lost) + sum(map(_count_lost, rounds)) if lost else 0,
         )
+
+
+def _count_lost(one: Round) -> int:
+    return (one.delay_s is None) + (not one.full)
 
 
 def _is_complete(one: Round) -> bool:

@@ -34,9 +34,32 @@ class Path:
     outages: int = 0
     # False until the peer has responded once.
     known: bool = True
+    # The number of pings that were lost in the last minute outside of outages, while `lossy_seconds` is not 0.
+    lost: int = 0
 
 
 FAULTLESS = Path()
+
+
+@dataclass(frozen=True)
+class Port:
+    """A NIC, with the faults that its own counters show. Congestion causes neither."""
+
+    name: str
+    # The share of the received frames with CRC errors, and the number of times in a row that the carrier was lost.
+    errors: float = 0.0
+    flaps: int = 0
+
+    @property
+    def faulty(self) -> bool:
+        """Whether the counters show a fault."""
+        return bool(self.errors or self.flaps)
+
+    def describe(self) -> str:
+        """Return the fault as a predicate."""
+        if self.errors:
+            return f"receives {self.errors:.1%} of its frames with CRC errors"
+        return f"has lost its carrier {self.flaps} times"
 
 
 @dataclass(frozen=True)
@@ -50,6 +73,8 @@ class Link:
     hosts: int = 0
     # Whether traffic has lately filled a port below the interface, which then drops and delays packets.
     saturated: bool = False
+    # The connected ports that may carry the network's traffic.
+    ports: tuple[Port, ...] = ()
 
 
 def checksum(names: Iterable[str]) -> int:
@@ -95,6 +120,7 @@ class Survey:
                     {str(peer): _build(FAULTLESS, path) for peer, path in link["paths"].items()},
                     int(link["hosts"]),
                     bool(link.get("saturated")),
+                    tuple(_build(Port(""), port) for port in link.get("ports", ())),
                 )
                 for network, link in values["links"].items()
             }
@@ -128,8 +154,10 @@ class Symptom(str, enum.Enum):
     # Small packets pass, and full-size ones do not.
     SIZE = "size"
     LOSS = "loss"
-    # Delay on a link, or a disk's latency. Only this can be an effect of load.
+    # Delay on a link, or a disk's latency.
     SLOW = "slow"
+    # Only a port's counters show the fault, as when the pings take another member of its bond.
+    COUNTERS = "counters"
 
 
 @dataclass(frozen=True)
@@ -152,6 +180,10 @@ class Suspect:
     disk: Disk | None = None
     # The median latency of the other hosts' disks.
     peers_ms: float = 0.0
+    # The faulty ports of a link.
+    ports: tuple[Port, ...] = ()
+    # The networks on which load cannot explain the symptom. Services stop only for these.
+    proven: tuple[str, ...] = ()
 
     @property
     def key(self) -> str:
@@ -172,17 +204,22 @@ class Suspect:
             tuple(values.get("networks", ())),
             dict(values.get("interfaces", {})),
             disk=_build(Disk(0), values["disk"]) if values.get("disk") else None,
+            ports=tuple(_build(Port(""), port) for port in values.get("ports", ())),
+            proven=tuple(values.get("proven", ())),
             **{key: values[key] for key in ("loss", "delay_ms", "largest", "mtu", "peers_ms") if key in values},
         )
 
     def describe(self) -> str:
-        """Name the part and its fault in one sentence."""
+        """Name the part and its fault in one sentence, and what is known of the cause in another."""
         if self.disk:
             serial = f", serial number {self.disk.serial}" if self.disk.serial else ""
             return (
                 f"The disk {self.disk.device} of {self.hosts[0]} (osd.{self.disk.osd}{serial}) is slow: a write takes "
                 f"{self.disk.latency_ms:.0f} ms, against {self.peers_ms:.0f} ms on the other hosts."
             )
+        counters = [f"The port {port.name} of {self.hosts[0]} {port.describe()}." for port in self.ports]
+        if self.symptom is Symptom.COUNTERS:
+            return " ".join(counters)
         ends = [f"{host} ({self.interfaces[host]})" if self.interfaces.get(host) else host for host in self.hosts]
         networks = " and ".join(self.networks)
         subject = {
@@ -197,4 +234,7 @@ class Suspect:
             Symptom.LOSS: f"loses packets: {self.loss:.0%} of round trips fail",
             Symptom.SLOW: f"delays packets: a round trip takes {self.delay_ms:.0f} ms",
         }[self.symptom]
-        return f"{subject} {fault}."
+        certain = self.proven or self.symptom is Symptom.CUT
+        return " ".join(
+            [f"{subject} {fault}.", *(counters or ([] if certain else ["Congestion is a possible cause."]))]
+        )

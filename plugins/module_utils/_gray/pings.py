@@ -41,12 +41,12 @@ def build_request(identifier: int, number: int, size: int, sent_ns: int) -> byte
     return _ECHO.pack(ECHO_REQUEST, 0, checksum, *values).ljust(size - IP_HEADER, b"\0")
 
 
-def find_interface(routes: str, address: str) -> str:
-    """Return the interface of the most specific route to an address, from the text of /proc/net/route."""
+def find_route(routes: str, address: str) -> tuple[str, bool]:
+    """Return the interface of the route to an address, and whether it has a gateway, from /proc/net/route."""
     target = int.from_bytes(socket.inet_aton(address), sys.byteorder)
-    rows = [(row[0], int(row[1], 16), int(row[7], 16)) for row in map(str.split, routes.splitlines()[1:])]
-    matches = [(bin(mask).count("1"), name) for name, network, mask in rows if target & mask == network]
-    return max(matches, key=lambda match: match[0], default=(0, ""))[1]
+    rows = [row for row in map(str.split, routes.splitlines()[1:]) if target & int(row[7], 16) == int(row[1], 16)]
+    best = max(rows, key=lambda row: bin(int(row[7], 16)).count("1"), default=None)
+    return (best[0], bool(int(best[2], 16))) if best else ("", False)
 
 
 class Pinger:
@@ -128,7 +128,7 @@ class LinkMeter:
         self._turns = deque(pinger for peers in self._networks.values() for pinger in peers.values())
         self._troubled: list[Pinger] = []
         self._asked: set[Pinger] = set()
-        self._interfaces = dict.fromkeys(self._networks, "")
+        self._routes = dict.fromkeys(self._networks, ("", False))
         self._ports = {network: PortMeter() for network in self._networks}
 
     def tick(self) -> None:
@@ -151,10 +151,11 @@ class LinkMeter:
             paths = {peer: path for peer, path in paths.items() if path != FAULTLESS}
             troubled += [peers[peer] for peer, path in paths.items() if path.silent_s < DOWN_S]
             # An interface that is down has no route.
-            if not self._interfaces[network] or len(paths) < len(peers):
-                self._interfaces[network] = find_interface(routes, next(iter(peers.values())).target)
+            if not self._routes[network][0] or len(paths) < len(peers):
+                self._routes[network] = find_route(routes, next(iter(peers.values())).target)
+            (interface, routed), ports = self._routes[network], self._ports[network]
             mtu = max(pinger.mtu for pinger in peers.values())
-            saturated = self._ports[network].update(self._interfaces[network], now)
-            links[network] = Link(self._interfaces[network], mtu, paths, checksum([self._name, *peers]), saturated)
+            saturated = ports.update(interface, now, routed)
+            links[network] = Link(interface, mtu, paths, checksum([self._name, *peers]), saturated, ports.summarize())
         self._troubled = troubled[:PATHS_PER_TICK]
         return links

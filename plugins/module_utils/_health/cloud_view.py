@@ -26,6 +26,8 @@ class Problem:
     next_step: str
     # The name and ID of the VM, if the problem is that of one VM.
     vm: str = ""
+    # What the HA manager does about the problem, as one sentence each.
+    measures: tuple[str, ...] = ()
     # The key of the fault that the problem names, such as a link or a disk, or of which it is an effect.
     fault: str = ""
     effect_of: str = ""
@@ -40,6 +42,7 @@ class Problem:
             "machine": self.machine,
             "part": self.part,
             "sentence": self.sentence,
+            **({"measures": list(self.measures)} if self.measures else {}),
             "next_step": self.next_step,
             **{key: value for key in ("vm", "fault", "effect_of", "own_step") if (value := getattr(self, key))},
         }

@@ -110,8 +110,7 @@ class Adviser:
         surveys = {node: survey for node, report in reports.items() if (survey := Survey.parse(report.survey))}
         stopped = holds.select({measure for report in reports.values() for measure in report.relief}, holds.DISK)
         return replace(
-            view,
-            suspects=diagnose(self._config.networks, surveys),
+            view.with_suspects(diagnose(self._config.networks, surveys), now),
             measures={node: frozenset(report.relief) for node, report in reports.items()},
             absent=frozenset(self._config.addresses.keys() - reports.keys() if now - self._started > REPORT_S else ()),
             tried=view.tried | {int(osd) for (osd,) in stopped},

@@ -3,14 +3,15 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Advise each node on gray failures, from what one front-end sees. No I/O.
 
-A broken path is routed around, and packets that a link drops for their size are made smaller. Any other part that
-holds the others back is taken out of service, if they can carry on.
+Pings may change routes: a bad path gets a detour, packets that are too large are made smaller, and lost ones are resent
+sooner. Services stop only for a fault that load cannot explain, and only if the others can carry on.
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
+from itertools import permutations
 
 from ....module_utils._gray.model import MANAGEMENT, Networks, Part, Suspect, Symptom
 from .holds import (
@@ -34,6 +35,8 @@ from .holds import (
 STORAGE = "storage"
 # IPv4 promises this size. A link that passes less is of no use.
 USEFUL_MTU = 576
+# A path that loses or delays packets may be the first sign of a link that does, or chance, until it has lasted so long.
+LASTING_S = 30.0
 
 
 @dataclass(frozen=True)
@@ -71,6 +74,14 @@ class View:
     backing_up: bool = False
     # The OSDs that have been stopped for their disks before.
     tried: frozenset[int] = frozenset()
+    # The monotonic time, and since when each suspect has been one without interruption, by its key.
+    now: float = 0.0
+    since: Mapping[str, float] = field(default_factory=dict)
+
+    def with_suspects(self, suspects: Sequence[Suspect], now: float) -> View:
+        """Return the view after a new diagnosis."""
+        since = {suspect.key: self.since.get(suspect.key, now) for suspect in suspects}
+        return replace(self, suspects=suspects, now=now, since=since)
 
 
 def find_doubt(suspect: Suspect, view: View) -> str:
@@ -81,6 +92,9 @@ def find_doubt(suspect: Suspect, view: View) -> str:
         return "no single part can be blamed"
     if len(view.suspects) > 1:
         return "more than one part is suspect"
+    is_new = view.now - view.since.get(suspect.key, view.now) < LASTING_S
+    if suspect.part is Part.PATH and suspect.symptom in (Symptom.LOSS, Symptom.SLOW) and is_new:
+        return "it has only just begun"
     # A disk that returns on trial causes a recovery itself, which it would never finish.
     if suspect.symptom is Symptom.SLOW and not (suspect.disk and suspect.disk.osd in view.tried):
         if view.ceph and view.ceph.recovering:
@@ -95,36 +109,39 @@ def plan(suspect: Suspect, view: View) -> Iterator[tuple[str, str]]:
     host = suspect.hosts[-1]
     if suspect.disk:
         yield host, f"{DISK} {suspect.disk.osd}"
+    elif suspect.part is not Part.NETWORK and suspect.symptom is Symptom.SIZE and suspect.largest >= USEFUL_MTU:
+        yield from ((node, f"{MTU} {peer} {suspect.largest}") for node, peer in _list_routes(suspect, view))
     elif suspect.part is Part.PATH:
         for network in suspect.networks:
-            yield from _route_around(suspect.hosts, network, view)
-    elif suspect.part is Part.LINK and suspect.symptom is Symptom.SIZE and suspect.largest >= USEFUL_MTU:
-        yield from ((node, f"{MTU} {peer} {suspect.largest}") for node, peer in _list_routes(suspect, view))
-        # Clients and guests do not use the hosts' routes.
-        if MANAGEMENT in suspect.networks:
-            yield from ((host, EDGE), (host, VMS))
+            yield from _route_around(suspect, network, view)
+    if suspect.part is not Part.LINK:
+        return
+    # Clients do not use the hosts' routes.
+    if suspect.symptom is Symptom.SIZE and MANAGEMENT in suspect.proven:
+        yield host, EDGE
     # A link that passes nothing holds nobody back: Ceph, Raft and fencing handle it as a failure.
-    elif suspect.part is Part.LINK and suspect.symptom is not Symptom.CUT:
-        for network in suspect.networks:
+    if suspect.symptom in (Symptom.LOSS, Symptom.FLAPPING):
+        for network in suspect.proven:
             yield from _take_out(host, network, view)
-        # The VMs have to leave over this link, and each is paused for dozens of round trips when its migration ends.
-        if suspect.symptom is Symptom.LOSS:
-            yield from ((node, f"{RESEND} {peer}") for node, peer in _list_routes(suspect, view))
+    if suspect.symptom is Symptom.LOSS:
+        yield from ((node, f"{RESEND} {peer}") for node, peer in _list_routes(suspect, view))
 
 
-def _list_routes(link: Suspect, view: View) -> Iterator[tuple[str, str]]:
-    """Yield each host with an address that it reaches over a suspect link."""
-    (host,) = link.hosts
-    for addresses in (view.networks[network] for network in link.networks):
-        for peer in sorted(addresses.keys() - {host}):
-            yield from ((host, addresses[peer]), (peer, addresses[host]))
+def _list_routes(suspect: Suspect, view: View) -> Iterator[tuple[str, str]]:
+    """Yield each host with an address that it reaches over a suspect link or path."""
+    for addresses in (view.networks[network] for network in suspect.networks):
+        for node, peer in permutations(sorted(addresses), 2):
+            if {node, peer} >= set(suspect.hosts):
+                yield node, addresses[peer]
 
 
-def _route_around(ends: Sequence[str], network: str, view: View) -> Iterator[tuple[str, str]]:
-    """Relay through the first other node. If that does not work, take out the end whose name sorts last."""
-    addresses, (first, last) = view.networks[network], ends
+def _route_around(path: Suspect, network: str, view: View) -> Iterator[tuple[str, str]]:
+    """Relay through the first other node. If neither way passes anything, take out the end whose name sorts last."""
+    addresses, (first, last) = view.networks[network], path.hosts
     pairs = ((first, last), (last, first))
-    if any(f"{CUT} {addresses[peer]}" in view.measures.get(end, ()) for end, peer in pairs):
+    # Load can fail a detour's check too, so the direct path has to prove the fault.
+    failed = any(f"{CUT} {addresses[peer]}" in view.measures.get(end, ()) for end, peer in pairs)
+    if failed and network in path.proven:
         yield from ((end, f"{CUT} {addresses[peer]}") for end, peer in pairs)
         yield from _take_out(last, network, view)
     elif relay := min(addresses.keys() & view.measures.keys() - {first, last}, default=""):

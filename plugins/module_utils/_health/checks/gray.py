@@ -9,15 +9,21 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Any, NamedTuple
 
-from ..._gray.diagnosis import diagnose
+from ..._gray.diagnosis import diagnose, find_faulty_ports
 from ..._gray.model import MANAGEMENT, Part, Survey, Suspect, Symptom
 from ..._gray.published import PROBE, read_published
 from .. import probes
 from ..causes import EFFECT_STEP, as_effect, is_stopped
 from ..cloud_view import Checks, Problem, View
+from ..model import Host
 from ..problems import WARNING, YOU, counted, listed, row
 from ..vm_protection import FAULT_REASON, PROTECTED, UNPROTECTED
 
+TAKE_OUT_STEP = (
+    " If the link is faulty and slows the VMs, take the host out of service with "
+    "`nebula.ha.maintain -e maintain_host={name} -e maintain_bad_link=true`."
+)
+RETURN_STEP = " After the repair, run: nebula.ha.maintain -e maintain_host={name} -e maintain_done=true"
 KINDS = {
     "link_faulty": row(
         WARNING,
@@ -84,29 +90,43 @@ def find_faults(view: View) -> list[Fault]:
     for host in view.machines:
         for suspect in map(Suspect.from_dict, host.value(PROBE, "suspects", ())):
             found.setdefault(suspect.key, Fault(suspect, current=False))
+    for suspect in find_faulty_ports(surveys):
+        found.setdefault(suspect.key, Fault(suspect))
     return list(found.values())
 
 
-def _describe_measures(view: View, suspect: Suspect) -> str:
+def _describe_measures(view: View, suspect: Suspect) -> tuple[str, ...]:
     hosts: dict[str, list[str]] = {}
     for host in view.machines:
         if any(Suspect.from_dict(one).key == suspect.key for one in host.value(PROBE, "suspects", ())):
-            hosts.setdefault(listed(list(host.value(PROBE, "done").values())), []).append(host.name)
-    clauses = "; ".join(f"on {listed(names)}, {done}" for done, names in hosts.items() if done)
-    return f" Until it has worked for a while: {clauses}." if clauses else ""
+            for done in host.value(PROBE, "done").values():
+                hosts.setdefault(done, []).append(host.name)
+    return tuple(f"On {listed(names)}, {done}." for done, names in hosts.items())
 
 
-def _report(view: View, fault: Fault) -> Problem:
+def _advise_maintenance(host: Host, fault: Fault, problems: Sequence[Problem]) -> str:
+    """Return the commands that take the host of a bad link out of service and return it, as far as they apply."""
+    stopped = any(one.machine == host.name and one.code in STOPPED_STORAGE for one in problems)
+    if stopped and ("ceph_hosts" not in host.parts or any(one.code == "ceph_noout" for one in problems)):
+        return RETURN_STEP.format(name=host.name)
+    # A host whose VMs are made to leave is out of service already. So is one behind a link that passes nothing.
+    is_out = "vms" in host.value(PROBE, "done", ()) or fault.suspect.symptom is Symptom.CUT
+    needless = is_out or not fault.current or fault.suspect.symptom is Symptom.COUNTERS
+    return "" if needless else (TAKE_OUT_STEP + RETURN_STEP).format(name=host.name)
+
+
+def _report(view: View, fault: Fault, problems: Sequence[Problem]) -> Problem:
     suspect = fault.suspect
     host = None if suspect.part is Part.NETWORK else view.by_name.get(suspect.hosts[0])
     message = suspect.describe() + ("" if fault.current or suspect.disk else " That has ceased for now.")
-    message += _describe_measures(view, suspect)
     if suspect.disk:
         problem = view.problem("disk_slow", host, "ceph_hosts", message, device=suspect.disk.device)
     else:
         step = 3 if suspect.symptom is Symptom.SIZE else list(Part).index(suspect.part)
         problem = view.problem("link_faulty", host, None, message, step, name=listed(suspect.hosts), mtu=suspect.mtu)
-    return replace(problem, fault=suspect.key)
+    more = _advise_maintenance(host, fault, problems) if host and suspect.part is Part.LINK else ""
+    measures = _describe_measures(view, suspect)
+    return replace(problem, fault=suspect.key, measures=measures, next_step=problem.next_step + more)
 
 
 def list_hosts(key: str) -> list[str]:
@@ -153,8 +173,9 @@ def _explains(view: View, fault: Fault, problem: Problem) -> bool:
 
 def put_causes_first(view: View, faults: Sequence[Fault], problems: Sequence[Problem]) -> Iterator[Problem]:
     """Yield each suspect with its effects, and then the other problems. An effect's own remedy could do harm."""
+    found = problems
     for fault in faults:
-        yield _report(view, fault)
+        yield _report(view, fault, found)
         effects = (one for one in problems if _explains(view, fault, one))
         yield from (as_effect(one, fault.suspect.key) for one in effects)
         problems = [one for one in problems if not _explains(view, fault, one)]

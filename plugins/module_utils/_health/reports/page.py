@@ -125,7 +125,8 @@ def _problems(problems: Sequence[Mapping[str, Any]]) -> str:
         return ""
     items = "".join(
         f'<li class="{escape(item["severity"])}"><p>{_escape_wrapping(item["sentence"])}</p>'
-        f'<p class="dim">{_escape_wrapping(item["next_step"])} <code>{escape(item["code"])}</code></p></li>'
+        + "".join(f"<p>{escape(measure)}</p>" for measure in item.get("measures", ()))
+        + f'<p class="dim">{_escape_wrapping(item["next_step"])} <code>{escape(item["code"])}</code></p></li>'
         for item in group_problems(problems, len(problems))
     )
     return f"<h2>Problems</h2><ul>{items}</ul>"

@@ -64,6 +64,7 @@ def format_problems(problems: Sequence[Mapping[str, Any]]) -> list[str]:
             lines.append(f"     Effect: {problem['sentence']} [{problem['code']}]")
         else:
             lines.append(f"{mark:>2} {problem['sentence']}")
+            lines += (f"     {measure}" for measure in problem.get("measures", ()))
             lines.append(f"     {problem['next_step']} [{problem['code']}]")
     return lines
 

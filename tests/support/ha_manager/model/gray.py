@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
-"""One run of the model of gray failures: three hyperconverged hosts, one fault, and often a second during the first."""
+"""The model of gray failures on three hyperconverged hosts: runs with random faults, and runs with single pings."""
 
 from __future__ import annotations
 
 from collections import Counter
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass, replace
+from itertools import permutations
 from random import Random
 
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide import holds
@@ -15,12 +17,13 @@ from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.advice imp
     list_candidates,
 )
 from ansible_collections.nebula.ha.plugins.module_utils._gray.diagnosis import diagnose
-from ansible_collections.nebula.ha.plugins.module_utils._gray.model import Disk, Link, Path, Survey, Suspect
+from ansible_collections.nebula.ha.plugins.module_utils._gray.history import PathHistory
+from ansible_collections.nebula.ha.plugins.module_utils._gray.model import Disk, Link, Path, Port, Survey, Suspect
 
 HOSTS = ("one1", "one2", "one3")
 TICK_S = 4
-# The fault "path" can be routed around, and "filter" drops relayed packets too.
-GRAY = ("path", "flapping path", "filter", "size", "loss", "disk")
+# The fault "path" can be routed around, and "filter" drops relayed packets too. "loss" has CRC errors.
+GRAY = ("path", "flapping path", "filter", "size", "loss", "congestion", "disk")
 # "osd" and "oned" are crashes of those daemons.
 FAILURES = ("power", "osd", "oned")
 # The times until an agent has measured a fault, and until a front-end counts a silent node as absent.
@@ -28,6 +31,7 @@ NOTICE_S, ABSENT_S = 8, 8
 # The limits for relief from a single fault, and for the return of a part that is needed.
 RELIEF_S, RETURN_S = 60, holds.LEASE_S + 2 * TICK_S
 FAULT_S = 160
+ONSET_S = 20
 
 
 @dataclass(frozen=True)
@@ -62,6 +66,7 @@ class GrayRun:
         self._affected: dict[str, set[str]] = {}
         self._diagnosis: tuple[dict[str, Survey], tuple[Suspect, ...]] = {}, ()
         self._since: dict[object, int] = {}
+        self._suspected: dict[str, Mapping[str, float]] = {}
 
     def _draw(self, kind: str, began: int) -> Fault:
         hosts = sorted(self.random.sample(HOSTS, 2 if kind in ("path", "flapping path", "filter") else 1))
@@ -136,15 +141,18 @@ class GrayRun:
                 path = replace(path, silent_s=age % 20 + 1 if age % 20 < 10 else 0, outages=age // 20 + 1)
             elif fault.kind == "size" and age >= NOTICE_S:
                 path = replace(path, largest=1400)
-            elif fault.kind == "loss" and age >= NOTICE_S:
-                path = replace(path, loss=0.36, lossy_seconds=NOTICE_S)
+            elif fault.kind in ("loss", "congestion") and age >= NOTICE_S:
+                path = replace(path, loss=0.36, lossy_seconds=NOTICE_S, lost=23)
         return path
 
+    def _measure_link(self, host: str, network: str) -> Link:
+        paths = {peer: self._measure_path({host, peer}, network) for peer in HOSTS if peer != host}
+        errors = any(one.hosts == (host,) and one.network == network for one in self._active("loss"))
+        # The migrations fill the host's port.
+        return Link("eth0", 1500, paths, 0, "vms" in self._in_force(host), (Port("eth0", 0.2 * errors),))
+
     def _survey(self, host: str) -> Survey:
-        links = {
-            name: Link("eth0", 1500, {peer: self._measure_path({host, peer}, name) for peer in HOSTS if peer != host})
-            for name in self.networks
-        }
+        links = {name: self._measure_link(host, name) for name in self.networks}
         slow = self._lasts(("slow", host), self._has(host, "disk") and host in self._list_osds()) >= NOTICE_S
         disk = Disk(HOSTS.index(host), latency_ms=900 if slow else 5, samples=10, iops=5)
         return Survey(self.now, links, (disk,) if host in self._list_osds() else ())
@@ -172,12 +180,14 @@ class GrayRun:
             name,
             self.networks,
             frozenset(HOSTS),
-            self._diagnose(surveys),
+            (),
             {host: measures for host, (_survey, measures) in reports.items()},
             frozenset(HOSTS) - set(heard),
             frozenset(self._list_servers() & set(heard)),
             paused=self.paused,
-        )
+            since=self._suspected.get(name, {}),
+        ).with_suspects(self._diagnose(surveys), self.now)
+        self._suspected[name] = view.since
         monitors, osds, network = self._list_monitors(), self._list_osds(), list(self.networks)[-1]
         # Monitors that cannot all reach each other may elect forever.
         if len(monitors) < 2 or not all(self._reaches(one, other, network) for one in monitors for other in monitors):
@@ -206,11 +216,14 @@ class GrayRun:
                 self.log.append(f"{self.now} {host} {'ends' if measure in before[host] else 'begins'} {measure}")
                 self.taken[holds.kind_of(measure)] += 1
 
+    def _fails_check(self, source: str, target: str, network: str) -> bool:
+        return not self._reaches(source, target, network)
+
     def _check_detours(self, host: str) -> None:
         for network, addresses in self.networks.items():
             for peer in HOSTS:
                 detours = [one for one in self._in_force(host) if one.startswith(f"detour {addresses[peer]} ")]
-                if self._lasts((host, peer, network), bool(detours) and not self._reaches(host, peer, network)) >= 10:
+                if self._lasts((host, peer, network), bool(detours) and self._fails_check(host, peer, network)) >= 10:
                     self.holds[host] = holds.give_up(self.holds[host], detours[0], self.now)
 
     def _check(self) -> None:
@@ -222,7 +235,7 @@ class GrayRun:
         ):
             stopped = {host for host in HOSTS if self._is_stopped(host, *kinds)}
             assert self._lasts(name, len(running) < 2 and bool(stopped)) <= RETURN_S, f"a needed {name} stays stopped"
-        blamed = {host for fault in self.faults if fault.kind in GRAY for host in fault.hosts}
+        blamed = {host for fault in self.faults if fault.kind in set(GRAY) - {"congestion"} for host in fault.hosts}
         for host in set(HOSTS) - blamed:
             assert not self._is_stopped(host, "edge", "zone", "monitor", "osd", "disk"), f"the healthy {host} is out"
         first = self.faults[0]
@@ -234,10 +247,50 @@ class GrayRun:
         host, addresses = fault.hosts[-1], self.networks[fault.network]
         if fault.kind == "disk":
             return host not in self._list_osds()
-        if fault.kind == "size":
-            ends = [(one, other) for one in HOSTS for other in HOSTS if one != other and host in (one, other)]
-            return all(f"mtu {addresses[other]} 1400" in self._in_force(one) for one, other in ends)
+        if measure := {"size": "mtu {} 1400", "congestion": "resend {}"}.get(fault.kind):
+            ends = [pair for pair in permutations(HOSTS, 2) if host in pair]
+            return all(measure.format(addresses[other]) in self._in_force(one) for one, other in ends)
         if fault.kind in ("path", "flapping path"):
             return self._reaches(fault.hosts[0], host, fault.network)
         in_ceph = fault.network == list(self.networks)[-1] and host in self._list_osds() | self._list_monitors()
         return not in_ceph and not (fault.network == "management" and host in self._list_servers())
+
+
+class PingRun(GrayRun):
+    """A cloud whose surveys come from single pings. Every check of a detour fails, as it may under load."""
+
+    def __init__(self, seed: int, loss: Callable[[set[str], int, float], float], delay_s: float = 0.001) -> None:
+        """`loss` gives the probability that a round trip fails, from its hosts, its size and the time."""
+        super().__init__(seed)
+        self.networks, self.faults, self.paused = {"management": self.networks["management"]}, [], False
+        self._loss, self._delay_s = loss, delay_s
+        self._histories = {pair: PathHistory() for pair in permutations(HOSTS, 2)}
+        # The seconds in which anything was suspect.
+        self.suspected_s = 0
+        # The ports of one3, which its migrations fill.
+        self.ports = [Port("eth0")]
+
+    def play_for(self, seconds: int) -> None:
+        """Run, after some faultless seconds."""
+        while self.now < seconds:
+            self.now += TICK_S
+            for (source, target), history in self._histories.items():
+                for quarter in range(4 * (self.now - TICK_S), 4 * self.now):
+                    self._ping({source, target}, history, quarter / 4)
+            self._tick()
+            self.suspected_s += TICK_S * bool(self._diagnosis[1])
+
+    def _ping(self, pair: set[str], history: PathHistory, now: float) -> None:
+        number, sizes = history.begin(now, 1500)
+        for size in sizes:
+            if now < ONSET_S or self.random.random() >= self._loss(pair, size, now):
+                history.record(number, size, 1500, self._delay_s if "one3" in pair else 0.001)
+        history.settle(now)
+
+    def _measure_link(self, host: str, network: str) -> Link:
+        paths = {peer: self._histories[host, peer].summarize(self.now) for peer in HOSTS if peer != host}
+        ports = tuple(self.ports) if host == "one3" else ()
+        return Link("eth0", 1500, paths, 0, "vms" in self._in_force(host), ports)
+
+    def _fails_check(self, source: str, target: str, network: str) -> bool:
+        return True

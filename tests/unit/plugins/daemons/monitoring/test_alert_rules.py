@@ -12,7 +12,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from tests.unit.plugins.daemons.monitoring.timeline import FILES, ROOT, STEP_S, Timeline, down, vms
-from tests.unit.plugins.module_utils._health.checks.test_gray import HOSTS, LOSSY, OWN, measures
+from tests.unit.plugins.module_utils._health.checks.test_gray import HOSTS, LOSSY, OWN, measures, mitigates
 from tests.unit.plugins.module_utils._health.clouds import DAY, NOW, all_of, login_fails, probe_fails, probe_returns
 
 PROMTOOL = ROOT / ".cache/prometheus/usr/bin/promtool"
@@ -102,7 +102,7 @@ def test_alert_includes_message_and_action(cloud, expect):
 
 def test_alerts_of_a_faulty_link_and_of_its_outage_begin_with_the_link(cloud, expect):
     cloud.config.probes["settings"]["networks"] = {"management": dict.fromkeys(HOSTS, "")}
-    cloud.run(200, measures(LOSSY, *OWN), login_fails("connect"))
+    cloud.run(200, measures(LOSSY, *OWN), mitigates("node1", vms="VMs migrate"), login_fails("connect"))
     cause = "The management link of node1 (eth0) loses packets: 36% of round trips fail."
     action = "Check the cable, the transceiver, the NIC and the switch port of node1, and each member of a bond."
     effect = "Login at https://10.0.0.100/ fails (tested from fe1): the request failed."
@@ -112,10 +112,11 @@ def test_alerts_of_a_faulty_link_and_of_its_outage_begin_with_the_link(cloud, ex
         expected = {"exp_labels": {"cloud": "One", **labels}, "exp_annotations": annotations}
         return {"eval_time": "195s", "alertname": name, "exp_alerts": [expected]}
 
+    message, lines = f"{cause} Congestion is a possible cause.", f"  On node1, VMs migrate.\n  {action}"
     outage = f"{cause} Effect: {effect}"
     fault = {"host": "node1", "code": "link_faulty", "subject": "link:node1", "severity": "warning"}
     alerts = [
-        alert("NebulaProblem", cause, f"{cause}\n  {action}\n  Effect: {effect} [link_faulty]\n", **fault),
+        alert("NebulaProblem", message, f"{message}\n{lines}\n  Effect: {effect} [link_faulty]\n", **fault),
         alert(
             "NebulaOutage",
             outage,

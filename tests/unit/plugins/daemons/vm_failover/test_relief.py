@@ -145,9 +145,9 @@ class Network:
         script = "ip rule; ip -4 route show table all; cd /proc/sys/net/ipv4/conf; grep . */forwarding */send_redirects"
         return [host.run(script) for host in self.hosts.values()]
 
-    def connect(self, stack, source, target, address=None):
+    def connect(self, stack, source, target, address=None, port=0):
         with entered(self.hosts[target].net):
-            server = stack.enter_context(socket.create_server((address or target, 0)))
+            server = stack.enter_context(socket.create_server((address or target, port)))
         with entered(self.hosts[source].net):
             client = stack.enter_context(socket.create_connection(server.getsockname(), 5))
         accepted = stack.enter_context(server.accept()[0])
@@ -223,8 +223,9 @@ def test_connections_over_a_lossy_link_resend_sooner_until_the_measure_ends(conf
             network.apply(B, f"resend {A}")
         assert all(passes(client, server) for _round in range(100))
         assert read_timeout_ms(client) < 100
-        later, _server = network.connect(stack, A, B)
-        assert later.getsockopt(socket.IPPROTO_TCP, socket.TCP_CONGESTION, 4) == b"bbr\0"
+        for port, algorithm in ((6800, b"reno"), (49152, b"bbr\0")):
+            later, _server = network.connect(stack, A, B, port=port)
+            assert later.getsockopt(socket.IPPROTO_TCP, socket.TCP_CONGESTION, 4) == algorithm
         for address in (A, B):
             network.apply(address)
         assert network.describe() == before

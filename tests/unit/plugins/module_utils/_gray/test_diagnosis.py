@@ -72,7 +72,7 @@ def test_largest_packet_is_found(absent, mtu, limit):
     drops = unless(lambda _net, pair, size, _now: "b" in pair and size > limit)
     found = simulate(drops, 15, reports=without(absent), mtus=dict.fromkeys("abc", mtu))
     suspect = assert_named(found, "link:b", "size", 7)
-    assert (suspect.largest, suspect.mtu) == (limit, mtu)
+    assert (suspect.largest, suspect.mtu, suspect.proven) == (limit, mtu, ("management",))
 
 
 @pytest.mark.parametrize("seed", range(4))
@@ -142,7 +142,7 @@ def test_two_faults_are_two_suspects():
 @pytest.mark.parametrize("ends", [8, 8.5, 9, 9.5])
 def test_end_of_the_fault_does_not_change_the_largest_packet(ends):
     found = simulate(unless(lambda _net, pair, size, now: "b" in pair and size > 1400 and now < ends), 12)
-    assert found[-1][0].largest == 1400
+    assert {one.largest for suspects in found for one in suspects} == {1400}
 
 
 def test_suspect_is_cleared_after_the_fault():
@@ -171,7 +171,7 @@ def test_no_link_is_blamed(case):
 @pytest.mark.parametrize(
     ("path", "excused"),
     [
-        (Path(loss=0.3, lossy_seconds=9), True),
+        (Path(loss=0.3, lossy_seconds=9, lost=20), True),
         (Path(delay_ms=300.0), True),
         (Path(outages=3), True),
         (Path(largest=1400), False),
@@ -204,6 +204,31 @@ def test_dead_host_is_no_cut_path_for_a_poor_witness(witness):
     silent = Survey(100.0, {"management": Link(paths={"b": Path(silent_s=10.0, outages=1)})})
     assert diagnose(networks, {"a": silent, "c": Survey(100.0, {"management": Link()})})
     assert not diagnose(networks, {"a": silent, "c": witness})
+
+
+def test_host_that_boots_after_the_others_is_no_cut_path():
+    """The survey of a, which has yet to see b respond, is a second older than that of c."""
+    early, late = PathHistory(), PathHistory()
+    for quarter in range(241):
+        for history in (early, late):
+            number, sizes = history.begin(quarter / 4, 1500)
+            for size in sizes if history is late and quarter > 236 else ():
+                history.record(number, size, 1500, 0.001)
+            history.settle(quarter / 4)
+    surveys = {
+        host: Survey(now, {"management": Link(paths={"b": history.summarize(now)})})
+        for host, now, history in (("a", 59.0, early), ("c", 60.0, late))
+    }
+    assert not diagnose({"management": dict.fromkeys("abc", "")}, surveys)
+
+
+def test_booted_host_that_has_yet_to_hear_the_others_sees_no_cut_path():
+    silent = Path(silent_s=9.0, outages=1, known=False)
+    surveys = {
+        "b": Survey(59.0, {"management": Link(paths={"a": silent, "c": silent})}),
+        "c": Survey(60.0, {"management": Link(paths={"b": Path(outages=1)})}),
+    }
+    assert not diagnose({"management": dict.fromkeys("abc", "")}, surveys)
 
 
 def measure_disk(osd, latency_ms, iops, mb_per_s=0.1):

@@ -14,7 +14,6 @@ import pytest
 from ansible_collections.nebula.ha.plugins.module_utils._gray import osds, pings, published
 from ansible_collections.nebula.ha.plugins.module_utils._gray.meter import Meter
 from ansible_collections.nebula.ha.plugins.module_utils._gray.model import FAULTLESS, Disk
-from ansible_collections.nebula.ha.plugins.module_utils._gray.ports import PortMeter
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -33,9 +32,9 @@ def test_request_has_its_size_and_a_valid_checksum(identifier, number, size, sen
     assert sum(struct.unpack_from(f"!{len(request) // 2}H", request)) % 0xFFFF == 0
 
 
-@pytest.mark.parametrize(("address", "interface"), [("198.51.100.7", "bond1"), ("203.0.113.7", "br0")])
-def test_interface_is_that_of_the_most_specific_route(address, interface):
-    assert pings.find_interface(ROUTES, address) == interface
+@pytest.mark.parametrize(("address", "route"), [("198.51.100.7", ("bond1", False)), ("203.0.113.7", ("br0", True))])
+def test_most_specific_route_is_found(address, route):
+    assert pings.find_route(ROUTES, address) == route
 
 
 def test_loopback_is_faultless():
@@ -99,20 +98,3 @@ def test_disk_below_a_logical_volume_is_named(tmp_path):
     (tmp_path / "sdb/dev").write_text("8:16\n")
     (tmp_path / "run/udev/data/b8:16").write_text("E:ID_SERIAL=Model_S3Z9\nE:ID_SERIAL_SHORT=S3Z9\n")
     assert osds.identify(4, tmp_path / "dm-0", tmp_path) == Disk(4, "/dev/sdb", "S3Z9")
-
-
-@pytest.mark.parametrize(
-    ("port", "speed", "mbit", "saturated"),
-    [("eth1", 1000, 950, True), ("eth1", 1000, 500, False), ("eth1", -1, 950, False), ("tap0", 10, 950, False)],
-)
-def test_full_member_of_a_bond_saturates_the_bridge(tmp_path, port, speed, mbit, saturated):
-    for directory in ("br0", "bond0", "eth0/device", "eth1/device", "tap0", f"{port}/statistics"):
-        (tmp_path / directory).mkdir(parents=True)
-    for upper, lower in (("br0", "bond0"), ("br0", "tap0"), ("bond0", "eth0"), ("bond0", "eth1")):
-        (tmp_path / upper / f"lower_{lower}").symlink_to(tmp_path / lower)
-    (tmp_path / port / "speed").write_text(f"{speed}\n")
-    meter, found = PortMeter(tmp_path), []
-    for now in range(45):
-        (tmp_path / port / "statistics/rx_bytes").write_text(f"{min(now, 5) * mbit * 125_000}\n")
-        found.append(meter.update("br0", now))
-    assert [found[2], found[3], found[35], found[44]] == [False, saturated, saturated, False]

@@ -10,6 +10,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._gray.model import (
     Link,
     Part,
     Path,
+    Port,
     Survey,
     Suspect,
     Symptom,
@@ -18,7 +19,9 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 SURVEY = Survey(
-    5.0, {"management": Link("eth0", 1500, {"b": Path(0.2, 7, largest=1400)})}, (Disk(1, "/dev/sdb", "S1"),)
+    5.0,
+    {"management": Link("eth0", 1500, {"b": Path(0.2, 7, largest=1400)}, ports=(Port("eno1", 0.1),))},
+    (Disk(1, "/dev/sdb", "S1"),),
 )
 KEYS = st.sampled_from(["time", "links", "disks", "interface", "mtu", "paths", "hosts", "loss", "osd"])
 JSON = st.recursive(
@@ -42,5 +45,7 @@ def test_malformed_survey_raises_no_error(key, value):
 
 
 def test_suspect_survives_json():
-    suspect = Suspect(Part.DISK, ("a",), Symptom.SLOW, disk=SURVEY.disks[0], peers_ms=3.0)
+    suspect = Suspect(
+        Part.DISK, ("a",), Symptom.SLOW, disk=SURVEY.disks[0], peers_ms=3.0, ports=(Port("eno1"),), proven=("storage",)
+    )
     assert Suspect.from_dict(json.loads(json.dumps(suspect.as_dict()))) == suspect

@@ -33,7 +33,8 @@ def assert_well_formed(health: Mapping[str, Any], lines: Sequence[str], host_key
         assert message.endswith(".") and not MALFORMED.search(message)
         assert step and not MALFORMED.search(step)
         assert (problem[host_key] or "") in message or problem["code"] in NOT_ABOUT_THE_HOST
-        shown = f"Effect: {message}" if "effect_of" in problem else f"{message}\n     {step}"
+        own = "\n     ".join((message, *problem.get("measures", ()), step))
+        shown = f"Effect: {message}" if "effect_of" in problem else own
         assert f" {shown} [{problem['code']}]" in "\n".join(lines)
 
 

@@ -23,7 +23,7 @@ RECOVERING = replace(CEPH, recovering=True)
 
 
 def link(network, symptom=Symptom.FLAPPING, **more):
-    return Suspect(Part.LINK, ("c",), symptom, (network,), **more)
+    return Suspect(Part.LINK, ("c",), symptom, (network,), **{"proven": (network,), **more})
 
 
 def begun(*suspects, **changes):
@@ -39,7 +39,14 @@ def begun(*suspects, **changes):
         (link("migration"), set()),
         (link("migration", Symptom.LOSS), {"a: resend c.m", "b: resend c.m", "c: resend a.m", "c: resend b.m"}),
         (link("storage", Symptom.CUT), set()),
-        (link("management", Symptom.SIZE, largest=300), {"c: edge", "c: zone", "c: vms"}),
+        (link("management", Symptom.SIZE, largest=300), {"c: edge"}),
+        (link("management", Symptom.SIZE, largest=300, proven=()), set()),
+        (link("management", proven=()), set()),
+        (replace(link("management"), networks=("management", "storage")), {"c: edge", "c: zone", "c: vms"}),
+        (
+            Suspect(Part.PATH, ("a", "c"), Symptom.SIZE, ("storage",), largest=1500),
+            {"a: mtu c.s 1500", "c: mtu a.s 1500"},
+        ),
         (
             link("storage", Symptom.SIZE, largest=1500),
             {"a: mtu c.s 1500", "b: mtu c.s 1500", "c: mtu a.s 1500", "c: mtu b.s 1500"},

@@ -10,25 +10,30 @@ from ansible_collections.nebula.ha.plugins.module_utils._gray.model import (
     Link,
     Part,
     Path,
+    Port,
     Survey,
     Suspect,
     Symptom,
 )
 from ansible_collections.nebula.ha.plugins.module_utils._health.checks import KINDS, gray
-from ansible_collections.nebula.ha.plugins.module_utils._health.reports.terminal import cloud_lines
+from ansible_collections.nebula.ha.plugins.module_utils._health.reports import page
+from ansible_collections.nebula.ha.plugins.module_utils._health.reports.terminal import cloud_lines, format_problems
 
 from ..clouds import Case, Scenario, all_of, assert_catalog_is_covered, assert_reported, probe_fails, probe_returns
+from .test_ceph_cluster import HOSTS as CEPH_HOSTS
+from .test_ceph_cluster import cluster, stop_osd
 
 HOSTS = ("node1", "node2", "lb1")
 SLOW = Disk(2, "/dev/sdb", "S3Z9", 400.0, 9, 5.0, 0.1)
 
 
-def measures(path, *pairs, network="management"):
+def measures(path, *pairs, network="management", ports=()):
     def inject(scenario):
         scenario.cloud.settings["networks"] = {name: dict.fromkeys(HOSTS, "") for name in ("management", network)}
         for name in HOSTS:
             paths = {other: path for other in HOSTS if {name, other} in map(set, pairs)}
-            probe_returns(name, "gray", survey=Survey(100.0, {network: Link("eth0", 1500, paths)}).as_dict())(scenario)
+            link = Link("eth0", 1500, paths, ports=ports if name == "node1" else ())
+            probe_returns(name, "gray", survey=Survey(100.0, {network: link}).as_dict())(scenario)
 
     return inject
 
@@ -44,7 +49,7 @@ def evaluate(*injections):
 
 
 OWN = (HOSTS[:2], HOSTS[::2])
-LOSSY = Path(0.36, 20)
+LOSSY = Path(0.36, 20, lost=50)
 CASES = {
     "loss": Case(
         measures(LOSSY, *OWN),
@@ -59,6 +64,15 @@ CASES = {
         "degraded",
         ("node2", "healthy", ""),
         ["1400 bytes, not 1500"],
+    ),
+    "repaired": Case(
+        probe_returns(
+            "node1", "gray", done={}, suspects=[Suspect(Part.LINK, ("node1",), Symptom.SIZE, ("management",)).as_dict()]
+        ),
+        {"link_faulty": ["node1"]},
+        "degraded",
+        ("node1", "degraded", "faulty link"),
+        ["That has ceased for now."],
     ),
     "cut": Case(
         measures(Path(silent_s=9.0, outages=1), HOSTS[:2]),
@@ -81,7 +95,14 @@ CASES = {
         {"disk_slow": ["node1"]},
         "degraded",
         ("node1", "degraded", "slow disk"),
-        ["/dev/sdb of node1 (osd.2, serial number S3Z9)", "on node1, osd.2 is stopped"],
+        ["/dev/sdb of node1 (osd.2, serial number S3Z9)"],
+    ),
+    "member of a bond": Case(
+        measures(Path(), ports=(Port("eno1"), Port("eno2", errors=0.2))),
+        {"link_faulty": ["node1"]},
+        "degraded",
+        ("node1", "degraded", "faulty link"),
+        ["The port eno2 of node1 receives 20.0% of its frames with CRC errors."],
     ),
 }
 
@@ -93,6 +114,50 @@ def test_fault_is_reported(case):
 
 def test_cases_cover_the_catalog():
     assert_catalog_is_covered(CASES, gray.KINDS)
+
+
+def mitigates(name, **done):
+    suspects = [Suspect(Part.LINK, ("node1",), Symptom.LOSS, ("management",)).as_dict()]
+    return lambda scenario: scenario.probes(name)["gray"].update(done=done, suspects=suspects)
+
+
+def test_report_has_the_cause_then_each_measure_and_the_commands():
+    others = (mitigates(name, resend="packets to node1 are resent") for name in HOSTS[1:])
+    health = evaluate(measures(LOSSY, *OWN), mitigates("node1", resend="packets to <all> are resent"), *others)
+    cause, *lines, step = format_problems(health["problems"])[1:]
+    assert cause.endswith("36% of round trips fail. Congestion is a possible cause.")
+    assert sorted(map(str.strip, lines)) == [
+        "On lb1 and node2, packets to node1 are resent.",
+        "On node1, packets to <all> are resent.",
+    ]
+    assert all(f"maintain -e maintain_host=node1 -e maintain_{name}=true" in step for name in ("bad_link", "done"))
+    assert "<p>On node1, packets to &lt;all&gt; are resent.</p>" in page._problems(health["problems"])
+
+
+def test_report_of_a_host_that_is_taken_out_names_its_port_and_no_command():
+    lossy = measures(LOSSY, *OWN, ports=(Port("eno1", flaps=4),))
+    (fault,) = evaluate(lossy, mitigates("node1", vms="VMs migrate"))["problems"]
+    assert fault["sentence"].endswith("fail. The port eno1 of node1 has lost its carrier 4 times.")
+    assert "maintain" not in fault["next_step"]
+
+
+@pytest.mark.parametrize("checks", [(), ("OSD_FLAGS",)], ids=["failed OSD", "maintenance"])
+def test_host_in_maintenance_is_not_to_be_taken_out_again(checks):
+    def change(responses):
+        stop_osd(responses)
+        responses["health"]["checks"] = {
+            one: {"severity": "HEALTH_WARN", "summary": {"message": "x"}} for one in checks
+        }
+
+    def lose(scenario):
+        scenario.cloud.settings["networks"] = {"management": dict.fromkeys(CEPH_HOSTS, "")}
+        for name in set(CEPH_HOSTS) - {host}:
+            survey = Survey(100.0, {"management": Link("eth0", 1500, {host: LOSSY})})
+            probe_returns(name, "gray", survey=survey.as_dict())(scenario)
+
+    (host,) = (one["machine"] for one in evaluate(cluster(stop_osd))["problems"] if one["code"] == "ceph_osd_down")
+    step = evaluate(cluster(change), lose)["problems"][0]["next_step"]
+    assert ("maintain_bad_link" in step, "maintain_done" in step) == (not checks, True)
 
 
 def test_effects_are_known_codes():
@@ -118,7 +183,7 @@ def test_host_that_dies_behind_a_detour_is_a_second_failure():
     cut = Suspect(Part.PATH, HOSTS[:2], Symptom.CUT, ("management",)).as_dict()
     detour = probe_returns("node1", "gray", done={"detour": "traffic goes through lb1"}, suspects=[cut])
     fault, dead = evaluate(detour, unreachable("node2"))["problems"]
-    assert "on node1, traffic goes through lb1" in fault["sentence"] and "power" in dead["next_step"]
+    assert fault["measures"] == ["On node1, traffic goes through lb1."] and "power" in dead["next_step"]
 
 
 def mitigated(path, *kinds):
