@@ -19,7 +19,7 @@ description:
     are placed first.
   - The rules of VM groups are kept where possible. Otherwise the module breaks as few as it can and warns, unless the
     group has C(NEBULA_HA_STRICT=YES).
-  - If any VM cannot be migrated, the module changes nothing and reports the VM and the reason.
+  - If any VM cannot be migrated, the module reports the VM and the reason, and changes nothing without O(partial).
   - A migration may take as long as it makes progress, which the module reads from libvirt on the source, over SSH as
     oneadmin. One that exceeds O(stall) or O(wait) is aborted, and its VM keeps running on the source.
   - VMs that are powered off, suspended or undeployed are not moved.
@@ -75,6 +75,11 @@ options:
     description: Whether to record the migrated VMs in the host attribute C(NEBULA_HA_RETURN), for O(state=returned).
     type: bool
     default: false
+  partial:
+    description: Whether O(state=evacuated) migrates the other VMs if some cannot migrate or fail to. See RV(stays).
+    type: bool
+    default: false
+    version_added: 0.10.0
 """
 
 EXAMPLES = r"""
@@ -97,7 +102,8 @@ moved:
   sample: {"shop (12)": "node3"}
 stays:
   description:
-    - The reason for each VM that cannot be migrated. With O(state=evacuated), empty except in check mode.
+    - The reason for each VM that cannot be migrated. With O(state=evacuated), empty except in check mode
+      or with O(partial).
     - With O(state=cancelled), the VMs whose migration could not be aborted.
   returned: success
   type: dict
@@ -219,16 +225,21 @@ class EvacuationTask:
         if not host.state.disabled:
             self.set_disabled(host.id, True)
         # Plan again after each pass, because a pending VM may have been deployed to the node in the meantime.
-        while found.moves:
+        while moves := [move for move in found.moves if str(move[0]) not in journal.failed]:
             journal.conflicts += [conflict for conflict in conflicts if conflict not in journal.conflicts]
             if self.module.params["remember"]:
                 self.record(host, {**self.departures(host), **list_departures(found)})
             # The node is not fenced now, so its other VMs do not wait behind one that is in a long operation.
-            for guest, target in sorted(found.moves, key=lambda move: not move[0].runs):
-                self.move(guest, target)
+            for guest, target in sorted(moves, key=lambda move: not move[0].runs):
+                try:
+                    self.move(guest, target)
+                except ChangeError as error:
+                    if not self.module.params["partial"]:
+                        raise
+                    journal.failed[str(guest)] = f"was not migrated ({str(error).rstrip('.')})"
             found, conflicts = self.plan(host)
             self.require_all(found.sentence)
-        self.finish(bool(journal.moved) or journal.was_enabled, {})
+        self.finish(bool(journal.moved) or journal.was_enabled, found.stays)
 
     def bring_back(self, host: Host) -> None:
         """Migrate the recorded VMs back to the node. The record is cleared last, so that a rerun can continue."""
@@ -280,8 +291,9 @@ class EvacuationTask:
         journal = self.journal
         for conflict in journal.conflicts:
             self.module.warn(f"After the evacuation of {self.name}, {conflict}.")
-        for name, why in journal.failed.items():
-            self.module.warn(f"{name} {why} and has not returned to {self.name}.")
+        if self.module.params["state"] == "returned":
+            for name, why in journal.failed.items():
+                self.module.warn(f"{name} {why} and has not returned to {self.name}.")
         self.module.exit_json(
             changed=changed,
             moved=journal.moved,
@@ -345,8 +357,8 @@ class EvacuationTask:
         )
 
     def require_all(self, staying: str) -> None:
-        """Raise ChangeError if any VM cannot be migrated, to avoid a partial evacuation."""
-        if staying:
+        """Raise ChangeError if any VM cannot be migrated, to avoid an unwanted partial evacuation."""
+        if staying and not self.module.params["partial"]:
             raise ChangeError(
                 f"{self.name} cannot be evacuated: {staying}. Power off these VMs (onevm poweroff), "
                 "then run the playbook again."
@@ -403,7 +415,7 @@ class EvacuationTask:
             return guest
         if guest is None or self.names.get(guest.node) == target:
             self.journal.moved[name] = target
-        elif self.module.params["state"] == "returned":
+        elif self.module.params["state"] == "returned" or self.module.params["partial"]:
             cause = f"it {timeout}" if timeout else f"see 'onevm show {vm}'"
             self.journal.failed[name] = f"failed to migrate ({cause})"
         elif timeout:
@@ -481,6 +493,7 @@ def main() -> None:
             "enable": {"type": "bool", "default": True},
             "state": {"type": "str", "choices": ["evacuated", "returned", "cancelled"], "default": "evacuated"},
             "remember": {"type": "bool", "default": False},
+            "partial": {"type": "bool", "default": False},
         },
         supports_check_mode=True,
     )

@@ -26,6 +26,10 @@ argument_specs:
         description: Whether to install all updates and reboot. A host with no updates and no pending restart is skipped.
         type: bool
         default: false
+      maintain_bad_link:
+        description: Whether the host's link loses packets. Its services then stop before its VMs migrate, and it stays out of service.
+        type: bool
+        default: false
       maintain_done:
         description: Whether the work is already done, so that the host is only returned to service.
         type: bool

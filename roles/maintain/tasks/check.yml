@@ -1,12 +1,5 @@
 ---
 # These tasks change nothing.
-- name: Require that no rotation of Ceph's keys is unfinished
-  ansible.builtin.fail:
-    msg: >-
-      Nothing was changed. VMs that still have Ceph's old key would lose their disks when this host's monitor stops. First finish
-      the rotation: nebula.ha.passwords -e passwords_all=true
-  when: __maintain_ceph and secrets_rotation_began is defined
-
 - name: Require a connection to the host
   ansible.builtin.ping:
   when: __maintain_connects

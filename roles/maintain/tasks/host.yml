@@ -9,7 +9,7 @@
   ansible.builtin.include_tasks: updates.yml
   when: maintain_update | bool
 
-- name: Maintain the host
+- name: Check the other hosts, and handle a bad link
   when: __maintain_needed
   block:
     - name: Find the peers that are down
@@ -29,6 +29,20 @@
           bring that host back, or reinstall it and run nebula.ha.site.
       when: __maintain_down | length > 0 and not maintain_done | bool and __maintain_indispensable
 
+    - name: Require that no rotation of Ceph's keys is unfinished
+      ansible.builtin.fail:
+        msg: >-
+          Nothing was changed. VMs that still have Ceph's old key would lose their disks when this host's monitor stops. First finish
+          the rotation: nebula.ha.passwords -e passwords_all=true
+      when: __maintain_ceph and secrets_rotation_began is defined and not maintain_done | bool
+
+    - name: Take a host with a bad link out of service
+      ansible.builtin.include_tasks: bad_link.yml
+      when: maintain_bad_link | bool and not maintain_done | bool
+
+- name: Maintain the host
+  when: __maintain_needed and (maintain_done | bool or not maintain_bad_link | bool)
+  block:
     - name: Check that the cloud can do without the host
       ansible.builtin.include_tasks: check.yml
       when: not maintain_done | bool

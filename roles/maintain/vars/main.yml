@@ -45,6 +45,16 @@ __maintain_units: >-
 __maintain_keepalived: >-
   {{ inventory_hostname in maintain_balancers
   and (maintain_balancers | length > 1 or 'one_virtual_ip' | nebula.ha.setting is truthy) }}
+# The only load balancer keeps the virtual IP, because the repair of a link may take days.
+__maintain_edge: >-
+  {{ ['nebula-gateway.service', 'nebula-gateway-vrrp.service'] * ('nebula-gateway' in __maintain_units)
+  + ['keepalived.service'] * (__maintain_keepalived and maintain_balancers | length > 1) }}
+# Another host to ask about Ceph, preferably one that has just responded.
+__maintain_ceph_others: "{{ 'ceph_hosts' | nebula.ha.staying | reject('in', [inventory_hostname] + __maintain_down) }}"
+__maintain_ceph_peer: "{{ (__maintain_ceph_others | select('in', __maintain_peers) + __maintain_ceph_others + [inventory_hostname])[0] }}"
+__maintain_relay_warning: >-
+  {{ ' Keep it connected: it relays the traffic of two hosts whose direct path is broken.'
+  if __maintain_link_stop.relays | default(false) else '' }}
 
 __maintain_node: "{{ inventory_hostname in maintain_nodes }}"
 __maintain_monitored: "{{ 'one_monitoring' | nebula.ha.setting }}"

@@ -159,6 +159,22 @@ def test_failed_migration_stops_the_evacuation(run: Run, auth: str) -> None:
         assert cloud.calls.count("vm.migrate") == 1
 
 
+def test_partial_evacuation_moves_the_other_vms_and_reports_the_rest(run: Run, auth: str) -> None:
+    guests = [Guest(5, [(RUNNING, 1)], "<PCI></PCI>"), Guest(6, [(BACKUP, 1)]), Guest(7, [(RUNNING, 1)])]
+    with Cloud(guests=guests) as cloud:
+        result = run_module(run, cloud, auth, partial=True, wait=1)
+        assert (result["failed"], result["moved"]) == (False, {"vm7 (7)": "kvm2"})
+        assert "PCI device" in result["stays"]["vm5 (5)"] and "BACKUP" in result["stays"]["vm6 (6)"]
+        assert run_module(run, cloud, auth, partial=True, wait=1)["changed"] is False
+
+
+def test_partial_evacuation_tries_each_vm_once(run: Run, auth: str) -> None:
+    with Cloud(guests=[Guest(5, [(RUNNING, 1)]), Guest(6, [(RUNNING, 1)])], migration_succeeds=False) as cloud:
+        result = run_module(run, cloud, auth, partial=True)
+        assert (list(result["stays"]), result["warnings"]) == (["vm5 (5)", "vm6 (6)"], [])
+        assert cloud.calls.count("vm.migrate") == 2
+
+
 def test_evacuating_an_unknown_node_is_an_error(run: Run, auth: str) -> None:
     with Cloud() as cloud:
         assert "The zone has no node kvm9 (it has: kvm1, kvm2)" in run_module(run, cloud, auth, name="kvm9")["msg"]
