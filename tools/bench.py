@@ -6,7 +6,7 @@
     python tools/bench.py guests          failures of nodes with VMs; resumes an interrupted measurement
     python tools/bench.py ceph            the same with disks in Ceph, and without BMCs
     python tools/bench.py hyperconverged  each of three hosts that run everything loses power, then its link
-    python tools/bench.py gray            guests' and the API's writes while a link or a disk half works
+    python tools/bench.py gray            guests' and the API's writes behind a bad or full link, or with a slow disk
     python tools/bench.py watchdog        a node without a BMC is partitioned, and its watchdog fences it
     python tools/bench.py backup          VM backups beside plain rbd export and restic; needs ONE_SOURCE
     python tools/bench.py blocks          a backup of changed blocks beside the VM's first; needs ONE_SOURCE
@@ -277,7 +277,11 @@ def gray() -> bool:
         for record in records
         for name, writer in record["writers"].items()
     ]
-    print("\nGray failures; the slowdown is that from 60 s after the fault", *aligned(rows), sep="\n")
+    print(
+        "\nGray failures; the slowdown counts from 60 s after a fault, or from the end of maintain",
+        *aligned(rows),
+        sep="\n",
+    )
     return passed
 
 

@@ -10,9 +10,17 @@ from lab.guest import shell
 from tests.support.gray import faults, load
 from tests.support.guests.cloud import Site, provide
 from tests.support.init_fixtures import inventory, operator, site
+from tests.support.new_inventory import Operator
 from tests.support.zone.api import wait_for
 
 __all__ = ["inventory", "operator", "site"]
+
+
+@pytest.fixture(scope="session", autouse=True)
+def _backups(request: pytest.FixtureRequest, operator: Operator) -> None:
+    """The clouds of `everyday` and `random-faults` are healthy only while their backup server runs."""
+    if (operator.inventory / "group_vars/all/everyday.yml").exists():
+        request.getfixturevalue("backup_server")
 
 
 @pytest.fixture(scope="session")
@@ -21,6 +29,10 @@ def prepared(site: Site) -> Iterator[Site]:
     provide(site.lab, shell.built())
     load.provide_image(site)
     faults.send_single_packets(site)
+    # A container inherits the lab server's congestion control. BBR would ignore loss, unlike Debian's CUBIC.
+    setting = "/proc/sys/net/ipv4/tcp_congestion_control"
+    for host in site.lab.hosts:
+        site.shell(host.name, f"echo cubic >{setting} || echo reno >{setting}")
     yield site
     for name, guest in site.guests().items():
         if name.startswith("gray-"):

@@ -1,4 +1,4 @@
-"""The first stage. The other files need its cloud, or that of `everyday`."""
+"""The first stage. The other files need its cloud, or that of `everyday` or `random-faults`."""
 
 from __future__ import annotations
 

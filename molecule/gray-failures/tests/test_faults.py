@@ -1,18 +1,24 @@
-"""A link or a disk half works, while the API and two guests are written to. One guest runs on the faulty host."""
+"""A link or a disk half works or is busy, while the API and two guests are written to. One runs on that host."""
 
 from __future__ import annotations
 
+import contextlib
 import json
 import math
+import os
+import re
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
 from lab.hosts import network
+from plugins.module_utils._gray.published import RELIEF
 from tests.support.drift.play import ROOT
-from tests.support.gray import faults, load
-from tests.support.gray.cloud import choose_hosts, forget_relapses, list_faults, wait_until_healthy
+from tests.support.gray import congestion, faults, load
+from tests.support.gray.cloud import HEALTHY_WITHIN_S, choose_hosts, forget_relapses, list_faults, wait_until_healthy
 from tests.support.status import read_status
+from tests.support.units import read_units
 from tests.support.zone.api import wait_for
 
 RECORDS = ROOT / "tests/output/gray.jsonl"
@@ -28,10 +34,12 @@ FAULTS = {
         lambda site, host, _peer, nic: faults.drop_large_packets(site, host, nic),
         "the largest that passes has 1400 bytes",
     ),
-    "loss": (lambda site, host, _peer, _nic: faults.lose_packets(site, host), "loses packets"),
     "flap": (lambda _site, host, _peer, _nic: faults.flap(host), "fails again and again"),
     "disk": (lambda _site, host, _peer, _nic: faults.slow_disk(host), "is slow"),
 }
+LOAD_S = int(os.environ.get("GRAY_LOAD_SECONDS", "600"))
+SERVICES = re.compile(r"ceph-(mon|mgr|mds|osd)@|(opennebula|keepalived|nebula-gateway-vrrp)\.")
+MEASURES = f"""cat {RELIEF} 2>/dev/null || echo '{{"done": {{}}}}'"""
 # The leader also holds the virtual IP.
 CASES = [
     *((fault, role, faults.NIC) for fault in FAULTS for role in ("follower", "leader")),
@@ -39,19 +47,70 @@ CASES = [
 ]
 
 
-def summarize(writer, began, ended):
+def summarize(writer, began, judged_from, ended):
     """Return a writer's figures. Times are in seconds, and moments count from the fault."""
-    usual, judged = load.median(writer.between(-math.inf, began)), writer.between(began + RELIEF_S, ended)
+    usual, judged = load.median(writer.between(-math.inf, began)), writer.between(judged_from, ended)
     failures = [write for write in writer.between(began, ended) if write.error]
     return {
         "usual_s": round(usual, 2),
         "slowdown": round(load.median(judged) / usual, 1),
         "slowest_s": round(max(write.seconds for write in judged), 1),
-        "pause_s": round(load.longest_pause(judged, began + RELIEF_S, ended), 1),
+        "pause_s": round(load.longest_pause(judged, judged_from, ended), 1),
         "longest_pause_s": round(load.longest_pause(writer.writes, began, ended), 1),
         "last_failure_s": round(max((write.done for write in failures), default=began) - began),
         "errors": [write.error for write in judged if write.error],
     }
+
+
+class Trial:
+    """The writers of a healthy cloud, and the record of their figures."""
+
+    def __init__(self, site, figures, role):
+        wait_until_healthy(site)
+        forget_relapses(site)
+        self.site, self.figures, self.role, self.writers = site, figures, role, []
+        self.host, self.peer, self.third = choose_hosts(site, role)
+
+    @contextlib.contextmanager
+    def writing(self, seconds=0):
+        with load.writing(self.site, [self.host.name, self.third.name]) as self.writers:
+            for writer in self.writers:  # a guest has a limited number of blocks
+                writer.interval_s = max(load.INTERVAL_S, seconds / load.BLOCKS)
+            yield
+        assert [violation for writer in self.writers for violation in writer.list_violations()] == []
+        assert [len(guest.boots) for guest in self.writers[1:]] == [1, 1]
+
+    def watch(self):
+        """Let a fault take its course. Return its beginning and end, and the status in between."""
+        began = time.monotonic()
+        time.sleep(STATUS_S)
+        status = read_status(self.site.lab, self.third.name)
+        print(*(f"{one['code']}: {one['sentence']} {one['next_step']}" for one in status["problems"]), sep="\n")
+        time.sleep(max(0.0, began + FAULT_S - time.monotonic()))
+        return began, time.monotonic(), status
+
+    def record(self, fault, began, judged_from, ended, repaired=None, **more):
+        """Wait until the cloud is healthy, and save the figures of a period. Return those of the API and each guest."""
+        wait_until_healthy(self.site)
+        healed_s = round(time.monotonic() - (repaired or ended))
+        wait_for(lambda: all(writer.writes[-1].done > ended for writer in self.writers), bool, load.TIMEOUT_S)
+        results = {writer.name: summarize(writer, began, judged_from, ended) for writer in self.writers}
+        record = {"fault": fault, "role": self.role, **more, "healed_s": healed_s, "writers": results}
+        RECORDS.parent.mkdir(exist_ok=True)
+        with RECORDS.open("a") as file:
+            file.write(f"{json.dumps(record)}\n")
+        self.figures.append(f"Gray failure: {record}")
+        return list(results.values())
+
+
+def assert_relieved(api, *guests):
+    assert api["errors"] == []
+    assert [guest for guest in guests if guest["slowdown"] > SLOWDOWN or guest["pause_s"] >= PAUSE_S] == []
+
+
+def read_services(site, host):
+    """Return the running units that a take-out stops. Each start gives a unit another ID."""
+    return {name: unit["InvocationID"] for name, unit in read_units(site, host.name).items() if SERVICES.match(name)}
 
 
 @pytest.mark.parametrize(("fault", "role", "nic"), CASES)
@@ -59,35 +118,84 @@ def test_cloud_names_the_fault_and_works_again_within_a_minute(prepared, figures
     site, (inject, words) = prepared, FAULTS[fault]
     if not network.has_link(faults.get_port(site.lab.hosts[0], nic)):
         pytest.skip("needs LAB_STORAGE_NETWORK")
-    wait_until_healthy(site)
-    forget_relapses(site)
-    host, peer, third = choose_hosts(site, role)
-    with load.writing(site, [host.name, third.name]) as writers:
-        with inject(site, host, peer, nic):
-            began = time.monotonic()
-            time.sleep(STATUS_S)
-            status = read_status(site.lab, third.name)
-            time.sleep(max(0.0, began + FAULT_S - time.monotonic()))
-            ended = time.monotonic()
-        print(*(f"{one['code']}: {one['sentence']} {one['next_step']}" for one in status["problems"]), sep="\n")
-        wait_for(lambda: all(writer.writes[-1].done > ended for writer in writers), bool, load.TIMEOUT_S)
-        results = {writer.name: summarize(writer, began, ended) for writer in writers}
-        print(results, flush=True)
-        wait_until_healthy(site)
-        healed_s = round(time.monotonic() - ended)
-    api, *guests = writers
-    record = {"fault": fault, "role": role, "nic": nic, "healed_s": healed_s, "writers": results}
-    RECORDS.parent.mkdir(exist_ok=True)
-    with RECORDS.open("a") as file:
-        file.write(f"{json.dumps(record)}\n")
-    figures.append(f"Gray failure: {record}")
-
-    assert [violation for writer in writers for violation in writer.list_violations()] == []
-    assert [len(guest.boots) for guest in guests] == [1, 1]
+    trial = Trial(site, figures, role)
+    with trial.writing():
+        with inject(site, trial.host, trial.peer, nic):
+            began, ended, status = trial.watch()
+        results = trial.record(fault, began, began + RELIEF_S, ended, nic=nic)
     cause = list_faults(status)[0]
     assert words in cause["sentence"]
-    assert all(end.name in cause["sentence"] for end in ((host, peer) if fault == "path" else (host,)))
-    assert results[api.name]["errors"] == []
-    for guest in guests:
-        assert results[guest.name]["slowdown"] <= SLOWDOWN
-        assert results[guest.name]["pause_s"] < PAUSE_S
+    assert all(end.name in cause["sentence"] for end in (trial.host, trial.peer)[: 2 if fault == "path" else 1])
+    assert_relieved(*results)
+
+
+@pytest.mark.parametrize("role", ["follower", "leader"])
+def test_operator_takes_a_lossy_host_out_and_returns_it(prepared, operator, figures, role):
+    site, trial = prepared, Trial(prepared, figures, role)
+    host, named = trial.host, f"--extra-vars=maintain_host={trial.host.name}"
+    with trial.writing(3600):
+        try:
+            with faults.lose_packets(site, host, 20):
+                began, asked, status = trial.watch()
+                run = operator.run("maintain", named, "--extra-vars=maintain_bad_link=true")
+                done = time.monotonic()
+                time.sleep(FAULT_S - RELIEF_S)
+            ended = time.monotonic()
+            # The end of the agent's measures must start nothing.
+            measures = wait_for(lambda: json.loads(site.shell(host.name, MEASURES))["done"], {}.__eq__, 300, 5)
+            left = [*read_services(site, host), *(one.name for one in site.guests().values() if one.node == host.name)]
+        finally:
+            repaired = time.monotonic()
+            operator.run("maintain", named, "--extra-vars=maintain_done=true").must_succeed()
+        trial.record("20 % loss", began, began + RELIEF_S, asked, repaired)
+        results = trial.record("20 % loss, maintain", began, done, ended, repaired, command_s=round(done - asked))
+    run.must_succeed()
+    assert (measures, left) == ({}, [])
+    assert "maintain_bad_link=true" in json.dumps(list_faults(status))
+    assert_relieved(*results)
+
+
+@contextlib.contextmanager
+def commuting(site, *ends):
+    """Migrate three VMs back and forth between two hosts with slow ports, which they must keep busy."""
+    guests = [site.instantiate(f"gray-mover-{number}", node=ends[0].name) for number in range(3)]
+    began = time.monotonic()
+
+    def commute(guest):
+        while time.monotonic() < began + LOAD_S:
+            guest = site.move(guest, next(end.name for end in ends if end.name != guest.node))
+        site.call("one.vm.action", "terminate-hard", guest.number)
+
+    with congestion.throttle(ends[0].link), congestion.throttle(ends[1].link), ThreadPoolExecutor() as pool:
+        moves = pool.map(commute, guests)
+        yield
+        list(moves)
+        assert sum(congestion.read_queue(end.link)["bytes"] for end in ends) * 8e-6 > congestion.MBIT * LOAD_S / 2
+
+
+# Each load fails its test if no packet was dropped.
+LOADS = {
+    "congestion": lambda site, host, _peer: congestion.congest(site.lab, host),
+    "one_percent": lambda site, host, _peer: faults.lose_packets(site, host, 1),
+    "migrations": commuting,
+}
+
+
+@pytest.mark.parametrize("kind", LOADS)
+def test_load_stops_and_migrates_nothing(prepared, figures, kind):
+    site, trial = prepared, Trial(prepared, figures, "follower")
+
+    def read_state():
+        guests = {name: guest for name, guest in site.guests().items() if not name.startswith("gray-mover")}
+        return [read_services(site, host) for host in site.lab.hosts], guests
+
+    with trial.writing(LOAD_S + HEALTHY_WITHIN_S):
+        before = read_state()
+        with LOADS[kind](site, trial.host, trial.peer):
+            began = time.monotonic()
+            time.sleep(LOAD_S)
+            print(congestion.read_queue(trial.host.link))
+        results = trial.record(kind, began, began, time.monotonic())
+    assert all(before[0])
+    assert read_state() == before
+    assert [result for result in results if result["pause_s"] >= RELIEF_S] == []

@@ -70,9 +70,9 @@ def drop_large_packets(site: Site, host: Host, nic: str = NIC) -> contextlib.Abs
     return drop(site, get_port(host, nic), "ip length > 1400", "ip length > 1400")
 
 
-def lose_packets(site: Site, host: Host) -> contextlib.AbstractContextManager[None]:
-    """Lose a fifth of a host's frames in each direction."""
-    return drop(site, host.link, "numgen random mod 5 0", "numgen random mod 5 0")
+def lose_packets(site: Site, host: Host, percent: int) -> contextlib.AbstractContextManager[None]:
+    """Lose a share of a host's frames in each direction."""
+    return drop(site, host.link, *[f"numgen random mod 100 <= {percent - 1}"] * 2)
 
 
 @contextlib.contextmanager
