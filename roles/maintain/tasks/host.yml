@@ -9,6 +9,7 @@
   ansible.builtin.include_tasks: updates.yml
   when: maintain_update | bool
 
+# The host's link may be bad, so these checks must not connect to it. Ask __maintain_ceph_peer about Ceph.
 - name: Check the other hosts, and handle a bad link
   when: __maintain_needed
   block:
