@@ -44,7 +44,7 @@ WORSE = {
     "disk_worn": ("disk_failing",),
     "acme_failing": ("acme_expired", "acme_misconfigured"),
     "acme_misconfigured": ("acme_expired",),
-    "ceph_nearly_full": ("ceph_osd_full",),
+    **dict.fromkeys(("ceph_nearly_full", "ceph_full", "ceph_no_spare_capacity"), ("ceph_osd_full",)),
 }
 
 

@@ -16,6 +16,7 @@ from importlib.util import find_spec
 from pathlib import Path
 from typing import Any
 
+from ...module_utils._ceph.fullness import parse_full_pools, select_own
 from ...module_utils._ceph.rbd_command import access_options, rbd_command
 from ...module_utils._fencing.ceph_blocklist import LIST_COMMAND, Blocklist
 from ..lib.process import run
@@ -83,6 +84,14 @@ class Ceph:
     def ask(self, *queries: str, timeout: float = TIMEOUT_S) -> list[Any]:
         """Return the monitors' responses to queries such as `osd tree`."""
         return [json.loads(line) for line in self._send("mon", [{"prefix": one} for one in queries], timeout)]
+
+    def is_full(self, timeout: float = TIMEOUT_S) -> bool:
+        """Return whether the monitors confirm that a pool of the cloud accepts no writes."""
+        try:
+            health = json.loads("".join(self._send("mon", [{"prefix": "health", "detail": "detail"}], timeout)))
+        except (CephError, ValueError):
+            return False
+        return bool(select_own(parse_full_pools(health), self.pool))
 
     def may_stop(self, osds: Iterable[int], timeout: float = TIMEOUT_S) -> bool:
         """Return whether the manager confirms that all data stays available without some OSDs."""

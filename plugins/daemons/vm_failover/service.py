@@ -47,6 +47,7 @@ from .observe.agents import Agents
 from .observe.monitor import Monitor, Observation
 from .observe.observer import Observer
 from .observe.orphans import OrphanFinder
+from .observe.space import SpaceCheck
 from .observe.witnesses import Witnesses
 from .observe.writers import WriterChecks
 from .progress import Progress, ReportingClient
@@ -101,6 +102,7 @@ class HaManager:
         self._monitor.deactivate()
         self._suspects: list[Node] = []
         self._witnesses = Witnesses(self._config)
+        self._space = SpaceCheck(self._config.ceph)
         self._writers = WriterChecks(self._nodes.prepare_writer_check)
         # Why OpenNebula rejected each VM's last start, as for its owner's quota.
         self._rejected: dict[int, str] = {}
@@ -186,7 +188,7 @@ class HaManager:
             # The VMs of a failed node may need that capacity now.
             state = self._observer.read(seen)
         self._announce(acts=not self._config.policy.reports and not state.paused)
-        state = self._orphans.update(state)
+        state = self._space.update(self._orphans.update(state))
         stalls.write(self._config.stalls, (guest for guest in state.guests if is_stalled(guest, state)))
         state = replace(state, stops=self._stops.update(state, pause.is_shutdown(self._observer.pause)))
         locks.restore_all(self._oned, self._observer.pool.document)

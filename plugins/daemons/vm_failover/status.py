@@ -14,6 +14,7 @@ from ...module_utils._api.client import Client
 from ...module_utils._health.manager_progress import is_hung
 from ...module_utils._health.vm_protection import (
     DOWN,
+    FULL,
     PROTECTED,
     abridge,
     discount_outage,
@@ -45,15 +46,19 @@ REPAIR_IMAGE = "Replace the VM's image that is in the state ERROR (oneimage list
 
 def show(config: Config, oned: Client, as_json: bool, peer_timeout: float = PEER_TIMEOUT_S) -> int:
     """Print the protection of the VMs. The exit status is 0 whatever it is."""
-    with ThreadPoolExecutor(1) as pool:
+    with ThreadPoolExecutor(2) as pool:
         stalled = pool.submit(is_stalled, config, peer_timeout)
+        full = pool.submit(config.ceph.is_full, peer_timeout) if config.ceph else None
         state = read_state(config, oned, peer_timeout)
+    state = replace(state, ceph_full=bool(full and full.result()))
     setup = Setup(frozenset(config.addresses), bool(config.share), config.watchdog, bool(config.witnesses))
     found = evaluate(state, config.policy, setup)
     if stalled.result():
         found = replace(found, vms=discount_outage(found.vms, "zone"))
     if config.leads.exists() and is_hung(config.alive):
         found = replace(found, vms=discount_outage(found.vms, "manager"))
+    if state.ceph_full:
+        found = replace(found, vms=discount_outage(found.vms, FULL))
     mode = "report" if config.policy.reports else "act"
     if as_json:
         print(json.dumps({**as_dict(found, mode, state.paused), "failed": list_failed(state, oned)}))

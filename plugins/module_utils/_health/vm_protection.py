@@ -16,11 +16,13 @@ PROTECTED, UNPROTECTED, DOWN = "protected", "unprotected", "down"
 BMC, WATCHDOG, CEPH = "bmc", "watchdog", "ceph"
 # The cause for a VM that only nodes with stalled storage could take.
 STORAGE = "storage"
+FULL = "full"
 # The causes that prevent every restart. The HA manager may be hung or stopped, and the driver is a VM or transfer one.
 OUTAGES = {
     "manager": "the leader's HA manager does not work",
     "driver": "a driver of the leader hangs",
     "zone": "the zone commits no writes",
+    FULL: "Ceph is full",
 }
 # The remedy for each cause of an unprotected VM.
 REMEDIES = {
@@ -48,6 +50,7 @@ REMEDIES = {
     "nebula.ha.site) or where the VM or a host sets its own CPU_MODEL, and power-cycle the VM.",
     "capacity": "Add a node or stop other VMs. NEBULA_HA_PRIORITY decides which VMs run.",
     STORAGE: "Restore the other nodes' access to the storage.",
+    FULL: "Free space in Ceph, as nebula.ha.health describes.",
     "at_once": "Repair the failed node, or fence it (nebula-vm-failover is-off).",
     "fault": "Repair the link or disk that nebula.ha.health names.",
     "paused": "On a front-end: sudo -u oneadmin nebula-vm-failover resume",

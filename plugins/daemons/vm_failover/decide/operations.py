@@ -198,6 +198,8 @@ def _is_ready(step: Step, guest: Guest, state: ClusterState) -> bool:
         starts = kind is Kind.START_FAILED and not _runs_at_home(guest, state)
         if closed or storage_uptime(guest, site, state) < 0 or (starts and site.name in state.disabled):
             return False
+        if starts and state.lacks_space(guest):
+            return False
     copies = [name for name, report in state.reports.items() if guest.id in report.running and name != site.name]
     return not copies and (_runs_at_home(guest, state) or not find_copy(guest, state))
 

@@ -8,7 +8,17 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 
-from ....module_utils._health.vm_protection import BMC, CEPH, DOWN, FAULT_REASON, REMEDIES, WATCHDOG, VmStatus, abridge
+from ....module_utils._health.vm_protection import (
+    BMC,
+    CEPH,
+    DOWN,
+    FAULT_REASON,
+    FULL,
+    REMEDIES,
+    WATCHDOG,
+    VmStatus,
+    abridge,
+)
 from ....module_utils._placement.scheduler import (
     ACTIVE,
     BOUND,
@@ -28,7 +38,7 @@ from .fencing import suspects
 from .holds import DISK, MONITOR, OSD, RELAY, ZONE, select
 from .moves import Planner
 from .operations import find_remedy, is_in_transit, is_stalled
-from .restarts import RESTARTING
+from .restarts import NO_SPACE, RESTARTING
 from .rules import decide
 from .state import ON, ClusterState, Policy
 
@@ -125,6 +135,8 @@ def _describe_down(guest: Guest, reason: str, state: ClusterState, policy: Polic
             )
     elif describe_fault(node, state):
         cause, remedy = "node_fault", f"Repair {node.name}, or move the VM to another node."
+    elif reason == NO_SPACE:
+        cause, remedy = FULL, f"{REMEDIES[FULL]} The VM then restarts by itself."
     elif reason != RESTARTING and (recovery := find_remedy(guest, state)):
         cause, remedy = "operation", recovery
     elif not managed:

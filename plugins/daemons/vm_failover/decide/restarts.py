@@ -43,6 +43,8 @@ PRIORITY_WAIT_S = 120.0
 COLD_START_S = 60.0
 NO_STORAGE = "{} has not mounted the shared storage: its VMs restart when it has"
 RESTARTING = "is being restarted"
+# Such a VM waits. Further starts would use up its attempts, and it would stay down when there is space again.
+NO_SPACE = "cannot start while Ceph is full"
 
 
 @dataclass
@@ -138,6 +140,8 @@ class _Reconciler:
         delay = BACKOFF_S[min(len(failures), len(BACKOFF_S) - 1)]
         if len(exhausted) >= MAX_NODES or len(failures) >= MAX_NODES * self.policy.restarts:
             self.down.append((guest, gave_up))
+        elif state.lacks_space(guest):
+            self.down.append((guest, NO_SPACE))
         elif node.id in exhausted:
             self.leaving[guest] = exhausted, gave_up
         elif fault and (storage_uptime(guest, node, state) < 0 or not _works_but_for_storage(node, state)):
@@ -184,6 +188,8 @@ class _Reconciler:
             return
         elif uptime < 0:
             self._wait_for_storage(guest, node)
+        elif state.lacks_space(guest):
+            self.down.append((guest, NO_SPACE))
         elif min(state.clock - guest.since, uptime) < START_TIMEOUT_S:
             self.steps.append(Step(Action.RETRY, node, guest, message=f"{guest} failed to start: retrying"))
             self.down.append((guest, f"fails to start on {node.name}, where its disks may still be locked"))

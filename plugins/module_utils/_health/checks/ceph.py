@@ -7,14 +7,16 @@ from __future__ import annotations
 
 import importlib
 import json
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
+from typing import Any
 
 from ..._fencing.ceph_blocklist import LIST_COMMAND, Blocklist
 from .. import probes
 from ..cloud_view import Checks, Problem, View
 from ..problems import WARNING, YOU, listed, row
+from . import ceph_cluster
 
-# A pool counts as full when less than this fraction is free.
+# A pool counts as nearly full when less than this fraction is free.
 FULL = 0.05
 
 KINDS = {
@@ -76,16 +78,26 @@ def probe_ceph(options: probes.Options) -> probes.ProbeValues:
 
 
 def ceph(view: View) -> Iterator[Problem]:
-    """Report hosts that cannot reach Ceph, and a full pool."""
+    """Report hosts that cannot reach Ceph, and a pool with little space, unless the check of the cluster does."""
     for host in view.machines:
-        result = host.get_result("ceph")
-        if result is None:
-            continue
-        if result.failure is not None:
-            message = f"{host.name} cannot access Ceph: {result.failure}."
-            yield view.problem("ceph_silent", host, None, message, int(result.failure.endswith("is not installed")))
-        elif result.values["free"] < FULL * (result.values["free"] + result.values["used"]):
-            yield view.problem("ceph_full", host, None, f"Ceph's pool {result.values['pool']} is nearly full.")
+        if (failure := host.failed("ceph")) is not None:
+            message = f"{host.name} cannot access Ceph: {failure}."
+            yield view.problem("ceph_silent", host, None, message, int(failure.endswith("is not installed")))
+    pool = _read_pool(view)
+    if pool and pool["free"] < FULL * (pool["free"] + pool["used"]) and not ceph_cluster.is_full(view):
+        state = "full: VMs can neither write nor restart" if is_full(view) else "nearly full"
+        yield view.problem("ceph_full", None, None, f"Ceph's pool {pool['pool']} is {state}.")
+
+
+def _read_pool(view: View) -> Mapping[str, Any]:
+    results = (host.get_result("ceph") for host in view.machines)
+    return next((result.values for result in results if result and result.failure is None), {})
+
+
+def is_full(view: View) -> bool:
+    """Return whether Ceph accepts no writes of VMs. Of an existing cluster, only the pool's free space is known."""
+    pool = _read_pool(view)
+    return ceph_cluster.is_full(view) if view.of(ceph_cluster.GROUP) else bool(pool.get("used") and not pool["free"])
 
 
 def blocklisted(view: View) -> Iterator[Problem]:

@@ -12,14 +12,15 @@ import re
 from collections.abc import Iterator, Mapping
 from typing import Any
 
-from ..._ceph import capacity
+from ..._ceph import capacity, fullness
 from .. import probes
 from ..cloud_view import Checks, Problem, View
 from ..model import Host
-from ..problems import ADVICE, RUN, WARNING, YOU, counted, listed, row
+from ..problems import ADVICE, RUN, WARNING, YOU, counted, listed, plural, row
 from ..vm_protection import abridge
 
 GROUP, PROBE = "ceph_hosts", "ceph_cluster"
+ADD_DISKS = "Add a disk to each host and run nebula.ha.site."
 
 KINDS = {
     "ceph_no_quorum": row(
@@ -59,8 +60,11 @@ KINDS = {
         WARNING,
         YOU,
         "Ceph full",
-        "Add a disk to each host and run nebula.ha.site. To delete images or VMs instead, first run "
-        "`ceph osd set-full-ratio 0.96`, and set it back to 0.95 afterwards.",
+        f"{ADD_DISKS} To delete images or VMs instead, power off any VM that fills the pool, run "
+        "`ceph osd set-full-ratio {ratio}`, and set it back to {usual} afterwards.",
+        f"{ADD_DISKS} No safe full ratio allows deletions: this disk has reached Ceph's last reserve.",
+        f"{ADD_DISKS} To delete images or VMs instead, follow 'Free space in a full pool' in docs/ceph.md.",
+        "Raise the quota with `ceph osd pool set-quota`.",
     ),
     "ceph_nearly_full": row(
         WARNING,
@@ -91,17 +95,16 @@ KNOWN = {
     "FS_DEGRADED": ("ceph_unavailable", "VMs cannot start or migrate"),
     "MDS_ALL_DOWN": ("ceph_unavailable", "VMs cannot start or migrate"),
     "PG_DEGRADED": ("ceph_degraded", "another failure can stop all writes"),
-    "OSD_FULL": ("ceph_osd_full", "VMs cannot write"),
-    "POOL_FULL": ("ceph_osd_full", "VMs cannot write"),
     "OSD_BACKFILLFULL": ("ceph_nearly_full", "Ceph cannot restore lost replicas there"),
     "OSD_NEARFULL": ("ceph_nearly_full", "little space is left"),
     "MON_DISK_CRIT": ("ceph_error", "the monitor stops"),
     "OSD_FLAGS": ("ceph_noout", "Ceph does not replace their replicas"),
 }
+FULL_CHECKS = frozenset(("OSD_FULL", "POOL_FULL"))
 # These repeat what the checks of the daemons and the codes above report.
 REPEATED = frozenset(
     ("MON_DOWN", "MGR_DOWN", "OSD_DOWN", "OSD_HOST_DOWN", "OSD_ROOT_DOWN", "MDS_INSUFFICIENT_STANDBY")
-) | {"POOL_NEARFULL", "POOL_BACKFILLFULL"}
+) | {"POOL_NEARFULL", "POOL_BACKFILLFULL", *FULL_CHECKS}
 QUERIES = ("health", "quorum_status", "osd tree", "mgr dump", "fs dump")
 ARGUMENTS = {"health": {"detail": "detail"}}
 CAPACITY_QUERIES = ("osd dump", "osd crush rule dump", "df")
@@ -134,8 +137,9 @@ def summarize(health: Any, quorum: Any, tree: Any, managers: Any, file_systems: 
         "checks": {
             name: {"error": check["severity"] == "HEALTH_ERR", "message": check["summary"]["message"], **_locate(check)}
             for name, check in health["checks"].items()
-            if not check.get("muted") or name in KNOWN
+            if not check.get("muted") or name in KNOWN or name in FULL_CHECKS
         },
+        "full_pools": fullness.parse_full_pools(health),
     }
 
 
@@ -158,6 +162,15 @@ def summarize_capacity(osd_map: Any, rules: Any, pool_usage: Any, usage: Any) ->
     return {"disk_loss": {"lost": lost, "fullest": fullest, "fill": worst.fill, **ratios}}
 
 
+def summarize_fullest(osd_map: Any, usage: Any, failsafe: float) -> probes.ProbeValues:
+    """Reduce the JSON output of `osd dump` and `osd df tree` to the fullest disk, and the ratios that limit it."""
+    disk = max(capacity.parse_disks(usage), key=lambda one: one.used / one.size, default=None)
+    if disk is None:
+        return {}
+    name = f"{disk.name} on {disk.buckets.get('host', 'no host')}"
+    return {"fullest": {"name": name, "fill": disk.used / disk.size, "full": osd_map["full_ratio"], "limit": failsafe}}
+
+
 def _query(cluster: Any, prefix: str, **arguments: str) -> Any:
     status, output, error = cluster.mon_command(json.dumps({"prefix": prefix, "format": "json", **arguments}), b"")
     if status:
@@ -166,13 +179,14 @@ def _query(cluster: Any, prefix: str, **arguments: str) -> Any:
 
 
 def _probe_capacity(cluster: Any) -> probes.ProbeValues:
-    """Predict the worst failure of a disk. Without a manager the result is empty, and `daemons` reports the cause."""
+    """Read the disks' usage. Without a manager the result is empty, and `daemons` reports the cause."""
     cluster.conf_set("rados_mon_op_timeout", str(MANAGER_TIMEOUT_S))
     # The result is only advice, so a response that cannot be parsed must not hide the state of the daemons.
     with contextlib.suppress(probes.ProbeError, ValueError, KeyError):
         usage = _query(cluster, "osd df", output_method="tree")
         osd_map, rules, pool_usage = (_query(cluster, prefix) for prefix in CAPACITY_QUERIES)
-        return summarize_capacity(osd_map, rules, pool_usage, usage)
+        fullest = summarize_fullest(osd_map, usage, float(cluster.conf_get("osd_failsafe_full_ratio")))
+        return {**summarize_capacity(osd_map, rules, pool_usage, usage), **fullest}
     return {}
 
 
@@ -224,6 +238,34 @@ def daemons(view: View) -> Iterator[Problem]:
             yield view.problem("ceph_osd_down", view.by_name.get(name), GROUP, message, name=name)
 
 
+def is_full(view: View) -> bool:
+    """Return whether a pool that the VMs need accepts no writes."""
+    pool = next(filter(None, (host.value("ceph", "pool") for host in view.machines)), "")
+    return bool(fullness.select_own(_read_cluster(view).get("full_pools", ()), pool))
+
+
+def full_pools(view: View) -> Iterator[Problem]:
+    """Report all full pools and disks as one problem, with a way to free space."""
+    cluster = _read_cluster(view)
+    if FULL_CHECKS.isdisjoint(cluster.get("checks", ())):
+        return
+    pools = cluster.get("full_pools", {})
+    names = abridge(list(pools))
+    subject = plural(list(pools), f"Ceph's pool {names} is", f"Ceph's pools {names} are") if pools else "Ceph is"
+    message = f"{subject} full{': VMs can neither write nor restart' if is_full(view) else ''}."
+    disk = next(filter(None, (host.value(PROBE, "fullest") for host in view.of(GROUP))), None)
+    if pools and all(pools.values()) and "OSD_FULL" not in cluster["checks"]:
+        yield view.problem("ceph_osd_full", None, GROUP, message, 3)
+    elif disk is None:
+        yield view.problem("ceph_osd_full", None, GROUP, message, 2)
+    else:
+        message += f" The fullest disk, {disk['name']}, is at {disk['fill']:.2%}."
+        ratio = fullness.choose_ratio(disk["fill"], disk["full"], disk["limit"])
+        # The operator may have raised the ratio before.
+        usual = min(disk["full"], fullness.DEFAULT_FULL_RATIO)
+        yield view.problem("ceph_osd_full", None, GROUP, message, int(ratio is None), ratio=ratio, usual=f"{usual:.4g}")
+
+
 def cluster_health(view: View) -> Iterator[Problem]:
     """Report Ceph's own health checks. Unknown ones are advice, unless Ceph rates them as errors."""
     cluster = _read_cluster(view)
@@ -231,6 +273,8 @@ def cluster_health(view: View) -> Iterator[Problem]:
     for name, check in cluster.get("checks", {}).items():
         if name not in REPEATED:
             code, consequence = KNOWN.get(name, ("ceph_error" if check["error"] else "ceph_warning", ""))
+            if code == "ceph_nearly_full" and "OSD_FULL" in cluster["checks"]:
+                continue
             where = f" ({abridge([placed.get(one, one) for one in check['where']])})" if "where" in check else ""
             message = f"Ceph reports {name}, {check['message']}{where}{': ' if consequence else ''}{consequence}."
             yield view.problem(code, None, GROUP, message)
@@ -239,7 +283,7 @@ def cluster_health(view: View) -> Iterator[Problem]:
 def spare_capacity(view: View) -> Iterator[Problem]:
     """Report a cluster in which the replicas of a failed disk would not fit where Ceph restores them."""
     loss = next(filter(None, (host.value(PROBE, "disk_loss", None) for host in view.of(GROUP))), None)
-    if loss and loss["fill"] >= min(loss["backfillfull"], loss["full"]):
+    if loss and loss["fill"] >= min(loss["backfillfull"], loss["full"]) and not is_full(view):
         message = (
             f"If {loss['lost']} failed, its replicas would fill {loss['fullest']} to {loss['fill']:.0%}. Ceph stops "
             f"restoring replicas at {loss['backfillfull']:.0%}, and all writes at {loss['full']:.0%}."
@@ -257,7 +301,7 @@ def describe(view: View, host: Host) -> str:
 
 CHECKS = Checks(
     KINDS,
-    problems=(access, daemons, cluster_health, spare_capacity),
+    problems=(access, daemons, full_pools, cluster_health, spare_capacity),
     probes=(probes.Probe(PROBE, probe_cluster, of=PROBE, times=2),),
     does={GROUP: describe},
 )

@@ -11,12 +11,14 @@ from collections.abc import Iterator, Mapping
 from pathlib import Path
 from typing import Any
 
+from ..._ceph.layout import CEPHFS_SOURCE
 from ..._system.mounts import parse_mounts, read_mounts
 from ..._system.shared_storage import WRITE_BEHIND_FIX, WRITE_BEHIND_RISK, acting_as, find_write_behind, read_sentinel
 from .. import probes
 from ..cloud_view import Checks, Problem, View
 from ..model import Host
 from ..problems import ADVICE, RUN, WARNING, YOU, row
+from . import ceph_cluster
 
 # The storage counts as full when less than this fraction is free, because images are large.
 FULL = 0.05
@@ -148,7 +150,8 @@ def check_mounts(view: View) -> Iterator[Problem]:
                 f"{where} is mounted from {result.values['source']}, but its {result.values['sentinel_name']} {what}."
             )
             yield view.problem("share_strange", host, None, message)
-        else:
+        # The problem of a full Ceph explains why its CephFS refuses writes.
+        elif view.cloud.share != CEPHFS_SOURCE or not ceph_cluster.is_full(view):
             yield from _use(view, host, result.values, where)
 
 

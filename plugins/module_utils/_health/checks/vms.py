@@ -21,6 +21,7 @@ from ..cloud_view import Checks, Problem, View
 from ..problems import ADVICE, RUN, WARNING, YOU, row
 from ..vm_protection import (
     DOWN,
+    FULL,
     PROTECTED,
     REMEDIES,
     VmStatus,
@@ -30,7 +31,7 @@ from ..vm_protection import (
     find_critical_nodes,
     summarize_protection,
 )
-from . import bmc_access, processes
+from . import bmc_access, ceph, processes
 
 # From the role vm_failover.
 UNIT = "nebula-vm-failover"
@@ -189,9 +190,10 @@ def guests(view: View) -> Iterator[Problem]:
         return
     if status["paused"]:
         yield view.problem("ha_paused", None, "nodes", "HA is paused: no node is fenced and no VM is restarted.")
+    # Other checks report these causes once, instead of for each VM.
+    reported = ("zone", "manager", FULL) if ceph.is_full(view) else ("zone", "manager")
     for vm in _list_vms(view, status):
-        # Other checks report these causes once, instead of for each VM.
-        if vm.state != PROTECTED and vm.cause not in ("zone", "manager"):
+        if vm.state == DOWN or (vm.state != PROTECTED and vm.cause not in reported):
             code = "vm_down" if vm.state == DOWN else "vm_unprotected"
             problem = view.problem(code, None, "nodes", f"VM {vm} {vm.predicate}", remedy=vm.remedy)
             yield advise_unless(vm.managed, replace(problem, vm=str(vm)))
@@ -224,6 +226,8 @@ def protection(view: View) -> dict[str, Any] | None:
         vms = discount_outage(vms, "manager")
     if processes.has_hung_vm_driver(leader):
         vms = discount_outage(vms, "driver")
+    if ceph.is_full(view):
+        vms = discount_outage(vms, FULL)
     return {
         "sentence": summarize_protection(vms),
         "mode": status["mode"],

@@ -11,8 +11,8 @@ from ansible_collections.nebula.ha.plugins.module_utils._health.problems import 
 
 # An unfilled placeholder, the repr of a Python value, or the gap that an empty value leaves.
 MALFORMED = re.compile(r"[{}]|\bNone\b|\['|\(\)|  | [,:]| \.( |$)|\w\.\.( |$)")
-# These messages name something other than the host that found the problem: a dead node, and a Ceph pool.
-NOT_ABOUT_THE_HOST = ("failover_waits", "ceph_full")
+# This message names a dead node, and not the host that found the problem.
+NOT_ABOUT_THE_HOST = ("failover_waits",)
 
 
 def group_hosts(problems: Sequence[Mapping[str, Any]], host_key: str) -> dict[str, list[str | None]]:

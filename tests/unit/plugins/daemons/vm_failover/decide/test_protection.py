@@ -212,6 +212,14 @@ def test_status_calls_no_vm_protected_while_the_leader_commits_nothing(monkeypat
     assert json.loads(capsys.readouterr().out)["vms"][0]["cause"] == cause
 
 
+@pytest.mark.parametrize("is_full", [False, True])
+def test_status_calls_no_vm_protected_while_ceph_is_full(monkeypatch, capsys, is_full):
+    monkeypatch.setattr(status, "read_state", lambda *_: cloud(vm()))
+    monkeypatch.setattr(status, "read_uncloned", lambda _oned: [])
+    status.show(replace(CONFIG, ceph=SimpleNamespace(is_full=lambda _timeout: is_full)), None, True)
+    assert json.loads(capsys.readouterr().out)["vms"][0]["cause"] == "full" * is_full
+
+
 def test_status_reports_a_vm_as_down_only_if_two_agent_reports_lack_it(monkeypatch, capsys):
     guests = vm(), vm(2, name="bad\x1b[2J"), vm(3, 1), vm(4, 1)
     state = cloud(*guests, unverified=frozenset({1, 2}), groups=[VmGroup(0, "g", (Role("r", {3, 4}, "ANTI_AFFINED"),))])

@@ -69,6 +69,7 @@ def test_failed_start_is_left_alone_in_doubt(guest: Guest) -> None:
     for state in (
         cloud(guest),
         replace(idle(guest), paused=True),
+        replace(idle(guest), ceph_full=True, cephfs=True),
         replace(idle(guest), disabled=frozenset({"node1"})),
         replace(idle(guest), clock=idle(guest).clock + 86400),
         idle(replace(guest, user_template={"NEBULA_HA_FAILOVER": "NO"})),

@@ -43,12 +43,12 @@ CASES = {
     "a blocklisted address of no running host": Case(
         probe_returns("node2", "blocklist", networks=["10.1.0.20"]), {}, "healthy", ("node2", "healthy", "")
     ),
-    "a full pool": Case(
-        probe_returns("node2", "ceph", pool="one", used=96, free=4),
-        {"ceph_full": ["node2"]},
+    "a nearly full pool": Case(
+        all_of(*(probe_returns(name, "ceph", pool="one", used=96, free=4) for name in ("node1", "node2"))),
+        {"ceph_full": [None]},
         "degraded",
-        ("node2", "degraded", "Ceph pool full"),
-        ["pool one"],
+        ("node2", "healthy", ""),
+        ["pool one is nearly full"],
     ),
     "a pool at the free-space limit": Case(
         probe_returns("node2", "ceph", pool="one", used=95, free=5), {}, "healthy", ("node2", "healthy", "")

@@ -15,7 +15,17 @@ from ansible_collections.nebula.ha.plugins.module_utils._health.checks import ce
 
 from tests.unit.plugins.module_utils._ceph.recorded import build_usage, load
 
-from ..clouds import Case, Injection, Scenario, all_of, assert_catalog_is_covered, assert_reported, probe_fails, success
+from ..clouds import (
+    Case,
+    Injection,
+    Scenario,
+    all_of,
+    assert_catalog_is_covered,
+    assert_reported,
+    probe_fails,
+    probe_returns,
+    success,
+)
 from ..probing import run_probe
 
 HOSTS = ["fe1", "fe2", "fe3"]
@@ -68,6 +78,28 @@ def keep_extra_monitor(responses: dict[str, Any]) -> None:
     responses["quorum_status"]["monmap"]["mons"].append({"name": "gone"})
 
 
+def full(fill: float | None, *pools: str, reason: str = "no space", full_ratio: float = 0.95) -> Injection:
+    """Fill fe2's disk, with the health checks of OSDMap::check_health in 16.2 and 18.2. None is an unknown usage."""
+    details = {"POOL_FULL": [f"pool '{name}' is full ({reason})" for name in pools or ("one", "one-fs-data")]}
+    if reason == "no space":
+        details |= {"OSD_FULL": ["osd.1 is full"], "OSD_BACKFILLFULL": ["osd.0 is backfill full"]}
+    checks = {
+        name: {"severity": "HEALTH_WARN", "summary": {"message": "full"}, "detail": [{"message": one} for one in lines]}
+        for name, lines in details.items()
+    }
+    usage = build_usage({name: [(4, (fill or 0) - 0.02 * (name != "fe2"), "ssd")] for name in HOSTS})["osd df"]
+    fullest = ceph_cluster.summarize_fullest({"full_ratio": full_ratio}, usage, 0.97) if fill else {}
+    return all_of(
+        cluster(lambda responses: responses["health"].update(checks=checks)),
+        probe_returns("fe3", "ceph_cluster", **fullest),
+        *(probe_returns(name, "ceph", pool="one", used=9, free=9 * (reason != "no space")) for name in HOSTS),
+    )
+
+
+def full_case(inject: Injection, *phrases: str) -> Case:
+    return Case(inject, {"ceph_osd_full": [None]}, "degraded", HEALTHY_HOST, phrases)
+
+
 HEALTHY_HOST = ("fe2", "healthy", "")
 CASES = {
     "a healthy cluster": Case(cluster(), {}, "healthy", ("fe2", "healthy", "runs a monitor and 1 OSD")),
@@ -114,6 +146,14 @@ CASES = {
     "a full OSD": Case(
         ceph_warning("OSD_FULL", "1 full osd(s)", "HEALTH_ERR"), {"ceph_osd_full": [None]}, "degraded", HEALTHY_HOST
     ),
+    "a full pool": full_case(
+        full(0.9502), "pools one and one-fs-data are full", "osd.1 on fe2, is at 95.02%", "ratio 0.961`", "to 0.95 "
+    ),
+    "a pool beyond its full ratio": full_case(full(0.9645), "set-full-ratio 0.97`"),
+    "a pool that is full again": full_case(full(0.9612, full_ratio=0.9599999785), "ratio 0.97`", "back to 0.95 "),
+    "a pool at the failsafe ratio": full_case(full(0.9701), "No safe full ratio"),
+    "a full pool without a manager": full_case(full(None), "docs/ceph.md"),
+    "a pool at its quota": full_case(full(0.5, "one", reason="running out of quota"), "pool one is", "set-quota"),
     "a nearly full OSD": Case(
         ceph_warning("OSD_NEARFULL", "1 nearfull osd(s)"), {"ceph_nearly_full": [None]}, "degraded", HEALTHY_HOST
     ),
@@ -185,6 +225,7 @@ def connect(monkeypatch: pytest.MonkeyPatch, responses: dict[str, Any]) -> Magic
     rados.Rados().__exit__.return_value = False
     session: MagicMock = rados.Rados().__enter__()
     session.mon_command.side_effect = respond
+    session.conf_get.side_effect = {"osd_failsafe_full_ratio": "0.970000"}.get
     monkeypatch.setitem(sys.modules, "rados", rados)
     return session
 
@@ -193,7 +234,9 @@ def test_cluster_probe_predicts_a_disk_failure_only_while_a_manager_responds(mon
     responses = {**load(), **build_usage({name: [(4, 0.25, "ssd")] * 2 for name in HOSTS})}
     session = connect(monkeypatch, responses)
     assert ceph_cluster.probe_cluster({"monitors": [], "timeout": 10})["disk_loss"]["fill"] == 0.5
-    session.conf_set.assert_called_once_with("rados_mon_op_timeout", "3")
+    fullest = {"name": "osd.0 on fe1", "fill": 0.25, "full": 0.95, "limit": 0.97}
+    assert ceph_cluster.probe_cluster({"monitors": [], "timeout": 10})["fullest"] == fullest
+    session.conf_set.assert_called_with("rados_mon_op_timeout", "3")
     del responses["osd df"]
     assert "disk_loss" not in ceph_cluster.probe_cluster({"monitors": [], "timeout": 10})
     responses["mgr dump"]["available"] = False

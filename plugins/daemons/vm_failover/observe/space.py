@@ -1,0 +1,41 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Find out whether VMs fail because Ceph is full. The agents' checks count a full storage as working."""
+
+from __future__ import annotations
+
+import time
+from concurrent.futures import Future
+from dataclasses import replace
+
+from ....module_utils._placement.scheduler import POWEROFF
+from .. import background
+from ..ceph import Ceph
+from ..decide.desired import should_run
+from ..decide.state import ClusterState
+
+RECHECK_S = 10.0
+
+
+class SpaceCheck:
+    """Ask Ceph in the background, and only while a VM is in a failure state or awaits its restart."""
+
+    def __init__(self, ceph: Ceph | None) -> None:
+        self._ceph = ceph
+        self._call: Future[bool] | None = None
+        self._asked = float("-inf")
+        self._is_full = False
+
+    def update(self, state: ClusterState) -> ClusterState:
+        """Return the state with Ceph's latest answer."""
+        # OpenNebula returns a VM to POWEROFF if it fails to resume.
+        waiting = (one.has_failed or (one.vm_state == POWEROFF and should_run(one, state)) for one in state.guests)
+        if self._ceph is None or not any(waiting):
+            self._call, self._is_full = None, False
+            return state
+        if self._call is None and time.monotonic() - self._asked >= RECHECK_S:
+            self._call, self._asked = background.spawn(self._ceph.is_full), time.monotonic()
+        if self._call is not None and self._call.done():
+            self._is_full, self._call = self._call.result(), None
+        return replace(state, ceph_full=self._is_full)
