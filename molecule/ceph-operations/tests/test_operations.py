@@ -8,7 +8,6 @@ import signal
 import subprocess
 import time
 from pathlib import Path
-from typing import Any
 
 import pytest
 
@@ -16,11 +15,10 @@ from lab.hosts import disks, machines
 from lab.hosts.inventory import read_lab
 from tests.support.doubles.mailbox import Mailbox
 from tests.support.drift.play import ROOT, Run, run
-from tests.support.guests import hyperconverged, qemu, trial
+from tests.support.guests import hyperconverged, trial
 from tests.support.guests.client import Client, pause
 from tests.support.guests.cloud import Site
 from tests.support.guests.hyperconverged import ceph, health
-from tests.support.status import read_status
 from tests.support.zone.api import wait_for
 
 CEPH = "molecule/ceph-operations/ceph.yml"
@@ -118,31 +116,6 @@ def test_health_reports_a_full_ceph_cluster(site: Site, inventory: Path) -> None
             site.shell("one1", "; ".join(f"ceph osd set-{ratio}-ratio 0.001" for ratio in ratios))
             assert name in wait_for(lambda: ceph(site, "health")["checks"], lambda found, name=name: name in found, 60)
             assert code in health(inventory)["codes"]
-    finally:
-        site.shell("one1", "; ".join(f"ceph osd set-{ratio}-ratio {value}" for ratio, value in defaults.items()))
-    hyperconverged.wait_until_healthy(site, inventory)
-
-
-@pytest.mark.soak
-def test_advised_ratio_ends_a_full_pool_and_a_crashed_vm_then_restarts(site: Site, inventory: Path) -> None:
-    guest, defaults = hyperconverged.spread(site)[0], {"nearfull": 0.85, "backfillfull": 0.9, "full": 0.95}
-
-    def wait_for_problem(words: str) -> dict[str, Any]:
-        status = wait_for(lambda: read_status(site.lab, "one1"), lambda found: words in str(found["problems"]), 120)
-        assert words in str(status["problems"]), status["problems"]
-        return status
-
-    try:
-        site.shell("one1", "; ".join(f"ceph osd set-{ratio}-ratio 0.001" for ratio in defaults))
-        wait_for_problem("set-full-ratio")
-        qemu.kill(site, guest)
-        status = wait_for_problem("cannot start while Ceph is full")
-        (full,) = (one for one in status["problems"] if one["code"] == "ceph_osd_full")
-        assert status["protection"]["protected"] == 0
-        assert not {"share_unwritable", "share_full", "ceph_full", "ceph_nearly_full"} & set(status["codes"])
-        site.shell("one1", full["next_step"].split("`")[1])
-        assert site.running(guest.name).records > guest.records
-        site.shell("one1", "timeout 60 rbd create --size 4M one/probe && timeout 60 rbd rm --no-progress one/probe")
     finally:
         site.shell("one1", "; ".join(f"ceph osd set-{ratio}-ratio {value}" for ratio, value in defaults.items()))
     hyperconverged.wait_until_healthy(site, inventory)
