@@ -3,7 +3,9 @@ minor_changes:
   - >-
     health - ``link_faulty`` names a port with CRC errors or carrier losses, also in a bond. Each measure has its own line, and is in the
     problem's new key ``measures`` instead of its ``sentence``.
+  - vm_failover - a slow disk that is stopped for the third time stays stopped and is rebuilt, if its host's other disks have room.
 bugfixes:
+  - health - a slow SSD was not named under load. It is then only reported.
   - >-
     vm_failover - congestion, or 1% of loss, took a healthy host out of service. That now needs errors on the host's own ports, or a path
     that passes nothing even by a detour. For other bad links, health names the command. A wrong MTU no longer migrates VMs.

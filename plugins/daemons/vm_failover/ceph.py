@@ -101,6 +101,10 @@ class Ceph:
             return False
         return True
 
+    def read_usage(self, timeout: float = TIMEOUT_S) -> Any:
+        """Return the manager's response to `osd df tree`."""
+        return json.loads("".join(self._send("mgr", [{"prefix": "osd df", "output_method": "tree"}], timeout)))
+
     def _send(self, daemon: str, commands: Iterable[Mapping[str, Any]], timeout: float) -> list[str]:
         query = self._build_query(daemon, ({**command, "format": "json"} for command in commands))
         return run(*query, timeout=timeout, error=CephError).stdout.splitlines()

@@ -38,7 +38,7 @@ ETHERNET_MTU = 1500
 
 # A slow disk exceeds this latency, and this multiple of its peers', in enough intervals.
 LATENCY_MS, PEER_FACTOR, SAMPLES = 100.0, 8.0, 5
-# Any working hard disk does more than this while requests wait. A disk that does as much is busy, not faulty.
+# Any working hard disk does more than this while requests wait. A disk that does as much may just be busy.
 HARD_DISK_IOPS, HARD_DISK_MB_PER_S = 25.0, 20.0
 
 PATH_SYMPTOMS = [symptom for symptom in Symptom if symptom is not Symptom.COUNTERS]
@@ -229,15 +229,16 @@ def _flaps(path: Path) -> bool:
     return path.outages >= OUTAGES and path.silent_s < DOWN_S
 
 
-def _is_struggling(disk: Disk) -> bool:
-    """Return whether writes wait for a disk that does less than any hard disk can."""
-    return disk.latency_ms >= LATENCY_MS and disk.iops / HARD_DISK_IOPS + disk.mb_per_s / HARD_DISK_MB_PER_S < 1
+def is_busy(disk: Disk) -> bool:
+    """Return whether a disk does as much as a hard disk can, so that load may explain its latency."""
+    return disk.iops / HARD_DISK_IOPS + disk.mb_per_s / HARD_DISK_MB_PER_S >= 1
 
 
 def _find_slow_disks(surveys: Mapping[str, Survey]) -> Iterator[Suspect]:
     for host, survey in sorted(surveys.items()):
         for disk in survey.disks:
-            if disk.samples >= SAMPLES and _is_struggling(disk):
+            # An SSD works in parallel, so its rate follows the demand however slow it is.
+            if disk.samples >= SAMPLES and disk.latency_ms >= LATENCY_MS and not (disk.rotational and is_busy(disk)):
                 others = (one for name, other in surveys.items() if name != host for one in other.disks)
                 peers = [one.latency_ms for one in others if one.samples]
                 if peers and disk.latency_ms >= PEER_FACTOR * median(peers):

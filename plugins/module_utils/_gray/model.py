@@ -95,6 +95,7 @@ class Disk:
     # What the device completed per second in the slower half of them, with reads and merged requests.
     iops: float = 0.0
     mb_per_s: float = 0.0
+    rotational: bool = True
 
 
 @dataclass(frozen=True)

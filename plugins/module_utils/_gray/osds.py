@@ -47,14 +47,16 @@ def identify(osd: int, block: Path, root: Path) -> Disk:
         block = slaves[0].resolve()
     if (block / "partition").exists():
         block = block.parent
-    serial = ""
+    serial, rotational = "", True
+    with suppress(OSError):
+        rotational = (block / "queue/rotational").read_bytes().strip() != b"0"
     with suppress(OSError):
         number = (block / "dev").read_text(encoding="utf-8").strip()
         properties = (root / f"run/udev/data/b{number}").read_text(encoding="utf-8", errors="replace")
         # ID_SERIAL also has the model, except for virtio.
         found = dict(re.findall(r"(?m)^E:(ID_SERIAL\w*)=(.*)", properties))
         serial = found.get("ID_SERIAL_SHORT") or found.get("ID_SERIAL", "")
-    return Disk(osd, f"/dev/{block.name}", serial)
+    return Disk(osd, f"/dev/{block.name}", serial, rotational=rotational)
 
 
 class DiskMeter:

@@ -66,10 +66,10 @@ __ceph_cluster_capabilities:
   mgr: {mon: allow profile mgr, osd: allow *, mds: allow *}
   mds: {mon: allow profile mds, mgr: allow profile mds, osd: allow rw tag cephfs *=*, mds: allow}
   bootstrap: {mon: allow profile bootstrap-osd}
-  # The blocklist is for fencing, and ok-to-stop for gray failures.
+  # The blocklist is for fencing, and ok-to-stop and df are for gray failures.
   cloud:
     mon: profile rbd, allow r, allow command "osd blocklist"
-    mgr: profile rbd pool={{ __ceph_cluster_pool }}, allow command "osd ok-to-stop"
+    mgr: profile rbd pool={{ __ceph_cluster_pool }}, allow command "osd ok-to-stop", allow command "osd df"
     mds: allow rw
     osd: profile rbd pool={{ __ceph_cluster_pool }}, allow rw pool={{ __ceph_cluster_pool }}-fs-data
 __ceph_cluster_users: >-

@@ -9,7 +9,7 @@ Every front-end does this, because the leader may be the bad host, or at one end
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from concurrent.futures import Future, wait
 from contextlib import suppress
 from dataclasses import replace
@@ -18,6 +18,7 @@ from typing import Any
 from xml.etree import ElementTree
 
 from ....module_utils._api.client import CallError, Client
+from ....module_utils._ceph import capacity
 from ....module_utils._gray.diagnosis import diagnose
 from ....module_utils._gray.model import Survey
 from ...lib.attributes import BACKUP_PROGRESS_ATTRIBUTE, PAUSE_ATTRIBUTE, ZONE
@@ -39,6 +40,8 @@ CALL_TIMEOUT_S = 2.0
 # An oned and the virtual IP count as serving for this long after their last response.
 SERVING_S = 8.0
 CEPH_INTERVAL_S, CEPH_TIMEOUT_S, CEPH_AGE_S = 3.0, 8.0, 12.0
+# A rebuild must stay this far below the ratio at which Ceph ends it. With its defaults, that is nearfull_ratio.
+REBUILD_MARGIN = 0.05
 
 
 def parse_ceph(status: Mapping[str, Any], tree: Mapping[str, Any]) -> CephState:
@@ -50,17 +53,38 @@ def parse_ceph(status: Mapping[str, Any], tree: Mapping[str, Any]) -> CephState:
         frozenset(status["quorum_names"]),
         status["monmap"]["num_mons"],
         any("recover" in state or "backfill" in state for state in states),
+        out=frozenset(one["id"] for one in tree["nodes"] if one.get("status") == "down" and not one["reweight"]),
     )
 
 
-def read_ceph(ceph: Ceph, candidates: Callable[[CephState], Sequence[int]]) -> CephState | None:
-    """Read Ceph's state, and ask whether some OSDs may stop. Return None if the monitors do not answer."""
+def find_spare(ceph: Ceph, osds: Collection[int]) -> frozenset[int]:
+    """Return those of some OSDs for whose data the others have room, or none if Ceph does not tell."""
+    with suppress(CephError, KeyError, ValueError):
+        osd_map, rules, pools = ceph.ask("osd dump", "osd crush rule dump", "df", timeout=CALL_TIMEOUT_S)
+        disks = capacity.parse_disks(ceph.read_usage(CALL_TIMEOUT_S))
+        losses = capacity.predict_losses(disks, capacity.parse_placements(osd_map, rules, pools))
+        fitting = {loss.lost.name for loss in losses if loss.fill < osd_map["backfillfull_ratio"] - REBUILD_MARGIN}
+        return frozenset(osd for osd in osds if f"osd.{osd}" in fitting)
+    return frozenset()
+
+
+def read_ceph(
+    ceph: Ceph, candidates: Callable[[CephState], Sequence[int]], stopped: Collection[int]
+) -> CephState | None:
+    """Read Ceph's state, with the OSDs that may stop or stay stopped. Return None if the monitors do not answer."""
     try:
         state = parse_ceph(*ceph.ask("status", "osd tree", timeout=CEPH_TIMEOUT_S))
     except (CephError, KeyError, ValueError):
         return None
+    with_siblings = {osd for own in state.osds.values() if len(own) > 1 for osd in own}
+    if rebuildable := with_siblings.intersection(stopped) - state.out:
+        state = replace(state, spare=find_spare(ceph, rebuildable))
     osds = candidates(state)
     return replace(state, stoppable=frozenset(osds)) if osds and ceph.may_stop(osds, CEPH_TIMEOUT_S) else state
+
+
+def _list_stopped_disks(measures: Mapping[str, Collection[str]]) -> set[int]:
+    return {int(osd) for own in measures.values() for (osd,) in holds.select(own, holds.DISK)}
 
 
 class Adviser:
@@ -108,12 +132,12 @@ class Adviser:
         now = time.monotonic()
         reports = {node: report for node, (when, report) in dict(self._reports).items() if now - when < REPORT_S}
         surveys = {node: survey for node, report in reports.items() if (survey := Survey.parse(report.survey))}
-        stopped = holds.select({measure for report in reports.values() for measure in report.relief}, holds.DISK)
+        measures = {node: frozenset(report.relief) for node, report in reports.items()}
         return replace(
             view.with_suspects(diagnose(self._config.networks, surveys), now),
-            measures={node: frozenset(report.relief) for node, report in reports.items()},
+            measures=measures,
             absent=frozenset(self._config.addresses.keys() - reports.keys() if now - self._started > REPORT_S else ()),
-            tried=view.tried | {int(osd) for (osd,) in stopped},
+            tried=view.tried | _list_stopped_disks(measures),
         )
 
     def _observe_zone(self, view: View) -> View:
@@ -142,7 +166,8 @@ class Adviser:
             self._ceph, self._ceph_read, self._ceph_query = self._ceph_query.result(), now, None
         ceph = self._config.ceph if self._config.own_ceph else None
         if ceph and not self._ceph_query and now - self._ceph_read >= CEPH_INTERVAL_S:
-            query = partial(read_ceph, ceph, lambda state: list_candidates(replace(view, ceph=state)))
+            stopped = _list_stopped_disks(view.measures)
+            query = partial(read_ceph, ceph, lambda state: list_candidates(replace(view, ceph=state)), stopped)
             self._ceph_query = background.spawn(query, wake=False)
         recent = now - self._ceph_read < CEPH_AGE_S
         return replace(view, ceph=self._ceph if recent else None, ceph_silent=recent and self._ceph is None)

@@ -65,13 +65,15 @@ class Relief:
 
     def describe(self) -> dict[str, str]:
         """Return what each measure in force does."""
-        return {measure: holds.describe(measure) for measure in holds.list_in_force(self._holds)}
+        current = self._holds
+        return {measure: holds.describe(measure, current[measure].final) for measure in holds.list_in_force(current)}
 
     def follow(self, message: Mapping[str, Any]) -> None:
         """Take a front-end's advice, except on services that this host does not have or that have no standby."""
         if self._config.relieves:
             lacking = {EDGE, ZONE, MONITOR} - {kind for kind, units in self._config.relief_units.items() if units}
-            advice = Advice(message["causes"], frozenset(message["begin"]) - lacking, message["safe"])
+            begin, keep = frozenset(message["begin"]) - lacking, frozenset(message.get("keep", ()))
+            advice = Advice(message["causes"], begin, message["safe"], keep=keep)
             with self._lock:
                 self._suspects = {**self._suspects, **message["suspects"]}
                 self._holds = holds.follow(self._holds, advice, time.monotonic())

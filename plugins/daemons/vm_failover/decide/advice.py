@@ -13,6 +13,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from itertools import permutations
 
+from ....module_utils._gray.diagnosis import is_busy
 from ....module_utils._gray.model import MANAGEMENT, Networks, Part, Suspect, Symptom
 from .holds import (
     CUT,
@@ -51,6 +52,9 @@ class CephState:
     recovering: bool = False
     # The OSDs that have passed `ceph osd ok-to-stop` together.
     stoppable: frozenset[int] = frozenset()
+    # The OSDs that Ceph has marked out, and the stopped ones for whose data the others have room.
+    out: frozenset[int] = frozenset()
+    spare: frozenset[int] = frozenset()
 
 
 @dataclass(frozen=True)
@@ -90,7 +94,7 @@ def find_doubt(suspect: Suspect, view: View) -> str:
         return "HA is paused"
     if suspect.part is Part.NETWORK:
         return "no single part can be blamed"
-    if len(view.suspects) > 1:
+    if sum(not (one.disk and is_busy(one.disk)) for one in view.suspects) > 1:
         return "more than one part is suspect"
     is_new = view.now - view.since.get(suspect.key, view.now) < LASTING_S
     if suspect.part is Part.PATH and suspect.symptom in (Symptom.LOSS, Symptom.SLOW) and is_new:
@@ -108,7 +112,8 @@ def plan(suspect: Suspect, view: View) -> Iterator[tuple[str, str]]:
     """Yield each node with a measure that a suspect calls for."""
     host = suspect.hosts[-1]
     if suspect.disk:
-        yield host, f"{DISK} {suspect.disk.osd}"
+        if not is_busy(suspect.disk):
+            yield host, f"{DISK} {suspect.disk.osd}"
     elif suspect.part is not Part.NETWORK and suspect.symptom is Symptom.SIZE and suspect.largest >= USEFUL_MTU:
         yield from ((node, f"{MTU} {peer} {suspect.largest}") for node, peer in _list_routes(suspect, view))
     elif suspect.part is Part.PATH:
@@ -193,6 +198,9 @@ def judge(node: str, measure: str, view: View) -> bool | None:
     ceph = view.ceph
     if ceph is None:
         return False if absent else None
+    # A disk that has been rebuilt holds nothing that the others need.
+    if kind == DISK and int(measure.split()[1]) in ceph.out and not ceph.recovering:
+        return True
     if absent & ceph.osds.keys():
         return False
     if kind == MONITOR:
@@ -226,12 +234,14 @@ def advise(view: View) -> dict[str, Advice]:
             causes.get(node, {})[measure] = suspect.key
             if not find_doubt(suspect, view):
                 allowed.add((node, measure))
+    keep = {f"{DISK} {osd}" for osd in view.ceph.out | view.ceph.spare} if view.ceph else set()
     return {
         node: Advice(
             own,
             frozenset(one for one in own if (node, one) in allowed and _may_begin(node, one, view)),
             {one: safe for one in {*own, *view.measures[node]} if (safe := judge(node, one, view)) is not None},
             {suspect.key: suspect.as_dict() for suspect in view.suspects if suspect.key in own.values()},
+            view.measures[node] & keep,
         )
         for node, own in causes.items()
     }

@@ -45,6 +45,8 @@ LEASE_S = 30.0
 HOLD_S, DISK_HOLD_S = 60.0, 300.0
 # Shorter than the default of ceph_cluster_rebuild_delay_s, after which Ceph would move a stopped disk's data.
 MAX_HOLD_S = 960.0
+# After so many failed trials, a disk stays stopped if Ceph has the room to rebuild its data.
+TRIALS = 2
 FORGET_S = 6 * 3600.0
 
 
@@ -53,10 +55,11 @@ def kind_of(measure: str) -> str:
     return measure.partition(" ")[0]
 
 
-def describe(measure: str) -> str:
+def describe(measure: str, final: bool = False) -> str:
     """Return what a measure does, as a clause."""
     kind, *arguments = measure.split()
-    return DESCRIPTIONS[kind].format(*arguments) if kind in DESCRIPTIONS else measure
+    clause = DESCRIPTIONS[kind].format(*arguments) if kind in DESCRIPTIONS else measure
+    return f"{clause} until its disk is replaced, and Ceph rebuilds its data" if final else clause
 
 
 def select(measures: Iterable[str], *kinds: str) -> list[list[str]]:
@@ -76,6 +79,8 @@ class Advice:
     safe: Mapping[str, bool] = field(default_factory=dict)
     # Each of these suspects as a dict, which the node keeps for health.
     suspects: Mapping[str, Any] = field(default_factory=dict)
+    # The measures in force that stop a disk whose data Ceph can rebuild elsewhere, or has.
+    keep: frozenset[str] = frozenset()
 
 
 @dataclass(frozen=True)
@@ -89,6 +94,8 @@ class Hold:
     # When the measure ended, and before when it may not begin again.
     ended: float | None = None
     barred: float = 0.0
+    # Whether the disk gets no further trial.
+    final: bool = False
 
     def scale(self, seconds: float) -> float:
         """Return a time that has grown with the relapses."""
@@ -113,6 +120,9 @@ def follow(holds: Mapping[str, Hold], advice: Advice, now: float) -> dict[str, H
             found[measure] = replace(hold, advised=now)
         elif measure in advice.begin and not (hold and now < hold.barred):
             found[measure] = Hold(cause, now, now, hold.relapses + 1 if hold else 0)
+    for measure in list_in_force(found).keys() & advice.keep:
+        if found[measure].relapses >= TRIALS:
+            found[measure] = replace(found[measure], advised=now, final=True)
     for measure in list_in_force(found).keys() & advice.safe.keys():
         found[measure] = replace(found[measure], confirmed=now) if advice.safe[measure] else found[measure].abort(now)
     return found

@@ -106,6 +106,15 @@ def test_root_ignores_a_request_outside_its_configuration(config, running, measu
     assert (relief.main(config), running) == (0, before)
 
 
+def test_disk_that_gets_no_further_trial_is_reported_as_such(config, monkeypatch):
+    monkeypatch.setattr(agent.holds, "TRIALS", 0)
+    node = agent.Relief(config)
+    advise(node, "disk 1")
+    node.follow({"causes": {}, "begin": [], "safe": {}, "suspects": {}, "keep": ["disk 1"]})
+    node.update()
+    assert "until its disk is replaced" in agent.Relief(config).describe()["disk 1"]
+
+
 def test_detour_that_reaches_nothing_is_given_up(config, monkeypatch):
     node = agent.Relief(config)
     advise(node, f"detour {A} {C}", f"detour {B} {C}")

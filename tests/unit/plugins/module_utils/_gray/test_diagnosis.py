@@ -254,6 +254,13 @@ def test_disk_is_suspect_if_slow_beside_its_peers_without_load(own, peers, suspe
     assert [one.key for one in diagnose({}, surveys)] == ["disk:a:0"] * suspected
 
 
+@pytest.mark.parametrize(("latency_ms", "peers_ms", "suspected"), [(500, 1, True), (50, 1, False), (500, 200, False)])
+@pytest.mark.parametrize("iops", [15, 100, 3000])
+def test_slow_ssd_is_suspect_under_any_load(latency_ms, peers_ms, iops, suspected):
+    disks = {host: Disk(0, "", "", latency_ms if host == "a" else peers_ms, 9, iops, 9, False) for host in "abc"}
+    assert bool(diagnose({}, {host: Survey(0.0, disks=(disk,)) for host, disk in disks.items()})) is suspected
+
+
 def test_start_of_a_load_on_a_hard_disk_makes_no_suspect():
     history, counters = DiskHistory(), Counters(0, 0, 0, 0, 0)
     for latency_s, requests in [(0.01, 4)] * 5 + [(0.2, 20)] + [(0.5, 200)] * 4:

@@ -91,10 +91,11 @@ def test_commits_are_read_from_the_admin_socket(monkeypatch, tmp_path, counter):
 
 
 def test_disk_below_a_logical_volume_is_named(tmp_path):
-    for directory in ("dm-0/slaves", "sdb/sdb1", "run/udev/data"):
+    for directory in ("dm-0/slaves", "sdb/sdb1", "sdb/queue", "run/udev/data"):
         (tmp_path / directory).mkdir(parents=True)
     (tmp_path / "dm-0/slaves/sdb1").symlink_to(tmp_path / "sdb/sdb1")
     (tmp_path / "sdb/sdb1/partition").write_text("1\n")
+    (tmp_path / "sdb/queue/rotational").write_text("0\n")
     (tmp_path / "sdb/dev").write_text("8:16\n")
     (tmp_path / "run/udev/data/b8:16").write_text("E:ID_SERIAL=Model_S3Z9\nE:ID_SERIAL_SHORT=S3Z9\n")
-    assert osds.identify(4, tmp_path / "dm-0", tmp_path) == Disk(4, "/dev/sdb", "S3Z9")
+    assert osds.identify(4, tmp_path / "dm-0", tmp_path) == Disk(4, "/dev/sdb", "S3Z9", rotational=False)

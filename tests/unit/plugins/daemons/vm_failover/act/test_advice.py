@@ -9,12 +9,14 @@ from types import SimpleNamespace
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.act import advice
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agent.protocol import Order, Report, decode, encode
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.ceph import CephError
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.config import Config
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.advice import CephState
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.state import Policy
 from ansible_collections.nebula.ha.plugins.module_utils._gray.model import Disk, Survey
 
 from tests.support.zone.api import wait_for
+from tests.unit.plugins.module_utils._ceph.recorded import build_usage
 
 HOSTS = {"a": "192.0.2.1", "b": "192.0.2.2", "c": "192.0.2.3"}
 STATUS = {"quorum_names": list(HOSTS), "monmap": {"num_mons": 3}, "pgmap": {}}
@@ -71,4 +73,21 @@ def test_slow_disk_is_stopped_unless_ha_is_paused(monkeypatch, zone, begun):
 def test_osd_that_is_out_does_not_count_as_down():
     osds = [{"type": "osd", "id": osd, "status": "down", "reweight": osd} for osd in (0, 1)]
     status = {**STATUS, "pgmap": {"pgs_by_state": [{"state_name": "active+remapped+backfill_wait"}]}}
-    assert advice.parse_ceph(status, {"nodes": osds}) == CephState({}, frozenset({1}), frozenset(HOSTS), 3, True)
+    assert advice.parse_ceph(status, {"nodes": osds}) == CephState({}, {1}, frozenset(HOSTS), 3, True, out={0})
+
+
+@pytest.mark.parametrize(
+    ("count", "fill", "responds", "spare"),
+    [(4, 0.6, True, {0}), (4, 0.66, True, set()), (2, 0.5, True, set()), (1, 0.1, True, set()), (4, 0.1, False, set())],
+)
+def test_stopped_osd_is_spare_if_the_other_disks_of_its_host_have_room(count, fill, responds, spare):
+    responses = build_usage({host: [(4, fill, "ssd")] * count for host in HOSTS})
+    responses.update({"status": STATUS, "osd tree": responses["osd df"]})
+
+    def read_usage(_timeout):
+        if not responds:
+            raise CephError("no manager")
+        return responses["osd df"]
+
+    ceph = SimpleNamespace(ask=lambda *queries, **_: [responses[one] for one in queries], read_usage=read_usage)
+    assert advice.read_ceph(ceph, lambda _state: [], {0}).spare == spare

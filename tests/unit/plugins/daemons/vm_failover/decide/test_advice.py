@@ -118,6 +118,29 @@ def test_hold_time_doubles_with_each_relapse():
     assert lengths == [5, 10, 16, 16]
 
 
+@pytest.mark.parametrize(("relapses", "spare", "stays"), [(1, {2}, False), (2, {2}, True), (2, set(), False)])
+def test_disk_stays_stopped_the_third_time_if_its_data_fits_elsewhere(relapses, spare, stays):
+    view = replace(VIEW, measures={**VIEW.measures, "c": frozenset({"disk 2"})}, ceph=replace(CEPH, spare=spare))
+    current = {"disk 2": holds.Hold("disk:c:2", 0, 0, relapses)}
+    for now in range(0, 7200, 20):
+        current = holds.expire(holds.follow(current, advise(view)["c"], now), now)
+    assert (bool(holds.list_in_force(current)), current["disk 2"].final) == (stays, stays)
+
+
+@pytest.mark.parametrize(("ceph", "safe"), [(CEPH, True), (RECOVERING, False)])
+def test_rebuilt_disk_does_not_return_for_another_failure(ceph, safe):
+    ceph = replace(ceph, down=frozenset({0}), out=frozenset({2}))
+    view = replace(VIEW, measures={**VIEW.measures, "c": frozenset({"disk 2"})}, ceph=ceph)
+    assert (advise(view)["c"].safe, advise(view)["c"].keep) == ({"disk 2": safe}, {"disk 2"})
+
+
+def test_slow_ssd_under_load_is_only_reported_and_delays_no_other_measure():
+    busy = replace(SLOW_DISK, disk=Disk(2, latency_ms=500, iops=100, rotational=False))
+    path = Suspect(Part.PATH, ("a", "c"), Symptom.CUT, ("storage",))
+    assert not begun(busy)
+    assert begun(busy, path) == begun(path) != set()
+
+
 def test_measure_ends_at_once_if_its_part_is_needed_and_soon_without_any_advice():
     advice = holds.Advice({"zone": "link:c"}, frozenset({"zone"}))
     current = holds.follow({}, advice, 0)
