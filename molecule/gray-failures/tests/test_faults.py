@@ -17,6 +17,7 @@ from plugins.module_utils._gray.published import RELIEF
 from tests.support.drift.play import ROOT
 from tests.support.gray import congestion, faults, load
 from tests.support.gray.cloud import HEALTHY_WITHIN_S, choose_hosts, forget_relapses, list_faults, wait_until_healthy
+from tests.support.guests.cloud import RUNNING
 from tests.support.status import read_status
 from tests.support.units import read_units
 from tests.support.zone.api import wait_for
@@ -70,6 +71,10 @@ class Trial:
         forget_relapses(site)
         self.site, self.figures, self.role, self.writers = site, figures, role, []
         self.host, self.peer, self.third = choose_hosts(site, role)
+        # The figures are for one guest. On a cloud that other tests have used, more would queue before its migration.
+        for name, guest in site.guests().items():
+            if (guest.node, guest.state) == (self.host.name, RUNNING) and not name.startswith("gray-"):
+                site.move(guest, self.peer.name)
 
     @contextlib.contextmanager
     def writing(self, seconds=0):
@@ -85,7 +90,8 @@ class Trial:
         began = time.monotonic()
         time.sleep(STATUS_S)
         status = read_status(self.site.lab, self.third.name)
-        print(*(f"{one['code']}: {one['sentence']} {one['next_step']}" for one in status["problems"]), sep="\n")
+        for one in status["problems"]:
+            print(f"{one['code']}: {one['sentence']}", *one.get("measures", ()), one["next_step"], sep="\n  ")
         time.sleep(max(0.0, began + FAULT_S - time.monotonic()))
         return began, time.monotonic(), status
 
@@ -137,6 +143,7 @@ def test_operator_takes_a_lossy_host_out_and_returns_it(prepared, operator, figu
         try:
             with faults.lose_packets(site, host, 20):
                 began, asked, status = trial.watch()
+                print({writer.name: summarize(writer, began, began + RELIEF_S, asked) for writer in trial.writers})
                 run = operator.run("maintain", named, "--extra-vars=maintain_bad_link=true")
                 done = time.monotonic()
                 time.sleep(FAULT_S - RELIEF_S)
@@ -151,7 +158,7 @@ def test_operator_takes_a_lossy_host_out_and_returns_it(prepared, operator, figu
         results = trial.record("20 % loss, maintain", began, done, ended, repaired, command_s=round(done - asked))
     run.must_succeed()
     assert (measures, left) == ({}, [])
-    assert "maintain_bad_link=true" in json.dumps(list_faults(status))
+    assert f"maintain_host={host.name} -e maintain_bad_link=true" in list_faults(status)[0]["next_step"]
     assert_relieved(*results)
 
 
@@ -195,6 +202,7 @@ def test_load_stops_and_migrates_nothing(prepared, figures, kind):
             began = time.monotonic()
             time.sleep(LOAD_S)
             print(congestion.read_queue(trial.host.link))
+            assert read_state() == before
         results = trial.record(kind, began, began, time.monotonic())
     assert all(before[0])
     assert read_state() == before

@@ -15,20 +15,26 @@ from tests.support.zone.api import wait_for
 RATIOS = {"nearfull": 0.85, "backfillfull": 0.9, "full": 0.95}
 
 
-def wait_for_problem(site: Site, words: str) -> dict[str, Any]:
-    status = wait_for(lambda: read_status(site.lab, "one1"), lambda found: words in str(found["problems"]), 120)
-    assert words in str(status["problems"]), status["problems"]
+def wait_for_problems(site: Site, *texts: str) -> dict[str, Any]:
+    """Return a status whose problems have all these texts, and for which the HA manager has responded."""
+
+    def is_complete(status: dict[str, Any]) -> bool:
+        return bool(status["protection"]) and all(text in str(status["problems"]) for text in texts)
+
+    status = wait_for(lambda: read_status(site.lab, "one1"), is_complete, 120, 2)
+    assert is_complete(status), status["problems"]
     return status
 
 
 @pytest.mark.usefixtures("backup_server")
 def test_advised_ratio_ends_a_full_pool_and_a_crashed_vm_then_restarts(site: Site) -> None:
+    wait_until_healthy(site)
     guest = next(one for one in site.guests().values() if one.state == RUNNING)
     try:
         site.shell("one1", "; ".join(f"ceph osd set-{name}-ratio 0.001" for name in RATIOS))
-        assert wait_for_problem(site, "set-full-ratio")["protection"]["protected"] == 0
+        assert wait_for_problems(site, "set-full-ratio")["protection"]["protected"] == 0
         qemu.kill(site, guest)
-        status = wait_for_problem(site, "cannot start while Ceph is full")
+        status = wait_for_problems(site, "set-full-ratio", "cannot start while Ceph is full")
         assert not {"share_unwritable", "share_full", "ceph_full", "ceph_nearly_full"} & set(status["codes"])
         (full,) = (one for one in status["problems"] if one["code"] == "ceph_osd_full")
         site.shell("one1", full["next_step"].split("`")[1])

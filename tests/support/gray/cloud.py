@@ -11,7 +11,8 @@ from lab.hosts.plan import Host
 from plugins.module_utils._gray.published import RELIEF
 from tests.support.guests.cloud import Site
 from tests.support.status import read_status
-from tests.support.zone.api import wait_for
+from tests.support.zone import raft
+from tests.support.zone.api import servers, wait_for
 
 # A part returns only after it has been good for a time, which grows with each fault.
 HEALTHY_WITHIN_S = 900
@@ -50,11 +51,27 @@ def find_virtual_ip(site: Site) -> Host | None:
     return next((host for host in site.lab.hosts if site.shell(host.name, script)), None)
 
 
+def replace_leader(site: Site) -> Host:
+    """Stop the leader's oned until another host leads, and return that one."""
+    old = site.leader()
+    others = [endpoint for name, endpoint in site.endpoints.items() if name != old.name]
+    try:
+        site.shell(old.name, "systemctl stop opennebula", 180)
+        assert wait_for(lambda: raft.leader(servers(others, site.session)), bool, 60)
+    finally:
+        site.shell(old.name, "systemctl start opennebula", site.timeout)
+    site.wait_for_api()
+    wait_until_healthy(site)
+    return site.leader()
+
+
 def give_leader_the_virtual_ip(site: Site) -> Host:
     """Leave the leader as the only candidate for a moment. The others do not take the virtual IP back."""
-    leader = site.leader()
+    # `init` makes only two of the three hosts load balancers.
+    balancers = [host for host in site.lab.hosts if site.machines[host.name].service("keepalived").is_running]
+    leader = site.leader() if site.leader() in balancers else replace_leader(site)
     if find_virtual_ip(site) != leader:
-        others = [host for host in site.lab.hosts if host != leader]
+        others = [host for host in balancers if host != leader]
         try:
             machines.each(lambda host: site.shell(host.name, "systemctl stop keepalived"), others)
             assert wait_for(lambda: find_virtual_ip(site), lambda holder: holder == leader, 30) == leader
