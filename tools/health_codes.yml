@@ -78,6 +78,8 @@ ceph_error: Ceph has another error, which `ceph health detail` explains.
 ceph_noout: A host's OSDs are flagged, for maintenance or after a missed run.
 ceph_warning: Ceph has another warning, which `ceph health detail` explains.
 ceph_daemon_crashed: A Ceph daemon has left a crash report within 14 days.
+ceph_rotation_running: '[`passwords_all`](operate.md#replace-every-secret) is replacing the keys, or was within 30 minutes.'
+ceph_rotation_unfinished: That run has stopped or is overdue, so VMs with the old key will hang.
 share_silent: The shared storage does not respond on a host, whose I/O waits.
 share_missing: A host has not mounted the storage with images and VM disks.
 share_strange: The mounted storage is empty, or belongs to another cloud.

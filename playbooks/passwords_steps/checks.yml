@@ -16,3 +16,14 @@
     - name: Require that the secrets come from the vault
       ansible.builtin.import_role: {name: nebula.ha.secrets, tasks_from: require_stored.yml, rolespec_validate: false}
       when: passwords_all | default(false) | bool
+
+# Release 0.9.0 wrote no marker.
+- name: Mark a rotation that continues
+  hosts: "{{ 'cloud' | nebula.ha.hosts }}"
+  become: true
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Keep Ceph's monitors from being stopped
+      ansible.builtin.import_role: {name: nebula.ha.passwords, tasks_from: mark.yml, rolespec_validate: false}
+      when: passwords_all | default(false) | bool and not ansible_check_mode and __one_rotation_began | length > 0

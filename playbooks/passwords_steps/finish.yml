@@ -30,6 +30,17 @@
       ansible.builtin.import_role: {name: nebula.ha.ceph_cluster, tasks_from: hold_monitors.yml, rolespec_validate: false}
       when: ansible_limit is undefined
 
+# While the vault still knows of the rotation. Otherwise a repeated run would find a marker that it cannot explain.
+- name: End the rotation of Ceph's keys
+  hosts: "{{ 'cloud' | nebula.ha.hosts }}"
+  become: true
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Let Ceph's monitors be stopped again
+      ansible.builtin.import_role: {name: nebula.ha.passwords, tasks_from: unmark.yml, rolespec_validate: false}
+      when: __one_own_ceph and ansible_limit is undefined
+
 - name: Replace the vault password
   hosts: localhost
   connection: local

@@ -106,6 +106,18 @@
       ansible.builtin.import_role: {name: nebula.ha.monitoring, rolespec_validate: false}
       when: __one_exporters
 
+- name: Mark the rotation of Ceph's keys
+  hosts: "{{ 'cloud' | nebula.ha.hosts }}"
+  become: true
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Keep Ceph's monitors from being stopped
+      ansible.builtin.import_role: {name: nebula.ha.passwords, tasks_from: mark.yml, rolespec_validate: false}
+      vars:
+        secrets_rotation_began: "{{ hostvars['localhost'].secrets_renewed.secrets_rotation_began }}"
+      when: __one_own_ceph
+
 - name: Pause VM high availability
   hosts: frontends
   become: true

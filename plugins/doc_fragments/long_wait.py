@@ -27,6 +27,11 @@ options:
     type: dict
     default: {}
     version_added: 0.7.0
+  touch:
+    description: A file, if it exists, whose modification time shows that the run is alive. Needs O(report_s).
+    type: str
+    default: ""
+    version_added: 0.10.0
   resume:
     description: Internal. The state of the wait at the previous progress message.
     type: dict

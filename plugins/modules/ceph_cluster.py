@@ -65,6 +65,12 @@ commands:
   returned: success
   type: list
   elements: str
+kept:
+  description: With O(users), all users whose keys have the type C(aes256k). These keys are never replaced.
+  returned: success
+  type: list
+  elements: str
+  version_added: 0.10.0
 """
 
 from collections.abc import Iterator, Mapping
@@ -122,9 +128,10 @@ def main() -> None:
             needs_mds, wait = bool(params["file_system"]), params["wait"]
             # Data with a single replica is inactive until Ceph has copied it, which can take hours.
             wait_until("Ceph serves", lambda: cluster.describe_outage(query("status"), needs_mds), wait, read_backlog)
+        kept = cluster.list_kept_users(query("auth", "ls")["auth_dump"]) if params["users"] else []
     except CephError as error:
         module.fail_json(msg=f"{error}. See `ceph health detail` on this host, then run this again.")
-    module.exit_json(changed=bool(commands), commands=commands, diff={"prepared": "\n".join(commands)})
+    module.exit_json(changed=bool(commands), commands=commands, kept=kept, diff={"prepared": "\n".join(commands)})
 
 
 if __name__ == "__main__":

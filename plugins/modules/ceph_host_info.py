@@ -53,12 +53,23 @@ labelled:
   returned: success
   type: list
   elements: dict
+kept_keyrings:
+  description: The paths of the keyrings with a key of the type C(aes256k), which no derived key may replace.
+  returned: success
+  type: list
+  elements: str
+  version_added: 0.10.0
+rotation:
+  description: When the unfinished rotation of Ceph's keys began, or an empty string.
+  returned: success
+  type: str
+  version_added: 0.10.0
 """
 
 from dataclasses import asdict
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils._ceph import devices, monitor
+from ansible_collections.nebula.ha.plugins.module_utils._ceph import devices, keyrings, monitor, rotation
 
 
 def main() -> None:
@@ -76,6 +87,8 @@ def main() -> None:
         monitor=monitor.read_address(module.params["name"]),
         named={name: asdict(devices.inspect(name)) for name in module.params["disks"]},
         labelled=[asdict(device) for device in devices.find_labelled()],
+        kept_keyrings=keyrings.list_kept_keyrings(),
+        rotation=rotation.read_began(),
     )
 
 

@@ -270,7 +270,7 @@ looks:
       login, issuers, ldap, failover, bmcs, ha_manager, protection and mail (front-end), libvirt and vm_filter (node),
       monitoring, backup, patches, and share, cephfs, ceph, blocklist and ceph_cluster (storage).
     - Where they apply, there are also raid, bonds, smart, api_gate, gateway, segments, networks, clock, conntrack,
-      scheduler, image_sandboxes, ceph_crashes and gray (the measurements of links and disks).
+      scheduler, image_sandboxes, ceph_crashes, ceph_rotation and gray (the measurements of links and disks).
     - The probes guests (node) and kvm_defaults (front-end) show what the running VMs lack.
     - The probe missed lists the hosts that were absent in a run, if there are any.
     - The probe processes has the runtime's version, and lists any hung processes and faulty programs.

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import dataclasses
 import hashlib
+import json
 import re
 import subprocess
 import time
@@ -12,8 +13,10 @@ from itertools import pairwise
 import pytest
 from ansible.errors import AnsibleError
 
+from plugins.module_utils._ceph.rotation import MARKER
 from tests.support.backup.steps import ask, list_backups, terminate
 from tests.support.client.rpc import call
+from tests.support.everyday.dead_disk import DeadDisk
 from tests.support.everyday.rotation import AGENT_KEY, SSH_KEY, Secrets, Writer, open_vault, read_secrets
 from tests.support.guests.client import Answer, Client, parse, pause, wrong
 from tests.support.guests.cloud import Guest, Site
@@ -50,6 +53,14 @@ class Rotation:
     answers: list[Answer]
     began: float
     seconds: float
+    # The problems in `nebula-ha status` after the second kill, and half an hour later.
+    reports: list[dict[str, str]]
+
+
+def read_status(site: Site) -> dict[str, str]:
+    """Return the message and next step of each problem, by code."""
+    problems = json.loads(site.shell("one1", "nebula-ha status --json | cat", 120))["problems"]
+    return {problem["code"]: f"{problem['sentence']} {problem['next_step']}" for problem in problems}
 
 
 def list_ceph_keys(site: Site) -> set[str]:
@@ -57,7 +68,12 @@ def list_ceph_keys(site: Site) -> set[str]:
 
 
 @pytest.fixture(scope="module")
-def before(operator: Operator, backups: None) -> Before:
+def disk(operator: Operator, backups: None) -> DeadDisk:
+    return once(operator.lab, "dead-disk", lambda: DeadDisk.create(operator))
+
+
+@pytest.fixture(scope="module")
+def before(operator: Operator, disk: DeadDisk) -> Before:
     def prepare() -> Before:
         site = operator.connect()
         guest = site.running("rotated") if "rotated" in site.guests() else site.start("rotated")
@@ -66,6 +82,7 @@ def before(operator: Operator, backups: None) -> Before:
         site.shell("one1", "nebula-backup run", 1800)
         site.call("one.user.allocate", *WRITER.split(":"), "core", [0])
         secrets = read_secrets(site, operator.inventory)
+        secrets.files.pop((disk.host, f"{disk.directory}/keyring"))
         return Before(
             secrets, ceph(site, "osd dump")["fsid"], list_ceph_keys(site), guest, list_backups(site, guest)[-1], records
         )
@@ -84,20 +101,30 @@ def rotation(operator: Operator, before: Before) -> Rotation:
             environment.setenv("ANSIBLE_TIMEOUT", "60")
             kill("nebula.ha.passwords", operator.inventory, moment, operator.lab.folder, *options)
 
+    def read_reports() -> list[dict[str, str]]:
+        site = operator.connect()
+        first = wait_for(lambda: read_status(site), lambda found: "ceph_rotation_running" in found, 90, 5)
+        for name in NAMES:
+            site.shell(name, f"touch --no-create --date='-30 min' {MARKER}")
+        return [first, wait_for(lambda: read_status(site), lambda found: "ceph_rotation_unfinished" in found, 90, 5)]
+
     def rotate() -> Rotation:
         began = time.time()
         with Writer(operator.connect(), WRITER) as writer, Client(before.guest.address, 10, 1) as client:
             once(operator.lab, "killed-in-keys", lambda: interrupt(WORST_MOMENT))
             once(operator.lab, "killed-in-migrations", lambda: interrupt(MIGRATIONS))
+            reports = once(operator.lab, "reports-of-rotation", read_reports)
             operator.run("passwords", EVERYTHING).must_succeed()
-        return Rotation(writer.prefix, writer.acknowledged, client.answers, began, time.time() - began)
+        return Rotation(writer.prefix, writer.acknowledged, client.answers, began, time.time() - began, reports)
 
     return once(operator.lab, "rotation", rotate)
 
 
 @pytest.fixture(scope="module")
-def rotated(operator: Operator, rotation: Rotation) -> Site:
-    """The cloud, with its new password and CA."""
+def rotated(operator: Operator, rotation: Rotation, disk: DeadDisk) -> Site:
+    """The cloud, with its new password and CA. The dead OSD has returned once, and `site` has retired it."""
+    once(operator.lab, "returned-disk", lambda: disk.revive(operator.connect()))
+    once(operator.lab, "retired-disk", lambda: disk.retire(operator))
     return operator.connect()
 
 
@@ -110,6 +137,18 @@ def run_with(site: Site, host: str, secret: str, command: str) -> str:
     """Run a command that reads a secret from the file $secret. Return `accepted`, or its error."""
     script = f"secret=$(mktemp); trap 'rm $secret' EXIT; cat > $secret <<'END'\n{secret}\nEND\n"
     return site.shell(host, f"{script}if {command} 2>&1 > /dev/null < /dev/null; then echo accepted; fi", 120)
+
+
+def test_interrupted_rotation_shows_in_status_until_it_is_finished(rotation: Rotation, operator: Operator) -> None:
+    for report, code in zip(rotation.reports, ("ceph_rotation_running", "ceph_rotation_unfinished"), strict=True):
+        assert re.search(r"must end by [\d :-]+ UTC.* -e passwords_all=true", report[code])
+    site = operator.connect()
+    assert wait_for(lambda: not any("rotation" in code for code in read_status(site)), bool, 90, 5)
+
+
+def test_rotation_passes_with_a_dead_osd_that_site_then_retires(rotated: Site, disk: DeadDisk) -> None:
+    osds = {osd["osd"]: osd["up"] for osd in ceph(rotated, "osd dump")["osds"]}
+    assert (disk.osd in osds, sum(osds.values())) == (False, 3)
 
 
 def test_no_api_write_is_lost(rotation: Rotation, rotated: Site, figures: list[str]) -> None:

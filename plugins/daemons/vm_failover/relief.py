@@ -17,11 +17,12 @@ from dataclasses import dataclass, field
 from itertools import permutations
 from pathlib import Path
 
+from ...module_utils._ceph import rotation
 from ..lib.files import write_json
 from ..lib.journal import ERROR, log
 from ..lib.process import ANY_STATUS, run
 from .config import Config
-from .decide.holds import DETOUR, DISK, MTU, OSD, RELAY, RESEND, select
+from .decide.holds import DETOUR, DISK, MONITOR, MTU, OSD, RELAY, RESEND, select
 
 # What has been changed, so that exactly that is undone.
 RECORD = Path("/run/nebula-relief/changes.json")
@@ -67,6 +68,9 @@ def read_request(path: str) -> list[str]:
 
 def select_units(measures: Collection[str], config: Config) -> list[str]:
     """Return the units that are to be stopped."""
+    # A VM with Ceph's old key cannot connect to another monitor.
+    if MONITOR in measures and rotation.MARKER.exists():
+        measures = {*measures} - {MONITOR}
     osds = [words[0] for words in select(measures, OSD, DISK) if words and words[0].isascii() and words[0].isdigit()]
     named = [unit for kind, units in config.relief_units.items() if kind in measures for unit in units]
     return named + [f"ceph-osd@{osd}.service" for osd in osds if config.own_ceph]

@@ -5,7 +5,9 @@
 
 from __future__ import annotations
 
+import os
 import time
+from contextlib import suppress
 from typing import Any, Dict, Mapping
 
 
@@ -16,6 +18,7 @@ def long_wait_spec() -> Dict[str, Any]:
         "report_s": {"type": "float", "default": 0},
         "resume": {"type": "dict", "default": {}},
         "silence": {"type": "dict", "default": {}},
+        "touch": {"type": "str", "default": ""},
     }
 
 
@@ -25,6 +28,9 @@ class Reporter:
     def __init__(self, module: Any) -> None:
         self._module = module
         self._began = time.monotonic()
+        if module.params["touch"] and not module.check_mode:
+            with suppress(FileNotFoundError):
+                os.utime(module.params["touch"])
 
     def report_if_due(self, message: str, state: Mapping[str, Any]) -> None:
         """Exit the module with a progress message, if this call has lasted for `report_s`."""

@@ -15,6 +15,7 @@ from typing import Any
 
 from .._health.probes import ProbeError, run_probes
 from .._system.progress import ProgressDeadline
+from .identity import AES256K_KEY
 from .state import ClusterState
 
 ADMIN_KEYRING = "/etc/ceph/ceph.client.admin.keyring"
@@ -32,7 +33,7 @@ MONITOR_QUERIES = {
 }
 QUERY_TIMEOUT_S = 30.0
 # ceph-volume and `auth ls` print keys.
-KEY = re.compile(r"AQ[A-Za-z0-9+/]{36}==")
+KEY = re.compile(rf"AQ[A-Za-z0-9+/]{{36}}==|{AES256K_KEY.pattern}")
 
 
 class CephError(Exception):

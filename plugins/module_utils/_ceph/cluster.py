@@ -8,9 +8,10 @@ from __future__ import annotations
 import json
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
+from itertools import chain
 from typing import Any
 
-from .identity import derive_key, render_keyring
+from .identity import AES256K_KEY, derive_key, render_keyring
 from .layout import REPLICAS
 
 # Writes continue with one replica missing, and stop before a single disk would hold the only copy.
@@ -72,12 +73,22 @@ def plan_overrides(
         yield Change(("config-key", "set", OVERRIDDEN_KEY, json.dumps({option: earlier[option] for option in wanted})))
 
 
+def list_kept_users(dump: Sequence[Mapping[str, Any]]) -> list[str]:
+    """Return the users whose keys have the type aes256k, given the output of `auth ls`."""
+    return [item["entity"] for item in dump if AES256K_KEY.fullmatch(item["key"])]
+
+
 def plan_users(
     secret: str, wanted: Mapping[str, Mapping[str, str]], dump: Sequence[Mapping[str, Any]]
 ) -> Iterator[Change]:
-    """Import the users whose key or capabilities differ from the output of `auth ls`."""
-    stored = {item["entity"]: (item["key"], item["caps"]) for item in dump}
-    names = [name for name, caps in wanted.items() if stored.get(name) != (derive_key(secret, name), dict(caps))]
+    """Import the users whose key or capabilities differ from the output of `auth ls`. aes256k keys are kept."""
+    stored, kept = {item["entity"]: (item["key"], item["caps"]) for item in dump}, list_kept_users(dump)
+    names = []
+    for name, caps in wanted.items():
+        if name not in kept and stored.get(name) != (derive_key(secret, name), dict(caps)):
+            names.append(name)
+        elif stored[name][1] != dict(caps):
+            yield Change(("auth", "caps", name, *chain(*caps.items())))
     if names:
         keyring = "".join(render_keyring(secret, name, dict(wanted[name])) for name in names)
         yield Change(("auth", "import", "-i", "-"), keyring, ", ".join(names))

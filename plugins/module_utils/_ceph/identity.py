@@ -17,6 +17,9 @@ import uuid
 KEY_BYTES = 16
 # The type CEPH_CRYPTO_AES, a creation time of zero, and the length (CryptoKey::encode in Ceph's src/auth/Crypto.h).
 _KEY_HEADER = struct.pack("<HIIH", 1, 0, 0, KEY_BYTES)
+# A key of the type CEPH_CRYPTO_AES256KRB5, with 32 bytes, which Ceph 19.2.6 and 20.2.4 have added for CVE-2025-30156.
+# No secret derives one, so whoever would write a derived key must keep such a key instead.
+AES256K_KEY = re.compile(r"Ag[A-Za-z0-9+/]{57}=")
 # A secret that has replaced another begins with the cluster's ID, which cannot change.
 _KEPT_FSID = re.compile(r"([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}):keys:")
 

@@ -8,14 +8,14 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping, Sequence
 from typing import Any
 
-from .identity import derive_key
+from .identity import AES256K_KEY, derive_key
 
 REPLICAS = 3
 # one_datastore_source and one_datastore_fstype of the cluster's file system.
 CEPHFS_SOURCE, CEPHFS_TYPE = "CephFS", "fuse.ceph-fuse"
 # The settings that the cluster provides, and those that their values depend on.
 IMPLIED = ("one_ceph_monitors", "one_ceph_key", "one_ceph_datastore", "one_datastore_source", "one_datastore_fstype")
-INPUTS = ("one_ceph_secret", "one_ceph_user", "one_ceph_datastore", "one_datastore_source")
+INPUTS = ("one_ceph_secret", "one_ceph_user", "one_ceph_key", "one_ceph_datastore", "one_datastore_source")
 # Memory in MiB that VMs may not use: for the system with its Ceph clients, a monitor with its manager and metadata
 # server, and each group's services.
 SYSTEM_MB, MONITOR_MB = 1024, 3072
@@ -38,9 +38,11 @@ def estimate_capacity(sizes: Collection[int]) -> int:
 def imply_settings(values: Mapping[str, Any], monitors: Sequence[str]) -> dict[str, Any]:
     """Return the settings that follow from the cluster, given the INPUTS and the monitors' addresses."""
     secret, shared = values.get("one_ceph_secret"), values.get("one_datastore_source")
+    given = str(values.get("one_ceph_key"))
+    derived = derive_key(str(secret), f"client.{values.get('one_ceph_user')}") if secret else ""
     found = {
         "one_ceph_monitors": list(monitors),
-        "one_ceph_key": derive_key(str(secret), f"client.{values.get('one_ceph_user')}") if secret else "",
+        "one_ceph_key": given if AES256K_KEY.fullmatch(given) else derived,
         # Beside other shared storage, the datastore `default` keeps its images there.
         "one_ceph_datastore": values.get("one_ceph_datastore") or ("ceph" if shared else "default"),
     }

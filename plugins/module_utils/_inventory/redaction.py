@@ -26,8 +26,8 @@ _EMBEDDED = (
     ),
     # A password in the place of a user, as in sftp:user:password@host
     re.compile(r"((?i:sftp):[^\s:/@]+:|(?i:s3):(?![^\s@]*//))\S+(?=@)"),
-    # A cephx key
-    re.compile(r"()AQ[A-Za-z0-9+/]{36}=="),
+    # A cephx key of the type aes or aes256k
+    re.compile(r"()(?:AQ[A-Za-z0-9+/]{36}==|Ag[A-Za-z0-9+/]{57}=)"),
 )
 # Masking a short or common word wherever it occurs would reveal it through the surrounding text.
 _SHORTEST = 12

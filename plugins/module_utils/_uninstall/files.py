@@ -34,6 +34,7 @@ UNMARKED = (
         "var/lib/nebula-ha-rollback",
         "var/lib/nebula-ha-updating",
         "var/lib/nebula-ha-remounting",
+        "var/lib/nebula-ha-ceph-rotation.json",
         "var/lib/nebula-ha-adoption",
     ),
     *("var/lib/nebula-ha-conversion", "var/lib/one/.nebula-logs.status", "var/lib/nebula-vm-filter"),

@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from ansible_collections.nebula.ha.plugins.module_utils._ceph.disks import Cluster, Device, plan_disks, select_wipes
-from ansible_collections.nebula.ha.plugins.module_utils._ceph.identity import derive_fsid
+from ansible_collections.nebula.ha.plugins.module_utils._ceph.identity import AES256K_KEY, derive_fsid
 from ansible_collections.nebula.ha.plugins.module_utils._ceph.layout import REPLICAS, reserve_memory, select_monitors
 from ansible_collections.nebula.ha.plugins.module_utils._network.ports import CEPH_HOSTS
 
@@ -60,7 +60,7 @@ def _check_settings(cloud: Cloud) -> Iterator[Finding]:
         problem = f"it is not a string of at least {MIN_SECRET_LENGTH} characters" if secret else "it is not set"
         yield Finding(SECRET, "", None, problem, "run nebula.ha.secrets, which adds a missing one to the vault")
     for variable in ("one_ceph_monitors", "one_ceph_key"):
-        if cloud.values.get(variable):
+        if cloud.values.get(variable) and not AES256K_KEY.fullmatch(cloud.text(variable)):
             problem = f"it is for an existing Ceph cluster, but the group {CEPH_HOSTS} deploys one"
             yield Finding(variable, "", None, problem, "remove either the variable or the group")
     memory = cloud.values.get(MEMORY, MIN_OSD_MEMORY_MB)

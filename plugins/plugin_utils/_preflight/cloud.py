@@ -10,6 +10,7 @@ import re
 from dataclasses import dataclass
 from typing import AbstractSet, Any, Dict, List, Mapping, Optional, Sequence, Tuple
 
+from ansible_collections.nebula.ha.plugins.module_utils._ceph.identity import AES256K_KEY
 from ansible_collections.nebula.ha.plugins.module_utils._inventory.former_names import GROUPS as RENAMED_GROUPS
 from ansible_collections.nebula.ha.plugins.module_utils._inventory.former_names import list_members
 from ansible_collections.nebula.ha.plugins.module_utils._network.ports import (
@@ -35,7 +36,7 @@ FSTYPE_ALIASES = {"gluster": "glusterfs", "cephfs": "ceph", "nfsv3": "nfs", "nfs
 NFS_WITH_SPACES = r"\S+:/(\S| (?!/))+"
 CEPH_NAME = r"[A-Za-z0-9_.][A-Za-z0-9_.-]*"
 # 28 bytes in base64
-CEPH_KEY = r"[A-Za-z0-9+/]{38}=="
+CEPH_KEY = rf"[A-Za-z0-9+/]{{38}}==|{AES256K_KEY.pattern}"
 # The private networks from which Sunstone trusts a forwarded client address. Otherwise it binds the session to the load
 # balancer's address.
 PRIVATE_NETWORKS = re.compile(r"(10|192\.168|172\.(1[6-9]|2\d|3[01]))\.")

@@ -27,7 +27,18 @@
     settings: "{{ __ceph_cluster_options }}"
     secret: "{{ __ceph_cluster_secret }}"
     users: "{{ __ceph_cluster_users }}"
+  register: __ceph_cluster_configured
   when: inventory_hostname == __ceph_cluster_admin
+
+# The role ceph would give the hosts the derived key, which begins with AQ as all of the type aes do.
+- name: Require the cloud's key if it was rotated by hand
+  ansible.builtin.fail:
+    msg: >-
+      {{ __ceph_cluster_cloud_user }} has a key of the type aes256k, which the vault lacks. Store the output of
+      `ceph auth print-key {{ __ceph_cluster_cloud_user }}` there as one_ceph_key.
+  when:
+    - __ceph_cluster_cloud_user in __ceph_cluster_configured.kept | default([])
+    - ('one_ceph_key' | nebula.ha.setting) is match('AQ')
 
 # A manager's restart does not affect VMs.
 - name: Start the manager and the metadata server

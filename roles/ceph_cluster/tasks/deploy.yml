@@ -12,15 +12,20 @@
     name: "{{ inventory_hostname }}"
   register: __ceph_cluster_info
   when: __ceph_cluster_runs_daemons
-  tags: [service]
+  tags: "{{ 'configure service' | nebula.ha.step_tags }}"
+
+- name: Require the vault of an unfinished rotation
+  ansible.builtin.import_tasks: "{{ role_path }}/tasks/require_vault.yml"
+  tags: "{{ 'configure service' | nebula.ha.step_tags }}"
 
 # Clients need the file too: VMs read the current monitors from it when they start.
+# A new host lacks the marker of an unfinished rotation, and so do all hosts if release 0.9.0 began it.
 - name: Install and configure Ceph, and start the existing monitors
   nebula.ha.service:
     packages: "{{ __ceph_cluster_packages if inventory_hostname in ceph_cluster_hosts else [] }}"
     files: >-
       {{ {'/etc/ceph/ceph.conf': lookup('nebula.ha.template', 'ceph.conf.j2')}
-      | combine(__ceph_cluster_files if inventory_hostname in ceph_cluster_hosts else {}) }}
+      | combine(__ceph_cluster_files if inventory_hostname in ceph_cluster_hosts else {}, __one_rotation_files) }}
     # The monitors start in parallel, because none has a quorum alone.
     units: "{{ {'ceph-mon@' ~ inventory_hostname ~ '.service': {}} if __ceph_cluster_info.monitor | default('') else {} }}"
     # Health reads the crash reports itself. ceph-crash would also post the 23 false ones that Ceph 18's manager writes at each start.
@@ -33,7 +38,7 @@
   nebula.ha.text_files:
     directories: >-
       {{ dict(__ceph_cluster_daemon_keyrings | map('dirname') | product([{'owner': 'ceph', 'group': 'ceph', 'mode': '0750'}])) }}
-    secret_files: "{{ __ceph_cluster_keyrings | combine(__ceph_cluster_daemon_keyrings) }}"
+    secret_files: "{{ __ceph_cluster_derived_keyrings }}"
   when:
     - inventory_hostname in ceph_cluster_hosts
     - not (ansible_check_mode and __ceph_cluster_installed.missing | default([]) | length > 0)

@@ -39,7 +39,7 @@
 
 - name: Write the keyrings, and restart the manager and the metadata server
   nebula.ha.service:
-    secret_files: "{{ __ceph_cluster_keyrings | combine(__ceph_cluster_daemon_keyrings) }}"
+    secret_files: "{{ __ceph_cluster_derived_keyrings }}"
     units: >-
       {{ {'ceph-mgr@' ~ inventory_hostname ~ '.service': __ceph_cluster_restart}
       | combine({'ceph-mds@' ~ inventory_hostname ~ '.service': __ceph_cluster_restart} if __one_cephfs else {})
@@ -58,12 +58,6 @@
   ansible.builtin.import_tasks: "{{ role_path }}/tasks/hold_monitors.yml"
   vars:
     __ceph_cluster_holding: ["{{ __ceph_cluster_cloud_user }}"]
-
-- name: Wait until the other hosts' monitors and OSDs are up
-  nebula.ha.ceph_maintenance:
-    name: "{{ inventory_hostname }}"
-    state: expendable
-    wait: "{{ ceph_cluster_wait_s }}"
 
 - name: Wait until the pools and the file system serve
   nebula.ha.ceph_cluster:

@@ -56,6 +56,10 @@ __ceph_cluster_daemon_keyrings: >-
   '/var/lib/ceph/mds/ceph-' ~ inventory_hostname ~ '/keyring':
   {'content': ('mds.' ~ inventory_hostname) | nebula.ha.ceph_keyring(__ceph_cluster_secret), 'owner': 'ceph'}}
   if __ceph_cluster_runs_monitor else {} }}
+# An operator may have given some of them a key of the type aes256k.
+__ceph_cluster_derived_keyrings: >-
+  {{ dict(__ceph_cluster_keyrings | combine(__ceph_cluster_daemon_keyrings) | items
+  | rejectattr('0', 'in', __ceph_cluster_info.kept_keyrings | default([]))) }}
 __ceph_cluster_cloud_user: client.{{ 'one_ceph_user' | nebula.ha.setting }}
 # The sections of Ceph's configuration for which hold_monitors.yml turns the keepalive's timeout off.
 __ceph_cluster_holding: []

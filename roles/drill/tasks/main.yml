@@ -20,6 +20,14 @@
   when: "'ha_paused' in __health_result.codes"
   run_once: true
 
+- name: Require that no rotation of Ceph's keys is unfinished
+  ansible.builtin.fail:
+    msg: >-
+      No fault was injected. VMs that still have Ceph's old key would lose their disks when a monitor is cut off. First finish
+      the rotation: nebula.ha.passwords -e passwords_all=true
+  when: "'ceph_rotation_running' in __health_result.codes or __one_rotation_began | length > 0"
+  run_once: true
+
 - name: Show the steps
   ansible.builtin.debug:
     msg: "{{ __drill_planned | map('extract', __drill_titles) | list }}"

@@ -36,6 +36,9 @@ health_looks: 1
 # Seconds for which the checks are repeated after the last attempt, while all hosts respond and a problem may end by itself.
 health_settle_s: 0
 
+# Problem codes that are reported without failing the run.
+health_tolerated: []
+
 # Timeout in seconds for each probe. The login gets three times as long.
 health_timeout_s: 10
 

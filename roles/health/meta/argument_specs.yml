@@ -56,6 +56,11 @@ argument_specs:
           Seconds for which the checks are repeated after the last attempt, while all hosts respond and a problem may end by itself.
         type: int
         default: 0
+      health_tolerated:
+        description: Problem codes that are reported without failing the run.
+        type: list
+        elements: str
+        default: []
       health_timeout_s:
         description: Timeout in seconds for each probe. The login gets three times as long.
         type: int

@@ -34,6 +34,7 @@
     - not __health_result.healthy
     - not __health_undeployed
     - not __health_only_absence
+    - not __health_only_tolerated
   run_once: true
   vars:
     nebula_explained: true

@@ -67,7 +67,10 @@ __health_shared_storage:
 __health_undeployed: "{{ ansible_check_mode and (__health_result.bare or 'nebula_adopting' in groups) }}"
 # A run that has left hosts out has succeeded if their absence explains all problems.
 __health_only_absence: "{{ __one_absent | length > 0 and __health_result | nebula.ha.explained_by_absence(__one_absent) }}"
-__health_retry: "{{ not __health_result.healthy and not __health_undeployed and not __health_only_absence }}"
+__health_only_tolerated: >-
+  {{ health_tolerated | length > 0 and __health_result.problems | rejectattr('severity', 'eq', 'advice') | map(attribute='code')
+  | list is subset health_tolerated }}
+__health_retry: "{{ not (__health_result.healthy or __health_undeployed or __health_only_absence or __health_only_tolerated) }}"
 
 # The site's own Prometheus has its own receivers.
 __health_has_alerts: >-

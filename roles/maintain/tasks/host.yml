@@ -30,12 +30,21 @@
           bring that host back, or reinstall it and run nebula.ha.site.
       when: __maintain_down | length > 0 and not maintain_done | bool and __maintain_indispensable
 
+    - name: Look for the marker of an unfinished rotation of Ceph's keys
+      ansible.builtin.stat:
+        path: "{{ __one_rotation_marker }}"
+      delegate_to: "{{ __maintain_ceph_peer }}"
+      register: __maintain_rotation
+      when: __maintain_ceph and secrets_rotation_began is undefined and not maintain_done | bool
+
     - name: Require that no rotation of Ceph's keys is unfinished
       ansible.builtin.fail:
         msg: >-
           Nothing was changed. VMs that still have Ceph's old key would lose their disks when this host's monitor stops. First finish
           the rotation: nebula.ha.passwords -e passwords_all=true
-      when: __maintain_ceph and secrets_rotation_began is defined and not maintain_done | bool
+      when:
+        - __maintain_ceph and not maintain_done | bool
+        - secrets_rotation_began is defined or __maintain_rotation.stat.exists | default(false)
 
     - name: Take a host with a bad link out of service
       ansible.builtin.include_tasks: bad_link.yml

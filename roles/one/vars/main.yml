@@ -21,6 +21,10 @@ __one_ceph: >-
   {{ {'conf': __one_ceph_conf, 'user': 'one_ceph_user' | nebula.ha.setting, 'pool': 'one_ceph_pool' | nebula.ha.setting}
   if 'one_ceph_monitors' | nebula.ha.setting else {} }}
 __one_ceph_secret: "{{ ('nebula.ha ' ~ ('one_ceph_user' | nebula.ha.setting)) | ansible.builtin.to_uuid }}"
+# The marker of an unfinished rotation of Ceph's keys (_ceph/rotation.py), and its content if the vault knows of one.
+__one_rotation_marker: /var/lib/nebula-ha-ceph-rotation.json
+__one_rotation_began: "{{ secrets_rotation_began | default('') if __one_own_ceph else '' }}"
+__one_rotation_files: "{{ {__one_rotation_marker: {'began': __one_rotation_began} | to_json} if __one_rotation_began else {} }}"
 
 # Whether the hosts run exporters, for the cloud's own Prometheus or for the site's.
 __one_exporters: "{{ 'one_monitoring' | nebula.ha.setting or 'one_prometheus_servers' | nebula.ha.setting | length > 0 }}"

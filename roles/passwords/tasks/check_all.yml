@@ -30,6 +30,12 @@
       or run nebula.ha.site if the host is new.
   when: "'ceph_hosts' in group_names and __passwords_ceph.fsid != (inventory_hostname | nebula.ha.ceph_layout).fsid"
 
+- name: Require the vault of an unfinished rotation
+  ansible.builtin.include_role: {name: nebula.ha.ceph_cluster, tasks_from: require_vault.yml, rolespec_validate: false}
+  vars:
+    __ceph_cluster_info: "{{ __passwords_ceph }}"
+  when: "'ceph_hosts' in group_names"
+
 # An interrupted rotation may be the cause of what these checks would find.
 - name: Check the backups and Ceph
   when: secrets_rotation_began is undefined
@@ -55,7 +61,14 @@
       check_mode: false
       when: __one_backups and inventory_hostname == __passwords_frontend
 
-    - name: Require that all monitors and OSDs are up
+    - name: Require that failed disks are rebuilt, and that Ceph's keys can be replaced
+      nebula.ha.ceph_keys:
+        secret: "{{ 'one_ceph_secret' | nebula.ha.setting }}"
+        users: ["client.{{ 'one_ceph_user' | nebula.ha.setting }}"]
+      check_mode: true
+      when: "'ceph_hosts' in group_names"
+
+    - name: Require that Ceph can do without any one host
       nebula.ha.ceph_maintenance:
         name: "{{ inventory_hostname }}"
         state: expendable

@@ -15,6 +15,7 @@
       wait: 0
       stall: "{{ 'one_migration_stall_s' | nebula.ha.setting }}"
       report_s: 15
+      touch: "{{ __one_rotation_marker }}"
     remember: true
     notice: >-
       Evacuating {{ inventory_hostname }}. If this run is interrupted or fails, repeat the command at once: the node stays disabled, and
@@ -32,6 +33,7 @@
         port: "{{ passwords_port }}"
         wait: 86400
         report_s: 15
+        touch: "{{ __one_rotation_marker }}"
       when: "'frontends' in group_names"
 
     - name: Restart the CephFS client

@@ -1,10 +1,16 @@
 ---
+- name: Look for the marker of an unfinished rotation of Ceph's keys
+  ansible.builtin.stat:
+    path: "{{ __one_rotation_marker }}"
+  register: __remove_rotation
+  when: remove_stage == 'ceph_check' and __one_own_ceph
+
 - name: Require that no rotation of Ceph's keys is unfinished
   ansible.builtin.fail:
     msg: >-
       No host was removed. VMs that still have Ceph's old key would lose their disks when a monitor stops. First finish
       the rotation: nebula.ha.passwords -e passwords_all=true
-  when: remove_stage == 'confirm' and __one_own_ceph and secrets_rotation_began is defined
+  when: (remove_stage == 'confirm' and __one_rotation_began | length > 0) or __remove_rotation.stat.exists | default(false)
 
 - name: Validate and confirm the removal
   ansible.builtin.include_tasks: confirm.yml

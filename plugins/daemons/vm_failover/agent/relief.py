@@ -69,11 +69,12 @@ class Relief:
         return {measure: holds.describe(measure, current[measure].final) for measure in holds.list_in_force(current)}
 
     def follow(self, message: Mapping[str, Any]) -> None:
-        """Take a front-end's advice, except on services that this host does not have or that have no standby."""
+        """Take a front-end's advice, except on services that this host does not have or may not stop."""
         if self._config.relieves:
-            lacking = {EDGE, ZONE, MONITOR} - {kind for kind, units in self._config.relief_units.items() if units}
+            lacking = {kind for kind in (EDGE, ZONE, MONITOR) if not select_units([kind], self._config)}
+            safe = {**message["safe"], **dict.fromkeys(lacking, False)}
             begin, keep = frozenset(message["begin"]) - lacking, frozenset(message.get("keep", ()))
-            advice = Advice(message["causes"], begin, message["safe"], keep=keep)
+            advice = Advice(message["causes"], begin, safe, keep=keep)
             with self._lock:
                 self._suspects = {**self._suspects, **message["suspects"]}
                 self._holds = holds.follow(self._holds, advice, time.monotonic())

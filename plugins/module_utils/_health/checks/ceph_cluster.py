@@ -21,6 +21,8 @@ from ..vm_protection import abridge
 
 GROUP, PROBE = "ceph_hosts", "ceph_cluster"
 ADD_DISKS = "Add a disk to each host and run nebula.ha.site."
+DETAIL = "Run on a Ceph host: ceph health detail"
+KEY_TYPES = "Follow 'Keys of the type aes256k' in docs/ceph.md. nebula.ha.passwords cannot create such keys."
 
 KINDS = {
     "ceph_no_quorum": row(
@@ -79,7 +81,7 @@ KINDS = {
         "Delete unused images and VMs, or add a disk to each host and run nebula.ha.site. `ceph osd df tree` shows "
         "each disk's usage.",
     ),
-    "ceph_error": row(WARNING, YOU, "Ceph reports an error", "Run on a Ceph host: ceph health detail"),
+    "ceph_error": row(WARNING, YOU, "Ceph reports an error", DETAIL, KEY_TYPES),
     "ceph_noout": row(
         ADVICE,
         YOU,
@@ -87,7 +89,7 @@ KINDS = {
         "If the host has missed a run, run nebula.ha.site when it is back. "
         "After maintenance, run nebula.ha.maintain -e maintain_host=HOST -e maintain_done=true",
     ),
-    "ceph_warning": row(ADVICE, YOU, "Ceph reports a warning", "Run on a Ceph host: ceph health detail"),
+    "ceph_warning": row(ADVICE, YOU, "Ceph reports a warning", DETAIL, KEY_TYPES),
 }
 # Ceph's health checks (doc/rados/operations/health-checks.rst) with our code and the consequence.
 KNOWN = {
@@ -105,6 +107,8 @@ FULL_CHECKS = frozenset(("OSD_FULL", "POOL_FULL"))
 REPEATED = frozenset(
     ("MON_DOWN", "MGR_DOWN", "OSD_DOWN", "OSD_HOST_DOWN", "OSD_ROOT_DOWN", "MDS_INSUFFICIENT_STANDBY")
 ) | {"POOL_NEARFULL", "POOL_BACKFILLFULL", *FULL_CHECKS}
+# The checks that came with the fix for CVE-2025-30156, in Ceph 19.2.6 and 20.2.4.
+OLD_KEY_TYPE = re.compile(r"AUTH_INSECURE_(\w+_KEY_TYPE|KEYS_\w+|SERVICE_TICKETS)")
 QUERIES = ("health", "quorum_status", "osd tree", "mgr dump", "fs dump")
 ARGUMENTS = {"health": {"detail": "detail"}}
 CAPACITY_QUERIES = ("osd dump", "osd crush rule dump", "df")
@@ -277,7 +281,7 @@ def cluster_health(view: View) -> Iterator[Problem]:
                 continue
             where = f" ({abridge([placed.get(one, one) for one in check['where']])})" if "where" in check else ""
             message = f"Ceph reports {name}, {check['message']}{where}{': ' if consequence else ''}{consequence}."
-            yield view.problem(code, None, GROUP, message)
+            yield view.problem(code, None, GROUP, message, int(bool(OLD_KEY_TYPE.fullmatch(name))))
 
 
 def spare_capacity(view: View) -> Iterator[Problem]:

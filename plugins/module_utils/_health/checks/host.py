@@ -43,6 +43,7 @@ UNREPORTED = {
     "units": "the state of the systemd units",
     "services": "the state of the leader services",
     "ceph_crashes": "Ceph's crash reports",
+    "ceph_rotation": "the marker of Ceph's key rotation",
 }
 # Probes whose timeout says nothing about their subject. The others ask one service, and report it as unresponsive.
 INCONCLUSIVE = {

@@ -68,6 +68,20 @@ def test_services_stop_on_advice_and_return_when_the_agent_stops(config, running
     assert (relief.main(config), running) == (0, before)
 
 
+def test_no_monitor_stays_stopped_while_vms_may_have_an_old_ceph_key(config, running, tmp_path, monkeypatch):
+    monkeypatch.setattr(relief.rotation, "MARKER", tmp_path / "marker")
+    config = replace(config, relief_units={**config.relief_units, "monitor": ["ceph-mon@a.service"]})
+    running.add("ceph-mon@a.service")
+    node = agent.Relief(config)
+    advise(node, "monitor", "zone")
+    assert (relief.main(config), "ceph-mon@a.service" in running) == (0, False)
+    relief.rotation.MARKER.touch()
+    assert (relief.main(config), "ceph-mon@a.service" in running, "opennebula.service" in running) == (0, True, False)
+    for one in (node, agent.Relief(config)):
+        advise(one, "monitor", "zone")
+        assert set(one.describe()) == {"zone"}
+
+
 def test_service_that_a_playbook_starts_keeps_running_and_ends_its_measure(config, running, monkeypatch):
     monkeypatch.setattr(agent, "STOP_S", 0)
     node = agent.Relief(config)

@@ -12,6 +12,8 @@ from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.ceph import C
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.findings import Unrenderable
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.inventory import check_inventory
 
+from tests.support.ceph_keys import AES256K
+
 from .inventories import NAMES, SECRET, hosts
 
 CEPH_SECRET = SECRET * 2
@@ -59,6 +61,10 @@ def test_valid_ceph_inventories_pass() -> None:
 def test_invalid_ceph_setting_gives_exactly_one_error(arguments: dict[str, Any], error: str) -> None:
     (found,) = check(**arguments)
     assert error in found and SECRET not in found
+
+
+def test_key_that_was_rotated_by_hand_is_accepted() -> None:
+    assert not check(one_ceph_key=AES256K)
 
 
 def info(disk: Device = BLANK, *others: Device, fsid: str = "", monitor: str = "") -> dict[str, Any]:

@@ -192,6 +192,20 @@ CASES = {
     "a muted warning": Case(
         ceph_warning("RECENT_CRASH", "1 daemons have crashed", muted=True), {}, "healthy", HEALTHY_HOST
     ),
+    "daemons with keys of the old type": Case(
+        ceph_warning("AUTH_INSECURE_SERVICE_KEY_TYPE", "9 auth service entities with insecure key types", "HEALTH_ERR"),
+        {"ceph_error": [None]},
+        "degraded",
+        HEALTHY_HOST,
+        ["'Keys of the type aes256k' in docs/ceph.md"],
+    ),
+    "clients with keys of the old type": Case(
+        ceph_warning("AUTH_INSECURE_CLIENT_KEY_TYPE", "2 auth client entities with insecure key types"),
+        {"ceph_warning": [None]},
+        "healthy",
+        HEALTHY_HOST,
+        ["'Keys of the type aes256k' in docs/ceph.md"],
+    ),
     "a warning that repeats another": Case(
         ceph_warning("POOL_NEARFULL", "4 pool(s) nearfull"), {}, "healthy", HEALTHY_HOST
     ),
