@@ -55,6 +55,8 @@ class Changes:
     routing: list[str] = field(default_factory=list)
     sysctls: dict[str, str] = field(default_factory=dict)
     units: list[str] = field(default_factory=list)
+    # The units of the last request, including those that were stopped already.
+    requested: list[str] = field(default_factory=list)
 
 
 def read_request(path: str) -> list[str]:
@@ -146,6 +148,13 @@ def _is_running(unit: str) -> bool:
     return run("systemctl", "is-active", unit, accepted=ANY_STATUS).stdout.strip() in ("active", "activating")
 
 
+def _is_removed(unit: str) -> bool:
+    """Return whether `site` has removed an OSD with its disk. Its unit would fail and restart forever."""
+    return (
+        unit.startswith("ceph-osd@") and "disabled" in run("systemctl", "is-enabled", unit, accepted=ANY_STATUS).stdout
+    )
+
+
 class Host:
     """Apply measures. The record, which has the former value of each setting, is written before each change."""
 
@@ -183,11 +192,12 @@ class Host:
         record = self._record
         for unit in [unit for unit in record.units if unit not in wanted]:
             with self._attempt():
-                run("systemctl", "start", "--no-block", unit)
+                if not _is_removed(unit):
+                    run("systemctl", "start", "--no-block", unit)
                 record.units.remove(unit)
         # A unit that runs again was started on purpose, and the agent ends its measure.
-        running = [unit for unit in wanted if unit not in record.units and _is_running(unit)]
-        record.units = sorted({*record.units, *running})
+        running = [unit for unit in wanted if unit not in (*record.units, *record.requested) and _is_running(unit)]
+        record.units, record.requested = sorted({*record.units, *running}), list(wanted)
         self._save()
         if running:
             run("systemctl", "stop", "--no-block", *running)

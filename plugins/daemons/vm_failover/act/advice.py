@@ -42,6 +42,8 @@ SERVING_S = 8.0
 CEPH_INTERVAL_S, CEPH_TIMEOUT_S, CEPH_AGE_S = 3.0, 8.0, 12.0
 # A rebuild must stay this far below the ratio at which Ceph ends it. With its defaults, that is nearfull_ratio.
 REBUILD_MARGIN = 0.05
+# The states of a placement group that waits for an OSD. One that is `peered` has fewer replicas than min_size.
+BLOCKED = frozenset(("peered", "down", "incomplete", "recovery_unfound", "backfill_unfound"))
 
 
 def parse_ceph(status: Mapping[str, Any], tree: Mapping[str, Any]) -> CephState:
@@ -54,6 +56,7 @@ def parse_ceph(status: Mapping[str, Any], tree: Mapping[str, Any]) -> CephState:
         status["monmap"]["num_mons"],
         any("recover" in state or "backfill" in state for state in states),
         out=frozenset(one["id"] for one in tree["nodes"] if one.get("status") == "down" and not one["reweight"]),
+        blocked=any(BLOCKED.intersection(state.split("+")) for state in states),
     )
 
 

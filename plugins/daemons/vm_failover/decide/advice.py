@@ -55,6 +55,8 @@ class CephState:
     # The OSDs that Ceph has marked out, and the stopped ones for whose data the others have room.
     out: frozenset[int] = frozenset()
     spare: frozenset[int] = frozenset()
+    # Whether some data cannot be used until another OSD is up.
+    blocked: bool = False
 
 
 @dataclass(frozen=True)
@@ -198,9 +200,13 @@ def judge(node: str, measure: str, view: View) -> bool | None:
     ceph = view.ceph
     if ceph is None:
         return False if absent else None
-    # A disk that has been rebuilt holds nothing that the others need.
-    if kind == DISK and int(measure.split()[1]) in ceph.out and not ceph.recovering:
-        return True
+    if kind == DISK:
+        osd = int(measure.split()[1])
+        if osd not in ceph.osds.get(node, ()):  # its disk has been replaced
+            return False
+        # A disk that is out may have been rebuilt in full, in part, or for want of other disks not at all.
+        if osd in ceph.out and not ceph.blocked:
+            return True
     if absent & ceph.osds.keys():
         return False
     if kind == MONITOR:

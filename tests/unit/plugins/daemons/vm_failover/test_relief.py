@@ -94,6 +94,26 @@ def test_service_that_a_playbook_starts_keeps_running_and_ends_its_measure(confi
     assert (set(node.describe()), "opennebula.service" in running) == ({"disk 1"}, True)
 
 
+def test_service_that_was_stopped_for_maintenance_may_start_during_a_measure(config, running):
+    running.remove("opennebula.service")
+    advise(agent.Relief(config), "zone")
+    relief.main(config)
+    running.add("opennebula.service")
+    assert (relief.main(config), "opennebula.service" in running) == (0, True)
+
+
+def test_osd_of_a_replaced_disk_is_not_started_again(config, running, monkeypatch):
+    advise(agent.Relief(config), "disk 1", "disk 2")
+    relief.main(config)
+    run, query = relief.run, ("systemctl", "is-enabled", "ceph-osd@1.service")
+    monkeypatch.setattr(
+        relief, "run", lambda *words, **_: Done(1, b"disabled\n", "") if words == query else run(*words)
+    )
+    Path(config.relief_request).unlink()
+    assert (relief.main(config), relief.RECORD.exists()) == (0, False)
+    assert {unit for unit in running if "osd" in unit} == {"ceph-osd@2.service"}
+
+
 @pytest.mark.parametrize(("relieves", "kept"), [(True, ["disk 1"]), (False, [])])
 def test_measures_outlast_a_restart_of_the_agent_unless_switched_off(config, relieves, kept):
     advise(agent.Relief(config), "disk 1")

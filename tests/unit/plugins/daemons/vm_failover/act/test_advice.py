@@ -77,6 +77,15 @@ def test_osd_that_is_out_does_not_count_as_down():
 
 
 @pytest.mark.parametrize(
+    ("state", "blocked"),
+    [("undersized+degraded+peered", True), ("down", True), ("peering", False), ("active+undersized+degraded", False)],
+)
+def test_data_is_blocked_while_a_placement_group_waits_for_an_osd(state, blocked):
+    status = {**STATUS, "pgmap": {"pgs_by_state": [{"state_name": "active+clean"}, {"state_name": state}]}}
+    assert advice.parse_ceph(status, {"nodes": []}).blocked == blocked
+
+
+@pytest.mark.parametrize(
     ("count", "fill", "responds", "spare"),
     [(4, 0.6, True, {0}), (4, 0.66, True, set()), (2, 0.5, True, set()), (1, 0.1, True, set()), (4, 0.1, False, set())],
 )

@@ -127,8 +127,13 @@ def test_disk_stays_stopped_the_third_time_if_its_data_fits_elsewhere(relapses, 
     assert (bool(holds.list_in_force(current)), current["disk 2"].final) == (stays, stays)
 
 
-@pytest.mark.parametrize(("ceph", "safe"), [(CEPH, True), (RECOVERING, False)])
-def test_rebuilt_disk_does_not_return_for_another_failure(ceph, safe):
+def test_measure_ends_when_the_disk_has_been_replaced():
+    view = replace(VIEW, measures={**VIEW.measures, "c": frozenset({"disk 2"})})
+    assert advise(replace(view, ceph=replace(CEPH, osds={**CEPH.osds, "c": [3]})))["c"].safe == {"disk 2": False}
+
+
+@pytest.mark.parametrize(("ceph", "safe"), [(CEPH, True), (RECOVERING, True), (replace(CEPH, blocked=True), False)])
+def test_disk_that_is_out_returns_only_if_data_is_unavailable(ceph, safe):
     ceph = replace(ceph, down=frozenset({0}), out=frozenset({2}))
     view = replace(VIEW, measures={**VIEW.measures, "c": frozenset({"disk 2"})}, ceph=ceph)
     assert (advise(view)["c"].safe, advise(view)["c"].keep) == ({"disk 2": safe}, {"disk 2"})
