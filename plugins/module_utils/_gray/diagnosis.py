@@ -62,14 +62,14 @@ def find_faulty_ports(surveys: Mapping[str, Survey]) -> Iterator[Suspect]:
 
 
 def _merge(worse: Suspect, other: Suspect) -> Suspect:
-    """Make one suspect of the same hosts' faults on two networks."""
+    """Make one suspect of the same hosts' faults on two networks, or on two paths of a bond."""
     interfaces = {
         host: ", ".join(dict.fromkeys(filter(None, (*names.split(", "), other.interfaces.get(host)))))
         for host, names in {**other.interfaces, **worse.interfaces}.items()
     }
     return replace(
         worse,
-        networks=(*worse.networks, *other.networks),
+        networks=tuple(dict.fromkeys((*worse.networks, *other.networks))),
         interfaces=interfaces,
         ports=tuple({port.name: port for port in (*worse.ports, *other.ports)}.values()),
         proven=worse.proven + (other.proven if other.symptom is worse.symptom else ()),

@@ -9,7 +9,15 @@ from dataclasses import replace
 import pytest
 from ansible_collections.nebula.ha.plugins.module_utils._gray.diagnosis import diagnose
 from ansible_collections.nebula.ha.plugins.module_utils._gray.history import Counters, DiskHistory, PathHistory
-from ansible_collections.nebula.ha.plugins.module_utils._gray.model import FAULTLESS, Disk, Link, Path, Survey, checksum
+from ansible_collections.nebula.ha.plugins.module_utils._gray.model import (
+    FAULTLESS,
+    Disk,
+    Link,
+    Path,
+    Port,
+    Survey,
+    checksum,
+)
 
 ONSET = 10
 
@@ -229,6 +237,15 @@ def test_booted_host_that_has_yet_to_hear_the_others_sees_no_cut_path():
         "c": Survey(60.0, {"management": Link(paths={"b": Path(outages=1)})}),
     }
     assert not diagnose({"management": dict.fromkeys("abc", "")}, surveys)
+
+
+def test_member_of_a_bond_that_carries_two_of_four_paths_is_one_suspect():
+    lossy, ports = Path(loss=0.2, lossy_seconds=9, lost=30), (Port("eno1"), Port("eno2", errors=0.2))
+    links = {host: Link(paths={"a": lossy} if host in "bc" else {}) for host in "bcde"}
+    links["a"] = Link(paths={"b": lossy, "c": lossy}, ports=ports)
+    surveys = {host: Survey(60.0, {"management": link}) for host, link in links.items()}
+    (suspect,) = diagnose({"management": dict.fromkeys("abcde", "")}, surveys)
+    assert (suspect.key, suspect.networks, suspect.ports, suspect.proven) == ("link:a", ("management",), ports[1:], ())
 
 
 def measure_disk(osd, latency_ms, iops, mb_per_s=0.1):
