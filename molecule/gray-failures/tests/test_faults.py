@@ -39,7 +39,7 @@ FAULTS = {
     "disk": (lambda _site, host, _peer, _nic: faults.slow_disk(host), "is slow"),
 }
 LOAD_S = int(os.environ.get("GRAY_LOAD_SECONDS", "600"))
-SERVICES = re.compile(r"ceph-(mon|mgr|mds|osd)@|(opennebula|keepalived|nebula-gateway-vrrp)\.")
+SERVICES = re.compile(r"ceph-(mon|mgr|mds|osd)@|(opennebula(-fireedge)?|keepalived|nebula-gateway-vrrp)\.")
 MEASURES = f"""cat {RELIEF} 2>/dev/null || echo '{{"done": {{}}}}'"""
 # The leader also holds the virtual IP.
 CASES = [

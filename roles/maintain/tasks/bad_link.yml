@@ -50,7 +50,7 @@
       ansible.builtin.include_tasks: gateways.yml
       when: "'nebula-gateway' in __maintain_units"
 
-    - name: Leave the virtual IP and the gateways to other hosts
+    - name: Leave the virtual IP, the gateways and the web interface to other hosts
       ansible.builtin.include_tasks: stop_units.yml
       vars:
         __maintain_stop:

@@ -27,6 +27,20 @@
   delegate_to: "{{ __maintain_peer.name }}"
   when: __maintain_endpoint | length > 0
 
+- name: Start the web interface, which maintain_bad_link stops
+  when: maintain_done | bool and __maintain_web | length > 0
+  block:
+    - name: Find the unit of the web interface
+      nebula.ha.unit_info:
+        name: "{{ __maintain_web | first }}"
+        beside: "{{ __maintain_web }}"
+      register: __maintain_web_units
+
+    - name: Start the web interface
+      nebula.ha.unit_started:
+        name: "{{ item }}"
+      loop: "{{ __maintain_web_units.enabled | default([]) }}"
+
 - name: Wait until Ceph has recovered
   nebula.ha.ceph_maintenance:
     name: "{{ inventory_hostname }}"

@@ -45,10 +45,15 @@ __maintain_units: >-
 __maintain_keepalived: >-
   {{ inventory_hostname in maintain_balancers
   and (maintain_balancers | length > 1 or 'one_virtual_ip' | nebula.ha.setting is truthy) }}
+# Only one of these is enabled, depending on the OpenNebula release.
+__maintain_web: >-
+  {{ ['opennebula-fireedge.service', 'opennebula-sunstone.service']
+  * (inventory_hostname in __maintain_web_hosts and __maintain_web_hosts | length > 1) }}
+__maintain_web_hosts: "{{ 'one_web_hosts' | nebula.ha.staying }}"
 # The only load balancer keeps the virtual IP, because the repair of a link may take days.
 __maintain_edge: >-
   {{ ['nebula-gateway.service', 'nebula-gateway-vrrp.service'] * ('nebula-gateway' in __maintain_units)
-  + ['keepalived.service'] * (__maintain_keepalived and maintain_balancers | length > 1) }}
+  + ['keepalived.service'] * (__maintain_keepalived and maintain_balancers | length > 1) + __maintain_web }}
 # Another host to ask about Ceph, preferably one that has just responded.
 __maintain_ceph_others: "{{ 'ceph_hosts' | nebula.ha.staying | reject('in', [inventory_hostname] + __maintain_down) }}"
 __maintain_ceph_peer: "{{ (__maintain_ceph_others | select('in', __maintain_peers) + __maintain_ceph_others + [inventory_hostname])[0] }}"

@@ -18,9 +18,9 @@ RESULTS = {
 }
 
 
-def maintain(tmp_path, *options, status=0, balancers=HOSTS, on_host=(), **results):
+def maintain(tmp_path, *options, status=0, balancers=HOSTS, web=HOSTS, on_host=(), **results):
     """Return the module calls and the output of a run for fe1, in a hyperconverged cloud."""
-    groups = {"nodes": HOSTS, "ceph_hosts": HOSTS, "balancers": balancers}
+    groups = {"nodes": HOSTS, "ceph_hosts": HOSTS, "balancers": balancers, "one_web_hosts": web}
     (tmp_path / "more.ini").write_text("".join("\n".join((f"[{name}]", *hosts, "")) for name, hosts in groups.items()))
     options = (f"--inventory={tmp_path / 'more.ini'}", "-emaintain_host=fe1 maintain_bad_link=true", *options)
     known = {"all": {**RESULTS, **results}, "fe1": dict(on_host)}
@@ -47,6 +47,10 @@ def test_ceph_stops_first_and_only_other_hosts_are_asked_before(tmp_path):
     ]
     assert list_stopped(calls) == ["ceph.target", "keepalived.service", "opennebula.service"]
     assert [given["kill"] for _host, module, given in calls if module == "units_stopped"] == [False, False, True]
+    assert (
+        "opennebula-fireedge.service"
+        in [given for _host, module, given in calls if module == "units_stopped"][1]["names"]
+    )
     zone = {(given["until"], given["stopping"]) for _host, module, given in calls if module == "zone_health"}
     assert zone == {("leader", "http://fe1:2633/RPC2")}
     assert (calls[-2][2]["partial"], calls[-1][2]["duration"]) == (True, 14400)
@@ -60,9 +64,9 @@ def test_nothing_stops_while_the_others_need_the_host(tmp_path, check):
     assert [module for _host, module, _given in calls if module in (check, "units_stopped")] == [check]
 
 
-def test_election_of_cephs_monitors_is_outlasted_and_the_only_balancer_keeps_the_virtual_ip(tmp_path):
+def test_election_of_cephs_monitors_is_outlasted_and_the_only_balancer_and_web_host_keep_serving(tmp_path):
     election = {"failed": True, "msg": "`ceph osd set-group noout fe1` timed out after 60 s"}
-    calls, _output = maintain(tmp_path, balancers=["fe1"], ceph_maintenance=[election, {}])
+    calls, _output = maintain(tmp_path, balancers=["fe1"], web=["fe1"], ceph_maintenance=[election, {}])
     assert list_stopped(calls) == ["ceph.target", "opennebula.service"]
 
 
@@ -85,9 +89,14 @@ def test_unreachable_host_is_reported_with_the_way_back(tmp_path):
 
 
 def test_same_command_with_maintain_done_returns_the_host(tmp_path):
-    calls, _output = maintain(tmp_path, "-emaintain_done=true")
+    calls, _output = maintain(
+        tmp_path, "-emaintain_done=true", unit_info=[{"enabled": ["opennebula-fireedge.service"]}]
+    )
     started = [given["name"] for _host, module, given in calls if module == "unit_started"]
-    assert (started, list_stopped(calls)) == (["ceph.target", "opennebula", "keepalived"], [])
+    assert (started, list_stopped(calls)) == (
+        ["ceph.target", "opennebula", "keepalived", "opennebula-fireedge.service"],
+        [],
+    )
 
 
 @pytest.mark.parametrize(

@@ -67,6 +67,8 @@ STOPPED_SERVICES = frozenset(
 # What the mitigations cause: on the suspect's hosts, and in the whole cloud.
 OWN_SIDE_EFFECTS = STOPPED_STORAGE | STOPPED_SERVICES | {"server_unreachable", "server_down", "held_back", "lagging"}
 SIDE_EFFECTS = frozenset(("ceph_degraded", "ceph_noout", "vm_unprotected"))
+# The problem of each component that `maintain_bad_link` has stopped.
+TAKEN_OUT = {"frontends": "server_unreachable", "balancers": "keepalived_down", "sunstones": "web_down"}
 # Ceph's own health checks that report slowness.
 CEPH_EFFECTS = ("SLOW_OPS", "OSD_SLOW_PING_TIME", "MDS_SLOW", "BLUESTORE_SLOW_OP")
 
@@ -104,11 +106,21 @@ def _describe_measures(view: View, suspect: Suspect) -> tuple[str, ...]:
     return tuple(f"On {listed(names)}, {done}." for done, names in hosts.items())
 
 
-def _advise_maintenance(host: Host, fault: Fault, problems: Sequence[Problem]) -> str:
-    """Return the commands that take the host of a bad link out of service and return it, as far as they apply."""
+def _is_in_maintenance(host: Host, problems: Sequence[Problem]) -> bool:
+    """Return whether a node or a Ceph host has the marks of `maintain`. Other hosts get none."""
     stopped = any(one.machine == host.name and one.code in STOPPED_STORAGE for one in problems)
-    if stopped and ("ceph_hosts" not in host.parts or any(one.code == "ceph_noout" for one in problems)):
+    return stopped and ("ceph_hosts" not in host.parts or any(one.code == "ceph_noout" for one in problems))
+
+
+def _advise_maintenance(view: View, host: Host, fault: Fault, problems: Sequence[Problem]) -> str:
+    """Return the commands that take the host of a bad link out of service and return it, as far as they apply."""
+    if _is_in_maintenance(host, problems):
         return RETURN_STEP.format(name=host.name)
+    if {"nodes", "ceph_hosts"}.isdisjoint(host.parts):
+        # `maintain` leaves alone a cache, and the only load balancer or web host.
+        codes = {code for part, code in TAKEN_OUT.items() if part in host.parts and len(view.of(part)) > 1}
+        if codes <= {one.code for one in problems if one.machine == host.name and is_stopped(view, one)}:
+            return RETURN_STEP.format(name=host.name) if codes else ""
     # A host whose VMs are made to leave is out of service already. So is one behind a link that passes nothing.
     is_out = "vms" in host.value(PROBE, "done", ()) or fault.suspect.symptom is Symptom.CUT
     needless = is_out or not fault.current or fault.suspect.symptom is Symptom.COUNTERS
@@ -124,7 +136,7 @@ def _report(view: View, fault: Fault, problems: Sequence[Problem]) -> Problem:
     else:
         step = 3 if suspect.symptom is Symptom.SIZE else list(Part).index(suspect.part)
         problem = view.problem("link_faulty", host, None, message, step, name=listed(suspect.hosts), mtu=suspect.mtu)
-    more = _advise_maintenance(host, fault, problems) if host and suspect.part is Part.LINK else ""
+    more = _advise_maintenance(view, host, fault, problems) if host and suspect.part is Part.LINK else ""
     measures = _describe_measures(view, suspect)
     return replace(problem, fault=suspect.key, measures=measures, next_step=problem.next_step + more)
 
@@ -150,15 +162,16 @@ def _list_measures(view: View, suspect: Suspect) -> set[str]:
     }
 
 
-def _explains(view: View, fault: Fault, problem: Problem) -> bool:
+def _explains(view: View, fault: Fault, problem: Problem, problems: Sequence[Problem]) -> bool:
     suspect = fault.suspect
     own, code = problem.machine in suspect.hosts, problem.code
     host = view.by_name.get(problem.machine or "")
     # A host that is down is a second failure, unless its own link hides it right now.
     if host and not host.reached and not (own and fault.current and MANAGEMENT in suspect.networks):
         return False
-    if is_stopped(view, problem):
-        return False
+    if host and is_stopped(view, problem):
+        # The remedy would start what the operator has stopped because of this link.
+        return own and suspect.part is Part.LINK and code in OWN_SIDE_EFFECTS and _is_in_maintenance(host, problems)
     # A fault that has ceased or is bypassed can stand for days. An MTU limit does not help clients outside the cloud.
     measures = _list_measures(view, suspect)
     bypassed = ("detour" in measures and "cut" not in measures) or ("mtu" in measures and not own)
@@ -176,9 +189,9 @@ def put_causes_first(view: View, faults: Sequence[Fault], problems: Sequence[Pro
     found = problems
     for fault in faults:
         yield _report(view, fault, found)
-        effects = (one for one in problems if _explains(view, fault, one))
+        effects = [one for one in problems if _explains(view, fault, one, found)]
         yield from (as_effect(one, fault.suspect.key) for one in effects)
-        problems = [one for one in problems if not _explains(view, fault, one)]
+        problems = [one for one in problems if one not in effects]
     yield from problems
 
 

@@ -156,8 +156,18 @@ def test_host_in_maintenance_is_not_to_be_taken_out_again(checks):
             probe_returns(name, "gray", survey=survey.as_dict())(scenario)
 
     (host,) = (one["machine"] for one in evaluate(cluster(stop_osd))["problems"] if one["code"] == "ceph_osd_down")
-    step = evaluate(cluster(change), lose)["problems"][0]["next_step"]
-    assert ("maintain_bad_link" in step, "maintain_done" in step) == (not checks, True)
+    abandoned = probe_returns(host, "processes", abandoned=["ceph-osd@1"])
+    fault, *others = evaluate(cluster(change), lose, abandoned)["problems"]
+    assert ("maintain_bad_link" in fault["next_step"], "maintain_done" in fault["next_step"]) == (not checks, True)
+    assert ["effect_of" in one for one in others if one["code"] == "ceph_osd_down"] == [bool(checks)]
+
+
+@pytest.mark.parametrize(("abandoned", "is_out"), [(["keepalived"], True), ([], False)])
+def test_load_balancer_that_is_out_of_service_is_not_to_be_taken_out_again(abandoned, is_out):
+    stopped = probe_returns("lb1", "units", units={"keepalived": "inactive"})
+    lossy = measures(LOSSY, HOSTS[::2], HOSTS[1:])
+    step = evaluate(lossy, stopped, probe_returns("lb1", "processes", abandoned=abandoned))["problems"][0]["next_step"]
+    assert ("maintain_bad_link" in step, "maintain_done" in step) == (not is_out, True)
 
 
 def test_effects_are_known_codes():
