@@ -39,6 +39,11 @@ options:
         description: The first version of the drivers that gets the patch.
         type: str
         default: ""
+      until:
+        description: The last series or release of the drivers that gets the patch. Its successor needs another name.
+        type: str
+        default: ""
+        version_added: 0.10.0
       guard:
         description: Whether the patch closes a security hole, so that oned must not start without it.
         type: bool
@@ -97,6 +102,13 @@ options:
     description: Whether to patch a node's copy of the drivers too.
     type: bool
     default: false
+  node_scripts:
+    description:
+      - The directory of the drivers on the cloud's nodes. It replaces C(@NODE_SCRIPTS@) in O(sources), and is
+        stored for the host's programs. If empty, the host keeps its value.
+    type: str
+    default: ""
+    version_added: 0.10.0
   root:
     description: A prefix for all paths on the host, for tests.
     type: str
@@ -129,6 +141,12 @@ from typing import Any, Dict, Mapping
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula import patch_installer as installer
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula.node_scripts import (
+    PLACEHOLDER,
+    RECORD,
+    read_node_scripts,
+)
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula.patch_table import TABLE, Table, read_table
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.patches import Patch
 from ansible_collections.nebula.ha.plugins.module_utils._system.hidden_options import HiddenOptions
 from ansible_collections.nebula.ha.plugins.module_utils._system.text_file import (
@@ -148,6 +166,7 @@ ROW = {
     "name": {"type": "str", "required": True},
     "enabled": {"type": "bool", "default": True},
     "since": {"type": "str", "default": ""},
+    "until": {"type": "str", "default": ""},
     "guard": {"type": "bool", "default": False},
     "switch": {"type": "str", "default": ""},
     "needs": {"type": "dict", "default": {}},
@@ -186,14 +205,17 @@ def main() -> None:
             "table": {"type": "list", "elements": "dict", "required": True, "options": ROW},
             "sources": {"type": "dict", "required": True},
             "node": {"type": "bool", "default": False},
+            "node_scripts": {"type": "str", "default": ""},
             "root": {"type": "str", "default": ""},
         },
         supports_check_mode=True,
     )
-    root, sources = module.params["root"], module.params["sources"]
-    table = installer.Table([read_row(module, row, sources) for row in module.params["table"]], module.params["node"])
+    root = module.params["root"]
+    scripts = module.params["node_scripts"] or read_node_scripts(root)
+    sources = {path: text.replace(PLACEHOLDER, scripts) for path, text in module.params["sources"].items()}
+    table = Table([read_row(module, row, sources) for row in module.params["table"]], module.params["node"])
     with reporting_errors(module, "OpenNebula's drivers"):
-        plan = installer.plan_host(table, installer.read_table(root).patches, root)
+        plan = installer.plan_host(table, read_table(root).patches, root, scripts)
     if plan.faults:
         module.fail_json(msg=" ".join([*(fault.describe() for fault in plan.faults), installer.REMEDY]))
     diff = []
@@ -202,7 +224,7 @@ def main() -> None:
         if not module.check_mode:
             with reporting_errors(module, change.path):
                 change.apply()
-    stored = write_files(module, {root + installer.TABLE: table.to_json()})
+    stored = write_files(module, {root + TABLE: table.to_json(), root + RECORD: f"{scripts}\n"})
     written = [change.path for change in plan.changes] + stored["written"]
     module.exit_json(changed=bool(written), written=written, diff=diff)
 

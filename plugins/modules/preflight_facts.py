@@ -342,6 +342,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._opennebula.installation
     read_oneadmin_password,
     read_oned_conf,
 )
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula.node_scripts import read_node_scripts
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.passwords import is_weak
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.releases import outdated, own_packages
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.releases import parse as parse_release
@@ -614,7 +615,7 @@ def is_standin(source: str) -> bool:
 def update_facts(root: str) -> dict[str, Any]:
     """Return what updates of OpenNebula have left on the host."""
     source = re.search(r"/(\d+\.\d+\.\d+)/", read(os.path.join(root, "etc/apt/sources.list.d/opennebula.sources")))
-    version = os.path.join(root, "var/tmp/one/VERSION")
+    version = f"{root}{read_node_scripts(root)}/VERSION"
     drivers = re.match(r"[0-9.]+", read(version) if os.path.isfile(version) else "")
     return {
         "onecfg_due": os.path.exists(os.path.join(root, ONECFG_MARKER)),

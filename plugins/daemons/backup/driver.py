@@ -11,7 +11,7 @@ import time
 from xml.etree.ElementTree import Element
 
 from ...module_utils._api.client import CallError, CredentialsError
-from ...module_utils._opennebula.patch_installer import is_switched_off
+from ...module_utils._opennebula.patch_table import is_switched_off
 from ...module_utils._punctuation import end_sentence
 from ..lib.cloud.model import INCREMENT, SHARED_DRIVERS, Vm, number
 from ..lib.cloud.system import CloudError

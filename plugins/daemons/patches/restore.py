@@ -9,11 +9,12 @@ import sys
 from collections.abc import Sequence
 
 from ...module_utils._opennebula import patch_installer
+from ...module_utils._opennebula.patch_table import Table, read_table
 
 
 def main(_arguments: Sequence[str], root: str = "") -> int:
     """Apply what applies. Only a missing guard keeps oned from starting; health reports the other patches."""
-    table = patch_installer.Table(patch_installer.read_table(root).patches, node=False)
+    table = Table(read_table(root).patches, node=False)
     plan = patch_installer.plan_host(table, root=root)
     missing = {fault.patch.name for fault in plan.faults}
     try:

@@ -14,12 +14,13 @@ from contextlib import ExitStack, contextmanager
 from pathlib import Path
 from xml.etree import ElementTree
 
+from ...module_utils._opennebula.node_scripts import read_node_scripts
 from ..lib.disks.rbd import DiskError, run
 from ..lib.libvirt import NVRAM_DIRECTORY, SWTPM_DIRECTORY, TPM_FILE
 
 VIRSH = ("virsh", "--connect", "qemu:///system")
 # OpenNebula's script that gives libvirt the TPM state from a VM's directory.
-TPM_SETUP = "/var/tmp/one/vtpm_setup"  # noqa: S108
+TPM_SETUP = "vtpm_setup"
 # While this directory has the file snapshot-DOMAIN, the monitoring probe reports the paused guest as running.
 RUN_DIRECTORY = Path("/run/one")
 # The time for a guest to flush its caches. libvirt would wait forever.
@@ -111,7 +112,7 @@ class Domain:
     def boot(self, directory: Path) -> None:
         """Start QEMU. The hook restore-uefi-variables provides the UEFI variables."""
         if "tpm" in self.list_firmware() and (directory / "tpm").exists():
-            run("sudo", "-n", TPM_SETUP, "recover", self._uuid, str(directory))
+            run("sudo", "-n", f"{read_node_scripts()}/{TPM_SETUP}", "recover", self._uuid, str(directory))
         run(*VIRSH, "create", "/dev/stdin", stdin=self.text)
 
 

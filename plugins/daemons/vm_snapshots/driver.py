@@ -17,13 +17,13 @@ import sys
 from xml.etree.ElementTree import Element, fromstring, tostring
 
 from ...module_utils._api.client import ALL_OWNERS, CallError, Client, CredentialsError, read_session
-from ...module_utils._opennebula.patch_installer import is_switched_off
+from ...module_utils._opennebula.node_scripts import read_node_scripts
+from ...module_utils._opennebula.patch_table import is_switched_off
 from ...module_utils._system.ssh_command import ssh_command
 from ..lib.disks.rbd import DiskError
 from . import rules
 
 NODE_PROGRAM = "/usr/local/lib/nebula-ha/vm-snapshots/node"
-PACKAGED_SCRIPTS = "/var/tmp/one/vmm/kvm"  # noqa: S108
 DATASTORES = "/var/lib/one/datastores"
 # The defaults of OpenNebula's own drivers.
 ENDPOINT, AUTH_FILE = "http://localhost:2633/RPC2", "/var/lib/one/.one/one_auth"
@@ -60,7 +60,7 @@ def perform(message: str, arguments: list[str]) -> str:
     number, snapshot = int(vm.findtext("ID", "")), rules.find_active(vm)
     action = snapshot.findtext("ACTION", "").lower()
     if not rules.uses_ceph(vm, snapshot):
-        return run_on(host, [f"{PACKAGED_SCRIPTS}/snapshot_{action}", *arguments], message)
+        return run_on(host, [f"{read_node_scripts()}/vmm/kvm/snapshot_{action}", *arguments], message)
     if action in PATCHES and is_switched_off(PATCHES[action]):
         raise DiskError(f"Cannot {action} a snapshot on Ceph while one_workarounds_off lists {PATCHES[action]}.")
     if action == "create":

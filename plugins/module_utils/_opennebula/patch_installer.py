@@ -5,46 +5,28 @@
 
 from __future__ import annotations
 
-import json
 import os
 import stat
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from contextlib import suppress
-from dataclasses import asdict, dataclass, field, replace
+from dataclasses import dataclass, field, replace
 from functools import cache
 
 from .._system import safe_paths
 from .._system.safe_paths import DIRECTORY_MODE, Access
-from .._system.text_file import choose_mode, read_or_empty
+from .._system.text_file import choose_mode
+from .node_scripts import read_node_scripts
+from .patch_table import Table
 from .patches import Patch, PatchError, find_needed, insert_line, remove_line
 
-TABLE = "/usr/local/lib/nebula-ha/patches/table.json"
 # What the first component of a path in the table stands for.
 FRONTEND = {"lib": "/usr/lib/one", "remotes": "/var/lib/one/remotes"}
-# A leader copies its drivers to a node only when it starts to monitor it, so the copy gets the same patches.
-NODE = {"remotes": "/var/tmp/one"}  # noqa: S108 - SCRIPTS_REMOTE_DIR
 # A dedicated web host has no drivers, but runs `onevm save` with this library.
 CLIENT_LIBRARY = "lib/ruby/opennebula/"
 REMEDY = (
     "Restore a changed file from its package (on a node: `onehost sync --force`). For a new release of OpenNebula, "
     "update the collection, or add the workaround to one_workarounds_off. Then run nebula.ha.site."
 )
-# These are stored beside the rows, because an earlier release's programs read the table until `site` replaces them.
-_LATER_FIELDS = ("needs", "switch")
-
-
-@dataclass(frozen=True)
-class Table:
-    """A host's patches, and whether it has a node's copy of the drivers."""
-
-    patches: Sequence[Patch]
-    node: bool
-
-    def to_json(self) -> str:
-        """Return the text that read_table() reads."""
-        stored = asdict(self)
-        stored["details"] = {row["name"]: {key: row.pop(key) for key in _LATER_FIELDS} for row in stored["patches"]}
-        return json.dumps(stored, sort_keys=True) + "\n"
 
 
 @dataclass(frozen=True)
@@ -190,28 +172,22 @@ class _Draft:
         return {path for patch in patches for name in patch.files for path in self.locate(name)}
 
 
-def read_table(root: str = "") -> Table:
-    """Return the table that the last run has stored. `root` is empty on a real host."""
-    stored = json.loads(read_or_empty(root + TABLE) or "{}")
-    rows = ({**row, **stored.get("details", {}).get(row["name"], {})} for row in stored.get("patches", ()))
-    return Table([Patch.from_dict(row) for row in rows], stored.get("node", False))
-
-
-def is_switched_off(name: str) -> bool:
-    """Return whether this host's table disables a patch, for the features that depend on it."""
-    return any(patch.name == name and not patch.enabled for patch in read_table().patches)
-
-
 def _edits_client(patch: Patch, draft: _Draft) -> bool:
     names = (name for edit in patch.edits for name in edit.paths if name.startswith(CLIENT_LIBRARY))
     return any(draft.read(path) for name in names for path in draft.locate(name))
 
 
-def plan_host(table: Table, former: Sequence[Patch] = (), root: str = "") -> Plan:
+def list_installations(table: Table, root: str = "", node_scripts: str = "") -> list[Mapping[str, str]]:
+    """Return the trees of each installation of the drivers. `node_scripts` overrides the host's record."""
+    # A leader copies its drivers to a node only when it starts to monitor it, so the copy gets the same patches.
+    return [FRONTEND, {"remotes": node_scripts or read_node_scripts(root)}] if table.node else [FRONTEND]
+
+
+def plan_host(table: Table, former: Sequence[Patch] = (), root: str = "", node_scripts: str = "") -> Plan:
     """Plan the changes for each installation of the drivers on this host. What only `former` has is removed."""
     plan = Plan()
     own_lines = {edit.line for patch in table.patches for edit in patch.edits}
-    for trees in (FRONTEND, NODE) if table.node else (FRONTEND,):
+    for trees in list_installations(table, root, node_scripts):
         version = _read(f"{root}{trees['remotes']}/VERSION")
         draft = _Draft({name: root + path for name, path in trees.items() if version or name == "lib"})
         known = [patch for patch in (*former, *table.patches) if version or _edits_client(patch, draft)]

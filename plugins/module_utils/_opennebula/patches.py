@@ -45,6 +45,8 @@ class Patch:
     needs: Mapping[str, Sequence[str]] = field(default_factory=dict)
     # The workaround that turns the patch off, if it has another name.
     switch: str = ""
+    # The last series or release that gets the patch.
+    until: str = ""
 
     @classmethod
     def from_dict(cls, row: Mapping[str, Any]) -> Patch:
@@ -53,7 +55,8 @@ class Patch:
 
     def is_wanted(self, version: str) -> bool:
         """Return whether drivers of this version get the patch."""
-        return self.enabled and _parse_version(version) >= _parse_version(self.since)
+        found, last = _parse_version(version), _parse_version(self.until)
+        return self.enabled and found >= _parse_version(self.since) and found[: len(last)] <= last
 
 
 def _parse_version(text: str) -> list[int]:

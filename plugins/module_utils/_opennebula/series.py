@@ -15,6 +15,8 @@ from .._network.ports import ITSELF, LOOPBACK, OWN, PORTS, YIELDING, Port
 
 # Operating system releases, oldest first, by the ID in os-release.
 Systems = Mapping[str, Tuple[str, ...]]
+# The directory of the nodes' drivers up to 7.4, and so on every host that an earlier release of the collection deployed.
+FIRST_NODE_SCRIPTS = "/var/tmp/one"  # noqa: S108
 
 
 @dataclass(frozen=True)
@@ -64,6 +66,10 @@ class Series:
     has_modern_devices: bool = False
     # The releases that this collection has been tested with, oldest first.
     tested_releases: Tuple[str, ...] = ()
+    # Where the leader copies the drivers on a node. Programs on the hosts get it from node_scripts.py.
+    node_scripts: str = FIRST_NODE_SCRIPTS
+    # Where a node's monitoring probes keep their data.
+    node_probe_data: str = f"{FIRST_NODE_SCRIPTS}_db"
 
     @property
     def ports(self) -> Tuple[Port, ...]:
@@ -186,6 +192,7 @@ _TABLE = (
 )
 SERIES: Dict[str, Series] = {series.name: series for series in _TABLE}
 NEWEST = _TABLE[-1]
+EVERY_NODE_SCRIPTS = tuple(dict.fromkeys(series.node_scripts for series in _TABLE))
 
 
 def of_every(field: str) -> Tuple[Any, ...]:

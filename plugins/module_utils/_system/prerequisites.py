@@ -12,7 +12,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 
 from .._network.ports import CEPH_HOSTS, GROUPS, PACKAGED
-from .._opennebula.series import of_every
+from .._opennebula.series import EVERY_NODE_SCRIPTS, of_every
 
 
 @dataclass(frozen=True)
@@ -47,7 +47,8 @@ class Directory:
 # Logs have their own sizes, and STATE gets what is left.
 LOGS = Directory("/var/log", "logs")
 STATE = Directory("/var/lib", "the cloud's state")
-DRIVERS = Directory("/var/tmp/one", "OpenNebula's drivers", executed_by=("nodes",))  # noqa: S108 - SCRIPTS_REMOTE_DIR
+# The nodes' drivers of every series, by path, because a host is inspected before the series is known.
+DRIVERS = {path: Directory(path, "OpenNebula's drivers", executed_by=("nodes",)) for path in EVERY_NODE_SCRIPTS}
 DIRECTORIES = (
     Directory("/etc", "the configuration"),
     Directory("/usr", "packages", 50, static=True),
@@ -57,7 +58,7 @@ DIRECTORIES = (
     Directory(ONEADMIN.home, "OpenNebula's drivers", executed_by=("frontends",)),
     LOGS,
     Directory("/var/tmp", "temporary files", 5),  # noqa: S108
-    DRIVERS,
+    *DRIVERS.values(),
 )
 
 # The system's files that the roles, or the packages' scripts, edit.

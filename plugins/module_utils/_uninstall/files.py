@@ -10,6 +10,8 @@ import re
 from collections.abc import Collection, Iterator
 from pathlib import Path
 
+from .._opennebula.series import EVERY_NODE_SCRIPTS
+
 # Where the roles put files among those of others. A copy of the collection or an inventory elsewhere is never searched.
 SEARCHED = (
     *("etc/apparmor.d", "etc/apt", "etc/ceph", "etc/chrony", "etc/haproxy", "etc/keepalived", "etc/libvirt/hooks"),
@@ -27,7 +29,7 @@ SEARCHED = (
 # Files and directories that have neither the header nor the collection's name. The patterns are globs.
 UNMARKED = (
     *("etc/apt/keyrings/opennebula.asc", "etc/haproxy/one.pem*", "var/lib/one/.ssh/id_rsa", "var/tmp/sunstone"),
-    *("var/lib/one/.ssh/id_rsa.pub", "var/tmp/one", "run/nebula-guard", "run/nebula-restore", "run/nebula-drill*"),
+    *("var/lib/one/.ssh/id_rsa.pub", "run/nebula-guard", "run/nebula-restore", "run/nebula-drill*"),
     *(
         "usr/local/lib/nebula-ha",
         "var/lib/nebula-ha-onecfg",
@@ -41,6 +43,7 @@ UNMARKED = (
     *("run/nebula-vm-filter", "etc/sudoers.d/nebula-ha-vm-filter", "etc/sudoers.d/nebula-ha-backup"),
     *("var/cache/nebula-guestfs", "run/nebula-alive"),
     *("var/tmp/nebula-scratch", "var/tmp/.nebula-staging-*", "run/nebula-image"),
+    *(path.lstrip("/") for path in EVERY_NODE_SCRIPTS),
 )
 # Files of others that get marked blocks. The block in /etc/hosts stays, because sudo resolves the host name.
 WITH_BLOCKS = (

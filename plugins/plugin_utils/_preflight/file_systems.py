@@ -55,6 +55,8 @@ def check_mount_options(name: str, facts: Mapping[str, Any], settings: Settings)
     """Report each mount that is read-only, or has noexec above programs."""
     obstacles: dict[tuple[str, str], list[Directory]] = {}
     for directory in DIRECTORIES:
+        if directory.path in DRIVERS and directory.path != settings.series.node_scripts:
+            continue
         mount = facts.get("mounts", {}).get(directory.path, {})
         executes = any(settings.in_group(name, group) for group in directory.executed_by)
         for option in mount.get("options", ()):
@@ -69,8 +71,8 @@ def _explain(point: str, option: str, directories: Sequence[Directory]) -> tuple
     if option == "ro":
         return f"the roles write to {', '.join(one.path for one in directories)}", fix.format("rw")
     problem = ", and ".join(f"{one.contents} run from {one.path}" for one in directories)
-    path = DRIVERS.path
-    if list(directories) != [DRIVERS] or point == path:
+    path = directories[0].path
+    if list(directories) != [DRIVERS.get(path)] or point == path:
         return problem, fix.format("exec")
     return problem, (
         f"exempt only that directory with `sudo install -d -o {ONEADMIN.id} -g {ONEADMIN.id} {path} && "

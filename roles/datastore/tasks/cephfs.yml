@@ -10,7 +10,7 @@
 - name: Find the kvmrc files that lack the migration option
   ansible.builtin.command: >-
     grep --files-with-matches --line-regexp --no-messages '#MIGRATE_OPTIONS=--unsafe'
-    /var/lib/one/remotes/etc/vmm/kvm/kvmrc /var/tmp/one/etc/vmm/kvm/kvmrc
+    /var/lib/one/remotes/etc/vmm/kvm/kvmrc {{ 'node_scripts' | nebula.ha.of_series }}/etc/vmm/kvm/kvmrc
   register: __datastore_kvmrc
   changed_when: false
   check_mode: false

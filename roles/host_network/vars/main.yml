@@ -30,4 +30,4 @@ __host_network_pause_s: "{{ 2 * host_network_rollback_s | int + host_network_wai
 # The drivers on a front-end, and their copy on a registered node.
 __host_network_driver_files:
   - /var/lib/one/remotes/etc/vnm/OpenNebulaNetwork.conf
-  - /var/tmp/one/etc/vnm/OpenNebulaNetwork.conf
+  - "{{ 'node_scripts' | nebula.ha.of_series }}/etc/vnm/OpenNebulaNetwork.conf"

@@ -2,7 +2,7 @@
 # A leader copies its drivers to a node whenever it starts to monitor it. Until then the node's copy counts, so both are edited.
 - name: Configure live migration and shutdown in kvmrc
   nebula.ha.kvmrc:
-    paths: [/var/lib/one/remotes/etc/vmm/kvm/kvmrc, /var/tmp/one/etc/vmm/kvm/kvmrc]
+    paths: [/var/lib/one/remotes/etc/vmm/kvm/kvmrc, "{{ 'node_scripts' | nebula.ha.of_series }}/etc/vmm/kvm/kvmrc"]
     auto_converge: "{{ 'one_migration_auto_converge' | nebula.ha.setting }}"
     bandwidth_mb: "{{ 'one_migration_bandwidth_mb' | nebula.ha.setting }}"
   tags: [configure]
@@ -15,7 +15,7 @@
     argv: >-
       {{ ['runuser', '--user=oneadmin', '--', 'rsync', '--recursive', '--copy-links', '--perms', '--checksum', '--delay-updates',
       '--delete-after', '--timeout=120', '--itemize-changes', '--exclude=*pycache*', '--exclude=/im/status_*.db*', item,
-      '/var/lib/one/remotes/', kvm_node_name ~ ':/var/tmp/one/'] }}
+      '/var/lib/one/remotes/', kvm_node_name ~ ':' ~ 'node_scripts' | nebula.ha.of_series ~ '/'] }}
     chdir: /
   loop: [--exclude=/VERSION, --include=/VERSION]
   loop_control:

@@ -44,7 +44,7 @@ __kvm_node_names_first: >-
 __kvm_node_entries: "{{ ansible_play_batch | map('extract', hostvars, '__kvm_node_entry') | select('defined') | list }}"
 
 __kvm_node_files:
-  /etc/tmpfiles.d/nebula-node.conf: "{{ lookup('ansible.builtin.file', 'tmpfiles.conf', rstrip=false) }}"
+  /etc/tmpfiles.d/nebula-node.conf: "{{ lookup('nebula.ha.template', 'tmpfiles.conf.j2') }}"
   /usr/local/lib/nebula-ha/size-conntrack: "{{ lookup('ansible.builtin.file', 'size-conntrack', rstrip=false) }}"
   /etc/systemd/system/nebula-conntrack.service: "{{ lookup('nebula.ha.template', 'nebula-conntrack.service.j2') }}"
 __kvm_node_networkd_files:

@@ -12,4 +12,5 @@
     table: "{{ __patches_table }}"
     sources: "{{ dict(__patches_files | zip(query('ansible.builtin.file', *__patches_files, rstrip=false))) }}"
     node: "{{ 'nodes' in group_names }}"
+    node_scripts: "{{ 'node_scripts' | nebula.ha.of_series(unknown='') }}"
   tags: [configure]

@@ -1,6 +1,6 @@
 ---
 # Every change to OpenNebula's drivers and libraries. The module nebula.ha.patches documents the fields, and docs/upstream.md the defects.
-# Playbooks without preflight also apply the table, so it must not depend on the release series: use `since`.
+# Playbooks without preflight also apply the table, so it must not depend on the release series: use `since` and `until`.
 __patches_table:
   # New disks are checked before the transfer driver creates them.
   - name: disk_guard

@@ -50,7 +50,8 @@ __vm_filter_units: >-
 
 # A leader copies its drivers to a node whenever it starts to monitor it. Until then the node's copy counts, so both get the hooks.
 __vm_filter_drivers: >-
-  {{ ['/var/lib/one/remotes/vnm', '/var/tmp/one/vnm'] | product(['bridge', 'fw', '802.1Q', 'vxlan']) | map('join', '/') | list }}
+  {{ ['/var/lib/one/remotes/vnm', 'node_scripts' | nebula.ha.of_series ~ '/vnm']
+  | product(['bridge', 'fw', '802.1Q', 'vxlan']) | map('join', '/') | list }}
 __vm_filter_hook:
   content: "{{ lookup('ansible.builtin.file', 'hook', rstrip=false) }}"
   owner: oneadmin

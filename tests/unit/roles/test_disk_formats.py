@@ -22,7 +22,7 @@ RECORD = "disk.0=raw,aa=raw,disk.1=qcow2,bb=QCOW2,disk.2=,disk.3=iso"
 SSH = """#!/bin/sh
 while [ "$1" = -o ]; do shift 2; done
 shift
-exec env -i PATH=/usr/bin:/bin sh -c "$(echo "$*" | sed "s|/var/tmp/one|$NODE|; s|/var/lib/one/remotes|/absent|")"
+exec env -i PATH=/usr/bin:/bin sh -c "$(echo "$*" | sed "s|@NODE_SCRIPTS@|$NODE|; s|/var/lib/one/remotes|/absent|")"
 """
 
 

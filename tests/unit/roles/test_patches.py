@@ -11,6 +11,8 @@ from pathlib import Path
 
 import pytest
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula import patch_installer as installer
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula.node_scripts import read_node_scripts
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula.patch_table import Table
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.workarounds import NAMES
 from ansible_collections.nebula.ha.plugins.modules.patches import read_row
 
@@ -42,6 +44,10 @@ def tables(tmp_path_factory):
 def test_every_file_belongs_to_a_patch(tables):
     found = {str(path.relative_to(FILES)) for path in FILES.rglob("*") if path.is_file() and path.suffix != ".pyc"}
     assert found <= {name for patch in tables["on"] for name in patch.files}
+
+
+def test_names_are_unique(tables):
+    assert len({patch.name for patch in tables["on"]}) == len(tables["on"])
 
 
 def test_patch_is_disabled_by_the_name_of_its_workaround(tables):
@@ -97,15 +103,15 @@ def test_table_applies_to_opennebula_and_can_be_removed(tables, tmp_path):
     source, root = os.environ["ONE_FILES"], str(tmp_path)
     for name in ("/usr/lib/one/mads", "/usr/lib/one/ruby", "/usr/lib/one/sh", "/var/lib/one/remotes"):
         shutil.copytree(source + name, root + name, symlinks=True)
-    shutil.copytree(root + installer.FRONTEND["remotes"], root + installer.NODE["remotes"])
-    table = installer.Table(tables["on"], node=True)
+    shutil.copytree(root + installer.FRONTEND["remotes"], root + read_node_scripts(root))
+    table = Table(tables["on"], node=True)
     plan = installer.plan_host(table, root=root)
     assert [fault.describe() for fault in plan.faults] == []
     assert "disk_guard" in plan.missing
     for change in plan.changes:
         change.apply()
     assert installer.plan_host(table, root=root) == installer.Plan()
-    removal = installer.plan_host(installer.Table([], node=True), table.patches, root)
+    removal = installer.plan_host(Table([], node=True), table.patches, root)
     assert {one.path: one.after for one in removal.changes} == {one.path: one.before for one in plan.changes}
 
 

@@ -9,6 +9,7 @@ from pathlib import Path
 
 import jinja2
 import pytest
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula.series import NEWEST
 
 ROLES = Path(__file__).resolve().parents[3] / "roles"
 
@@ -38,6 +39,9 @@ def test_only_old_files_of_vms_are_deleted(tmp_path, days):
 
 
 def test_files_of_the_monitoring_client_outlast_the_cleanup_of_temporary_files(tmp_path):
-    rules = (ROLES / "kvm_node/files/tmpfiles.conf").read_text() + "e /tmp - - - m:10d\ne /var/tmp - - - m:30d\n"
+    environment = jinja2.Environment(keep_trailing_newline=True)  # noqa: S701
+    environment.filters["nebula.ha.of_series"] = lambda field: getattr(NEWEST, field)
+    template = environment.from_string((ROLES / "kvm_node/templates/tmpfiles.conf.j2").read_text())
+    rules = template.render() + "e /tmp - - - m:10d\ne /var/tmp - - - m:30d\n"
     needed = {"tmp/one-monitord-0.pid", "var/tmp/one_db/etc/monitord.conf"}
     assert clean(tmp_path, rules, {*needed, "tmp/other", "var/tmp/other"}) == needed

@@ -14,6 +14,7 @@ from xml.etree import ElementTree
 
 from ....module_utils._api.client import CallError, Client, Errno
 from ....module_utils._api.vm_document import read_vm
+from ....module_utils._opennebula.node_scripts import read_node_scripts
 from ....module_utils._placement.scheduler import Guest
 from ....module_utils._placement.vm_pool import parse_network_drivers
 from ...lib import ssh
@@ -21,9 +22,8 @@ from ..decide.desired import LIVE_MIGRATE
 from ..decide.networks import NetworkJob, find_unfiltered, last_record
 from ..observe import vms
 
-# The drivers on a front-end, and their copy on a node.
+# The drivers on a front-end.
 DRIVERS = Path("/var/lib/one/remotes/vnm")
-NODE_DRIVERS = "/var/tmp/one/vnm"  # noqa: S108 - SCRIPTS_REMOTE_DIR, which OpenNebula's sudoers also names
 # This driver runs on the front-end, and talks to a cloud provider.
 ELASTIC = "elastic"
 SCRIPT_TIMEOUT_S = 120
@@ -72,10 +72,11 @@ def _run_drivers(item: ElementTree.Element, node: str, runs: bool, action: str, 
     if (f"one-{item.findtext('ID')}" in domains) != runs:
         return f"libvirt {'does not have' if runs else 'still has'} the VM"
     document, errors = base64.b64encode(ElementTree.tostring(item)).decode(), []
+    copy = f"{read_node_scripts()}/vnm"
     for driver in drivers:
         # The script of an earlier leader may still be running.
-        serialized = ("timeout", str(SCRIPT_TIMEOUT_S), "flock", "--close", NODE_DRIVERS)
-        command = shlex.join((*serialized, f"{NODE_DRIVERS}/{driver}/{action}", *arguments))
+        serialized = ("timeout", str(SCRIPT_TIMEOUT_S), "flock", "--close", copy)
+        command = shlex.join((*serialized, f"{copy}/{driver}/{action}", *arguments))
         done = ssh.run(node, command, SCRIPT_TIMEOUT_S + ssh.TIMEOUT_S, stdin=f"{document}\n")
         if done is None:
             errors.append(f"{driver}/{action} timed out")

@@ -11,6 +11,8 @@ from collections.abc import Iterator
 from contextlib import suppress
 
 from ..._opennebula import patch_installer
+from ..._opennebula.node_scripts import RECORD
+from ..._opennebula.patch_table import TABLE, read_table
 from .. import probes
 from ..cloud_view import Checks, Problem, View
 from ..problems import RUN, WARNING, row
@@ -23,7 +25,7 @@ KINDS = {"patch_missing": row(WARNING, RUN, "OpenNebula lacks a patch", "Run neb
 
 def probe_patches(_options: probes.Options, root: str = "") -> probes.ProbeValues | None:
     """List the patches of the host's table that its files lack."""
-    table = patch_installer.read_table(root)
+    table = read_table(root)
     if not table.patches:
         return None
     plan = patch_installer.plan_host(table, root=root)
@@ -41,13 +43,13 @@ def reprobe_patches(last: probes.ProbeValues | None, root: str = "") -> probes.P
 
 def _stat_inputs(root: str) -> Iterator[tuple[object, ...]]:
     """Yield the state of the table, of the files that it names, and of their directories."""
-    names = {"remotes/VERSION"}
-    for patch in patch_installer.read_table(root).patches:
+    names, table = {"remotes/VERSION"}, read_table(root)
+    for patch in table.patches:
         names.update(patch.files, patch.needs, *(edit.paths for edit in patch.edits))
     names.update([name[:end] for name in names for end, char in enumerate(name) if char == "/"])
-    trees = (*patch_installer.FRONTEND.items(), *patch_installer.NODE.items())
+    trees = [tree for one in patch_installer.list_installations(table, root) for tree in one.items()]
     paths = [top + name.removeprefix(tree) for tree, top in trees for name in names if name.startswith(tree)]
-    for path in (patch_installer.TABLE, *paths):
+    for path in (TABLE, RECORD, *paths):
         with suppress(OSError):
             for one in (os.lstat(root + path), os.stat(root + path)):
                 # Unlike mtime, ctime cannot be preserved. That of a directory also changes with unrelated files.

@@ -10,7 +10,9 @@ from unittest import mock
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.patches import restore
 from ansible_collections.nebula.ha.plugins.module_utils._health.checks.patches import probe_patches, reprobe_patches
-from ansible_collections.nebula.ha.plugins.module_utils._opennebula.patch_installer import TABLE, check_release
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula.node_scripts import RECORD, read_node_scripts
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula.patch_installer import check_release
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula.patch_table import TABLE
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.patches import Edit, Patch, insert_line, remove_line
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.ruby_outline import find_methods
 from ansible_collections.nebula.ha.plugins.module_utils._system import safe_paths
@@ -92,7 +94,9 @@ def test_line_of_an_earlier_release_is_taken_over(install, driver, text):
     assert driver.read_bytes() == PATCHED
 
 
-@pytest.mark.parametrize("table", [[], [{**FIX, "enabled": False}], [{**FIX, "since": "7.4"}]])
+@pytest.mark.parametrize(
+    "table", [[], [{**FIX, "enabled": False}], [{**FIX, "since": "7.4"}], [{**FIX, "until": "6.8"}]]
+)
 def test_unwanted_patch_loses_its_line_before_its_file(install, driver, table):
     install({**FIX, "since": "6.8"})
     assert install(*table)["written"][0] == str(driver)
@@ -205,7 +209,9 @@ def test_appended_line_counts_only_with_the_code_that_it_overrides(install, driv
 
 def test_rows_stay_readable_for_the_programs_of_an_earlier_release(install, tmp_path):
     install({**OTHER, "needs": NEEDS})
-    (row,) = json.loads((tmp_path / TABLE[1:]).read_text())["patches"]
+    stored = json.loads((tmp_path / TABLE[1:]).read_text())
+    (row,) = stored["patches"]
+    assert set(stored["details"]["other"]) == {"needs", "switch"}
     assert set(row) == {"name", "files", "edits", "enabled", "since", "guard"}
 
 
@@ -242,3 +248,42 @@ def test_each_probe_reads_a_driver_once(install, driver, tmp_path):
         with mock.patch.object(safe_paths, "read_file", wraps=safe_paths.read_file) as read:
             assert probe_patches({}, str(tmp_path)) == {"missing": []}
         assert read.call_args_list.count(mock.call(str(driver))) == 1
+
+
+@pytest.mark.parametrize(
+    ("until", "version", "wanted"),
+    [("7.4", "7.4.12", True), ("7.4", "7.5.80", False), ("7.4", "6.10.5", True), ("7.4.0", "7.4.1", False)],
+)
+def test_patch_lasts_to_the_end_of_its_series(until, version, wanted):
+    assert Patch("fix", {}, [], until=until).is_wanted(version) == wanted
+
+
+def test_start_of_oned_replaces_an_ended_patch_with_its_successor(install, driver, tmp_path):
+    install({**FIX, "until": "6.10", "guard": True}, {**OTHER, "since": "7.0"})
+    assert driver.read_bytes() == PATCHED
+    (driver.parent / "VERSION").write_text("7.0.0\n")
+    driver.write_text("no anchor\n")
+    assert restore.main([], str(tmp_path)) == 0
+    assert (driver.read_text(), (driver.parent / "new/fix").exists()) == ("no anchor\nlast\n", False)
+    assert probe_patches({}, str(tmp_path))["missing"] == []
+
+
+def test_host_of_an_earlier_release_has_the_first_directory_for_its_drivers(install, driver, tmp_path):
+    install(FIX)
+    (tmp_path / RECORD[1:]).unlink()
+    (tmp_path / COPIES[1] / "driver").write_bytes(ORIGINAL)
+    assert read_node_scripts(str(tmp_path)) == f"/{COPIES[1]}"
+    assert probe_patches({}, str(tmp_path))["missing"] == ["fix"]
+
+
+def test_moved_directory_reaches_files_programs_and_health_despite_the_old_copy(run, driver, tmp_path):
+    root = str(tmp_path)
+    moved = shutil.copytree(driver.parent, tmp_path / "moved")
+    options = {"table": [FIX], "sources": {"remotes/new/fix": "@NODE_SCRIPTS@/tm\n"}, "node": True, "root": root}
+    run("patches", **options)
+    healthy = reprobe_patches(None, root)
+    run("patches", node_scripts="/moved", **options)
+    assert (read_node_scripts(root), (moved / "new/fix").read_text()) == ("/moved", "/moved/tm\n")
+    assert not run("patches", **options)["changed"]
+    (moved / "driver").write_bytes(ORIGINAL)
+    assert reprobe_patches(healthy, root)["missing"] == ["fix"]

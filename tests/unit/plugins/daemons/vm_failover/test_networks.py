@@ -96,7 +96,7 @@ def network(site, tmp_path, monkeypatch):
         (root / name).chmod(0o755)
     monkeypatch.setattr(ssh, "SSH", (str(root / "bin/ssh"),))
     monkeypatch.setattr(network_drivers, "DRIVERS", root / "vnm")
-    monkeypatch.setattr(network_drivers, "NODE_DRIVERS", str(root / "vnm"))
+    monkeypatch.setattr(network_drivers, "read_node_scripts", lambda: str(root))
     monkeypatch.setattr(leader, "follow", lambda *_arguments: None)
     monkeypatch.setattr(status, "find_reachable", frozenset)
     site.cloud.nics[7] = ["fw"]

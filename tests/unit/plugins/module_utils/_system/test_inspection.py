@@ -10,9 +10,9 @@ import subprocess
 import pytest
 import yaml
 from ansible_collections.nebula.ha.plugins.module_utils._network.ports import GROUPS
-from ansible_collections.nebula.ha.plugins.module_utils._opennebula.patch_installer import NODE
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula.series import NEWEST
 from ansible_collections.nebula.ha.plugins.module_utils._system import inspection
-from ansible_collections.nebula.ha.plugins.module_utils._system.prerequisites import DRIVERS, Account, list_packages
+from ansible_collections.nebula.ha.plugins.module_utils._system.prerequisites import Account, list_packages
 from ansible_collections.nebula.ha.plugins.plugin_utils._settings.role_specs import ROLES
 from hypothesis import given, settings
 from hypothesis import strategies as st
@@ -74,10 +74,10 @@ def test_directory_has_the_options_of_the_nearest_mount():
         "22 20 253:2 / /var/l ro - ext4 /dev/mapper/other ro\n"
     )
     found = inspection.describe_file_systems(table)
-    assert found[NODE["remotes"]] == {"point": "/var/tmp", "device": "253:1", "options": ["noexec"]}  # noqa: S108
+    assert found[NEWEST.node_scripts] == {"point": "/var/tmp", "device": "253:1", "options": ["noexec"]}  # noqa: S108
     assert found["/var/lib"] == {"point": "/", "device": "253:0", "options": []}
     exempt = "23 21 253:1 /one /var/tmp/one rw,nosuid,nodev - ext4 /dev/mapper/vartmp rw\n"
-    assert inspection.describe_file_systems(table + exempt)[DRIVERS.path]["options"] == []
+    assert inspection.describe_file_systems(table + exempt)[NEWEST.node_scripts]["options"] == []
 
 
 @pytest.mark.parametrize("order", [1, -1])

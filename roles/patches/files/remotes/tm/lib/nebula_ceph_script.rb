@@ -11,7 +11,7 @@ require 'shellwords'
 
 module NebulaCephScript
 
-    EXPORTER = '/var/tmp/one/tm/lib/backup_rbd.rb'
+    EXPORTER = '@NODE_SCRIPTS@/tm/lib/backup_rbd.rb'
     # The program that uploads snapshots, and the patch that runs it.
     UPLOADER = ['/usr/local/lib/nebula-ha/block-backup/__main__.py',
                 "#{__dir__}/nebula_restic_upload.rb", "#{__dir__}/nebula_restic_blocks.rb"].freeze
