@@ -130,6 +130,7 @@ services_missing: A service such as OneFlow or OneGate does not respond on the l
 services_elsewhere: A follower runs a service that only the leader should.
 image_imports_down: A front-end cannot start the sandboxes for users' images, so it would refuse them as the leader.
 patch_missing: OpenNebula's files lack a workaround, as after a package update. Run `site`.
+guard_ineffective: A node has no drivers, or a security guard does not fit the installed FireEdge.
 ldap_unavailable: No server of a directory works, so its users cannot log in.
 ldap_server_failed: Logins skip a failed directory server, and use another.
 ldap_group_missing: The directory or the cloud lacks a group that `one_ldap` names.

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import os
+import re
 import stat
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from contextlib import suppress
@@ -23,6 +24,8 @@ from .patches import Patch, PatchError, find_needed, insert_line, remove_line
 FRONTEND = {"lib": "/usr/lib/one", "remotes": "/var/lib/one/remotes"}
 # A dedicated web host has no drivers, but runs `onevm save` with this library.
 CLIENT_LIBRARY = "lib/ruby/opennebula/"
+# Only a host with oned has these drivers.
+ONED_DRIVERS = "lib/mads/"
 REMEDY = (
     "Restore a changed file from its package (on a node: `onehost sync --force`). For a new release of OpenNebula, "
     "update the collection, or add the workaround to one_workarounds_off. Then run nebula.ha.site."
@@ -172,8 +175,14 @@ class _Draft:
         return {path for patch in patches for name in patch.files for path in self.locate(name)}
 
 
-def _edits_client(patch: Patch, draft: _Draft) -> bool:
-    names = (name for edit in patch.edits for name in edit.paths if name.startswith(CLIENT_LIBRARY))
+def read_version(remotes: str) -> str:
+    """Return the version of the drivers in a directory, or "" if it has none."""
+    found = _read(f"{remotes}/VERSION")
+    return found.text if found and re.match(r"\s*\d+\.\d+", found.text) else ""
+
+
+def _edits_installed(patch: Patch, directory: str, draft: _Draft) -> bool:
+    names = (name for edit in patch.edits for name in edit.paths if name.startswith(directory))
     return any(draft.read(path) for name in names for path in draft.locate(name))
 
 
@@ -188,11 +197,16 @@ def plan_host(table: Table, former: Sequence[Patch] = (), root: str = "", node_s
     plan = Plan()
     own_lines = {edit.line for patch in table.patches for edit in patch.edits}
     for trees in list_installations(table, root, node_scripts):
-        version = _read(f"{root}{trees['remotes']}/VERSION")
+        version = read_version(root + trees["remotes"])
         draft = _Draft({name: root + path for name, path in trees.items() if version or name == "lib"})
-        known = [patch for patch in (*former, *table.patches) if version or _edits_client(patch, draft)]
+        if not version and any(_edits_installed(patch, ONED_DRIVERS, draft) for patch in table.patches):
+            # Otherwise this would pass for a host without drivers, and oned would start without its guards.
+            cause = f"{root}{trees['remotes']}/VERSION is missing or has no version"
+            plan.faults += [Fault(patch, cause) for patch in table.patches if patch.enabled and patch.guard]
+            continue
+        known = [one for one in (*former, *table.patches) if version or _edits_installed(one, CLIENT_LIBRARY, draft)]
         if version:
-            wanted = [patch for patch in table.patches if patch.is_wanted(version.text)]
+            wanted = [patch for patch in table.patches if patch.is_wanted(version)]
         else:
             wanted = [patch for patch in table.patches if patch.enabled and patch in known]
         if unwanted := [patch for patch in known if patch not in wanted]:

@@ -15,7 +15,7 @@ from .._network.ports import ITSELF, LOOPBACK, OWN, PORTS, YIELDING, Port
 
 # Operating system releases, oldest first, by the ID in os-release.
 Systems = Mapping[str, Tuple[str, ...]]
-# The directory of the nodes' drivers up to 7.4, and so on every host that an earlier release of the collection deployed.
+# The directory of the nodes' drivers up to 7.4, and so of every cloud that has no record of it yet.
 FIRST_NODE_SCRIPTS = "/var/tmp/one"  # noqa: S108
 
 

@@ -112,6 +112,14 @@ __patches_table:
     needs:
       remotes/vmm/kvm/deploy: ['^DEP_FILE_LOCATION=', TPM_STATE]
 
+  # The network drivers run the hooks that the role vm_filter installs.
+  - name: vm_filter_hooks
+    enabled: "{{ 'one_vm_isolation' | nebula.ha.setting is true }}"
+    guard: true
+    needs: >-
+      {{ dict(['remotes/vnm'] | product(['bridge', 'fw', '802.1Q', 'vxlan'], ['pre', 'post', 'clean']) | map('join', '/')
+      | product([['[.]run_hooks[(]']])) | combine({'remotes/vnm/vnm_driver.rb': ['PROGRAM_NAME}[.]d"$']}) }}
+
   # Security groups hold while the driver replaces a running VM's rules, and their changes keep their order.
   - name: group_updates
     enabled: "{{ 'group_updates' | nebula.ha.works_around }}"

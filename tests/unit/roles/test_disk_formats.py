@@ -10,6 +10,7 @@ from pathlib import Path
 
 import pytest
 import yaml
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula import node_scripts
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.patches import Edit, insert_line
 
 from tests.unit.roles.simulated_hosts import ROOT
@@ -22,8 +23,9 @@ RECORD = "disk.0=raw,aa=raw,disk.1=qcow2,bb=QCOW2,disk.2=,disk.3=iso"
 SSH = """#!/bin/sh
 while [ "$1" = -o ]; do shift 2; done
 shift
-exec env -i PATH=/usr/bin:/bin sh -c "$(echo "$*" | sed "s|@NODE_SCRIPTS@|$NODE|; s|/var/lib/one/remotes|/absent|")"
-"""
+paths="s|@NODE_SCRIPTS@|$NODE|; s|/var/lib/one/remotes|${FRONTEND-/absent}|; s|%s|$PWD/record|"
+exec env -i PATH=/usr/bin:/bin sh -c "$(echo "$*" | sed "$paths")"
+""".replace("%s", node_scripts.RECORD)
 
 
 def run(*command, formats=None, given="", **variables):
@@ -118,6 +120,19 @@ def test_other_ssh_commands_are_unchanged():
 
 def test_host_without_drivers_runs_the_script():
     assert run("ssh", "node", "bash", "-s", formats=RECORD, given="echo $PATH", NODE="/x").stdout == "/usr/bin:/bin\n"
+
+
+@pytest.mark.parametrize("directory", ["absent", "."])
+def test_patched_host_without_the_guard_refuses_the_script(tmp_path, directory):
+    Path("record").touch()
+    done = run("ssh", "node", "bash", "-s", formats=RECORD, given="echo ran", NODE=str(tmp_path / directory))
+    assert (done.returncode, done.stdout, "guard disk_formats is missing" in done.stderr) == (1, "", True)
+
+
+def test_empty_directory_of_a_front_end_does_not_hide_the_nodes_guard(tmp_path):
+    Path("record").touch()
+    done = run("ssh", "node", "bash", "-s", formats=RECORD, given="command -v qemu-img", FRONTEND=str(tmp_path))
+    assert done.stdout == f"{BIN}/qemu-img\n"
 
 
 DRIVERS = """

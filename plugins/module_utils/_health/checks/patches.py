@@ -10,14 +10,28 @@ import stat
 from collections.abc import Iterator
 from contextlib import suppress
 
-from ..._opennebula import patch_installer
-from ..._opennebula.node_scripts import RECORD
-from ..._opennebula.patch_table import TABLE, read_table
+from ..._opennebula import fireedge_needs, patch_installer
+from ..._opennebula.node_scripts import RECORD, read_node_scripts
+from ..._opennebula.patch_table import TABLE, Table, read_table
+from ..._opennebula.releases import is_standin
+from ..._system.text_file import read_or_empty
 from .. import probes
 from ..cloud_view import Checks, Problem, View
-from ..problems import RUN, WARNING, row
+from ..problems import RUN, WARNING, YOU, row
 
-KINDS = {"patch_missing": row(WARNING, RUN, "OpenNebula lacks a patch", "Run nebula.ha.site.")}
+# From the role fireedge. It names the scripts that FireEdge loads.
+FIREEDGE_UNIT = "/etc/systemd/system/opennebula-fireedge.service.d/nebula-ha.conf"
+
+KINDS = {
+    "patch_missing": row(WARNING, RUN, "OpenNebula lacks a patch", "Run nebula.ha.site."),
+    "guard_ineffective": row(
+        WARNING,
+        YOU,
+        "a security guard has no effect",
+        "On the leader, run: onehost sync --force {name}",
+        "Reinstall the cloud's release of opennebula-fireedge on {name}, or update the collection.",
+    ),
+}
 
 
 # Probes
@@ -29,13 +43,38 @@ def probe_patches(_options: probes.Options, root: str = "") -> probes.ProbeValue
     if not table.patches:
         return None
     plan = patch_installer.plan_host(table, root=root)
-    return {"missing": sorted(plan.missing | {fault.patch.name for fault in plan.faults})}
+    lost = {"no_drivers": _find_absent_drivers(table, root), "fireedge": _list_unfit_guards(root)}
+    return {
+        "missing": sorted(plan.missing | {fault.patch.name for fault in plan.faults}),
+        **{key: value for key, value in lost.items() if value},
+    }
+
+
+def _is_real(package: str) -> bool:
+    """Return whether a package is installed, and is not the test double, which has none of the guarded code."""
+    version = probes.package(package)
+    return version is not None and not is_standin(version)
+
+
+def _find_absent_drivers(table: Table, root: str) -> str:
+    """Return the directory of a node's drivers if they are not there. A plan passes that, because of new nodes."""
+    directory = read_node_scripts(root)
+    is_absent = table.node and not patch_installer.read_version(root + directory)
+    return directory if is_absent and _is_real("opennebula-node-kvm") else ""
+
+
+def _list_unfit_guards(root: str) -> list[str]:
+    unit = read_or_empty(root + FIREEDGE_UNIT)
+    guards = [script for script in fireedge_needs.SCRIPTS if script.guard and f"/{script.name}" in unit]
+    if not guards or not _is_real(fireedge_needs.PACKAGE):
+        return []
+    return fireedge_needs.describe_misfits(guards, read_or_empty(root + fireedge_needs.SERVER))
 
 
 def reprobe_patches(last: probes.ProbeValues | None, root: str = "") -> probes.ProbeValues | None:
     """Keep a faultless result while none of its files has changed. A plan would parse all patched drivers again."""
     stamp = hash(frozenset(_stat_inputs(root)))
-    if last and last.get("stamp") == stamp and not last["missing"]:
+    if last == {"missing": [], "stamp": stamp}:
         return last
     found = probe_patches({}, root)
     return found and {**found, "stamp": stamp}
@@ -49,7 +88,7 @@ def _stat_inputs(root: str) -> Iterator[tuple[object, ...]]:
     names.update([name[:end] for name in names for end, char in enumerate(name) if char == "/"])
     trees = [tree for one in patch_installer.list_installations(table, root) for tree in one.items()]
     paths = [top + name.removeprefix(tree) for tree, top in trees for name in names if name.startswith(tree)]
-    for path in (TABLE, RECORD, *paths):
+    for path in (TABLE, RECORD, FIREEDGE_UNIT, fireedge_needs.SERVER, *paths):
         with suppress(OSError):
             for one in (os.lstat(root + path), os.stat(root + path)):
                 # Unlike mtime, ctime cannot be preserved. That of a directory also changes with unrelated files.
@@ -61,12 +100,24 @@ def _stat_inputs(root: str) -> Iterator[tuple[object, ...]]:
 
 
 def missing(view: View) -> Iterator[Problem]:
-    """Report each front-end or node that lacks a patch."""
+    """Report each host that lacks a patch."""
     for host in view.machines:
-        part = "frontends" if "frontends" in host.parts else "nodes"
-        if part in host.parts and (names := host.value("patches", "missing")):
+        part = next((part for part in ("frontends", "nodes", "sunstones") if part in host.parts), "")
+        if part and (names := host.value("patches", "missing")):
             message = f"OpenNebula's files on {host.name} lack these patches: {', '.join(names)}."
             yield view.problem("patch_missing", host, part, message)
 
 
-CHECKS = Checks(KINDS, problems=(missing,), probes=(probes.Probe("patches", probe_patches),))
+def guards(view: View) -> Iterator[Problem]:
+    """Report guards that are installed, but not where they would act."""
+    for host in view.of("nodes"):
+        if directory := host.value("patches", "no_drivers"):
+            message = f"{host.name} has neither OpenNebula's drivers nor their guards in {directory}."
+            yield view.problem("guard_ineffective", host, "nodes", message)
+    for host in view.of("sunstones"):
+        if misfits := host.value("patches", "fireedge"):
+            message = f"The web interface on {host.name} is unprotected. {' '.join(misfits)}"
+            yield view.problem("guard_ineffective", host, "sunstones", message, 1)
+
+
+CHECKS = Checks(KINDS, problems=(missing, guards), probes=(probes.Probe("patches", probe_patches),))

@@ -9,7 +9,13 @@ from unittest import mock
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.patches import restore
-from ansible_collections.nebula.ha.plugins.module_utils._health.checks.patches import probe_patches, reprobe_patches
+from ansible_collections.nebula.ha.plugins.module_utils._health import probes
+from ansible_collections.nebula.ha.plugins.module_utils._health.checks.patches import (
+    FIREEDGE_UNIT,
+    probe_patches,
+    reprobe_patches,
+)
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula.fireedge_needs import SERVER
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.node_scripts import RECORD, read_node_scripts
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.patch_installer import check_release
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.patch_table import TABLE
@@ -287,3 +293,42 @@ def test_moved_directory_reaches_files_programs_and_health_despite_the_old_copy(
     assert not run("patches", **options)["changed"]
     (moved / "driver").write_bytes(ORIGINAL)
     assert reprobe_patches(healthy, root)["missing"] == ["fix"]
+
+
+def write(root, path, text):
+    (root / path.lstrip("/")).parent.mkdir(parents=True, exist_ok=True)
+    (root / path.lstrip("/")).write_text(text)
+
+
+@pytest.mark.parametrize("damage", [os.unlink, lambda path: path.write_text("")], ids=["missing", "empty"])
+def test_guards_of_a_front_end_do_not_vanish_with_the_drivers_version(install, driver, tmp_path, damage):
+    write(tmp_path, "usr/lib/one/mads/one_tm.rb", "start\n")
+    table = {**FIX, "since": "6.10", "guard": True}, {**OTHER, "edits": [{**EDIT, "paths": ["lib/mads/one_tm.rb"]}]}
+    install(*table)
+    damage(driver.parent / "VERSION")
+    assert "VERSION is missing or has no version" in install(*table)["msg"]
+    assert (probe_patches({}, str(tmp_path)), restore.main([], str(tmp_path))) == ({"missing": ["fix"]}, 1)
+    assert driver.read_bytes() == PATCHED
+
+
+@pytest.mark.parametrize(("version", "reported"), [("7.4.0-1", True), ("7.4.0-1+standin1", False)])
+def test_node_is_reported_until_it_has_its_drivers(install, driver, tmp_path, monkeypatch, version, reported):
+    monkeypatch.setattr(probes, "package", {"opennebula-node-kvm": version}.get)
+    shutil.rmtree(tmp_path / COPIES[1])
+    assert not install(FIX)["failed"]
+    first = reprobe_patches(None, str(tmp_path))
+    assert first.get("no_drivers") == (f"/{COPIES[1]}" if reported else None)
+    shutil.copytree(driver.parent, tmp_path / COPIES[1])
+    assert set(reprobe_patches(first, str(tmp_path))) == {"missing", "stamp"}
+
+
+def test_only_a_loaded_guard_that_does_not_fit_fireedge_is_reported(install, tmp_path, monkeypatch):
+    monkeypatch.setattr(probes, "package", {"opennebula-fireedge": "7.4.0-1"}.get)
+    install(FIX)
+    write(tmp_path, FIREEDGE_UNIT, "NODE_OPTIONS=--require=/x/second_factor.js --require=/x/worker_pool.js")
+    write(tmp_path, SERVER, 'require("speakeasy").totp.verify({})')
+    first = reprobe_patches(None, str(tmp_path))
+    assert "fireedge" not in first
+    write(tmp_path, SERVER, 'require("otplib").totp.verify({})')
+    (misfit,) = reprobe_patches(first, str(tmp_path))["fireedge"]
+    assert "second_factor.js" in misfit and "does not load speakeasy" in misfit
