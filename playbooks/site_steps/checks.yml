@@ -2,13 +2,13 @@
 - name: Check the inventory and the hosts
   import_playbook: nebula.ha.preflight
 
-- name: Check an update of OpenNebula
+- name: Check an update or an untested series of OpenNebula
   hosts: frontends
   become: true
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Try the patches on the new packages
+    - name: Check the release's packages
       ansible.builtin.import_role: {name: nebula.ha.repository, tasks_from: check.yml, rolespec_validate: false}
 
 # Before any change, so that an interrupted run leaves the record too.

@@ -231,6 +231,7 @@ class ActionModule(ActionBase):
             key=self._value(variables, "one_source_key", ""),
             token=bool(self._value(variables, "one_enterprise_token", "")),
             allow_standin=settings.allow_standin,
+            untested_series=str(self._value(variables, "one_untested_series", "")),
         )
         package_hosts = select_package_hosts(found, settings.parts, args["elsewhere"])
         offers = {name: self._offer(response) for name, response in args["offers"].items() if name in package_hosts}

@@ -14,6 +14,7 @@ DOCUMENTATION:
     - Reads a field of the table of series, C(plugins/module_utils/_opennebula/series.py).
     - The series is taken from the release that preflight selected, or else from C(one_version). If neither is available
       and the field differs between series, the filter fails instead of risking the wrong series.
+    - The series in C(one_untested_series) has the values of the newest one in the table.
   options:
     _input:
       description: The name of the field.

@@ -224,15 +224,13 @@ def plan_host(table: Table, former: Sequence[Patch] = (), root: str = "", node_s
     return plan
 
 
-def check_release(patches: Sequence[Patch], unpacked: str, root: str = "") -> tuple[list[str], list[str]]:
+def try_patches(patches: Sequence[Patch], unpacked: str, root: str = "") -> tuple[list[str], list[str]]:
     """Return why patches do not apply to unpacked packages, and which code under the others differs from the host's."""
-    version = f"{FRONTEND['remotes']}/VERSION"
-    if not (found := _read(unpacked + version)):
-        return [f"No patch applies: {version} is missing."] if _read(root + version) else [], []
+    version = read_version(unpacked + FRONTEND["remotes"])
     faults = plan_host(Table(patches, node=False), root=unpacked).faults
     old, new = (_Draft({name: top + path for name, path in FRONTEND.items()}) for top in (root, unpacked))
     revised = []
-    for patch in (patch for patch in patches if patch.is_wanted(found.text)):
+    for patch in (patch for patch in patches if patch.is_wanted(version)):
         # There is nothing to compare unless both releases have the code.
         with suppress(PatchError):
             before, after = old.find_needed(patch), new.find_needed(patch)

@@ -8,7 +8,8 @@ Roles read it with the of_series filter. Every field is in use, and every series
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+import re
+from dataclasses import dataclass, replace
 from typing import Any, Dict, Mapping, Optional, Tuple
 
 from .._network.ports import ITSELF, LOOPBACK, OWN, PORTS, YIELDING, Port
@@ -70,6 +71,11 @@ class Series:
     node_scripts: str = FIRST_NODE_SCRIPTS
     # Where a node's monitoring probes keep their data.
     node_probe_data: str = f"{FIRST_NODE_SCRIPTS}_db"
+
+    @property
+    def is_tested(self) -> bool:
+        """Whether the table has the series, as opposed to one from inherit()."""
+        return bool(self.tested_releases)
 
     @property
     def ports(self) -> Tuple[Port, ...]:
@@ -204,3 +210,17 @@ def series_of(*releases: str) -> Optional[Series]:
     """Return the series of the first argument that belongs to a known one. Each is a release, a series or empty."""
     names = (".".join(release.split(".")[:2]) for release in releases)
     return next((SERIES[name] for name in names if name in SERIES), None)
+
+
+def inherit(release: str) -> Optional[Series]:
+    """Return the newest row for the untested series of a release. Return None unless that series is later than all."""
+    found = re.match(r"(\d{1,4})\.(\d{1,4})(\.|$)", release, re.ASCII)
+    if not found or [int(found[1]), int(found[2])] <= [int(number) for number in NEWEST.name.split(".")]:
+        return None
+    return replace(NEWEST, name=f"{found[1]}.{found[2]}", tested_releases=())
+
+
+def accepted_series(release: str, consent: str) -> Optional[Series]:
+    """Return the series of a release, if the table has it or if it is the untested one that `consent` names."""
+    untested = inherit(release)
+    return series_of(release) or (untested if untested and untested.name == consent else None)

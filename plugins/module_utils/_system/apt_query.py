@@ -17,6 +17,10 @@ from typing import Dict, Iterator, List, Sequence, Set, Tuple
 from .._network.proxy import Proxy
 from .proxy_clients import format_apt_conf, read_apt_sources
 
+# FireEdge's libraries would take 400 MB of /tmp, which is in memory on Debian 13.
+_UNPACK = (
+    'mkdir -p unpacked && dpkg-deb --fsys-tarfile "$1" | tar --extract --directory=unpacked --exclude=node_modules'
+)
 # Disable the update hooks, which would change the host.
 _NO_HOOKS = """\
 #clear APT::Update::Pre-Invoke;
@@ -240,13 +244,13 @@ class _Query:
         return QueryResult(found, {address: text for address, text in failures.items() if text}, key)
 
     def unpack(self, names: Sequence[str], version: str) -> str:
-        """Download packages from the listed repository, and return a directory with their files."""
+        """Download packages from the listed repository, and return a directory with their files but node_modules."""
         code, output = self._apt("apt-get", "download", *(f"{name}={version}" for name in names))
         if code:
             raise DownloadError(find_last_error(output))
         for file in os.listdir(self.directory):
             if file.partition("_")[0] in names:
-                code, output = self._run("dpkg-deb", "--extract", file, "unpacked")
+                code, output = self._run("bash", "-o", "pipefail", "-c", _UNPACK, "-", file)
                 if code:
                     raise DownloadError(" ".join(output.splitlines()[:1]))
         return os.path.join(self.directory, "unpacked")

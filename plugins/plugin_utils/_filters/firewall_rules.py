@@ -11,7 +11,7 @@ from typing import Any
 from ansible.errors import AnsibleFilterError
 from ansible_collections.nebula.ha.plugins.module_utils._api.connection import host_address
 from ansible_collections.nebula.ha.plugins.module_utils._network.ports import map_host_groups
-from ansible_collections.nebula.ha.plugins.module_utils._opennebula.series import of_every, series_of
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula.series import inherit, of_every, series_of
 from ansible_collections.nebula.ha.plugins.plugin_utils._network.dedicated import NETWORKS, address_on
 from ansible_collections.nebula.ha.plugins.plugin_utils._network.firewall import networks, rules
 
@@ -31,7 +31,7 @@ def firewall_rules(
     if name not in addresses:
         raise AnsibleFilterError(f"firewall_rules: {name} is not in any of the cloud's groups")
     dedicated = {kind: {host: address_on(kind, host, hostvars[host]) for host in addresses} for kind in NETWORKS}
-    known = series_of(series)
+    known = series_of(series) or inherit(series)
     table = known.ports if known else of_every("ports")
     try:
         ipv4, ipv6 = networks(trusted)

@@ -34,7 +34,7 @@ from .names import name_hosts
 def propose_adoption(hosts: Sequence[Host], given: Mapping[str, Any]) -> Proposal:
     """Keep the cloud's servers and nodes, and add front-ends up to a quorum. Raise ProposalError if that fails."""
     existing = [host for host in hosts if has_zone(host.facts)]
-    views = _read_zones(hosts, existing)
+    views = _read_zones(hosts, existing, str(given.get("one_untested_series", "")))
     zone = views[existing[0].target]
     servers = _name_servers(existing, views)
     others = [host for host in hosts if host.target not in servers]
@@ -74,7 +74,7 @@ def propose_adoption(hosts: Sequence[Host], given: Mapping[str, Any]) -> Proposa
     return proposal
 
 
-def _read_zones(hosts: Sequence[Host], existing: Sequence[Host]) -> dict[str, ZoneSurvey]:
+def _read_zones(hosts: Sequence[Host], existing: Sequence[Host], consent: str) -> dict[str, ZoneSurvey]:
     """Return each existing front-end's view of the zone, by target."""
     if not existing:
         installed = ", ".join(host.target for host in hosts if host.facts["opennebula"]["version"])
@@ -92,7 +92,7 @@ def _read_zones(hosts: Sequence[Host], existing: Sequence[Host]) -> dict[str, Zo
         release = packaged(host.facts["opennebula"]["version"] or "")
         if release is None:
             raise ProposalError(f"{host.target} has OpenNebula's database but not its packages: install or delete it.")
-        if unsupported := check_running_series(release):
+        if unsupported := check_running_series(release, consent):
             raise ProposalError(f"{host.target}: {unsupported.sentence}")
     problems = [
         f"{host.target}: oned cannot be queried ({host.survey['error']}). Make `sudo -u oneadmin onezone list` work "

@@ -8,7 +8,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from typing import Any, Mapping, Sequence
 
-from ansible_collections.nebula.ha.plugins.module_utils._opennebula.series import NEWEST, Series, series_of
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula.series import NEWEST, Series, inherit, series_of
 
 from .other_firewall import Network
 
@@ -50,7 +50,7 @@ class Settings:
     @property
     def series(self) -> Series:
         """The series of the selected release."""
-        return series_of(self.version) or NEWEST
+        return series_of(self.version) or inherit(self.version) or NEWEST
 
     @property
     def network(self) -> Network:

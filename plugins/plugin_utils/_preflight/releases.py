@@ -25,12 +25,19 @@ from ansible_collections.nebula.ha.plugins.module_utils._opennebula.releases imp
     running,
     select_hosts_to_query,
 )
-from ansible_collections.nebula.ha.plugins.module_utils._opennebula.series import NEWEST, SERIES, series_of
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula.series import (
+    NEWEST,
+    SERIES,
+    accepted_series,
+    inherit,
+    series_of,
+)
 
 from .adoption import has_zone
 from .findings import Finding, format_value
 
 VERSION, SOURCE, KEY, TOKEN = "one_version", "one_source", "one_source_key", "one_enterprise_token"
+UNTESTED = "one_untested_series"
 CEPH_URLS = ("one_ceph_repository", "one_ceph_repository_key")
 
 
@@ -49,7 +56,8 @@ def warn_about_source(values: Mapping[str, Any]) -> List[str]:
 
 def check_release_settings(values: Mapping[str, Any]) -> List[Finding]:
     """Return the errors in one_version and the package source settings."""
-    findings = _check_version(values.get(VERSION))
+    consent = str(values.get(UNTESTED) or "")
+    findings = _check_version(values.get(VERSION), consent) + _check_consent(consent)
     source = values.get(SOURCE)
     if source is not None and not _is_source(source):
         fix = "write upstream, an http(s):// URL, or the absolute path of a directory on the hosts"
@@ -61,10 +69,28 @@ def check_release_settings(values: Mapping[str, Any]) -> List[Finding]:
     return findings + _check_token(values.get(TOKEN), source)
 
 
-def _check_version(version: Any) -> List[Finding]:
+def _check_consent(consent: str) -> List[Finding]:
+    # The setting may stay after an update of the collection has added its series.
+    series = accepted_series(consent, consent)
+    if not consent or (series and series.name == consent):
+        return []
+    problem = f"it is not a series after {NEWEST.name}"
+    return [Finding(UNTESTED, format_value("", consent), None, problem, "write X.Y in quotes, or leave it empty")]
+
+
+def _offer_consent(release: Release) -> str:
+    """Return the addition to a fix for a series that the operator may accept."""
+    if not inherit(str(release)):
+        return ""
+    return (
+        f"; to use that series untested, read the collection's docs/series.md and set {UNTESTED} to '{release.series}'"
+    )
+
+
+def _check_version(version: Any, consent: str) -> List[Finding]:
     text = "" if version is None else str(version).strip()
     release = parse(text)
-    if not text or (release is not None and release.series in SERIES):
+    if not text or (release is not None and accepted_series(text, consent)):
         return []
     # YAML parses an unquoted 6.10 as the number 6.1.
     intended = next((series for series in SERIES if isinstance(version, float) and float(series) == version), "")
@@ -76,7 +102,7 @@ def _check_version(version: Any) -> List[Finding]:
         fix = f"write a series ('{NEWEST.name}') or a release ('{NEWEST.name}.0.1') in quotes, or leave it empty"
     else:
         problem = "this collection does not support that series"
-        fix = f"choose one of {', '.join(SERIES)}, in quotes, or leave it empty"
+        fix = f"choose one of {', '.join(SERIES)}, in quotes, or leave it empty{_offer_consent(release)}"
     return [Finding(VERSION, format_value("", text), None, problem, fix)]
 
 
@@ -136,6 +162,7 @@ class PackageSettings:
     key: str = ""
     token: bool = False
     allow_standin: bool = False
+    untested_series: str = ""
 
     @property
     def release(self) -> Optional[Release]:
@@ -212,7 +239,7 @@ def select_release(
         problem = f"the cloud's current release cannot be read from {', '.join(unreachable)}"
         fix = "retry when a front-end is reachable, or set it to the current release"
         return Choice(None, [Finding(VERSION, wanted.version_text, None, problem, fix)])
-    if current is not None and (unsupported := check_running_series(current)):
+    if current is not None and (unsupported := check_running_series(current, wanted.untested_series)):
         return Choice(None, [unsupported])
     if release is not None and current is not None and release.series != current.series:
         return Choice(None, [_describe_series_change(wanted, current)])
@@ -231,7 +258,11 @@ def select_release(
         chosen = choose(release, machines, {})
     else:
         chosen = choose(release, machines, responses)
-    if chosen is not None and chosen != current:
+    if chosen is not None and inherit(str(chosen)):
+        advice.append(
+            f"This collection has not been tested with OpenNebula {chosen.series}, and treats it like {NEWEST.name}."
+        )
+    elif chosen is not None and chosen != current:
         advice += _advise_on(chosen, None if release else choose(parse(chosen.series), machines, responses))
     left = {name: outdated(host.packages, chosen) for name, host in machines.items()}
     findings = []
@@ -278,16 +309,16 @@ def keep_release(
     return Choice(current, kept.faults, postponed=choice.release)
 
 
-def check_running_series(current: Release) -> Optional[Finding]:
+def check_running_series(current: Release, consent: str = "") -> Optional[Finding]:
     """Return the error for a cloud that runs a series which the collection does not support."""
-    if current.series in SERIES:
+    if accepted_series(str(current), consent):
         return None
     fix = (
         f"upgrade the cloud to {NEWEST.name} first, with OpenNebula's upgrade guide and the notes in the collection's "
         "docs/series.md"
     )
     if current > (parse(NEWEST.name) or current):
-        fix = "use a newer release of this collection"
+        fix = f"use a newer release of this collection{_offer_consent(current)}"
     return Finding("OpenNebula", str(current), None, f"this collection supports only {' and '.join(SERIES)}", fix)
 
 

@@ -10,6 +10,10 @@ argument_specs:
           The OpenNebula release (C('6.10.0.1')), or a series (C('6.10')) for its latest patch. If empty, a cloud keeps its release.
         type: str
         default: ""
+      one_untested_series:
+        description: A later series than the supported ones, such as C('7.6'), that you accept untested (docs/series.md).
+        type: str
+        default: ""
       one_source:
         description: >-
           The package source. C(upstream), the http(s) URL of an apt repository, or the absolute path of a flat repository on the hosts.

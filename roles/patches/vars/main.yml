@@ -564,7 +564,9 @@ __patches_table:
     needs:
       remotes/im/lib/kvm.rb: [Domain#predictions/0]
 
-__patches_packages: [opennebula, opennebula-common, opennebula-libs, opennebula-tools]
+__patches_packages: >-
+  {{ ['opennebula', 'opennebula-common', 'opennebula-libs', 'opennebula-tools']
+  + (['opennebula-fireedge'] if __one_web_hosts and 'web' | nebula.ha.of_series == 'fireedge' else []) }}
 __patches_snapshots: /usr/local/lib/nebula-ha/vm-snapshots
 __patches_shared_drivers: [remotes/tm/shared, remotes/tm/qcow2]
 __patches_files: >-

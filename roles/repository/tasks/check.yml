@@ -1,5 +1,6 @@
 ---
-# One front-end that is due for an update suffices. The role patches has the table, and reads the source from this role.
+# One front-end suffices: one that is due for an update, or else any, in each run with an untested series.
+# The role patches has the table, and reads the source from this role.
 - name: Check the new release's packages
   ansible.builtin.include_role:
     name: nebula.ha.patches
@@ -10,5 +11,5 @@
   when: >-
     inventory_hostname == ansible_play_hosts | map('extract', hostvars) | selectattr('ansible_facts.packages_outdated', 'defined')
     | selectattr('ansible_facts.packages_outdated', 'contains', 'opennebula') | map(attribute='inventory_hostname')
-    | first | default('')
+    | first | default('' if 'is_tested' | nebula.ha.of_series else ansible_play_hosts | first)
   tags: [always]

@@ -19,7 +19,7 @@ FACTS = """
         cacheable: true
         distribution: Debian
         distribution_major_version: "13"
-        one_release: 7.4.1
+        one_release: "{{ release | default('7.4.1') }}"
         packages: "{{ installed | default({'opennebula': []}) }}"
         packages_outdated: "{{ outdated | default(['opennebula']) }}"
         update_unfinished: "{{ unfinished | default(false) }}"
@@ -29,6 +29,7 @@ FACTS = """
 """
 LATER = "- {hosts: frontends, gather_facts: false, tags: [always], tasks: [ansible.builtin.ping: {}]}\n"
 HEALTHY, FAILED = {"leader": {"name": "fe1"}}, {"failed": True, "msg": "It is broken."}
+PACKAGES = ["opennebula", "opennebula-common", "opennebula-libs", "opennebula-tools"]
 RESULTS = {
     "zone_health": [HEALTHY],
     "stat": [{"stat": {"exists": False}}],
@@ -51,13 +52,32 @@ def list_steps(calls, name):
     return [given.get("state", module) for host, module, given in calls if host == name and module in modules]
 
 
-def test_refused_release_ends_a_check_run_for_all_hosts(tmp_path):
+def run_check(directory, hosts, result, **options):
     plays = yaml.safe_load((ROOT / "playbooks/site_steps/checks.yml").read_text())
     play = yaml.safe_dump([{**one, "become": False} for one in plays if "update" in one["name"]])
-    hosts = {**HOSTS, "fe1": {"outdated": []}}
-    calls = run_play(tmp_path, FACTS + play + LATER, hosts, {"all": {"release_check": [FAILED]}}, "--check", status=2)
+    return run_play(directory, FACTS + play + LATER, hosts, {"all": {"release_check": [result]}}, "--check", **options)
+
+
+def test_tested_release_is_not_checked_without_an_update(tmp_path):
+    assert {module for _, module, _ in run_check(tmp_path, HOSTS, FAILED, outdated=[])} == {"ping"}
+
+
+@pytest.mark.parametrize("installed", [{}, {"opennebula": []}], ids=["new cloud", "running cloud"])
+def test_untested_series_is_checked_in_every_run(tmp_path, installed):
+    result = {"notes": ["A setting is new."], "revised": []}
+    variables = {"release": "9.2.0", "one_untested_series": "9.2", "outdated": [], "installed": installed}
+    calls = run_check(tmp_path, HOSTS, result, **variables)
+    (given,) = (given for _, module, given in calls if module == "release_check")
+    assert (given["release"], given["installed"], given["enforces_allow_list"]) == ("9.2.0", bool(installed), False)
+    assert given["packages"] == (list(installed) or [*PACKAGES, "opennebula-fireedge"])
+    assert "A setting is new." in (tmp_path / "output").read_text()
+
+
+def test_refused_release_ends_a_check_run_for_all_hosts(tmp_path):
+    calls = run_check(tmp_path, {**HOSTS, "fe1": {"outdated": []}}, FAILED, status=2)
     ((host, _module, given),) = calls
-    assert (host, given["release"], given["packages"]) == ("fe2", "7.4.1", ["opennebula"])
+    assert (host, given["release"], given["packages"]) == ("fe2", "7.4.1", PACKAGES)
+    assert not given["installed"]
     assert given["address"].endswith("/repo/7.4/Debian/13")
     assert given["table"][0]["enabled"] is True
 

@@ -186,6 +186,9 @@ one_timezone: Etc/UTC
 # A series or an exact release, in quotes (example). By default a new cloud gets the newest tested release and then keeps it.
 # one_version: '7.4'
 
+# A later series that you accept although it is untested (example). See docs/series.md.
+# one_untested_series: '7.6'
+
 # upstream, the URL of an apt mirror, or the absolute path of a flat repository on the hosts.
 # one_source: upstream
 # URL or path of the signing key. The default is upstream's key, or key.asc in the repository.

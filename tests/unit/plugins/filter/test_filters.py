@@ -154,9 +154,9 @@ def test_yaml_error_does_not_quote_the_vault() -> None:
         yaml_values("[1]", {})
 
 
-def build_context(release: str = "", version: str = "") -> Any:
+def build_context(release: str = "", version: str = "", **others: str) -> Any:
     """Return a template context with the release that preflight chose and the declared version."""
-    variables = {"ansible_facts": {"one_release": release}, "one_version": version}
+    variables = {"ansible_facts": {"one_release": release}, "one_version": version, **others}
     return Environment(autoescape=True).from_string("").new_context(variables)
 
 
@@ -168,6 +168,13 @@ def test_of_series_filter_prefers_the_release_that_preflight_chose() -> None:
     assert len(every) == len(set(every)) and {"opennebula-sunstone", "opennebula-fireedge"} < set(every)
     with pytest.raises(AnsibleFilterError, match="unknown field x"):
         of_series(build_context(), "x")
+
+
+def test_untested_series_inherits_the_newest_row_only_with_consent() -> None:
+    context = build_context("9.2.0", one_untested_series="9.2")
+    assert [of_series(context, field) for field in ("name", "web", "is_tested")] == ["9.2", "fireedge", False]
+    with pytest.raises(AnsibleFilterError, match="is unknown"):
+        of_series(build_context("9.4.0", one_untested_series="9.2"), "web")
 
 
 def test_of_series_filter_returns_only_fields_common_to_all_releases_while_none_is_chosen() -> None:

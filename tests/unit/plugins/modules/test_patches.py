@@ -17,7 +17,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._health.checks.patches i
 )
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.fireedge_needs import SERVER
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.node_scripts import RECORD, read_node_scripts
-from ansible_collections.nebula.ha.plugins.module_utils._opennebula.patch_installer import check_release
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula.patch_installer import try_patches
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.patch_table import TABLE
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.patches import Edit, Patch, insert_line, remove_line
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.ruby_outline import find_methods
@@ -233,11 +233,9 @@ def test_new_release_is_compared_with_the_installed_one(driver, tmp_path):
     new = shutil.copytree(driver.parent, tmp_path / "new" / COPIES[0])
     arguments = ([Patch("fix", {}, [], needs=NEEDS)], str(tmp_path / "new"), str(tmp_path))
     (new / "driver").write_text(RUBY.replace("upload", "# A comment\n    upload") + "other\n")
-    assert check_release(*arguments) == ([], [])
+    assert try_patches(*arguments) == ([], [])
     (new / "driver").write_text(RUBY.replace("upload", "check && upload"))
-    assert check_release(*arguments) == ([], ["fix (Store#save/2 in remotes/driver)"])
-    (new / "VERSION").unlink()
-    assert check_release(*arguments)[0] == ["No patch applies: /var/lib/one/remotes/VERSION is missing."]
+    assert try_patches(*arguments) == ([], ["fix (Store#save/2 in remotes/driver)"])
 
 
 @given(st.lists(st.sampled_from(["a", "*b", "c = {}", "d = [1, 2]", "e = f(1, 2)"])), st.sampled_from([", ", ",\n  "]))

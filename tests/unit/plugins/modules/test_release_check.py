@@ -5,11 +5,12 @@ import shutil
 import tempfile
 
 import pytest
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula.series import NEWEST
 
 from .upstream import TOKEN, publish, serve, signing_key
 
 GUARD = {"name": "guard", "files": ["lib/guard.rb"], "needs": {"remotes/example.rb": ["Driver#deploy"]}}
-METHODS = {"7.4.1-1": "deploy", "7.4.10-1": "start"}
+METHODS = {"7.4.1-1": "deploy", "7.4.10-1": "start", "9.2.0-1": "deploy"}
 
 
 @pytest.fixture(scope="module")
@@ -20,6 +21,9 @@ def root(tmp_path_factory):
         drivers.mkdir(parents=True)
         (drivers / "VERSION").write_text(version)
         (drivers / "example.rb").write_text(f"class Driver\n  def {method}\n  end\nend\n")
+        defaults = root / f"repo/pool/opennebula-{version}/usr/share/one/conf"
+        defaults.mkdir(parents=True)
+        (defaults / "oned.conf").write_text(f"SCRIPTS_REMOTE_DIR={NEWEST.node_scripts}\n")
     with signing_key(root / "repo") as home:
         publish(root / "repo", list(METHODS), home)
     return root
@@ -37,6 +41,9 @@ def site(root):
         ({"release": "7.4.1"}, ""),
         ({"release": "7.4.10"}, "guard does not apply: /var/lib/one/remotes/example.rb does not define Driver#deploy"),
         ({"release": "7.4.10", "table": [{**GUARD, "enabled": False}]}, ""),
+        ({"release": "9.2.0"}, "These API methods are gone: one.acl.addrule"),
+        ({"release": "7.2.0"}, "does not support the series"),
+        ({"release": "9.4.0", "installed": True}, "cannot manage OpenNebula 9.4.0"),
         ({"release": "7.4.2"}, "the repository lacks them"),
         ({"release": "7.4.1", "packages": ["opennebula", "opennebula-libs"]}, "opennebula-libs"),
     ],

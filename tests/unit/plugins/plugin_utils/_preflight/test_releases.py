@@ -235,3 +235,41 @@ def test_new_cloud_prefers_a_tested_release(
     hosts = {"fe1": PackageHost({"opennebula": f"{release}-1"}, frontend=True), "node1": NEW_HOST}
     later = select_release(PackageSettings(version), hosts, {"node1": offer})
     assert (later.release, later.faults, later.advice) == (choice.release, [], [])
+
+
+@pytest.mark.parametrize(
+    ("version", "consent", "refused"),
+    [
+        ("9.2", "", ["one_version"]),
+        ("9.2", "9.2", []),
+        ("9.2.1", "9.2", []),
+        ("9.4", "9.2", ["one_version"]),
+        ("7.2", "7.2", ["one_version", "one_untested_series"]),
+        ("", "9.2.1", ["one_untested_series"]),
+        ("", "True", ["one_untested_series"]),
+        ("7.4", "7.4", []),
+    ],
+)
+def test_only_the_later_series_that_the_operator_names_is_accepted(
+    version: str, consent: str, refused: list[str]
+) -> None:
+    findings = check_release_settings({"one_version": version, "one_untested_series": consent})
+    assert [finding.variable for finding in findings] == refused
+
+
+def test_consent_selects_no_series_and_changes_none() -> None:
+    offers = {"fe1": Offer(UPSTREAM, ["7.4.0-1", "9.2.0-1"])}
+    for version, release in (("", "7.4.0"), ("9.2", "9.2.0")):
+        choice = select_release(PackageSettings(version, untested_series="9.2"), {"fe1": NEW_HOST}, offers)
+        assert (str(choice.release), choice.faults) == (release, [])
+    (fault,) = select_release(PackageSettings("9.2", untested_series="9.2"), {"fe1": DEPLOYED}, offers).faults
+    assert "cannot change its series" in fault.problem
+
+
+def test_cloud_of_an_untested_series_is_managed_only_with_consent_and_a_warning() -> None:
+    hosts = {"fe1": PackageHost({"opennebula": "9.2.0-1"}, frontend=True, zone=True)}
+    (fault,) = select_release(PackageSettings(), hosts, {}).faults
+    assert "set one_untested_series to '9.2'" in fault.fix
+    choice = select_release(PackageSettings(untested_series="9.2"), hosts, {})
+    assert (str(choice.release), choice.faults) == ("9.2.0", [])
+    assert "not been tested with OpenNebula 9.2" in choice.advice[0]
