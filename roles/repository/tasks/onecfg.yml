@@ -7,15 +7,14 @@
   register: __repository_onecfg
   # A failed migration leaves the files as they were, and must not keep this front-end's oned stopped. The next task reports it.
   failed_when: false
+  changed_when: __repository_onecfg_error | length == 0
 
 - name: Report a failed migration
   ansible.builtin.debug:
     msg: >-
       {{ inventory_hostname }}: OpenNebula was updated, but its configuration files were not migrated:
-      {{ (__repository_onecfg.stderr_lines | default([], true) or __repository_onecfg.stdout_lines | default([], true)
-      or ['onecfg gave no reason'])[-3:] | join(' ') }}
-      Before the next update, run `onecfg status` and `onecfg upgrade` on that host, then nebula.ha.site.
-  when: __repository_onecfg.rc | default(0) != 0
+      {{ __repository_onecfg_error }}
+  when: __repository_onecfg_error | length > 0
 
 # Runs after a failure too: onecfg migrates the packages' snapshot of the files, so a retry by a later run would undo newer settings.
 - name: Record that onecfg has run

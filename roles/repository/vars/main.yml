@@ -17,6 +17,15 @@ __repository_needed: >-
 __repository_needs_onecfg: >-
   {{ 'opennebula' in ansible_facts['packages_outdated'] and 'service' not in ansible_skip_tags and __repository_migrated is not defined }}
 __repository_onecfg_marker: /var/lib/nebula-ha-onecfg
+# Why `onecfg upgrade` has had no effect, or empty. Without the files of its subscribers' edition, onecfg 7.4.0 exits with status 0.
+__repository_onecfg_error: >-
+  {{ 'These packages have no `onecfg upgrade`. Apply the changes that the release notes list for /etc/one by hand.'
+  if __repository_onecfg_output is search("Command 'upgrade' not found|/usr/bin/onecfg does not exist")
+  else __repository_onecfg_output ~ ' Before the next update, run `onecfg status` and `onecfg upgrade` on that host, then nebula.ha.site.'
+  if __repository_onecfg.rc | default(0) != 0 else '' }}
+__repository_onecfg_output: >-
+  {{ (__repository_onecfg.stderr_lines | default([], true) or __repository_onecfg.stdout_lines | default([], true)
+  or ['onecfg gave no reason.'])[-3:] | join(' ') }}
 
 # The packages to preinstall for each group. Each role installs any that are missing here.
 __repository_packages_by_group:

@@ -83,6 +83,20 @@ def test_update_runs_onecfg_and_reports_its_failure(tmp_path: Path) -> None:
     assert "fe1: OpenNebula was updated" not in output
 
 
+def test_onecfg_that_exits_with_status_0_but_has_no_effect_is_reported(tmp_path: Path) -> None:
+    outputs = {
+        "fe1": {"stdout": "ANY : Configuration updated", "stderr": "WARN : a file was not found"},
+        "fe2": {"stdout": "## SYNOPSIS", "stderr": "Command 'upgrade' not found"},
+        "fe3": {"stdout": "skipped, since /usr/bin/onecfg does not exist"},
+    }
+    results = {name: {"command": [{"rc": 0, **output}]} for name, output in outputs.items()}
+    results["all"] = {"stat": [{"stat": {"exists": False}}]}
+    run_play(tmp_path, UPDATE, {key: {"outdated": ["opennebula"]} for key in outputs}, results, entry="upgrade.yml")
+    output = (tmp_path / "output").read_text()
+    assert [name for name in outputs if f"{name}: OpenNebula was updated" in output] == ["fe2", "fe3"]
+    assert "These packages have no `onecfg upgrade`" in output
+
+
 def test_host_in_several_groups_runs_onecfg_once(tmp_path: Path) -> None:
     results = {"all": {"stat": [{"stat": {"exists": False}}], "command": [{"rc": 0, "stdout": "", "stderr": ""}]}}
     calls = run_play(tmp_path, UPDATE * 2, {"fe1": {"outdated": ["opennebula"]}}, results, entry="upgrade.yml")
