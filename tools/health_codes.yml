@@ -2,7 +2,7 @@
 # What each host and service problem means, for docs/health.md. The checks in plugins/module_utils/_health/checks/ have
 # only the short status and the remedies, because hosts do not need this text.
 zone_unknown: No front-end reports the zone's status.
-link_faulty: A [link, or the path between two hosts](health.md#links-and-disks), loses, delays or drops packets, or fails repeatedly.
+link_faulty: A [link, or the path between two hosts](health.md#links-and-disks), loses, delays or drops packets, or fails repeatedly, or a NIC counts errors.
 disk_slow: A [Ceph disk](health.md#links-and-disks) is much slower than those of the other hosts.
 machine_unreachable: A host does not respond. Check its power and network.
 machine_unknown: A host responds, but a probe fails there.
@@ -71,15 +71,16 @@ ceph_daemon_down: A monitor, manager or metadata server is not running.
 ceph_osd_down: A Ceph disk is out of service. [Replace it](runbook.md#replace-a-failing-disk) if it has failed.
 ceph_unavailable: Some data or CephFS is offline, and VMs that need it wait.
 ceph_degraded: Some data lacks a replica, so another failure can stop writes.
-ceph_osd_full: A Ceph disk or pool is full, and VMs cannot write. [Free space](ceph.md#free-space-in-a-full-pool).
+ceph_osd_full: A Ceph disk or pool is full, and VMs can neither write nor restart. [Free space](ceph.md#free-space-in-a-full-pool).
 ceph_nearly_full: A Ceph disk is 85% full, and VMs stop writing at 95%. [Free space or add disks](ceph.md#free-space-in-a-full-pool).
 ceph_no_spare_capacity: A failed disk's replicas [would not fit](ceph.md#when-a-disk-fails) on the other disks.
 ceph_error: Ceph has another error, which `ceph health detail` explains.
 ceph_noout: A host's OSDs are flagged, for maintenance or after a missed run.
 ceph_warning: Ceph has another warning, which `ceph health detail` explains.
 ceph_daemon_crashed: A Ceph daemon has left a crash report within 14 days.
-ceph_rotation_running: '[`passwords_all`](operate.md#replace-every-secret) is replacing the keys, or was within 30 minutes.'
-ceph_rotation_unfinished: That run has stopped or is overdue, so VMs with the old key will hang.
+ceph_rotation_running: "A [rotation of Ceph's keys](operate.md#replace-every-secret) has made progress in the last 30 minutes."
+ceph_rotation_unfinished: >-
+  A [rotation of Ceph's keys](operate.md#replace-every-secret) has stopped or is overdue. Finish it, or VMs with the old key will hang.
 share_silent: The shared storage does not respond on a host, whose I/O waits.
 share_missing: A host has not mounted the storage with images and VM disks.
 share_strange: The mounted storage is empty, or belongs to another cloud.
@@ -130,7 +131,7 @@ services_missing: A service such as OneFlow or OneGate does not respond on the l
 services_elsewhere: A follower runs a service that only the leader should.
 image_imports_down: A front-end cannot start the sandboxes for users' images, so it would refuse them as the leader.
 patch_missing: OpenNebula's files lack a workaround, as after a package update. Run `site`.
-guard_ineffective: A node has no drivers, or a security guard does not fit the installed FireEdge.
+guard_ineffective: A node lacks OpenNebula's drivers, or a security workaround has no effect on the installed FireEdge.
 ldap_unavailable: No server of a directory works, so its users cannot log in.
 ldap_server_failed: Logins skip a failed directory server, and use another.
 ldap_group_missing: The directory or the cloud lacks a group that `one_ldap` names.

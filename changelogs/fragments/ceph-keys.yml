@@ -5,5 +5,5 @@ minor_changes:
     docs/ceph.md say how to get them.
 bugfixes:
   - A dead Ceph disk stopped ``passwords_all`` halfway, with HA paused for a week.
-  - During ``passwords_all``, a mitigation, ``drill``, or ``maintain`` and ``remove`` with another copy of the vault could stop a monitor,
-    which hung the VMs that had the old key.
+  - During ``passwords_all``, stopping a Ceph monitor hung the VMs that still had the old key. ``drill`` and the mitigation of a bad link
+    now stop none. Neither do ``maintain`` and ``remove``, even with another copy of the vault.

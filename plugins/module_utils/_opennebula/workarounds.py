@@ -220,7 +220,7 @@ TABLE = (
         76, "two backups with the same short ID neither restore nor expire", "7.4.0", ("patches",), "snapshot_ids"
     ),
     Workaround(77, "a repeated deployment removes a running VM's network", "all", ("patches",), "repeated_deploy"),
-    Workaround(78, "a termination is forgotten if its node is unreachable", "all", ("patches",), "lost_stops"),
+    Workaround(78, "a termination is forgotten if its driver fails", "all", ("patches",), "lost_stops"),
     Workaround(
         79, "a user cannot update a network or an address range with a VLAN", "7.4.0", ("api_gate",), "kept_vlans"
     ),

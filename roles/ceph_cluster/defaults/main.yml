@@ -21,7 +21,7 @@ ceph_cluster_fast_failover: true
 # Hide Python's bcrypt from the manager on systems where it breaks all manager modules (Debian 13). The dashboard cannot work then.
 ceph_cluster_hide_bcrypt: true
 
-# Memory in MiB at which a manager is killed and restarted.
+# Memory in MiB at which Ceph's manager is killed and restarted.
 ceph_cluster_manager_memory_limit_mb: 2048
 
 # Seconds for which an OSD may be down before Ceph rebuilds its replicas elsewhere. Keep it above a host's reboot time.

@@ -29,7 +29,7 @@ argument_specs:
         type: bool
         default: true
       ceph_cluster_manager_memory_limit_mb:
-        description: Memory in MiB at which a manager is killed and restarted.
+        description: Memory in MiB at which Ceph's manager is killed and restarted.
         type: int
         default: 2048
       ceph_cluster_rebuild_delay_s:

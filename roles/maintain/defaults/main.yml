@@ -15,7 +15,7 @@ maintain_reboot: false
 # Whether to install all updates and reboot. A host with no updates and no pending restart is skipped.
 maintain_update: false
 
-# Whether the host's link loses packets. Its services then stop before its VMs migrate, and it stays out of service.
+# Whether to stop the host's services before its VMs migrate, and leave it out of service. Use it for a bad link.
 maintain_bad_link: false
 
 # Whether the work is already done, so that the host is only returned to service.

@@ -27,7 +27,7 @@ argument_specs:
         type: bool
         default: false
       maintain_bad_link:
-        description: Whether the host's link loses packets. Its services then stop before its VMs migrate, and it stays out of service.
+        description: Whether to stop the host's services before its VMs migrate, and leave it out of service. Use it for a bad link.
         type: bool
         default: false
       maintain_done:

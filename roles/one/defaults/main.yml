@@ -4,7 +4,7 @@
 # The OpenNebula release ('6.10.0.1'), or a series ('6.10') for its latest patch. If empty, a cloud keeps its release.
 one_version: ""
 
-# A later series than the supported ones, such as '7.6', that you accept untested (docs/series.md).
+# An untested later series of OpenNebula that the cloud may run, such as '7.6' (docs/series.md).
 one_untested_series: ""
 
 # The package source. upstream, the http(s) URL of an apt repository, or the absolute path of a flat repository on the hosts.

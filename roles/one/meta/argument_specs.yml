@@ -11,7 +11,7 @@ argument_specs:
         type: str
         default: ""
       one_untested_series:
-        description: A later series than the supported ones, such as C('7.6'), that you accept untested (docs/series.md).
+        description: An untested later series of OpenNebula that the cloud may run, such as C('7.6') (docs/series.md).
         type: str
         default: ""
       one_source:
