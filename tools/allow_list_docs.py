@@ -35,12 +35,15 @@ BASES, COMMON = {"guest": "vm", "vntemplate": "network", "group": "user"}, "docu
 # Short names for the forms that many attributes have.
 TERMS = {
     "address": forms.ADDRESS,
+    "count": forms.COUNT,
     "expression": forms.EXPRESSION,
     "ID": forms.ID,
     "integer": forms.NUMBER,
     "integers": forms.NUMBERS,
     "name": forms.NAME,
+    "prefix": forms.PREFIX,
     "reserved": forms.RESERVED,
+    "routes": forms.ROUTES,
     "switch": forms.YES_NO,
     "word": forms.WORD,
     "words": forms.WORDS,
@@ -86,6 +89,11 @@ def _list_terms() -> Iterator[str]:
     yield from (f"| {term} | {_escape(form.description)} |" for term, form in TERMS.items())
 
 
+def _is_like_vm(paths: Mapping[str, Form], vector: str) -> bool:
+    keys = (path for path in {*paths, *ATTRIBUTES["vm"]} if path.startswith(f"{vector}/"))
+    return all(paths.get(key) == ATTRIBUTES["vm"].get(key) for key in keys)
+
+
 def _list_attributes(paths: Mapping[str, Form], base: Mapping[str, Form]) -> Iterator[str]:
     """Yield an alphabetical index, with single values first. Neighbors with one form share a line."""
     rows = {}
@@ -95,6 +103,8 @@ def _list_attributes(paths: Mapping[str, Form], base: Mapping[str, Form]) -> Ite
             continue
         if vector in LIKE and paths.get(LIKE[vector] + key) == form:
             rows[vector, "~", f"{vector}/*"] = f"as in `{LIKE[vector][:-1]}`" if LIKE[vector] else "as in the network"
+        elif vector == "SCHED_ACTION" and paths is not ATTRIBUTES["vm"] and _is_like_vm(paths, vector):
+            rows[vector, "~", f"{vector}/*"] = "as in `vm`"
         elif vector == "NIC_DEFAULT" and not form.is_reserved:
             rows[vector, key, path] = "as in `NIC`"
         # A vector without a wildcard has only the listed keys anyway.

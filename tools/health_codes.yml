@@ -2,7 +2,9 @@
 # What each host and service problem means, for docs/health.md. The checks in plugins/module_utils/_health/checks/ have
 # only the short status and the remedies, because hosts do not need this text.
 zone_unknown: No front-end reports the zone's status.
-link_faulty: A [link, or the path between two hosts](health.md#links-and-disks), loses, delays or drops packets, or fails repeatedly, or a NIC counts errors.
+link_faulty: >-
+  A [link, or the path between two hosts](health.md#links-and-disks), loses, delays or drops packets, or flaps,
+  or a NIC counts errors.
 disk_slow: A [Ceph disk](health.md#links-and-disks) is much slower than those of the other hosts.
 machine_unreachable: A host does not respond. Check its power and network.
 machine_unknown: A host responds, but a probe fails there.

@@ -54,7 +54,6 @@ LISTENS = {
     ports.VIRTUAL_IP: "`one_virtual_ip`, else `one_address`",
     ports.LOOPBACK: "127.0.0.1",
     ports.YIELDING: "all addresses; `one_address` on a load balancer",
-    ports.OUTSIDE: "outside this cloud",
 }
 # A default that begins like this only passes on a cloud-wide variable or group.
 CLOUD_WIDE = "the cloud's "
@@ -63,11 +62,6 @@ FORMER_NAMES = """\
 A former name works wherever the current one does, and preflight lists those that the inventory uses. If both names are
 set, preflight requires the same value. When you rename one, also rename it in your own expressions, and for a group in
 `group_vars/` and `--limit`. Health's JSON and the metrics call the web hosts `sunstones`."""
-SOURCES = {
-    ports.ITSELF: "the host itself",
-    ports.USERS: "users",
-    ports.CONTROLLER: "the controller",
-}
 
 
 def sentence(description: str | list[str]) -> str:
@@ -125,12 +119,12 @@ def port_number(port: ports.Port) -> str:
 
 
 def port_table(role: Path) -> str:
-    heading = ["| Port | Service | Listens on | From | For |", "|---|---|---|---|---|"]
+    """Render the ports that a role opens. docs/networking.md has their sources, SSH and the outbound ports."""
+    heading = ["| Port | Service | Listens on | For |", "|---|---|---|---|"]
     rows = [
-        f"| {port_number(port)} | {port.service} | {LISTENS[port.listens]} "
-        f"| {', '.join(SOURCES.get(source, f'`{source}`') for source in port.sources)} | {port.purpose} |"
+        f"| {port_number(port)} | {port.service} | {LISTENS[port.listens]} | {port.purpose} |"
         for port in of_every("ports")
-        if port.role == role.name
+        if port.role == role.name and port.listens != ports.OUTSIDE and port.service != "sshd"
     ]
     return "\n".join([*heading, *rows]) if rows else "None."
 

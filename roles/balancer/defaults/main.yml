@@ -78,8 +78,8 @@ balancer_check_interval_ms: 400
 # Maximum number of concurrent client connections.
 balancer_connections: 4000
 
-# Maximum number of connections, and of requests in progress, from one address. Further requests get status 429. Raise it if hundreds of
-# users share an address; 0 means no limit.
+# Maximum number of connections, and of requests in progress, from one address. Raise it if hundreds of users share an address; 0 means no
+# limit.
 balancer_client_connections: "{{ balancer_connections | int // 4 }}"
 
 # Maximum number of concurrent reads, and of writes, that an API gate sends to its oned. Without the gates, that of calls from this load

@@ -103,7 +103,7 @@ argument_specs:
         default: 4000
       balancer_client_connections:
         description: >-
-          Maximum number of connections, and of requests in progress, from one address. Further requests get status 429. Raise it if
+          Maximum number of connections, and of requests in progress, from one address. Raise it if
           hundreds of users share an address; 0 means no limit. Defaults to a quarter of O(balancer_connections).
         type: int
       balancer_api_connections:

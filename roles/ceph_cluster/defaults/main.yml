@@ -15,7 +15,7 @@ ceph_cluster_packages:
 # Global Ceph options, which add to or override the role's. Removing one here does not reset it.
 ceph_cluster_options: {}
 
-# Detect a failed host in about 8 s. If false, Ceph's default timers apply, and writes stall for about 30 s.
+# Detect a failed host in about 8 s. If false, Ceph's default timers apply.
 ceph_cluster_fast_failover: true
 
 # Hide Python's bcrypt from the manager on systems where it breaks all manager modules (Debian 13). The dashboard cannot work then.

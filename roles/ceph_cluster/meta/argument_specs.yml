@@ -20,7 +20,7 @@ argument_specs:
         type: dict
         default: {}
       ceph_cluster_fast_failover:
-        description: Detect a failed host in about 8 s. If false, Ceph's default timers apply, and writes stall for about 30 s.
+        description: Detect a failed host in about 8 s. If false, Ceph's default timers apply.
         type: bool
         default: true
       ceph_cluster_hide_bcrypt:

@@ -17,7 +17,7 @@ drill_steps:
 # The node to evacuate and fence. By default the last one that is not the leader.
 drill_node: ""
 
-# Seconds within which the cloud must recover from a fault. The host then ends the fault itself.
+# Seconds within which the cloud must recover from a fault.
 drill_timeout_s: 240
 
 # Seconds to wait for a fenced node to return, and for each VM's migration.

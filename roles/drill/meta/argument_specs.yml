@@ -20,7 +20,7 @@ argument_specs:
         type: str
         default: ""
       drill_timeout_s:
-        description: Seconds within which the cloud must recover from a fault. The host then ends the fault itself.
+        description: Seconds within which the cloud must recover from a fault.
         type: int
         default: 240
       drill_wait_s:

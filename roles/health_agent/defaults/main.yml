@@ -40,7 +40,7 @@ health_agent_probe_interval_ms: "{{ ('one_timing' | nebula.ha.setting | nebula.h
 # Polling interval for the peers' agents in milliseconds.
 health_agent_peer_interval_ms: 250
 
-# Writes are routed to a leader only if a quorum confirmed it within this many milliseconds. An isolated leader gets no writes after that.
+# Writes are routed to a leader only if a quorum confirmed it within this many milliseconds.
 health_agent_confirm_ms: 1200
 
 # Seconds for which a leader without a quorum keeps running OneFlow, OneGate and the hook manager.

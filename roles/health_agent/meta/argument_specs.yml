@@ -58,8 +58,7 @@ argument_specs:
         default: 250
       health_agent_confirm_ms:
         description: >-
-          Writes are routed to a leader only if a quorum confirmed it within this many milliseconds. An isolated leader gets no writes after
-          that.
+          Writes are routed to a leader only if a quorum confirmed it within this many milliseconds.
         type: int
         default: 1200
       health_agent_services_grace_s:

@@ -9,5 +9,5 @@ host_network_of: interfaces
 # Seconds after which a host rolls back an unconfirmed change. Must exceed the switch ports' forwarding delay.
 host_network_rollback_s: 120
 
-# Seconds to wait for a healthy zone before and after each host. 0 also changes the hosts of an unhealthy zone.
+# Seconds without progress to wait for a healthy zone before and after each host. 0 skips the wait.
 host_network_wait_s: 300

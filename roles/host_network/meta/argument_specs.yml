@@ -19,6 +19,6 @@ argument_specs:
         type: int
         default: 120
       host_network_wait_s:
-        description: Seconds to wait for a healthy zone before and after each host. C(0) also changes the hosts of an unhealthy zone.
+        description: Seconds without progress to wait for a healthy zone before and after each host. C(0) skips the wait.
         type: int
         default: 300

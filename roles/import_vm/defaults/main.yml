@@ -31,7 +31,7 @@ import_vm_memory_mb: 0
 # bios or uefi, if not the source's. A disk file gets BIOS.
 import_vm_firmware: ""
 
-# virtio, scsi, sata or ide for all disks, if not the source's. A disk file gets VirtIO. IDE selects the i440fx machine.
+# virtio, scsi, sata or ide for all disks, if not the source's. A disk file gets VirtIO.
 import_vm_disk_bus: ""
 
 # qcow2, vmdk, vhdx, vhd, vdi or raw, for a disk whose extension or descriptor does not tell its true format.

@@ -46,8 +46,7 @@ argument_specs:
         type: str
         default: ""
       import_vm_disk_bus:
-        description: V(virtio), V(scsi), V(sata) or V(ide) for all disks, if not the source's. A disk file gets VirtIO. IDE selects the
-          i440fx machine.
+        description: V(virtio), V(scsi), V(sata) or V(ide) for all disks, if not the source's. A disk file gets VirtIO.
         type: str
         default: ""
       import_vm_format:

@@ -94,8 +94,7 @@ one_timing: default
 # Overrides the profile's election timeout for the server of rank 0, in milliseconds. Must be a multiple of 1000.
 one_election_timeout_ms: ""
 
-# Overrides the profile's additional election timeout per rank, in milliseconds. Must be a multiple of 1000. Different timeouts avoid split
-# votes.
+# Overrides the profile's additional election timeout per rank, in milliseconds. Must be a multiple of 1000.
 one_election_timeout_step_ms: ""
 
 # Overrides the profile's heartbeat interval, in milliseconds.
@@ -184,12 +183,11 @@ one_trusted_sources: []
 # Accounts that act for other users, such as a billing portal's, each with the addresses or networks (CIDR) from which it may do so.
 one_server_accounts: {}
 
-# enforce refuses a tenant's request that the allow-list does not admit. record only writes it to the audit log, unless it is known to be
-# dangerous.
+# Whether to enforce the allow-list for tenants' requests, or only record the unlisted ones (docs/allow-list.md).
 one_allow_list: record
 
-# Further methods and attributes that tenants may use, such as one.vm.exec or vm/DISK/FS, each with the form of its values: number, word,
-# words, base64, name or text.
+# Further methods and attributes that tenants may use, such as one.vm.exec or vm/DISK/FS, each with the form of its values
+# (docs/allow-list.md).
 one_allow_list_extra: {}
 
 # Whether nodes apply the spoofing filter (docs/isolation.md). If empty, they stay as they are, and preflight advises a choice.
@@ -368,7 +366,7 @@ one_ceph_wipe: []
 # The secret from which the ID and keys of the cloud's own Ceph are derived, from the vault. Without a default.
 # one_ceph_secret:
 
-# Memory target of each OSD in MiB. VMs cannot use that memory.
+# Memory target of each OSD in MiB.
 one_ceph_osd_memory_mb: 4096
 
 # URL of an apt repository for the cloud's own Ceph. If empty, the distribution's packages are used.

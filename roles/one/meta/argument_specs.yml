@@ -141,8 +141,7 @@ argument_specs:
         default: ""
       one_election_timeout_step_ms:
         description: >-
-          Overrides the profile's additional election timeout per rank, in milliseconds. Must be a multiple of 1000. Different timeouts
-          avoid split votes.
+          Overrides the profile's additional election timeout per rank, in milliseconds. Must be a multiple of 1000.
         type: str
         default: ""
       one_broadcast_timeout_ms:
@@ -269,15 +268,14 @@ argument_specs:
         default: {}
       one_allow_list:
         description: >-
-          C(enforce) refuses a tenant's request that the allow-list does not admit. C(record) only writes it to the audit log, unless it
-          is known to be dangerous.
+          Whether to C(enforce) the allow-list for tenants' requests, or only C(record) the unlisted ones (docs/allow-list.md).
         type: str
         choices: [record, enforce]
         default: record
       one_allow_list_extra:
         description: >-
-          Further methods and attributes that tenants may use, such as C(one.vm.exec) or C(vm/DISK/FS), each with the form of its values:
-          C(number), C(word), C(words), C(base64), C(name) or C(text).
+          Further methods and attributes that tenants may use, such as C(one.vm.exec) or C(vm/DISK/FS), each with the form of its values
+          (docs/allow-list.md).
         type: dict
         default: {}
       one_vm_isolation:
@@ -542,7 +540,7 @@ argument_specs:
         type: str
         no_log: true
       one_ceph_osd_memory_mb:
-        description: Memory target of each OSD in MiB. VMs cannot use that memory.
+        description: Memory target of each OSD in MiB.
         type: int
         default: 4096
       one_ceph_repository:

@@ -4,7 +4,7 @@
 # Whether to skip the confirmation prompt.
 shutdown_confirm: false
 
-# Seconds for all VMs to shut down, after which the rest are powered off hard.
+# Seconds for all VMs to shut down.
 shutdown_timeout_s: 180
 
 # Seconds to wait for a node or another host to go down, before the front-ends and the Ceph hosts follow anyway.

@@ -10,7 +10,7 @@ argument_specs:
         type: bool
         default: false
       shutdown_timeout_s:
-        description: Seconds for all VMs to shut down, after which the rest are powered off hard.
+        description: Seconds for all VMs to shut down.
         type: int
         default: 180
       shutdown_host_timeout_s:

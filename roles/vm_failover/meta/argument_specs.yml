@@ -7,15 +7,14 @@ argument_specs:
     options:
       vm_failover_mode:
         description: >-
-          Response to a failed node or VM. C(report) logs what would be done, C(act) does it, C(ignore) disables monitoring. Case is
+          Response to a failed node or VM, C(report), C(act) or C(ignore) (docs/vm-ha.md). Case is
           ignored, and C(on) and C(off) mean C(act) and C(ignore).
         type: str
         # Without choices, which Ansible compares exactly. Preflight checks the value against KEYWORDS in role_options.py.
         default: report
       vm_failover_bmc:
         description: >-
-          The node's BMC, set per node. C(agent) names a fence agent such as fence_redfish, and the other keys are its STDIN parameters.
-          Keep the password in the vault.
+          The node's BMC, set per node (docs/vm-ha.md). Keep the password in the vault.
         type: dict
         no_log: true
         default: {}
@@ -37,7 +36,7 @@ argument_specs:
         type: int
         default: 900
       vm_failover_max_failed_nodes:
-        description: How many nodes may fail at once. If more do, a network failure is assumed and nothing is fenced.
+        description: How many nodes may fail at once and still be fenced.
         type: int
         default: 1
       vm_failover_at_once:
