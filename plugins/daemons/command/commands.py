@@ -11,6 +11,7 @@ import sys
 import time
 from argparse import Namespace
 from collections.abc import Mapping
+from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
 from typing import Any
 
@@ -19,7 +20,7 @@ from ...module_utils._health.probes import ProbeError
 from ...module_utils._punctuation import make_printable
 from ..lib.health.config import Config
 from ..lib.health.probing import probe_zone, read_own_session
-from . import audit, events, protocol, report, status, unlisted
+from . import audit, events, protocol, report, status
 from .redaction import Redactor
 from .screen import format_status
 
@@ -38,25 +39,37 @@ def _read_status(config: Config, seconds: float) -> dict[str, Any]:
 
 
 def _recall_status(config: Config) -> dict[str, Any] | None:
-    """Return the status if the hosts' stored results and a new poll of the zone show a healthy cloud.
+    """Return the status from the stored results, with a new poll of the zone and new results for the outdated ones.
 
-    A problem is never reported from them: it may be repaired, or arise only from results of different ages.
+    Return None instead of a fault: it may be repaired, or arise only from results of different ages.
     """
-    stored = protocol.ask_all(config, {"subject": "stored", "seconds": QUICK_S}, QUICK_S, STORED_CONNECT_S)
-    responses = {name: accepted for name, one in stored.items() if (accepted := status.accept_stored(one))}
-    if len(responses) < len(stored):
+    pool = ThreadPoolExecutor(1)
+    polled = pool.submit(probe_zone, config, STORED_ZONE_S)
+    pool.shutdown(wait=False)
+    responses = protocol.ask_all(config, {"subject": "stored", "seconds": QUICK_S}, QUICK_S, STORED_CONNECT_S)
+    stored = {name: one.get("stored", {}) for name, one in responses.items()}
+    if not all(stored.values()):
         return None
     try:
-        responses[config.name]["looks"]["zone"] = probe_zone(config, STORED_ZONE_S)
+        zone = {**polled.result(), "failure": None}
     except ProbeError:
         return None
-    found = status.evaluate(config, responses, time.time())
-    return found if found["healthy"] else None
+    stored[config.name]["zone"] = {"result": zone, "age": 0.0, "services_changed": False}
+    found = status.evaluate(config, {name: status.complete(own, {}) for name, own in stored.items()}, time.time())
+    if not found["healthy"]:
+        return None
+    outdated = {name: status.list_outdated(own) for name, own in stored.items()}
+    requests = {name: {"subject": "status", "seconds": QUICK_S, "only": own} for name, own in outdated.items() if own}
+    if requests:
+        responses = protocol.ask_each(config, requests, 2 * QUICK_S)
+        current = {name: status.complete(own, responses.get(name, {}), outdated[name]) for name, own in stored.items()}
+        found = status.evaluate(config, current, time.time())
+    return found if found["state"] in ("healthy", status.UNKNOWN) else None
 
 
-def _await_status(config: Config) -> dict[str, Any]:
+def _await_status(config: Config, fresh: bool) -> dict[str, Any]:
     """Return a fault at once, but give a cloud that is only slow the time to prove its health."""
-    found = _read_status(config, QUICK_S)
+    found = (None if fresh else _recall_status(config)) or _read_status(config, QUICK_S)
     if not status.may_be_slow(found):
         return found
     if sys.stderr.isatty():
@@ -73,10 +86,7 @@ def _warn_of_missing(failures: Mapping[str, str]) -> int:
 def show_status(config: Config, options: Namespace) -> int:
     """Print the status, once or until interrupted."""
     while True:
-        if options.timeout:
-            found = _read_status(config, options.timeout)
-        else:
-            found = (None if options.fresh else _recall_status(config)) or _await_status(config)
+        found = _read_status(config, options.timeout) if options.timeout else _await_status(config, options.fresh)
         text = json.dumps(found) if options.json else format_status(config, found)
         redraws = options.watch and not options.json and sys.stdout.isatty()
         print(CLEAR_SCREEN + text if redraws else text, flush=True)
@@ -122,6 +132,9 @@ def show_audit(config: Config, options: Namespace) -> int:
 
 def show_unlisted(config: Config, options: Namespace) -> int:
     """Print the stored objects that the allow-list would refuse, as this host's oned has them."""
+    # Imported late, because the allow-list would slow down `status`.
+    from . import unlisted  # noqa: PLC0415
+
     endpoint = next((one["endpoint"] for one in config.servers if one["name"] == config.name), None)
     if endpoint is None:
         raise ValueError("this host is not a server of the zone")

@@ -10,6 +10,7 @@ import fcntl
 import multiprocessing
 import os
 import time
+from collections.abc import Collection
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -32,8 +33,8 @@ LOGIN_S = 10.0
 PEER_SHARE = 0.4
 
 
-def probe_host(config: Config, seconds: float) -> dict[str, Any]:
-    """Return the results that are ready in time, and the names of the other probes.
+def probe_host(config: Config, seconds: float, only: Collection[str] | None = None) -> dict[str, Any]:
+    """Run all probes, or `only` some. Return the results that are ready in time, and the names of the other probes.
 
     The probes keep their own timeouts, so that the operator's shorter limit does not make a slow service a failed one.
     """
@@ -43,6 +44,7 @@ def probe_host(config: Config, seconds: float) -> dict[str, Any]:
     store.declare(probes)
     if config.probes["frontend"]:
         probes["zone"] = partial(probe_zone, config, PEER_SHARE * seconds), seconds
+    probes = {name: probe for name, probe in probes.items() if only is None or name in only}
     for name in CACHED.keys() & probes.keys():
         lock = Path(config.shared, f"{name}.lock")
         _start_refresh(name, probes, store, lock)

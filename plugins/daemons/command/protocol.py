@@ -63,12 +63,22 @@ def ask(
         return {"msg": "its response is incomplete (journalctl -u 'nebula-status*')"}
 
 
+def ask_each(
+    config: Config, requests: Mapping[str, Mapping[str, Any]], timeout: float, connect_s: float = CONNECT_S
+) -> Responses:
+    """Send each of some hosts its own request, all at once."""
+    source = config.hosts[config.name]["address"]
+
+    def ask_host(name: str) -> dict[str, Any]:
+        return ask(source, config.hosts[name]["address"], requests[name], timeout, connect_s)
+
+    with ThreadPoolExecutor(PARALLEL) as pool:
+        return dict(zip(requests, pool.map(ask_host, requests)))
+
+
 def ask_all(config: Config, request: Mapping[str, Any], timeout: float, connect_s: float = CONNECT_S) -> Responses:
     """Ask all hosts at once."""
-    source = config.hosts[config.name]["address"]
-    with ThreadPoolExecutor(PARALLEL) as pool:
-        found = pool.map(lambda host: ask(source, host["address"], request, timeout, connect_s), config.hosts.values())
-        return dict(zip(config.hosts, found))
+    return ask_each(config, dict.fromkeys(config.hosts, request), timeout, connect_s)
 
 
 def list_failures(responses: Responses) -> dict[str, str]:

@@ -15,7 +15,8 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from ...module_utils._gray import published
-from ...module_utils._health.store import DIRECTORY, Moment, Store
+from ...module_utils._health.store import DIRECTORY, Moment, Store, is_started
+from ...module_utils._network import vm_filter
 from .ports import SOURCE_PORTS
 
 REQUEST_BYTES = 4096
@@ -36,13 +37,17 @@ def _read_stored(store: Store) -> dict[str, Any]:
         if entry:
             age, changed = round(now.time - entry.began.time, 1), entry.began.services != now.services
             found[name] = {"result": entry.result, "age": age, "services_changed": changed}
+    # The checksum of the services omits the DHCP servers, which restart whenever a VM comes or leaves.
+    servers = map(vm_filter.DHCP_UNIT.format, vm_filter.list_dhcp_servers())
+    if found.get("vm_filter") and not all(map(is_started, servers)):
+        found["vm_filter"]["services_changed"] = True
     if published.PROBE in found:
         found[published.PROBE] = {"result": published.read_result(), "age": 0.0, "services_changed": False}
     return {"stored": found}
 
 
 def respond(settings: Mapping[str, Any], line: bytes) -> dict[str, Any]:
-    """Answer a request, which has a subject, a number of seconds and, for audit, a query."""
+    """Answer a request, which has a subject, a number of seconds and, for some subjects, a selection."""
     with contextlib.suppress(ValueError, KeyError, TypeError):
         if json.loads(line)["subject"] == "stored":
             return _read_stored(Store(settings["probes"], settings.get("shared", DIRECTORY)))
@@ -54,7 +59,7 @@ def respond(settings: Mapping[str, Any], line: bytes) -> dict[str, Any]:
         request = json.loads(line)
         subject, seconds = request["subject"], float(request["seconds"])
         if subject == "status":
-            return probing.probe_host(Config(**settings), seconds)
+            return probing.probe_host(Config(**settings), seconds, request.get("only"))
         if subject == "events":
             return events.read_journal(seconds)
         if subject == "audit":

@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from dataclasses import replace
 from typing import Any
 
@@ -35,16 +35,27 @@ GRACE_S = 1.5 * INTERVAL_S
 RARE = ("bmcs", "mail", "smart")
 
 
-def accept_stored(response: Mapping[str, Any]) -> dict[str, Any] | None:
-    """Convert a host's stored results to a response of `probe_host`. Return None if one is missing or outdated."""
-    stored = response.get("stored")
-    if not stored or not all(stored.values()):
-        return None
-    for name, one in stored.items():
-        if is_due(name, one["age"] - GRACE_S, one["result"]) or (one["services_changed"] and name not in RARE):
-            return None
-    looks = {name: one["result"] for name, one in stored.items() if one["result"]}
-    return {"looks": looks, "ages": {name: stored[name]["age"] for name in looks}}
+def list_outdated(stored: Mapping[str, Any]) -> list[str]:
+    """Return the probes of a host whose stored result is missing, overdue, or older than a change of its services."""
+    return [
+        name
+        for name, one in stored.items()
+        if not one
+        or is_due(name, one["age"] - GRACE_S, one["result"])
+        or (one["services_changed"] and name not in RARE)
+    ]
+
+
+def complete(stored: Mapping[str, Any], response: Mapping[str, Any], replaced: Collection[str] = ()) -> dict[str, Any]:
+    """Add a host's stored results, except those that it was asked to replace, to its response of `probe_host`."""
+    if "msg" in response:
+        return dict(response)
+    kept = {name: one for name, one in stored.items() if one and one["result"] and name not in replaced}
+    return {
+        **response,
+        "looks": {name: one["result"] for name, one in kept.items()} | response.get("looks", {}),
+        "ages": {name: one["age"] for name, one in kept.items()} | response.get("ages", {}),
+    }
 
 
 def evaluate(config: Config, responses: Responses, now: float) -> dict[str, Any]:

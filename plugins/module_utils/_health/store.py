@@ -25,15 +25,21 @@ from .._system.atomic_file import write_atomically
 DIRECTORY = "/run/nebula-status"
 # systemd 252 and 257 keep a link here for each running unit, whose target changes with each start.
 INVOCATIONS = "/run/systemd/units"
-# The cloud's units, except those that a timer or a request starts.
+# The cloud's units, except those that a timer, a request or a new VM starts.
 SERVICES = re.compile(
-    r"invocation:(?!nebula-(status@|image-|leader-services|logs)|opennebula-(showback|ssh-socks-cleaner))"
+    r"invocation:(?!nebula-(status@|image-|leader-services|logs|ceph-modules|dhcp@)"
+    r"|opennebula-(showback|ssh-socks-cleaner))"
     r"(opennebula|nebula-|ceph|chrony|haproxy|keepalived|libvirt|maria|memcached)"
 )
 # Others know of a failure before the next probe: the health agent, the HA manager and HAProxy.
 NOTICES = (LEADER_MARKER, "/run/nebula-vm-failover/waits", "/var/lib/nebula-vm-failover/events.json")
 PROXIES = ("/run/haproxy/admin.sock", "/run/nebula-loopback/admin.sock")
 PROXY_S = 0.5
+
+
+def is_started(unit: str) -> bool:
+    """Return whether a unit is running, starting or stopping."""
+    return os.path.lexists(f"{INVOCATIONS}/invocation:{unit}")
 
 
 def _read_servers(path: str) -> str:

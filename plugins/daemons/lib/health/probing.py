@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Mapping
 from functools import partial
 from typing import Any
@@ -17,7 +18,7 @@ from ....module_utils._api.client import (
 )
 from ....module_utils._api.model import ExpectedServer
 from ....module_utils._health.probes import ProbeError, ProbeValues
-from ....module_utils._health.zone_evaluation import DEFAULT_MAX_LAG, evaluate_zone
+from ....module_utils._health.zone_evaluation import DEFAULT_MAX_LAG, ZoneHealth, evaluate_zone
 from ....module_utils._monitoring.smtp import is_login_rejected
 from .config import Config
 
@@ -42,6 +43,8 @@ REJECTED_LOGIN_S = 3600.0
 # The probe `protection` reads all VMs from oned, at no more than this average rate.
 VMS_PER_S = 20
 ZONE_TIMEOUT_S = 5.0
+# The pauses before a follower that lags is polled again, and the timeout of each such poll.
+LAG_PAUSES_S, LAG_TIMEOUT_S = (0.0, 0.05, 0.1), 0.2
 
 
 def probe_zone(config: Config, timeout: float = ZONE_TIMEOUT_S) -> ProbeValues:
@@ -51,12 +54,24 @@ def probe_zone(config: Config, timeout: float = ZONE_TIMEOUT_S) -> ProbeValues:
     poll_all = partial(poll_zone, [one.endpoint for one in servers], session, timeout, agent_port=config.agent_port)
     poll = poll_all()
     health = evaluate_zone(poll.answers, servers, DEFAULT_MAX_LAG, (), poll.machines)
-    if not health.healthy or any(server.lag for server in health.servers):
+    if not (health.healthy and _followers_advance(health, session)):
         if poll.timed_out and not health.serving:
             poll = poll_all()
         poll = poll_again(poll, session, timeout)
         health = evaluate_zone(poll.answers, servers, DEFAULT_MAX_LAG, poll.earlier, poll.machines)
     return health.as_dict()
+
+
+def _followers_advance(health: ZoneHealth, session: str) -> bool:
+    """Return whether each follower that lags soon stores another record. Only a stall needs the wait of poll_again."""
+    behind = {one.endpoint: one.index or 0 for one in health.servers if (one.lag or 0) > 0}
+    for pause in LAG_PAUSES_S:
+        if behind:
+            time.sleep(pause)
+            for response in poll_zone(list(behind), session, LAG_TIMEOUT_S, follow=False).answers:
+                if response.raft and response.raft.log_index > behind[response.endpoint]:
+                    del behind[response.endpoint]
+    return not behind
 
 
 def read_own_session(config: Config) -> str:

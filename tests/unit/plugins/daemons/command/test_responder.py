@@ -83,8 +83,13 @@ def make_older(name, seconds):
     shared.save([name], {name: result}, began._replace(time=began.time - seconds))
 
 
+def read_stored(config=CONFIG):
+    return responder.respond(vars(config), b'{"subject": "stored"}')["stored"]
+
+
 def recall(config=CONFIG):
-    return status.accept_stored(responder.respond(vars(config), b'{"subject": "stored"}'))
+    stored = read_stored(config)
+    return status.complete(stored, {}) if stored and not status.list_outdated(stored) else None
 
 
 @pytest.fixture
@@ -117,12 +122,38 @@ def test_status_uses_the_results_of_monitoring_until_one_is_overdue():
 @pytest.mark.usefixtures("monitoring")
 @pytest.mark.parametrize(
     ("unit", "valid"),
-    [("haproxy", False), ("nebula-status@1", True), ("opennebula-ssh-socks-cleaner", True), ("user@0", True)],
+    [
+        *((unit, False) for unit in ("haproxy", "nebula-cephfs")),
+        *(
+            (unit, True)
+            for unit in ("nebula-status@1", "nebula-ceph-modules", "opennebula-ssh-socks-cleaner", "user@0")
+        ),
+    ],
 )
 def test_start_of_a_cloud_service_outdates_the_results(tmp_path, unit, valid):
     (tmp_path / f"invocation:{unit}.service").symlink_to("1f")
     assert bool(recall()) == valid
     probing.probe_host(CONFIG, 60)
+    assert recall()
+
+
+@pytest.mark.usefixtures("monitoring")
+def test_host_runs_only_the_requested_probes():
+    before = recall()["looks"]
+    make_older("web", 30)
+    assert status.list_outdated(read_stored()) == ["web"]
+    found = responder.respond(vars(CONFIG), b'{"subject": "status", "seconds": 60, "only": ["web"]}')["looks"]
+    assert list(found) == ["web"]
+    assert recall()["looks"] == before | found != before
+
+
+def test_dhcp_server_outdates_only_its_own_probe_and_only_while_it_is_down(probes, monkeypatch, tmp_path):
+    monkeypatch.setattr(responder.vm_filter, "STATE", tmp_path)
+    probes.update(web=dict, vm_filter=dict)
+    probing.probe_host(CONFIG, 60)
+    (tmp_path / "0.dnsmasq").touch()
+    assert status.list_outdated(read_stored()) == ["vm_filter"]
+    (tmp_path / "invocation:nebula-dhcp@0.service").symlink_to("1f")
     assert recall()
 
 
@@ -153,7 +184,7 @@ def test_cached_failure_stays_a_failure(probes):
 def test_unfinished_probe_outdates_its_earlier_success(probes):
     probes["web"] = signal.pause
     probing.probe_host(CONFIG, 0.2)
-    assert responder.respond(vars(CONFIG), b'{"subject": "stored"}')["stored"]["web"] is None
+    assert read_stored()["web"] is None
 
 
 @pytest.mark.usefixtures("monitoring")

@@ -1,15 +1,19 @@
 # SPDX-License-Identifier: Apache-2.0
 """What nebula-ha status makes of the hosts' responses."""
 
+from copy import deepcopy
 from dataclasses import replace
+from types import SimpleNamespace
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.command import commands, screen, status
+from ansible_collections.nebula.ha.plugins.daemons.lib.health import probing
 from ansible_collections.nebula.ha.plugins.daemons.lib.health.config import Config
+from ansible_collections.nebula.ha.plugins.module_utils._api.client import Poll
 from ansible_collections.nebula.ha.plugins.module_utils._api.model import Failure, FailureKind, ServerState
 from ansible_collections.nebula.ha.plugins.module_utils._health.probes import describe_timeout
 
-from ...module_utils._api.zones import down, up, zone
+from ...module_utils._api.zones import down, expected, up, zone
 from ...module_utils._health.clouds import GROUPS, NOW, VIP, Scenario
 
 
@@ -101,16 +105,64 @@ def test_silent_majority_gets_more_time_unless_its_hosts_are_dead(dead):
     assert (found["state"], status.may_be_slow(found)) == ("no_service", not dead)
 
 
-def test_stored_results_count_only_while_the_zone_is_healthy_now(monkeypatch):
+@pytest.fixture
+def hosts(monkeypatch):
+    """Hosts with the stored results of a healthy cloud. `asked` records their probing, and `override` replaces it."""
     cloud, entry = Scenario(), {"age": 9, "services_changed": False}
     stored = {
-        host: {"stored": {name: {**entry, "result": one} for name, one in cloud.probes(host).items()}}
-        for host in cloud.groups
+        host: {name: {**entry, "result": one} for name, one in cloud.probes(host).items()} for host in cloud.groups
     }
-    monkeypatch.setattr(commands.protocol, "ask_all", lambda *_arguments: stored)
+    found = SimpleNamespace(cloud=cloud, config=configure(cloud), stored=deepcopy(stored), asked=[], override=None)
+
+    def ask(_source, address, request, *_timeouts):
+        host = next(name for name, own in cloud.address.items() if own == address)
+        if request["subject"] == "stored":
+            return {"stored": dict(found.stored[host])}
+        found.asked.append((host, request["only"]))
+        looks = {name: cloud.probes(host)[name] for name in request["only"]}
+        return found.override or {"looks": looks, "unfinished": [], "ages": dict.fromkeys(looks, 1)}
+
+    monkeypatch.setattr(commands.protocol, "ask", ask)
     monkeypatch.setattr(commands, "probe_zone", lambda *_arguments: cloud.zone())
     monkeypatch.setattr(commands.time, "time", lambda: NOW)
-    config = configure(cloud)
-    assert "9 to 9 s ago" in screen.format_status(config, commands._recall_status(config))
-    cloud.responses[2] = down(2)
-    assert commands._recall_status(config) is None
+    return found
+
+
+def test_stored_results_count_only_while_the_zone_is_healthy_now(hosts):
+    assert "0 to 9 s ago" in screen.format_status(hosts.config, commands._recall_status(hosts.config))
+    hosts.cloud.responses[2], hosts.stored["cache1"]["cache"] = down(2), None
+    assert (commands._recall_status(hosts.config), hosts.asked) == (None, [])
+
+
+@pytest.mark.parametrize("change", [{"age": 31}, {"services_changed": True}, None])
+def test_only_the_outdated_result_is_probed_and_its_old_success_never_counts(hosts, change):
+    hosts.stored["cache1"]["cache"] = change and hosts.stored["cache1"]["cache"] | change
+    found = commands._recall_status(hosts.config)
+    assert (found["healthy"], hosts.asked) == (True, [("cache1", ["cache"])])
+    assert (found["ages"]["cache1"]["cache"], found["ages"]["cache1"]["addresses"]) == (1, 9)
+    hosts.cloud.fail("cache1", "cache")
+    assert commands._recall_status(hosts.config) is None
+    for hosts.override in ({"msg": "refused"}, {"looks": {"cache": describe_timeout(4)}, "unfinished": ["cache"]}):
+        assert commands._recall_status(hosts.config)["state"] == "unknown"
+
+
+def test_outdated_result_is_dropped_if_its_probe_no_longer_applies():
+    stored = {"protection": {"age": 31, "result": {"status": {}}}}
+    assert status.complete(stored, {"looks": {}}, ["protection"]) == {"looks": {}, "ages": {}}
+
+
+@pytest.mark.parametrize(("indexes", "waits"), [([100], False), ([98, 98, 99], False), ([98] * 4, True)])
+def test_zone_probe_waits_for_a_second_sample_only_if_a_follower_does_not_advance(monkeypatch, indexes, waits):
+    def list_responses(leader, follower):
+        roles = (ServerState.LEADER, leader), (ServerState.FOLLOWER, leader), (ServerState.FOLLOWER, follower)
+        return [up(number, role, zone(3), index=index) for number, (role, index) in enumerate(roles)]
+
+    def poll(endpoints, *_arguments, **_options):
+        return Poll(tuple(one for one in list_responses(100, next(polled)) if one.endpoint in endpoints), {})
+
+    polled, servers = iter(indexes), [{"name": one.name, "endpoint": one.endpoint} for one in expected(3)]
+    monkeypatch.setattr(probing, "read_own_session", lambda _config: "")
+    monkeypatch.setattr(probing, "poll_zone", poll)
+    monkeypatch.setattr(probing, "poll_again", lambda first, *_: Poll(list_responses(101, 98), {}, first.answers))
+    found = probing.probe_zone(Config("fe1", {}, {}, servers, 0))
+    assert [one["code"] for one in found["problems"]] == ["out_of_window"] * waits
