@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import contextlib
+import importlib
 import os
 import time
 from collections.abc import Sequence
@@ -22,7 +23,7 @@ from ...module_utils._gray.published import PROBER_SURVEY
 from ...module_utils._health import checks
 from ...module_utils._health.checks.patches import reprobe_patches
 from ...module_utils._health.checks.vms import read_mode
-from ...module_utils._health.probes import ProbeError, Probes, ProbeValues, run_probes
+from ...module_utils._health.probes import ProbeError, Probes, ProbeValues, run_probes, share_units
 from ...module_utils._health.store import Moment, Store
 from ..lib import resident
 from ..lib.files import write_json
@@ -80,7 +81,8 @@ class Prober:
         }
         self._ran.update(dict.fromkeys(due, now))
         kept = {name: one for name, one in self._results.items() if name not in due}
-        self._results = {**kept, **run_probes(due, self._abandoned)}
+        with share_units(self._abandoned):
+            self._results = {**kept, **run_probes(due, self._abandoned)}
         self._store.save(due, self._results, began)
         write_json(self._config.results, {"probed": time.monotonic(), "looks": self._results})
         if self._config.probes["frontend"]:
@@ -119,4 +121,8 @@ def main(arguments: Sequence[str]) -> int:
     # Elsewhere, the node agent measures.
     if config.probes["node"] is None or read_mode(settings) == "ignore":
         Meter(config.name, settings.get("networks", {}), PROBER_SURVEY).start()
+    # Each probe of Ceph makes its own connection, but would spend as long again on loading librados.
+    if config.probes.get("ceph") or config.probes.get("ceph_cluster"):
+        with contextlib.suppress(ImportError):
+            importlib.import_module("rados")
     resident.repeat(Prober(config).run_once, INTERVAL_S)

@@ -3,9 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Run health probes on a host, and provide the I/O helpers that the probes in checks/ share.
 
-All probes run in parallel, each in a child process. A child that times out is abandoned. A process blocked on
-unavailable shared storage cannot be killed, but it holds none of the module's resources and exits when the storage
-returns.
+All probes that can block run in parallel, each in a child process. A child that times out is abandoned. A process
+blocked on unavailable shared storage cannot be killed, but it holds none of the module's resources and exits when the
+storage returns.
 """
 
 from __future__ import annotations
@@ -22,8 +22,9 @@ import signal
 import socket
 import subprocess
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
+from fnmatch import fnmatch
 from typing import Any, Callable, Optional
 
 ProbeValues = dict[str, Any]
@@ -39,6 +40,11 @@ CRASHED = "the probe exited without a result"
 # Links and time sources get this long to come up after a boot.
 BOOT_GRACE_S = 180
 DPKG_STATUS = "/var/lib/dpkg/status"
+# The units that several probes ask for in every round, and the time limit for listing them.
+SHARED_UNITS = ("opennebula-*", "nebula-vm-failover*", "nebula-dhcp@*", "keepalived*")
+LIST_S = 1.0
+
+_listed_units: dict[str, str] = {}
 
 
 @dataclass(frozen=True)
@@ -47,7 +53,8 @@ class Probe:
 
     `ask` receives that option's values, `names`, `settings` and `timeout`, and returns None if the probe does not
     apply. `times` is its time limit as a multiple of the timeout. A probe whose failure can be fatal sets `confirm`, so
-    that one slow response of a busy host is not reported as an outage.
+    that one slow response of a busy host is not reported as an outage. One that reads only small files in
+    /run, /proc or /etc sets `in_process`, because its fork would cost far more than its work.
     """
 
     name: str
@@ -55,6 +62,18 @@ class Probe:
     of: str = ""
     times: int = 1
     confirm: bool = False
+    in_process: bool = False
+
+
+@dataclass(frozen=True)
+class InProcess:
+    """A probe's function that cannot block, and therefore gets no process and no time limit."""
+
+    ask: Callable[[], ProbeValues | None]
+
+    def __call__(self) -> ProbeValues | None:
+        """Run the probe."""
+        return self.ask()
 
 
 class ProbeError(Exception):
@@ -87,8 +106,10 @@ def run_probes(probes: Probes, abandoned: dict[str, int] | None = None) -> dict[
     abandoned = {} if abandoned is None else abandoned
     for name in [name for name, pid in abandoned.items() if _has_exited(pid)]:
         del abandoned[name]
-    children = {name: _fork_probe(probe) for name, (probe, _seconds) in probes.items() if name not in abandoned}
+    own = {name: probe for name, (probe, _seconds) in probes.items() if isinstance(probe, InProcess)}
+    children = {name: _fork_probe(probe) for name, (probe, _) in probes.items() if name not in {*abandoned, *own}}
     results = {name: describe_timeout(seconds) for name, (_probe, seconds) in probes.items() if name in abandoned}
+    results.update({name: result for name, probe in own.items() if (result := json.loads(_answer(probe)))})
     for name, (pid, pipe) in children.items():
         seconds = probes[name][1]
         text = _read(pipe, start + seconds)
@@ -153,15 +174,21 @@ def _run_probe(probe: Callable[[], ProbeValues | None], pipe: int) -> None:
         os.dup2(nowhere, number)
     os.closerange(3, pipe)
     os.closerange(pipe + 1, 1024)
+    os.write(pipe, _answer(probe).encode())
+
+
+def _answer(probe: Callable[[], ProbeValues | None]) -> str:
+    """Run a probe, and return its result as JSON."""
     try:
-        response = probe()
-        if response is not None:
-            response = {**response, "failure": None}
+        values = probe()
+        return json.dumps(None if values is None else {**values, "failure": None})
     except ProbeError as error:
-        response = {**error.values, "failure": str(error)}
+        return json.dumps({**error.values, "failure": str(error)})
     except (OSError, ValueError, subprocess.SubprocessError) as error:
-        response = {"failure": reason(error)}
-    os.write(pipe, json.dumps(response).encode())
+        return json.dumps({"failure": reason(error)})
+    except (LookupError, TypeError, AttributeError):
+        # A file with unexpected contents must not hide the results of the other probes.
+        return json.dumps({"failure": CRASHED})
 
 
 def _read(pipe: int, deadline: float) -> str | None:
@@ -214,8 +241,29 @@ def has_just_booted() -> bool:
 
 
 def units(names: Sequence[str]) -> dict[str, str]:
-    """Return the ActiveState of systemd units by name."""
+    """Return the ActiveState of systemd units by name. Within `share_units`, a probe's first call uses its list."""
+    wanted, listed = [name.removesuffix(".service") for name in names], dict(_listed_units)
+    # A probe that asks again waits for a change. This affects only its own process.
+    _listed_units.clear()
+    if listed and all(any(fnmatch(name, pattern) for pattern in SHARED_UNITS) for name in wanted):
+        # systemd unloads an inactive unit that no other refers to.
+        return {name: listed.get(name, "inactive") for name in wanted}
     return unit_states(output("systemctl", "show", "--property=Id,ActiveState", *names))
+
+
+@contextlib.contextmanager
+def share_units(abandoned: dict[str, int]) -> Iterator[None]:
+    """Ask systemd once for a round of probes. If it does not answer, each probe asks for itself."""
+
+    def list_units() -> ProbeValues:
+        rows = json.loads(output("systemctl", "list-units", "--all", "--output=json", *SHARED_UNITS))
+        return {"states": {row["unit"].removesuffix(".service"): row["active"] for row in rows}}
+
+    _listed_units.update(run_probes({"systemd": (list_units, LIST_S)}, abandoned)["systemd"].get("states", {}))
+    try:
+        yield
+    finally:
+        _listed_units.clear()
 
 
 def unit_states(text: str) -> dict[str, str]:

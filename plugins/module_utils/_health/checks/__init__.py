@@ -13,7 +13,7 @@ from collections.abc import Mapping
 from functools import partial
 from typing import Any
 
-from ..probes import Probes, confirm_timeout
+from ..probes import InProcess, Probes, confirm_timeout
 from . import (
     acme,
     api_gate,
@@ -107,5 +107,5 @@ def probes(params: Mapping[str, Any]) -> Probes:
             if probe.confirm:
                 ask, seconds = partial(confirm_timeout, ask), 2 * seconds
             # Allow a little extra time, because a probe's own timeout error is more specific than being killed.
-            asked[probe.name] = (ask, seconds + 0.5)
+            asked[probe.name] = (InProcess(ask) if probe.in_process else ask, seconds + 0.5)
     return asked

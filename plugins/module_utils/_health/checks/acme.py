@@ -79,4 +79,4 @@ def renewals(view: View) -> Iterator[Problem]:
             yield view.problem("acme_failing", host, "balancers", message)
 
 
-CHECKS = Checks(KINDS, problems=(renewals,), probes=(probes.Probe("acme", probe_acme, of="balancer"),))
+CHECKS = Checks(KINDS, problems=(renewals,), probes=(probes.Probe("acme", probe_acme, of="balancer", in_process=True),))

@@ -223,5 +223,7 @@ def shortfalls(view: View) -> Iterator[Problem]:
 
 
 CHECKS = Checks(
-    KINDS, problems=(services, backups, shortfalls), probes=(probes.Probe("backup", probe_backup, of="backup"),)
+    KINDS,
+    problems=(services, backups, shortfalls),
+    probes=(probes.Probe("backup", probe_backup, of="backup", in_process=True),),
 )

@@ -46,4 +46,6 @@ def tables(view: View) -> Iterator[Problem]:
             yield view.problem("conntrack_nearly_full", host, "nodes", message)
 
 
-CHECKS = Checks(KINDS, problems=(tables,), probes=(probes.Probe("conntrack", probe_conntrack, of="node"),))
+CHECKS = Checks(
+    KINDS, problems=(tables,), probes=(probes.Probe("conntrack", probe_conntrack, of="node", in_process=True),)
+)

@@ -107,5 +107,8 @@ def summary(view: View) -> dict[str, Any] | None:
 CHECKS = Checks(
     KINDS,
     problems=(election, services),
-    probes=(probes.Probe("gateway", probe_gateway, of="frontend"), probes.Probe("segments", probe_segments)),
+    probes=(
+        probes.Probe("gateway", probe_gateway, of="frontend", in_process=True),
+        probes.Probe("segments", probe_segments, in_process=True),
+    ),
 )

@@ -212,4 +212,4 @@ def discount_protection(view: View, faults: Sequence[Fault], entry: Mapping[str,
 
 
 # The evaluation reports the suspects itself, because they precede and change the other problems.
-CHECKS = Checks(KINDS, problems=(), probes=(probes.Probe(PROBE, probe_gray),))
+CHECKS = Checks(KINDS, problems=(), probes=(probes.Probe(PROBE, probe_gray, in_process=True),))

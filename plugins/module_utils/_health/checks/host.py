@@ -134,5 +134,5 @@ def outdated(view: View) -> Iterator[Problem]:
 CHECKS = Checks(
     KINDS,
     problems=(reach, bridge_mtus, timeouts, outdated),
-    probes=(probes.Probe("addresses", probe_addresses), probes.Probe("missed", probe_missed)),
+    probes=(probes.Probe("addresses", probe_addresses), probes.Probe("missed", probe_missed, in_process=True)),
 )

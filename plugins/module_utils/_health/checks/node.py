@@ -237,7 +237,7 @@ CHECKS = Checks(
     probes=(
         probes.Probe("libvirt", probe_libvirt, of="node"),
         probes.Probe("hosts", probe_hosts, of="frontend"),
-        probes.Probe("failover", probe_failover, of="frontend"),
+        probes.Probe("failover", probe_failover, of="frontend", in_process=True),
         probes.Probe("names", probe_names),
     ),
     does={"nodes": summarize_state},

@@ -139,3 +139,42 @@ from {probes.__name__} import run_probes
 assert run_probes(dict(one=(lambda: dict(loaded="encodings.idna" in sys.modules), {TIMEOUT_S})))["one"]["loaded"]
 """
     subprocess.run([sys.executable, "-Sc", script], check=True)
+
+
+@pytest.mark.parametrize(
+    "outcome", [None, {}, {"a": (1,)}, probes.ProbeError("down", a=1), OSError(5, "Bad"), KeyError()]
+)
+def test_in_process_probe_needs_no_fork_and_gives_the_same_result(outcome, monkeypatch) -> None:
+    def probe():
+        if isinstance(outcome, Exception):
+            raise outcome
+        return outcome
+
+    forked = probes.run_probes({"it": (probe, TIMEOUT_S)})
+    monkeypatch.delattr(os, "fork")
+    assert probes.run_probes({"it": (probes.InProcess(probe), TIMEOUT_S)}) == forked
+
+
+@pytest.mark.parametrize(
+    ("pattern", "listing", "state"),
+    [
+        ("[ab]", """echo '[{"unit":"a.service","active":"failed"}]'""", "failed"),
+        ("[ab]", """echo '[{"unit":"b.service","active":"failed"}]'""", "inactive"),
+        ("b", """echo '[{"unit":"b.service","active":"failed"}]'""", "active"),
+        ("[ab]", "exit 1", "active"),
+    ],
+)
+def test_probes_share_one_list_of_units(tmp_path, monkeypatch, pattern, listing, state) -> None:
+    script = f"case $1 in list-units) {listing} ;; *) printf 'Id=a.service\\nActiveState=active' ;; esac"
+    (tmp_path / "systemctl").write_text(f"#!/bin/sh\n{script}\n")
+    (tmp_path / "systemctl").chmod(0o755)
+    monkeypatch.setenv("PATH", str(tmp_path))
+    monkeypatch.setattr(probes, "LIST_S", TIMEOUT_S)
+    monkeypatch.setattr(probes, "SHARED_UNITS", [pattern])
+
+    def ask_twice():
+        return {"states": [probes.units([name])["a"] for name in ("a.service", "a")]}
+
+    with probes.share_units({}):
+        assert [run_probe(ask_twice)["states"] for _probe in range(2)] == [[state, "active"]] * 2
+    assert run_probe(ask_twice)["states"] == ["active"] * 2
