@@ -128,6 +128,11 @@ class Config:
         return Path(self.waits).with_name("stalls")
 
     @property
+    def status_socket(self) -> Path:
+        """The socket on which the manager offers the output of `status --json`."""
+        return Path(self.waits).with_name("status.sock")
+
+    @property
     def acts(self) -> Path:
         """The file that tells the patch `lost_stops` on which nodes this manager recovers operations."""
         return Path(self.waits).with_name("acts")

@@ -20,7 +20,7 @@ from ...module_utils._placement.scheduler import Guest, Node
 from ..lib import events
 from ..lib.files import write_text
 from ..lib.journal import NOTICE, WARNING, log
-from . import background, hosts, pause, stalls
+from . import background, hosts, pause, stalls, status
 from .account import Account
 from .act import locks
 from .act.advice import Adviser
@@ -68,6 +68,8 @@ NOTES_S = 1.0
 MAX_MOVES = 8
 # A message is logged again only after it was absent for this long.
 REPEAT_S = 60.0
+# Reading more VMs than this for the status socket could delay the loop.
+STATUS_VMS = 200
 
 
 class HaManager:
@@ -107,6 +109,7 @@ class HaManager:
         # Why OpenNebula rejected each VM's last start, as for its owner's quota.
         self._rejected: dict[int, str] = {}
         self._fingerprint: object = None
+        self._offers_status = False
         self._marks: Mapping[str, str] = {}
         self._last_change = self._last_read = self._fast_until = float("-inf")
 
@@ -115,6 +118,8 @@ class HaManager:
         self._monitor.start(self._leases.order)
         # Leases that remain after the watchdog was switched off have to be released, too.
         threading.Thread(target=self._leases.run, daemon=True).start()
+        offer = partial(status.serve, self._config, lambda: self._oned.session, lambda: self._offers_status)
+        threading.Thread(target=offer, daemon=True).start()
         if self._config.relieves:
             threading.Thread(target=self._adviser.run, daemon=True).start()
         if self._config.ceph:
@@ -199,6 +204,8 @@ class HaManager:
             log("The timed pause has expired: resuming HA.", NOTICE)
             pause.set_pause(self._oned, "")
         faulty = [node.name for node in state.nodes if describe_fault(node, state)]
+        # A failover must not share the process with the health probe.
+        self._offers_status = not (faulty or state.unresponsive or state.ceph_full or len(state.guests) > STATUS_VMS)
         self._nodes.update(self._observer.pool, state.unresponsive, faulty)
         spared = {*state.disabled, *state.reports.keys() - faulty}
         self._nodes.spare(self._config.addresses if state.paused else spared)

@@ -1,14 +1,19 @@
 # Copyright: Nebula HA contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The command `status`. It reads the zone and the nodes itself, so it needs no running manager and is never stale."""
+"""The command `status`. It reads the zone and the nodes itself, so it needs no running manager and is never stale.
+
+The manager offers the same on a socket, because starting the command costs the health probe far more than the reading.
+"""
 
 from __future__ import annotations
 
 import json
-from collections.abc import Mapping, Sequence
-from concurrent.futures import ThreadPoolExecutor, wait
+import socket
+from collections.abc import Callable, Mapping, Sequence
+from concurrent.futures import Future, ThreadPoolExecutor, wait
 from dataclasses import asdict, replace
+from functools import partial
 
 from ...module_utils._api.client import Client
 from ...module_utils._health.manager_progress import is_hung
@@ -21,10 +26,11 @@ from ...module_utils._health.vm_protection import (
     summarize_protection,
 )
 from ...module_utils._punctuation import end_sentence, make_printable
-from . import stalls
+from ..lib.journal import WARNING, log
+from . import background, stalls
 from .account import Account
 from .agent.protocol import Report
-from .config import Config
+from .config import CALL_TIMEOUT_S, Config
 from .decide.desired import is_up
 from .decide.operations import find_remedy
 from .decide.protection import Protection, Setup, evaluate
@@ -46,9 +52,42 @@ REPAIR_IMAGE = "Replace the VM's image that is in the state ERROR (oneimage list
 
 def show(config: Config, oned: Client, as_json: bool, peer_timeout: float = PEER_TIMEOUT_S) -> int:
     """Print the protection of the VMs. The exit status is 0 whatever it is."""
+    found, state = _assess(config, oned, peer_timeout, asks_ceph=True)
+    if as_json:
+        print(_format_json(config, oned, found, state))
+    else:
+        print("\n".join(format_lines(found, _name_mode(config), state.paused)))
+    return 0
+
+
+def serve(config: Config, get_session: Callable[[], str], is_willing: Callable[[], bool]) -> None:
+    """Send each client the output of `status --json`, read anew. One that gets nothing runs the command instead."""
+
+    def send(client: socket.socket) -> None:
+        oned = Client(config.endpoint, get_session(), CALL_TIMEOUT_S)
+        # Health has a probe of its own for the full pools of the cloud's own Ceph.
+        found, state = _assess(config, oned, PEER_TIMEOUT_S, asks_ceph=not config.own_ceph)
+        client.settimeout(PEER_TIMEOUT_S)
+        client.sendall(_format_json(config, oned, found, state).encode())
+
+    try:
+        with socket.socket(socket.AF_UNIX) as server:
+            config.status_socket.unlink(missing_ok=True)
+            server.bind(str(config.status_socket))
+            server.listen(1)
+            while True:
+                with server.accept()[0] as client:
+                    if is_willing():
+                        # No error may end the manager. The command, which the client runs next, reports it.
+                        background.complete(partial(send, client), Future())
+    except OSError as error:
+        log(f"Cannot offer the status on {config.status_socket}: {error}", WARNING)
+
+
+def _assess(config: Config, oned: Client, peer_timeout: float, asks_ceph: bool) -> tuple[Protection, ClusterState]:
     with ThreadPoolExecutor(2) as pool:
         stalled = pool.submit(is_stalled, config, peer_timeout)
-        full = pool.submit(config.ceph.is_full, peer_timeout) if config.ceph else None
+        full = pool.submit(config.ceph.is_full, peer_timeout) if config.ceph and asks_ceph else None
         state = read_state(config, oned, peer_timeout)
     state = replace(state, ceph_full=bool(full and full.result()))
     setup = Setup(frozenset(config.addresses), bool(config.share), config.watchdog, bool(config.witnesses))
@@ -59,12 +98,15 @@ def show(config: Config, oned: Client, as_json: bool, peer_timeout: float = PEER
         found = replace(found, vms=discount_outage(found.vms, "manager"))
     if state.ceph_full:
         found = replace(found, vms=discount_outage(found.vms, FULL))
-    mode = "report" if config.policy.reports else "act"
-    if as_json:
-        print(json.dumps({**as_dict(found, mode, state.paused), "failed": list_failed(state, oned)}))
-    else:
-        print("\n".join(format_lines(found, mode, state.paused)))
-    return 0
+    return found, state
+
+
+def _name_mode(config: Config) -> str:
+    return "report" if config.policy.reports else "act"
+
+
+def _format_json(config: Config, oned: Client, found: Protection, state: ClusterState) -> str:
+    return json.dumps({**as_dict(found, _name_mode(config), state.paused), "failed": list_failed(state, oned)})
 
 
 def read_state(config: Config, oned: Client, peer_timeout: float = PEER_TIMEOUT_S) -> ClusterState:

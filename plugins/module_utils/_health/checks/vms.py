@@ -8,7 +8,9 @@ from __future__ import annotations
 import json
 import os
 import re
+import socket
 from collections.abc import Iterator, Mapping
+from contextlib import suppress
 from dataclasses import asdict, fields, replace
 from pathlib import Path
 from typing import Any
@@ -37,6 +39,9 @@ from . import bmc_access, ceph, processes
 UNIT = "nebula-vm-failover"
 COMMAND = "/usr/local/bin/nebula-vm-failover"
 PROGRAM = "/usr/local/lib/nebula-ha/vm-failover"
+SOCKET = "/run/nebula-vm-failover/status.sock"
+# A manager that needs longer is waiting for a dead host, or hangs.
+SOCKET_S = 1.0
 MODES = {
     **dict.fromkeys(("act", "on", "true", "yes"), "act"),
     **dict.fromkeys(("ignore", "off", "false", "no"), "ignore"),
@@ -118,9 +123,13 @@ def probe_manager(options: probes.Options) -> probes.ProbeValues | None:
 
 
 def probe_protection(options: probes.Options) -> probes.ProbeValues | None:
-    """Run `nebula-vm-failover status` on the leader."""
+    """On the leader, ask the manager for the status, or else run `nebula-vm-failover status`."""
     if read_mode(options) == "ignore" or not os.path.exists(LEADER_MARKER) or not os.path.exists(COMMAND):
         return None
+    with suppress(OSError, ValueError), socket.socket(socket.AF_UNIX) as manager, manager.makefile("rb") as stream:
+        manager.settimeout(SOCKET_S)
+        manager.connect(SOCKET)
+        return {"status": json.load(stream, object_hook=defuse)}
     if not _has_status_command():
         return {"outdated": True}
     limit = [f"--peer-timeout={options['peer_timeout']}"] if "peer_timeout" in options else []

@@ -3,20 +3,25 @@
 
 from __future__ import annotations
 
+import json
 import sys
+import threading
 from dataclasses import replace
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.lib import events, ssh
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover import account
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover import account, status
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.ceph import Ceph
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.cli import main
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.observe import witnesses
+from ansible_collections.nebula.ha.plugins.module_utils._api.client import Client
+from ansible_collections.nebula.ha.plugins.module_utils._health.checks import vms
 
 from tests.support.doubles.oned import SESSION
 from tests.support.doubles.pools import INIT
 from tests.support.ha_manager import simulated_site
 from tests.support.ha_manager.simulated_site import ADA, BOOT_FAILED, MANAGER, POWEROFF, POWEROFF_HARD, RUNNING, UNKNOWN
+from tests.support.pace import TIMEOUT_S, wait_until
 
 site = simulated_site.site
 
@@ -306,3 +311,48 @@ def test_status_command_does_not_import_the_manager(site, monkeypatch):
     monkeypatch.setitem(sys.modules, f"{package}.service", None)
     monkeypatch.setattr(f"{package}.status.show", lambda *_arguments: 0)
     assert main(["status"]) == 0
+
+
+@pytest.fixture
+def probe_protection(site, monkeypatch):
+    """Return the health probe of a manager that listens. Its command yields "command"."""
+    monkeypatch.chdir(site.directory)
+    config = replace(site.config, waits="waits")
+    for name, value in {"SOCKET": "status.sock", "SOCKET_S": TIMEOUT_S, "LEADER_MARKER": ".", "COMMAND": "."}.items():
+        monkeypatch.setattr(vms, name, value)
+    monkeypatch.setattr(vms, "_has_status_command", lambda: True)
+    monkeypatch.setattr(vms.probes, "output", lambda *_command: '"command"')
+    monkeypatch.setattr(status, "find_reachable", frozenset)
+    monkeypatch.setattr(status, "read_uncloned", lambda _oned: [])
+    site.poll()
+    assert vms.probe_protection({}) == {"status": "command"}
+    # A killed manager leaves its socket behind.
+    config.status_socket.touch()
+    arguments = (config, lambda: site.session, lambda: site.manager._offers_status)
+    threading.Thread(target=status.serve, args=arguments, daemon=True).start()
+    wait_until("the manager listens", lambda: vms.probe_protection({}) != {"status": "command"})
+    return lambda: vms.probe_protection({})["status"]
+
+
+def test_manager_gives_the_probe_the_commands_output_without_waiting_for_its_next_poll(site, probe_protection, capsys):
+    before = probe_protection()
+    site.cloud.gone[7] = "failed"
+    status.show(site.config, Client(site.config.endpoint, site.session, TIMEOUT_S), as_json=True)
+    assert probe_protection() == json.loads(capsys.readouterr().out) != before
+
+
+def test_probe_runs_the_command_during_a_failover(site, probe_protection):
+    site.fail_node0()
+    site.poll(2)
+    assert probe_protection() == "command"
+
+
+def test_probe_runs_the_command_while_the_managers_status_fails_or_hangs(probe_protection, monkeypatch):
+    released = threading.Event()
+    for fault, seconds in ((lambda *_: 1 / 0, TIMEOUT_S), (lambda *_: released.wait(), 0.05)):
+        with monkeypatch.context() as patch:
+            patch.setattr(status, "read_state", fault)
+            patch.setattr(vms, "SOCKET_S", seconds)
+            assert probe_protection() == "command"
+    released.set()
+    assert probe_protection()["vms"]
