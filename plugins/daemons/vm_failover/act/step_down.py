@@ -19,7 +19,7 @@ from ....module_utils._api.model import ServerState
 from ....module_utils._fencing.ceph_blocklist import Blocklist
 from ...lib import process
 from ...lib.journal import WARNING, log
-from ..agent.protocol import CEPH
+from ..agent.protocol import CEPH, Report
 from ..ceph import Ceph, CephError
 from ..config import Config
 from ..decide.faults import STORAGE_TIMEOUT_S, has_lost
@@ -59,29 +59,33 @@ class StepDown:
         self._config, self._ceph, self._book, self._get_session = config, ceph, book, get_session
         self._agents = Agents(config)
         self._count = 0
+        self._reaches_ceph = False
 
     def run(self) -> None:
         """Poll forever."""
         while True:
-            time.sleep(POLL_S)
+            # The agent's result is some seconds old, for which the shorter pause makes up.
+            time.sleep(POLL_S / 2 if self._reaches_ceph else POLL_S)
             self.poll()
 
     def poll(self) -> None:
         """Check once, and step down if it is time."""
-        leads = self._config.leads.exists()
-        if leads and self._has_lost_ceph():
+        config, leads = self._config, self._config.leads.exists()
+        own = self._agents.query(config.name) if leads and config.name in config.addresses else None
+        # An OSD does not answer a blocklisted host, so the agent's success saves the process that reads the blocklist.
+        self._reaches_ceph = own is not None and own.storage.get(CEPH, 0.0) > 0
+        if self._has_lost_ceph(own):
             log("This host alone has lost Ceph: restarting oned, so that another front-end leads.", WARNING)
             kill_oned()
             return
-        self._count = self._count + 1 if leads and self._config.own_ceph and self._is_due() else 0
+        self._count = self._count + 1 if leads and config.own_ceph and not self._reaches_ceph and self._is_due() else 0
         if self._count >= POLLS:
             self._count = 0
             log("This front-end is blocklisted in Ceph: restarting oned, so that another one leads.", WARNING)
             kill_oned()
 
-    def _has_lost_ceph(self) -> bool:
+    def _has_lost_ceph(self, own: Report | None) -> bool:
         config = self._config
-        own = self._agents.query(config.name) if config.name in config.addresses else None
         if own is None or own.outage(CEPH) < LOST_S:
             return False
         if not has_lost(config.name, CEPH, self._agents.query_all(config.addresses), LOST_S):

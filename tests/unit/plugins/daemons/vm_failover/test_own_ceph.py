@@ -11,6 +11,7 @@ from types import SimpleNamespace
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.act import step_down
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agent.protocol import CEPH, Report
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.ceph import Ceph, CephError
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.config import Config
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.rules import decide
@@ -155,6 +156,16 @@ def test_blocklisted_leader_steps_down_after_three_consecutive_polls(ceph_hosts,
     assert count_kills(3) == 0, "neither the virtual IP nor a single client is the host"
     ceph_hosts.blocklist = {"192.0.2.11"}
     assert [count_kills(1) for _time in range(4)] == [0, 0, 1, 1]
+
+
+@pytest.mark.parametrize(("storage", "kills"), [({CEPH: 30.0}, 0), ({CEPH: -3.0}, 1), ({}, 1), (None, 1)])
+def test_leader_reads_the_blocklist_unless_its_agent_reaches_ceph(
+    site, ceph_hosts, monkeypatch, request, storage, kills
+):
+    site.config = replace(site.config, name="node0")
+    monkeypatch.setattr(step_down.Agents, "query", lambda *_: None if storage is None else Report(storage=storage))
+    ceph_hosts.blocklist = {"192.0.2.11"}
+    assert request.getfixturevalue("count_kills")(3) == kills
 
 
 def test_blocklisted_follower_is_not_killed(site, ceph_hosts, count_kills):
