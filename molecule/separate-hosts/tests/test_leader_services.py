@@ -21,7 +21,7 @@ FOLLOW_WITHIN = 30.0  # seconds after an election; the drill has a stricter limi
 STOP_WITHIN = 12.0
 DROP_INS = "/run/systemd/system/opennebula-flow.service.d"
 # Seconds that cover two periodic runs of leader_services, the program that starts and stops the leader's units.
-TWO_POLLS_S = 60.0
+TWO_POLLS_S = 130.0
 
 # A type for the names of the running units, by host.
 UnitsByHost = Mapping[str, frozenset[str]]

@@ -3,8 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Run OneFlow, OneGate, the hook manager and showback on the leader only.
 
-systemd runs this program when the health agent's leader marker file changes, and every few seconds in case a change was
-missed. It never waits for a unit, so a unit that does not stop delays neither the others nor oned.
+systemd runs this program when the health agent's leader marker file changes, and every minute in case a unit was
+stopped. It never waits for a unit, so a unit that does not stop delays neither the others nor oned.
 """
 
 from __future__ import annotations

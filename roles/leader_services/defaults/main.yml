@@ -10,11 +10,11 @@ leader_services_oned_port: "{{ 'one_rpc_port' | nebula.ha.setting }}"
 # Seconds after which systemd kills a service that does not stop. Stopping or starting oned may have to wait that long.
 leader_services_stop_timeout_s: 5
 
-# Seconds between periodic reconciliations. They catch a leadership event that systemd missed because a run was just ending.
-leader_services_interval_s: 10
+# Seconds between periodic reconciliations. They start a service that was stopped by hand. A change of leader takes effect at once.
+leader_services_interval_s: 60
 
 # Seconds to wait for the zone to have a leader, and for the services to run only on that leader.
-leader_services_timeout_s: 60
+leader_services_timeout_s: 120
 
 # Packages to install.
 leader_services_packages: "{{ 'leader_packages' | nebula.ha.of_series }}"

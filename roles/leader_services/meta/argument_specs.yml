@@ -18,13 +18,13 @@ argument_specs:
         default: 5
       leader_services_interval_s:
         description: >-
-          Seconds between periodic reconciliations. They catch a leadership event that systemd missed because a run was just ending.
+          Seconds between periodic reconciliations. They start a service that was stopped by hand. A change of leader takes effect at once.
         type: int
-        default: 10
+        default: 60
       leader_services_timeout_s:
         description: Seconds to wait for the zone to have a leader, and for the services to run only on that leader.
         type: int
-        default: 60
+        default: 120
   variables:
     short_description: Further variables, which are not validated when the role starts
     description:
