@@ -17,6 +17,7 @@ import sys
 import time
 from collections import Counter
 from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from lab.hosts import access, state
@@ -25,6 +26,7 @@ from lab.hosts.inventory import read_lab
 from lab.hosts.plan import Lab, LabError
 from lab.hosts.run import run
 from lab.up import secrets
+from tests.support.backup.steps import terminate
 from tests.support.guests.cloud import provide
 from tests.support.new_inventory import Operator
 from tools.bench_site import Bench, Timing
@@ -33,47 +35,64 @@ HOSTS = state.CHECKOUT / "molecule/first-install/inventory"
 VMS = 2
 # The period of the nodes' slowest frequent probe, MONITOR_HOST.
 SECONDS = 120
-STATUS_RUNS = 5
-NOT_FOUND = 127
+MIN_PERCENT = 0.1
+# The instances of a template share a slice.
+OURS = ("nebula-", "system-nebula")
+# 100 calls, which span several rounds of monitoring. A cloud that needs more than 80 s for them gets fewer.
+STATUS_SCRIPT = """TIMEFORMAT=%R; for _ in {1..100}; do
+time nebula-ha status </dev/null &>/dev/null; echo $?; ((SECONDS < 80)) || break; sleep 0.1; done"""
 
 
-def read_cpu_time(lab: Lab) -> Counter[str]:
-    """Return the microseconds of CPU time of all hosts, by unit. OpenNebula's probes run in user.slice."""
-    used: Counter[str] = Counter()
+def read_cpu_time(lab: Lab) -> Counter[tuple[str, str]]:
+    """Return the microseconds of CPU time by host and unit. OpenNebula's probes run in user.slice."""
+    used: Counter[tuple[str, str]] = Counter()
     for host in lab.hosts:
         root = next(folder for folder in groups().folders(host) if (folder / "cgroup.controllers").exists())
-        units = [*root.glob("**/user.slice"), *root.glob("**/system.slice/*.s*e")]
+        units = [*root.glob("**/user.slice"), *root.glob("**/system.slice"), *root.glob("**/system.slice/*.s*e")]
         for name, folder in [("all", root), *((unit.name, unit) for unit in units)]:
             # The unit of a timer or a request may have ended meanwhile.
             with contextlib.suppress(OSError):
-                used[name] += int((folder / "cpu.stat").read_text().split()[1])
+                used[host.name, name] += int((folder / "cpu.stat").read_text().split()[1])
     return used
 
 
 def measure_idle(lab: Lab, report: Callable[[str], None]) -> dict[str, float]:
-    """Report and return the CPU time in percent of a core. Units that only run briefly count just for `all`."""
+    """Report and return the CPU time of all hosts by unit, in percent of a core."""
     before = read_cpu_time(lab)
     time.sleep(SECONDS)
-    used = read_cpu_time(lab) - before
-    used["ours"] = sum(own for unit, own in used.items() if unit.startswith("nebula-"))
-    percent = {unit: own / SECONDS / 1e4 for unit, own in used.most_common(24)}
-    report(f"in % of a core: {', '.join(f'{unit} {own:.1f}' for unit, own in percent.items())}")
+    used: Counter[str] = Counter()
+    for (_host, unit), own in (read_cpu_time(lab) - before).items():
+        used[unit] += own
+    # A timer's unit leaves its time only in the slice. The frequent ones are ours, but for one shell script.
+    lasting = sum(own for unit, own in used.items() if unit not in ("all", "user.slice", "system.slice"))
+    used["timers"] = used.pop("system.slice") - lasting
+    used["ours"] = used["timers"] + sum(own for unit, own in used.items() if unit.startswith(OURS))
+    percent = {unit: own / SECONDS / 1e4 for unit, own in used.most_common()}
+    report(f"in % of a core: {', '.join(f'{unit} {own:.1f}' for unit, own in percent.items() if own >= MIN_PERCENT)}")
     return percent
 
 
+def time_status(lab: Lab) -> str:
+    """Describe how long nebula-ha status takes on the first host, without the SSH login."""
+    command = access.ssh(lab, lab.hosts[0], "sudo", "bash")
+    done = subprocess.run(command, input=STATUS_SCRIPT, capture_output=True, text=True, timeout=600, check=True)
+    seconds, exits = sorted(map(float, done.stderr.split())), Counter(done.stdout.split())
+    return (
+        f"{sum(one < 1 for one in seconds)} of {len(seconds)} calls under 1 s (target: 95 of 100), "
+        f"median {statistics.median(seconds):.2f} s, longest {seconds[-1]:.2f} s, exit statuses {dict(exits)}"
+    )
+
+
 def measure_status(lab: Lab, report: Callable[[str], None]) -> None:
-    """Report how long nebula-ha status takes on the first host, without the SSH login."""
-    seconds, exits = [], []
-    for _run in range(STATUS_RUNS):
-        command, script = access.ssh(lab, lab.hosts[0], "sudo", "bash"), "TIMEFORMAT=%R; time nebula-ha status"
-        done = subprocess.run(command, input=script, capture_output=True, text=True, timeout=600, check=False)
-        seconds.append(float(done.stderr.split()[-1]))
-        exits.append(done.returncode)
-        # Spread the runs over the rounds of monitoring.
-        time.sleep(7)
-    # The baseline may predate the command.
-    if NOT_FOUND not in exits:
-        report(f"nebula-ha status: median {statistics.median(seconds):.1f} s of {seconds}, exit statuses {exits}")
+    """Time nebula-ha status in the idle cloud, and while one VM after another is created and deleted."""
+    report(f"nebula-ha status when idle: {time_status(lab)}")
+    site, count = Operator(lab, {}).connect(), 0
+    with ThreadPoolExecutor(1) as pool:
+        timed = pool.submit(time_status, lab)
+        while not timed.done():
+            terminate(site, site.instantiate(f"status-{time.time_ns()}"))
+            count += 1
+    report(f"nebula-ha status while {count} VMs come and go: {timed.result()}")
 
 
 class IdleBench(Bench):
