@@ -36,6 +36,7 @@ def list_stopped(calls):
 def test_ceph_stops_first_and_only_other_hosts_are_asked_before(tmp_path):
     calls, output = maintain(tmp_path, units_stopped=[{"relays": True}])
     assert [(host, module) for host, module, _given in calls if module != "alert_silence"] == [
+        ("fe2", "stat"),
         ("fe2", "zone_health"),
         ("fe2", "ceph_maintenance"),
         *[("fe1", "units_stopped")] * 2,
