@@ -15,7 +15,7 @@
   tags: "{{ 'configure service' | nebula.ha.step_tags }}"
 
 - name: Require the vault of an unfinished rotation
-  ansible.builtin.import_tasks: "{{ role_path }}/tasks/require_vault.yml"
+  ansible.builtin.import_tasks: "{{ role_path }}/tasks/require_known_rotation.yml"
   tags: "{{ 'configure service' | nebula.ha.step_tags }}"
 
 # Clients need the file too: VMs read the current monitors from it when they start.

@@ -31,7 +31,7 @@
   when: "'ceph_hosts' in group_names and __passwords_ceph.fsid != (inventory_hostname | nebula.ha.ceph_layout).fsid"
 
 - name: Require the vault of an unfinished rotation
-  ansible.builtin.include_role: {name: nebula.ha.ceph_cluster, tasks_from: require_vault.yml, rolespec_validate: false}
+  ansible.builtin.include_role: {name: nebula.ha.ceph_cluster, tasks_from: require_known_rotation.yml, rolespec_validate: false}
   vars:
     __ceph_cluster_info: "{{ __passwords_ceph }}"
   when: "'ceph_hosts' in group_names"
