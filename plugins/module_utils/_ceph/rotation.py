@@ -24,7 +24,8 @@ def read_began() -> str:
     """Return when the unfinished rotation began, as in 20270103T120000Z; empty if there is none."""
     try:
         return str(json.loads(MARKER.read_text(encoding="utf-8"))["began"])
-    except FileNotFoundError:
+    # A power loss may leave a new file empty. The other hosts still tell of the rotation, and the next run repairs it.
+    except (FileNotFoundError, json.JSONDecodeError):
         return ""
 
 

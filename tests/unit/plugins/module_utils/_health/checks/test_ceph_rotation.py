@@ -52,6 +52,13 @@ def test_activity_on_one_host_counts_for_the_cloud():
     assert [problem.code for problem in scenario.evaluate().problems] == ["ceph_rotation_running"]
 
 
+@pytest.mark.parametrize("content", [b"", bytes(29)])
+def test_marker_that_a_power_loss_has_emptied_stops_no_playbook(content):
+    rotation.MARKER.write_bytes(content)
+    assert rotation.read_began() == ""
+    assert ceph_rotation.probe_rotation({}) is None
+
+
 def test_long_wait_renews_the_marker_and_creates_none():
     module = SimpleNamespace(params={"touch": str(rotation.MARKER)}, check_mode=False)
     Reporter(module)
