@@ -28,4 +28,4 @@
     health_attempts: "{{ health_looks }}"  # so that -e works with either name
     health_looks: 3
     health_settle_s: 180
-    health_tolerated: [ceph_osd_down]  # a dead disk, whose data Ceph has rebuilt unless it reports ceph_degraded too
+    health_tolerated: [ceph_osd_down, disk_failing]  # a dead disk, whose data Ceph has rebuilt unless it reports ceph_degraded too

@@ -17,7 +17,7 @@
       ansible.builtin.import_role: {name: nebula.ha.secrets, tasks_from: require_stored.yml, rolespec_validate: false}
       when: passwords_all | default(false) | bool
 
-# Release 0.9.0 wrote no marker.
+# Release 0.9.0 wrote no marker. Before the migrations, keys.yml writes it, because Ceph's keys may still be untouched.
 - name: Mark a rotation that continues
   hosts: "{{ 'cloud' | nebula.ha.hosts }}"
   become: true
@@ -26,4 +26,6 @@
   tasks:
     - name: Keep Ceph's monitors from being stopped
       ansible.builtin.import_role: {name: nebula.ha.passwords, tasks_from: mark.yml, rolespec_validate: false}
-      when: passwords_all | default(false) | bool and not ansible_check_mode and __one_rotation_began | length > 0
+      when:
+        - passwords_all | default(false) | bool and not ansible_check_mode
+        - __one_rotation_began | length > 0 and secrets_rotation_migrates is defined

@@ -16,6 +16,7 @@ from tests.unit.roles.simulated_hosts import ROOT, role_play, run_play
 
 SECRET, BEGAN = "kX3vR8mQ2pLw9sTnkX3vR8mQ", "20270103T120000Z"
 KNOWN, EVERYTHING = f"-esecrets_rotation_began={BEGAN}", "-epasswords_all=true"
+MIGRATES = "-esecrets_rotation_migrates=yes"
 HOSTS = {f"fe{number}": {"one_address": f"192.0.2.{number}"} for number in (1, 2)}
 MARKED = {str(MARKER): json.dumps({"began": BEGAN})}
 ZONE = {"zone_health": [Scenario().zone()]}
@@ -63,7 +64,13 @@ def test_every_host_has_the_marker_before_any_key_changes(run):
 
 @pytest.mark.parametrize(
     ("options", "hosts"),
-    [((KNOWN, EVERYTHING), ["fe1", "fe2"]), ((KNOWN, EVERYTHING, "--check"), []), ((EVERYTHING,), [])],
+    [
+        ((KNOWN, MIGRATES, EVERYTHING), ["fe1", "fe2"]),
+        ((KNOWN, MIGRATES, EVERYTHING, "--check"), []),
+        # The run may have stopped at the backup server, before any of Ceph's keys.
+        ((KNOWN, EVERYTHING), []),
+        ((EVERYTHING,), []),
+    ],
 )
 def test_continued_rotation_writes_the_marker_that_an_earlier_release_did_not(run, options, hosts):
     assert list_marked(run(json.dumps(load("passwords_steps/checks.yml", "Mark")), {}, *options)) == hosts
@@ -88,7 +95,7 @@ def test_site_writes_the_marker_of_a_rotation_that_the_vault_knows(run, option, 
     ids=["site", "passwords"],
 )
 def test_vault_that_lacks_the_rotations_secrets_is_refused(run, play):
-    options = (EVERYTHING, "-esecrets_rotation_migrates=yes")
+    options = (EVERYTHING, MIGRATES)
     assert "this vault lacks its secrets" in run(play, {}, *options, status=2, rotation=BEGAN)
     assert run(play, {}, *options, KNOWN, rotation=BEGAN)
 
@@ -96,7 +103,7 @@ def test_vault_that_lacks_the_rotations_secrets_is_refused(run, play):
 def test_disks_and_key_types_are_checked_before_a_new_rotation(run):
     results = {"ceph_keys": [{"failed": True, "msg": "osd.3 is not rebuilt"}]}
     play = json.dumps(load("passwords_steps/checks.yml", "option"))
-    assert "osd.3 is not rebuilt" in run(play, results, EVERYTHING, "-esecrets_rotation_migrates=yes", status=2)
+    assert "osd.3 is not rebuilt" in run(play, results, EVERYTHING, MIGRATES, status=2)
 
 
 @pytest.mark.parametrize(
@@ -112,10 +119,15 @@ def test_marker_stops_a_playbook_whose_vault_knows_of_no_rotation(run, role, opt
 
 @pytest.mark.parametrize(("checks", "status"), [({}, 0), ({"PG_DEGRADED": {"error": False, "message": "9 pgs"}}, 2)])
 def test_final_health_check_passes_with_a_dead_disk_only_if_it_is_rebuilt(run, tmp_path, checks, status):
-    looks = {"ceph_cluster": {"failure": None, "osds": {"fe1": {"3": False}}, "checks": checks}}
+    looks = {
+        "ceph_cluster": {"failure": None, "osds": {"fe1": {"3": False}}, "checks": checks},
+        "smart": {"failure": None, "disks": [{"device": "/dev/sdb", "overheated": False, "passed": False}]},
+    }
     play = json.dumps(load("passwords.yml", "health"))
     run(play, {"machine_info": [{"looks": looks}], **ZONE}, "-ehealth_settle_s=0", status=status)
-    assert "osd.3 on fe1 is down" in (tmp_path / "output").read_text()
+    output = (tmp_path / "output").read_text()
+    assert "osd.3 on fe1 is down" in output
+    assert "/dev/sdb on fe1 fails" in output
 
 
 def test_site_keeps_a_keyring_that_was_rotated_by_hand(run):
