@@ -35,6 +35,8 @@ class DeadDisk:
             trial.off(host)
             disks.create(dataclasses.replace(host, spare_disks=2))
             trial.heal(site)
+            # Ceph may keep the host's old CephFS session, which blocks its files, for a while longer.
+            operator.wait_until_healthy(600)
         variables = operator.inventory / f"host_vars/{name}.yml"
         variables.parent.mkdir(exist_ok=True)
         variables.write_text(f"one_ceph_disks: [{disks.path_of(1)}, {DEVICE}]\n")
