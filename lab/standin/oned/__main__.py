@@ -139,6 +139,8 @@ def serve(configuration: conf.Conf, paths: Paths, log: Log) -> None:
     one_key = write_new(paths.credentials / "one_key", secrets.token_hex(32))
     store = open_store(configuration, paths.var / "one.db")
     bootstrap_database(store, paths, configuration)
+    if other := store.list_other_schemas():
+        raise StartError(f"Database version mismatch: {VERSION} needs {RELEASE.schema}, and has {other}. Run onedb")
     store.lost = stop
     warmup = int(os.environ.get("STANDIN_WARMUP_MS") or WARMUP_MS) / 1000
     monitor_interval = int(os.environ.get("STANDIN_MONITOR_MS") or MONITOR_MS) / 1000

@@ -286,10 +286,11 @@ def sql_last_id(table: str, oid: int) -> str:
     return f"REPLACE INTO pool_control (tablename, last_oid) VALUES ({quote(table)},{oid})"
 
 
-def sql_insert(table: str, oid: int, name: str, text: str, uid: int = 0, gid: int = 0) -> str:
+def sql_insert(table: str, oid: int, name: str, text: str, uid: int = 0, gid: int = 0, **columns: int) -> str:
+    columns |= {"uid": uid, "gid": gid, "owner_u": 1, "group_u": 0, "other_u": 0}
     return (
-        f"INSERT INTO {table} (oid, name, body, uid, gid, owner_u, group_u, other_u) "
-        f"VALUES ({oid},{quote(name)},{quote(text)},{uid},{gid},1,0,0)"
+        f"INSERT INTO {table} (oid, name, body, {', '.join(columns)}) "
+        f"VALUES ({oid},{quote(name)},{quote(text)},{','.join(map(str, columns.values()))})"
     )
 
 
@@ -301,8 +302,9 @@ def sql_insert_document(document: Document) -> str:
     )
 
 
-def sql_update(table: str, oid: int, name: str, text: str) -> str:
-    return f"UPDATE {table} SET name = {quote(name)}, body = {quote(text)} WHERE oid = {oid}"
+def sql_update(table: str, oid: int, name: str, text: str, **columns: int) -> str:
+    more = "".join(f", {column} = {value}" for column, value in columns.items())
+    return f"UPDATE {table} SET name = {quote(name)}, body = {quote(text)}{more} WHERE oid = {oid}"
 
 
 def bootstrap(oneadmin: str, password: str, server_password: str, now: int) -> list[str]:

@@ -148,7 +148,7 @@ def guests(store: Store) -> list[Guest]:
 
 
 def save(guest: Guest) -> str:
-    return sql_update(TABLE, guest.oid, guest.name, guest.render())
+    return sql_update(TABLE, guest.oid, guest.name, guest.render(), state=guest.state[0])
 
 
 Change = Callable[[Guest], Guest | None]

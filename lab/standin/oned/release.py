@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from . import VERSION
 
@@ -87,4 +87,6 @@ SERIES = {
         automatic_requirements="(CLUSTER_ID = 0) & !(PIN_POLICY = PINNED)",
     ),
 }
+# An invented series, for upgrades. Its schema is not named like it, as in upstream's development builds.
+SERIES["7.98"] = replace(SERIES["7.4"], schema="7.99.0")
 RELEASE = SERIES[".".join(VERSION.split(".")[:2])]

@@ -21,6 +21,7 @@ from pymysql.constants import CR
 
 from .conf import Conf
 from .raft import Record
+from .release import RELEASE
 from .template import body
 
 NO_INDEX = 2**64 - 1
@@ -29,13 +30,13 @@ _POOL = (
     "owner_u INTEGER, group_u INTEGER, other_u INTEGER"
 )
 _VERSION = "oid INTEGER PRIMARY KEY, version VARCHAR(256), timestamp INTEGER, comment VARCHAR(256), is_slave BOOLEAN"
+VERSION_TABLES = ("db_versioning", "local_db_versioning")
 TABLES = {
     "logdb": "log_index BIGINT UNSIGNED PRIMARY KEY, term INTEGER, sqlcmd MEDIUMTEXT, timestamp INTEGER, "
     "fed_index BIGINT UNSIGNED, applied BOOLEAN",
     "system_attributes": "name VARCHAR(128) PRIMARY KEY, body MEDIUMTEXT",
     "pool_control": "tablename VARCHAR(32) PRIMARY KEY, last_oid BIGINT UNSIGNED",
-    "db_versioning": _VERSION,
-    "local_db_versioning": _VERSION,
+    **dict.fromkeys(VERSION_TABLES, _VERSION),
     "zone_pool": _POOL.format(128) + ", UNIQUE(name)",
     "user_pool": _POOL.format(256) + ", UNIQUE(name)",
     "group_pool": _POOL.format(128) + ", UNIQUE(name)",
@@ -47,7 +48,7 @@ TABLES = {
     "image_pool": _POOL.format(128) + ", UNIQUE(name)",
     "template_pool": _POOL.format(128) + ", UNIQUE(name)",
     "vmgroup_pool": _POOL.format(128) + ", UNIQUE(name,uid)",
-    "vm_pool": _POOL.format(128),
+    "vm_pool": _POOL.format(128) + ", state INTEGER",
     "document_pool": _POOL.format(128).replace("uid", "type INTEGER, uid", 1),
 }
 
@@ -148,6 +149,12 @@ class Store:
                 cursor.execute(f"CREATE TABLE IF NOT EXISTS {name} ({columns}) ENGINE=InnoDB COLLATE=utf8mb4_bin")
             cursor.execute("SET sql_notes = 1")
         return not self.rows("SELECT oid FROM local_db_versioning")
+
+    def list_other_schemas(self) -> dict[str, str]:
+        """Return the versioning tables that name another schema than this release's, with that schema."""
+        newest = "SELECT version FROM {} ORDER BY oid DESC LIMIT 1"
+        found = {table: str(row[0]) for table in VERSION_TABLES for row in self.rows(newest.format(table))}
+        return {table: schema for table, schema in found.items() if schema != RELEASE.schema}
 
     # Queries for stored objects
 

@@ -148,7 +148,7 @@ def _make(request: Request, name: str, prefix: str, wanted: Template, hold: bool
             raise Refused(ACTION, "No monitored host has the capacity")
         guest = _deployed(request, guest, min(able, key=lambda host: (len(residents(host, others)), host.oid)))
     request.node.write(sql_last_id(TABLE, oid))
-    request.node.write(sql_insert(TABLE, oid, guest.name, guest.render()))
+    request.node.write(sql_insert(TABLE, oid, guest.name, guest.render(), state=guest.state[0]))
     request.node.drive(oid)
     return oid
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 import shutil
 import subprocess
 import tempfile
@@ -14,8 +15,10 @@ from pathlib import Path
 
 VERSION = "6.10.5-1+standin1"
 RELEASE, _, BUILD = VERSION.partition("-")
-# The releases to build by default: one of each series in oned/release.py.
+# The releases to build by default: one of each real series in oned/release.py.
 RELEASES = (RELEASE, "7.4.0")
+# The invented next series has the files of 7.4, but no longer names the directory of the nodes' scripts in oned.conf.
+INVENTED = "7.98.0"
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[2]
 LIBRARY = "usr/lib/one/standin"
@@ -95,8 +98,8 @@ class Package:
 
 
 def series_of(release: str) -> str:
-    """Return the series X.Y of a release. Raise BuildError if it has no test double."""
-    series = ".".join(release.split(".")[:2])
+    """Return the series X.Y whose files a release has. Raise BuildError if it has no test double."""
+    series = ".".join((RELEASES[-1] if release == INVENTED else release).split(".")[:2])
     known = [".".join(known.split(".")[:2]) for known in RELEASES]
     if series not in known:
         raise BuildError(f"There is no stand-in of OpenNebula {release}: choose a release of {' or '.join(known)}")
@@ -139,6 +142,9 @@ def stage(package: Package, tree: Path) -> None:
         ignored = shutil.ignore_patterns("__pycache__", "tests", "*.md", "*.pyc")
         shutil.copytree(ROOT / source, tree / LIBRARY / name, ignore=ignored)
         (tree / LIBRARY / name / "version").write_text(package.release)
+    if (package.name, package.release) == ("opennebula", INVENTED):
+        conf = tree / "etc/one/oned.conf"
+        conf.write_text(re.sub(r"(?m)^SCRIPTS_REMOTE_DIR .*\n", "", conf.read_text()))
     readme = tree / "usr/share/doc" / package.name / "README.stand-in"
     readme.parent.mkdir(parents=True, exist_ok=True)
     readme.write_text(README.format(**vars(package), version=package.version))
@@ -172,6 +178,8 @@ def scripts(package: Package, tree: Path) -> dict[str, str]:
     found = sorted(path for path in (tree / "lib/systemd/system").glob("*.*") if path.is_file())
     units = [path.name for path in found if "[Install]" in path.read_text()]
     made = {"postinst": postinst(package, units)}
+    if (preinst := HERE / "payload" / package.name / "DEBIAN/preinst").exists():
+        made["preinst"] = preinst.read_text()
     if units:
         start = "#!/bin/sh\nset -e\n"
         made |= {"prerm": start + STOP.format(units=" ".join(units)), "postrm": start + RELOAD}
@@ -194,7 +202,7 @@ def build(package: Package, folder: Path) -> Path:
         if conffiles:
             (control / "conffiles").write_text("\n".join(conffiles) + "\n")
         for path in control.iterdir():
-            path.chmod(0o755 if path.name in {"postinst", "prerm", "postrm"} else 0o644)
+            path.chmod(0o755 if path.name.startswith(("pre", "post")) else 0o644)
         for path in sorted(tree.rglob("*"), reverse=True):
             os.utime(path, (epoch, epoch))
         os.utime(tree, (epoch, epoch))

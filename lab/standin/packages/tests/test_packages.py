@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import hashlib
 import json
+import os
 import re
 import subprocess
 import sys
@@ -13,11 +14,13 @@ import pytest
 import yaml
 
 from lab.standin.oned.conf import parse
-from lab.standin.packages import LIBRARY, RELEASES, BuildError, Package, build_all, modes, packages, stage
+from lab.standin.packages import INVENTED, LIBRARY, RELEASES, BuildError, Package, build_all, modes, packages, stage
 
 RECORDED = Path(__file__).parent / "recorded"
 PAYLOAD = Path(__file__).parents[1] / "payload"
 SERIES = {release.rpartition(".")[0]: release for release in RELEASES}
+# The recorded builds lack this package.
+MIGRATION = "opennebula-migration"
 EACH = pytest.mark.parametrize("series", SERIES)
 
 # Paths that only the test double ships.
@@ -74,7 +77,7 @@ def test_packaged_files_have_the_owner_and_mode_of_the_real_packages(built: list
     for deb in of(series, built):
         owners = {entry.path: entry.owner for entry in modes(name_of(deb))}
         for path, mode in listing(deb).items():
-            if any(pattern.fullmatch(path) for pattern in OURS):
+            if name_of(deb) == MIGRATION or any(pattern.fullmatch(path) for pattern in OURS):
                 continue
             have = (octal(mode), owners.get(path, "root:root"))
             want = table.get((name_of(deb), path))
@@ -176,7 +179,8 @@ def test_package_builds_are_reproducible(built: list[Path], tmp_path: Path) -> N
 
 def test_every_package_is_labeled_as_a_test_double(built: list[Path]) -> None:
     old, new = ({name_of(deb) for deb in of(series, built)} for series in SERIES)
-    assert (old - new, new - old) == ({"opennebula-sunstone"}, {"opennebula-fireedge", "opennebula-guacd"})
+    assert old - new == {"opennebula-sunstone"}
+    assert new - old == {"opennebula-fireedge", "opennebula-guacd", MIGRATION}
     for deb in built:
         fields = subprocess.run(["dpkg-deb", "-f", deb], capture_output=True, text=True, check=True).stdout
         assert "test double, NOT OpenNebula" in fields
@@ -208,3 +212,37 @@ def test_packages_can_be_built_for_another_release_of_a_series(tmp_path: Path) -
 def test_package_build_rejects_an_unknown_release_series(tmp_path: Path) -> None:
     with pytest.raises(BuildError, match=r"no stand-in of OpenNebula 8\.0\.1: choose a release of 6\.10 or 7\.4"):
         build_all(tmp_path, ["8.0.1"])
+
+
+def test_onecfg_migrates_the_snapshot_that_an_upgrade_of_the_package_takes(built: list[Path], tmp_path: Path) -> None:
+    root, gate = tmp_path / "root", ":port: 5031\n"
+    (root / "var/lib/dpkg").mkdir(parents=True)
+    environment = {**os.environ, "DPKG_ROOT": str(root), "PATH": f"{os.environ['PATH']}:/usr/sbin"}
+
+    def unpack(release: str) -> None:
+        (deb,) = (deb for deb in debs if deb.name.startswith(f"opennebula_{release}"))
+        command = ["dpkg", f"--root={root}", "--log=/dev/null", "--force-not-root,script-chrootless", "--unpack", deb]
+        subprocess.run(command, env=environment, check=True)
+
+    def onecfg(*arguments: str) -> int:
+        command = [sys.executable, PAYLOAD / MIGRATION / "usr/bin/onecfg", *arguments]
+        return subprocess.run(command, env=environment, check=False).returncode
+
+    debs = [*built, *build_all(tmp_path / "invented", [INVENTED])]
+    unpack("6.10")
+    (root / "etc/one/oned.conf").write_text("SCRIPTS_REMOTE_DIR = /scripts\nPORT = 1\n")
+    (root / "etc/one/onegate-server.conf").write_text(f":host: fe1\n{gate}")
+    kvm = root / "etc/one/vmm_exec/vmm_exec_kvm.conf"
+    kvm.parent.mkdir()
+    kvm.write_text('OS = [ ARCH = "x86_64" ]')
+    assert onecfg("status") == 255
+    unpack(INVENTED)
+    assert "SCRIPTS_REMOTE_DIR" not in (root / "etc/one/oned.conf.dpkg-new").read_text()
+    (root / "etc/one/oned.conf").write_text("PORT = 2\n")
+    assert [onecfg("upgrade", "--noop"), onecfg("status"), onecfg("upgrade"), onecfg("status")] == [0, 1, 0, 0]
+    assert (root / "etc/one/oned.conf").read_text().startswith("PORT = 1\nGRPC_PORT = 2634\n")
+    assert (root / "etc/one/onegate-server.conf").read_text() == f":server:\n  :bind: fe1\n  {gate}"
+    assert kvm.read_text() == 'OS = [ ARCH = "x86_64", MACHINE = "q35" ]'
+    unpack("7.4")
+    unpack(INVENTED)
+    assert onecfg("upgrade") == 255, "a snapshot was left unprocessed"
