@@ -13,6 +13,7 @@ action_groups:
     - rebalancing
     - resources
     - server_password
+    - upgrade_trial
     - zone_health
     - zone_info
     - zone_log

@@ -11,6 +11,17 @@
   roles:
     - nebula.ha.maintain
 
+- name: Check for an unfinished upgrade
+  hosts: "{{ 'frontends' | nebula.ha.hosts }}"
+  become: true
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Refuse to interfere with an upgrade
+      ansible.builtin.import_role: {name: nebula.ha.upgrade, tasks_from: refuse.yml, rolespec_validate: false}
+      # A host with a bad link harms the cloud until it is taken out, and each call to it takes long.
+      when: not maintain_bad_link | default(false) | bool
+
 - name: Maintain hosts one at a time
   hosts: maintained
   become: true

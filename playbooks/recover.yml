@@ -1,6 +1,17 @@
 ---
 # Shows a repair plan for the problems that nebula.ha.health reports and applies it; --check shows only the plan. After a permanent loss of
 # quorum, recovers the zone from one front-end: -e recover_survivor=NAME.
+- name: Check for an unfinished upgrade
+  hosts: "{{ 'frontends' | nebula.ha.hosts }}"
+  become: true
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Refuse to interfere with an upgrade
+      ansible.builtin.import_role: {name: nebula.ha.upgrade, tasks_from: refuse.yml, rolespec_validate: false}
+      vars:
+        __upgrade_allows_repairs: true
+
 - name: Show the repair plan
   hosts: "{{ 'cloud' | nebula.ha.hosts }}"
   become: true

@@ -11,6 +11,17 @@
       vars:
         restore_stage: request
 
+- name: Check for an unfinished upgrade
+  hosts: "{{ 'frontends' | nebula.ha.hosts }}"
+  become: true
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Refuse to interfere with an upgrade
+      ansible.builtin.import_role: {name: nebula.ha.upgrade, tasks_from: refuse.yml, rolespec_validate: false}
+      vars:
+        __upgrade_allows_repairs: true
+
 # The file is chosen at parse time, because skipping all tasks of site.yml takes long.
 - name: Restore the control plane
   import_playbook: "restore_steps/{{ 'cloud' if restore_cloud | default(false) | bool else 'zone' }}.yml"

@@ -8,6 +8,15 @@
     - name: Check that every secret can be replaced
       ansible.builtin.import_role: {name: nebula.ha.passwords, tasks_from: check.yml, rolespec_validate: false}
 
+- name: Check for an unfinished upgrade
+  hosts: "{{ 'frontends' | nebula.ha.hosts }}"
+  become: true
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Refuse to interfere with an upgrade
+      ansible.builtin.import_role: {name: nebula.ha.upgrade, tasks_from: refuse.yml, rolespec_validate: false}
+
 - name: Check the vault
   hosts: localhost
   connection: local

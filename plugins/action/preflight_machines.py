@@ -32,6 +32,7 @@ from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.hosts import 
     Limits,
     check_clocks,
     check_hosts,
+    check_unfinished_upgrade,
     collect_host_warnings,
 )
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.monitoring import check_alertmanager_release
@@ -100,6 +101,10 @@ class ActionModule(ActionBase):
             )
         limits = Limits(args["memory_mb"], args["disk_mb"], args["clock_tolerance"])
         settings = self._settings(variables)
+        # All other errors would be its effects.
+        if unfinished := check_unfinished_upgrade(found, settings):
+            faults = [finding.as_dict() for finding in unfinished]
+            return {**result, "failed": True, "faults": faults, "msg": report(unfinished, "on the hosts")}
         absence = self._evaluate_absence(args, found, settings, variables)
         found = {name: facts for name, facts in found.items() if name not in absence.explained}
         choice = self._choice(args, found, settings, variables, absence.absent)
@@ -232,6 +237,7 @@ class ActionModule(ActionBase):
             token=bool(self._value(variables, "one_enterprise_token", "")),
             allow_standin=settings.allow_standin,
             untested_series=str(self._value(variables, "one_untested_series", "")),
+            upgrading=settings.upgrading,
         )
         package_hosts = select_package_hosts(found, settings.parts, args["elsewhere"])
         offers = {name: self._offer(response) for name, response in args["offers"].items() if name in package_hosts}
@@ -284,6 +290,7 @@ class ActionModule(ActionBase):
             networks=value("one_networks", {}),
             gateways=bool(value("one_gateway_uplinks", ())),
             trusted={name: sources for name in RIGHTS if (sources := value(name, ()))},
+            upgrading=bool(variables.get("__upgrade_running")),
             dedicated={
                 network: {name: address_on(network, name, variables["hostvars"][name]) for name in parts}
                 for network in subnets

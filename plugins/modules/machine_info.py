@@ -273,6 +273,7 @@ looks:
       scheduler, image_sandboxes, ceph_crashes, ceph_rotation and gray (the measurements of links and disks).
     - The probes guests (node) and kvm_defaults (front-end) show what the running VMs lack.
     - The probe missed lists the hosts that were absent in a run, if there are any.
+    - The probe upgrade (front-end) has the releases of an unfinished upgrade.
     - The probe processes has the runtime's version, and lists any hung processes and faulty programs.
   returned: always
   type: dict

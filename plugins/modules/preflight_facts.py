@@ -294,6 +294,10 @@ facts:
       description: The address of each host of the cloud, as the last run has written it to C(/etc/hosts).
       type: dict
       version_added: 0.7.0
+    upgrade:
+      description: The record of an unfinished upgrade to another series, or null.
+      type: dict
+      version_added: 0.10.0
     missed:
       description: The hosts that were absent in a run, and have not been configured since.
       type: list
@@ -347,6 +351,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._opennebula.passwords im
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.releases import outdated, own_packages
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.releases import parse as parse_release
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.series import SERIES
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula.upgrade_record import read_record
 from ansible_collections.nebula.ha.plugins.module_utils._system import inspection
 from ansible_collections.nebula.ha.plugins.module_utils._system.dpkg import installed, is_unfinished, was_interrupted
 from ansible_collections.nebula.ha.plugins.module_utils._system.facts import can_write, collect_facts, read
@@ -717,6 +722,7 @@ def main() -> None:
         },
         "members": parse_members(read(os.path.join(root, "etc/hosts"))),
         "missed": read_missed(root),
+        "upgrade": read_record(root),
         "clock": {
             "settable": not system["virtualization_type"],
             "servers": ntp_servers(root),

@@ -63,8 +63,9 @@ from ansible_collections.nebula.ha.plugins.module_utils._system.repack import qu
 # Written last and deleted first, so that it stands for a complete copy.
 STATE = "var/lib/nebula-ha-rollback/packages.json"
 ONECFG_MARKER = "var/lib/nebula-ha-onecfg"
+ONECFG_STATE = "etc/onecfg.conf"
 # What the packages' scripts and `onecfg upgrade` change.
-CONFIGURATION = ("etc/one", "etc/onecfg.conf", "var/lib/one/remotes/etc")
+CONFIGURATION = ("etc/one", ONECFG_STATE, "var/lib/one/remotes/etc")
 ARCHIVE = "configuration.tar"
 
 
@@ -122,6 +123,8 @@ def restore(module: AnsibleModule, state: Path, root: str) -> None:
             run(*dpkg, "--install", *(state.with_name(f"{name}.deb") for name in dropped))
     finally:
         service_policy.remove(f"{root}/", module.warn)
+    # The old release may have had none, and onecfg would take the restored files for migrated ones.
+    Path(f"{root}/{ONECFG_STATE}").unlink(missing_ok=True)
     run("tar", "--extract", "--file", state.with_name(ARCHIVE), f"--directory={root}/")
     Path(f"{root}/{ONECFG_MARKER}").unlink(missing_ok=True)
     run("sync", "--file-system", f"{root}/etc", state)

@@ -65,6 +65,8 @@ class Series:
     keeps_disk_types: bool = False
     # Whether the KVM driver knows TPM, a disk's SERIAL, and FIRMWARE = UEFI.
     has_modern_devices: bool = False
+    # The machine type of a VM that names none.
+    machine_type: str = "pc"
     # The releases that this collection has been tested with, oldest first.
     tested_releases: Tuple[str, ...] = ()
     # Where the leader copies the drivers on a node. Programs on the hosts get it from node_scripts.py.
@@ -176,6 +178,7 @@ _TABLE = (
         has_backups=True,
         keeps_disk_types=True,
         has_modern_devices=True,
+        machine_type="q35",
         web="fireedge",
         own_ports=(
             Port(

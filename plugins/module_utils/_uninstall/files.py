@@ -35,6 +35,7 @@ UNMARKED = (
         "var/lib/nebula-ha-onecfg",
         "var/lib/nebula-ha-rollback",
         "var/lib/nebula-ha-updating",
+        "var/lib/nebula-ha-upgrade",
         "var/lib/nebula-ha-remounting",
         "var/lib/nebula-ha-ceph-rotation.json",
         "var/lib/nebula-ha-adoption",

@@ -46,6 +46,8 @@ class Settings:
     gateways: bool = False
     # The variables that list trusted addresses, by name.
     trusted: Mapping[str, Any] = field(default_factory=dict)
+    # Whether the run is one of nebula.ha.upgrade, in which hosts may have an earlier series.
+    upgrading: bool = False
 
     @property
     def series(self) -> Series:

@@ -84,9 +84,8 @@ def check_hosts(found: Mapping[str, Mapping[str, Any]], settings: Settings, limi
         findings += _check_memory(name, facts, settings, limits)
         findings += _check_disk_space(name, facts, settings, limits, EXHAUSTED_MB if _is_installed(facts) else None)
         findings += _check_host_address(name, facts, settings.addresses.get(name))
-        findings += _check_version(
-            name, packaged(str(facts.get("opennebula", {}).get("version") or "")), parse(settings.version)
-        )
+        installed = packaged(str(facts.get("opennebula", {}).get("version") or ""))
+        findings += _check_version(name, installed, parse(settings.version), settings.upgrading)
         findings += _check_test_double(name, facts, settings)
         findings += _check_mounted_storage(name, facts, settings)
         if not facts.get("deployed"):
@@ -309,8 +308,10 @@ def _check_host_address(name: str, facts: Mapping[str, Any], address: Any) -> Li
     return [Finding("one_address", format_value("", address), name, "no interface of the host has this address", fix)]
 
 
-def _check_version(name: str, installed: Optional[Release], wanted: Optional[Release]) -> List[Finding]:
-    if installed is None or wanted is None:
+def _check_version(
+    name: str, installed: Optional[Release], wanted: Optional[Release], upgrading: bool
+) -> List[Finding]:
+    if installed is None or wanted is None or (upgrading and installed < wanted):
         return []
     if installed.series == wanted.series and (wanted.is_series or installed <= wanted):
         return []  # a later release of the same series is a rolling upgrade
@@ -318,7 +319,18 @@ def _check_version(name: str, installed: Optional[Release], wanted: Optional[Rel
     fix = f"set one_version to '{installed}', or reinstall the host"
     if series_of(str(installed)) is None:
         fix = f"upgrade the host to {wanted.series} first, or reinstall it"
+    elif installed < wanted:
+        fix = f"run nebula.ha.upgrade, {fix}"
     return [Finding("OpenNebula", str(installed), name, problem, fix)]
+
+
+def check_unfinished_upgrade(found: Mapping[str, Mapping[str, Any]], settings: Settings) -> List[Finding]:
+    """Refuse all other playbooks while a front-end has the record of an upgrade."""
+    names = [name for name, facts in found.items() if facts.get("upgrade")]
+    if settings.upgrading or not names:
+        return []
+    problem = "an upgrade of OpenNebula is unfinished"
+    return [Finding("OpenNebula", "", ", ".join(names), problem, "run nebula.ha.upgrade, which finishes or undoes it")]
 
 
 def _check_test_double(name: str, facts: Mapping[str, Any], settings: Settings) -> List[Finding]:

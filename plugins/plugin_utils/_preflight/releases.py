@@ -163,6 +163,8 @@ class PackageSettings:
     token: bool = False
     allow_standin: bool = False
     untested_series: str = ""
+    # Whether the run may change the series.
+    upgrading: bool = False
 
     @property
     def release(self) -> Optional[Release]:
@@ -242,7 +244,10 @@ def select_release(
     if current is not None and (unsupported := check_running_series(current, wanted.untested_series)):
         return Choice(None, [unsupported])
     if release is not None and current is not None and release.series != current.series:
-        return Choice(None, [_describe_series_change(wanted, current)])
+        if not wanted.upgrading or release < current:
+            return Choice(None, [_describe_series_change(wanted, current)])
+        # The release is selected as for a new cloud.
+        machines, current = {name: replace(host, frontend=False) for name, host in machines.items()}, None
     if release is None:
         # The filter release_source then selects the directory that has the release.
         offers = {name: replace(one, versions=[*one.versions, *one.others], others=()) for name, one in offers.items()}
@@ -267,7 +272,7 @@ def select_release(
     left = {name: outdated(host.packages, chosen) for name, host in machines.items()}
     findings = []
     for name, offer in offers.items():
-        if machines[name].release is not None and not left[name]:
+        if machines[name].release is not None and not left[name] and (chosen or not wanted.upgrading):
             continue
         held = [package for package in left[name] if package in machines[name].held]
         if held:
@@ -300,7 +305,8 @@ def keep_release(
 ) -> Choice:
     """Select the release while front-ends are absent. Nothing is upgraded, because no oned may restart."""
     choice, current = select_release(wanted, machines, offers), running(machines.values())
-    if not choice.outdated or current is None:
+    # The rest of an upgrade restarts no oned.
+    if not choice.outdated or current is None or (wanted.upgrading and choice.release == current):
         return choice
     reason = f"OpenNebula is not updated to {choice.release} without {', '.join(absent)}"
     if wanted.release is not None and not wanted.release.is_series and wanted.release != current:
@@ -323,9 +329,11 @@ def check_running_series(current: Release, consent: str = "") -> Optional[Findin
 
 
 def _describe_series_change(wanted: PackageSettings, current: Release) -> Finding:
-    """Build the error for a change of series, which needs OpenNebula's own upgrade tools."""
-    problem = f"the cloud runs {current}, and the playbooks cannot change its series"
-    fix = f"leave it empty to keep {current}; the collection's docs/series.md describes how to change the series"
+    """Build the error for a change of series."""
+    problem = f"the cloud runs {current}, and this playbook cannot change its series"
+    fix = f"leave it empty to keep {current}"
+    if wanted.release and wanted.release > current:
+        fix += ", or run nebula.ha.upgrade, as the collection's docs/series.md describes"
     return Finding(VERSION, wanted.version_text, None, problem, fix)
 
 

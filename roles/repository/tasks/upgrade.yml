@@ -9,9 +9,10 @@
 
 - name: Upgrade OpenNebula's packages to the cloud's release
   nebula.ha.packages:
-    name: "{{ ansible_facts['packages_outdated'] }}"
+    # In a change of series, download_series.yml has added the migrators and left out the packages that are gone.
+    name: "{{ __repository_successors | default(ansible_facts['packages_outdated']) }}"
     state: latest
-    only_upgrade: true
+    only_upgrade: "{{ __repository_successors is undefined }}"
     install_recommends: false
     policy_rc_d: 101
   # The front-ends are upgraded first, during their rolling restart. Without that restart, no host is upgraded.

@@ -46,6 +46,7 @@ from . import (
     runtime,
     scheduler,
     storage,
+    upgrade,
     vm_networks,
     vms,
     web,
@@ -54,6 +55,7 @@ from . import (
 
 # Problems of equal severity are reported in this order, which puts causes before their effects.
 CHECKS = (
+    upgrade.CHECKS,
     gray.CHECKS,
     zone.CHECKS,
     host.CHECKS,

@@ -384,3 +384,14 @@ def test_package_facts_keep_their_format_in_tuples_that_ansible_does_not_copy(pl
     that = ["ansible_facts.packages.dpkg[0].name == 'dpkg'", "ansible_facts.packages.dpkg | type_debug == 'tuple'"]
     code, text, _found = play.run("fe1", FACTS, {"ansible.builtin.assert": {"that": that}})
     assert code == 0 and "WARNING" not in text, text
+
+
+def test_only_the_playbook_upgrade_passes_while_a_front_end_has_its_record(play: Play) -> None:
+    play.inventory(create_hosts(play.directory), one_subnet="192.0.2.0/24", **SECRETS)
+    record = play.directory / "fe2/var/lib/nebula-ha-upgrade/record.json"
+    record.parent.mkdir(parents=True)
+    record.write_text('{"phase": "open"}')
+    code, text, _found = play.run("frontends", FACTS, CHECK_HOSTS)
+    assert code != 0 and "an upgrade of OpenNebula is unfinished" in " ".join(text.split())
+    code, text, _found = play.run("frontends", FACTS, {**CHECK_HOSTS, "vars": {"__upgrade_running": True}})
+    assert code == 0, text

@@ -44,11 +44,13 @@ def test_rollback_restores_the_release_and_the_next_update_keeps_edited_files(ru
     install(root, "2", files=(*FILES, "lib/new"))
     install(root, "2", "opennebula-added", ["lib/added"])
     (root / FILES[0]).write_text("migrated")
+    (root / "etc/onecfg.conf").write_text("version: 2")
     assert not run("release_rollback", state="saved", root=str(root))["changed"]
     result = run("release_rollback", state="restored", root=str(root))
     assert result.get("packages") == {"opennebula": "1"}, result
     assert [(root / path).read_text() for path in FILES] == ["edited", "1", "1"]
     assert {path.name for path in root.glob("*/lib/*")} == {"oned", "dpkg"}
+    assert not (root / "etc/onecfg.conf").exists()
     install(root, "3")
     assert [(root / path).read_text() for path in FILES] == ["edited", "3", "3"]
 

@@ -133,7 +133,7 @@ def test_a_running_cloud_never_gets_packages_of_another_series(version: str) -> 
     choice = select_release(PackageSettings(version), {"fe1": DEPLOYED, "fe2": NEW_HOST}, {"fe1": later, "fe2": later})
     (finding,) = choice.faults
     assert finding.sentence.startswith(
-        f"one_version is '{version}': the cloud runs 6.10.0.1, and the playbooks cannot change its series"
+        f"one_version is '{version}': the cloud runs 6.10.0.1, and this playbook cannot change its series"
     )
     assert "docs/series.md" in finding.fix and choice.release is None and choice.outdated == {}
 
@@ -273,3 +273,27 @@ def test_cloud_of_an_untested_series_is_managed_only_with_consent_and_a_warning(
     choice = select_release(PackageSettings(untested_series="9.2"), hosts, {})
     assert (str(choice.release), choice.faults) == ("9.2.0", [])
     assert "not been tested with OpenNebula 9.2" in choice.advice[0]
+
+
+@pytest.mark.parametrize("version", ["7.4", "7.4.0"])
+def test_upgrade_selects_the_later_series_for_all_hosts(version: str) -> None:
+    choice = select_release(PackageSettings(version, upgrading=True), {"fe1": DEPLOYED}, {"fe1": COMMUNITY})
+    assert (str(choice.release), choice.faults, choice.outdated) == ("7.4.0", [], {"fe1": ["opennebula"]})
+
+
+@pytest.mark.parametrize("offer", [Offer(UPSTREAM, ["6.10.5-1"]), Offer(UPSTREAM, problem="Connection refused")])
+@pytest.mark.parametrize("version", ["7.4", "7.4.0"])
+def test_upgrade_needs_a_repository_with_the_later_series(version: str, offer: Offer) -> None:
+    assert select_release(PackageSettings(version, upgrading=True), {"fe1": DEPLOYED}, {"fe1": offer}).faults
+
+
+def test_upgrade_never_selects_an_earlier_series() -> None:
+    hosts = {"fe1": PackageHost({"opennebula": "7.4.0-1"}, frontend=True, zone=True)}
+    (fault,) = select_release(PackageSettings("6.10", upgrading=True), hosts, {"fe1": COMMUNITY}).faults
+    assert "cannot change its series" in fault.problem
+
+
+def test_rest_of_an_upgrade_does_not_wait_for_an_absent_front_end() -> None:
+    hosts = {"fe1": PackageHost({"opennebula": "7.4.0-1"}, frontend=True), "web": PackageHost(DEPLOYED.packages)}
+    choice = keep_release(PackageSettings("7.4", upgrading=True), hosts, dict.fromkeys(hosts, COMMUNITY), ["fe2"])
+    assert choice.outdated == {"web": ["opennebula"]}
