@@ -104,6 +104,8 @@ HOLD, ARCHIVE = f"{DIRECTORY}/hold", f"{DIRECTORY}/files.tar"
 HOME = "var/lib/one"
 APT_FILES = ("sources.list.d/opennebula.sources", "preferences.d/opennebula.pref", "keyrings/opennebula.asc")
 UPDATE_MARKERS = ("var/lib/nebula-ha-onecfg", "var/lib/nebula-ha-rollback/packages.json")
+# Below Ceph's mon_data_avail_crit, a monitor shuts down, and the dumps fill all front-ends' disks at once.
+MONITORS, MONITOR_PERCENT = "var/lib/ceph/mon", 5
 # The role upgrade writes these.
 RULES_UNIT = "etc/systemd/system/nebula-upgrade.service"
 OWN_FILES = (
@@ -200,6 +202,8 @@ def survey(database: Database, root: Path, version: str) -> dict[str, Any]:
         "is_updating": any((root / name).exists() for name in UPDATE_MARKERS),
         "free_mb": min(shutil.disk_usage(root / name).free for name in ("var/lib", "var/tmp")) // 2**20,
     }
+    if any((root / MONITORS).glob("*")):
+        found["reserved_mb"] = shutil.disk_usage(root / MONITORS).total * MONITOR_PERCENT // 100 // 2**20
     with suppress(MigrationError, OSError):
         dropped = database.list_dropped() if version.startswith("6.") else []
         found.update(dropped=dropped, database_mb=database.read_size_mb(), applied=database.read_applied())

@@ -29,6 +29,8 @@ class Host:
     applied: int | None = None
     database_mb: int = 0
     free_mb: int = 0
+    # The part of the free space without which the host's Ceph monitor would shut down.
+    reserved_mb: int = 0
     is_updating: bool = False
     # The objects that the migrator to 7.0 would drop.
     dropped: Sequence[str] = ()
@@ -124,7 +126,7 @@ def _list_obstacles(
     if late := [name for name, host in hosts.items() if host.release != current or host.is_updating]:
         yield f"The installation of {current} is incomplete on {', '.join(late)}: run nebula.ha.site with that release."
     for name, host in members.items():
-        needed = DATABASE_COPIES * host.database_mb + PACKAGES_MB
+        needed = DATABASE_COPIES * host.database_mb + PACKAGES_MB + host.reserved_mb
         if host.applied is None:
             yield f"The database of {name} cannot be read: see `systemctl status mariadb` there."
         elif host.free_mb < needed:

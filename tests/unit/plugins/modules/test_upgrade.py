@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The modules of the playbook upgrade, with a real MariaDB and a script in place of onedb."""
 
+import shutil
 from types import SimpleNamespace
 
 import pytest
@@ -84,6 +85,13 @@ def test_survey_changes_nothing_and_lists_what_7_0_would_drop(host):
     assert "applied" not in host.state(survey=True, database="missing")["survey"]
     assert host.state(record=BEGUN, check=True)["changed"]
     assert not host.directory.exists()
+
+
+def test_survey_reserves_the_space_that_a_ceph_monitor_needs(host):
+    assert "reserved_mb" not in host.state(survey=True)["survey"]
+    (host.root / "var/lib/ceph/mon/ceph-fe1").mkdir(parents=True)
+    total_mb = shutil.disk_usage(host.root).total / 2**20
+    assert host.state(survey=True)["survey"]["reserved_mb"] == pytest.approx(total_mb / 20, abs=1)
 
 
 def test_record_is_merged_and_only_it_is_public(begun):

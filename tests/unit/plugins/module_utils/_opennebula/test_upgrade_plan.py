@@ -41,6 +41,7 @@ def test_own_series_leaves_nothing_to_do(version):
         (None, "repair or remove fe3"),
         (Host(), "repair or remove fe3"),
         (replace(OLD, free_mb=811), "fe3 has 811 MB free in /var, but needs 812 MB"),
+        (replace(OLD, reserved_mb=1000), "fe3 has 812 MB free in /var, but needs 1812 MB"),
         (replace(OLD, applied=None), "database of fe3 cannot be read"),
         (replace(OLD, is_updating=True), "incomplete on fe3"),
         (replace(OLD, release=parse("7.4.1")), "7.4.1 is incomplete on fe1, fe2"),
