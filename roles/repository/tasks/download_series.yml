@@ -22,9 +22,12 @@
       {{ ansible_facts['packages_outdated'] | intersect(__repository_initial_packages) | difference(__repository_successors) }}
   when: __repository_lacking | length > 0
 
+# A new series has new dependencies, for which the distribution's package lists may be too old.
 - name: Download the new series
   ansible.builtin.command:
-    argv: "{{ ['apt-get', 'install', '--yes', '--download-only', '--no-install-recommends'] + __repository_successors }}"
+    argv: >-
+      {{ ['sh', '-c', 'apt-get "$@" || { apt-get update; apt-get "$@"; }', 'sh']
+      + ['install', '--yes', '--download-only', '--no-install-recommends'] + __repository_successors }}
   environment:
     LC_ALL: C
   changed_when: true

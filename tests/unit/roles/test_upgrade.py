@@ -2,6 +2,7 @@
 """The playbook upgrade on simulated hosts. Health, preflight and site are replaced with markers."""
 
 import json
+import subprocess
 
 import pytest
 import yaml
@@ -115,6 +116,19 @@ def test_newest_database_is_saved_migrated_and_tried_without_a_leader(complete):
     clones = {host: given["source"] for host, module, given in complete if module == "database_clone"}
     assert clones == {"fe1": "10.0.0.3", "fe2": "10.0.0.3"}
     assert {given["record"]["applied"] for _, _, given in complete if "applied" in given.get("record", ())} == {71}
+
+
+@pytest.mark.parametrize("is_outdated", [False, True])
+def test_download_updates_the_package_lists_only_if_it_must(tmp_path, complete, is_outdated):
+    argv = next(given["argv"] for _, _, given in complete if "--download-only" in given.get("argv", ()))
+    (tmp_path / "lists").write_text("old" if is_outdated else "new")
+    program = tmp_path / "apt-get"
+    program.write_text('#!/bin/sh\necho "$*"; [ "$1" != update ] || echo new >lists; /bin/grep -q new lists\n')
+    program.chmod(0o755)
+    (tmp_path / "sh").symlink_to("/bin/sh")
+    calls = subprocess.check_output(argv, cwd=tmp_path, env={"PATH": str(tmp_path)}, text=True).splitlines()
+    assert ("update" in calls) == is_outdated
+    assert calls[-1].split()[-3:] == OFFERED
 
 
 def test_all_front_ends_record_the_opening_before_one_opens(complete):
