@@ -11,11 +11,14 @@
   ansible.builtin.meta: end_host
   when: "'frontends' not in group_names"
 
-# The earlier backups of the control plane fit only the old series.
-- name: Make a backup
-  ansible.builtin.include_role: {name: nebula.ha.backup, tasks_from: now.yml, rolespec_validate: false}
-  when: __one_backups and upgrade_backup | bool
-
-- name: Delete the record of the finished upgrade
-  nebula.ha.upgrade_state:
-    state: absent
+- name: Make a backup and end the upgrade
+  block:
+    # The earlier backups of the control plane fit only the old series.
+    - name: Make a backup
+      ansible.builtin.include_role: {name: nebula.ha.backup, tasks_from: now.yml, rolespec_validate: false}
+      when: __one_backups and upgrade_backup | bool
+  always:
+    # One VM whose backup fails must not keep site and maintain locked out.
+    - name: Delete the record of the finished upgrade
+      nebula.ha.upgrade_state:
+        state: absent

@@ -131,6 +131,14 @@ def test_download_updates_the_package_lists_only_if_it_must(tmp_path, complete, 
     assert calls[-1].split()[-3:] == OFFERED
 
 
+def test_failed_backup_is_reported_but_ends_the_upgrade(tmp_path, complete):
+    own = interrupt(complete, "open", 3)
+    own["fe1"].update(stat=[{"stat": {"exists": True}}], backup_request=[FAILED])
+    calls = upgrade(tmp_path, own, status=2, one_backup_repository="sftp://backup@192.0.2.9//srv")
+    assert list_steps(calls)[-3:] == ["cleaned"] * 3
+    assert "It is broken." in read_output(tmp_path)
+
+
 def test_all_front_ends_record_the_opening_before_one_opens(complete):
     steps = list_steps(complete)
     assert steps[: steps.index("free")].count("opening") == 3
