@@ -4,4 +4,4 @@
     wait: "{{ upgrade_operation_wait_s }}"
     setting: upgrade_operation_wait_s
     report_s: 15
-  when: inventory_hostname != __upgrade_follower
+  when: inventory_hostname != __upgrade_follower | default('')

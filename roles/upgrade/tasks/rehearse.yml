@@ -1,5 +1,8 @@
 ---
 # The zone keeps serving. If the rehearsal fails, only this follower is rolled back.
+- name: Wait for long operations while the zone has all its servers
+  ansible.builtin.import_tasks: "{{ role_path }}/tasks/idle.yml"
+
 - name: Wait until the zone is healthy before the rehearsal
   nebula.ha.zone_health:
     wait: "{{ upgrade_wait_s }}"

@@ -108,6 +108,11 @@ def test_one_follower_rehearses_before_the_others_stop(complete):
     assert steps[: steps.index("pause")].count("units_stopped") == 1
 
 
+def test_no_server_stops_for_as_long_as_an_earlier_operation_lasts(complete):
+    modules = [module for _, module, _ in complete]
+    assert modules[: modules.index("units_stopped")].count("leader_operations") == 3
+
+
 def test_newest_database_is_saved_migrated_and_tried_without_a_leader(complete):
     assert list_steps(complete, "fe3") == [
         *("begun", "packages saved", *STOP, "database saved", *INSTALL, "patches", "database migrated", "zone_schema"),
