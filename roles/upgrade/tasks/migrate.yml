@@ -88,6 +88,7 @@
   nebula.ha.database_clone:
     source: "{{ __upgrade_newest | nebula.ha.host_address(hostvars) }}"
     database: "{{ __upgrade_database }}"
+    timeout: "{{ frontend_db_copy_timeout_s | default(omit) }}"
     force: true
   when: inventory_hostname != __upgrade_newest
 

@@ -98,7 +98,7 @@ RESTORE = [*STOP, "database restored", "packages restored", "patches"]
 @pytest.fixture(scope="module")
 def complete(tmp_path_factory):
     own = {"fe3": {"upgrade_database": [{**DATABASE, "applied": 71}]}}
-    return upgrade(tmp_path_factory.mktemp("complete"), own)
+    return upgrade(tmp_path_factory.mktemp("complete"), own, frontend_db_copy_timeout_s=7200)
 
 
 def test_one_follower_rehearses_before_the_others_stop(complete):
@@ -121,6 +121,10 @@ def test_newest_database_is_saved_migrated_and_tried_without_a_leader(complete):
     clones = {host: given["source"] for host, module, given in complete if module == "database_clone"}
     assert clones == {"fe1": "10.0.0.3", "fe2": "10.0.0.3"}
     assert {given["record"]["applied"] for _, _, given in complete if "applied" in given.get("record", ())} == {71}
+
+
+def test_copy_of_the_database_has_the_operators_time_limit(complete):
+    assert {given.get("timeout") for _, module, given in complete if module == "database_clone"} == {7200}
 
 
 @pytest.mark.parametrize("is_outdated", [False, True])
