@@ -10,6 +10,7 @@ from tests.support.guests.client import Record, wrong
 from tests.support.random_faults.history import History, Snapshot
 
 RUNNING, GONE = "RUNNING", "gone"
+DHCP = "nebula-dhcp@"
 
 
 class Finding(NamedTuple):
@@ -31,7 +32,7 @@ def check_units(before: Snapshot, after: Snapshot) -> Iterator[Finding]:
     for unit in sorted({unit for host in before.hosts.values() for unit in host.units}):
         had = {name for name, host in before.hosts.items() if unit in host.units}
         has = {name for name, host in after.hosts.items() if unit in (*host.units, *host.on_demand)}
-        follows_vms = had == had_vms != set(before.hosts) and has and has >= has_vms
+        follows_vms = (had == had_vms != set(before.hosts) or unit.startswith(DHCP)) and has and has >= has_vms
         if len(has) < len(had) and not follows_vms:
             yield Finding("units", f"{unit} is down on {', '.join(sorted(had - has))}", unit)
 

@@ -96,6 +96,13 @@ def test_unit_may_stop_only_on_a_host_that_its_vms_have_left() -> None:
     assert finding.text == "dhcp is down on one2"
 
 
+def test_only_dhcp_may_follow_the_vms_if_all_hosts_had_some() -> None:
+    busy = replace(ONE1, units=["libvirtd.service", "nebula-dhcp@0.service"])
+    before = replace(CLOUD, hosts=dict.fromkeys(HOSTS, busy))
+    after = replace(before, hosts={**before.hosts, "one2": replace(ONE2, units=[])})
+    assert [finding.subject for finding in checkers.check_units(before, after)] == ["libvirtd.service"]
+
+
 def test_only_an_acknowledged_request_binds_the_cloud() -> None:
     assert list_failed(CREATE, **EMPTY) == list_failed(CREATE, TERMINATE) == ["owners"]
     assert list_failed(CREATE, TERMINATE, **EMPTY) == []
