@@ -18,6 +18,7 @@
     python tools/bench.py dozen           a host with twelve VMs loses power, and one with one; needs ONE_SOURCE
     python tools/bench.py migration       a guest of 6 GiB rewrites its memory through maintain; needs ONE_SOURCE
     python tools/bench.py aged            the slowest write in a new cloud and after three years; needs ONE_SOURCE
+    python tools/bench.py upgrade         the closed API of an upgrade beside a cold start; also needs ONE_NEXT_SOURCE
     python tools/bench.py monitoring      probes, records and writes with 200 simulated VMs; needs ONE_SOURCE
     python tools/bench.py scale           the HA manager with 50 nodes and 2,000 VMs; needs no lab
     python tools/bench.py failover        a simulated node with 30 VMs and a dead BMC fails and returns; needs no lab
@@ -65,6 +66,7 @@ STEPS = {
     "gray": "gray-failures",
     "backup": "large-backups",
     "aged": "aged",
+    "upgrade": "random-faults",
     "dozen": "everyday-soak",
     "migration": "everyday-soak",
     "blocks": "everyday",
@@ -93,6 +95,8 @@ BACKUP_READ_SHARE, BACKUP_TIME_SHARE, BACKUP_TIMED_BYTES = 0.1, 0.2, 2 * 2**30
 RESTORE_RATE_RATIO, RESTORE_MEMORY_RATIO = 0.5, 1.25
 # The target for the seconds that three years of data add to the slowest write.
 AGED_EXTRA_S = 1.0
+# The target for the time that an upgrade closes the API, as a multiple of a cold start of the zone.
+UPGRADE_RATIO = 3
 # The targets for the API gate, beside direct calls.
 GATE_EXTRA_MS, GATE_THROUGHPUT, GATE_MIB = 5, 0.8, 60
 # The target for a write beside a busy or stalling client, as a multiple of its time alone.
@@ -363,6 +367,17 @@ def aged() -> bool:
     return report_aging(records) and passed
 
 
+def upgrade() -> bool:
+    """Measure an upgrade with 20,000 terminated VMs. Return whether all tests passed and the target was met."""
+    if not os.environ.get("ONE_NEXT_SOURCE"):
+        sys.exit("Set ONE_NEXT_SOURCE to the directory with the packages of a later series.")
+    passed, (one,) = trials("upgrade", {"PYTEST_ADDOPTS": "-k 'test_0_install or no_write_is_lost_and'"})
+    ratio = one["closed"] / one["cold"]
+    print(f"\nCold start: {one['cold']:.0f} s. API closed by the upgrade: {one['closed']:.0f} s.")
+    print(f"Ratio: {ratio:.1f} (target: {UPGRADE_RATIO})")
+    return passed and bool(ratio <= UPGRADE_RATIO)
+
+
 def snapshot() -> bool:
     """Measure a writing guest's pause for snapshots and backups. Return whether the tests passed within the target."""
     passed, records = trials("snapshot", {"PYTEST_ADDOPTS": "-k 'test_0_install or test_snapshot_or_backup_pauses'"})
@@ -519,6 +534,7 @@ def main(arguments: Sequence[str]) -> int:
         dozen,
         migration,
         aged,
+        upgrade,
         gate,
         fairness,
         web,

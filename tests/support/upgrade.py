@@ -7,11 +7,13 @@ import json
 import os
 import shutil
 import tempfile
+import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import pytest
 
+from lab.hosts import machines
 from lab.hosts.plan import NODE, Lab
 from lab.source import replace_packages
 from lab.standin.oned.onedb import FAILS
@@ -93,6 +95,19 @@ def writing(site: Site, document_type: int = DOCUMENT_TYPE) -> Iterator[list[Wri
         yield writer.writes
         await_write()
     assert writer.list_violations() == []
+
+
+def measure_cold_start(site: Site) -> float:
+    """Stop every oned, and return the time from their start to the first acknowledged write."""
+
+    def systemctl(verb: str) -> None:
+        machines.each(lambda host: site.shell(host.name, f"systemctl {verb} opennebula", 300), site.lab.of("frontends"))
+
+    with writing(site) as writes:
+        systemctl("stop")
+        started = time.monotonic()
+        systemctl("start")
+    return min(write.done for write in writes if write.done > started and not write.error) - started
 
 
 def require_return(site: Site, step: str, upgrade: Callable[[], Run]) -> str:

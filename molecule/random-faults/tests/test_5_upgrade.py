@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from functools import partial
 from pathlib import Path
 
@@ -12,8 +13,10 @@ from lab.guest import shell
 from lab.hosts.inventory import read_lab
 from lab.hosts.plan import Lab
 from tests.support import upgrade
+from tests.support.aged import years
 from tests.support.backup.steps import ask
 from tests.support.drift.fingerprints import differences, fingerprint
+from tests.support.drift.play import ROOT
 from tests.support.everyday import snapshots
 from tests.support.everyday.backups import back_up
 from tests.support.everyday.settings import GROUP
@@ -76,6 +79,8 @@ def test_failed_migrator_is_undone(
 def test_no_write_is_lost_and_no_guest_stops(
     operator: Operator, site: Site, target: dict[str, str], figures: list[str]
 ) -> None:
+    years.age(site, full_log=False)
+    cold = upgrade.measure_cold_start(site)
     vm = create_tenant(site, "upgrade", GROUP).start("saved")
     mark, backup, snapshot = vm.write_mark(), back_up(site, vm), snapshots.take(vm)
     site.call("one.vm.update", vm.id, f'MARK="{mark}" MARK_BACKUP={backup} MARK_SNAPSHOT={snapshot}', MERGE)
@@ -88,6 +93,7 @@ def test_no_write_is_lost_and_no_guest_stops(
     closed = max(map(upgrade.measure_closure, run.history.api_writes.values()))
     pause = max(map(client.pause, run.history.guest_writes.values()))
     figures.append(f"the API was closed for {closed:.0f} s; the longest pause of a guest was {pause:.0f} s")
+    (ROOT / "tests/output/upgrade.jsonl").write_text(json.dumps({"cold": cold, "closed": closed}))
     run.require_no_findings(figures)
     assert survivors == processes
     assert pause < GUEST_PAUSE_S

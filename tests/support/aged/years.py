@@ -65,12 +65,12 @@ def edit_offline(site: Site, statements: str) -> None:
     systemctl("start")
 
 
-def age(site: Site) -> None:
-    """Add the terminated VMs and the full log."""
+def age(site: Site, full_log: bool = True) -> None:
+    """Add the terminated VMs, and optionally a full Raft log."""
     model = site.power_off(site.instantiate("terminated"))
     site.call("one.vm.action", "resume", model.number)
     terminate(site, site.running(model.name))
-    edit_offline(site, COPY_VM + FILL_LOG)
+    edit_offline(site, COPY_VM + (FILL_LOG if full_log else ""))
     site.wait_until_healthy(300)
 
 
