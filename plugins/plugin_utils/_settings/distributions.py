@@ -9,8 +9,23 @@ _opennebula/series.py lists the systems that each OpenNebula series is accepted 
 
 from __future__ import annotations
 
-from dataclasses import dataclass
-from typing import Mapping, Tuple
+from dataclasses import dataclass, field
+from typing import Mapping, Optional, Tuple
+
+
+@dataclass(frozen=True)
+class Upgrade:
+    """What the upgrade in place to a release of Debian needs, mostly from its release notes."""
+
+    # The directory of OpenNebula's compiled gems, which tells its builds apart.
+    ruby_abi: str
+    # The oldest versions from which packages may be upgraded.
+    minimum_versions: Mapping[str, str] = field(default_factory=dict)
+    # The new package that has a part of an installed one, and that nothing depends on.
+    split_packages: Mapping[str, str] = field(default_factory=dict)
+    # Whether the release stops reading /etc/sysctl.conf.
+    drops_sysctl_conf: bool = False
+    boot_mb: int = 300
 
 
 @dataclass(frozen=True)
@@ -34,6 +49,10 @@ class System:
     bcrypt_breaks_ceph: bool = False
     # Whether systemd can lengthen the pause between restarts, as from version 254.
     restart_backoff: bool = True
+    # The major release of the distribution's Ceph.
+    ceph_release: int = 18
+    # How a host gets here from the release before. Without it, nebula.ha.upgrade refuses the release.
+    upgrade: Optional[Upgrade] = None
 
 
 # edk2 2023.11-2 dropped the 2 MB images. OpenNebula 7.4.0 still copies OVMF_VARS.fd for every VM that names a firmware
@@ -49,6 +68,7 @@ _APPARMOR_DROP_IN = "/etc/apparmor.d/abstractions/libvirt-qemu.d/nebula-ha"
 SYSTEMS = {
     ("debian", "12"): System(
         codename="bookworm",
+        ceph_release=16,
         qemu_packages=(),
         ceph_volume_packaged=False,
         restart_backoff=False,
@@ -58,6 +78,17 @@ SYSTEMS = {
     ),
     ("debian", "13"): System(
         codename="trixie",
+        upgrade=Upgrade(
+            ruby_abi="3.3.0",
+            # An older sshd accepts no connection while the new one is unpacked.
+            minimum_versions={"openssh-server": "1:9.2p1-2+deb12u7"},
+            split_packages={
+                "ceph-osd": "ceph-volume",
+                "cryptsetup": "systemd-cryptsetup",
+                "qemu-system-x86": "qemu-system-modules-spice",
+            },
+            drops_sysctl_conf=True,
+        ),
         alertmanager=(0, 28),
         bcrypt_breaks_ceph=True,
         apparmor_vm_rules=_APPARMOR_DROP_IN,
@@ -66,6 +97,7 @@ SYSTEMS = {
     ),
     ("ubuntu", "24.04"): System(
         codename="noble",
+        ceph_release=19,
         alertmanager=(0, 26),
         apparmor_vm_rules=_APPARMOR_DROP_IN,
         firmware_links=_OVMF_4M,
