@@ -79,6 +79,7 @@ ceph_nearly_full: A Ceph disk is 85% full, and VMs stop writing at 95%. [Free sp
 ceph_no_spare_capacity: A failed disk's replicas [would not fit](ceph.md#when-a-disk-fails) on the other disks.
 ceph_error: Ceph has another error, which `ceph health detail` explains.
 ceph_noout: A host's OSDs are flagged, for maintenance or after a missed run.
+ceph_upgrade_unfinished: A host has the packages of a newer Ceph than the cluster requires.
 ceph_warning: Ceph has another warning, which `ceph health detail` explains.
 ceph_daemon_crashed: A Ceph daemon has left a crash report within 14 days.
 ceph_rotation_running: "A [rotation of Ceph's keys](operate.md#replace-every-secret) has made progress in the last 30 minutes."

@@ -64,12 +64,17 @@ rotation:
   returned: success
   type: str
   version_added: 0.10.0
+release:
+  description: The installed release of Ceph, such as 18, or 0.
+  returned: success
+  type: int
+  version_added: 0.10.0
 """
 
 from dataclasses import asdict
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils._ceph import devices, keyrings, monitor, rotation
+from ansible_collections.nebula.ha.plugins.module_utils._ceph import devices, installation, keyrings, monitor, rotation
 
 
 def main() -> None:
@@ -89,6 +94,7 @@ def main() -> None:
         labelled=[asdict(device) for device in devices.find_labelled()],
         kept_keyrings=keyrings.list_kept_keyrings(),
         rotation=rotation.read_began(),
+        release=installation.read_installed(),
     )
 
 

@@ -15,6 +15,7 @@ description:
   - Creates an OSD with C(ceph-volume raw) on each blank disk in O(disks). If any of them holds other data, the module
     fails before it changes anything.
   - Runs every OSD of the cluster that it finds on the host, whatever the device is called now. It never removes one.
+  - While a major upgrade holds the host's OSDs back, it only requests their start.
 extends_documentation_fragment:
   - nebula.ha.attributes.declared
   - nebula.ha.internal
@@ -62,6 +63,11 @@ lost:
   returned: success
   type: list
   elements: int
+held:
+  description: Whether the OSDs wait for the upgrade of the monitors.
+  returned: success
+  type: bool
+  version_added: 0.10.0
 """
 
 import os
@@ -88,6 +94,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._ceph.disks import (
     plan_disks,
     select_wipes,
 )
+from ansible_collections.nebula.ha.plugins.module_utils._ceph.installation import describe_hold
 from ansible_collections.nebula.ha.plugins.module_utils._punctuation import end_sentence
 from ansible_collections.nebula.ha.plugins.module_utils._system.systemd import (
     enable_unit,
@@ -158,7 +165,7 @@ def create(name: str, path: str) -> Device:
     return device
 
 
-def start(module: AnsibleModule, osd: int, uuid: str) -> bool:
+def start(module: AnsibleModule, osd: int, uuid: str, held: bool) -> bool:
     """Enable and start an OSD. nebula-ceph-activate@.service finds its device by the UUID in the file fsid."""
     unit, marker = f"ceph-osd@{osd}.service", DATA / f"ceph-{osd}" / "fsid"
     unmarked = read_file(marker) != uuid
@@ -175,7 +182,7 @@ def start(module: AnsibleModule, osd: int, uuid: str) -> bool:
         # An OSD that keeps exiting waits for as long as it has this record.
         (RECORDS / str(osd)).unlink(missing_ok=True)
     enabled = enable_unit(module, unit, state, wanted=True)
-    return start_unit(module, unit, state, module.params["wait"]) or enabled or unmarked
+    return start_unit(module, unit, state, None if held else module.params["wait"]) or enabled or unmarked
 
 
 def is_up(unit: str) -> bool:
@@ -221,13 +228,19 @@ def reconcile(module: AnsibleModule) -> None:
         changed |= remove_leftovers(cluster.fsid, keep, bool(plan.create))
         keep += tuple(create(name, named[name].path) for name in plan.create)
     osds = {one.label.osd: one.label.uuid for one in keep if one.label and one.label.osd is not None}
+    hold = describe_hold("osd") if osds and os.path.exists(ADMIN_KEYRING) else ""
+    if hold:
+        module.warn(f"No OSD of {host} starts yet, because {hold}. Finish the upgrade with nebula.ha.upgrade.")
     for number, uuid in osds.items():
-        changed |= start(module, number, uuid)
+        changed |= start(module, number, uuid, bool(hold))
     lost = []
     if not module.check_mode:
-        wait_until(f"the OSDs of {host} are up", lambda: describe_down(set(osds)), module.params["wait"])
+        if not hold:
+            wait_until(f"the OSDs of {host} are up", lambda: describe_down(set(osds)), module.params["wait"])
         lost = [osd.id for osd in read_state().osds_on(host) if osd.id not in osds]
-    module.exit_json(changed=changed, actions=actions, lost=lost, diff={"prepared": "\n".join(actions)})
+    module.exit_json(
+        changed=changed, actions=actions, lost=lost, held=bool(hold), diff={"prepared": "\n".join(actions)}
+    )
 
 
 def main() -> None:

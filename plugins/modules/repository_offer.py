@@ -34,6 +34,11 @@ options:
     type: list
     elements: str
     default: []
+  package:
+    description: The package whose versions to list.
+    type: str
+    default: opennebula
+    version_added: 0.10.0
 """
 
 EXAMPLES = r"""
@@ -55,11 +60,11 @@ offer:
       description: URL of the first directory.
       type: str
     versions:
-      description: Versions of the package opennebula in the first directory.
+      description: Versions of O(package) in the first directory.
       type: list
       elements: str
     others:
-      description: Versions of the package opennebula in the other directories.
+      description: Versions of O(package) in the other directories.
       type: list
       elements: str
     problem:
@@ -91,6 +96,7 @@ def main() -> None:
             **proxy_spec(),
             "address": {"type": "str", "required": True},
             "folders": {"type": "list", "elements": "str", "default": []},
+            "package": {"type": "str", "default": "opennebula"},
             **SOURCE_OPTIONS,
         },
         supports_check_mode=True,
@@ -101,7 +107,7 @@ def main() -> None:
     source = Source(
         addresses, params["suite"], params["components"], params["key"], params["token"], params["token_for"]
     )
-    offer = query_versions(source, "opennebula", proxy_from(params))
+    offer = query_versions(source, params["package"], proxy_from(params))
     first, *rest = addresses
     module.exit_json(
         changed=False,

@@ -28,6 +28,7 @@ MAX_POLL_S = 10.0
 # The queries that the monitors answer themselves, as librados takes them (src/mon/MonCommands.h in Ceph 16.2 and 18.2).
 MONITOR_QUERIES = {
     **{name: {"prefix": name} for name in ("auth ls", "config dump", "fs dump", "mon dump", "osd dump", "osd tree")},
+    **{f"{kind} metadata": {"prefix": f"{kind} metadata"} for kind in ("mds", "mgr", "mon", "osd")},
     "osd pool ls detail": {"prefix": "osd pool ls", "detail": "detail"},
     "status": {"prefix": "status"},
 }

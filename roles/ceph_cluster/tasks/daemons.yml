@@ -40,13 +40,13 @@
     - __ceph_cluster_cloud_user in __ceph_cluster_configured.kept | default([])
     - ('one_ceph_key' | nebula.ha.setting) is match('AQ')
 
-# A manager's restart does not affect VMs.
+# A manager's restart does not affect VMs. An upgrade may hold the metadata server back; the last task waits for an active one.
 - name: Start the manager and the metadata server
   nebula.ha.service:
     units: >-
       {{ {'ceph-mgr@' ~ inventory_hostname ~ '.service': {'at_once': true, 'restart': [__ceph_cluster_drop_in % 'mgr']}}
       | combine({'nebula-ceph-modules.timer': {}})
-      | combine({'ceph-mds@' ~ inventory_hostname ~ '.service': {}} if __one_cephfs else {}) }}
+      | combine({'ceph-mds@' ~ inventory_hostname ~ '.service': {'wait': false}} if __one_cephfs else {}) }}
   when:
     - __ceph_cluster_runs_monitor
     - not ansible_check_mode or __ceph_cluster_info.monitor | length > 0
@@ -77,8 +77,8 @@
   nebula.ha.ceph_removal:
     osds: "{{ __ceph_cluster_osds.lost }}"
     state: retired
-    # While a host is down, Ceph may have no place for the last replica.
-    wait: "{{ 0 if __one_absent_ceph_hosts else ceph_cluster_wait_s }}"
+    # While a host is down or held back, Ceph may have no place for the last replica.
+    wait: "{{ 0 if __one_absent_ceph_hosts or __ceph_cluster_osds.held | default(false) else ceph_cluster_wait_s }}"
   when: __ceph_cluster_osds.lost | length > 0
 
 - name: Create the pools and the file system

@@ -1,9 +1,10 @@
 ---
 - name: Add the Ceph repository
   ansible.builtin.include_tasks:
-    file: repository.yml
+    file: "{{ role_path }}/tasks/{{ item }}"
     apply:
       tags: [install]
+  loop: [offer.yml, require_same_release.yml, repository.yml]
   when: __ceph_cluster_repository | length > 0
   tags: [install]
 

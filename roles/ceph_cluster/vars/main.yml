@@ -22,18 +22,25 @@ __ceph_cluster_admin: >-
   | selectattr('__ceph_cluster_info.monitor' if ansible_check_mode else 'inventory_hostname')
   | map(attribute='inventory_hostname') | first | default('') }}
 
+# The newest releases in one_ceph_repository and on the cluster's hosts, or 0.
+__ceph_cluster_offered: >-
+  {{ (__ceph_cluster_offer.offer.versions | map('regex_replace', '^([0-9]+:)?([0-9]+).*', '\2') | map('int') | list + [0]) | max }}
+__ceph_cluster_release: >-
+  {{ (ceph_cluster_hosts | map('extract', hostvars) | map(attribute='__ceph_cluster_present.release', default=0) | list + [0]) | max }}
+
 __ceph_cluster_packages: >-
   {{ ceph_cluster_packages + (['ceph-volume'] if __ceph_cluster_repository or 'ceph_volume_packaged' | nebula.ha.of_system else []) }}
 
 # https://github.com/pyca/bcrypt/issues/694: bcrypt 4.2.0 does not load in the subinterpreters of Ceph 18.2.7's manager.
-__ceph_cluster_hides_bcrypt: "{{ ceph_cluster_hide_bcrypt | bool and 'bcrypt_breaks_ceph' | nebula.ha.of_system }}"
+__ceph_cluster_hides_bcrypt: >-
+  {{ ceph_cluster_hide_bcrypt | bool and (__ceph_cluster_system_changes | default(false) or 'bcrypt_breaks_ceph' | nebula.ha.of_system) }}
 __ceph_cluster_overrides: /usr/local/lib/nebula-ha/ceph-mgr
 __ceph_cluster_program: /usr/local/lib/nebula-ha/ceph-osd
 __ceph_cluster_drop_in: /etc/systemd/system/ceph-%s@.service.d/nebula-ha.conf
 __ceph_cluster_files: >-
   {{ lookup('nebula.ha.program', 'ceph_osd', directory=__ceph_cluster_program,
   launchers={__ceph_cluster_program ~ '/__main__.py': 'activate', __ceph_cluster_program ~ '/backoff': 'backoff',
-  __ceph_cluster_program ~ '/modules': 'modules'})
+  __ceph_cluster_program ~ '/modules': 'modules', __ceph_cluster_program ~ '/hold': 'hold'})
   | combine({'/etc/systemd/system/nebula-ceph-activate@.service': lookup('nebula.ha.template', 'activate.service.j2'),
   '/etc/systemd/system/nebula-ceph-modules.timer': lookup('nebula.ha.template', 'modules.timer.j2'),
   '/etc/systemd/system/nebula-ceph-modules.service': lookup('nebula.ha.template', 'modules.service.j2'),

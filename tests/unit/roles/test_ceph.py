@@ -107,7 +107,7 @@ def test_leaking_manager_restarts_within_the_hosts_reserve_without_swapping(serv
 
 def test_cephfs_is_not_ordered_after_a_daemon_whose_start_can_wait(services):
     drop_ins = [read_drop_in(services, daemon) for daemon in ("mon", "mgr", "mds", "osd")]
-    assert [one["Before"] for one in drop_ins if "ExecStartPre" in one] == ["libvirt-guests.service"]
+    assert [one["Before"] for one in drop_ins if "TimeoutStartSec" in one] == ["libvirt-guests.service"]
     assert all("libvirt-guests.service" in one["Before"] for one in drop_ins)
 
 

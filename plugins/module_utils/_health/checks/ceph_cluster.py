@@ -12,7 +12,7 @@ import re
 from collections.abc import Iterator, Mapping
 from typing import Any
 
-from ..._ceph import capacity, fullness
+from ..._ceph import capacity, fullness, installation
 from .. import probes
 from ..cloud_view import Checks, Problem, View
 from ..model import Host
@@ -22,6 +22,7 @@ from ..vm_protection import abridge
 GROUP, PROBE = "ceph_hosts", "ceph_cluster"
 ADD_DISKS = "Add a disk to each host and run nebula.ha.site."
 DETAIL = "Run on a Ceph host: ceph health detail"
+UPGRADE = "run nebula.ha.upgrade again, with the same options"
 KEY_TYPES = "Follow 'Keys of the type aes256k' in docs/ceph.md. nebula.ha.passwords cannot create such keys."
 
 KINDS = {
@@ -37,6 +38,7 @@ KINDS = {
         RUN,
         "Ceph daemon down",
         "Start {name} if it is off. Otherwise run nebula.ha.site, and read on {name}: journalctl -u 'ceph-*'",
+        f"A metadata server waits for its turn in Ceph's upgrade: {UPGRADE}.",
     ),
     "ceph_osd_down": row(
         WARNING,
@@ -44,6 +46,10 @@ KINDS = {
         "Ceph OSD down",
         "Start {name} if it is off, or read `journalctl -u 'ceph-osd@*'` there. If the disk has failed, replace it, "
         "update one_ceph_disks and run nebula.ha.site.",
+        f"Do not replace the disk: no OSD on {{name}} starts until all monitors are upgraded. To do that, {UPGRADE}.",
+    ),
+    "ceph_upgrade_unfinished": row(
+        ADVICE, YOU, "Ceph's upgrade unfinished", f"Reboot no Ceph host. Unless it still runs, {UPGRADE}."
     ),
     "ceph_unavailable": row(
         WARNING,
@@ -124,6 +130,7 @@ def summarize(health: Any, quorum: Any, tree: Any, managers: Any, file_systems: 
     active = [managers["active_name"]] if managers["available"] else []
     return {
         "members": [one["name"] for one in quorum["monmap"]["mons"]],
+        "monitor_release": quorum["monmap"].get("min_mon_release", 0),
         "running": {
             "mon": quorum["quorum_names"],
             "mgr": [*active, *(one["name"] for one in managers["standbys"])],
@@ -209,12 +216,33 @@ def probe_cluster(options: probes.Options) -> probes.ProbeValues:
             spare = _probe_capacity(cluster) if responses["mgr dump"]["available"] else {}
     except rados.Error as error:
         raise probes.ProbeError(str(error)) from None
-    return {"monitors": options["monitors"], **summarize(*responses.values()), **spare}
+    releases = {"installed": installation.read_installed(), "required": installation.read_required()}
+    return {"monitors": options["monitors"], **summarize(*responses.values()), **spare, **releases}
 
 
 def _read_cluster(view: View) -> Mapping[str, Any]:
     results = (host.get_result(PROBE) for host in view.of(GROUP))
     return next((result.values for result in results if result and result.failure is None), {})
+
+
+def _read_upgrade(view: View) -> tuple[int, int] | None:
+    """Return the old and the new release of an unfinished upgrade."""
+    old, new = (
+        max((host.value(PROBE, key) or 0 for host in view.of(GROUP)), default=0) for key in ("required", "installed")
+    )
+    return (old, new) if 0 < old < new else None
+
+
+def _is_ahead(view: View, name: str, release: int) -> bool:
+    """Return whether a host has installed a newer release."""
+    return name in view.by_name and 0 < release < (view.by_name[name].value(PROBE, "installed") or 0)
+
+
+def upgrade(view: View) -> Iterator[Problem]:
+    """Report an unfinished major upgrade. It is advice, because the upgrade itself waits for a healthy cloud."""
+    if releases := _read_upgrade(view):
+        message = f"An upgrade from Ceph {releases[0]} to {releases[1]} is in progress, or was interrupted."
+        yield view.problem("ceph_upgrade_unfinished", None, GROUP, message)
 
 
 def access(view: View) -> Iterator[Problem]:
@@ -233,13 +261,15 @@ def daemons(view: View) -> Iterator[Problem]:
         down = [f"{kind}.{name}" for kind in kinds if name not in cluster["running"][kind]]
         if down:
             message = f"Ceph's {listed(down)} {'is' if len(down) == 1 else 'are'} down."
-            yield view.problem("ceph_daemon_down", view.by_name.get(name), GROUP, message, name=name)
+            held = down == [f"mds.{name}"] and _is_ahead(view, name, (_read_upgrade(view) or (0,))[0])
+            yield view.problem("ceph_daemon_down", view.by_name.get(name), GROUP, message, int(held), name=name)
     for name, osds in cluster.get("osds", {}).items():
         if down := [osd for osd, is_up in osds.items() if not is_up]:
             message = (
                 f"Ceph's {listed([f'osd.{osd}' for osd in down])} on {name} {'is' if len(down) == 1 else 'are'} down."
             )
-            yield view.problem("ceph_osd_down", view.by_name.get(name), GROUP, message, name=name)
+            held = _is_ahead(view, name, cluster.get("monitor_release", 0))
+            yield view.problem("ceph_osd_down", view.by_name.get(name), GROUP, message, int(held), name=name)
 
 
 def is_full(view: View) -> bool:
@@ -279,6 +309,8 @@ def cluster_health(view: View) -> Iterator[Problem]:
             code, consequence = KNOWN.get(name, ("ceph_error" if check["error"] else "ceph_warning", ""))
             if code == "ceph_nearly_full" and "OSD_FULL" in cluster["checks"]:
                 continue
+            if code == "ceph_noout" and "where" not in check and _read_upgrade(view):
+                continue
             where = f" ({abridge([placed.get(one, one) for one in check['where']])})" if "where" in check else ""
             message = f"Ceph reports {name}, {check['message']}{where}{': ' if consequence else ''}{consequence}."
             yield view.problem(code, None, GROUP, message, int(bool(OLD_KEY_TYPE.fullmatch(name))))
@@ -305,7 +337,7 @@ def describe(view: View, host: Host) -> str:
 
 CHECKS = Checks(
     KINDS,
-    problems=(access, daemons, full_pools, cluster_health, spare_capacity),
+    problems=(access, daemons, upgrade, full_pools, cluster_health, spare_capacity),
     probes=(probes.Probe(PROBE, probe_cluster, of=PROBE, times=2),),
     does={GROUP: describe},
 )

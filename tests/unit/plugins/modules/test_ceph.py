@@ -334,6 +334,18 @@ def test_a_replaced_disk_gets_an_osd_and_the_old_one_is_reported(run: Run, ceph:
     assert (deploy(run)["changed"], len(host.writes)) == (False, 1)
 
 
+def test_held_osd_is_started_but_neither_awaited_nor_lost(
+    run: Run, ceph: FakeCeph, host: Host, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    host.disk = OSD
+    ceph.set_osd(1, up=0)
+    Path(ceph_osds.ADMIN_KEYRING).touch()
+    monkeypatch.setattr(ceph_osds, "describe_hold", lambda _kind: "mon.one2 must first run Ceph 18")
+    result = deploy(run)
+    assert (result["held"], result["lost"], host.writes, list_running_daemons(ceph)) == (True, [], [], ["ceph-osd@1"])
+    assert "nebula.ha.upgrade" in result["warnings"][0]
+
+
 def test_reinstalled_host_reactivates_its_existing_osd(run: Run, ceph: FakeCeph, host: Host) -> None:
     host.disk = OSD
     assert deploy(run, check=True)["changed"] and not any(ceph_osds.DATA.iterdir())

@@ -57,6 +57,8 @@ def test_queries_give_the_same_results_through_librados_and_the_cli(
         monkeypatch.setitem(sys.modules, "rados", None)
     ceph.responses["auth ls"] = {"auth_dump": []}
     ceph.save()
+    ceph.responses.update({name: [name] for name in client.MONITOR_QUERIES if name.endswith(" metadata")})
+    ceph.save()
     assert client.query_all(*client.MONITOR_QUERIES) == [ceph.responses[name] for name in client.MONITOR_QUERIES]
     assert client.query("osd", "df", "tree") == ceph.responses["osd df tree"]
     ceph.refuse("osd dump", "access denied")

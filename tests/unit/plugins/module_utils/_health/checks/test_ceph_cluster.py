@@ -74,6 +74,18 @@ def stop_osd(responses: dict[str, Any]) -> None:
     next(node for node in responses["osd tree"]["nodes"] if node["id"] == 2)["status"] = "down"
 
 
+def upgrading(change: Callable[[dict[str, Any]], object] = len) -> Injection:
+    """Give fe2 the packages of Ceph 18, and the CRUSH root the upgrade's flag."""
+    flag = {"severity": "HEALTH_WARN", "summary": {"message": "1"}, "detail": [{"message": "root default has flags"}]}
+
+    def edit(responses: dict[str, Any]) -> None:
+        responses["quorum_status"]["monmap"]["min_mon_release"] = 16
+        responses["health"]["checks"]["OSD_FLAGS"] = flag
+        change(responses)
+
+    return all_of(cluster(edit), probe_returns("fe2", "ceph_cluster", installed=18, required=16))
+
+
 def keep_extra_monitor(responses: dict[str, Any]) -> None:
     responses["quorum_status"]["monmap"]["mons"].append({"name": "gone"})
 
@@ -129,6 +141,21 @@ CASES = {
     ),
     "a monitor outside the inventory": Case(
         cluster(keep_extra_monitor), {"ceph_daemon_down": [None]}, "degraded", HEALTHY_HOST, ["mon.gone is down"]
+    ),
+    "an upgrade": Case(upgrading(), {"ceph_upgrade_unfinished": [None]}, "healthy", HEALTHY_HOST, ["Ceph 16 to 18"]),
+    "a held OSD": Case(
+        upgrading(stop_osd),
+        {"ceph_osd_down": ["fe2"], "ceph_upgrade_unfinished": [None]},
+        "degraded",
+        ("fe2", "degraded", "Ceph OSD down"),
+        ["Do not replace the disk"],
+    ),
+    "a held metadata server": Case(
+        upgrading(lambda one: one["fs dump"]["standbys"].pop(1)),
+        {"ceph_daemon_down": ["fe2"], "ceph_upgrade_unfinished": [None]},
+        "degraded",
+        ("fe2", "degraded", "daemon down"),
+        ["waits for its turn"],
     ),
     "a stopped OSD": Case(
         cluster(stop_osd), {"ceph_osd_down": ["fe2"]}, "degraded", ("fe2", "degraded", "Ceph OSD down"), ["osd.2"]
