@@ -23,8 +23,9 @@ options:
     required: true
   state:
     description:
-      - V(expendable) waits until the monitors keep their quorum and all data stays writable without the host.
-      - V(entered) does the same, and then sets the flag.
+      - V(expendable) waits until the monitors keep their quorum and all data stays writable without the host. It fails
+        if a major upgrade would keep this host's OSDs from starting again.
+      - V(entered) waits likewise, and then sets the flag.
       - V(left) waits for the host's daemons, clears the flag, and waits until all data has all replicas.
       - V(held) sets the flag C(noup), with which the host's OSDs stay down when it boots. V(released) clears it.
     type: str
@@ -59,6 +60,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._ceph.client import (
     read_state,
     wait_until,
 )
+from ansible_collections.nebula.ha.plugins.module_utils._ceph.installation import describe_hold
 
 
 def describe_need(name: str) -> str:
@@ -106,6 +108,11 @@ def main() -> None:
     try:
         if wanted in ("held", "released"):
             hold(module, name, wanted == "held")
+        elif wanted == "expendable" and (reason := describe_hold("osd")):
+            module.fail_json(
+                msg=f"The OSDs of {name} would not start again, because {reason}. First finish Ceph's upgrade: "
+                "nebula.ha.upgrade -e upgrade_ceph=true"
+            )
         elif wanted != "left":
             wait_until(
                 f"Ceph can do without {name}", lambda: describe_need(name), timeout, lambda: read_helpful_backlog(name)

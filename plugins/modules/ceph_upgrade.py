@@ -96,7 +96,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._ceph.releases import OR
 
 # Its flag covers all OSDs, and is neither the operator's global one nor that of a host in maintenance.
 ROOT = "default"
-ROTATION = "A rotation of Ceph's keys is unfinished: first run nebula.ha.passwords -e passwords_all=true."
+ROTATION = "A rotation of Ceph's keys is unfinished: first run `nebula.ha.passwords -e passwords_all=true`."
 
 
 def check(target: int) -> dict[str, Any]:

@@ -100,7 +100,7 @@ class Releases:
         if target < newest:
             return [f"Ceph cannot go back from release {newest} to {target}: use packages of {newest} or later."]
         if target > self.required + MAX_STEP:
-            fix = f"first upgrade it to {self.required + MAX_STEP} with one_ceph_repository and -e upgrade_ceph=true"
+            fix = f"first upgrade it to {self.required + MAX_STEP} with one_ceph_repository and `-e upgrade_ceph=true`"
             return [f"Ceph cannot go from release {self.required} to {target} in one step: {fix}."]
         return [
             f"Ceph's upgrade needs a single active metadata server: run `ceph fs set {name} {setting}`, and set it "

@@ -1,10 +1,12 @@
 ---
 - name: Add the Ceph repository
   ansible.builtin.include_tasks:
-    file: "{{ role_path }}/tasks/{{ item }}"
+    file: "{{ role_path }}/tasks/{{ __ceph_cluster_part }}"
     apply:
       tags: [install]
   loop: [offer.yml, require_same_release.yml, repository.yml]
+  loop_control:
+    loop_var: __ceph_cluster_part
   when: __ceph_cluster_repository | length > 0
   tags: [install]
 

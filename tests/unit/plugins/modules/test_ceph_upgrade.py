@@ -226,6 +226,12 @@ def test_osd_is_held_until_all_monitors_are_new_and_gets_no_backoff(cluster):
     assert (hold.main(["osd", "1"]), hold.main(["mds", "one1"])) == (0, 1)
 
 
+def test_maintenance_is_refused_until_the_hosts_osds_could_return(run, cluster):
+    assert "would not start again" in run("ceph_maintenance", name="one1", state="expendable")["msg"]
+    upgrade(run, STEPS[:4])
+    assert not run("ceph_maintenance", name="one1", state="expendable")["failed"]
+
+
 def test_last_metadata_server_is_not_held(cluster):
     cluster.down = {("mds", "one1"), ("mds", "one3")}
     assert (hold.main(["mds", "one2"]), hold.main(["mds", "one3"])) == (0, 1)
