@@ -86,3 +86,9 @@ def test_site_refuses_a_repository_with_a_newer_release(tmp_path):
     calls = run(tmp_path, ["main"], [], role="ceph_cluster", status=2, **REPOSITORY)
     assert {module for _host, module, _given in calls} == {"repository_offer", "ceph_host_info"}
     assert "has Ceph 18, and the cluster has 16" in (tmp_path / "output").read_text()
+
+
+def test_new_upgrade_requires_a_healthy_cloud(tmp_path):
+    calls = run(tmp_path, ["main"], [[OLD]] * 2, "--extra-vars=health_settle_s=0", status=2, **REPOSITORY)
+    assert "machine_info" in {module for _host, module, _given in calls}
+    assert list_steps(calls) == []
