@@ -353,6 +353,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._opennebula.releases imp
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.series import SERIES
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.upgrade_record import read_record
 from ansible_collections.nebula.ha.plugins.module_utils._system import inspection
+from ansible_collections.nebula.ha.plugins.module_utils._system.debian_record import read_debian_record
 from ansible_collections.nebula.ha.plugins.module_utils._system.dpkg import installed, is_unfinished, was_interrupted
 from ansible_collections.nebula.ha.plugins.module_utils._system.facts import can_write, collect_facts, read
 from ansible_collections.nebula.ha.plugins.module_utils._system.hidden_options import HiddenOptions
@@ -723,6 +724,7 @@ def main() -> None:
         "members": parse_members(read(os.path.join(root, "etc/hosts"))),
         "missed": read_missed(root),
         "upgrade": read_record(root),
+        "debian_upgrade": read_debian_record(root),
         "clock": {
             "settable": not system["virtualization_type"],
             "servers": ntp_servers(root),

@@ -63,6 +63,10 @@ record:
   description: The record, or null.
   returned: success
   type: dict
+debian:
+  description: The record of an upgrade of Debian, or null.
+  returned: success
+  type: dict
 version:
   description: The version of the package opennebula-common, or empty.
   returned: success
@@ -97,6 +101,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._opennebula.upgrade_reco
     read_record,
 )
 from ansible_collections.nebula.ha.plugins.module_utils._system.atomic_file import Sync, write_atomically
+from ansible_collections.nebula.ha.plugins.module_utils._system.debian_record import read_debian_record
 from ansible_collections.nebula.ha.plugins.module_utils._system.repack import query
 from ansible_collections.nebula.ha.plugins.module_utils._system.systemd import run_systemctl
 
@@ -231,6 +236,7 @@ def main() -> None:
         module.exit_json(
             changed=changed,
             record=read_record(str(root)),
+            debian=read_debian_record(str(root)),
             version=version,
             server_id=get_section(read_oned_conf(str(root)), "FEDERATION").get("SERVER_ID", ""),
             survey=survey(database, root, version) if module.params["survey"] else {},

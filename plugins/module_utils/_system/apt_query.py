@@ -104,7 +104,7 @@ def find_url_credentials(*values: object) -> Set[str]:
 
 def query_versions(source: Source, package: str, proxy: Proxy = NO_PROXY) -> QueryResult:
     """Return the versions of a package that a repository offers."""
-    with _open_query(proxy, [*source.addresses, source.key]) as query:
+    with open_query(proxy, [*source.addresses, source.key]) as query:
         return query.list_versions(source, package)
 
 
@@ -115,7 +115,7 @@ class DownloadError(Exception):
 @contextmanager
 def unpack_packages(source: Source, names: Sequence[str], prefix: str, proxy: Proxy) -> Iterator[str]:
     """Yield a temporary directory with the packages' files, in the newest version that begins with `prefix`."""
-    with _open_query(proxy, [*source.addresses, source.key]) as query:
+    with open_query(proxy, [*source.addresses, source.key]) as query:
         offer = query.list_versions(source, names[0])
         # apt lists the newest first.
         version = next((one for versions in offer.versions.values() for one in versions if one.startswith(prefix)), "")
@@ -126,37 +126,39 @@ def unpack_packages(source: Source, names: Sequence[str], prefix: str, proxy: Pr
 
 def fetch_key(location: str, token: str = "", token_for: str = "", proxy: Proxy = NO_PROXY) -> Tuple[str, str]:
     """Fetch a signing key from a URL or path. Return (key, error), one of which is empty."""
-    with _open_query(proxy, [location]) as query:
+    with open_query(proxy, [location]) as query:
         query.log_in(token, token_for)
         return query.fetch_key(location)
 
 
 @contextmanager
-def _open_query(proxy: Proxy, urls: Sequence[str]) -> Iterator[_Query]:
+def open_query(proxy: Proxy, urls: Sequence[str]) -> Iterator[Query]:
+    """Yield a query without sources, and delete its directory afterwards."""
     directory = tempfile.mkdtemp(prefix="nebula-ha-")
     # apt downloads as an unprivileged user, who must be able to traverse this directory.
     os.chmod(directory, 0o711)  # noqa: S103
     mask = os.umask(0o022)
     try:
-        yield _Query(directory, format_apt_conf(proxy, [*urls, *read_apt_sources()]))
+        yield Query(directory, format_apt_conf(proxy, [*urls, *read_apt_sources()]))
     finally:
         os.umask(mask)
         shutil.rmtree(directory, ignore_errors=True)
 
 
-class _Query:
+class Query:
     """One repository query, isolated in its own directory."""
 
     def __init__(self, directory: str, proxy_settings: str) -> None:
         self.directory = directory
         # These may contain the proxy's password.
         self.common = _NO_HOOKS + proxy_settings
-        self.configuration = self._write("apt.conf", self.common + _CONFIGURATION.format(folder=directory), 0o600)
+        self.configuration = self.write("apt.conf", self.common + _CONFIGURATION.format(folder=directory), 0o600)
         self.certificates_fetched = False
         for name in ("sources", "lists/partial", "cache/archives/partial"):
             os.makedirs(os.path.join(directory, name))
 
-    def _write(self, name: str, text: str, mode: int = 0o644) -> str:
+    def write(self, name: str, text: str, mode: int = 0o644) -> str:
+        """Write a file in the query's directory, and return its path."""
         path = os.path.join(self.directory, name)
         with open(os.open(path, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, mode), "w", encoding="utf-8") as handle:
             handle.write(text)
@@ -166,7 +168,7 @@ class _Query:
         with open(self.configuration, "a", encoding="utf-8") as handle:
             handle.write(f'{name} "{value}";\n')
 
-    def _apt(self, program: str, *arguments: str) -> Tuple[int, str]:
+    def apt(self, program: str, *arguments: str) -> Tuple[int, str]:
         """Run an apt tool with the isolated configuration, and return its exit status and output."""
         command = (program, f"--config-file={self.configuration}", *arguments)
         code, output = self._run(*command)
@@ -178,7 +180,7 @@ class _Query:
 
     def _fetch_certificates(self) -> None:
         """Download ca-certificates from the host's own sources and extract it without installing it."""
-        options = [f"--config-file={self._write('no-hooks.conf', self.common, 0o600)}"]
+        options = [f"--config-file={self.write('no-hooks.conf', self.common, 0o600)}"]
         options += [f"--option=Dir::{name}={self.directory}/own" for name in ("State::lists", "Cache")]
         os.makedirs(os.path.join(self.directory, "own/partial"))
         self._run("apt-get", *options, "update")
@@ -194,7 +196,7 @@ class _Query:
                 with open(os.path.join(directory, name), encoding="utf-8") as handle:
                     texts.append(handle.read())
         if texts:
-            self._set("Acquire::https::CAInfo", self._write("ca.crt", "".join(texts)))
+            self._set("Acquire::https::CAInfo", self.write("ca.crt", "".join(texts)))
 
     def _run(self, *command: str) -> Tuple[int, str]:
         """Run a command in the C locale, and return its exit status and combined stdout and stderr."""
@@ -215,7 +217,7 @@ class _Query:
     def log_in(self, token: str, address: str) -> None:
         """Make apt use the token, if any, for all URLs under `address`."""
         if token:
-            self._set("Dir::Etc::netrc", self._write("auth.conf", format_auth_line(token, address), 0o600))
+            self._set("Dir::Etc::netrc", self.write("auth.conf", format_auth_line(token, address), 0o600))
 
     def list_versions(self, source: Source, package: str) -> QueryResult:
         """Download the repository's index and list the versions of a package."""
@@ -223,15 +225,15 @@ class _Query:
         key, problem = self.fetch_key(source.key)
         if problem:
             return QueryResult({}, {}, "", problem)
-        path = self._write("key.asc", key)
+        path = self.write("key.asc", key)
         components = f"Components: {source.components}\n" if source.components else ""
         parts = [
             _SOURCE.format(address=address, suite=source.suite, components=components, key=path)
             for address in source.addresses
         ]
-        self._write("sources/one.sources", "".join(parts))
-        code, output = self._apt("apt-get", "update", "--option=APT::Update::Error-Mode=any")
-        _code, table = self._apt("apt-cache", "madison", package)
+        self.write("sources/one.sources", "".join(parts))
+        code, output = self.apt("apt-get", "update", "--option=APT::Update::Error-Mode=any")
+        _code, table = self.apt("apt-cache", "madison", package)
         found = parse_madison(table, source.addresses)
         errors_by_url = problems(output) if code else {}
         failures = {
@@ -245,7 +247,7 @@ class _Query:
 
     def unpack(self, names: Sequence[str], version: str) -> str:
         """Download packages from the listed repository, and return a directory with their files but node_modules."""
-        code, output = self._apt("apt-get", "download", *(f"{name}={version}" for name in names))
+        code, output = self.apt("apt-get", "download", *(f"{name}={version}" for name in names))
         if code:
             raise DownloadError(find_last_error(output))
         for file in os.listdir(self.directory):
@@ -260,7 +262,7 @@ class _Query:
         path = location
         if not location.startswith("/"):
             path = os.path.join(self.directory, "downloaded")
-            code, output = self._apt(HELPER, "download-file", location, path)
+            code, output = self.apt(HELPER, "download-file", location, path)
             if code:
                 return "", find_last_error(output)
         try:

@@ -23,10 +23,13 @@ VARIABLE = "NEBULA_HA_POLICY_RC_D"
 # The exit status that prevents packages from starting, stopping or restarting services.
 FORBID = 101
 MARKER = "# Written by nebula.ha for a package installation"
+# With this variable too, sshd may restart. After a new release of OpenSSH, the old process accepts no connection.
+SSH_VARIABLE = "NEBULA_HA_RESTART_SSH"
+_SSH_RULE = f'case "${SSH_VARIABLE}:$1" in 1:ssh.service | 1:ssh.socket) exit 0;; esac\n'
 # invoke-rc.d puts the action in parentheses if the service is disabled, and without a policy it would not run it.
 SCRIPT = f"""#!/bin/sh
 {MARKER}, and removed when the installation is complete.
-[ -z "${VARIABLE}" ] || exit "${VARIABLE}"
+{_SSH_RULE}[ -z "${VARIABLE}" ] || exit "${VARIABLE}"
 [ ! -x "$0{SAVED_SUFFIX}" ] || exec "$0{SAVED_SUFFIX}" "$@"
 case "$*" in *"("*) exit {FORBID};; esac
 """
@@ -44,8 +47,8 @@ def is_installed(root: str) -> bool:
 
 
 def is_edited(root: str) -> bool:
-    """Return whether the temporary policy is in place and differs from the one that this module writes."""
-    return is_installed(root) and _read(root) != SCRIPT.encode()
+    """Return whether the temporary policy is in place and differs from those that any release writes."""
+    return is_installed(root) and _read(root) not in (SCRIPT.encode(), SCRIPT.replace(_SSH_RULE, "").encode())
 
 
 def _keep_edits(root: str, warn: Callable[[str], None]) -> None:

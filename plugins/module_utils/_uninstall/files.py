@@ -34,6 +34,7 @@ UNMARKED = (
         "usr/local/lib/nebula-ha",
         "var/lib/nebula-ha-onecfg",
         "var/lib/nebula-ha-rollback",
+        "var/lib/nebula-ha-debian",
         "var/lib/nebula-ha-updating",
         "var/lib/nebula-ha-upgrade",
         "var/lib/nebula-ha-remounting",

@@ -17,6 +17,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._network.ports import PA
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.releases import Release, packaged, parse
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.series import series_of
 from ansible_collections.nebula.ha.plugins.module_utils._raft.endpoints import find_moved_servers
+from ansible_collections.nebula.ha.plugins.module_utils._system.debian_record import INSTALLING
 
 from .addresses import parse_address
 from .adoption import (
@@ -325,7 +326,14 @@ def _check_version(
 
 
 def check_unfinished_upgrade(found: Mapping[str, Mapping[str, Any]], settings: Settings) -> List[Finding]:
-    """Refuse all other playbooks while a front-end has the record of an upgrade."""
+    """Refuse all other playbooks while a front-end has the record of an upgrade, or a host is between two releases.
+
+    At other times, Debian's upgrade must allow the replacement of a host.
+    """
+    for name, facts in found.items():
+        if (record := facts.get("debian_upgrade")) and record["phase"] == INSTALLING:
+            fix = f"run nebula.ha.upgrade -e upgrade_debian={record['target']}, which finishes it"
+            return [Finding("Debian", "", name, "the upgrade of its packages is unfinished", fix)]
     names = [name for name, facts in found.items() if facts.get("upgrade")]
     if settings.upgrading or not names:
         return []

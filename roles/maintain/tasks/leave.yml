@@ -42,7 +42,7 @@
     port: "{{ __maintain_port }}"
     wait: "{{ maintain_wait_s }}"
     stopping: "{{ __maintain_endpoint }}"
-    missing: "{{ __maintain_missing }}"
+    missing: "{{ __maintain_missing + [__maintain_endpoint] * __maintain_resumes }}"
   delegate_to: "{{ __maintain_peer.name }}"
   when: __maintain_endpoint | length > 0
 

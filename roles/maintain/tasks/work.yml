@@ -21,7 +21,12 @@
     msg: "{{ inventory_hostname }} became unreachable during its update: {{ __maintain_installed.msg }}"
   when: __maintain_installed is unreachable
 
+- name: Upgrade Debian
+  ansible.builtin.include_role: {name: nebula.ha.upgrade_debian, tasks_from: install.yml, rolespec_validate: false}
+  when: __maintain_upgrades_debian
+
 - name: Reboot the host
   ansible.builtin.reboot:
     msg: Restarted by nebula.ha.maintain
     reboot_timeout: "{{ maintain_reboot_timeout_s }}"
+  when: not __maintain_keeps_ceph

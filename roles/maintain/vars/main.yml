@@ -2,7 +2,12 @@
 # "all" means the cloud's hosts. The inventory may also list others, such as the storage server, whose reboot would stall every VM.
 __maintain_cloud: "{{ ['frontends', 'one_web_hosts', 'balancers', 'caches', 'nodes', 'ceph_hosts'] | map('nebula.ha.staying') | flatten }}"
 __maintain_hosts: "{{ maintain_host | nebula.ha.members(groups, scope=__maintain_cloud) }}"
-__maintain_ceph: "{{ inventory_hostname in 'ceph_hosts' | nebula.ha.staying }}"
+__maintain_ceph: "{{ inventory_hostname in 'ceph_hosts' | nebula.ha.staying and not __maintain_keeps_ceph }}"
+# The role upgrade_debian sets these. Until all hosts have the new packages, Ceph's daemons keep running, so their host does not reboot.
+__maintain_upgrades_debian: false
+__maintain_keeps_ceph: false
+# Whether an interrupted run may have stopped the host's oned, which must not start yet.
+__maintain_resumes: false
 __maintain_reboots: "{{ maintain_reboot | bool or maintain_update | bool }}"
 # This marker exists from the start of an update until the host is back in service. After an interruption, there may be no pending updates
 # left to show that work remains.

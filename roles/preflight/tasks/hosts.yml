@@ -5,20 +5,8 @@
   run_once: true
   when: ansible_limit is defined
 
-# One call per host. Unreachable or failing hosts do not end the play here, and are reported below with all other errors.
-- name: Gather the host's preflight facts
-  nebula.ha.preflight_facts:
-    address: "{{ 'one_address' | nebula.ha.setting }}"
-    floating_address: "{{ preflight_virtual_ip if 'balancers' in group_names else '' }}"
-    share: "{{ preflight_mount_point }}"
-    oneadmin_password: "{{ one_oneadmin_password if 'frontends' in group_names else omit }}"
-    db_password: "{{ one_db_password if 'frontends' in group_names else omit }}"
-    database: "{{ preflight_database }}"
-    source: "{{ preflight_source }}"
-    groups: "{{ __one_group_names }}"
-  register: __preflight_facts
-  ignore_unreachable: true
-  any_errors_fatal: false
+- name: Gather the facts
+  ansible.builtin.import_tasks: "{{ role_path }}/tasks/facts.yml"
 
 # If --limit excludes all front-ends, the hosts in the run must still get the front-ends' release.
 - name: Read OpenNebula's release on front-ends outside this run

@@ -46,6 +46,5 @@ repository_key: >-
 # URI of the apt source.
 repository_uri: >-
   {{ [repository_upstream_url if repository_token | length == 0 else repository_enterprise_url, __repository_folder,
-  ansible_facts['distribution'], ansible_facts['distribution_version' if ansible_facts['distribution'] == 'Ubuntu' else
-  'distribution_major_version']] | join('/') if repository_source == 'upstream' else 'file://' ~ repository_source if
-  repository_source.startswith('/') else repository_source }}
+  ansible_facts['distribution'], __repository_system_release] | join('/') if repository_source == 'upstream' else 'file://' ~
+  repository_source if repository_source.startswith('/') else repository_source }}

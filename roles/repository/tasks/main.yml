@@ -8,18 +8,8 @@
   when: repository_exclusive | bool or __repository_is_new_host
   tags: [install, configure]
 
-- name: Write apt's source, key and pins for OpenNebula
-  nebula.ha.repository_source:
-    source: "{{ lookup('nebula.ha.template', 'opennebula.sources.j2') }}"
-    preferences: "{{ lookup('nebula.ha.template', 'opennebula.pref.j2') }}"
-    key: "{{ repository_key }}"
-    key_text: "{{ __repository_offer.key | default('') }}"
-    token: "{{ repository_token }}"
-    token_for: "{{ __repository_token_for }}"
-    proxy: "{{ __one_proxy }}"
-    no_proxy: "{{ __one_proxy | nebula.ha.no_proxy }}"
-  register: __repository_written
-  tags: [install, configure]
+- name: Configure the repository
+  ansible.builtin.import_tasks: "{{ role_path }}/tasks/source.yml"
 
 - name: End the role if the source and the packages are current
   ansible.builtin.meta: end_role

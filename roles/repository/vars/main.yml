@@ -3,6 +3,9 @@
 __repository_release: >-
   {{ repository_version | nebula.ha.release_source(ansible_facts['one_release'] | default(''), __repository_offer.offer | default({}),
   ansible_facts['source_release'] | default('')) }}
+# The role upgrade_debian passes the new release.
+__repository_system_release: >-
+  {{ ansible_facts['distribution_version' if ansible_facts['distribution'] == 'Ubuntu' else 'distribution_major_version'] }}
 # Whether the Node.js package is needed, for FireEdge.
 __repository_node_js: "{{ 'web' | nebula.ha.of_series == 'fireedge' }}"
 __repository_folder: "{{ __repository_release.folder }}"

@@ -5,6 +5,13 @@ argument_specs:
     description:
       - Runs on the front-ends, web hosts and nodes. The playbook runs the other steps.
     options:
+      upgrade_debian:
+        description: The release of Debian to upgrade the hosts to, instead of OpenNebula. Pass it with C(-e).
+        type: str
+      upgrade_ceph:
+        description: Whether to upgrade only the cloud's own Ceph. Pass it with C(-e).
+        type: bool
+        default: false
       upgrade_confirm:
         description: Whether to start without asking.
         type: bool

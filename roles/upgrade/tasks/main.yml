@@ -7,6 +7,13 @@
   run_once: true
   tags: [always]
 
+# The playbook selects its plays before Ansible reads the inventory's variables.
+- name: Reject the choice of another upgrade in the inventory
+  ansible.builtin.fail:
+    msg: Nothing was changed, because upgrade_debian or upgrade_ceph is set in the inventory. Remove it there, and pass it with -e.
+  when: upgrade_debian is defined or upgrade_ceph | default(false) | bool
+  run_once: true
+
 - name: Reject an invalid time limit
   ansible.builtin.fail:
     msg: "{{ item }} is {{ lookup('ansible.builtin.vars', item) }}: write a whole number of seconds."

@@ -13,3 +13,10 @@
   when:
     - __upgrade_record | length > 0
     - not __upgrade_allows_repairs or (__upgrade_record.stopped and __upgrade_record.phase != 'open')
+
+- name: Require that no upgrade of Debian is unfinished
+  ansible.builtin.fail:
+    msg: >-
+      Nothing was changed, because an upgrade of Debian is unfinished: run
+      nebula.ha.upgrade -e upgrade_debian={{ __upgrade_state.debian.target }}
+  when: __upgrade_state.debian | default({}, true) | length > 0 and not __upgrade_allows_repairs

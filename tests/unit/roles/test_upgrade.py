@@ -41,7 +41,7 @@ FACTS = {
 
 def load_playbook():
     plays = []
-    for play in yaml.safe_load((ROOT / "playbooks/upgrade.yml").read_text()):
+    for play in yaml.safe_load((ROOT / "playbooks/upgrade_steps/series.yml").read_text()):
         if "healthy" in play["name"]:
             continue
         if target := play.get("import_playbook"):

@@ -1,0 +1,7 @@
+---
+- name: Check that the cloud is ready for Ceph's upgrade
+  ansible.builtin.import_tasks: "{{ role_path }}/tasks/gate.yml"
+
+# To the release of the installed packages.
+- name: Upgrade Ceph's daemons in order
+  ansible.builtin.include_role: {name: nebula.ha.upgrade_ceph, tasks_from: daemons.yml, rolespec_validate: false}
