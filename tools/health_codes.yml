@@ -1,7 +1,7 @@
 ---
 # What each host and service problem means, for docs/health.md. The checks in plugins/module_utils/_health/checks/ have
 # only the short status and the remedies, because hosts do not need this text.
-upgrade_unfinished: An [upgrade to another series](series.md#if-a-run-fails) is in progress, or was interrupted.
+upgrade_unfinished: An [upgrade of OpenNebula or Debian](series.md) is in progress, or was interrupted.
 zone_unknown: No front-end reports the zone's status.
 link_faulty: >-
   A [link, or the path between two hosts](health.md#links-and-disks), loses, delays or drops packets, or flaps,

@@ -39,7 +39,7 @@ def _retarget_stanza(stanza: str, old: str, new: str) -> str:
         return stanza
     before = _COMMENT.sub("", match[2]).split()
     after = [suite for suite in (_retarget_suite(suite, old, new) for suite in before) if suite]
-    if not after or re.search(r"^URIs[ \t]*:\s*cdrom:", stanza, re.I | re.M):
+    if (before and not after) or re.search(r"^URIs[ \t]*:\s*cdrom:", stanza, re.I | re.M):
         return re.sub(r"^(?=[^#\r\n])", "# ", stanza, flags=re.M)
     if after == before:
         return stanza

@@ -17,12 +17,13 @@ LEAVING = "leaving"
 # From the first change until the host is back in service.
 INSTALLING = "installing"
 INSTALLED = "installed"
-# Only the hosts of the cloud's own Ceph reboot in a pass of its own, after Ceph's upgrade.
+# Ceph is upgraded and the inventory applied. Only the hosts of the cloud's own Ceph have yet to reboot.
+CONFIGURED = "configured"
 REBOOTING = "rebooting"
 REBOOTED = "rebooted"
 # The host was installed with the new release.
 CURRENT = "current"
-PHASES = (PLANNED, LEAVING, INSTALLING, INSTALLED, REBOOTING, REBOOTED, CURRENT)
+PHASES = (PLANNED, LEAVING, INSTALLING, INSTALLED, CONFIGURED, REBOOTING, REBOOTED, CURRENT)
 
 
 def read_debian_record(root: str = "/") -> dict[str, str] | None:

@@ -16,6 +16,8 @@ from ansible_collections.nebula.ha.plugins.module_utils._system import debian_re
 from .._settings.distributions import SYSTEMS
 
 TARGETS = {release: system for (name, release), system in SYSTEMS.items() if name == "debian" and system.upgrade}
+_AFTER_SITE = (phases.CONFIGURED, phases.REBOOTING, phases.REBOOTED)
+_BEFORE_REBOOT = (phases.INSTALLED, phases.CONFIGURED)
 
 
 @dataclass(frozen=True)
@@ -121,8 +123,8 @@ def plan_debian_upgrade(typed: object, hosts: Mapping[str, Host], cloud: Cloud) 
         step=step,
         opennebula=str(next(filter(None, releases), "")),
         is_resumed=is_resumed,
-        is_configured=any(host.phase in (phases.REBOOTING, phases.REBOOTED) for host in hosts.values()),
+        is_configured=any(host.phase in _AFTER_SITE for host in hosts.values()),
         interrupted={**interrupted, **dict.fromkeys(replaced, "return")},
         packages=[name for name in order if hosts[name].phase == phases.PLANNED or name in outdated],
-        reboots=[name for name in order if hosts[name].phase == phases.INSTALLED and name in cloud.ceph_hosts],
+        reboots=[name for name in order if hosts[name].phase in _BEFORE_REBOOT and name in cloud.ceph_hosts],
     )

@@ -18,6 +18,12 @@
   when: __upgrade_debian_plan.refusals | length > 0
   run_once: true
 
+- name: Record that only the reboots are left
+  nebula.ha.debian_upgrade:
+    phase: configured
+    step: "{{ __upgrade_debian_plan.step }}"
+  when: __upgrade_debian_state.record.phase == 'installed'
+
 - name: Select the hosts that have not rebooted
   ansible.builtin.add_host:
     name: "{{ item }}"

@@ -96,7 +96,7 @@ def read_output(directory):
 def in_phases(*phases):
     return {
         name: {"phase": phase, "release": "12" if phase in ("planned", "leaving") else "13"}
-        for name, phase in zip(NAMES, phases)
+        for name, phase in zip(NAMES, phases, strict=False)
     }
 
 
@@ -114,7 +114,7 @@ def test_own_ceph_takes_three_passes_with_the_leader_last(complete):
 
 def test_host_is_patched_and_adapted_before_it_serves(complete):
     wanted = ["planned", "upgrade_ceph prepare", "leaving", "stop opennebula", "installing", "script", "patches main"]
-    wanted += ["kvm_node upgrade_adapt", "restart", "kvm_node register", "installed", "nebula.ha.site", "rebooting"]
+    wanted += ["kvm_node upgrade_adapt", "restart", "kvm_node register", "installed", "nebula.ha.site", "configured"]
     steps = [step for step in list_steps(complete, *wanted) if step.startswith("one2")]
     assert steps[: len(wanted)] == [f"one2 {step}" for step in wanted]
     assert len(list_steps(complete, "finished")) == 3
@@ -191,7 +191,7 @@ def test_interrupted_host_goes_first_without_a_confirmation(tmp_path):
 
 
 def test_replacement_returns_to_service_without_an_upgrade(tmp_path):
-    calls = upgrade(tmp_path, in_phases("installed", None, "rebooted"))
+    calls = upgrade(tmp_path, in_phases("configured", None, "rebooted"))
     steps = list_steps(calls, "script", "kvm_node register", "current", "upgrade_ceph daemons", "reboot")
     assert steps == ["one2 kvm_node register", "one2 current", "one1 reboot", "one1 kvm_node register"]
 

@@ -16,3 +16,12 @@ def test_record_is_reported_once_with_its_releases_and_command(monkeypatch):
     assert (problem["code"], problem["severity"]) == ("upgrade_unfinished", "warning")
     assert "from OpenNebula 6.10.5 to 7.4" in problem["sentence"]
     assert "nebula.ha.upgrade" in problem["next_step"]
+
+
+def test_upgrade_of_debian_names_its_option(monkeypatch):
+    monkeypatch.setattr(upgrade, "read_debian_record", lambda: {"phase": "planned", "source": "12", "target": "13"})
+    scenario = Scenario()
+    probe_returns("fe2", "upgrade", **upgrade.probe_upgrade({}))(scenario)
+    (problem,) = scenario.evaluate().problems
+    assert problem.code == "upgrade_unfinished"
+    assert "from Debian 12 to 13" in problem.sentence and "-e upgrade_debian=13" in problem.sentence
