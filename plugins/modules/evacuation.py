@@ -15,8 +15,8 @@ author:
 description:
   - Disables the node and live-migrates its running VMs to other nodes of the same cluster. Each VM must be running on
     its target before the next migration starts.
-  - A target must have enough capacity and meet the VM's C(SCHED_REQUIREMENTS). VMs with a higher C(NEBULA_HA_PRIORITY)
-    are placed first.
+  - A target must have enough capacity and no older series of QEMU, and meet the VM's C(SCHED_REQUIREMENTS). VMs with a
+    higher C(NEBULA_HA_PRIORITY) are placed first.
   - The rules of VM groups are kept where possible. Otherwise the module breaks as few as it can and warns, unless the
     group has C(NEBULA_HA_STRICT=YES).
   - If any VM cannot be migrated, the module reports the VM and the reason, and changes nothing without O(partial).
@@ -256,7 +256,7 @@ class EvacuationTask:
         guests = [(self.find(guest.id) or guest) if guest.id in departures else guest for guest in guests]
         # In check mode, the task that enables the node has not changed it.
         home = replace(next(node for node in nodes if node.id == host.id), serves=True)
-        found = plan_return(home, guests, groups, departures)
+        found = plan_return(home, guests, groups, departures, nodes)
         stays = dict(found.stays)
         for guest, target in found.moves:
             if self.module.check_mode:

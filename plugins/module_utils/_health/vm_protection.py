@@ -48,6 +48,7 @@ REMEDIES = {
     "group": "Add a node, or remove NEBULA_HA_STRICT from the VM group.",
     "cpu_model": "Add a node with such a CPU. Or choose an older model, in kvm_node_cpu_model (then run "
     "nebula.ha.site) or where the VM or a host sets its own CPU_MODEL, and power-cycle the VM.",
+    "qemu": "Upgrade the other nodes (nebula.ha.upgrade). Or set OS/MACHINE to q35 or pc, and power-cycle the VM.",
     "capacity": "Add a node or stop other VMs. NEBULA_HA_PRIORITY decides which VMs run.",
     STORAGE: "Restore the other nodes' access to the storage.",
     FULL: "Free space in Ceph, as nebula.ha.health describes.",

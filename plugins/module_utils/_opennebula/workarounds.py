@@ -227,5 +227,6 @@ TABLE = (
     Workaround(
         80, "a VM that was killed in a migration cannot be powered off", "all", ("vm_failover",), "stale_domains"
     ),
+    Workaround(81, "a running VM can be migrated to an older QEMU", "all", ("patches",), "migration_direction"),
 )
 NAMES = tuple(sorted(workaround.name for workaround in TABLE if workaround.name))

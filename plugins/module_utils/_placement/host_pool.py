@@ -16,6 +16,7 @@ from xml.etree import ElementTree
 from .._api.model import HostState
 from .memory import NEED_ATTRIBUTE, estimate_need
 from .processors import Processor, parse_processor
+from .qemu import Qemu, parse_qemu
 from .requirements import HostAttributes
 from .vm_pool import Guest
 
@@ -69,6 +70,7 @@ class Node:
     headroom: float = field(default=math.inf, compare=False)
     # Whether all of its CPUs are reserved, which is how operators and the drill keep VMs off a host.
     closed: bool = field(default=False, compare=False)
+    qemu: Qemu = field(default_factory=Qemu, compare=False, repr=False)
 
     def lacks_only_cpu(self, guest: Guest) -> bool:
         """Return whether a VM would fit if the host's CPU limit were higher."""
@@ -120,6 +122,7 @@ def parse_nodes(text: str, clusters: str = "", monitoring: str = "") -> list[Nod
                 foreign=foreign.get(item.findtext("CLUSTER_ID"), frozenset()),
                 headroom=_compute_headroom(item, share),
                 closed=share["MAX_CPU"] <= 0,
+                qemu=parse_qemu(item.findtext("TEMPLATE/KVM_MACHINES", "")),
             )
         )
     return found

@@ -49,6 +49,7 @@ __all__ = [
     "MOVES",
     "OWN_CLUSTER",
     "POWEROFF",
+    "QEMU",
     "REQUIREMENTS",
     "RUNNING",
     "STARTS",
@@ -81,6 +82,7 @@ BOUND = "bound"
 CLUSTER = "cluster"
 REQUIREMENTS = "requirements"
 CPU_MODEL = "cpu_model"
+QEMU = "qemu"
 CAPACITY = "capacity"
 GROUP = "group"
 # These drivers boot each other's VMs, but cannot exchange running VMs.
@@ -167,6 +169,7 @@ class _Planner:
         self._overcommit = overcommit
         self._others = [_Target(one) for _number, one in sorted(others.items())]
         self._targets = [one for one in self._others if _runs_vms_of(one.node, source, live)]
+        self._other_qemus = [one for one in self._targets if one.node.qemu != source.qemu]
         self._matches: dict[tuple[str, str], list[_Target]] = {}
         self._missing: dict[tuple[str | None, str | None, bool], dict[int, str]] = {}
 
@@ -244,8 +247,19 @@ class _Planner:
         """Return the hosts that a VM may use, regardless of capacity and VM groups."""
         if _find_binding(guest, self._live) or guest.resources & self._source.foreign:
             return []
-        avoided = {*self._avoid.get(guest.id, ()), *self._find_missing_models(guest)}
+        avoided = {*self._avoid.get(guest.id, ()), *self._find_missing_models(guest), *self._find_unfit_qemus(guest)}
         return [one for one in self._match(guest) if one.id not in avoided] if avoided else self._match(guest)
+
+    def _find_unfit_qemus(self, guest: Guest) -> dict[int, str]:
+        """Return the IDs of the hosts whose QEMU cannot take a VM, each with what the VM needs."""
+        source, keeps_state = self._source.qemu, self._live or guest.vm_state == SUSPENDED
+        found = {}
+        for one in self._other_qemus:
+            if keeps_state and one.node.qemu.is_older_than(source):
+                found[one.id] = f"{source} or later"
+            elif one.node.qemu.lacks(guest.machine, source):
+                found[one.id] = f"the machine type {guest.machine}"
+        return found
 
     def _find_missing_models(self, guest: Guest) -> dict[int, str]:
         """Return the IDs of the hosts whose CPU cannot run a VM, each with the model that it lacks."""
@@ -291,6 +305,9 @@ class _Planner:
             if missing[0] == PASSTHROUGH:
                 return CPU_MODEL, f"uses {PASSTHROUGH}, and the other nodes' CPUs lack some of its features"
             return CPU_MODEL, f"needs the CPU model {missing[0]}, which no other node that it may use supports"
+        unfit = [self._find_unfit_qemus(guest).get(one.id, "") for one in self._match(guest)]
+        if unfit and all(unfit):
+            return QEMU, f"needs {unfit[0]}, which no other node that it may use has"
         if self._match(guest) and not self._find_allowed(guest):
             return CAPACITY, "has no suitable node left to try"
         if self.find_hosts([guest]):
@@ -302,6 +319,7 @@ class _Planner:
             f"{guest.memory // 1024} MiB{pages}{numa} and {guest.cpu / 100:g}{' pinned' if guest.pinning else ''} CPU"
         )
         which = "in its cluster" if len(self._find_allowed(guest)) == len(self._others) else "that it may use"
+        which += f" with {max(unfit)}" if any(unfit) else ""
         reason = f"needs {demand}, and no other node {which} has that capacity"
         if any(one.describe().lacks_only_cpu(guest) for one in self._find_allowed(guest)):
             reason += " (only CPU is short: raise kvm_node_cpu_ratio and run nebula.ha.site)"

@@ -136,6 +136,9 @@ class Guest:
     ineffective_groups: Tuple[Tuple[str, str], ...] = field(default=(), compare=False)
     # The name by which OpenNebula's drivers address the VM's QEMU. It is empty until they have reported a start.
     deploy_id: str = field(default="", compare=False)
+    # The VM's own OS/MACHINE and OS/FIRMWARE. An alias such as q35 means the newest type of the node that boots it.
+    machine: str = field(default="", compare=False)
+    firmware: str = field(default="", compare=False)
 
     @property
     def lcm(self) -> LcmState:
@@ -258,6 +261,8 @@ def _parse_guest(item: ElementTree.Element, history: list[ElementTree.Element]) 
         cpu_model=_child(template, "CPU_MODEL").findtext("MODEL"),
         cpu_features=_child(template, "CPU_MODEL").findtext("FEATURES"),
         deploy_id=item.findtext("DEPLOY_ID", ""),
+        machine=_child(template, "OS").findtext("MACHINE", ""),
+        firmware=_child(template, "OS").findtext("FIRMWARE", ""),
         copies_files=_copies_files(history),
         hotplugged=template.findtext("DISK[ATTACH='YES']/TARGET", "") or template.findtext("NIC[ATTACH='YES']/MAC", ""),
     )

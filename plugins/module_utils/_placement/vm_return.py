@@ -43,12 +43,19 @@ def list_departures(plan: Plan) -> dict[int, Departure]:
 
 
 def plan_return(
-    home: Node, guests: Iterable[Guest], groups: Iterable[VmGroup], departures: Mapping[int, Departure]
+    home: Node,
+    guests: Iterable[Guest],
+    groups: Iterable[VmGroup],
+    departures: Mapping[int, Departure],
+    nodes: Iterable[Node] = (),
 ) -> Plan:
     """Plan the live migration of evacuated VMs back to their host. The VMs that left need their full history."""
     guests = list(guests)
     away = [guest for guest in guests if guest.id in departures and guest.node != home.id]
     skipped = {guest: why for guest in away if (why := _find_obstacle(guest, home, departures[guest.id]))}
+    newer = {node.id: node.qemu for node in nodes if home.qemu.is_older_than(node.qemu)}
+    for guest in (guest for guest in away if guest.node in newer):
+        skipped.setdefault(guest, f"runs on {newer[guest.node]}, and {home.name} has the older {home.qemu}")
     # The VMs come from several hosts, and are placed as if from one so that affine VMs are reunited. They already run,
     # so no rule is worth breaking for them.
     found = place(

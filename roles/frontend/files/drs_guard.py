@@ -61,8 +61,14 @@ def is_fenced(host: Element) -> bool:
     return bool(read(host, "TEMPLATE/NEBULA_HA_FENCED")) or "REVOKED" in read(host, "TEMPLATE/NEBULA_HA_WATCHDOG")
 
 
-def restrict_requirements(needs: Element, vm: Element, drivers: Mapping[str, str]) -> None:
-    """Keep a VM on its datastore, and on hosts with its virtualization driver, which oned does not check."""
+def describe_hypervisor(host: Element) -> tuple[str, tuple[int, ...]]:
+    """Return a host's virtualization driver, and its series of QEMU, which is that of its newest machine type."""
+    found = re.findall(r"(?:PC-Q35|PC-I440FX|VIRT)-([0-9]+)\.([0-9]+)", read(host, "TEMPLATE/KVM_MACHINES"))
+    return read(host, "VM_MAD"), max(((int(major), int(minor)) for major, minor in found), default=())
+
+
+def restrict_requirements(needs: Element, vm: Element, drivers: Mapping[str, object]) -> None:
+    """Keep a VM on its datastore, and on hosts with its driver and series of QEMU, which oned does not check."""
     for hosts in needs.findall("HOSTS"):
         hosts[:] = [item for item in hosts if drivers.get(item.text or "") == drivers.get(current_host(vm))]
     # oned omits a disabled datastore, and one VM on such a datastore would leave the whole cluster without a solution.
@@ -91,7 +97,7 @@ def restrict_request(request: Element) -> bool:
     for pool in (*request.findall("VM_POOL"), *request.findall("REQUIREMENTS")):
         pool[:] = [item for item in pool if read(item, "ID") in kept]
     pinned = {number for number in kept if not is_movable(vms[number])}
-    drivers = {number: read(host, "VM_MAD") for number, host in index(request, "HOST_POOL/HOST").items()}
+    drivers = {number: describe_hypervisor(host) for number, host in index(request, "HOST_POOL/HOST").items()}
     for number in kept:
         restrict_requirements(requirements[number], vms[number], drivers)
     # OneDRS crashes on a network without an address range, and only a VM that is being deployed needs the networks.

@@ -50,6 +50,18 @@ __patches_table:
       lib/mads/one_vmm_exec.rb: [ExecDriver#deploy/2, '^exec_driver = ExecDriver\.new']
       lib/ruby/VirtualMachineDriver.rb: [VirtualMachineDriver#decode/1]
 
+  # No migration takes a running guest to an older series of QEMU.
+  - name: migration_direction
+    enabled: "{{ 'migration_direction' | nebula.ha.works_around }}"
+    files: [lib/ruby/nebula_migration_direction.rb]
+    edits:
+      - paths: [lib/mads/one_vmm_exec.rb]
+        line: require 'nebula_migration_direction'
+        before: ^exec_driver =
+    needs:
+      lib/mads/one_vmm_exec.rb: [ExecDriver#migrate/2, ExecDriver#save/2]
+      lib/ruby/VirtualMachineDriver.rb: [VirtualMachineDriver#decode/1]
+
   # The drivers' calls of qemu-img name a disk's recorded format.
   - name: disk_formats
     enabled: "{{ 'disk_formats' | nebula.ha.works_around }}"

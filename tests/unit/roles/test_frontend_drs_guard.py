@@ -71,6 +71,13 @@ def test_drs_request_keeps_a_vm_on_its_datastore_and_hypervisor_and_omits_networ
     assert list(request.find("VNET_POOL")) == []
 
 
+def test_drs_request_keeps_a_vm_on_its_series_of_qemu():
+    old, new = (f"<TEMPLATE><KVM_MACHINES>pc-q35-7.2 {more}</KVM_MACHINES></TEMPLATE>" for more in ("", "pc-q35-10.0"))
+    request = build_request(host(0, vms=[0], extra=new) + host(1, extra=old) + host(2, extra=new), vm(0))
+    assert restrict_request(request)
+    assert texts(request, "REQUIREMENTS/VM/HOSTS/ID") == ["0", "2"]
+
+
 def test_drs_request_assumes_zero_used_memory_for_unmonitored_hosts():
     measured = "<MONITORING><CAPACITY><USED_MEMORY>5</USED_MEMORY></CAPACITY></MONITORING>"
     request = build_request(host(0, vms=[0], extra=measured) + host(1, extra="<MONITORING/>") + host(2), vm(0))
