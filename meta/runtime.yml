@@ -10,6 +10,7 @@ action_groups:
     - host
     - host_names
     - leader_operations
+    - node_upgrade_info
     - rebalancing
     - resources
     - server_password

@@ -23,6 +23,8 @@ VIRSH = ("virsh", "--connect", "qemu:///system")
 TPM_SETUP = "vtpm_setup"
 # While this directory has the file snapshot-DOMAIN, the monitoring probe reports the paused guest as running.
 RUN_DIRECTORY = Path("/run/one")
+# The hook fit-uefi-store gives an arriving guest with 2 MB firmware an empty file with this prefix, which cannot boot.
+PLACEHOLDER = f"{NVRAM_DIRECTORY}/placeholder-"
 # The time for a guest to flush its caches. libvirt would wait forever.
 HOLD_S = 60
 _AGENT = "devices/channel/target[@name='org.qemu.guest_agent.0'][@state='connected']"
@@ -113,7 +115,7 @@ class Domain:
         """Start QEMU. The hook restore-uefi-variables provides the UEFI variables."""
         if "tpm" in self.list_firmware() and (directory / "tpm").exists():
             run("sudo", "-n", f"{read_node_scripts()}/{TPM_SETUP}", "recover", self._uuid, str(directory))
-        run(*VIRSH, "create", "/dev/stdin", stdin=self.text)
+        run(*VIRSH, "create", "/dev/stdin", stdin=self.text.replace(f">{PLACEHOLDER}", ">/usr/share/OVMF/"))
 
 
 def _spawn(command: list[str], stdin: int, stdout: int) -> subprocess.Popen[bytes]:
