@@ -5,6 +5,7 @@ import importlib.util
 import os
 import random
 import struct
+import subprocess
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.vm_snapshots import domain
@@ -14,6 +15,7 @@ from tests.unit.roles.test_frontend_patches import LIBRARY, ruby, xml
 
 SMALL, LARGE = 0x20000, 0x84000
 ADDED, REPLACING, DELETED = 0x3F, 0x3E, 0x3C
+CLIENT = "monitord-client"
 
 
 @pytest.fixture
@@ -175,3 +177,18 @@ def test_upgraded_node_gets_the_packages_and_links_of_its_new_release(tmp_path):
     assert "qemu-system-modules-spice" in given["apt"]["name"]
     assert "/usr/share/OVMF/OVMF_CODE.fd" in given["libvirt_host"]["fallback_links"]
     assert "/etc/libvirt/hooks/qemu.d/fit-uefi-store" in given["libvirt_host"]["hooks"]
+
+
+@pytest.mark.parametrize(("seconds", "expected"), [(900, ["restart libvirtd.service", "libvirtd", CLIENT]), (5, [])])
+def test_only_processes_that_predate_the_packages_are_restarted(tmp_path, seconds, expected):
+    with subprocess.Popen(["sleep", "60"]) as client:
+        commands = ("/usr/sbin/libvirtd --timeout 120", f"ruby /var/tmp/one/im/kvm.d/{CLIENT}.rb kvm 1 a", "qemu")
+        listing = "".join(f"{client.pid} {seconds} {command}\n" for command in commands)
+        stubs = {"ps": f"printf '{listing}'", "stat": "echo $(($(date +%s) - 60))", "systemctl": 'echo "$@"'}
+        for name, script in stubs.items():
+            (tmp_path / name).write_text(f"#!/bin/sh\n{script}\n")
+            (tmp_path / name).chmod(0o755)
+        command = ["sh", ROOT / "roles/kvm_node/files/restart-replaced"]
+        output = subprocess.check_output(command, env={"PATH": f"{tmp_path}:{os.defpath}"}, text=True)
+        client.terminate()
+    assert (output.splitlines(), client.returncode) == (expected, -9 if expected else -15)
