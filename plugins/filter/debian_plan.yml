@@ -32,7 +32,7 @@ DOCUMENTATION:
     leader:
       description: The zone's leader, whose turn is the last.
       type: str
-    one_version:
+    version:
       description: The value of C(one_version).
       type: str
 

@@ -14,8 +14,8 @@ from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.debian_plan i
 
 def _read_host(result: Mapping[str, Any]) -> Host:
     record = result["record"] or {}
-    found = (result[key] for key in ("system", "release", "opennebula", "deployed"))
-    return Host(*found, phase=record.get("phase", ""), target=record.get("target", ""))
+    found = {key: result[key] for key in ("system", "release", "opennebula", "deployed")}
+    return Host(**found, phase=record.get("phase", ""), target=record.get("target", ""))
 
 
 def debian_plan(results: Mapping[str, Mapping[str, Any]], target: Any, **cloud: Any) -> dict[str, Any]:

@@ -42,7 +42,8 @@ class Cloud:
     frontends: Sequence[str] = ()
     ceph_hosts: Sequence[str] = ()
     leader: str = ""
-    one_version: str = ""
+    # The value of one_version.
+    version: str = ""
 
 
 @dataclass(frozen=True)
@@ -78,7 +79,7 @@ def _check_releases(hosts: Mapping[str, Host], cloud: Cloud, source: str, target
             yield f"{name}: an upgrade to Debian {host.target} is unfinished: set upgrade_debian to {host.target}."
         elif host.system != "debian" or (host.release not in (source, target) and host.phase != phases.INSTALLING):
             yield f"{name} runs {host.system} {host.release}, but only Debian {source} can be upgraded to {target}."
-    wanted = declared(cloud.one_version)
+    wanted = declared(cloud.version)
     for release in sorted({found for host in hosts.values() if (found := packaged(host.opennebula))}):
         if target not in (series_of(str(release)) or NEWEST).systems["debian"]:
             yield (

@@ -125,5 +125,5 @@ def check_backup(backups: Mapping[str, Any] | None) -> list[str]:
     fix = (
         "run nebula.ha.backup" if backups else "set one_backup_repository, and run nebula.ha.site and nebula.ha.backup"
     )
-    other = "If you have your own, pass -e upgrade_debian_require_backup=false."
+    other = "If you have your own, pass `-e upgrade_debian_require_backup=false`."
     return [f"There is no backup of the last {BACKUP_AGE_S // 3600} hours: {fix}. {other}"]

@@ -332,7 +332,7 @@ def check_unfinished_upgrade(found: Mapping[str, Mapping[str, Any]], settings: S
     """
     for name, facts in found.items():
         if (record := facts.get("debian_upgrade")) and record["phase"] == INSTALLING:
-            fix = f"run nebula.ha.upgrade -e upgrade_debian={record['target']}, which finishes it"
+            fix = f"run `nebula.ha.upgrade -e upgrade_debian={record['target']}`, which finishes it"
             return [Finding("Debian", "", name, "the upgrade of its packages is unfinished", fix)]
     names = [name for name, facts in found.items() if facts.get("upgrade")]
     if settings.upgrading or not names:

@@ -44,7 +44,7 @@
 
 - name: Require that nothing blocks the upgrade
   ansible.builtin.fail:
-    msg: "{{ (['The upgrade cannot proceed:' if __upgrade_debian_resumes else 'Nothing was changed:'] + __upgrade_debian_all) | join('\n') }}"
+    msg: "{{ (['The upgrade cannot ' ~ ('proceed:' if __upgrade_debian_resumes else 'begin:')] + __upgrade_debian_all) | join('\n') }}"
   vars:
     __upgrade_debian_outdated: >-
       {{ __upgrade_debian_hosts | selectattr('ansible_facts.packages_outdated', 'defined') | selectattr('ansible_facts.packages_outdated')
@@ -52,7 +52,8 @@
     __upgrade_debian_all: >-
       {{ __upgrade_debian_found.refusals + __upgrade_ceph_refusals | default([]) + __upgrade_vm_refusals | default([])
       + [__upgrade_debian_outdated | join(', ') ~ ': an update of OpenNebula is due, and one run changes either Debian or OpenNebula: '
-      ~ 'first run nebula.ha.site, or set one_version to ' ~ __upgrade_debian_plan.opennebula ~ '.'] * (__upgrade_debian_outdated | length > 0)
+      ~ 'first run nebula.ha.site, or set one_version to ' ~ __upgrade_debian_plan.opennebula ~ '.']
+      * (__upgrade_debian_outdated | length > 0)
       + __health_result.problems | default([]) | rejectattr('severity', 'eq', 'advice')
       | rejectattr('code', 'in', health_tolerated | default([])) | map(attribute='sentence')
       | map('regex_replace', '$', ' See nebula.ha.health.') | list }}

@@ -12,6 +12,17 @@
   when: upgrade_debian_settle_s | string is not match('[0-9]+$')
   run_once: true
 
+- name: Reject a Python that the upgrade replaces
+  ansible.builtin.fail:
+    msg: "Nothing was changed. ansible_python_interpreter is {{ ansible_python_interpreter }}: set it to /usr/bin/python3."
+  when: ansible_python_interpreter | default('') is match('/usr/bin/python3[.]')
+
+# Ansible would discover a name with the old version, and keep it for the whole run.
+- name: Use the system's current Python
+  ansible.builtin.set_fact:  # noqa: var-naming[no-role-prefix] - Ansible's own variable
+    ansible_python_interpreter: /usr/bin/python3
+  when: ansible_python_interpreter | default('auto') is match('auto')
+
 # No module runs while dpkg replaces Python, or if it was interrupted then.
 - name: Wait for the installation of an earlier run
   ansible.builtin.raw: sh -c 'test ! -e {{ __upgrade_debian_script }} || exec sh {{ __upgrade_debian_script }} recover'

@@ -19,6 +19,6 @@
     __upgrade_debian_plan: >-
       {{ dict(ansible_play_hosts_all | zip(__upgrade_debian_hosts | map(attribute='__upgrade_debian_state', default={})))
       | nebula.ha.debian_plan(upgrade_debian, frontends=groups['frontends'], ceph_hosts=__upgrade_debian_ceph_hosts,
-      one_version='one_version' | nebula.ha.setting,
+      version='one_version' | nebula.ha.setting,
       leader=__upgrade_debian_hosts | map(attribute='__upgrade_debian_zone.leader.name', default='') | select | first | default('')) }}
   run_once: true

@@ -1,5 +1,4 @@
 ---
-# __upgrade_debian_turn is packages, reboot, or return for a host that has replaced a lost one.
 - name: Check that the cloud is ready for the next host
   ansible.builtin.import_tasks: "{{ role_path }}/tasks/gate.yml"
   when: inventory_hostname not in __upgrade_debian_plan.interrupted

@@ -4,11 +4,13 @@ __upgrade_debian_command: nebula.ha.upgrade -e upgrade_debian={{ upgrade_debian 
 __upgrade_debian_hosts: "{{ ansible_play_hosts_all | map('extract', hostvars) }}"
 __upgrade_debian_ceph_hosts: "{{ 'ceph_hosts' | nebula.ha.staying }}"
 __upgrade_debian_is_due: "{{ __upgrade_debian_plan.is_resumed or __upgrade_debian_plan.packages | length > 0 }}"
+# The playbook passes packages, reboot, or return for a host that has replaced a lost one.
+__upgrade_debian_turn: ""
 
 # What the upgrade itself causes. If a host has rebooted or was replaced between two runs, Ceph recovers only with its own upgrade.
 __upgrade_debian_tolerated: >-
   {{ ['upgrade_unfinished'] + health_tolerated | default([])
-  + ([] if __upgrade_debian_turn | default('') == 'reboot' else ['ceph_noout']
+  + ([] if __upgrade_debian_turn == 'reboot' else ['ceph_noout']
   + ['ceph_daemon_down', 'ceph_osd_down', 'ceph_degraded', 'ceph_warning'] * __upgrade_debian_resumes) }}
 __upgrade_debian_problems: >-
   {{ (__upgrade_debian_status.stdout | from_json).problems | rejectattr('severity', 'eq', 'advice')

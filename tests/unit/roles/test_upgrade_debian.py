@@ -149,6 +149,7 @@ def test_all_refusals_come_at_once_and_before_any_change(tmp_path):
         ({}, ["--check"], {}, 0, "THERE IS NO WAY BACK"),
         ({}, [], {"upgrade_confirm": False}, 2, "'yes' was not entered"),
         ({}, [], {"upgrade_debian": "trixie"}, 2, "write 13"),
+        ({}, [], {"ansible_python_interpreter": "/usr/bin/python3.11"}, 2, "set it to /usr/bin/python3."),
         ({}, ["--limit=one1"], {}, 2, "Leave out --limit"),
         ({"one1": {"down": True}}, [], {}, 2, "one1 is unreachable: bring it back."),
         (in_phases(None, None, None), [], {}, 0, "All hosts run Debian 13."),

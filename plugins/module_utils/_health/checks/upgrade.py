@@ -34,7 +34,7 @@ def unfinished(view: View) -> Iterator[Problem]:
         if host.value(PROBE, "of_debian"):
             message = (
                 f"An upgrade from Debian {source} to {target} is in progress, or was interrupted. "
-                f"It needs -e upgrade_debian={target}."
+                f"It needs `-e upgrade_debian={target}`."
             )
         yield view.problem("upgrade_unfinished", None, "frontends", message)
 

@@ -63,7 +63,7 @@ def test_lost_and_blank_hosts_get_their_next_step():
         ({"node": Host("ubuntu", "24.04")}, "node runs ubuntu 24.04"),
         ({"node": replace(NEW, phase="planned", target="14")}, "set upgrade_debian to 14"),
         ({"default": replace(OLD, opennebula="6.10.0.1-1")}, "6.10 is not packaged for Debian 13"),
-        *(({"cloud": replace(CLOUD, one_version=one)}, "either Debian or OpenNebula") for one in ("7.6", "7.4.2")),
+        *(({"cloud": replace(CLOUD, version=one)}, "either Debian or OpenNebula") for one in ("7.6", "7.4.2")),
     ],
 )
 def test_error_names_its_fix(arguments, text):
@@ -73,7 +73,7 @@ def test_error_names_its_fix(arguments, text):
 
 @pytest.mark.parametrize("version", ["", "7.4", "7.4.0"])
 def test_running_release_may_be_declared(version):
-    assert plan(cloud=replace(CLOUD, one_version=version)).errors == []
+    assert plan(cloud=replace(CLOUD, version=version)).errors == []
 
 
 @pytest.mark.parametrize(("phase", "refused"), [("installing", 1), ("planned", 0), ("installed", 0), ("rebooting", 0)])
