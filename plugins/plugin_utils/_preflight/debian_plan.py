@@ -115,7 +115,7 @@ def plan_debian_upgrade(typed: object, hosts: Mapping[str, Host], cloud: Cloud) 
     unrecorded = [name for name, host in hosts.items() if not host.phase]
     # The zone and Ceph still have a replaced host in maintenance.
     replaced = (name for name in unrecorded if is_resumed and hosts[name].release == target and hosts[name].deployed)
-    order = sorted(hosts, key=lambda name: (name == cloud.leader, name in cloud.frontends))
+    order = sorted(hosts, key=lambda name: (name == cloud.leader, name in cloud.frontends, name))
     outdated = [name for name in unrecorded if hosts[name].release != target]
     releases = (packaged(hosts[name].opennebula) for name in cloud.frontends if name in hosts)
     return Plan(
