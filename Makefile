@@ -73,7 +73,7 @@ soak: test-tools ## list the repetitions, variants and emulated clouds; STEP=nam
 	@python tools/test.py $(call select,soak)
 
 .PHONY: bench
-bench: test-tools ## measure the figures in docs/figures.md; ROUNDS=3, ROUNDS=drill for the faults, ROUNDS=planned for planned restarts, ROUNDS=guests, ceph or hyperconverged for node failures, ROUNDS=backup or blocks for VM backups, ROUNDS=aged for a cloud after three years, ROUNDS=upgrade for a series upgrade, ROUNDS=scale or failover for the HA manager's load or speed, ROUNDS=suite for make test, ROUNDS=site for site.yml, ROUNDS=idle for an idle cloud
+bench: test-tools ## measure the figures in docs/figures.md; ROUNDS=3, ROUNDS=drill for the faults, ROUNDS=planned for planned restarts, ROUNDS=guests, ceph or hyperconverged for node failures, ROUNDS=backup or blocks for VM backups, ROUNDS=aged for a cloud after three years, ROUNDS=upgrade or debian for an upgrade of OpenNebula or Debian, ROUNDS=scale or failover for the HA manager's load or speed, ROUNDS=suite for make test, ROUNDS=site for site.yml, ROUNDS=idle for an idle cloud
 	@python tools/bench.py $(ROUNDS)
 
 .PHONY: docs

@@ -160,7 +160,10 @@ def publish_folder(packages: Path, target: Path, origin: str) -> None:
     if stamp.exists() and stamp.read_text() == mark:
         return
     for old in target.iterdir():
-        old.unlink()
+        if old.is_dir():  # a test may have published another repository inside
+            shutil.rmtree(old)
+        else:
+            old.unlink()
     for deb in debs:
         shutil.copyfile(deb, target / deb.name)
     # apt-ftparchive writes paths as given, so run it inside the repository to get relative ones.

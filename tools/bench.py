@@ -19,6 +19,7 @@
     python tools/bench.py migration       a guest of 6 GiB rewrites its memory through maintain; needs ONE_SOURCE
     python tools/bench.py aged            the slowest write in a new cloud and after three years; needs ONE_SOURCE
     python tools/bench.py upgrade         the closed API of an upgrade beside a cold start; also needs ONE_NEXT_SOURCE
+    python tools/bench.py debian          the guests' longest pause in Debian's upgrade; also needs ONE_DEBIAN_SOURCE
     python tools/bench.py monitoring      probes, records and writes with 200 simulated VMs; needs ONE_SOURCE
     python tools/bench.py scale           the HA manager with 50 nodes and 2,000 VMs; needs no lab
     python tools/bench.py failover        a simulated node with 30 VMs and a dead BMC fails and returns; needs no lab
@@ -67,6 +68,7 @@ STEPS = {
     "backup": "large-backups",
     "aged": "aged",
     "upgrade": "random-faults",
+    "debian": "random-faults",
     "dozen": "everyday-soak",
     "migration": "everyday-soak",
     "blocks": "everyday",
@@ -97,6 +99,8 @@ RESTORE_RATE_RATIO, RESTORE_MEMORY_RATIO = 0.5, 1.25
 AGED_EXTRA_S = 1.0
 # The target for the time that an upgrade closes the API, as a multiple of a cold start of the zone.
 UPGRADE_RATIO = 3
+# The target for a guest's pause in Debian's upgrade: the longest stall of the other VMs when a host loses power.
+DEBIAN_PAUSE_S = 10.5
 # The targets for the API gate, beside direct calls.
 GATE_EXTRA_MS, GATE_THROUGHPUT, GATE_MIB = 5, 0.8, 60
 # The target for a write beside a busy or stalling client, as a multiple of its time alone.
@@ -371,11 +375,21 @@ def upgrade() -> bool:
     """Measure an upgrade with 20,000 terminated VMs. Return whether all tests passed and the target was met."""
     if not os.environ.get("ONE_NEXT_SOURCE"):
         sys.exit("Set ONE_NEXT_SOURCE to the directory with the packages of a later series.")
-    passed, (one,) = trials("upgrade", {"PYTEST_ADDOPTS": "-k 'test_0_install or no_write_is_lost_and'"})
+    passed, (one,) = trials("upgrade", {"PYTEST_ADDOPTS": "-k 'test_0_install or no_guest_stops'"})
     ratio = one["closed"] / one["cold"]
     print(f"\nCold start: {one['cold']:.0f} s. API closed by the upgrade: {one['closed']:.0f} s.")
     print(f"Ratio: {ratio:.1f} (target: {UPGRADE_RATIO})")
     return passed and bool(ratio <= UPGRADE_RATIO)
+
+
+def debian() -> bool:
+    """Measure the guests' pause in Debian's upgrade. Return whether all tests passed and the target was met."""
+    if not os.environ.get("ONE_DEBIAN_SOURCE"):
+        sys.exit("Set ONE_DEBIAN_SOURCE to the directory with OpenNebula's packages for Debian 13.")
+    selected = "-k 'test_0_install or (test_4_debian and no_write_is_lost)'"
+    passed, (one,) = trials("debian", {"LAB_DEBIAN": "12", "PYTEST_ADDOPTS": selected})
+    print(f"\nLongest pause of a guest: {one['pause']} s (target: {DEBIAN_PAUSE_S}). API: {one['closed']:.0f} s.")
+    return passed and bool(one["pause"] <= DEBIAN_PAUSE_S)
 
 
 def snapshot() -> bool:
@@ -535,6 +549,7 @@ def main(arguments: Sequence[str]) -> int:
         migration,
         aged,
         upgrade,
+        debian,
         gate,
         fairness,
         web,

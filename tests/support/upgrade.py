@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import json
 import os
+import re
 import shutil
 import tempfile
 import time
@@ -17,13 +18,21 @@ from lab.hosts import machines
 from lab.hosts.plan import NODE, Lab
 from lab.source import replace_packages
 from lab.standin.oned.onedb import FAILS
+from plugins.module_utils._system.debian_record import read_debian_record
 from tests.support.drift.play import Run
 from tests.support.gray.load import DOCUMENT_TYPE, ApiWriter, Write, longest_pause
 from tests.support.guests.cloud import Site
+from tests.support.guests.hyperconverged import ceph
+from tests.support.new_inventory import Operator
 from tests.support.zone import database
 from tests.support.zone.api import wait_for
 
 CONFIRM = "--extra-vars=upgrade_confirm=true"
+TO_DEBIAN_13 = "--extra-vars=upgrade_debian=13"
+# The directory in the lab's repository with OpenNebula's build for Debian 13, once the hosts are upgraded to it.
+NEW_BUILD = "debian-13"
+# A guest that shares two cores with the installation of packages is slow, but never for this long.
+GUEST_PAUSE_S = 60
 RECORD = "var/lib/nebula-ha-upgrade/record.json"
 POOLS = ("vm", "template", "image", "network", "datastore", "host", "user", "group")
 # The databases that the migrator damages, by the step of the upgrade.
@@ -31,11 +40,12 @@ DAMAGED = {"rehearsal": "nebula_rehearsal", "migration": "opennebula"}
 
 
 def publish(lab: Lab, packages: Path) -> str:
-    """Add a release's packages to the lab's repository, and return its number."""
+    """Add a release's packages to the hosts' repository, and return its number."""
+    repository = next(lab.repository.glob(NEW_BUILD), lab.repository)
     with tempfile.TemporaryDirectory() as both:
-        for package in (*lab.repository.glob("*.deb"), *packages.glob("*.deb")):
+        for package in (*repository.glob("*.deb"), *packages.glob("*.deb")):
             shutil.copy(package, both)
-        replace_packages(Path(both), lab.repository)
+        replace_packages(Path(both), repository)
     (oned,) = packages.glob("opennebula_*.deb")
     return oned.name.split("_")[1].partition("-")[0]
 
@@ -66,6 +76,42 @@ def require_release(site: Site, release: str) -> None:
     site.wait_until_healthy()
     assert list_releases(site) == {release}
     assert [host.name for host in site.lab.hosts if (host.root / RECORD).exists()] == []
+
+
+def require_tenant_drill(operator: Operator, page: Path) -> None:
+    operator.run("drill", f"--extra-vars=drill_steps=tenant drill_report={page}").must_succeed()
+    assert ">Passed</td>" in page.read_text()
+    assert "Not checked" not in page.read_text()
+
+
+def list_debian_releases(lab: Lab) -> set[str]:
+    return {(host.root / "etc/debian_version").read_text().partition(".")[0] for host in lab.hosts}
+
+
+def read_debian_phases(lab: Lab) -> dict[str, str]:
+    """Return the phase of each host that has the record of Debian's upgrade."""
+    return {host.name: record["phase"] for host in lab.hosts if (record := read_debian_record(str(host.root)))}
+
+
+def read_ceph_releases(site: Site) -> dict[str, set[int]]:
+    """Return the major releases that each kind of Ceph's daemons runs."""
+    kinds = ceph(site, "versions").items()
+    return {kind: set(map(int, re.findall(r"ceph version (\d+)", " ".join(versions)))) for kind, versions in kinds}
+
+
+def require_debian_13(operator: Operator) -> None:
+    """Require a healthy cloud in which Debian's and Ceph's upgrades are finished."""
+    site = operator.connect()
+    assert list_debian_releases(site.lab) == {"13"}
+    assert read_debian_phases(site.lab) == {}
+    assert [host.name for host in site.lab.hosts if site.shell(host.name, "dpkg --audit")] == []
+    assert [one for one in operator.wait_until_healthy(300) if "upgrade" in one["code"]] == []
+    assert read_ceph_releases(site)["overall"] == {18}
+    osds = ceph(site, "osd dump")
+    assert osds["require_osd_release"] == "reef"
+    assert [osd["up"] for osd in osds["osds"]] == [1] * len(site.lab.hosts)
+    health = wait_for(lambda: ceph(site, "health"), lambda found: found["status"] == "HEALTH_OK", 120, 5)
+    assert health["status"] == "HEALTH_OK", health
 
 
 def list_objects(site: Site) -> dict[str, list[list[str]]]:

@@ -30,8 +30,6 @@ from tests.support.zone.api import wait_for
 
 pytestmark = pytest.mark.usefixtures("backup_server")
 MERGE, LATEST, EVERY_DISK = 1, -1, -1
-# A guest that shares two cores with the installation of packages is slow, but never for this long.
-GUEST_PAUSE_S = 60
 
 
 @pytest.fixture(scope="module", autouse=True)
@@ -96,7 +94,7 @@ def test_no_write_is_lost_and_no_guest_stops(
     (ROOT / "tests/output/upgrade.jsonl").write_text(json.dumps({"cold": cold, "closed": closed}))
     run.require_no_findings(figures)
     assert survivors == processes
-    assert pause < GUEST_PAUSE_S
+    assert pause < upgrade.GUEST_PAUSE_S
     upgrade.require_release(site, target["one_version"])
 
 
@@ -107,10 +105,7 @@ def test_site_changes_nothing_afterwards(operator: Operator) -> None:
 
 @pytest.mark.usefixtures("upgraded")
 def test_drill_step_tenant_passes(operator: Operator, tmp_path: Path) -> None:
-    page = tmp_path / "drill.html"
-    operator.run("drill", f"--extra-vars=drill_steps=tenant drill_report={page}").must_succeed()
-    assert ">Passed</td>" in page.read_text()
-    assert "Not checked" not in page.read_text()
+    upgrade.require_tenant_drill(operator, tmp_path / "drill.html")
 
 
 def test_earlier_snapshot_reverts(saved: Vm) -> None:
