@@ -184,6 +184,7 @@ SOAK = [
     scenario(
         "random-faults", "FAULT_SEEDS=new new new new new", "PYTEST_ADDOPTS=-k 'install or seeds'", suffix="often"
     ),
+    scenario("server-down", DEBIAN_12, "PYTEST_ADDOPTS=-x -k test_upgrade_debian", suffix="upgrade", markers=EVERY),
     scenario("hyperconverged", DEBIAN_12, suffix="debian-12"),
     scenario("own-kernel", DEBIAN_12, suffix="debian-12"),
     scenario("default", DEBIAN_13, suffix="debian-13"),

@@ -7,23 +7,25 @@ import signal
 import subprocess
 import time
 import uuid
+from collections.abc import Callable
 from pathlib import Path
 from typing import NamedTuple
 
-from tests.support.drift.play import ROOT
+from tests.support.drift.play import ROOT, TIMEOUT_S
 from tests.support.interrupt import processes
 from tests.support.interrupt.kill_points import KillPoint
 from tests.support.interrupt.processes import MARK, Process
 from tests.support.interrupt.progress import due, read
 
-LONGEST = 1800.0  # long enough for a busy host
-POLL_INTERVAL_S = 0.02
+POLL_INTERVAL_S, CONDITION_INTERVAL_S = 0.02, 0.5
+# A point in the playbook, or a condition on the hosts.
+Moment = KillPoint | Callable[[], object]
 
 
 class Killed(NamedTuple):
     """The state of a run when it was killed."""
 
-    moment: KillPoint
+    moment: Moment
     seconds: float  # run time until the kill
     processes: list[Process]
 
@@ -42,7 +44,7 @@ def progress_environment(log: Path) -> dict[str, str]:
     }
 
 
-def kill(playbook: str, inventory: Path, moment: KillPoint, directory: Path, *options: str) -> Killed:
+def kill(playbook: str, inventory: Path, moment: Moment, directory: Path, *options: str) -> Killed:
     """Run a playbook, and at `moment` kill it with all processes that it started locally and on the hosts."""
     mark = uuid.uuid4().hex
     log, output = directory / f"{mark}.reached", directory / f"{mark}.log"
@@ -61,7 +63,12 @@ def kill(playbook: str, inventory: Path, moment: KillPoint, directory: Path, *op
         )
     started = None
     try:
-        while process.poll() is None and time.monotonic() < began + LONGEST:
+        while process.poll() is None and time.monotonic() < began + TIMEOUT_S:
+            if callable(moment):
+                if moment():
+                    break
+                time.sleep(CONDITION_INTERVAL_S)
+                continue
             at = due(read(log.read_text()), moment.task, moment.results, moment.delay)
             if moment.program and at is not None:
                 if not started and any(one.command == moment.program for one in processes.of_run(mark).values()):
@@ -70,7 +77,7 @@ def kill(playbook: str, inventory: Path, moment: KillPoint, directory: Path, *op
             if at is not None and time.time() >= at:
                 break
             time.sleep(POLL_INTERVAL_S)
-        missed = process.poll() is not None or time.monotonic() >= began + LONGEST
+        missed = process.poll() is not None or time.monotonic() >= began + TIMEOUT_S
     finally:
         if process.poll() is None:
             os.killpg(process.pid, signal.SIGKILL)
