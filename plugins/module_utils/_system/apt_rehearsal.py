@@ -108,7 +108,8 @@ def rehearse(
         if opennebula and (problem := query.list_versions(opennebula, "opennebula-common").key_problem):
             raise RehearsalError(f"OpenNebula's signing key cannot be fetched ({problem})")
         _update(query, root, sources)
-        upgrade = ("full-upgrade", "--yes", "--reinstall", "--allow-change-held-packages", *requested)
+        options = ("--yes", "--reinstall", "--no-install-recommends", "--allow-change-held-packages")
+        upgrade = ("full-upgrade", *options, *requested)
         installs, removals = parse_simulation(_ask(query, root, "apt-get", "--simulate", *upgrade))
         summary = _ask(query, root, "apt-get", "--print-uris", *upgrade)
         abis = set()

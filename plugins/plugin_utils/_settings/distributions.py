@@ -10,7 +10,7 @@ _opennebula/series.py lists the systems that each OpenNebula series is accepted 
 from __future__ import annotations
 
 from dataclasses import dataclass, field
-from typing import Mapping, Optional, Tuple
+from typing import Mapping, Optional, Sequence, Tuple
 
 
 @dataclass(frozen=True)
@@ -23,6 +23,8 @@ class Upgrade:
     minimum_versions: Mapping[str, str] = field(default_factory=dict)
     # The new package that has a part of an installed one, and that nothing depends on.
     split_packages: Mapping[str, str] = field(default_factory=dict)
+    # The machine types that the release's QEMU lacks, and that of the release before has.
+    dropped_machines: Sequence[str] = field(default_factory=list)
     # Whether the release stops reading /etc/sysctl.conf.
     drops_sysctl_conf: bool = False
     boot_mb: int = 300
@@ -85,8 +87,12 @@ SYSTEMS = {
             split_packages={
                 "ceph-osd": "ceph-volume",
                 "cryptsetup": "systemd-cryptsetup",
+                # It has the firmware of Intel's NICs.
+                "firmware-misc-nonfree": "firmware-intel-misc",
+                "procps": "linux-sysctl-defaults",
                 "qemu-system-x86": "qemu-system-modules-spice",
             },
+            dropped_machines=[f"pc-i440fx-{one}" for one in ("1.4", "1.5", "1.6", "1.7", "2.0", "2.1", "2.2", "2.3")],
             drops_sysctl_conf=True,
         ),
         alertmanager=(0, 28),

@@ -25,7 +25,7 @@
         host: "{{ item | nebula.ha.host_address(hostvars) }}"
         port: "{{ kvm_node_port }}"
         nodes: "{{ __kvm_node_all | map(attribute='name') }}"
-        dropped_machines: "{{ __kvm_node_dropped_machines[upgrade_debian | string] | default([]) }}"
+        dropped_machines: "{{ __upgrade_debian_plan.step.dropped_machines }}"
       delegate_to: "{{ item }}"
       loop: "{{ groups['frontends'] | select('in', ansible_play_batch) }}"
       loop_control:

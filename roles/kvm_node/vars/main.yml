@@ -32,10 +32,6 @@ __kvm_node_hooks: >-
   {{ {'/etc/libvirt/hooks/qemu.d/restore-uefi-variables': lookup('ansible.builtin.file', 'restore-uefi-variables', rstrip=false),
   __kvm_node_store_hook: lookup('ansible.builtin.file', 'fit_uefi_store.py', rstrip=false)} }}
 
-# The machine types that a Debian release's QEMU lacks, and that of the previous release has.
-__kvm_node_dropped_machines:
-  "13": [pc-i440fx-1.4, pc-i440fx-1.5, pc-i440fx-1.6, pc-i440fx-1.7, pc-i440fx-2.0, pc-i440fx-2.1, pc-i440fx-2.2, pc-i440fx-2.3]
-
 __kvm_node_frontend_address: "{{ kvm_node_frontend | nebula.ha.host_address(hostvars) }}"
 
 # What tells the node apart in oned's host pool. Preflight has read the host name before the role common changes it.

@@ -6,9 +6,11 @@ import os
 import random
 import struct
 import subprocess
+from dataclasses import asdict
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.vm_snapshots import domain
+from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.debian_plan import Cloud, plan_debian_upgrade
 
 from tests.unit.roles.simulated_hosts import ROOT, run_play
 from tests.unit.roles.test_frontend_patches import LIBRARY, ruby, xml
@@ -159,7 +161,8 @@ def test_check_asks_the_first_front_end_that_responds_and_requires_the_hook(tmp_
         "fe3": {"stat": [{"stat": {"exists": False}}]},
     }
     play = PLAY.replace("TASKS", "upgrade_check.yml")
-    calls = run_play(tmp_path, play, HOSTS, results, "--check", upgrade_debian=13, one_version="7.4")
+    plan = {"__upgrade_debian_plan": asdict(plan_debian_upgrade(13, {}, Cloud([])))}
+    calls = run_play(tmp_path, play, HOSTS, results, "--check", one_version="7.4", **plan)
     asked = {host: given for host, module, given in calls if module == "node_upgrade_info"}
     assert list(asked) == ["fe1", "fe2"]
     assert asked["fe2"]["nodes"] == ["fe2", "fe3"]

@@ -25,7 +25,7 @@ dpkg-query*) printf 'iHR libc6:amd64\\nii  vim\\n' ;;
         "$DPKG_ROOT/usr/sbin/policy-rc.d" $unit restart
         echo "policy $unit $?" >>"$DPKG_ROOT/calls"
     done
-    exit "${APT_STATUS:-0}" ;;
+    [ "$(grep -c full-upgrade "$DPKG_ROOT/calls")" -gt "${APT_FAILURES:-0}" ] || exit 100 ;;
 esac
 """
 STATE, KVMRC = "var/lib/nebula-ha-debian", "var/lib/one/remotes/etc/kvmrc"
@@ -67,11 +67,17 @@ def test_unclean_database_stops_every_attempt(script):
 
 
 def test_next_run_repairs_dpkg_and_keeps_the_first_settings(script, tmp_path):
-    script("run", 1, APT_STATUS="100")
+    script("run", 1, APT_FAILURES="2")
     calls = script("run", AUDIT="libc6")
     assert calls.index("apt-get install --reinstall libc6:amd64") < calls.index(UPGRADE)
     assert "systemctl start mariadb" not in calls
     assert (tmp_path / KVMRC).read_text() == "edited"
+
+
+def test_failed_upgrade_is_repaired_and_repeated(script):
+    calls = script("run", APT_FAILURES="1")
+    steps = [call for call in calls if call in (UPGRADE, "apt-get install --fix-broken")]
+    assert steps == [UPGRADE, "apt-get install --fix-broken", UPGRADE]
 
 
 def test_recovery_installs_only_without_python(script):
@@ -83,5 +89,6 @@ def test_restart_spares_ceph(script, tmp_path):
     for unit in ("nebula-cephfs", "nebula-api-gate"):
         (tmp_path / "run/nebula-alive" / unit).mkdir(parents=True)
     calls = script("restart")
-    assert {"systemctl try-restart nebula-api-gate", "systemctl start mariadb"} < set(calls)
+    assert {"systemctl try-restart nebula-api-gate", "systemctl try-restart libvirtd"} < set(calls)
+    assert "systemctl start mariadb" in calls
     assert not [call for call in calls if "ceph" in call]
