@@ -26,7 +26,7 @@ options:
   phase:
     description: The phase to record. V(finished) deletes the record.
     type: str
-    choices: [planned, leaving, installing, installed, configured, rebooting, rebooted, current, finished]
+    choices: [planned, leaving, installing, returning, installed, configured, rebooting, rebooted, current, finished]
   step:
     description: The value C(step) of P(nebula.ha.debian_plan#filter). Required with O(phase).
     type: dict

@@ -14,8 +14,10 @@ RECORD = f"{DIRECTORY}/record.json"
 PLANNED = "planned"
 # The host may be out of service, but its packages and sources are unchanged.
 LEAVING = "leaving"
-# From the first change until the host is back in service.
+# From the first change until the host runs the new release.
 INSTALLING = "installing"
+# The host may have VMs again, which could not migrate to the others' older QEMU.
+RETURNING = "returning"
 INSTALLED = "installed"
 # Ceph is upgraded and the inventory applied. Only the hosts of the cloud's own Ceph have yet to reboot.
 CONFIGURED = "configured"
@@ -23,7 +25,7 @@ REBOOTING = "rebooting"
 REBOOTED = "rebooted"
 # The host was installed with the new release.
 CURRENT = "current"
-PHASES = (PLANNED, LEAVING, INSTALLING, INSTALLED, CONFIGURED, REBOOTING, REBOOTED, CURRENT)
+PHASES = (PLANNED, LEAVING, INSTALLING, RETURNING, INSTALLED, CONFIGURED, REBOOTING, REBOOTED, CURRENT)
 
 
 def read_debian_record(root: str = "/") -> dict[str, str] | None:

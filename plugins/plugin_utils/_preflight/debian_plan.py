@@ -18,6 +18,12 @@ from .._settings.distributions import SYSTEMS
 TARGETS = {release: system for (name, release), system in SYSTEMS.items() if name == "debian" and system.upgrade}
 _AFTER_SITE = (phases.CONFIGURED, phases.REBOOTING, phases.REBOOTED)
 _BEFORE_REBOOT = (phases.INSTALLED, phases.CONFIGURED)
+_TURNS = {
+    phases.LEAVING: "packages",
+    phases.INSTALLING: "packages",
+    phases.RETURNING: "resume",
+    phases.REBOOTING: "reboot",
+}
 
 
 @dataclass(frozen=True)
@@ -60,7 +66,7 @@ class Plan:
     is_resumed: bool = False
     # Whether Ceph has been upgraded and the inventory applied.
     is_configured: bool = False
-    # The hosts that an earlier run may have left out of service, each with `packages`, `reboot` or `return`.
+    # The hosts that an earlier run may have left out of service, each with one of _TURNS, or `return`.
     interrupted: dict[str, str] = field(default_factory=dict)
     packages: list[str] = field(default_factory=list)
     reboots: list[str] = field(default_factory=list)
@@ -110,8 +116,7 @@ def plan_debian_upgrade(typed: object, hosts: Mapping[str, Host], cloud: Cloud) 
         )
     step = _describe_step(target)
     is_resumed = any(host.phase for host in hosts.values())
-    turns = {phases.LEAVING: "packages", phases.INSTALLING: "packages", phases.REBOOTING: "reboot"}
-    interrupted = {name: turns[host.phase] for name, host in hosts.items() if host.phase in turns}
+    interrupted = {name: _TURNS[host.phase] for name, host in hosts.items() if host.phase in _TURNS}
     unrecorded = [name for name, host in hosts.items() if not host.phase]
     # The zone and Ceph still have a replaced host in maintenance.
     replaced = (name for name in unrecorded if is_resumed and hosts[name].release == target and hosts[name].deployed)

@@ -30,3 +30,9 @@
     msg: Restarted by nebula.ha.maintain
     reboot_timeout: "{{ maintain_reboot_timeout_s }}"
   when: not __maintain_keeps_ceph
+
+- name: Record that the host runs the new release of Debian
+  nebula.ha.debian_upgrade:
+    phase: returning
+    step: "{{ __upgrade_debian_plan.step }}"
+  when: __maintain_upgrades_debian

@@ -14,7 +14,7 @@
   vars:
     maintain_reboot: true
     maintain_update: false
-    maintain_done: "{{ __upgrade_debian_turn == 'return' }}"
+    maintain_done: "{{ __upgrade_debian_turn in ['resume', 'return'] }}"
     __maintain_upgrades_debian: "{{ __upgrade_debian_turn == 'packages' }}"
     __maintain_keeps_ceph: >-
       {{ inventory_hostname in __upgrade_debian_ceph_hosts and __upgrade_debian_turn != 'reboot'
@@ -24,5 +24,5 @@
 
 - name: Record that the host is back in service
   nebula.ha.debian_upgrade:
-    phase: "{{ {'packages': 'installed', 'reboot': 'rebooted', 'return': 'current'}[__upgrade_debian_turn] }}"
+    phase: "{{ {'packages': 'installed', 'resume': 'installed', 'reboot': 'rebooted', 'return': 'current'}[__upgrade_debian_turn] }}"
     step: "{{ __upgrade_debian_plan.step }}"

@@ -4,7 +4,7 @@ __upgrade_debian_command: nebula.ha.upgrade -e upgrade_debian={{ upgrade_debian 
 __upgrade_debian_hosts: "{{ ansible_play_hosts_all | map('extract', hostvars) }}"
 __upgrade_debian_ceph_hosts: "{{ 'ceph_hosts' | nebula.ha.staying }}"
 __upgrade_debian_is_due: "{{ __upgrade_debian_plan.is_resumed or __upgrade_debian_plan.packages | length > 0 }}"
-# The playbook passes packages, reboot, or return for a host that has replaced a lost one.
+# The playbook passes packages, reboot, resume for a host that only has to serve again, or return for a host that has replaced a lost one.
 __upgrade_debian_turn: ""
 
 # What the upgrade itself causes. If a host has rebooted or was replaced between two runs, Ceph recovers only with its own upgrade.

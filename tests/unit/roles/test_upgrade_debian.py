@@ -114,7 +114,8 @@ def test_own_ceph_takes_three_passes_with_the_leader_last(complete):
 
 def test_host_is_patched_and_adapted_before_it_serves(complete):
     wanted = ["planned", "upgrade_ceph prepare", "leaving", "stop opennebula", "installing", "script", "patches main"]
-    wanted += ["kvm_node upgrade_adapt", "restart", "kvm_node register", "installed", "nebula.ha.site", "configured"]
+    wanted += ["kvm_node upgrade_adapt", "restart", "returning", "kvm_node register", "installed", "nebula.ha.site"]
+    wanted += ["configured"]
     steps = [step for step in list_steps(complete, *wanted) if step.startswith("one2")]
     assert steps[: len(wanted)] == [f"one2 {step}" for step in wanted]
     assert len(list_steps(complete, "finished")) == 3
@@ -189,6 +190,12 @@ def test_interrupted_host_goes_first_without_a_confirmation(tmp_path):
     calls = upgrade(tmp_path, in_phases("installing", "installed", "planned"), upgrade_confirm=False)
     assert list_steps(calls, "script", "status")[:3] == ["one1 script", "one1 status", "one3 script"]
     assert len(list_steps(calls, "reboot")) == 3
+
+
+def test_upgraded_host_that_may_have_vms_is_not_evacuated_again(tmp_path):
+    calls = upgrade(tmp_path, in_phases("installed", "returning", "installed"))
+    steps = list_steps(calls, "script", "stop opennebula", "kvm_node register", "installed")
+    assert steps[:2] == ["one2 kvm_node register", "one2 installed"]
 
 
 def test_replacement_returns_to_service_without_an_upgrade(tmp_path):

@@ -40,6 +40,7 @@ def test_only_hosts_of_ceph_reboot_in_a_pass_of_their_own():
     [
         (at("leaving", OLD), "packages"),
         (at("installing", replace(OLD, release="")), "packages"),
+        (at("returning"), "resume"),
         (at("rebooting"), "reboot"),
         (NEW, "return"),
     ],
