@@ -53,6 +53,7 @@ survey:
 import re
 import shutil
 import subprocess
+from collections.abc import Container
 from dataclasses import asdict
 from pathlib import Path
 from typing import Any
@@ -65,6 +66,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._system.apt_query import
     find_url_credentials,
 )
 from ansible_collections.nebula.ha.plugins.module_utils._system.apt_sources import read_sources, retarget
+from ansible_collections.nebula.ha.plugins.module_utils._system.facts import virtualization
 from ansible_collections.nebula.ha.plugins.module_utils._system.hidden_options import mask
 from ansible_collections.nebula.ha.plugins.module_utils._system.masking import UrlMasking
 from ansible_collections.nebula.ha.plugins.module_utils._system.nic_names import plan_pins, read_nics
@@ -93,6 +95,20 @@ def measure_space(root: Path) -> dict[str, dict[str, int]]:
     }
 
 
+def read_grub(root: Path, packages: Container[str]) -> dict[str, Any]:
+    """Describe the disks to which grub-pc's postinst would install GRUB, or return {} if it would skip that step."""
+    has_core = any((root / "boot/grub" / name).exists() for name in ("core.img", "i386-pc/core.img"))
+    if "grub-pc" not in packages or not has_core or virtualization("systemd-detect-virt")["virtualization_type"]:
+        return {}
+    shown = subprocess.check_output(("debconf-show", "grub-pc"), text=True)
+    answers = dict(re.findall(r"^[* ] grub-pc/(\w+): (.*)", shown, re.M))
+    disks = [word.rstrip(",") for word in answers.get("install_devices", "").split()]
+    return {
+        "missing_grub_disks": [disk for disk in disks if not (root / disk.lstrip("/")).exists()],
+        "needs_grub_disk": not disks and answers.get("install_devices_empty") != "true",
+    }
+
+
 def survey(module: AnsibleModule, root: Path) -> dict[str, Any]:
     """Examine the host."""
     params = module.params
@@ -108,6 +124,7 @@ def survey(module: AnsibleModule, root: Path) -> dict[str, Any]:
         "nic_problems": plan_pins(read_nics(root))[1],
         "space": measure_space(root),
         "names_old_release": bool(re.search(rf"/Debian/{step['source']}/*$", params["address"], re.I)),
+        **read_grub(root, packages),
     }
     source = Source([params["address"]], *(params[key] for key in ("suite", "components", "key", "token", "token_for")))
     new = {path: retarget(path.name, text, *step["codenames"]) for path, text in sources.items()}

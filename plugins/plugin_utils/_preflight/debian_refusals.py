@@ -45,6 +45,9 @@ class Survey:
     too_old: Sequence[str] = ()
     foreign: Sequence[str] = ()
     nic_problems: Sequence[str] = ()
+    # Either makes grub-pc's postinst fail when it cannot ask.
+    missing_grub_disks: Sequence[str] = ()
+    needs_grub_disk: bool = False
     # `device`, `free_mb` and `total_mb`, by the keys of _PATHS.
     space: Mapping[str, Mapping[str, int]] = field(default_factory=dict)
     # Whether the URL of OpenNebula's repository ends like upstream's for the old release.
@@ -72,6 +75,9 @@ def _check_packages(survey: Survey, step: Mapping[str, Any], accepted: Sequence[
             f"{name} is {survey.versions[name]}, but the upgrade needs {step['minimum_versions'][name]}: "
             f"run `sudo apt-get update && sudo apt-get install {name}`"
         )
+    if survey.missing_grub_disks or survey.needs_grub_disk:
+        cause = f"cannot find {', '.join(survey.missing_grub_disks)}" if survey.missing_grub_disks else "has no disk"
+        yield f"grub-pc {cause} for the boot loader: run `sudo dpkg-reconfigure grub-pc`, and select the boot disks"
     patterns = (*_NOT_FOREIGN, *accepted)
     if foreign := [name for name in survey.foreign if not any(fnmatchcase(name, pattern) for pattern in patterns)]:
         yield (

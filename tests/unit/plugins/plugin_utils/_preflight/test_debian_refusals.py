@@ -40,6 +40,8 @@ def test_ready_hosts_pass():
         ({"too_old": ["openssh-server"]}, "needs 1:9.2p1-2+deb12u7"),
         ({"foreign": ["zabbix-agent"]}, "(zabbix-agent)"),
         ({"nic_problems": ["eno1 could change"]}, "eno1"),
+        ({"missing_grub_disks": ["/dev/sdb"]}, "find /dev/sdb for the boot loader: run `sudo dpkg-reconfigure grub-pc"),
+        ({"needs_grub_disk": True}, "no disk for the boot loader: run `sudo dpkg-reconfigure grub-pc"),
         ({"names_old_release": True}, "another system"),
         ({"ruby_abis": ["3.1.0"]}, "another system"),
         ({"apt_error": "404", "installs": {}}, "(404)"),
