@@ -26,7 +26,7 @@ from tests.support.zone.api import wait_for
 
 pytestmark = pytest.mark.soak
 OPTIONS = (upgrade.CONFIRM, upgrade.TO_DEBIAN_13, upgrade.declare(upgrade_debian_require_backup=False))
-AWAY = ("installing", "rebooting")
+AWAY = ("leaving", "installing", "returning", "rebooting")
 
 
 @pytest.fixture
