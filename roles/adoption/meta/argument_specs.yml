@@ -7,7 +7,7 @@ argument_specs:
     options:
       adoption_stage:
         description: >-
-          The stage to run. C(save) shows the plan and saves the database, C(prepare) adds the new passwords and holds the virtual IP,
+          C(save) shows the plan and saves the database, C(prepare) adds the new passwords and holds the virtual IP,
           C(handover) gives it to keepalived, and C(finish) revokes the old passwords and applies the firewall.
         type: str
         choices: [save, prepare, handover, finish]

@@ -24,7 +24,7 @@ ceph_cluster_hide_bcrypt: true
 # Memory in MiB at which Ceph's manager is killed and restarted.
 ceph_cluster_manager_memory_limit_mb: 2048
 
-# Seconds for which an OSD may be down before Ceph rebuilds its replicas elsewhere. Keep it above a host's reboot time.
+# Seconds for which an OSD may be down before Ceph rebuilds its replicas elsewhere.
 ceph_cluster_rebuild_delay_s: 1200
 
 # Seconds to wait for each daemon, and for the pools to become active.

@@ -33,7 +33,7 @@ argument_specs:
         type: int
         default: 2048
       ceph_cluster_rebuild_delay_s:
-        description: Seconds for which an OSD may be down before Ceph rebuilds its replicas elsewhere. Keep it above a host's reboot time.
+        description: Seconds for which an OSD may be down before Ceph rebuilds its replicas elsewhere.
         type: int
         default: 1200
       ceph_cluster_wait_s:

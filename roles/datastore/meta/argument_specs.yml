@@ -6,7 +6,7 @@ argument_specs:
       - Run on all hosts in one play, so that they can verify that they have mounted the same storage.
     options:
       datastore_stage:
-        description: The stage to run. C(host) mounts the shared storage, and C(zone) sets the datastore drivers.
+        description: C(host) mounts the shared storage, and C(zone) sets the datastore drivers.
         type: str
         choices: [host, zone]
         default: host

@@ -7,13 +7,13 @@ fireedge_address: "{{ 'one_address' | nebula.ha.setting }}"
 # Port of FireEdge.
 fireedge_port: "{{ 'one_sunstone_port' | nebula.ha.setting }}"
 
-# URL of oned. Defaults to the loopback proxy, which selects a working server.
+# URL of oned. Defaults to the loopback proxy.
 fireedge_xmlrpc: http://127.0.0.1:12633/RPC2
 
 # URL at which FireEdge reaches the leader's OneFlow.
 fireedge_oneflow: http://127.0.0.1:2474
 
-# Address of the memcached that holds the shared sessions. Defaults to the loopback proxy, which selects a working cache.
+# Address of the memcached that holds the shared sessions. Defaults to the loopback proxy.
 fireedge_memcached_address: 127.0.0.1
 
 # Port of the cache.

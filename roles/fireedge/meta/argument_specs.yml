@@ -13,7 +13,7 @@ argument_specs:
         description: Port of FireEdge. Defaults to the cloud's C(one_sunstone_port).
         type: int
       fireedge_xmlrpc:
-        description: URL of oned. Defaults to the loopback proxy, which selects a working server.
+        description: URL of oned. Defaults to the loopback proxy.
         type: str
         default: http://127.0.0.1:12633/RPC2
       fireedge_oneflow:
@@ -22,7 +22,7 @@ argument_specs:
         default: http://127.0.0.1:2474
       fireedge_memcached_address:
         description:
-          - Address of the memcached that holds the shared sessions. Defaults to the loopback proxy, which selects a working cache.
+          - Address of the memcached that holds the shared sessions. Defaults to the loopback proxy.
         type: str
         default: 127.0.0.1
       fireedge_memcached_port:

@@ -8,7 +8,7 @@ firewall_packages:
 # Addresses and networks that may access all ports.
 firewall_trusted_sources: "{{ 'one_trusted_sources' | nebula.ha.setting }}"
 
-# SSH ports, which are never blocked. Must include the port that Ansible connects to.
+# SSH ports, which are never blocked.
 firewall_ssh_ports: "{{ [22, ansible_port | default(22) | int] | unique }}"
 
 # The values of configurable ports, by variable name.

@@ -17,7 +17,7 @@ argument_specs:
         type: list
         elements: str
       firewall_ssh_ports:
-        description: SSH ports, which are never blocked. Must include the port that Ansible connects to. Defaults to 22 and C(ansible_port).
+        description: SSH ports, which are never blocked. Defaults to 22 and C(ansible_port).
         type: list
         elements: int
       firewall_ports:

@@ -7,7 +7,7 @@ argument_specs:
     options:
       health_stage:
         description: >-
-          The action. C(check) prints the report and fails if the cloud is unhealthy, C(report) only writes C(health_report), and C(plan)
+          C(check) prints the report and fails if the cloud is unhealthy, C(report) only writes C(health_report), and C(plan)
           shows what nebula.ha.recover would repair.
         type: str
         default: check

@@ -7,7 +7,7 @@ argument_specs:
         back by itself unless the controller confirms it. Hosts without these variables are not touched.
     options:
       host_network_stage:
-        description: The stage to run. C(interfaces) configures the host, and C(drivers) stops OpenNebula from deleting bridges.
+        description: C(interfaces) configures the host, and C(drivers) stops OpenNebula from deleting bridges.
         type: str
         choices: [interfaces, drivers]
         default: interfaces

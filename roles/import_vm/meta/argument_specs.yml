@@ -6,7 +6,7 @@ argument_specs:
       - Runs on the first front-end that has O(import_vm_source).
     options:
       import_vm_source:
-        description: The absolute path of an C(.ova), C(.ovf), C(.conf) or disk file on a front-end. oneadmin must be able to read it.
+        description: The absolute path of an C(.ova), C(.ovf), C(.conf) or disk file on a front-end.
         type: str
         default: ""
       import_vm_name:

@@ -4,7 +4,7 @@
 # The directory to create, relative to the current one. It must not exist, or be empty.
 init_inventory: inventories/mine
 
-# The VMs' addresses, such as 192.0.2.100-192.0.2.149. Empty proposes up to 50 free ones.
+# The VMs' addresses, such as 192.0.2.100-192.0.2.149. If empty, init proposes some.
 init_vm_range: ""
 
 # Whether to accept the proposal without a prompt.

@@ -10,7 +10,7 @@ argument_specs:
         type: str
         default: inventories/mine
       init_vm_range:
-        description: The VMs' addresses, such as V(192.0.2.100-192.0.2.149). Empty proposes up to 50 free ones.
+        description: The VMs' addresses, such as V(192.0.2.100-192.0.2.149). If empty, init proposes some.
         type: str
         default: ""
       init_confirm:

@@ -7,7 +7,7 @@ argument_specs:
     options:
       kvm_node_stage:
         description: >-
-          The stage to run. C(host) installs the hypervisor, C(drivers) configures OpenNebula's driver on front-ends and nodes, C(names)
+          C(host) installs the hypervisor, C(drivers) configures OpenNebula's driver on front-ends and nodes, C(names)
           renames the hosts of an adopted cloud, C(zone) registers the host, and C(leave) deletes it from the zone.
         type: str
         choices: [host, drivers, names, zone, leave]
@@ -66,7 +66,7 @@ argument_specs:
         default: present
       kvm_node_wait_s:
         description: >-
-          Seconds to wait for the host to reach the state MONITORED. A healthy node takes about 10.
+          Seconds to wait for the host to reach the state MONITORED.
         type: int
         default: 120
       kvm_node_frontend:

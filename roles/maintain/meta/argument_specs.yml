@@ -6,12 +6,12 @@ argument_specs:
       - Used by nebula.ha.maintain, which handles one host at a time.
     options:
       maintain_host:
-        description: The hosts or groups to maintain. Pass them to nebula.ha.maintain with -e maintain_host=NAME or NAME,NAME.
+        description: The hosts or groups to maintain, separated by commas.
         type: list
         elements: str
         default: []
       maintain_stage:
-        description: The stage to run. C(choose) selects the hosts, and C(host) maintains one host.
+        description: C(choose) selects the hosts, and C(host) maintains one host.
         type: str
         choices: [choose, host]
         default: choose
@@ -23,7 +23,7 @@ argument_specs:
         type: bool
         default: false
       maintain_update:
-        description: Whether to install all updates and reboot. A host with no updates and no pending restart is skipped.
+        description: Whether to install all updates and reboot.
         type: bool
         default: false
       maintain_bad_link:

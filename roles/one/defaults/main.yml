@@ -64,10 +64,10 @@ one_rpc_port: 2633
 # Name of the zone.
 one_zone_name: OpenNebula
 
-# Password of oneadmin, from the vault. Without a default.
+# Password of oneadmin, from the vault.
 # one_oneadmin_password:
 
-# Password of the database user, from the vault. Without a default.
+# Password of the database user, from the vault.
 # one_db_password:
 
 # Name of the database.
@@ -126,7 +126,7 @@ one_floating_address: ""
 # DNS name that users connect to, for the certificate.
 one_service_name: ""
 
-# HTTPS port of the web interface on the load balancers. Port 80 redirects to it.
+# HTTPS port of the web interface on the load balancers.
 one_web_port: 443
 
 # TLS port of the API on the load balancers.
@@ -162,10 +162,10 @@ one_acme_dns_provider: ""
 # The DNS provider's settings and credentials, by the names of lego's environment variables.
 one_acme_dns_credentials: {}
 
-# Certificate of the cloud's own CA, from the vault. Without a default.
+# Certificate of the cloud's own CA, from the vault.
 # one_ca_certificate:
 
-# Key of the cloud's own CA, from the vault. Without a default.
+# Key of the cloud's own CA, from the vault.
 # one_ca_key:
 
 # Port of the web interface on the web hosts' own addresses.
@@ -290,7 +290,7 @@ one_ldap: []
 # Where restic stores backups, outside the cloud, as sftp:USER@HOST:/PATH or s3:https://HOST/BUCKET. Empty for none.
 one_backup_repository: ""
 
-# The password that encrypts the backups, from the vault. Without a default.
+# The password that encrypts the backups, from the vault.
 # one_backup_password:
 
 # The times of day at which a backup starts, in the front-ends' time zone.
@@ -363,7 +363,7 @@ one_ceph_disks: []
 # Disks of one_ceph_disks to erase first, each as HOST:DISK. Pass it with -e for one run.
 one_ceph_wipe: []
 
-# The secret from which the ID and keys of the cloud's own Ceph are derived, from the vault. Without a default.
+# The secret from which the ID and keys of the cloud's own Ceph are derived, from the vault.
 # one_ceph_secret:
 
 # Memory target of each OSD in MiB.

@@ -96,11 +96,11 @@ argument_specs:
         type: str
         default: OpenNebula
       one_oneadmin_password:
-        description: Password of oneadmin, from the vault. Without a default.
+        description: Password of oneadmin, from the vault.
         type: str
         no_log: true
       one_db_password:
-        description: Password of the database user, from the vault. Without a default.
+        description: Password of the database user, from the vault.
         type: str
         no_log: true
       one_db_name:
@@ -185,7 +185,7 @@ argument_specs:
         type: str
         default: ""
       one_web_port:
-        description: HTTPS port of the web interface on the load balancers. Port 80 redirects to it.
+        description: HTTPS port of the web interface on the load balancers.
         type: int
         default: 443
       one_api_port:
@@ -234,10 +234,10 @@ argument_specs:
         default: {}
         no_log: true
       one_ca_certificate:
-        description: Certificate of the cloud's own CA, from the vault. Without a default.
+        description: Certificate of the cloud's own CA, from the vault.
         type: str
       one_ca_key:
-        description: Key of the cloud's own CA, from the vault. Without a default.
+        description: Key of the cloud's own CA, from the vault.
         type: str
         no_log: true
       one_sunstone_port:
@@ -430,7 +430,7 @@ argument_specs:
         type: str
         default: ""
       one_backup_password:
-        description: The password that encrypts the backups, from the vault. Without a default.
+        description: The password that encrypts the backups, from the vault.
         type: str
         no_log: true
       one_backup_schedule:
@@ -536,7 +536,7 @@ argument_specs:
         elements: str
         default: []
       one_ceph_secret:
-        description: The secret from which the ID and keys of the cloud's own Ceph are derived, from the vault. Without a default.
+        description: The secret from which the ID and keys of the cloud's own Ceph are derived, from the vault.
         type: str
         no_log: true
       one_ceph_osd_memory_mb:

@@ -4,7 +4,7 @@
 # Whether nebula.ha.passwords replaces every secret that the collection has generated. Pass it with -e.
 passwords_all: false
 
-# The stage to run. health checks that all hosts are reachable, both accepts old and new passwords, and new revokes the old ones.
+# health checks that all hosts are reachable, both accepts old and new passwords, and new revokes the old ones.
 passwords_stage: "{{ passwords_of }}"
 # Its former name
 passwords_of: both

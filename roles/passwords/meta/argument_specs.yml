@@ -12,7 +12,7 @@ argument_specs:
         version_added: 0.9.0
       passwords_stage:
         description: >-
-          The stage to run. V(health) checks that all hosts are reachable, V(both) accepts old and new passwords, and V(new) revokes the old
+          V(health) checks that all hosts are reachable, V(both) accepts old and new passwords, and V(new) revokes the old
           ones.
         type: str
         choices: [health, both, new]

@@ -6,7 +6,7 @@ argument_specs:
       - Used by nebula.ha.remove, which runs the stages in order.
     options:
       remove_host:
-        description: The hosts to remove. Pass them to nebula.ha.remove with -e remove_host=NAME or NAME,NAME.
+        description: The hosts to remove, separated by commas.
         type: list
         elements: str
         default: []

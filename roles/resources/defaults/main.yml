@@ -28,7 +28,7 @@ resources_templates: "{{ 'one_templates' | nebula.ha.setting }}"
 # Seconds to wait for new images to become ready, which may include a download.
 resources_image_wait_s: 3600
 
-# Whether the run continues after a resource has failed. nebula.ha.site sets this, and fails after its health report.
+# Whether the run continues after a resource has failed. nebula.ha.site sets this.
 resources_defer_failures: false
 
 # Address of the oned to call. A follower forwards changes to the leader.

@@ -38,7 +38,7 @@ argument_specs:
         type: int
         default: 3600
       resources_defer_failures:
-        description: Whether the run continues after a resource has failed. nebula.ha.site sets this, and fails after its health report.
+        description: Whether the run continues after a resource has failed. nebula.ha.site sets this.
         type: bool
         default: false
       resources_address:

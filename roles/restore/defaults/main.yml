@@ -7,7 +7,7 @@ restore_vm: ""
 # Take the database back to a backup, under the running VMs.
 restore_control_plane: false
 
-# Restore the control plane, the images and all VMs whose disks are gone. The playbook deploys the hosts first.
+# Restore the control plane, the images and all VMs whose disks are gone.
 restore_cloud: false
 
 # Resume HA, fencing and the pruning of backups after a restore of the control plane.
@@ -31,8 +31,8 @@ restore_filesystem: ""
 # Seconds to wait for the restored zone to become healthy.
 restore_wait_s: 180
 
-# The part to run. request checks the options, zone replaces the database, and data restores images and VMs. The playbook runs
-# nebula.ha.site before the last two for a whole cloud.
+# request checks the options, zone replaces the database, and data restores images and VMs. The playbook runs nebula.ha.site before the last
+# two for a whole cloud.
 restore_stage: "{{ restore_of }}"
 # Its former name
 restore_of: request

@@ -14,7 +14,7 @@ argument_specs:
         type: bool
         default: false
       restore_cloud:
-        description: Restore the control plane, the images and all VMs whose disks are gone. The playbook deploys the hosts first.
+        description: Restore the control plane, the images and all VMs whose disks are gone.
         type: bool
         default: false
       restore_confirm:
@@ -47,7 +47,7 @@ argument_specs:
         default: 180
       restore_stage:
         description:
-          - The part to run. V(request) checks the options, V(zone) replaces the database, and V(data) restores images and VMs.
+          - V(request) checks the options, V(zone) replaces the database, and V(data) restores images and VMs.
             The playbook runs nebula.ha.site before the last two for a whole cloud.
         type: str
         choices: [request, zone, data]

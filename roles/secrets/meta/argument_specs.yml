@@ -7,7 +7,7 @@ argument_specs:
     options:
       secrets_stage:
         description: >-
-          The action. V(generate) adds missing secrets, V(renew) adds new passwords beside the current ones, and V(finish) deletes the old
+          V(generate) adds missing secrets, V(renew) adds new passwords beside the current ones, and V(finish) deletes the old
           ones. nebula.ha.passwords runs the last two in that order.
         type: str
         choices: [generate, renew, finish]
@@ -32,11 +32,11 @@ argument_specs:
           - one_oneadmin_password
           - one_db_password
       secrets_rotation_began:
-        description: When an unfinished run with C(passwords_all) began. That run keeps it in the vault. Without a default.
+        description: When an unfinished run with C(passwords_all) began. That run keeps it in the vault.
         type: str
         version_added: 0.9.0
       secrets_rotation_migrates:
-        description: Set in the vault once that run has only the VMs' migrations and the vault password left. Without a default.
+        description: Set in the vault once that run has only the VMs' migrations and the vault password left.
         type: str
         version_added: 0.9.0
       secrets_length:

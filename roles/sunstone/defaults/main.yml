@@ -7,13 +7,13 @@ sunstone_address: "{{ 'one_address' | nebula.ha.setting }}"
 # Port of Sunstone.
 sunstone_port: "{{ 'one_sunstone_port' | nebula.ha.setting }}"
 
-# URL of oned. Defaults to the loopback proxy, which selects a working server.
+# URL of oned. Defaults to the loopback proxy.
 sunstone_xmlrpc: http://127.0.0.1:12633/RPC2
 
 # URL at which Sunstone reaches the leader's OneFlow.
 sunstone_oneflow: http://127.0.0.1:2474/
 
-# Address of memcached. Defaults to the loopback proxy, which selects a working cache.
+# Address of memcached. Defaults to the loopback proxy.
 sunstone_memcached_address: 127.0.0.1
 
 # Port of the cache.

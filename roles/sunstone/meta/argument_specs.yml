@@ -13,7 +13,7 @@ argument_specs:
         description: Port of Sunstone. Defaults to the cloud's C(one_sunstone_port).
         type: int
       sunstone_xmlrpc:
-        description: URL of oned. Defaults to the loopback proxy, which selects a working server.
+        description: URL of oned. Defaults to the loopback proxy.
         type: str
         default: http://127.0.0.1:12633/RPC2
       sunstone_oneflow:
@@ -21,7 +21,7 @@ argument_specs:
         type: str
         default: http://127.0.0.1:2474/
       sunstone_memcached_address:
-        description: Address of memcached. Defaults to the loopback proxy, which selects a working cache.
+        description: Address of memcached. Defaults to the loopback proxy.
         type: str
         default: 127.0.0.1
       sunstone_memcached_port:

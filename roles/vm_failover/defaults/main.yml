@@ -32,7 +32,7 @@ vm_failover_restarts: 3
 # Whether the mode act also routes around a bad link, or takes it or a slow disk out of service.
 vm_failover_gray_failures: true
 
-# Whether a watchdog on each node fences it if no BMC does. Needs the mode act and shared storage. Set it for the whole cloud.
+# Whether a watchdog on each node fences it if no BMC does (docs/watchdog.md).
 vm_failover_watchdog: false
 
 # Whether the nodes mount shared storage, for which VM restarts then wait.

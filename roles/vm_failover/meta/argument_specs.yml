@@ -56,7 +56,7 @@ argument_specs:
         default: true
       vm_failover_watchdog:
         description: >-
-          Whether a watchdog on each node fences it if no BMC does. Needs the mode C(act) and shared storage. Set it for the whole cloud.
+          Whether a watchdog on each node fences it if no BMC does (docs/watchdog.md).
         type: bool
         default: false
       vm_failover_shared_storage:

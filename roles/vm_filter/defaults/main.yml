@@ -4,5 +4,5 @@
 # Names or IDs of virtual networks whose NICs are not filtered. Their reservations are filtered.
 vm_filter_exempt_networks: []
 
-# IDs of VMs that are not filtered, such as routers and DHCP servers.
+# IDs of VMs that are not filtered.
 vm_filter_exempt_vms: []

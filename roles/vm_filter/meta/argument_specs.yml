@@ -11,7 +11,7 @@ argument_specs:
         elements: str
         default: []
       vm_filter_exempt_vms:
-        description: IDs of VMs that are not filtered, such as routers and DHCP servers.
+        description: IDs of VMs that are not filtered.
         type: list
         elements: int
         default: []

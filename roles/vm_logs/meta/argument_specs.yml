@@ -9,7 +9,7 @@ argument_specs:
     options:
       vm_logs_web_servers:
         description: >-
-          The web hosts that receive VM logs. Only FireEdge reads them from the directory that this role uses. Defaults to the web hosts if
+          The web hosts that receive VM logs. Defaults to the web hosts if
           they run FireEdge, and otherwise none.
         type: list
         elements: str
