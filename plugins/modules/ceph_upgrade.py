@@ -92,10 +92,8 @@ from ansible_collections.nebula.ha.plugins.module_utils._ceph.client import (
 )
 from ansible_collections.nebula.ha.plugins.module_utils._ceph.cluster import describe_outage
 from ansible_collections.nebula.ha.plugins.module_utils._ceph.installation import read_installed, read_releases
-from ansible_collections.nebula.ha.plugins.module_utils._ceph.releases import ORDER, describe_unsettled
+from ansible_collections.nebula.ha.plugins.module_utils._ceph.releases import ORDER, UPGRADE_ROOT, describe_unsettled
 
-# Its flag covers all OSDs, and is neither the operator's global one nor that of a host in maintenance.
-ROOT = "default"
 ROTATION = "A rotation of Ceph's keys is unfinished: first run `nebula.ha.passwords -e passwords_all=true`."
 
 
@@ -153,14 +151,14 @@ def plan(module: AnsibleModule) -> Iterator[Sequence[str]]:
 
     releases, state = read_releases(), read_state()
     if step == "begin":
-        if releases.required < target and ROOT not in state.noout:
-            yield "ceph", "osd", "set-group", "noout", ROOT
+        if releases.required < target and UPGRADE_ROOT not in state.noout:
+            yield "ceph", "osd", "set-group", "noout", UPGRADE_ROOT
     elif step == "finish":
         wait(f"all daemons run Ceph {target}", lambda: read_releases().describe_older(ORDER, target))
         if releases.required < target:
             # The flag goes first, because no later run touches a cluster that requires the new release.
-            if ROOT in state.noout:
-                yield "ceph", "osd", "unset-group", "noout", ROOT
+            if UPGRADE_ROOT in state.noout:
+                yield "ceph", "osd", "unset-group", "noout", UPGRADE_ROOT
             yield "ceph", "osd", "require-osd-release", read_releases().name
     else:
         kind = "mds" if step == "standby" else step

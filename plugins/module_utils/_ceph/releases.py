@@ -18,6 +18,9 @@ from .state import ClusterState
 ORDER = ("mon", "mgr", "osd", "mds")
 QUERIES = ("status", "mon dump", "osd dump", "fs dump", *(f"{kind} metadata" for kind in ORDER))
 MAX_STEP = 2
+# This CRUSH bucket has the flag noout from the beginning of an upgrade to its end. That covers all OSDs, and is
+# neither the operator's global flag nor that of a host in maintenance.
+UPGRADE_ROOT = "default"
 # CEPH_MDSMAP_ALLOW_STANDBY_REPLAY in src/include/ceph_fs.h.
 STANDBY_REPLAY = 1 << 5
 

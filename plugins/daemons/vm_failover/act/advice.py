@@ -19,6 +19,7 @@ from xml.etree import ElementTree
 
 from ....module_utils._api.client import CallError, Client
 from ....module_utils._ceph import capacity
+from ....module_utils._ceph.releases import UPGRADE_ROOT
 from ....module_utils._gray.diagnosis import diagnose
 from ....module_utils._gray.model import Survey
 from ...lib.attributes import BACKUP_PROGRESS_ATTRIBUTE, PAUSE_ATTRIBUTE, ZONE
@@ -71,6 +72,15 @@ def find_spare(ceph: Ceph, osds: Collection[int]) -> frozenset[int]:
     return frozenset()
 
 
+def _may_be_upgrading(ceph: Ceph) -> bool:
+    """Return False only outside a major upgrade, in which a stopped OSD cannot start again until its turn."""
+    try:
+        (osd_map,) = ceph.ask("osd dump", timeout=CEPH_TIMEOUT_S)
+    except (CephError, ValueError):
+        return True
+    return "noout" in osd_map.get("crush_node_flags", {}).get(UPGRADE_ROOT, ())
+
+
 def read_ceph(
     ceph: Ceph, candidates: Callable[[CephState], Sequence[int]], stopped: Collection[int]
 ) -> CephState | None:
@@ -83,7 +93,8 @@ def read_ceph(
     if rebuildable := with_siblings.intersection(stopped) - state.out:
         state = replace(state, spare=find_spare(ceph, rebuildable))
     osds = candidates(state)
-    return replace(state, stoppable=frozenset(osds)) if osds and ceph.may_stop(osds, CEPH_TIMEOUT_S) else state
+    may_stop = osds and not _may_be_upgrading(ceph) and ceph.may_stop(osds, CEPH_TIMEOUT_S)
+    return replace(state, stoppable=frozenset(osds)) if may_stop else state
 
 
 def _list_stopped_disks(measures: Mapping[str, Collection[str]]) -> set[int]:

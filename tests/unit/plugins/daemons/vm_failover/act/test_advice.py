@@ -51,7 +51,7 @@ class Cloud:
 
     def ask(self, *queries, **_options):
         self.asked += queries
-        return STATUS, TREE
+        return [{"status": STATUS, "osd tree": TREE, "osd dump": {}}[query] for query in queries]
 
     def may_stop(self, osds, _timeout):
         return osds == [2]
@@ -100,3 +100,10 @@ def test_stopped_osd_is_spare_if_the_other_disks_of_its_host_have_room(count, fi
 
     ceph = SimpleNamespace(ask=lambda *queries, **_: [responses[one] for one in queries], read_usage=read_usage)
     assert advice.read_ceph(ceph, lambda _state: [], {0}).spare == spare
+
+
+@pytest.mark.parametrize(("flagged", "stoppable"), [("one2", {0}), ("default", set())])
+def test_no_osd_is_stopped_during_a_major_upgrade(flagged, stoppable):
+    responses = {"status": STATUS, "osd tree": {"nodes": []}, "osd dump": {"crush_node_flags": {flagged: ["noout"]}}}
+    ceph = SimpleNamespace(ask=lambda *queries, **_: [responses[one] for one in queries], may_stop=lambda *_: True)
+    assert advice.read_ceph(ceph, lambda _state: [0], ()).stoppable == stoppable
