@@ -100,8 +100,6 @@ __frontend_supervisor: /usr/local/lib/nebula-ha/oned-start/supervise
 __frontend_supervisor_files: >-
   {{ lookup('nebula.ha.program', 'oned_start', directory=__frontend_supervisor | dirname, launchers={__frontend_supervisor: 'supervisor'})
   | combine({'/etc/systemd/system/nebula-oned-start.service': lookup('nebula.ha.template', 'nebula-oned-start.service.j2')}) }}
-# oned starts a dozen drivers, one after another.
-__frontend_start_timeout_s: 300
 # Another server's failure is no reason to roll back an update, which could then cost the zone its quorum.
 __frontend_other_endpoints: >-
   {{ ['http://'] | product(frontend_hosts | reject('equalto', inventory_hostname) | map('nebula.ha.host_address', hostvars),

@@ -16,6 +16,7 @@
 - name: Start the services that were stopped for maintenance
   nebula.ha.unit_started:
     name: "{{ item }}"
+    wait: "{{ __one_oned_start_s }}"
   loop: "{{ __maintain_units | reverse }}"
 
 - name: Wait until the zone is healthy with the host

@@ -9,6 +9,7 @@
     - name: Start the services that this run has stopped
       nebula.ha.unit_started:
         name: "{{ item }}"
+        wait: "{{ __one_oned_start_s }}"
       loop: "{{ __maintain_stopped.results | default([]) | select('changed') | map(attribute='item') | reverse }}"
       failed_when: false
       register: __maintain_restarted

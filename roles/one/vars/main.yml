@@ -49,3 +49,6 @@ __one_absent_for_others: >-
 __one_keeps_absent: false
 __one_absent_frontends: "{{ __one_absent | select('in', groups['frontends'] | default([])) }}"
 __one_absent_ceph_hosts: "{{ __one_absent | select('in', groups['ceph_hosts'] | default([])) }}"
+
+# oned starts a dozen drivers, one after another.
+__one_oned_start_s: 300

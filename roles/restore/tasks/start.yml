@@ -11,3 +11,4 @@
 - name: Start oned
   nebula.ha.unit_started:
     name: opennebula
+    wait: "{{ __one_oned_start_s }}"

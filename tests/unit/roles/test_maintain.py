@@ -171,6 +171,7 @@ def test_failed_handover_restarts_oned_and_reports_what_cannot_be_undone(tmp_pat
     calls, output = fail_maintenance(tmp_path, zone_health=[{}, {}, FAILURE], evacuation=[PLAN, PLAN, FAILURE])
     modules = [module for module, _given in calls]
     assert modules.index("leader_operations") < modules.index("systemd_service") < modules.index("unit_started")
+    assert dict(calls)["unit_started"]["wait"] == 300, "oned may take as long to start as its unit allows"
     assert "WARNING: fe1 IS NOT BACK IN SERVICE: it may be disabled" in output
 
 
@@ -192,7 +193,8 @@ def test_host_that_does_not_boot_stays_out_of_service_and_raises_alerts(tmp_path
 
 def test_every_wait_for_a_booting_host_uses_the_reboot_timeout():
     tasks = ROOT / "roles/maintain/tasks"
-    reboot = yaml.safe_load((tasks / "work.yml").read_text())[-1]["ansible.builtin.reboot"]
+    work = yaml.safe_load((tasks / "work.yml").read_text())
+    (reboot,) = filter(None, (task.get("ansible.builtin.reboot") for task in work))
     wait = yaml.safe_load((tasks / "return.yml").read_text())[0]["ansible.builtin.wait_for_connection"]
     assert reboot["reboot_timeout"] == "{{ maintain_reboot_timeout_s }}"
     assert wait["timeout"] == "{{ [maintain_reboot_timeout_s | int, maintain_wait_s | int] | max }}"

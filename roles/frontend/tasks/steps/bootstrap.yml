@@ -28,7 +28,7 @@
     - name: Start oned in solo mode on the first front-end
       nebula.ha.unit_started:
         name: opennebula
-        wait: "{{ __frontend_start_timeout_s }}"
+        wait: "{{ __one_oned_start_s }}"
 
     - name: Add the front-ends to the new zone
       nebula.ha.zone_server:

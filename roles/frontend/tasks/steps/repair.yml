@@ -25,6 +25,6 @@
 - name: Enable oned at boot
   nebula.ha.unit_started:
     name: opennebula
-    wait: "{{ __frontend_start_timeout_s }}"
+    wait: "{{ __one_oned_start_s }}"
     enabled: true
   when: inventory_hostname in step.enable

@@ -25,7 +25,7 @@
 - name: Start and enable oned as the zone's only server
   nebula.ha.unit_started:
     name: opennebula
-    wait: "{{ __frontend_start_timeout_s }}"
+    wait: "{{ __one_oned_start_s }}"
     enabled: true
 
 - name: Wait until the zone has a leader

@@ -19,7 +19,7 @@
 - name: Start and enable oned
   nebula.ha.unit_started:
     name: opennebula
-    wait: "{{ __frontend_start_timeout_s }}"
+    wait: "{{ __one_oned_start_s }}"
     enabled: true
 
 - name: Wait until the started servers form a healthy zone

@@ -7,7 +7,7 @@
 - name: Start oned through its start guard
   nebula.ha.unit_started:
     name: opennebula
-    wait: "{{ __frontend_start_timeout_s }}"
+    wait: "{{ __one_oned_start_s }}"
 
 - name: Wait until the zone has a leader
   nebula.ha.zone_health:

@@ -15,7 +15,7 @@
 - name: Start oned with the restored release
   nebula.ha.unit_started:
     name: opennebula
-    wait: "{{ __frontend_start_timeout_s }}"
+    wait: "{{ __one_oned_start_s }}"
 
 # The next task starts it with the restored code.
 - name: Stop the web interface of the abandoned release

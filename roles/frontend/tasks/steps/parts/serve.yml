@@ -3,7 +3,7 @@
 - name: Start and enable oned on the joining front-end
   nebula.ha.unit_started:
     name: opennebula
-    wait: "{{ __frontend_start_timeout_s }}"
+    wait: "{{ __one_oned_start_s }}"
     enabled: true
 
 # A reset would skip the records that the leader's callers wait for, and they would hang. It is needed only if the leader has

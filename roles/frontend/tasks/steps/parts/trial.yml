@@ -3,7 +3,7 @@
 - name: Start oned with the staged settings
   nebula.ha.oned_trial:
     state: started
-    wait: "{{ __frontend_start_timeout_s }}"
+    wait: "{{ __one_oned_start_s }}"
 
 # Another server's failure is no reason for a rollback, whose restart would then cost the zone its quorum.
 - name: Wait until the front-end works in the zone
@@ -16,5 +16,5 @@
 - name: Keep or roll back the staged settings
   nebula.ha.oned_trial:
     state: finished
-    wait: "{{ __frontend_start_timeout_s }}"
+    wait: "{{ __one_oned_start_s }}"
     problem: "{{ __frontend_trial.msg | default('') }}"

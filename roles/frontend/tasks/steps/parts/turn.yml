@@ -18,7 +18,7 @@
 - name: Start oned with its new settings
   nebula.ha.unit_started:
     name: opennebula
-    wait: "{{ __frontend_start_timeout_s }}"
+    wait: "{{ __one_oned_start_s }}"
     # An update can be rolled back, and the zone lacks this server until then.
     fail_on_crash_loop: "{{ inventory_hostname in step.outdated }}"
   when: inventory_hostname not in step.staged
