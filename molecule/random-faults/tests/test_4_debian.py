@@ -33,12 +33,16 @@ FIRMWARE = {"selected": "UEFI", "named": "/usr/share/OVMF/OVMF_CODE.fd"}
 BOOT = f'ARCH=x86_64,MACHINE=q35,KERNEL="/{KERNEL}/kernel",INITRD="/{KERNEL}/initrd",KERNEL_CMD="{CMDLINE}"'
 # A guest's disk has room for the records of this time.
 UPGRADE_TIMEOUT_S = 8000
+# With their default periods, OpenNebula's probes take half a core of the two that all hosts share.
+SLOW_PROBES = "{PROBES_PERIOD: {STATE_VM: 60, EXEC_VM: 120, MONITOR_VM: 300}}"
 
 
 @pytest.fixture(scope="module")
 def prepared(operator: Operator, lab: Lab) -> None:
-    """Follow the manual: make a backup, and point one_source at the new build."""
+    """Follow the manual: run site and backup, and point one_source at the new build."""
     assert upgrade.list_debian_releases(lab) == {"12"}, "create the lab with LAB_DEBIAN=12"
+    (operator.inventory / "group_vars/all/probes.yml").write_text(f"one_monitord_settings: {SLOW_PROBES}\n")
+    operator.run("site").must_succeed()
     operator.run("backup").must_succeed()
     (lab.repository / upgrade.NEW_BUILD).mkdir(exist_ok=True)
     publish_folder(Path(PACKAGES), lab.repository / upgrade.NEW_BUILD, "OpenNebula")
