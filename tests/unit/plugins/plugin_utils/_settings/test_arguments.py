@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """No playbook acts on an argument that Ansible has damaged."""
 
+import re
 from pathlib import Path
 
 import pytest
@@ -28,11 +29,21 @@ def test_whole_arguments_pass():
     assert not list(check_arguments(given))
 
 
+def find_first_plays(path):
+    """Yield each play that a playbook can begin with: the name of an imported playbook may be an expression."""
+    play = yaml.safe_load(path.read_text())[0]
+    if not (target := play.get("import_playbook")):
+        yield play
+    elif not target.endswith(".yml"):
+        yield from find_first_plays(ROOT / f"playbooks/{target.split('.')[-1]}.yml")
+    else:
+        for name in re.findall(r"'(\w+)'", target) or [""]:
+            yield from find_first_plays(path.parent / re.sub(r"{{.*}}", name, target))
+
+
 @pytest.mark.parametrize("path", sorted(ROOT.glob("playbooks/*.yml")), ids=lambda path: path.stem)
 def test_first_play_checks_the_arguments(path):
-    while target := (play := yaml.safe_load(path.read_text())[0]).get("import_playbook"):
-        path = path.parent / target if target.endswith(".yml") else ROOT / f"playbooks/{target.split('.')[-1]}.yml"
-    assert "nebula.ha.hosts" in play["hosts"]
+    assert {"nebula.ha.hosts" in play["hosts"] for play in find_first_plays(path)} == {True}
 
 
 def test_playbook_stops_before_its_first_task():
