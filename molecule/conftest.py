@@ -34,7 +34,7 @@ from tests.support.members.steps import Zone
 from tests.support.zone import api as ask
 from tools import build
 
-INVENTORY = ROOT / "molecule" / "inventory"
+SCENARIOS = Path(__file__).parent
 FIGURES: list[str] = []
 
 
@@ -65,9 +65,11 @@ def figures() -> list[str]:
 
 
 @pytest.fixture(scope="session")
-def inventory() -> Path:
-    """The inventory that all scenarios share."""
-    return INVENTORY
+def inventory(request: pytest.FixtureRequest) -> Path:
+    """The lab's inventory: NEBULA_INVENTORY of the environment or the scenario's molecule.yml, or the shared one."""
+    scenario = SCENARIOS / request.session.items[0].path.relative_to(SCENARIOS).parts[0]
+    settings = yaml.safe_load((scenario / "molecule.yml").read_text()).get("ansible", {}).get("env", {})
+    return ROOT / {**settings, **os.environ}.get("NEBULA_INVENTORY", "molecule/inventory")
 
 
 @pytest.fixture(scope="session")

@@ -1,7 +1,10 @@
 ---
 # Shared by every scenario. lab/hosts creates and destroys the hosts of molecule/inventory, as it does for
-# `make lab`; a scenario's molecule.yml holds its test_sequence and the snapshot that it starts from.
+# `make lab`. A scenario's molecule.yml holds what differs: its test_sequence, NEBULA_SNAPSHOT or NEBULA_INVENTORY.
+# If playbooks run on another inventory than that of `init`, it also names that one's vault password, arguments and secrets.
 prerun: false
+scenario:
+  test_sequence: [dependency, destroy, create, verify, destroy]
 driver:
   name: default
 platforms: []

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from pathlib import Path
 
 import pytest
 
@@ -11,11 +10,6 @@ from lab.hosts.plan import Lab
 from tests.support.adoption import installers
 from tests.support.members.by_hand import Frontend
 from tests.support.new_inventory import get_source
-
-
-@pytest.fixture(scope="session")
-def inventory() -> Path:
-    return Path(__file__).resolve().parent / "inventory"
 
 
 @pytest.fixture(scope="session")

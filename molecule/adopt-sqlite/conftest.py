@@ -3,18 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from pathlib import Path
 
 import pytest
 
 from lab.hosts.plan import Lab
 from tests.support.adoption import installers
 from tests.support.members.by_hand import Frontend
-
-
-@pytest.fixture(scope="session")
-def inventory() -> Path:
-    return Path(__file__).resolve().parent / "inventory"
 
 
 @pytest.fixture(scope="session")

@@ -1,12 +1,5 @@
 ---
 # The cloud's own Ceph: a full cluster, failed and added disks, added and removed hosts, and a rolling update.
-scenario:
-  test_sequence:
-    - dependency
-    - destroy
-    - create
-    - verify
-    - destroy
 ansible:
   env:
     NEBULA_SNAPSHOT: converged
@@ -16,8 +9,5 @@ ansible:
     args:
       ansible_playbook:
         - --inventory=${MOLECULE_PROJECT_DIRECTORY}/molecule/hyperconverged/inventory
-verifier:
-  options:
-    ansible-inventory: ${MOLECULE_PROJECT_DIRECTORY}/molecule/hyperconverged/inventory
 dependency:
   command: python -m lab.molecule.secrets molecule/hyperconverged/inventory

@@ -1,4 +1,4 @@
-"""Fixtures of the scenario `external-ceph`, which has its own inventory."""
+"""The cloud with an external Ceph cluster."""
 
 from __future__ import annotations
 
@@ -13,12 +13,6 @@ from testinfra.host import Host as Machine
 from lab.hosts.plan import Lab
 from tests.support.drift.play import run
 from tests.support.guests.cloud import DISK, IMAGE, TEMPLATE, Site, provide, resources
-
-
-@pytest.fixture(scope="session")
-def inventory() -> Path:
-    """A cloud with an external Ceph cluster."""
-    return Path(__file__).resolve().parent / "inventory"
 
 
 @pytest.fixture(scope="module")

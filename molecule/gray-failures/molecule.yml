@@ -1,22 +1,5 @@
 ---
 # Links and disks half work, in the cloud that `init` proposes. LAB_STORAGE_NETWORK=1 gives Ceph a network of its own.
-scenario:
-  test_sequence:
-    - dependency
-    - destroy
-    - create
-    - verify
-    - destroy
 ansible:
   env:
     NEBULA_INVENTORY: molecule/first-install/inventory
-    ANSIBLE_VAULT_PASSWORD_FILE: ${MOLECULE_SCENARIO_DIRECTORY}/../first-install/inventory/.vault-password
-  executor:
-    args:
-      ansible_playbook:
-        - --inventory=${MOLECULE_SCENARIO_DIRECTORY}/../first-install/inventory
-verifier:
-  options:
-    ansible-inventory: ${MOLECULE_SCENARIO_DIRECTORY}/../first-install/inventory
-dependency:
-  command: python -m lab.molecule.secrets molecule/first-install/inventory

@@ -1,12 +1,5 @@
 ---
 # The role host_network on a host with its own kernel and ifupdown: a bridge, a bond, a VLAN, rollbacks and reboots.
-scenario:
-  test_sequence:
-    - dependency
-    - destroy
-    - create
-    - verify
-    - destroy
 ansible:
   env:
     NEBULA_INVENTORY: molecule/host-network/inventory
@@ -15,9 +8,6 @@ ansible:
     args:
       ansible_playbook:
         - --inventory=${MOLECULE_SCENARIO_DIRECTORY}/inventory
-verifier:
-  options:
-    ansible-inventory: ${MOLECULE_SCENARIO_DIRECTORY}/inventory
 # Generate the vault and the CA of this scenario's inventory.
 dependency:
   command: python -m lab.molecule.secrets molecule/host-network/inventory

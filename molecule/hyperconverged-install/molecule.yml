@@ -22,8 +22,5 @@ ansible:
   playbooks:
     converge: ../default/converge.yml
     prepare: ../hyperconverged/prepare.yml
-verifier:
-  options:
-    ansible-inventory: ${MOLECULE_PROJECT_DIRECTORY}/molecule/hyperconverged/inventory
 dependency:
   command: python -m lab.molecule.secrets molecule/hyperconverged/inventory

@@ -16,12 +16,6 @@ from tests.support.guests.cloud import Site, hyperconverged_resources, provide
 
 
 @pytest.fixture(scope="session")
-def inventory() -> Path:
-    """inventories/hyperconverged with the lab's addresses and disks."""
-    return Path(__file__).resolve().parent / "inventory"
-
-
-@pytest.fixture(scope="session")
 def site(
     lab: Lab,
     inventory: Path,

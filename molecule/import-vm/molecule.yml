@@ -1,12 +1,5 @@
 ---
 # A Debian guest is imported from an OVA and from Proxmox VE, and survives its node. It needs a real OpenNebula and qemu-img.
-scenario:
-  test_sequence:
-    - dependency
-    - destroy
-    - create
-    - verify
-    - destroy
 ansible:
   env:
     NEBULA_SNAPSHOT: converged
@@ -16,8 +9,5 @@ ansible:
     args:
       ansible_playbook:
         - --inventory=${MOLECULE_PROJECT_DIRECTORY}/molecule/hyperconverged/inventory
-verifier:
-  options:
-    ansible-inventory: ${MOLECULE_PROJECT_DIRECTORY}/molecule/hyperconverged/inventory
 dependency:
   command: python -m lab.molecule.secrets molecule/hyperconverged/inventory

@@ -1,9 +1,3 @@
 ---
 # The collection as users get it: installed from its tarball and from a git URL, and run by name outside the checkout.
-scenario:
-  test_sequence:
-    - dependency
-    - destroy
-    - create
-    - verify
-    - destroy
+scenario: {}

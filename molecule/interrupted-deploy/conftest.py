@@ -1,4 +1,4 @@
-"""Fixtures of a scenario that has its own inventory, and needs credentials before a zone exists."""
+"""This scenario needs credentials before a zone exists."""
 
 from __future__ import annotations
 
@@ -7,12 +7,6 @@ from pathlib import Path
 import pytest
 from ansible.parsing.dataloader import DataLoader
 from ansible.parsing.vault import VaultSecret
-
-
-@pytest.fixture(scope="session")
-def inventory() -> Path:
-    """The inventory, which has three front-ends."""
-    return Path(__file__).resolve().parent / "inventory"
 
 
 @pytest.fixture(scope="session")

@@ -3,13 +3,6 @@
 #
 # By default, one deployment is killed at four points. KILLED_TRIALS=20 runs 20 separate trials that kill deployments and joins.
 # KILLED_SEED selects other points, and KILLED_TRIAL repeats a trial that was printed.
-scenario:
-  test_sequence:
-    - dependency
-    - destroy
-    - create
-    - verify
-    - destroy
 ansible:
   env:
     NEBULA_INVENTORY: molecule/interrupted-deploy/inventory
@@ -18,9 +11,6 @@ ansible:
     args:
       ansible_playbook:
         - --inventory=${MOLECULE_SCENARIO_DIRECTORY}/inventory
-verifier:
-  options:
-    ansible-inventory: ${MOLECULE_SCENARIO_DIRECTORY}/inventory
 # Generate the vault and the CA of this scenario's inventory.
 dependency:
   command: python -m lab.molecule.secrets molecule/interrupted-deploy/inventory

@@ -1,12 +1,5 @@
 ---
 # Backups and restores at size, by SFTP and by S3, of a frozen file system and of an earlier release. It needs a real OpenNebula.
-scenario:
-  test_sequence:
-    - dependency
-    - destroy
-    - create
-    - verify
-    - destroy
 ansible:
   env:
     NEBULA_SNAPSHOT: converged
@@ -16,8 +9,5 @@ ansible:
     args:
       ansible_playbook:
         - --inventory=${MOLECULE_PROJECT_DIRECTORY}/molecule/hyperconverged/inventory
-verifier:
-  options:
-    ansible-inventory: ${MOLECULE_PROJECT_DIRECTORY}/molecule/hyperconverged/inventory
 dependency:
   command: python -m lab.molecule.secrets molecule/hyperconverged/inventory

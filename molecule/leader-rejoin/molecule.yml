@@ -1,12 +1,5 @@
 ---
 # A partitioned leader with pending writes rejoins the cloud of `default`. RETURNS_TRIALS sets the number of trials per variant.
-scenario:
-  test_sequence:
-    - dependency
-    - destroy
-    - create
-    - verify
-    - destroy
 ansible:
   env:
     NEBULA_SNAPSHOT: converged

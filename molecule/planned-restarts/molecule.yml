@@ -1,12 +1,5 @@
 ---
 # Each change that restarts a user-facing service is made PLANNED_TRIALS times while clients write: make bench ROUNDS=planned.
-scenario:
-  test_sequence:
-    - dependency
-    - destroy
-    - create
-    - verify
-    - destroy
 ansible:
   env:
     NEBULA_SNAPSHOT: converged

@@ -12,10 +12,3 @@ scenario:
 ansible:
   env:
     NEBULA_INVENTORY: molecule/rack/inventory
-  executor:
-    args:
-      ansible_playbook:
-        - --inventory=${MOLECULE_SCENARIO_DIRECTORY}/inventory
-verifier:
-  options:
-    ansible-inventory: ${MOLECULE_SCENARIO_DIRECTORY}/inventory

@@ -21,8 +21,5 @@ ansible:
         - --inventory=${MOLECULE_SCENARIO_DIRECTORY}/inventory
   playbooks:
     converge: ../default/converge.yml
-verifier:
-  options:
-    ansible-inventory: ${MOLECULE_SCENARIO_DIRECTORY}/inventory
 dependency:
   command: python -m lab.molecule.secrets molecule/scale/inventory

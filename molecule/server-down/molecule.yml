@@ -1,22 +1,5 @@
 ---
 # The cloud that `init` proposes is operated while its first host is dead, and that host returns.
-scenario:
-  test_sequence:
-    - dependency
-    - destroy
-    - create
-    - verify
-    - destroy
 ansible:
   env:
     NEBULA_INVENTORY: molecule/first-install/inventory
-    ANSIBLE_VAULT_PASSWORD_FILE: ${MOLECULE_SCENARIO_DIRECTORY}/../first-install/inventory/.vault-password
-  executor:
-    args:
-      ansible_playbook:
-        - --inventory=${MOLECULE_SCENARIO_DIRECTORY}/../first-install/inventory
-verifier:
-  options:
-    ansible-inventory: ${MOLECULE_SCENARIO_DIRECTORY}/../first-install/inventory
-dependency:
-  command: python -m lab.molecule.secrets molecule/first-install/inventory

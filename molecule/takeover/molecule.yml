@@ -1,13 +1,6 @@
 ---
 # The current site.yml takes over a cloud that an earlier release of this collection deployed and its users changed, while they
 # write to it. versions.yml names the release; NEBULA_FORMAT selects another.
-scenario:
-  test_sequence:
-    - dependency
-    - destroy
-    - create
-    - verify
-    - destroy
 ansible:
   env:
     NEBULA_INVENTORY: molecule/takeover/format${NEBULA_FORMAT:-7}/inventory
@@ -16,9 +9,6 @@ ansible:
     args:
       ansible_playbook:
         - --inventory=${MOLECULE_SCENARIO_DIRECTORY}/format${NEBULA_FORMAT:-7}/inventory
-verifier:
-  options:
-    ansible-inventory: ${MOLECULE_SCENARIO_DIRECTORY}/format${NEBULA_FORMAT:-7}/inventory
 # Generate the inventory's vault with the earlier release.
 dependency:
   command: python -m lab.molecule.earlier secrets molecule/takeover/format${NEBULA_FORMAT:-7}/inventory

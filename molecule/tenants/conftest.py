@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from pathlib import Path
 from typing import Any
 
 import pytest
@@ -18,11 +17,6 @@ from tests.support.tenants import certificates, users
 
 def pytest_itemcollected(item: pytest.Item) -> None:
     item.add_marker(real)
-
-
-@pytest.fixture(scope="session")
-def inventory() -> Path:
-    return Path(__file__).resolve().parents[1] / "hyperconverged/inventory"
 
 
 @pytest.fixture(scope="session")

@@ -19,8 +19,5 @@ ansible:
       ansible_playbook:
         - --inventory=${MOLECULE_PROJECT_DIRECTORY}/molecule/hyperconverged/inventory
         - --extra-vars=@${MOLECULE_SCENARIO_DIRECTORY}/vars/main.yml
-verifier:
-  options:
-    ansible-inventory: ${MOLECULE_PROJECT_DIRECTORY}/molecule/hyperconverged/inventory
 dependency:
   command: python -m lab.molecule.secrets molecule/hyperconverged/inventory

@@ -1,12 +1,5 @@
 ---
 # VMs with a BMC for each node: crashes, failed nodes, faults that must not get a node fenced, maintenance, and a power loss of the site.
-scenario:
-  test_sequence:
-    - dependency
-    - destroy
-    - create
-    - verify
-    - destroy
 ansible:
   env:
     NEBULA_SNAPSHOT: converged

@@ -19,9 +19,6 @@ ansible:
         - --inventory=${MOLECULE_SCENARIO_DIRECTORY}/inventory
   playbooks:
     converge: ../default/converge.yml
-verifier:
-  options:
-    ansible-inventory: ${MOLECULE_SCENARIO_DIRECTORY}/inventory
 # Generate the vault and the CA of this scenario's inventory.
 dependency:
   command: python -m lab.molecule.secrets molecule/web-sessions/inventory

@@ -1,12 +1,5 @@
 ---
 # A manually installed zone is adopted, grown, shrunk and repaired while clients write to it.
-scenario:
-  test_sequence:
-    - dependency
-    - destroy
-    - create
-    - verify
-    - destroy
 ansible:
   env:
     NEBULA_INVENTORY: molecule/zone-membership/inventory
@@ -15,9 +8,6 @@ ansible:
     args:
       ansible_playbook:
         - --inventory=${MOLECULE_SCENARIO_DIRECTORY}/inventory
-verifier:
-  options:
-    ansible-inventory: ${MOLECULE_SCENARIO_DIRECTORY}/inventory
 # Generate the vault and the CA of this scenario's inventory.
 dependency:
   command: python -m lab.molecule.secrets molecule/zone-membership/inventory

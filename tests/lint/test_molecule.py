@@ -19,8 +19,8 @@ def read_settings(scenario: Path) -> dict[str, Any]:
 
 
 def read_sequence(scenario: Path) -> list[str]:
-    sequence: list[str] = read_settings(scenario).get("scenario", {}).get("test_sequence", [])
-    return sequence
+    shared = yaml.safe_load((ROOT / ".config/molecule/config.yml").read_text(encoding="utf-8"))["scenario"]
+    return list({**shared, **read_settings(scenario).get("scenario", {})}["test_sequence"])
 
 
 def find_missing_file(scenario: Path, step: str) -> str | None:
@@ -40,7 +40,6 @@ def find_missing_file(scenario: Path, step: str) -> str | None:
 
 @pytest.mark.parametrize("scenario", SCENARIOS, ids=lambda path: path.name)
 def test_every_step_of_a_molecule_scenario_refers_to_existing_files(scenario: Path) -> None:
-    assert read_sequence(scenario), f"{scenario.name} has no test_sequence of its own"
     assert [error for step in read_sequence(scenario) if (error := find_missing_file(scenario, step))] == []
 
 
