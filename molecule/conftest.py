@@ -19,6 +19,7 @@ import yaml
 from testinfra.host import Host
 
 from lab.hosts import access
+from lab.hosts.cgroups import groups
 from lab.hosts.inventory import read_lab
 from lab.hosts.plan import USER, Lab
 from plugins.module_utils._network.ports import Port
@@ -31,6 +32,7 @@ from tests.support.drift.play import ROOT
 from tests.support.guests.cloud import Site
 from tests.support.members.by_hand import Frontend
 from tests.support.members.steps import Zone
+from tests.support.new_inventory import Operator, get_source
 from tests.support.zone import api as ask
 from tools import build
 
@@ -149,6 +151,23 @@ def auth_file(session: str, tmp_path_factory: pytest.TempPathFactory) -> Iterato
     path.unlink()
 
 
+@pytest.fixture(scope="session")
+def real_opennebula(lab: Lab) -> None:
+    if get_source(lab).kind == "standin":
+        pytest.skip("needs a real OpenNebula (ONE_SOURCE): the test double lacks its schema, drivers and FireEdge")
+
+
+@pytest.fixture(scope="session")
+def operator(lab: Lab, machines: Mapping[str, Host]) -> Operator:
+    return Operator(lab, machines)
+
+
+@pytest.fixture(scope="session")
+def site(operator: Operator) -> Site:
+    """The cloud from `init`, as oneadmin. A scenario with an inventory of its own overrides this."""
+    return operator.connect()
+
+
 @pytest.fixture(scope="module")
 def zone(
     lab: Lab,
@@ -236,9 +255,17 @@ def mailbox(site: Site, session: str, tmp_path_factory: pytest.TempPathFactory) 
 def backup_server(site: Site) -> Iterator[BackupServer]:
     """Run the inventory's SFTP backup server, and authorize the SSH key that `nebula-backup check` prints."""
     with BackupServer(str(site.lab.subnet[1]), 2222, site.lab.folder / "backup-server") as server:
-        refusal = site.shell("one1", "nebula-backup check 2>&1 | cat", site.timeout)
+        running = next(filter(groups().running, site.lab.of("frontends")))
+        refusal = site.shell(running.name, "nebula-backup check 2>&1 | cat", site.timeout)
         if key := re.search(r"authorized_keys there: (ecdsa\S+ \S+)", refusal):
             server.authorize(key[1])
         else:
             assert "is ready" in refusal
         yield server
+
+
+@pytest.fixture(scope="session")
+def declared_backups(request: pytest.FixtureRequest, operator: Operator) -> None:
+    """Run the backup server if the cloud has backups, because it is not healthy otherwise."""
+    if any(re.search("(?m)^one_backup_repository:", path.read_text()) for path in operator.inventory.rglob("*.yml")):
+        request.getfixturevalue("backup_server")

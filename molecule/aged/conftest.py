@@ -1,5 +1,8 @@
-"""Fixtures of the cloud that the first stage deploys."""
+"""The scenario needs a real OpenNebula."""
 
-from tests.support.init_fixtures import inventory, operator, real_opennebula, site
+import pytest
 
-__all__ = ["inventory", "operator", "real_opennebula", "site"]
+
+@pytest.fixture(scope="session", autouse=True)
+def _real(real_opennebula: None) -> None:
+    """Skip every test on the test double."""

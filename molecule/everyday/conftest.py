@@ -18,10 +18,7 @@ from tests.support.backup.sftp_server import BackupServer
 from tests.support.everyday.settings import BACKUP_PORT, GROUP, OTHER_GROUP
 from tests.support.everyday.tenant import Tenant, Vm, temporary_tenant
 from tests.support.guests.cloud import Site, provide
-from tests.support.init_fixtures import inventory, operator, real_opennebula, site
 from tests.support.new_inventory import Operator
-
-__all__ = ["inventory", "operator", "real_opennebula", "site"]
 
 
 @pytest.fixture(scope="session", autouse=True)

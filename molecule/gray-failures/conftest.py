@@ -9,22 +9,11 @@ import pytest
 from lab.guest import shell
 from tests.support.gray import faults, load
 from tests.support.guests.cloud import Site, provide
-from tests.support.init_fixtures import inventory, operator, site
-from tests.support.new_inventory import Operator
 from tests.support.zone.api import wait_for
-
-__all__ = ["inventory", "operator", "site"]
-
-
-@pytest.fixture(scope="session", autouse=True)
-def _backups(request: pytest.FixtureRequest, operator: Operator) -> None:
-    """The clouds of `everyday` and `random-faults` are healthy only while their backup server runs."""
-    if (operator.inventory / "group_vars/all/everyday.yml").exists():
-        request.getfixturevalue("backup_server")
 
 
 @pytest.fixture(scope="session")
-def prepared(site: Site) -> Iterator[Site]:
+def prepared(site: Site, declared_backups: None) -> Iterator[Site]:
     """The cloud with the guests' image, and with packets of a real network's size."""
     provide(site.lab, shell.built())
     load.provide_image(site)

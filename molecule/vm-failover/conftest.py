@@ -18,12 +18,6 @@ def play(lab, inventory, tmp_path_factory):
 
 
 @pytest.fixture(scope="session")
-def real_opennebula(frontends):
-    if any(frontend.file("/usr/lib/one/standin").exists for frontend in frontends.values()):
-        pytest.skip("the test double lacks this feature: set ONE_SOURCE to real packages")
-
-
-@pytest.fixture(scope="session")
 def deployed(play, lab, cloud, session, endpoints, machines):
     """The cloud, which may still have the faults and VMs of an aborted run."""
     password = secrets.token_hex(16)

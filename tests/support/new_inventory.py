@@ -1,4 +1,4 @@
-"""An operator who runs the playbooks on an inventory that `init` has written, and edits no file."""
+"""An operator who runs the playbooks on an inventory that `init` has written."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from lab import source
 from lab.hosts import access
 from lab.hosts.plan import USER, Lab
 from tests.support.drift.play import ROOT, Run, run
-from tests.support.guests.cloud import TEMPLATE, Site, hyperconverged_resources
+from tests.support.guests.cloud import TEMPLATE, Site, hyperconverged_resources, provide
 from tests.support.zone.api import wait_for
 
 # Containers give VMs only the CPU cgroup controller and cannot use a security driver.
@@ -87,6 +87,18 @@ class Operator:
         del declared["one_networks"]
         declared["one_templates"][TEMPLATE]["NIC"]["NETWORK"] = "lan"
         return self.init(**declared, ceph_cluster_options=CEPH_OPTIONS, **variables)
+
+    def declare(self, name: str, settings: Mapping[str, object]) -> None:
+        """Add a file of variables to the inventory, and generate the secrets that they require."""
+        (self.inventory / f"group_vars/all/{name}.yml").write_text(yaml.safe_dump(settings))
+        self.run("secrets").must_succeed()
+
+    def deploy(self, settings: Mapping[str, object], guest: Path | None = None, **variables: object) -> None:
+        """Run `init` with these variables, and then `site` with further settings and a variant of the guest."""
+        self.init_with_guest(**variables)
+        self.declare("scenario", settings)
+        provide(self.lab, guest)
+        self.run("site").must_succeed()
 
     def run(self, playbook: str, *options: str) -> Run:
         return self._run(playbook, self.inventory, f"--vault-password-file={self.inventory}/.vault-password", *options)

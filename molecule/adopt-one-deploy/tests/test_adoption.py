@@ -10,11 +10,10 @@ import itertools
 import json
 import time
 import xml.etree.ElementTree as ET
-from collections.abc import Callable, Mapping
+from collections.abc import Callable
 from typing import Any
 
 import pytest
-from testinfra.host import Host as Machine
 
 from lab.hosts.plan import Lab
 from tests.support.adoption import workload
@@ -48,11 +47,6 @@ class Stages:
 @pytest.fixture
 def stages(lab: Lab) -> Stages:
     return Stages(lab)
-
-
-@pytest.fixture
-def operator(lab: Lab, machines: Mapping[str, Machine]) -> Operator:
-    return Operator(lab, machines)
 
 
 @pytest.fixture

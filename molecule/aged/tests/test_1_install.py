@@ -2,21 +2,15 @@
 
 from __future__ import annotations
 
-import time
-
-import yaml
-
 from tests.support.backup.steps import ask
-from tests.support.guests import cloud
+from tests.support.everyday.settings import propose_backups
 from tests.support.new_inventory import Operator
 
 
 def test_first_site_ends_in_a_healthy_cloud_that_runs_a_vm(operator: Operator) -> None:
-    operator.init_with_guest()
-    # The servers of the fixtures backup_server and mailbox. No scheduled backup falls into the scenario.
     services = {
-        "one_backup_repository": f"sftp://backup@{operator.lab.gateway}:2222//srv/backups",
-        "one_backup_schedule": f"{(time.gmtime().tm_hour + 12) % 24}:00",
+        **propose_backups(operator.lab),
+        # The server of the fixture mailbox.
         "one_alert_email": "ops@lab.invalid",
         "one_smtp_server": f"{operator.lab.gateway}:2525",
         "one_smtp_user": "cloud@lab.invalid",
@@ -24,8 +18,5 @@ def test_first_site_ends_in_a_healthy_cloud_that_runs_a_vm(operator: Operator) -
         # At their default periods, OpenNebula's probes of three hosts take half of the lab's two cores.
         "one_monitord_settings": {"PROBES_PERIOD": {"STATE_VM": 30, "EXEC_VM": 30, "MONITOR_VM": 120}},
     }
-    (operator.inventory / "group_vars/all/services.yml").write_text(yaml.safe_dump(services))
-    operator.run("secrets").must_succeed()
-    cloud.provide(operator.lab)
-    operator.run("site").must_succeed()
+    operator.deploy(services)
     ask(operator.connect().kept(), "record")

@@ -34,11 +34,6 @@ def deploy(operator: Operator) -> None:
     assert site.guests() == {}
 
 
-@pytest.fixture
-def deployed(operator: Operator) -> cloud.Site:
-    return operator.connect()
-
-
 @pytest.mark.soak
 def test_0_hardened_hosts_are_refused_until_the_advice_is_followed(operator: Operator) -> None:
     """The later stages then run on these hosts."""
@@ -63,15 +58,15 @@ def test_2_site_deploys_a_healthy_cloud(operator: Operator) -> None:
     deploy(operator)
 
 
-def test_3_uninstall_is_refused_while_a_vm_exists(operator: Operator, deployed: cloud.Site) -> None:
-    guest = deployed.kept()
+def test_3_uninstall_is_refused_while_a_vm_exists(operator: Operator, site: cloud.Site) -> None:
+    guest = site.kept()
     records = ask(guest, "records")
     done = operator.run(*UNINSTALL)
     assert done.returncode != 0
     assert f"VMs run on {guest.node}" in "\n".join(done.failures), done.failures
     assert done.changes == ()
-    assert ask(deployed.running(guest.name), "records") == records
-    terminate(deployed, guest)
+    assert ask(site.running(guest.name), "records") == records
+    terminate(site, guest)
 
 
 def test_4_uninstall_leaves_no_service_or_package(operator: Operator) -> None:

@@ -23,7 +23,7 @@ STOPS_WITHIN_S, RETURNS_WITHIN_S = 60, 240
 
 
 @pytest.fixture(scope="module", autouse=True)
-def healthy(site):
+def healthy(site, declared_backups):
     wait_until_healthy(site)
     yield
     wait_until_healthy(site)

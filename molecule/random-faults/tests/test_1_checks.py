@@ -8,6 +8,8 @@ from tests.support.guests.cloud import Site
 from tests.support.random_faults.run import QUERY, Run
 from tests.support.zone.api import wait_for
 
+pytestmark = pytest.mark.usefixtures("real_opennebula")
+
 DROP_IN = "/run/systemd/system/opennebula.service.d/zz-lab.conf"
 # oned exits with 0 when it loses its database, so this unit of an earlier release leaves it down.
 OLD_UNIT = f"""

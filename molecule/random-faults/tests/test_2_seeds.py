@@ -12,6 +12,8 @@ from tests.support.random_faults import nemesis
 from tests.support.random_faults.generator import generate
 from tests.support.random_faults.run import Run
 
+pytestmark = pytest.mark.usefixtures("real_opennebula")
+
 SEEDS = [secrets.randbelow(10**6) if one == "new" else int(one) for one in os.environ.get("FAULT_SEEDS", "new").split()]
 SECONDS = int(os.environ.get("FAULT_SECONDS", "600"))
 

@@ -14,6 +14,8 @@ from tests.support.random_faults.nemesis import reinstall
 from tests.support.random_faults.observe import list_packages
 from tests.support.random_faults.run import Run
 
+pytestmark = pytest.mark.usefixtures("real_opennebula")
+
 SERVICES = {"systemd", "mariadb", "libvirt", "ceph", "haproxy", "keepalived", "nftables"}
 
 

@@ -12,6 +12,8 @@ from tests.support.guests.cloud import RUNNING, Site
 from tests.support.status import read_status
 from tests.support.zone.api import wait_for
 
+pytestmark = pytest.mark.usefixtures("real_opennebula")
+
 RATIOS = {"nearfull": 0.85, "backfillfull": 0.9, "full": 0.95}
 
 

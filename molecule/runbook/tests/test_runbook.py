@@ -22,6 +22,8 @@ from tests.support.new_inventory import Operator
 from tests.support.zone import database
 from tests.support.zone.api import wait_for
 
+pytestmark = pytest.mark.usefixtures("real_opennebula")
+
 SURVIVOR, LOST = "one3", ("one1", "one2")
 # The survivor has no quorum from then on, until the second server runs.
 ZONE_OF_TWO = KillPoint("frontend : Add the joining front-end to the zone", results=1)

@@ -27,11 +27,6 @@ QUORUM_PROCESSES = "ps -o pid=,comm= -C mariadbd,ceph-mon,ceph-osd; systemctl sh
 FILES = "/etc/hosts /etc/ssh/ssh_known_hosts /var/lib/one/.ssh/authorized_keys /etc/haproxy/haproxy.cfg"
 
 
-@pytest.fixture
-def site(operator: Operator) -> cloud.Site:
-    return operator.connect()
-
-
 def is_real(operator: Operator) -> bool:
     """The test double has neither declared users nor backup jobs."""
     return get_source(operator.lab).kind != "standin"

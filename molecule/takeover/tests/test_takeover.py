@@ -334,12 +334,6 @@ def report(takeover: Takeover, inventory: Path) -> dict[str, Any]:
     return wait_for(lambda: health(inventory), lambda found: found["healthy"] and found["protection"], 180)
 
 
-@pytest.fixture
-def real_opennebula(standin: bool) -> None:
-    if standin:
-        pytest.skip("needs a real OpenNebula (ONE_SOURCE): the test double has neither backup jobs nor onedb")
-
-
 # The first two tests need the cloud as the earlier release left it.
 def test_earlier_release_deploys_a_working_cloud(customized, site: Site, machines: Mapping[str, Machine]) -> None:
     site.wait_until_healthy()
