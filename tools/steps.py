@@ -127,11 +127,10 @@ SHARED = {
         "vm-failover",
         "rolling-change",
         "add-remove-hosts",
-        "quorum-loss",
     ),
 }
 # Those of them that have tests with the marker `soak`.
-WITH_SOAK_TESTS = [name for names in SHARED.values() for name in names if name not in ("quorum-loss", "import-vm")]
+WITH_SOAK_TESTS = [name for names in SHARED.values() for name in names if name != "import-vm"]
 
 TEST = [*WITHOUT_HOSTS, HYPERCONVERGED]
 TEST_ALL = [
@@ -174,6 +173,7 @@ SOAK = [
     Step("contract-whole", python("-m", "tests.contract"), alone=True),
     *(scenario(name, suffix="soak", markers=EVERY) for name in WITH_SOAK_TESTS),
     scenario("everyday", suffix="soak", markers=EVERY),
+    scenario("server-down", "PYTEST_ADDOPTS=-k 'not test_upgrade_debian'", suffix="soak", markers=EVERY),
     scenario("first-install", suffix="soak", markers=EVERY),
     scenario("own-kernel", "NEBULA_SNAPSHOT=converged", suffix="soak", markers=EVERY),
     scenario("control-plane-failover", "DRILL_PROFILES=fast", suffix="fast", markers=EVERY),

@@ -270,8 +270,8 @@ def repaired(request: pytest.FixtureRequest, zone: Members, lab: Lab, grown: Ste
     how = str(request.param)
     BROKEN[how](zone, lab)
     prefix = f"repaired-{list(BROKEN).index(how)}-"
-    ((playbook, _options),) = commands("Replace a failed front-end")
-    step = under_writes(zone, prefix, FIVE, lambda: zone.play(Path(playbook).stem, FIVE))
+    ((playbook, *_options),) = commands("Replace a failed front-end")
+    step = under_writes(zone, prefix, FIVE, lambda: zone.play(playbook, FIVE))
     return Repair(how, step, zone.play("site", FIVE).must_succeed())
 
 

@@ -11,10 +11,10 @@ from tests.support.drift.play import ROOT
 COMMAND = re.compile(r"^\$ ansible-playbook -i inventories/mine nebula\.ha\.(\w+)(.*)$", re.MULTILINE)
 
 
-def commands(heading: str, names: Mapping[str, str] | None = None) -> list[tuple[str, list[str]]]:
-    """Return the playbook and options of each command under a heading. `names` replaces names in the text."""
+def commands(heading: str, names: Mapping[str, str] | None = None) -> list[list[str]]:
+    """Return the playbook's name and options of each command under a heading. `names` replaces names in the text."""
     sections = (ROOT / "docs" / "runbook.md").read_text(encoding="utf-8").split("\n## ")
     (section,) = [text for text in sections if text.startswith(f"{heading}\n")]
     for there, here in (names or {}).items():
         section = re.sub(rf"\b{there}\b", here, section)
-    return [(f"playbooks/{name}.yml", shlex.split(options)) for name, options in COMMAND.findall(section)]
+    return [[name, *shlex.split(options)] for name, options in COMMAND.findall(section)]

@@ -8,6 +8,8 @@ from collections.abc import Mapping
 
 from testinfra.host import Host
 
+from tests.support.zone.api import wait_for
+
 # Tables that legitimately differ between servers. All others must be equal.
 OWN = {
     "logdb": "timestamps, purging and the applied flag differ per server; the query LOG compares the records",
@@ -56,3 +58,8 @@ def differing(held: Mapping[str, Mapping[str, str]]) -> list[str]:
     """Return the tables that differ between servers."""
     tables = {table for tables in held.values() for table in tables}
     return sorted(table for table in tables if len({tables.get(table) for tables in held.values()}) > 1)
+
+
+def wait_until_equal(hosts: Mapping[str, Host], seconds: float = 20) -> list[str]:
+    """Wait until the servers' databases are equal, and return the tables that still differ."""
+    return wait_for(lambda: differing({name: contents(host) for name, host in hosts.items()}), [].__eq__, seconds)

@@ -3,20 +3,17 @@
 from __future__ import annotations
 
 import json
-import re
 import secrets
-import time
 import xml.etree.ElementTree as ET
 from pathlib import Path
 from typing import Any
 
 import pytest
-import yaml
 
 from lab.hosts import machines
-from tests.support.backup.sftp_server import BackupServer
 from tests.support.backup.steps import ask, terminate
-from tests.support.fourth_host import NEW, add_fourth_host
+from tests.support.everyday.settings import propose_backups
+from tests.support.fourth_host import NEW, add_fourth_host, forget_fourth_host
 from tests.support.guests import cloud, trial
 from tests.support.guests.hyperconverged import ceph
 from tests.support.new_inventory import Operator, get_source
@@ -49,20 +46,11 @@ def change_settings(operator: Operator) -> None:
     settings: dict[str, Any] = {"frontend_db_connections": 23}
     if is_real(operator):
         settings["one_users"] = {"newcomer": {"PASSWORD": secrets.token_hex(16)}}
-        settings["one_backup_repository"] = f"sftp://backup@{operator.lab.gateway}:2222//srv/backups"
-        settings["one_backup_schedule"] = f"{(time.gmtime().tm_hour + 12) % 24}:00"
-    (operator.inventory / "group_vars/all/server_down.yml").write_text(yaml.safe_dump(settings))
-    operator.run("secrets").must_succeed()
+        settings |= propose_backups(operator.lab)
+    operator.declare("server_down", settings)
 
 
-def test_1_site_deploys_the_proposed_cloud(operator: Operator) -> None:
-    operator.init_with_guest()
-    (operator.inventory / "group_vars/all/monitoring.yml").write_text("one_monitoring: true\n")
-    cloud.provide(operator.lab)
-    operator.run("site").must_succeed()
-
-
-def test_2_vm_of_the_first_host_restarts_after_its_death(site: cloud.Site) -> None:
+def test_1_vm_of_the_first_host_restarts_after_its_death(site: cloud.Site) -> None:
     guest = site.move(site.kept(), DEAD)
     records = ask(guest, "records")
     trial.off(site.lab.host(DEAD))
@@ -79,13 +67,13 @@ def test_2_vm_of_the_first_host_restarts_after_its_death(site: cloud.Site) -> No
     ],
     ids=["passwords", "maintain", "drill"],
 )
-def test_3_unsafe_playbook_is_refused(operator: Operator, command: tuple[str, ...], message: str) -> None:
+def test_2_unsafe_playbook_is_refused(operator: Operator, command: tuple[str, ...], message: str) -> None:
     done = operator.run(*command)
     assert message in " ".join(done.failures)
     assert done.changes == ()
 
 
-def test_4_site_adds_a_user_and_a_host_without_a_restart(operator: Operator, site: cloud.Site, inventory: Path) -> None:
+def test_3_site_adds_a_user_and_a_host_without_a_restart(operator: Operator, site: cloud.Site, inventory: Path) -> None:
     add_fourth_host(operator, inventory)
     change_settings(operator)
     script = f"{QUORUM_PROCESSES}; grep {DEAD} {FILES}"
@@ -99,22 +87,17 @@ def test_4_site_adds_a_user_and_a_host_without_a_restart(operator: Operator, sit
         assert "newcomer" in [name.text for name in ET.fromstring(site.call("one.userpool.info")).iter("NAME")]
 
 
-def test_5_deleted_vm_is_restored(operator: Operator, site: cloud.Site) -> None:
-    if not is_real(operator):
-        pytest.skip("needs a real OpenNebula (ONE_SOURCE)")
-    with BackupServer(str(site.lab.gateway), 2222, site.lab.folder / "backup-server") as server:
-        refusal = site.shell(SURVIVORS[0], "nebula-backup check 2>&1 | cat", site.timeout)
-        if key := re.search(r"authorized_keys there: (ecdsa\S+ \S+)", refusal):
-            server.authorize(key[1])
-        guest = site.kept()
-        records = ask(guest, "records")
-        operator.run("backup").must_succeed()
-        terminate(site, guest)
-        operator.run("restore", f"--extra-vars=restore_vm={guest.number}").must_succeed()
+@pytest.mark.usefixtures("real_opennebula", "backup_server")
+def test_4_deleted_vm_is_restored(operator: Operator, site: cloud.Site) -> None:
+    guest = site.kept()
+    records = ask(guest, "records")
+    operator.run("backup").must_succeed()
+    terminate(site, guest)
+    operator.run("restore", f"--extra-vars=restore_vm={guest.number}").must_succeed()
     assert ask(site.running(guest.name), "records") == records
 
 
-def test_6_returned_host_does_no_harm_and_is_reported(operator: Operator, site: cloud.Site) -> None:
+def test_5_returned_host_does_no_harm_and_is_reported(operator: Operator, site: cloud.Site) -> None:
     guest = site.move(site.kept(), NEW)
     machines.power_on(site.lab, site.lab.host(DEAD))
     site.wait_until_healthy(600)
@@ -123,9 +106,20 @@ def test_6_returned_host_does_no_harm_and_is_reported(operator: Operator, site: 
     ask(guest, "record")
 
 
-def test_7_site_ends_healthy(operator: Operator, site: cloud.Site) -> None:
+@pytest.mark.usefixtures("writer")
+def test_6_site_ends_healthy(operator: Operator, site: cloud.Site) -> None:
     done = operator.run("site").must_succeed()
     assert {change.host for change in done.changes if "Stop oned for its restart" in change.task} >= set(SURVIVORS)
     everyone = {DEAD, *SURVIVORS, NEW}
     assert wait_for(lambda: list_storing_hosts(site), everyone.__eq__, 60) == everyone
     ask(site.move(site.kept(), DEAD), "record")
+
+
+@pytest.mark.soak
+@pytest.mark.usefixtures("real_opennebula", "writer")
+def test_7_removed_host_leaves_the_zone_and_ceph(operator: Operator, site: cloud.Site) -> None:
+    operator.run("remove", f"--extra-vars=remove_host={NEW} remove_confirm=true").must_succeed()
+    forget_fourth_host(operator)
+    assert NEW not in site.hosts()
+    assert [osd["up"] for osd in ceph(site, "osd dump")["osds"]] == [1] * 3
+    operator.wait_until_healthy()
