@@ -64,7 +64,7 @@ STEPS = {
     "ceph": "external-ceph",
     "kernel": "own-kernel-soak",
     "hyperconverged": "hyperconverged-checks-soak",
-    "gray": "gray-failures",
+    "gray": "random-faults",
     "backup": "large-backups",
     "aged": "aged",
     "upgrade": "random-faults",
@@ -277,7 +277,7 @@ def hyperconverged() -> bool:
 
 def gray() -> bool:
     """Measure writes while a link or a disk half works. Return whether all tests passed, which have the targets."""
-    passed, records = trials("gray", {"PYTEST_ADDOPTS": "-k 'test_0_install or test_faults'"})
+    passed, records = trials("gray", {"PYTEST_ADDOPTS": "-k 'test_0_install or test_4_gray_faults'"})
     keys = ("slowdown", "longest_pause_s", "last_failure_s")
     rows = [["FAULT", "HOST", "WRITER", "SLOWDOWN", "LONGEST PAUSE S", "LAST FAILURE S", "HEALTHY AFTER S"]]
     rows += [

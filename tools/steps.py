@@ -180,10 +180,8 @@ SOAK = [
     scenario("interrupted-deploy", "KILLED_TRIALS=20", suffix="often"),
     *other_scenarios([*TEST, *TEST_ALL]),
     *(scenario("takeover", f"NEBULA_FORMAT={number}", suffix=str(number), markers=EVERY) for number in FORMATS),
-    scenario("gray-failures", "LAB_STORAGE_NETWORK=1", "PYTEST_ADDOPTS=-k 'install or host1'", suffix="storage"),
-    scenario(
-        "random-faults", "FAULT_SEEDS=new new new new new", "PYTEST_ADDOPTS=-k 'install or seeds'", suffix="often"
-    ),
+    scenario("random-faults", "LAB_STORAGE_NETWORK=1", "PYTEST_ADDOPTS=-k 'test_0 or host1'", suffix="storage"),
+    scenario("random-faults", "FAULT_SEEDS=new new new new new", "PYTEST_ADDOPTS=-k 'test_0 or seeds'", suffix="often"),
     scenario("server-down", DEBIAN_12, "PYTEST_ADDOPTS=-x -k test_upgrade_debian", suffix="upgrade", markers=EVERY),
     scenario("hyperconverged", DEBIAN_12, suffix="debian-12"),
     scenario("own-kernel", DEBIAN_12, suffix="debian-12"),

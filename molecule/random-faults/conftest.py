@@ -1,4 +1,4 @@
-"""Fixtures of the cloud that the first stage deploys."""
+"""The cloud of the gray failures."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from tests.support.guests.cloud import Site, provide
 from tests.support.zone.api import wait_for
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="module")
 def prepared(site: Site, declared_backups: None) -> Iterator[Site]:
     """The cloud with the guests' image, and with packets of a real network's size."""
     provide(site.lab, shell.built())
