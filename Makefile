@@ -62,6 +62,11 @@ sanity: test-tools ## run ansible-test sanity on a copy of the collection
 build: tools ## build the collection tarball, and check its installation from the tarball and from git
 	@python tools/build.py
 
+.PHONY: test-release
+test-release: STEP ?= all
+test-release: test-tools ## run what a release must pass, with ONE_SOURCE on one real cloud, resuming on the same files; STEP= as for test-all
+	@python tools/test.py $(call select,test-release)
+
 .PHONY: test-all
 test-all: STEP ?= all
 test-all: test-tools ## run every playbook and every kind of fault once, resuming on the same files; STEP=name, STEP=remaining or STEP=list

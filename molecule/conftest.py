@@ -24,6 +24,7 @@ from lab.hosts.inventory import read_lab
 from lab.hosts.plan import USER, Lab
 from plugins.module_utils._network.ports import Port
 from plugins.module_utils._opennebula.series import NEWEST, Series, series_of
+from tests.support import installed
 from tests.support.backup.sftp_server import BackupServer
 from tests.support.client.browser import Visitor
 from tests.support.client.rpc import require_local_link
@@ -69,9 +70,11 @@ def figures() -> list[str]:
 @pytest.fixture(scope="session")
 def inventory(request: pytest.FixtureRequest) -> Path:
     """The lab's inventory: NEBULA_INVENTORY of the environment or the scenario's molecule.yml, or the shared one."""
+    if named := os.environ.get("NEBULA_INVENTORY"):
+        return ROOT / named
     scenario = SCENARIOS / request.session.items[0].path.relative_to(SCENARIOS).parts[0]
     settings = yaml.safe_load((scenario / "molecule.yml").read_text()).get("ansible", {}).get("env", {})
-    return ROOT / {**settings, **os.environ}.get("NEBULA_INVENTORY", "molecule/inventory")
+    return ROOT / settings.get("NEBULA_INVENTORY", "molecule/inventory")
 
 
 @pytest.fixture(scope="session")
@@ -232,6 +235,13 @@ def from_tarball(tmp_path_factory: pytest.TempPathFactory) -> Path:
     """A collections path with nebula.ha from its tarball."""
     scratch = tmp_path_factory.mktemp("tarball")
     return build.install(str(build.build(scratch)), scratch / "collections")
+
+
+@pytest.fixture(scope="session", autouse=True)
+def _collection(request: pytest.FixtureRequest) -> None:
+    """With NEBULA_FROM_TARBALL, the playbooks nebula.ha.* come from the tarball, installed outside the checkout."""
+    if os.environ.get("NEBULA_FROM_TARBALL"):
+        os.environ.update(installed.configure(request.getfixturevalue("from_tarball")))
 
 
 @pytest.fixture(scope="session")

@@ -1,4 +1,4 @@
-"""Record which test steps passed, and on which work tree, so that `make test-all` and `make soak` can resume."""
+"""Record which test steps passed, and on which work tree, so that the long suites can resume."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from lab.tree import hash_tree
 
 # Environment variables that change what a step tests.
 SELECTORS = re.compile(
-    r"(ANSIBLE|DRILL|GUESTS|HCI|KERNEL|KILLED|LAB|NEBULA|ONE|PLANNED|RETURNS|STANDIN)_.*|PYTEST_ADDOPTS"
+    r"(ANSIBLE|DRILL|FAULT|GRAY|GUESTS|HCI|KERNEL|KILLED|LAB|NEBULA|ONE|PLANNED|RETURNS|STANDIN)_.*|PYTEST_ADDOPTS"
 )
 
 

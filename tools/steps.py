@@ -1,12 +1,15 @@
-"""The steps of `make test`, `make test-all` and `make soak`. tools/test.py runs them."""
+"""The steps of `make test`, `make test-release`, `make test-all` and `make soak`. tools/test.py runs them."""
 
 from __future__ import annotations
 
 import os
 import sys
-from collections.abc import Iterable
+import zlib
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from pathlib import Path
+
+import yaml
 
 from lab.molecule.earlier import read_formats
 
@@ -34,7 +37,8 @@ class Step:
     alone: bool = False  # uses lab hosts and has time limits, so only one such step runs at a time
     waits: bool = False  # mostly waits for hosts or programs
     yields: bool = False  # CPU-bound without time limits, so it runs at low priority
-    needs: str = ""  # the step that saves this one's snapshot; if it fails in the same run, this one does not start
+    needs: tuple[str, ...] = ()  # earlier steps; if one of them fails in the same run, this one does not start
+    probe: Sequence[str] = ()  # a command that fails if what the step has left for later ones is gone or damaged
 
 
 def python(*arguments: str) -> list[str]:
@@ -58,7 +62,7 @@ def timed(name: str) -> Step:
     return Step(name, pytest(TIMED_DIRECTORIES[name]), waits=True)
 
 
-def scenario(name: str, *environment: str, suffix: str = "", markers: str = ONCE, needs: str = "") -> Step:
+def scenario(name: str, *environment: str, suffix: str = "", markers: str = ONCE, needs: tuple[str, ...] = ()) -> Step:
     command = ["env", f"NEBULA_MARKERS={markers}", *environment, "molecule", "test", "--scenario-name", name]
     return Step(f"{name}-{suffix}" if suffix else name, command, alone=True, needs=needs)
 
@@ -113,6 +117,7 @@ WITHOUT_HOSTS = [
     *LINT,
     background("lab", pytest("lab/tests", "-m", "not lab")),
 ]
+SANITY = background("sanity", python("-m", "tools.sanity"))
 OWN_KERNEL = scenario("own-kernel", DEBIAN_13)
 HYPERCONVERGED = scenario("hyperconverged", markers=QUICK)
 FORMATS = sorted(read_formats())
@@ -141,11 +146,11 @@ TEST_ALL = [
     PLAYS,
     *STANDIN,
     background("preflight", scenario("preflight").command),
-    background("sanity", python("-m", "tools.sanity")),
+    SANITY,
     *(
         step
         for install, names in SHARED.items()
-        for step in (scenario(install), *(scenario(name, needs=install) for name in names))
+        for step in (scenario(install), *(scenario(name, needs=(install,)) for name in names))
     ),
     scenario("interrupted-deploy"),
     scenario("install-from-tarball"),
@@ -191,8 +196,63 @@ SOAK = [
     scenario("rack", DEBIAN_13, *RACK_WITH_MONITORING, suffix="debian-13"),
 ]
 
+BROKEN_PATH = "test_cloud_names_the_fault_and_works_again_within_a_minute[path-follower-host0]"
+# make test-release runs these tests, below molecule/, in this order on the cloud that `takeover` leaves.
+REUSES = {
+    "everyday": ("everyday/tests/test_vms.py", "everyday/tests/test_storage.py"),
+    "boundaries": tuple(
+        f"everyday/tests/test_{name}.py" for name in ("api_gate", "boundary_accounts", "secrets", "z_drill")
+    ),
+    "restore": ("everyday/tests/test_owner.py",),
+    "quorum": ("server-down/tests/test_1_lost_for_good.py::test_2_old_hosts_rejoin_after_a_loss_of_quorum",),
+    "random-faults": ("random-faults/tests/test_2_seeds.py",),
+    "bad-link": (f"random-faults/tests/test_4_gray_faults.py::{BROKEN_PATH}",),
+}
+ON_THE_DOUBLE = ("quorum", "bad-link")
+LEFT_OUT = (
+    "This run used the test double, which is not enough for a release. It left out the steps "
+    f"{', '.join(name for name in REUSES if name not in ON_THE_DOUBLE)}, and the takeover's tenant and restores. "
+    "Set ONE_SOURCE to OpenNebula's packages to run them."
+)
+
+
+def list_release_steps(real: bool) -> list[Step]:
+    """Return the steps of make test-release. Those on the cloud are named so that the double's do not count as real."""
+    kind = "real" if real else "double"
+    version = yaml.safe_load((ROOT / "galaxy.yml").read_text(encoding="utf-8"))["version"]
+    environment = [
+        *("env", "NEBULA_FROM_TARBALL=1", f"NEBULA_MARKERS={ONCE}", f"NEBULA_FORMAT={FORMATS[-1]}"),
+        f"NEBULA_INVENTORY=molecule/takeover/format{FORMATS[-1]}/inventory",
+        # Each release has a seed of its own, which a second attempt repeats.
+        *(f"FAULT_SEEDS={zlib.crc32(version.encode()) % 10**6}", "FAULT_SECONDS=300"),
+    ]
+
+    def on_cloud(*tests: str) -> list[str]:
+        return [*environment, *pytest("--durations=10", *(f"molecule/{test}" for test in tests))]
+
+    def step(name: str, command: list[str], after: Iterable[Step] = (), probe: Sequence[str] = ()) -> Step:
+        return Step(f"{kind}-{name}", command, alone=True, needs=tuple(one.name for one in after), probe=probe)
+
+    destroy = "molecule destroy --scenario-name takeover"
+    deploy = [*environment, "sh", "-ec", f"{destroy}; molecule test --destroy=never --scenario-name takeover"]
+    healthy = on_cloud("release/test_cloud.py::test_cloud_is_healthy_after_an_interruption")
+    cloud = [step("takeover", deploy, probe=healthy)]
+    if real:
+        declare = on_cloud("release/test_cloud.py::test_site_adds_the_tenants_of_the_other_scenarios")
+        declared = ["test", "-e", "/var/lib/nebula-lab/takeover/inventory/group_vars/all/release.yml"]
+        cloud.append(step("tenants", declare, cloud, declared))
+    reuses = [step(name, on_cloud(*tests), cloud) for name, tests in REUSES.items() if real or name in ON_THE_DOUBLE]
+    first = scenario("hyperconverged", "ONE_SOURCE=standin", suffix="double", markers=QUICK)
+    last = step("destroy", [*environment, "sh", "-ec", destroy], reuses)
+    return [*WITHOUT_HOSTS, PLAYS, *DAEMONS, SANITY, first, *cloud, *reuses, last]
+
+
+REAL = os.environ.get("ONE_SOURCE", "") not in ("", "standin")
+# What a suite says before its result.
+NOTES = {} if REAL else {"test-release": LEFT_OUT}
 SUITES = {
     "test": TEST,
+    "test-release": list_release_steps(REAL),
     "test-all": TEST_ALL,
     "soak": SOAK,
     "lint": LINT,

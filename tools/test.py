@@ -22,7 +22,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))  # for `python tools/test.py`
 
 from tools.resume import Pass, PassedSteps
-from tools.steps import STEPS, SUITES, Step
+from tools.steps import NOTES, STEPS, SUITES, Step
 
 ROOT = Path(__file__).resolve().parent.parent
 OUTPUT = ROOT / "tests" / "output"
@@ -74,17 +74,31 @@ def run(step: Step) -> Outcome:
     return replace(outcome, faults=faults(text) if outcome.failed else (), seconds=seconds)
 
 
-def run_recorded(step: Step, *, options: argparse.Namespace, failed: set[str]) -> Outcome:
+def is_settled(step: Step, options: argparse.Namespace) -> bool:
+    """Return whether an earlier pass of a step counts for this run."""
+    passed = PassedSteps(ROOT, OUTPUT / "passed")
+    earlier = passed.find(step.name)
+    return bool(earlier and (options.remaining or (options.resume and earlier.key == passed.key(step.command))))
+
+
+def is_missed(step: Step, steps: list[Step], options: argparse.Namespace) -> bool:
+    """Return whether a step that has yet to run needs what this one left, and cannot use it any more."""
+    awaited = step.probe and any(step.name in other.needs and not is_settled(other, options) for other in steps)
+    return bool(awaited and run(Step(f"{step.name}-probe", list(step.probe))).failed)
+
+
+def run_recorded(step: Step, *, steps: list[Step], options: argparse.Namespace, failed: set[str]) -> Outcome:
     """Run a step unless it can be skipped. A pass counts for this tree only if no file changed while the step ran."""
     passed = PassedSteps(ROOT, OUTPUT / "passed")
-    key, earlier = passed.key(step.command), passed.find(step.name)
-    if earlier and (options.remaining or (options.resume and earlier.key == key)):
-        print(f"{step.name} skipped ({describe(earlier, key)})", flush=True)
+    key = passed.key(step.command)
+    if is_settled(step, options) and not is_missed(step, steps, options):
+        print(f"{step.name} skipped ({describe(passed.find(step.name), key)})", flush=True)
         return Outcome(0, 0, skipped=True)
     passed.discard(step.name)
-    if step.needs in failed:
-        return Outcome(0, 1, (f"not started, because {step.needs} failed",))
-    outcome = run(step)
+    if cause := next((name for name in step.needs if name in failed), None):
+        outcome = Outcome(0, 1, (f"not started, because {cause} failed",))
+    else:
+        outcome = run(step)
     if outcome.failed:
         failed.add(step.name)
     else:
@@ -146,7 +160,7 @@ def list_steps(steps: list[Step]) -> None:
         print(f"{step.name:<32} {describe(earlier, passed.key(step.command) if earlier else '')}")
 
 
-def report(results: dict[str, Outcome], seconds: float) -> None:
+def report(results: dict[str, Outcome], seconds: float, notes: list[str]) -> None:
     print()
     for name, result in results.items():
         if not result.skipped:
@@ -158,7 +172,7 @@ def report(results: dict[str, Outcome], seconds: float) -> None:
     if skipped := sum(result.skipped for result in results.values()):
         print(f"{skipped} of {len(results)} steps skipped; delete tests/output/passed to run them again")
     passed, failed = (sum(getattr(result, word) for result in results.values()) for word in ("passed", "failed"))
-    print(f"{passed} passed, {failed} failed")
+    print(*notes, f"{passed} passed, {failed} failed", sep="\n")
 
 
 def parse(arguments: list[str]) -> argparse.Namespace:
@@ -181,9 +195,9 @@ def main(arguments: list[str]) -> int:
     if options.list:
         list_steps(chosen(options.names))
         return 0
-    start = time.monotonic()
-    results = run_all(chosen(options.names), partial(run_recorded, options=options, failed=set()))
-    report(results, time.monotonic() - start)
+    start, steps = time.monotonic(), chosen(options.names)
+    results = run_all(steps, partial(run_recorded, steps=steps, options=options, failed=set()))
+    report(results, time.monotonic() - start, [NOTES[name] for name in options.names if name in NOTES])
     return int(any(result.failed for result in results.values()))
 
 

@@ -1,10 +1,11 @@
 ---
-name: Lint and unit tests
+name: Tests
 
 on:
   push:
     branches: [main]
   pull_request:
+  workflow_dispatch:
 
 permissions:
   contents: read
@@ -39,3 +40,34 @@ jobs:
         run: make lint
       - name: Run the unit tests
         run: make unit
+
+  release:
+    name: The release check on the test double
+    if: github.event_name != 'pull_request'
+    runs-on: ubuntu-latest
+    # The lab's hosts need loop devices, and directories that are not on the container's overlay.
+    container:
+      image: debian:12
+      options: --init --privileged
+      volumes:
+        - /dev:/dev
+        - /mnt/nebula-lab:/var/lib/nebula-lab
+        - /mnt/nebula-lab-cache:/var/cache/nebula-lab
+    timeout-minutes: 180
+    steps:
+      - name: Install git and make
+        run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates git make
+      - name: Check out the repository with the last release
+        uses: actions/checkout@v4
+        with:
+          fetch-depth: 0
+      - name: Let root use the runner's checkout
+        run: git config --system --add safe.directory '*'
+      - name: Run the release check
+        run: make test-release
+      - name: Keep the logs
+        if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: logs
+          path: tests/output

@@ -8,7 +8,7 @@ import re
 import pytest
 
 from tests.lint.test_molecule import read_sequence, read_settings
-from tools import bench
+from tools import bench, steps
 from tools.steps import EVERY, ROOT, SOAK, STEPS, SUITES, TEST, TEST_ALL, list_scenarios, scenario_of
 
 
@@ -23,7 +23,9 @@ def list_files(step):
     if "pytest" not in step.command:
         return []
     ignored = [ROOT / word.removeprefix("--ignore=") for word in step.command if word.startswith("--ignore=")]
-    paths = [ROOT / word for word in step.command if word.startswith(("tests/", "lab/"))]
+    paths = [
+        ROOT / word.partition("::")[0] for word in step.command if word.startswith(("tests/", "lab/", "molecule/"))
+    ]
     files = [file for path in paths for file in (path.rglob("test_*.py") if path.is_dir() else [path])]
     return [file for file in files if not any(map(file.is_relative_to, ignored))]
 
@@ -36,7 +38,10 @@ def test_make_test_all_runs_every_test_that_needs_no_host_exactly_once():
 def test_every_molecule_test_is_run_by_some_step_of_the_test_runner():
     files = set((ROOT / "molecule").rglob("test_*.py"))
     marked = {file for file in files if "mark.soak" in file.read_text()}
-    assert files - {file for step in (*TEST_ALL, *SOAK) for file in list_files(step)} == set()
+    assert (
+        files - {file for step in (*TEST_ALL, *SOAK, *steps.list_release_steps(real=True)) for file in list_files(step)}
+        == set()
+    )
     # The step opennebula-6-10 repeats other scenarios' tests, and must not be the only one to run them.
     whole = [step for step in SOAK if f"NEBULA_MARKERS={EVERY}" in step.command and step.name != "opennebula-6-10"]
     assert marked - {file for step in whole for file in list_files(step)} == set()
@@ -56,9 +61,24 @@ def test_step_that_saves_a_lab_snapshot_runs_before_the_steps_that_use_it():
     for step in TEST_ALL:
         name = scenario_of(step)
         assert bool(step.needs) == (bool(name) and "NEBULA_SNAPSHOT" in environment(name)), step.name
-        if step.needs:
-            assert names.index(step.needs) < names.index(step.name)
-            assert environment(step.needs).get("NEBULA_INVENTORY") == environment(name).get("NEBULA_INVENTORY")
+        for needed in step.needs:
+            assert names.index(needed) < names.index(step.name)
+            assert environment(needed).get("NEBULA_INVENTORY") == environment(name).get("NEBULA_INVENTORY")
+
+
+@pytest.mark.parametrize("real", [True, False])
+def test_make_test_release_includes_make_test_and_names_only_existing_tests(real):
+    release = steps.list_release_steps(real)
+    assert {file for step in TEST for file in list_files(step)} <= {f for step in release for f in list_files(step)}
+    for word in (word for step in release for word in (*step.command, *step.probe) if word.startswith("molecule/")):
+        file, _, name = word.partition("::")
+        assert f"def {name.partition('[')[0]}" in (ROOT / file).read_text()
+
+
+def test_make_test_release_on_the_double_names_what_it_leaves_out():
+    real, double = ({step.name.partition("-")[2] for step in steps.list_release_steps(one)} for one in (True, False))
+    assert [name for name in real - double - {"tenants"} if name not in steps.LEFT_OUT] == []
+    assert double < real
 
 
 def test_runner_step_names_are_unique():

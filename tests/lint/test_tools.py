@@ -96,6 +96,47 @@ def test_resumed_test_run_skips_only_steps_that_passed_on_identical_files(
     assert len((tmp_path / "output/runs").read_text()) == runs
 
 
+@pytest.mark.parametrize(
+    ("between", "again"),
+    [
+        ("", ["second", "destroy"]),
+        ("rm cloud", ["deploy", "second", "destroy"]),
+    ],
+    ids=["standing", "lost"],
+)
+def test_resumed_run_deploys_its_cloud_again_only_if_that_is_lost(tmp_path, monkeypatch, between, again):
+    def step(name, script, **more):
+        return test.Step(name, ["sh", "-c", f"echo {name} >>output/runs; cd output; {script}"], alone=True, **more)
+
+    def resume():
+        (tmp_path / "output/runs").write_text("")
+        return test.main(["--resume", "release"]), (tmp_path / "output/runs").read_text().split()
+
+    steps = [
+        step("deploy", "touch cloud", probe=["test", "-e", "output/cloud"]),
+        step("first", "test -e cloud", needs=("deploy",)),
+        step("second", "test -e cloud -a -e repaired", needs=("deploy",)),
+        step("destroy", "rm cloud", needs=("first", "second")),
+    ]
+    subprocess.run(["sh", "-c", "git init -q; echo output >.gitignore; mkdir output"], cwd=tmp_path, check=True)
+    monkeypatch.setattr(os, "environ", dict(os.environ))
+    monkeypatch.setattr(test, "ROOT", tmp_path)
+    monkeypatch.setattr(test, "OUTPUT", tmp_path / "output")
+    monkeypatch.setattr(test, "chosen", lambda names: steps)
+    assert resume() == (1, ["deploy", "first", "second"])
+    subprocess.run(["sh", "-c", f"touch repaired; {between}"], cwd=tmp_path / "output", check=True)
+    assert resume() == (0, again)
+    assert resume() == (0, [])
+
+
+def test_suites_note_stands_before_its_result(tmp_path, monkeypatch, capsys):
+    monkeypatch.setattr(test, "OUTPUT", tmp_path)
+    monkeypatch.setattr(test, "NOTES", {"release": "It left out the restore."})
+    monkeypatch.setattr(test, "chosen", lambda names: [test.Step("a", ["true"])])
+    assert test.main(["release"]) == 0
+    assert capsys.readouterr().out.splitlines()[-2:] == ["It left out the restore.", "1 passed, 0 failed"]
+
+
 @pytest.mark.parametrize("variable", ["HCI_IDLE_S", "KERNEL_DEPLOYED", "ONE_SOURCE"])
 def test_resumed_test_run_repeats_a_step_that_passed_with_other_environment_variables(tmp_path, monkeypatch, variable):
     subprocess.run(["git", "init", "-q", tmp_path], check=True)
@@ -156,7 +197,7 @@ def test_runner_refuses_an_unknown_step_name() -> None:
 def test_steps_do_not_start_without_the_snapshot_that_they_need(tmp_path, monkeypatch, capsys):
     steps = [
         test.Step("install", ["false"], alone=True),
-        test.Step("faults", ["touch", str(tmp_path / "started")], alone=True, needs="install"),
+        test.Step("faults", ["touch", str(tmp_path / "started")], alone=True, needs=("install",)),
     ]
     monkeypatch.setattr(test, "OUTPUT", tmp_path)
     monkeypatch.setattr(test, "chosen", lambda names: [step for step in steps if step.name in names])

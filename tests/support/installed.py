@@ -23,23 +23,23 @@ def install_newest_ansible(collections: Path) -> None:
     subprocess.run([prefix / "bin/pip", "install", "--quiet", "ansible-core", "netaddr"], check=True)
 
 
-def _configure(collections: Path) -> dict[str, str]:
+def configure(collections: Path) -> dict[str, str]:
     """Write ansible.cfg beside a collections path, and return the environment variables that select both."""
     (settings,) = re.findall(r"^```ini\n(.*?)^```", (ROOT / "docs/install.md").read_text(), re.MULTILINE | re.DOTALL)
     config = collections.with_name("ansible.cfg")
-    config.write_text(settings)
+    config.write_text(settings.replace("[defaults]", f"[defaults]\ncollections_path = {collections}"))
     path = f"{collections.with_name('python')}/bin:{os.environ['PATH']}"
-    return {"ANSIBLE_CONFIG": str(config), "ANSIBLE_COLLECTIONS_PATH": str(collections), "PATH": path}
+    return {"ANSIBLE_CONFIG": str(config), "PATH": path}
 
 
 def run_site(collections: Path, inventory: Path, *options: str) -> Run:
     """Run nebula.ha.site from a collections path."""
-    return run("nebula.ha.site", inventory, *options, cwd=collections.parent, env=_configure(collections))
+    return run("nebula.ha.site", inventory, *options, cwd=collections.parent, env=configure(collections))
 
 
 def run_command(collections: Path, command: str) -> str:
     """Run a shell command where `run_site` ran, and return its output."""
-    environment = os.environ | _configure(collections)
+    environment = os.environ | configure(collections)
     return subprocess.check_output(
         ["bash", "-o", "pipefail", "-c", command], cwd=collections.parent, env=environment, text=True, timeout=TIMEOUT_S
     )

@@ -110,7 +110,8 @@ class Operator:
             options += (f"--become-password-file={self.sudo_password}",)
         with pytest.MonkeyPatch.context() as environment:
             environment.delenv("ANSIBLE_VAULT_PASSWORD_FILE", raising=False)  # belongs to the lab's own inventory
-            environment.setenv("ANSIBLE_CONFIG", str(self.checkout / "ansible.cfg"))
+            if self.checkout != ROOT:
+                environment.setenv("ANSIBLE_CONFIG", str(self.checkout / "ansible.cfg"))
             done = run(f"nebula.ha.{playbook}", inventory, *options, env={"ANSIBLE_TIMEOUT": "60"}, cwd=self.checkout)
         changes = (f"changed: {change.host}: {change.task}" for change in done.changes)
         lines = [f"== {playbook}: exit status {done.returncode}", *changes, *done.debug_lines, *done.failures]

@@ -12,7 +12,7 @@ from lab.hosts import access, network
 from lab.hosts.cgroups import groups
 from tests.support.backup.steps import ask
 from tests.support.everyday.backups import find_datastore
-from tests.support.everyday.settings import propose_tenants
+from tests.support.everyday.settings import propose_random_faults
 from tests.support.gray.faults import STORAGE_NIC
 from tests.support.guests.cloud import Site
 from tests.support.guests.hyperconverged import ceph
@@ -44,8 +44,7 @@ def is_systemd(pid):
 def test_site_deploys_the_proposed_cloud(operator: Operator) -> None:
     settings, variables = {}, {}
     if get_source(operator.lab).kind != "standin":
-        # Each API write of a tenant creates a template.
-        settings = {**propose_tenants(operator.lab), "one_monitoring": True, "api_gate_objects_per_user": 100000}
+        settings = propose_random_faults(operator.lab)
     if os.environ.get("LAB_STORAGE_NETWORK"):
         add_storage_nics(operator)
         variables["one_storage_subnet"] = str(STORAGE_SUBNET)

@@ -470,7 +470,7 @@ class TestHyperconverged:
 
     def test_every_frontend_delivers_a_test_alert(self, inventory: Path, mailbox) -> None:
         began = time.monotonic()
-        run("playbooks/test_alert.yml", inventory).must_succeed()
+        run("nebula.ha.test_alert", inventory).must_succeed()
         subjects = {mail.subject for mail in mailbox.since(began)}
         assert subjects >= {f"[OpenNebula] Test alert from {name}" for name in NAMES}
 

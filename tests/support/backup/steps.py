@@ -36,7 +36,7 @@ def back_up(inventory: Path) -> str:
 def restore(inventory: Path, *options: str, **variables: object) -> Run:
     """Run the playbook restore."""
     given = (f"--extra-vars=restore_{name}={value}" for name, value in variables.items())
-    return run("playbooks/restore.yml", inventory, *given, *options)
+    return run("nebula.ha.restore", inventory, *given, *options)
 
 
 @contextlib.contextmanager

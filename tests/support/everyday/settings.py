@@ -28,3 +28,8 @@ def propose_tenants(lab: Lab) -> dict[str, object]:
         "one_gateway_uplinks": ["lan"],
         **propose_backups(lab),
     }
+
+
+def propose_random_faults(lab: Lab) -> dict[str, object]:
+    """Add monitoring, and room for the template that each API write of a tenant creates."""
+    return {**propose_tenants(lab), "one_monitoring": True, "api_gate_objects_per_user": 100000}

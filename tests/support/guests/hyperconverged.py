@@ -61,7 +61,7 @@ def ceph(site: Site, *words: str, host: str = "one1") -> Any:
 
 def health(inventory: Path, *options: str) -> dict[str, Any]:
     """Return the health report."""
-    done = run("playbooks/health.yml", inventory, "-e", "health_format=json", *options)
+    done = run("nebula.ha.health", inventory, "-e", "health_format=json", *options)
     assert done.debug_lines, done.failures
     return dict(json.loads(done.debug_lines[-1]))
 
