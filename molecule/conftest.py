@@ -74,7 +74,8 @@ def inventory(request: pytest.FixtureRequest) -> Path:
         return ROOT / named
     scenario = SCENARIOS / request.session.items[0].path.relative_to(SCENARIOS).parts[0]
     settings = yaml.safe_load((scenario / "molecule.yml").read_text()).get("ansible", {}).get("env", {})
-    return ROOT / settings.get("NEBULA_INVENTORY", "molecule/inventory")
+    named = settings.get("NEBULA_INVENTORY", "molecule/inventory")
+    return ROOT / re.sub(r"\$\{(\w+):-(.*?)\}", lambda match: os.environ.get(match[1], match[2]), named)
 
 
 @pytest.fixture(scope="session")

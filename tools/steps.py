@@ -157,8 +157,8 @@ TEST_ALL = [
     scenario("first-install"),
     scenario("server-down"),
     scenario("everyday"),
-    scenario("adopt-one-deploy"),
-    scenario("adopt-sqlite"),
+    scenario("adoption"),
+    scenario("adoption", "NEBULA_ADOPTED=sqlite", suffix="sqlite"),
     OWN_KERNEL,
     scenario("takeover", f"NEBULA_FORMAT={FORMATS[-1]}"),
 ]

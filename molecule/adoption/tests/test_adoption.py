@@ -1,7 +1,4 @@
-"""The stages of an adoption, in order. Each can be repeated with -k on the existing lab, until the next has run.
-
-`adopt-sqlite` runs the same tests. The fixtures `install` and `node_names` make the difference.
-"""
+"""The stages of an adoption, in order. Each can be repeated with -k on the existing lab, until the next has run."""
 
 from __future__ import annotations
 
@@ -10,13 +7,12 @@ import itertools
 import json
 import time
 import xml.etree.ElementTree as ET
-from collections.abc import Callable
 from typing import Any
 
 import pytest
 
 from lab.hosts.plan import Lab
-from tests.support.adoption import workload
+from tests.support.adoption import installers, workload
 from tests.support.adoption.installers import OWN_SETTING, OWN_VALUE, SESSION, WEAK_PASSWORD
 from tests.support.adoption.workload import LOGIN, VM, list_documents, vm_keeps_writing, write_document
 from tests.support.backup.steps import ask
@@ -47,6 +43,22 @@ class Stages:
 @pytest.fixture
 def stages(lab: Lab) -> Stages:
     return Stages(lab)
+
+
+@pytest.fixture
+def node_names(lab: Lab) -> dict[str, str]:
+    """The name under which each host that runs OpenNebula is registered as a node. one-deploy uses addresses."""
+    nodes = lab.of("nodes")
+    return {host.name: str(host.address) if len(nodes) > 1 else host.name for host in nodes}
+
+
+def install(lab: Lab, frontends: list[Frontend]) -> None:
+    if len(frontends) == 1:
+        installers.install_from_guide(lab, frontends[0])
+    elif get_source(lab).kind == "standin":
+        installers.imitate_one_deploy(lab, frontends)
+    else:
+        installers.run_one_deploy(lab, frontends)
 
 
 @pytest.fixture
@@ -91,7 +103,7 @@ def read_host_state(site: Site) -> set[str]:
 
 
 def test_1_opennebula_is_installed_without_the_collection(
-    old: Site, install: Callable[[Lab, list[Frontend]], None], node_names: dict[str, str], stages: Stages
+    old: Site, node_names: dict[str, str], stages: Stages
 ) -> None:
     install(old.lab, [Frontend(old.lab.host(name), old.machines[name]) for name in node_names])
     site = dataclasses.replace(old, api=old.endpoints[find_writing_server(old)])
