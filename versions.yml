@@ -5,7 +5,7 @@
 
 standin: 6.10.5-1+standin1
 
-# The S3 server of the scenario `large-backups`: conda-forge's minio-server.
+# The S3 server of the scenario `vm-operations`: conda-forge's minio-server.
 minio: "2025.01.20.14.49.07"
 
 debian: bookworm

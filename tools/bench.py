@@ -65,7 +65,7 @@ STEPS = {
     "kernel": "own-kernel-soak",
     "hyperconverged": "hyperconverged-checks-soak",
     "gray": "random-faults",
-    "backup": "large-backups",
+    "backup": "vm-operations-soak",
     "aged": "aged",
     "upgrade": "random-faults",
     "debian": "random-faults",

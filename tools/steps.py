@@ -124,7 +124,7 @@ FORMATS = sorted(read_formats())
 
 # The scenarios of make test-all that start from a snapshot, by the scenario that saves it.
 SHARED = {
-    "hyperconverged-install": ("hyperconverged-checks", "ceph-operations", "import-vm"),
+    "hyperconverged-install": ("hyperconverged-checks", "ceph-operations", "vm-operations"),
     "default": (
         "separate-hosts",
         "drift",
@@ -135,7 +135,7 @@ SHARED = {
     ),
 }
 # Those of them that have tests with the marker `soak`.
-WITH_SOAK_TESTS = [name for names in SHARED.values() for name in names if name != "import-vm"]
+WITH_SOAK_TESTS = [name for names in SHARED.values() for name in names]
 
 TEST = [*WITHOUT_HOSTS, HYPERCONVERGED]
 TEST_ALL = [

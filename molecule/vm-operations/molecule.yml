@@ -1,5 +1,6 @@
 ---
-# Backups and restores at size, by SFTP and by S3, of a frozen file system and of an earlier release. It needs a real OpenNebula.
+# Long operations on VMs: faults while they are busy, backups and restores at size, and the import of a Debian guest.
+# Most need a real OpenNebula.
 ansible:
   env:
     NEBULA_SNAPSHOT: converged

@@ -12,6 +12,10 @@ from tests.support.guests import qemu
 from tests.support.guests.cloud import Site
 
 
+def pytest_itemcollected(item: pytest.Item) -> None:
+    item.add_marker(pytest.mark.soak)
+
+
 @pytest.fixture
 def followers(site: Site) -> Iterator[list[str]]:
     """The nodes that do not lead. Afterwards the logs are printed for pytest's report, and new VMs are terminated."""

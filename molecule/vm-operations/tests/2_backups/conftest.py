@@ -12,6 +12,10 @@ from tests.support.backup.steps import terminate
 from tests.support.guests.cloud import Site
 
 
+def pytest_itemcollected(item: pytest.Item) -> None:
+    item.add_marker(pytest.mark.soak)
+
+
 @pytest.fixture(scope="session", autouse=True)
 def empty_cloud(site: Site, backup_server: BackupServer) -> None:
     for guest in site.guests().values():
