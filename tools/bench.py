@@ -265,7 +265,7 @@ def guests(scenario: str) -> bool:
 
 def hyperconverged() -> bool:
     """Measure what the VMs and the API notice when a host with Ceph fails. Return whether all tests passed."""
-    passed, records = trials("hyperconverged", {"PYTEST_ADDOPTS": "-k test_2_faults"})
+    passed, records = trials("hyperconverged", {"PYTEST_ADDOPTS": "-k 'test_plan or test_2_faults'"})
     rows = [["FAULT", "TRIALS", "SURVIVORS STALL S", "LOST VMS RESPOND S", "API WRITES PAUSE S", "WRONG"]]
     for fault in dict.fromkeys(record["fault"] for record in records):
         found = [record for record in records if record["fault"] == fault]

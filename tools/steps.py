@@ -122,20 +122,17 @@ OWN_KERNEL = scenario("own-kernel", DEBIAN_13)
 HYPERCONVERGED = scenario("hyperconverged", markers=QUICK)
 FORMATS = sorted(read_formats())
 
-# The scenarios of make test-all that start from a snapshot, by the scenario that saves it.
-SHARED = {
-    "hyperconverged-install": ("hyperconverged-checks", "ceph-operations", "vm-operations"),
-    "default": (
-        "separate-hosts",
-        "drift",
-        "control-plane-failover",
-        "vm-failover",
-        "rolling-change",
-        "add-remove-hosts",
-    ),
-}
-# Those of them that have tests with the marker `soak`.
-WITH_SOAK_TESTS = [name for names in SHARED.values() for name in names]
+# The scenarios that start from the snapshot that `default` saves.
+FROM_DEFAULT = (
+    "separate-hosts",
+    "drift",
+    "control-plane-failover",
+    "vm-failover",
+    "rolling-change",
+    "add-remove-hosts",
+)
+# Those that start from a hyperconverged snapshot. The first of them deploys and saves it.
+FROM_HYPERCONVERGED = ("ceph-operations", "vm-operations")
 
 TEST = [*WITHOUT_HOSTS, HYPERCONVERGED]
 TEST_ALL = [
@@ -147,11 +144,10 @@ TEST_ALL = [
     *STANDIN,
     background("preflight", scenario("preflight").command),
     SANITY,
-    *(
-        step
-        for install, names in SHARED.items()
-        for step in (scenario(install), *(scenario(name, needs=(install,)) for name in names))
-    ),
+    scenario("hyperconverged", suffix="checks"),
+    *map(scenario, FROM_HYPERCONVERGED),
+    scenario("default"),
+    *(scenario(name, needs=("default",)) for name in FROM_DEFAULT),
     scenario("interrupted-deploy"),
     scenario("install-from-tarball"),
     scenario("first-install"),
@@ -176,7 +172,8 @@ SOAK = [
     Step("simulated-often", ["env", "STANDIN_RUNS=10000", *pytest("lab/standin/tests/simulated")]),
     Step("lab-hosts", pytest("lab/tests", "-m", "lab"), alone=True),
     Step("contract-whole", python("-m", "tests.contract"), alone=True),
-    *(scenario(name, suffix="soak", markers=EVERY) for name in WITH_SOAK_TESTS),
+    scenario("hyperconverged", suffix="checks-soak", markers=EVERY),
+    *(scenario(name, suffix="soak", markers=EVERY) for name in (*FROM_HYPERCONVERGED, *FROM_DEFAULT)),
     scenario("everyday", suffix="soak", markers=EVERY),
     scenario("server-down", "PYTEST_ADDOPTS=-k 'not test_upgrade_debian'", suffix="soak", markers=EVERY),
     scenario("first-install", suffix="soak", markers=EVERY),

@@ -25,7 +25,7 @@
       vars:
         hosts_verb: "{{ ['create'] + (['--from-snapshot', snapshot] if from_snapshot else []) }}"
 
-    # The scenarios `default` and `hyperconverged-install` save the snapshots. If they have not run, deploy the cloud and save one here.
+    # The scenario `default` saves the snapshot of its hosts. Without one, deploy the cloud and save one here.
     - name: Deploy the cloud if the snapshot is missing
       when: snapshot | length > 0 and not from_snapshot
       block:

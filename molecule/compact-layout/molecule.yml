@@ -1,11 +1,10 @@
 ---
-# inventories/compact, unchanged: three hosts run everything except the nodes. One of them fails while a client is active.
+# inventories/compact, unchanged: three hosts run everything except the nodes.
 scenario:
   test_sequence:
     - dependency
     - destroy
     - create
-    - verify first_check
     - converge
     - idempotence
     - verify

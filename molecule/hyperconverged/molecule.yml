@@ -1,12 +1,13 @@
 ---
 # make test: deploy inventories/hyperconverged on Debian 13 with OpenNebula 7.4 and default settings, twice. Then the leader's host loses
-# power under VMs and API writes. `hyperconverged-checks` runs these tests and the slower ones from a snapshot.
+# power under VMs and API writes. The step `hyperconverged-checks` adds check mode on the new hosts, and the slower tests.
 scenario:
   test_sequence:
     - dependency
     - destroy
     - create
     - prepare
+    - verify plan
     - converge
     - idempotence
     - verify

@@ -54,16 +54,12 @@ def test_make_test_all_includes_the_tests_of_make_test():
 
 
 def test_step_that_saves_a_lab_snapshot_runs_before_the_steps_that_use_it():
-    def environment(name):
-        return read_settings(ROOT / "molecule" / name).get("ansible", {}).get("env", {})
-
     names = [step.name for step in TEST_ALL]
     for step in TEST_ALL:
-        name = scenario_of(step)
-        assert bool(step.needs) == (bool(name) and "NEBULA_SNAPSHOT" in environment(name)), step.name
-        for needed in step.needs:
-            assert names.index(needed) < names.index(step.name)
-            assert environment(needed).get("NEBULA_INVENTORY") == environment(name).get("NEBULA_INVENTORY")
+        environment = read_settings(ROOT / "molecule" / scenario_of(step)).get("ansible", {}).get("env", {})
+        starts_from_default = "NEBULA_SNAPSHOT" in environment and "NEBULA_INVENTORY" not in environment
+        assert step.needs == (("default",) if starts_from_default else ()), step.name
+        assert all(names.index(needed) < names.index(step.name) for needed in step.needs)
 
 
 @pytest.mark.parametrize("real", [True, False])

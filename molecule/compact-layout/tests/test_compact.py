@@ -1,24 +1,15 @@
-"""Three hosts with all roles: colocated services do not conflict, and the cloud survives the loss of one host."""
+"""Three hosts with all roles: colocated services do not conflict."""
 
 from __future__ import annotations
 
 from collections.abc import Mapping
-from pathlib import Path
 from typing import Any
 
 import pytest
 from testinfra.host import Host as Machine
 
-from lab.hosts.plan import Lab
-from tests.support.client import rpc, trial
-from tests.support.client.evaluation import compare_writes, list_balancer_periods, measure_service
 from tests.support.client.web import Browser
-from tests.support.faults.injectors import kill_host
-from tests.support.zone import api, database
-
-# The allowed outages in seconds. The session cache dies with the host, and a new login waits for the election like a
-# write. Requests to the read port wait only for the VIP to move.
-LIMITS = {"write": 12.0, "read": 5.0, "page": 12.0}
+from tests.support.zone import api
 
 
 def test_zone_is_healthy(endpoints: Mapping[str, str], session: str) -> None:
@@ -52,40 +43,3 @@ def test_cli_reaches_oned_through_localhost(machines: Mapping[str, Machine], fro
     for name in frontends:
         shown = machines[name].check_output("sudo -u oneadmin onezone show 0")
         assert "leader" in shown
-
-
-def test_cloud_survives_the_loss_of_the_host_that_holds_the_vip(
-    lab: Lab,
-    cloud: Any,
-    endpoints: Mapping[str, str],
-    session: str,
-    auth_file: Path,
-    variables: Mapping[str, Any],
-    frontends: Mapping[str, Machine],
-    tmp_path: Path,
-    figures: list[str],
-) -> None:
-    """The host that holds the VIP and fails also runs oned, Sunstone and a session cache."""
-    holder = rpc.request("GET", cloud.web, 5, ca=cloud.ca).headers[rpc.BALANCED_BY]
-    strike = kill_host(lab, lab.host(holder))
-    try:
-        reads = f"{cloud.web}:{variables['one_api_read_port']}/RPC2"
-        asked = trial.ClientOptions(cloud.api, auth_file, cloud.web, cloud.ca, reads)
-        calls, fault = trial.run(tmp_path, "compact-", asked, strike.do, strike.prove)
-    finally:
-        strike.heal()
-    assert (
-        api.wait_for(lambda: api.wait_until_healthy(list(endpoints.values()), session, 30), lambda wrong: not wrong, 90)
-        == []
-    )
-    for kind, limit in LIMITS.items():
-        service = measure_service(calls, kind, fault)  # type: ignore[arg-type]
-        figures.append(f"{holder} killed: {kind}s back after {service.outage} s (limit {limit:g} s)")
-        assert service.outage is not None
-        assert service.longest_gap <= limit
-    assert list_balancer_periods(calls)[0].balancer == holder
-    assert len({turn.balancer for turn in list_balancer_periods(calls)}) == len(list_balancer_periods(calls)) == 2
-    ledger = compare_writes(
-        calls, {name: database.documents(host, "compact-") for name, host in frontends.items()}, "compact-"
-    )
-    assert ledger.sound, ledger

@@ -1,1 +1,0 @@
-../hyperconverged/conftest.py

@@ -1,3 +1,0 @@
----
-- name: Snapshot the cloud for the other scenarios
-  ansible.builtin.import_playbook: ../../lab/molecule/snapshot.yml
