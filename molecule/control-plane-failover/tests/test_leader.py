@@ -10,9 +10,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from testinfra.host import Host as Machine
 
-from lab.hosts.plan import Lab
 from tests.support.client import trial
 from tests.support.client.calls import Call
 from tests.support.client.evaluation import (
@@ -64,19 +62,8 @@ def tolerance(case: drill.Case, seconds: float = TOLERANCE_S) -> float:
 
 
 @pytest.fixture(scope="module")
-def leader_drill(
-    lab: Lab,
-    cloud: Any,
-    machines: Mapping[str, Machine],
-    endpoints: Mapping[str, str],
-    session: str,
-    inventory: Path,
-    auth_file: Path,
-    variables: Mapping[str, Any],
-    write: Any,
-) -> Drill:
-    """The cloud of this scenario."""
-    return Drill(Site(lab, cloud, machines, endpoints, session), inventory, auth_file, variables, write)
+def leader_drill(site: Site, inventory: Path, auth_file: Path, variables: Mapping[str, Any], write: Any) -> Drill:
+    return Drill(site, inventory, auth_file, variables, write)
 
 
 @pytest.fixture(scope="module")

@@ -1,4 +1,4 @@
-"""A daemon or a host fails and returns. The scenario leader-rejoin has the return of a leader, and of a cut link."""
+"""A daemon or a host fails and returns. control-plane-failover has the return of a leader, and of a cut link."""
 
 from __future__ import annotations
 

@@ -15,11 +15,12 @@ from testinfra.host import Host as Machine
 from lab.hosts import machines, network
 from lab.hosts.plan import Host, Lab
 from tests.support.faults.injectors import cut_link
-from tests.support.faults.site import term
+from tests.support.faults.site import Site, term
 from tests.support.faults.watch import inside
 from tests.support.zone import api, database
-from tests.support.zone.raft import Server, leader
+from tests.support.zone.raft import leader
 
+pytestmark = pytest.mark.soak
 TRIALS = int(os.environ.get("RETURNS_TRIALS", "1"))
 PENDING = 4
 HEALTHY_WITHIN = 90.0
@@ -67,93 +68,71 @@ def powered_off(lab: Lab, host: Host) -> Callable[[], None]:
     return lambda: machines.power_on(lab, host)
 
 
-@pytest.fixture(scope="module")
-def servers(endpoints: Mapping[str, str], session: str) -> Callable[..., dict[str, Server | None]]:
-    """Provide a function that returns each server's Raft status, by name."""
-
-    def query(but: str = "") -> dict[str, Server | None]:
-        names = [name for name in endpoints if name != but]
-        answers = api.servers([endpoints[name] for name in names], session)
-        return {name: answers[endpoints[name]] for name in names}
-
-    return query
-
-
 @pytest.mark.parametrize("number", range(TRIALS))
 @pytest.mark.parametrize("way", [reconnected, powered_off])
 def test_rejoined_leader_has_the_same_database_as_the_other_servers(
     way: Callable[[Lab, Host], Callable[[], None]],
     number: int,
-    lab: Lab,
+    site: Site,
     frontends: Mapping[str, Machine],
-    endpoints: Mapping[str, str],
-    session: str,
-    servers: Callable[..., dict[str, Server | None]],
     write: Any,
     figures: list[str],
 ) -> None:
     """The tables are equal, the logs are equal by index, term and SQL, and no record is left unapplied."""
-    assert api.wait_until_healthy(list(endpoints.values()), session, HEALTHY_WITHIN) == []
-    before = servers()
+    assert site.wrong(HEALTHY_WITHIN) == []
+    before = site.servers()
     old_leader = leader(before)
     assert old_leader
-    host, prefix = lab.host(old_leader), f"pending-{way.__name__}-{number}-{time.time_ns()}-"
+    host, prefix = site.lab.host(old_leader), f"pending-{way.__name__}-{number}-{time.time_ns()}-"
     cut = cut_link(host)
     comes_back = cut.heal
     cut.do()
     try:
-        run_inside(host, "python3", "-c", WRITES, endpoints[old_leader], prefix, str(PENDING))
+        run_inside(host, "python3", "-c", WRITES, site.endpoints[old_leader], prefix, str(PENDING))
         assert int(run_inside(host, "mariadb", "-BN", "opennebula", "-e", TAIL)) > 0, (
             "the isolated leader has no uncommitted record"
         )
         held = api.wait_for(lambda: _read_start_delay(host), bool, HELD_WITHIN)
         assert held and held["awaited"] == "majority", f"after {HELD_WITHIN:g} s without a quorum: {held}"
         assert _guard_survives_late_kill(host), "a late kill request also killed the start guard"
-        new = api.wait_for(lambda: leader(servers(but=old_leader)), bool, HEALTHY_WITHIN)
+        new = api.wait_for(lambda: leader(site.servers(but=old_leader)), bool, HEALTHY_WITHIN)
         assert new
-        elected = term(servers(but=old_leader))
+        elected = term(site.servers(but=old_leader))
         # These new Raft records replace the old leader's uncommitted ones.
-        written = [write(endpoints[new], "committed") for _ in range(PENDING + 2)]
-        comes_back = way(lab, host)
+        written = [write(site.endpoints[new], "committed") for _ in range(PENDING + 2)]
+        comes_back = way(site.lab, host)
     finally:
         comes_back()
     healed = time.monotonic()
-    follows = api.wait_for(lambda: servers()[old_leader], bool, FOLLOWS_WITHIN)
+    follows = api.wait_for(lambda: site.servers()[old_leader], bool, FOLLOWS_WITHIN)
     assert follows, "the former leader did not rejoin"
     figures.append(f"{way.__name__}: back after {time.monotonic() - healed:.0f} s")
-    written.append(write(endpoints[new], "settle"))
-    assert api.wait_until_healthy(list(endpoints.values()), session, HEALTHY_WITHIN) == []
-    assert term(servers()) == elected, "the former leader's return caused an election"
-    contents = api.wait_for(
-        lambda: {name: database.contents(machine) for name, machine in frontends.items()},
-        lambda found: not database.differing(found),
-        20,
-    )
-    assert database.differing(contents) == []
+    written.append(write(site.endpoints[new], "settle"))
+    assert site.wrong(HEALTHY_WITHIN) == []
+    assert term(site.servers()) == elected, "the former leader's return caused an election"
+    assert database.wait_until_equal(frontends) == []
     for machine in frontends.values():
         assert database.unapplied(machine) == []
         assert set(written) <= set(database.documents(machine, ""))
         assert database.documents(machine, prefix) == []
 
 
-def test_follower_that_was_cut_off_returns_without_an_election(
-    lab: Lab, endpoints: Mapping[str, str], session: str, servers: Callable[..., dict[str, Server | None]], write: Any
-) -> None:
-    assert api.wait_until_healthy(list(endpoints.values()), session, HEALTHY_WITHIN) == []
-    before = servers()
+def test_follower_that_was_cut_off_returns_without_an_election(site: Site, write: Any) -> None:
+    assert site.wrong(HEALTHY_WITHIN) == []
+    before = site.servers()
     leading = leader(before)
     assert leading
-    cut = cut_link(lab.host(next(name for name in endpoints if name != leading)))
+    cut = cut_link(site.lab.host(next(name for name in site.endpoints if name != leading)))
     cut.do()
     try:
         until = time.monotonic() + CUT_FOR
         while time.monotonic() < until:
-            write(endpoints[leading], "meanwhile")
+            write(site.endpoints[leading], "meanwhile")
             time.sleep(1)
     finally:
         cut.heal()
-    assert api.wait_until_healthy(list(endpoints.values()), session, HEALTHY_WITHIN) == []
-    assert term(servers()) == term(before), "the follower's return caused an election"
+    assert site.wrong(HEALTHY_WITHIN) == []
+    assert term(site.servers()) == term(before), "the follower's return caused an election"
 
 
 def _guard_survives_late_kill(host: Host) -> bool:
