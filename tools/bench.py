@@ -59,7 +59,7 @@ SCENARIOS = ("default", "control-plane-failover-soak", "add-remove-hosts-soak")
 # The step of tools/steps.py that writes each file of records.
 STEPS = {
     "drill": "control-plane-failover-soak",
-    "planned": "planned-restarts",
+    "planned": "rolling-change",
     "guests": "vm-failover-soak",
     "ceph": "external-ceph",
     "kernel": "own-kernel-soak",
@@ -218,7 +218,8 @@ def trials(name: str, more: Mapping[str, str], anew: bool = True) -> tuple[bool,
 
 def planned() -> bool:
     """Measure planned restarts as seen by a short-timeout and a long-timeout client."""
-    passed, records = trials("planned", {"PLANNED_TRIALS": os.environ.get("PLANNED_TRIALS", "10")})
+    selection = {"PLANNED_TRIALS": os.environ.get("PLANNED_TRIALS", "10"), "PYTEST_ADDOPTS": "-k test_planned"}
+    passed, records = trials("planned", selection)
     changes: dict[str, list[Mapping[str, Any]]] = {}
     for record in records:
         changes.setdefault(record["change"], []).append(record)

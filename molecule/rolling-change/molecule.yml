@@ -1,5 +1,5 @@
 ---
-# Rolling changes of settings and passwords on the front-ends while users write, and a power loss of all hosts.
+# Rolling changes of settings and passwords on the front-ends while users write.
 ansible:
   env:
     NEBULA_SNAPSHOT: converged

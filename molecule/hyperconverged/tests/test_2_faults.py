@@ -20,6 +20,7 @@ from tests.support.guests import hyperconverged
 from tests.support.guests.cloud import Site
 from tests.support.guests.hyperconverged import Outage, ceph, health
 from tests.support.status import read_status
+from tests.support.zone import database
 from tests.support.zone.api import wait_for
 
 # Generous time limits, which Ceph's default timers would still exceed. make bench measures the actual times.
@@ -156,6 +157,7 @@ def test_each_host_failure_sends_one_alert_and_one_resolved_mail(mailbox: Mailbo
 @pytest.mark.soak
 def test_cloud_recovers_after_all_hosts_lose_power(site: Site, inject_fault: FaultInjector) -> None:
     assert inject_fault(list(site.lab.hosts), "power").back < hyperconverged.BACK_WITHIN_S
+    assert database.wait_until_equal(site.machines, 60) == []
 
 
 @pytest.mark.soak

@@ -1,10 +1,9 @@
-"""Settings, passwords and code change while clients write, and the cloud recovers by itself from a power outage."""
+"""Settings, passwords and code change while clients write."""
 
 from __future__ import annotations
 
 import dataclasses
 import ssl
-import time
 from collections import Counter
 from collections.abc import Iterator, Mapping
 from pathlib import Path
@@ -12,20 +11,18 @@ from pathlib import Path
 import pytest
 from testinfra.host import Host
 
-from lab.hosts import machines
 from lab.hosts.plan import Lab
 from lab.molecule import releases
 from lab.source import replace_packages
-from tests.support.client.evaluation import compare_writes
 from tests.support.client.open_connections import held
 from tests.support.client.rpc import call
 from tests.support.client.web import find_start_page
 from tests.support.drift.play import Run, run
 from tests.support.interrupt.kill_points import KillPoint
 from tests.support.interrupt.run import kill
-from tests.support.members.steps import Step, Zone, check, settled, under_writes, writing
+from tests.support.members.steps import Step, Zone, check, under_writes
 from tests.support.status import read_status
-from tests.support.zone import api, database
+from tests.support.zone import api
 from tests.support.zone.raft import leader, problems
 
 NAMES = ("fe1", "fe2", "fe3")
@@ -36,7 +33,6 @@ DECLARED = ("--extra-vars", f"one_version={NEXT_RELEASE}")
 # that of the new ones.
 LONGER = ("--extra-vars", '{"balancer_certificate_days": 3000, "balancer_certificate_renew_days": 1000}')
 KEY = "/etc/haproxy/one.pem.key"
-BOOTED_WITHIN = 180.0
 # Every resident program imports this file.
 FRAME = "ansible_collections/nebula/ha/plugins/daemons/lib/resident.py"
 FIRST_RESTART = KillPoint("rolling_restart : Restart the units whose files changed", results=1)
@@ -51,23 +47,6 @@ def term(zone: Zone) -> int:
     server = responses[found]
     assert server
     return server.term
-
-
-@pytest.mark.soak
-def test_cloud_recovers_from_a_power_outage(zone: Zone, lab: Lab, figures: list[str]) -> None:
-    """All hosts lose power at once while a client writes. No acknowledged write is lost."""
-    with writing(zone, "power-", [zone.cloud.api]) as calls:
-        for host in lab.hosts:
-            machines.power_cut(host)
-    for host in lab.hosts:
-        machines.power_on(lab, host)
-    booted = time.monotonic()
-    assert api.wait_until_healthy(zone.endpoints(NAMES), zone.session, BOOTED_WITHIN) == []
-    figures.append(f"healthy {time.monotonic() - booted:.0f} s after the last host was powered on")
-    assert settled(zone, NAMES) == ([], [])
-    held = {name: database.documents(zone.frontends[name].machine, "power-") for name in NAMES}
-    ledger = compare_writes(calls[0], held, "power-")
-    assert ledger.sound, ledger
 
 
 @dataclasses.dataclass

@@ -17,7 +17,8 @@ from tests.support.client.evaluation import find_avoidable_failures
 from tests.support.drift.play import ROOT, Run, run
 from tests.support.members.steps import Zone, check, under_writes
 
-TRIALS = range(1, 1 + int(os.environ.get("PLANNED_TRIALS", "1")))
+# test_rolling_change.py makes each change once. These trials leave other passwords, so they run alone.
+TRIALS = range(1, 1 + int(os.environ.get("PLANNED_TRIALS", "0")))
 CHANGES = ("settings of oned", "certificates", "a later release", "passwords")
 # The file with the measurements of every trial, one per line.
 RECORDS = ROOT / "tests" / "output" / "planned.jsonl"
