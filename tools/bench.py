@@ -55,7 +55,7 @@ ROOT = Path(__file__).resolve().parent.parent
 COLOR = re.compile(r"\x1b\[[\d;]*m")
 FIGURE = re.compile(r"[a-z][^│\n]*\b(?:back after|writes acknowledged|requests, ).*")
 # `default` creates the snapshot from which the others start.
-SCENARIOS = ("default", "control-plane-failover-soak", "add-remove-hosts-soak")
+SCENARIOS = ("default", "control-plane-failover-soak", "separate-hosts-soak")
 # The step of tools/steps.py that writes each file of records.
 STEPS = {
     "drill": "control-plane-failover-soak",

@@ -123,14 +123,7 @@ HYPERCONVERGED = scenario("hyperconverged", markers=QUICK)
 FORMATS = sorted(read_formats())
 
 # The scenarios that start from the snapshot that `default` saves.
-FROM_DEFAULT = (
-    "separate-hosts",
-    "drift",
-    "control-plane-failover",
-    "vm-failover",
-    "rolling-change",
-    "add-remove-hosts",
-)
+FROM_DEFAULT = ("separate-hosts", "control-plane-failover", "vm-failover", "rolling-change")
 # Those that start from a hyperconverged snapshot. The first of them deploys and saves it.
 FROM_HYPERCONVERGED = ("ceph-operations", "vm-operations")
 

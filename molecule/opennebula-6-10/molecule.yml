@@ -1,6 +1,6 @@
 ---
 # OpenNebula 6.10 with the Ruby Sunstone, on the hosts of `default`. The first run is killed and the second completes it. The tests of
-# `default`, `separate-hosts`, `drift` and `control-plane-failover` follow. No snapshot is taken.
+# `default`, `separate-hosts` and `control-plane-failover` follow. No snapshot is taken.
 scenario:
   test_sequence:
     - dependency
@@ -11,7 +11,7 @@ scenario:
     - verify ../default/tests
     - verify ../separate-hosts/tests
     - verify ../separate-hosts/browser
-    - verify ../drift/tests
+    - verify ../separate-hosts/drift
     - verify ../control-plane-failover/tests
     - verify ../control-plane-failover/others
     - destroy

@@ -72,11 +72,12 @@ def test_login_survives_the_loss_of_the_serving_fireedge(
         fault.heal()
 
 
+@pytest.mark.parametrize("cache", ["cache1", "cache2"])
 def test_web_login_survives_the_loss_of_the_session_cache(
-    lab: Lab, machines: Mapping[str, Machine], person: FireEdgeUser
+    cache: str, machines: Mapping[str, Machine], person: FireEdgeUser
 ) -> None:
     """While memcached is down, no request to FireEdge waits for it."""
-    fault = stop_unit(machines[lab.of("caches")[0].name], "memcached")
+    fault = stop_unit(machines[cache], "memcached")
     fault.do()
     try:
         assert [person.check_session(1) for _ in range(20)] == [200] * 20

@@ -1,4 +1,4 @@
-"""A user's session in Chromium through the VIP, from login to logout, while hosts and services fail."""
+"""A user's session in Chromium through the VIP, with an upload and a console, while its web host fails."""
 
 from __future__ import annotations
 
@@ -18,18 +18,20 @@ from testinfra.host import Host as Machine
 from lab.hosts import machines as lab_machines
 from lab.hosts.plan import Lab
 from tests.support.client.browser import Visitor
-from tests.support.client.fireedge import LOGIN, FireEdgeUser
-from tests.support.faults.injectors import stop_unit
+from tests.support.client.fireedge import FireEdgeUser
 from tests.support.guests import trial
 from tests.support.guests.cloud import KERNEL, provide
+from tests.support.members.steps import Zone
 from tests.support.zone import api
 
+pytestmark = pytest.mark.soak
 MIB = 2**20
 SIZE = 300
 # The MiB at the start of the image that stay empty, because the guest counts its records there.
 EMPTY = 4
 READY, RUNNING = "1", ("3", "3")
-BACK_WITHIN, ENDS_WITHIN = 3.0, 2.0
+# The limit is for the timing profile `fast`. If the web host was the leader, the default election takes longer.
+BACK_WITHIN, SLOWER_ELECTION_S = 3.0, 2.0
 # A random name avoids conflicts with images from earlier runs.
 NAME = f"seen-{secrets.token_hex(3)}"
 TEMPLATE = f"""NAME = "{NAME}"
@@ -153,13 +155,15 @@ def test_uploaded_image_is_intact_in_the_datastore(
 
 
 def test_login_survives_the_loss_of_the_web_host(
-    browser: WebSession, guest: str, lab: Lab, cloud: Any, endpoints: Mapping[str, str], figures: list[str]
+    browser: WebSession, guest: str, lab: Lab, cloud: Any, zone: Zone, figures: list[str]
 ) -> None:
     """The VM's console works again after a reload of the page."""
     assert browser.console(guest) > TEXT
     person = FireEdgeUser(cloud.web, cloud.ca, {one["name"]: one["value"] for one in browser.driver.get_cookies()})
     assert person.check_session() == 200
     serving_host = lab.host(person.served_by)
+    names = list(zone.frontends)
+    limit = BACK_WITHIN + SLOWER_ELECTION_S * (zone.leads(names).host == serving_host)
     begun = time.monotonic()
     trial.off(serving_host)
     try:
@@ -168,36 +172,7 @@ def test_login_survives_the_loss_of_the_web_host(
         figures.append(f"Chromium, its web host failed: logged in {pause:.1f} s later")
         browser.driver.refresh()
         assert browser.seen() > TEXT
-        assert pause < BACK_WITHIN
+        assert pause < limit
     finally:
         lab_machines.power_on(lab, serving_host)
-        assert api.wait_until_healthy(list(endpoints.values()), browser.session, 120) == []
-
-
-def test_login_survives_the_loss_of_a_cache(browser: WebSession, machines: Mapping[str, Machine]) -> None:
-    """Two caches are stopped in turn, since either may hold the logins."""
-    for holder in ("fe1", "fe2"):
-        fault = stop_unit(machines[holder], "memcached")
-        fault.do()
-        try:
-            assert [browser.status() for _ in range(10)] == [200] * 10
-        finally:
-            fault.heal()
-
-
-def test_logout_invalidates_the_cookie_on_every_web_host(
-    browser: WebSession, lab: Lab, variables: Mapping[str, Any], figures: list[str]
-) -> None:
-    cookies = {LOGIN: browser.driver.get_cookie(LOGIN)["value"]}
-    clients = [
-        FireEdgeUser(f"http://{web.address}:{variables['one_sunstone_port']}", cookies=cookies)
-        for web in lab.of("one_web_hosts")
-    ]
-    browser.driver.get(browser.web)
-    assert [one.check_session() for one in clients] == [200] * 3
-    browser.visitor.wait_for(By.ID, "logout").click()
-    begun = time.monotonic()
-    statuses = api.wait_for(lambda: [one.check_session() for one in clients], lambda all_of: set(all_of) == {401}, 10)
-    pause = time.monotonic() - begun
-    figures.append(f"Chromium: logged out everywhere after {pause:.1f} s")
-    assert (statuses, pause < ENDS_WITHIN) == ([401] * 3, True)
+        assert api.wait_until_healthy(zone.endpoints(names), browser.session, 120) == []

@@ -17,14 +17,12 @@ from lab.hosts import machines as hosts
 from lab.hosts.plan import Lab
 from tests.support.client.load import Load, load
 from tests.support.client.web import find_start_page
-from tests.support.drift.play import ROOT, Run, run
+from tests.support.drift.play import Run, run
 from tests.support.zone import api
 
 WEB, NODE = "web1", "node3"
 # Additional inventory files, each of which adds one host.
-WEB_INVENTORY, NODE_INVENTORY = (
-    f"--inventory={ROOT / 'molecule' / 'add-remove-hosts' / name}" for name in ("web.yml", "node.yml")
-)
+WEB_INVENTORY, NODE_INVENTORY = (f"--inventory={Path(__file__).with_name(name)}" for name in ("web.yml", "node.yml"))
 DRAINED = "fe3"
 MONITORED = "2"
 UNITS = "opennebula mariadb opennebula-fireedge nebula-loopback memcached haproxy keepalived libvirtd"
