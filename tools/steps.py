@@ -135,7 +135,7 @@ TEST_ALL = [
     *WITHOUT_HOSTS,
     PLAYS,
     *STANDIN,
-    background("preflight", scenario("preflight").command),
+    background("preflight", pytest("molecule/preflight")),
     SANITY,
     scenario("hyperconverged", suffix="checks"),
     *map(scenario, FROM_HYPERCONVERGED),

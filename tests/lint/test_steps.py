@@ -32,7 +32,8 @@ def list_files(step):
 
 def test_make_test_all_runs_every_test_that_needs_no_host_exactly_once():
     found = [file for step in TEST_ALL if not scenario_of(step) for file in list_files(step)]
-    assert sorted(found) == sorted(file for name in ("tests", "lab") for file in (ROOT / name).rglob("test_*.py"))
+    directories = ("tests", "lab", "molecule/preflight")
+    assert sorted(found) == sorted(file for name in directories for file in (ROOT / name).rglob("test_*.py"))
 
 
 def test_every_molecule_test_is_run_by_some_step_of_the_test_runner():
