@@ -20,6 +20,7 @@ from lab.hosts.plan import Lab
 from tests.support.backup.copy_host import CopyHost
 from tests.support.backup.disks import MIB
 from tests.support.backup.sftp_server import BackupServer
+from tests.support.backup.steps import assert_monitoring_agents_have_their_host_id
 from tests.support.everyday import gateways
 from tests.support.everyday.backups import count_read
 from tests.support.everyday.settings import BACKUP_PORT, GROUP
@@ -27,6 +28,7 @@ from tests.support.everyday.snapshots import attach_vdb, revert, take
 from tests.support.everyday.tenant import Tenant, Vm, create_tenant
 from tests.support.guests.cloud import ALL, DISK, RUNNING, Site, provide
 from tests.support.new_inventory import Operator
+from tests.support.tenants.users import list_ids
 
 pytestmark = [pytest.mark.soak, pytest.mark.usefixtures("backups")]
 SAVED = "whole-cloud.json"
@@ -46,6 +48,8 @@ class Saved:
     public_address: str
     private_mark: str
     backups: list[int]
+    users: dict[str, int]
+    images: dict[str, int]
     generation: str
 
 
@@ -90,7 +94,8 @@ def test_1_copy_gets_a_backup_of_changed_blocks(lab: Lab, operator: Operator, si
     assert count_read(site, vm, disk) < DATA_MIB * MIB
     sums, retained = vm.run(CHECKSUMS), list_retained(owner)
     assert (len(set(sums.splitlines())), len(retained)) == (2, 4), sums
-    saved = Saved(owner.id, owner.api.session, vm.guest.address, sums, public, mark, retained, copy.pull())
+    objects = list_ids(site, "user"), list_ids(site, "image")
+    saved = Saved(owner.id, owner.api.session, vm.guest.address, sums, public, mark, retained, *objects, copy.pull())
     (lab.folder / SAVED).touch(0o600)
     (lab.folder / SAVED).write_text(json.dumps(dataclasses.asdict(saved)))
 
@@ -112,10 +117,14 @@ def test_2_copy_refills_the_repository_after_all_hosts_are_reinstalled(
     copy.run("push", saved.generation)
 
 
-@pytest.mark.usefixtures("saved")
-def test_3_playbook_restores_the_cloud(operator: Operator, copy: CopyHost, figures: list[str]) -> None:
+def test_3_playbook_restores_the_cloud(operator: Operator, copy: CopyHost, saved: Saved, figures: list[str]) -> None:
     done = operator.run("restore", copy.option, "--extra-vars=restore_cloud=true").must_succeed()
-    figures.append(f"the restore of the whole cloud took {done.times[-1][2] - done.times[0][1]}")
+    took = done.times[-1][2] - done.times[0][1]
+    figures.append(f"the restore of the whole cloud took {took}")
+    assert took.total_seconds() < 20 * 60
+    site = operator.connect()
+    assert (list_ids(site, "user"), saved.images.keys() - list_ids(site, "image")) == (saved.users, set())
+    assert_monitoring_agents_have_their_host_id(site)
 
 
 def test_4_guest_reads_its_data_at_its_former_address(owner: Tenant, saved: Saved) -> None:

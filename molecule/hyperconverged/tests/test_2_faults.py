@@ -5,7 +5,6 @@ from __future__ import annotations
 import dataclasses
 import itertools
 import json
-import os
 import subprocess
 from collections.abc import Callable
 from functools import partial
@@ -18,7 +17,7 @@ from tests.support.doubles.mailbox import Mail, Mailbox
 from tests.support.drift.play import ROOT
 from tests.support.guests import hyperconverged
 from tests.support.guests.cloud import Site
-from tests.support.guests.hyperconverged import Outage, ceph, health
+from tests.support.guests.hyperconverged import Outage, health
 from tests.support.status import read_status
 from tests.support.zone import database
 from tests.support.zone.api import wait_for
@@ -27,7 +26,6 @@ from tests.support.zone.api import wait_for
 STALL_S, BACK_S, API_PAUSE_S = 25.0, 150.0, 25.0
 MAIL_S, RESOLVED_S, GOSSIP_S = 90.0, 400.0, 2.0
 STATUS_S = 45.0
-HEAVY_IO_S = int(os.environ.get("HCI_HEAVY_IO_S", "600"))
 FIGURES = ROOT / "tests" / "output" / "hyperconverged.jsonl"
 
 FaultInjector = Callable[[list[Host], str], Outage]
@@ -179,25 +177,3 @@ def test_leader_steps_down_when_its_host_is_blocklisted_in_ceph(site: Site, inve
     finally:
         site.shell(other, f"ceph osd blocklist rm {leader.address}")
     hyperconverged.wait_until_healthy(site, inventory)
-
-
-@pytest.mark.soak
-def test_heavy_io_marks_no_osd_down(site: Site, figures: list[str]) -> None:
-    """Two hosts write large and small blocks as fast as they can."""
-
-    def starts() -> list[int]:
-        return [osd["up_from"] if osd["up"] else 0 for osd in ceph(site, "osd dump")["osds"]]
-
-    before = starts()
-    for host, size in (("one2", "4M"), ("one3", "4K")):
-        bench = f"rbd bench --io-type write --io-pattern rand --io-size {size} --io-total 100T one/load-{size}"
-        load = f"systemd-run --collect --unit lab-load --property RuntimeMaxSec={HEAVY_IO_S} {bench}"
-        site.shell(host, f"rbd create --size 1G one/load-{size}; {load}")
-    after = wait_for(starts, lambda now: now != before, HEAVY_IO_S)
-    for host, size in (("one2", "4M"), ("one3", "4K")):
-        site.shell(host, "! systemctl --quiet is-active lab-load || systemctl stop lab-load")
-        summary = site.shell(host, "journalctl --unit lab-load --output cat | grep ^elapsed: | tail -1").split()
-        assert summary, "the load did not run"
-        figures.append(f"{size} writes: {' '.join(summary)}")
-        site.shell(host, f"until rbd rm --no-progress one/load-{size}; do sleep 2; done", 180)
-    assert after == before

@@ -1,4 +1,4 @@
-"""Backups and restores of VMs, of the control plane and of the whole cloud. Each test continues from the one before."""
+"""Backups and restores of VMs and of the control plane. Each test continues from the one before."""
 
 from __future__ import annotations
 
@@ -6,35 +6,31 @@ import hashlib
 import re
 import time
 import xml.etree.ElementTree as ET
-from functools import partial
 from pathlib import Path
 
 import pytest
 
-from lab.hosts import machines
-from lab.hosts.cgroups import groups
-from tests.support.backup.copy_host import CopyHost, erase_repository
-from tests.support.backup.sftp_server import BackupServer
-from tests.support.backup.steps import ask, back_up, edited_config, kill_when, real, restore, terminate
+from tests.support.backup.steps import (
+    ask,
+    assert_monitoring_agents_have_their_host_id,
+    back_up,
+    edited_config,
+    kill_when,
+    real,
+    restore,
+    terminate,
+)
 from tests.support.drift.play import run
 from tests.support.guests import qemu, trial
-from tests.support.guests.cloud import ALL, ALL_OWNERS, DISK, RUNNING, Guest, Site, provide
+from tests.support.guests.cloud import DISK, RUNNING, Guest, Site
 from tests.support.guests.hyperconverged import health, spread, wait_until_healthy
+from tests.support.tenants.users import list_ids
 from tests.support.zone.api import wait_for
 
 pytestmark = [pytest.mark.soak, real, pytest.mark.usefixtures("backup_server")]
 BACKUP = (3, 69)
 WITH_SWAP = '''DISK=[IMAGE=records] DISK=[TYPE=swap,SIZE=8] CONTEXT=[NETWORK=YES,SCRIPT="$KEPT"] KEPT="echo $HOME"'''
 INCREMENTS = " NEBULA_HA_BACKUP=INCREMENT"
-WHOLE_CLOUD_S = 20 * 60
-
-
-def names(site: Site, kind: str) -> set[str]:
-    arguments = () if kind == "user" else (ALL_OWNERS, ALL, ALL)
-    return {
-        one.findtext("NAME", "")
-        for one in ET.fromstring(site.call(f"one.{kind}pool.info", *arguments)).iterfind(kind.upper())
-    }
 
 
 def disk_checksum(site: Site, guest: Guest) -> str:
@@ -48,18 +44,11 @@ def disk_checksum(site: Site, guest: Guest) -> str:
     return checksum
 
 
-def assert_monitoring_agents_have_their_host_id(site: Site) -> None:
-    """Check the host ID of each monitoring agent. With a wrong ID, OpenNebula records running VMs as powered off."""
-    for name, (number, *_state) in site.hosts().items():
-        script = r"ps -C ruby -o args= | sed -n 's/.*monitord-client.rb [a-z]* //p'"
-        assert set(wait_for(partial(site.shell, name, script), bool, 120).splitlines()) == {f"{number} {name}"}
-
-
 def start_on_a_file(site: Site, name: str, image: str) -> Guest:
     """Start a VM whose disk is a qcow2 file on the shared storage."""
     stores = {one.findtext("NAME"): one.findtext("ID") for one in ET.fromstring(site.call("one.datastorepool.info"))}
     store = stores.get("on-files") or site.call("one.datastore.allocate", "NAME=on-files DS_MAD=fs TM_MAD=shared", -1)
-    if image not in names(site, "image"):
+    if image not in list_ids(site, "image"):
         site.shell(site.leader().name, f"qemu-img convert -O qcow2 /{DISK} /var/tmp/guest.qcow2")
         persistent = "YES" if image == "persistent" else "NO"
         template = f"NAME={image} TYPE=OS DEV_PREFIX=vd PATH=/var/tmp/guest.qcow2 PERSISTENT={persistent}"
@@ -131,7 +120,7 @@ def test_existing_vm_is_restored_as_a_copy(site: Site, inventory: Path) -> None:
     terminate(site, copy)
 
     def list_restored() -> list[str]:
-        return [name for name in names(site, "image") if name.startswith("restored-")]
+        return [name for name in list_ids(site, "image") if name.startswith("restored-")]
 
     # Of the four restored VMs, only one had a persistent disk.
     (kept,) = wait_for(list_restored, lambda found: len(found) <= 1, 240)
@@ -188,7 +177,7 @@ def test_restoring_an_older_database_keeps_vms_running(site: Site, inventory: Pa
     else:
         planned = "\n".join(restore(inventory, "--check", control_plane=True).must_succeed().debug_lines)
         assert "Users that are lost: later (" in planned
-        assert "later" in names(site, "user")
+        assert "later" in list_ids(site, "user")
         loading = f"find /var/lib -maxdepth 2 -name {backup}-files.tar"
         kill_when(
             lambda: any(site.shell(host.name, loading) for host in site.lab.hosts),
@@ -201,7 +190,7 @@ def test_restoring_an_older_database_keeps_vms_running(site: Site, inventory: Pa
     site.wait_for_api()
     for host in site.lab.hosts:
         assert "nebula_keep_applied" in site.shell(host.name, "mariadb opennebula -e 'SHOW TRIGGERS'")
-    assert names(site, "user") & {"later", f"deleted-{database}"} == {f"deleted-{database}"}
+    assert list_ids(site, "user").keys() & {"later", f"deleted-{database}"} == {f"deleted-{database}"}
     assert [(one.number, one.node, one.state) for one in site.guests().values()] == [
         (one.number, one.node, RUNNING) for one in guests
     ]
@@ -224,39 +213,3 @@ def test_restoring_an_older_database_keeps_vms_running(site: Site, inventory: Pa
     site.move(new[0], "one1")
     for guest in (*new, newest):
         terminate(site, guest)
-
-
-def test_whole_cloud_is_restored_onto_new_hosts_from_the_protected_copy(
-    site: Site, inventory: Path, backup_server: BackupServer, figures: list[str]
-) -> None:
-    guests = spread(site)
-    for guest in guests:
-        ask(guest, "record")
-    records = {guest.name: (guest.address, ask(guest, "records")) for guest in guests}
-    back_up(inventory)
-    users, images = names(site, "user"), names(site, "image")
-    copy = CopyHost(site.lab.folder / "copy-host")
-    copy.deploy(partial(run, "playbooks/backup_copy.yml", inventory))
-    generation = copy.pull()
-    erase_repository(site)
-    machines.each(lambda host: machines.raze(host, groups()), site.lab.hosts)
-    copy.run("push", generation)
-    machines.create(site.lab, inventory)
-    # The new nodes need the kernel file that the lab's VMs boot.
-    provide(site.lab)
-
-    began = time.monotonic()
-    restore(inventory, cloud=True).must_succeed()
-    restored = [site.running(name) for name in records]
-    assert {guest.name: (guest.address, ask(guest, "records")) for guest in restored} == records
-    figures.append(f"new hosts served the cloud after {time.monotonic() - began:.0f} s")
-    assert time.monotonic() - began < WHOLE_CLOUD_S
-    assert (users, images - names(site, "image")) == (names(site, "user"), set())
-    from_image = site.instantiate("from-the-image")
-    assert ask(from_image, "record").split()[0] == "1"
-    terminate(site, from_image)
-    assert_monitoring_agents_have_their_host_id(site)
-    restore(inventory, confirm=True).must_succeed()
-    back_up(inventory)
-    assert {guest.state for guest in site.guests().values()} == {RUNNING}
-    wait_until_healthy(site, inventory)

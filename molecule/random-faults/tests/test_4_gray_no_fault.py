@@ -100,7 +100,7 @@ def test_saturated_cores_take_nothing_out_of_service(prepared):
 
 def test_rbd_bench_takes_nothing_out_of_service(prepared):
     with rbd_bench(prepared):
-        assert_service_stays(prepared, BENCH_S)
+        assert_service_stays(prepared, SATURATED_S)
 
 
 def test_recovery_takes_nothing_out_of_service(prepared):

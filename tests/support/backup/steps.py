@@ -9,6 +9,7 @@ import re
 import signal
 import subprocess
 from collections.abc import Callable, Iterator, Mapping
+from functools import partial
 from pathlib import Path
 
 import pytest
@@ -100,3 +101,10 @@ def delete_backup(site: Site, image: int, force: bool = False) -> None:
     site.call("one.image.unlock", image)
     site.call("one.image.update", image, "NEBULA_HA_RETAINED=NO", 1)
     site.call("one.image.delete", image, force)
+
+
+def assert_monitoring_agents_have_their_host_id(site: Site) -> None:
+    """Check the host ID of each monitoring agent. With a wrong ID, OpenNebula records running VMs as powered off."""
+    for name, (number, *_state) in site.hosts().items():
+        script = r"ps -C ruby -o args= | sed -n 's/.*monitord-client.rb [a-z]* //p'"
+        assert set(wait_for(partial(site.shell, name, script), bool, 120).splitlines()) == {f"{number} {name}"}
