@@ -168,8 +168,14 @@ def operator(lab: Lab, machines: Mapping[str, Host]) -> Operator:
 
 @pytest.fixture(scope="session")
 def site(operator: Operator) -> Site:
-    """The cloud from `init`, as oneadmin. A scenario with an inventory of its own overrides this."""
+    """The cloud from `init`, as oneadmin. Other scenarios override this with `declared_site`."""
     return operator.connect()
+
+
+@pytest.fixture(scope="session")
+def declared_site(lab: Lab, cloud: Cloud, session: str, endpoints: dict[str, str], machines: dict[str, Host]) -> Site:
+    """The cloud of the scenario's own inventory, as oneadmin."""
+    return Site(lab, cloud.api, cloud.ca, session, endpoints, machines)
 
 
 @pytest.fixture(scope="module")

@@ -3,12 +3,9 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Mapping
 from pathlib import Path
-from typing import Any
 
 import pytest
-from testinfra.host import Host as Machine
 
 from lab.hosts.plan import Lab
 from tests.support.drift.play import run
@@ -16,15 +13,7 @@ from tests.support.guests.cloud import DISK, IMAGE, TEMPLATE, Site, provide, res
 
 
 @pytest.fixture(scope="module")
-def site(
-    lab: Lab,
-    inventory: Path,
-    cloud: Any,
-    session: str,
-    endpoints: Mapping[str, str],
-    machines: Mapping[str, Machine],
-    tmp_path_factory: pytest.TempPathFactory,
-) -> Site:
+def site(declared_site: Site, lab: Lab, inventory: Path, tmp_path_factory: pytest.TempPathFactory) -> Site:
     """Declare a network and a template whose VMs have their own disk in Ceph and share an ISO there."""
     given = tmp_path_factory.mktemp("resources") / "variables.json"
     declared = resources(lab, "ceph")
@@ -33,4 +22,4 @@ def site(
     given.write_text(json.dumps(declared))
     provide(lab)
     run("molecule/vm-failover/guests.yml", inventory, "-e", f"@{given}").must_succeed()
-    return Site(lab, cloud.api, cloud.ca, session, endpoints, machines)
+    return declared_site

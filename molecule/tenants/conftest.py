@@ -2,11 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
-from typing import Any
+from dataclasses import replace
 
 import pytest
-from testinfra.host import Host as Machine
 
 from lab.guest import shell
 from lab.hosts.plan import Lab
@@ -20,9 +18,9 @@ def pytest_itemcollected(item: pytest.Item) -> None:
 
 
 @pytest.fixture(scope="session")
-def site(lab: Lab, cloud: Any, session: str, endpoints: Mapping[str, str], machines: Mapping[str, Machine]) -> Site:
+def site(declared_site: Site, lab: Lab) -> Site:
     provide(lab, shell.built())
-    return Site(lab, cloud.api, cloud.ca, session, endpoints, machines, timeout=240)
+    return replace(declared_site, timeout=240)
 
 
 @pytest.fixture(scope="session", autouse=True)

@@ -129,14 +129,13 @@ class Operator:
         ca = str(self.inventory / "group_vars/all/ca.crt")
         return Site(self.lab, api, ca, read_session(self.lab), self.endpoints, self.machines, timeout=300)
 
+    def read_health(self) -> dict[str, Any]:
+        done = self.run("health", "--extra-vars=health_format=json")
+        assert done.debug_lines, done.failures
+        return dict(json.loads(done.debug_lines[-1]))
+
     def wait_until_healthy(self, seconds: float = 120) -> list[dict[str, Any]]:
         """Require that the playbook health reports a healthy cloud, and return its remaining warnings."""
-
-        def report() -> dict[str, Any]:
-            done = self.run("health", "--extra-vars=health_format=json")
-            assert done.debug_lines, done.failures
-            return dict(json.loads(done.debug_lines[-1]))
-
-        found = wait_for(report, lambda found: found["healthy"], seconds)
+        found = wait_for(self.read_health, lambda found: found["healthy"], seconds)
         assert found["healthy"], found["problems"]
         return list(found["problems"])

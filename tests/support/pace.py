@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+import contextlib
 import json
 import statistics
+import threading
 import time
 from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
 
 # The timeout for anything that is expected to happen. Only a failing test waits this long. At the lowest priority
 # beside a lab, a process gets about 1% of a CPU.
@@ -60,3 +63,16 @@ def quickest(measure: Callable[[], float], limit: float, tries: int = 5) -> floa
         if taken[-1] < limit:
             break
     return min(taken)
+
+
+@contextlib.contextmanager
+def in_background(repeat: Callable[[threading.Event], None]) -> Iterator[None]:
+    """Run a function in a thread during the block. It gets an event that is set when it has to return."""
+    ends = threading.Event()
+    with ThreadPoolExecutor(1) as pool:
+        future = pool.submit(repeat, ends)
+        try:
+            yield
+        finally:
+            ends.set()
+    future.result()

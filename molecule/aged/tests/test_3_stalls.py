@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 import time
 from concurrent.futures import ThreadPoolExecutor
 
@@ -42,7 +41,7 @@ def test_unreadable_record_is_mailed_and_recover_repairs_it(operator: Operator, 
     mails = wait_for(lambda: [one.text for one in mailbox.since(began) if "[commits_stalled]" in one.text], bool, 420)
     assert mails
     assert "nebula.ha.recover" in mails[0]
-    report = json.loads(operator.run("health", "--extra-vars=health_format=json").debug_lines[-1])
+    report = operator.read_health()
     assert report["state"] == "no_service"
     assert not (report["protection"] or {}).get("protected")
     operator.run("recover").must_succeed()

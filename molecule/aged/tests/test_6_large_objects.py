@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import base64
-import json
 import random
 import xml.etree.ElementTree as ET
 
@@ -43,8 +42,7 @@ def read_timeouts(site: Site) -> set[str]:
 @pytest.mark.usefixtures("backup_server", "mailbox")
 def test_recover_commits_a_large_record_and_the_object_stays_usable(operator: Operator, site: Site) -> None:
     def list_stalls() -> list[dict[str, str]]:
-        report = json.loads(operator.run("health", "--extra-vars=health_format=json").debug_lines[-1])
-        return [problem for problem in report["problems"] if problem["code"] == "commits_stalled"]
+        return [problem for problem in operator.read_health()["problems"] if problem["code"] == "commits_stalled"]
 
     usual = read_timeouts(site)
     template = site.call("one.template.allocate", 'NAME = "large"')

@@ -110,7 +110,7 @@ class Trial:
     holders: list[str]
     wrong_after: list[str]
     held: Mapping[str, list[str]]
-    contents: Mapping[str, Mapping[str, str]]
+    differing: list[str]
     unapplied: Mapping[str, list[str]]
 
 
@@ -159,11 +159,6 @@ def result(
     # Write once, because a lagging Raft server catches up only with the next write, not in an idle zone.
     write(site.endpoints[leader(site.servers()) or leading], "settle")
     wrong_after = site.wrong(HEALS_WITHIN)
-    contents = api.wait_for(
-        lambda: {name: database.contents(host) for name, host in frontends.items()},
-        lambda found: not database.differing(found),
-        20,
-    )
     return Trial(
         name=request.param,
         victim=victim,
@@ -175,8 +170,8 @@ def result(
         during=during,
         holders=holding,
         wrong_after=wrong_after,
+        differing=database.wait_until_equal(frontends),
         held={name: database.documents(host, prefix) for name, host in frontends.items()},
-        contents=contents,
         unapplied={name: database.unapplied(host) for name, host in frontends.items()},
     )
 
@@ -257,5 +252,5 @@ def test_no_acknowledged_write_is_lost_or_duplicated(result: Trial, figures: lis
 def test_zone_is_healthy_after_the_fault(result: Trial) -> None:
     """All three servers report the same state, and their databases have equal contents."""
     assert result.wrong_after == []
-    assert database.differing(result.contents) == []
+    assert result.differing == []
     assert not any(result.unapplied.values()), result.unapplied

@@ -75,13 +75,8 @@ def test_a_write_on_each_server_reaches_all_databases(
 
 def test_databases_are_equal_on_all_front_ends(frontends: Mapping[str, Host]) -> None:
     """The databases are compared table by table, including the Raft log."""
-    held = api.wait_for(
-        lambda: {name: database.contents(host) for name, host in frontends.items()},
-        lambda found: not database.differing(found),
-        60,
-    )
-    assert database.differing(held) == []
-    assert {"logdb", "document_pool", "user_pool", "zone_pool"} <= set(held["fe1"])
+    assert database.wait_until_equal(frontends, 60) == []
+    assert {"logdb", "document_pool", "user_pool", "zone_pool"} <= set(database.contents(frontends["fe1"]))
     assert [database.unapplied(host) for host in frontends.values()] == [[], [], []]
 
 

@@ -2,14 +2,13 @@
 
 from __future__ import annotations
 
-import re
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from tests.support.everyday.backups import back_up
+from tests.support.everyday.backups import back_up, restore_in_place, run_schedule
 from tests.support.everyday.snapshots import WRITER, attach_vdb
-from tests.support.everyday.tenant import POLL_S, POWEROFF, RUNNING, UNDEPLOYED, Tenant, Vm
+from tests.support.everyday.tenant import POLL_S, RUNNING, UNDEPLOYED, Tenant, Vm
 from tests.support.guests.cloud import Site
 from tests.support.status import read_status
 from tests.support.zone.api import wait_for
@@ -31,15 +30,6 @@ exit 1
 """
 
 
-def restore(vm: Vm, image: int) -> str:
-    """Restore all disks in place, boot, and return the error that the restore has left."""
-    vm.act("poweroff-hard", POWEROFF)
-    vm.owner.api.call("one.vm.restore", vm.id, image, -1, -1)
-    error = vm.wait_for_state(POWEROFF).findtext("USER_TEMPLATE/ERROR", "")
-    vm.act("resume")
-    return error
-
-
 @pytest.fixture(scope="module")
 def image(site: Site, vm: Vm, backups: object) -> int:
     """A backup during which the guest has written a counter to both disks in turn."""
@@ -52,7 +42,7 @@ def test_disks_of_one_instant_are_restored_across_a_dropped_connection(site: Sit
     later = int(vm.read_mark("vdb"))
     with ThreadPoolExecutor() as pool:
         dropped = pool.submit(site.shell, site.leader().name, DROP_CONNECTION.format(vm=vm.id), 900)
-        assert "transfer" not in restore(vm, image), site.read_log(vm.guest)
+        assert "transfer" not in restore_in_place(vm, image), site.read_log(vm.guest)
         dropped.result()
     first, second = (int(vm.read_mark(disk)) for disk in DISKS)
     assert second < later, "the guest wrote on after the snapshots, and the restore has undone that"
@@ -69,7 +59,7 @@ def test_restore_spares_a_disk_that_has_inherited_an_id(site: Site, vm: Vm, imag
     attach_vdb(vm, TYPE="fs", SIZE=16, FORMAT="raw")
     assert vm.read().findtext(path) == disk
     marks = [vm.write_mark(one) for one in DISKS]
-    assert "transfer" in restore(vm, image)
+    assert "transfer" in restore_in_place(vm, image)
     assert [vm.read_mark(one) for one in DISKS] == marks
     log = site.shell(site.leader().name, f"cat /var/log/one/{vm.id}.log")
     assert f"disk {disk} was replaced. Restore as a new VM" in log
@@ -80,12 +70,7 @@ def test_last_writes_of_an_undeployed_vm_are_saved(site: Site, tenant: Tenant, v
     marks, leader = [vm.write_mark(disk) for disk in DISKS], site.leader().name
     vm.act("undeploy-hard", UNDEPLOYED)
     before = vm.guest
-    try:
-        site.shell(leader, "nebula-backup run", timeout=1800)
-    except AssertionError as error:
-        # The run rightly reports the VMs that other files keep busy.
-        if not re.search(r"exited with 1: (The backup of )?VM ", str(error)) or f"({vm.id})" in str(error):
-            raise
+    run_schedule(site, vm)
     assert (vm.guest.state, vm.guest.records) == (UNDEPLOYED, before.records)
 
     def counts_as_saved() -> bool:

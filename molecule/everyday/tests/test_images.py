@@ -18,7 +18,7 @@ import pytest
 from lab.guest import shell
 from tests.support.everyday import storage
 from tests.support.everyday.images import qemu_img, refuse_image, serving_marker
-from tests.support.everyday.storage import attached, create_image, describe_image
+from tests.support.everyday.storage import create_image, read_image
 from tests.support.everyday.tenant import Tenant, Vm, to_xml
 from tests.support.guests.cloud import Site
 
@@ -51,11 +51,6 @@ def vm(tenant: Tenant, files: Path) -> Vm:
     path = tenant.web.upload("disk.qcow2", (files / "qcow2").read_bytes())
     image = create_image(tenant, "uploaded", TYPE="OS", DEV_PREFIX="vd", PATH=path)
     return tenant.start("uploaded", DISK={"IMAGE_ID": image})
-
-
-def read_image(vm: Vm, image: int) -> str:
-    with attached(vm, describe_image(vm.owner, image)) as device:
-        return vm.read_mark(device)
 
 
 def test_vm_runs_from_an_uploaded_image(vm: Vm) -> None:

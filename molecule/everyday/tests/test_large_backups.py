@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 
 from tests.support.backup.steps import delete_backup
-from tests.support.everyday.backups import run_schedule
-from tests.support.everyday.tenant import POLL_S, POWEROFF, Tenant, Vm
+from tests.support.everyday.backups import restore_in_place, run_schedule
+from tests.support.everyday.tenant import POLL_S, Tenant, Vm
 from tests.support.guests.cloud import Site
 from tests.support.tenants.users import list_ids
 from tests.support.zone.api import wait_for
@@ -45,10 +45,7 @@ def test_backup_with_an_ambiguous_short_id_restores_and_is_deleted(site: Site, t
     twin.hardlink_to(snapshot)
     try:
         vm.write_mark()
-        vm.act("poweroff-hard", POWEROFF)
-        tenant.api.call("one.vm.restore", vm.id, backup, -1, -1)
-        vm.wait_for_state(POWEROFF)
-        vm.act("resume")
+        restore_in_place(vm, backup)
         assert vm.read_mark() == mark
 
         target = int(vm.read().findtext("TEMPLATE/DISK/DATASTORE_ID", ""))

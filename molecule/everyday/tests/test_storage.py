@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from tests.support.everyday import storage
-from tests.support.everyday.storage import attached, create_image, describe_image
+from tests.support.everyday.storage import attached, create_image, describe_image, read_image
 from tests.support.everyday.tenant import POLL_S, RefusedError, Tenant, Vm, to_xml
 from tests.support.guests.cloud import POWEROFF, Site
 from tests.support.tenants.users import list_ids
@@ -19,11 +19,6 @@ EMPTY_DISKS = {
     "ext4": ({"TYPE": "fs", "FORMAT": "qcow2", "FS": "ext4"}, "xxd -p -s 1080 -l 2", "53ef"),
     "swap": ({"TYPE": "swap", "FORMAT": "raw"}, "xxd -p -s 4086 -l 10", b"SWAPSPACE2".hex()),
 }
-
-
-def read_image(vm: Vm, image: int) -> str:
-    with attached(vm, describe_image(vm.owner, image)) as device:
-        return vm.read_mark(device)
 
 
 @pytest.mark.parametrize("kind", EMPTY_DISKS)

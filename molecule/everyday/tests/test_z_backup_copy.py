@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import hashlib
-import json
 from functools import partial
 
 import pytest
@@ -27,7 +26,7 @@ def test_health_reports_the_age_of_the_copy(site: Site, operator: Operator, copy
     copy.pull()
     operator.run("site", copy.option, "--tags=backups").must_succeed()
     assert site.shell("one1", "nebula-backup copies", TIMEOUT_S).startswith(f"{NAME}: 20")
-    report = json.loads(operator.run("health", "--extra-vars=health_format=json").debug_lines[-1])
+    report = operator.read_health()
     assert f"the copy on {NAME} is" in report["backups"]["sentence"]
 
 

@@ -12,9 +12,8 @@ import xml.etree.ElementTree as ET
 
 import pytest
 
-from lab.hosts import access, network
+from lab.hosts import network
 from lab.hosts.plan import CEPH, NODE
-from lab.hosts.run import run as execute
 from tests.support.drift.play import run
 from tests.support.guests import client, ipmi, trial
 from tests.support.guests import redfish as board
@@ -26,21 +25,17 @@ GUARD = "nebula-vm-guard"
 OBSERVE_S = 30
 
 
-def shell(site, host, command):
-    return execute(access.ssh(site.lab, site.lab.host(host), "sudo", "sh", "-e"), stdin=command)
-
-
 def on_ceph(site, command):
-    return shell(site, site.lab.of(CEPH)[0].name, command)
+    return site.shell(site.lab.of(CEPH)[0].name, command)
 
 
 @contextlib.contextmanager
 def changed(site, host, change, undo):
-    shell(site, host, change)
+    site.shell(host, change)
     try:
         yield
     finally:
-        shell(site, host, undo)
+        site.shell(host, undo)
 
 
 def blocklisted(site):
@@ -83,11 +78,11 @@ def test_node_that_shares_an_iso_with_a_failed_node_is_not_blocklisted_in_ceph(s
     assert watchers(site, images(site, vm)[1]) >= {str(failed.address), str(healthy.address)}
     # These interfaces need no cleanup: they disappear when the node loses power.
     for name, address in {"storage0": "198.51.100.41", "virbr9": "192.168.129.1"}.items():
-        shell(site, failed.name, f"ip link add {name} type bridge; ip address add {address}/24 dev {name}")
+        site.shell(failed.name, f"ip link add {name} type bridge; ip address add {address}/24 dev {name}")
     leader = site.leader().name
-    shell(site, leader, "systemctl restart nebula-vm-failover")
+    site.shell(leader, "systemctl restart nebula-vm-failover")
     book = "cat /var/lib/nebula-vm-failover/addresses.json"
-    assert wait_for(lambda: "198.51.100.41" in shell(site, leader, book), bool, 60)
+    assert wait_for(lambda: "198.51.100.41" in site.shell(leader, book), bool, 60)
 
     def fail():
         trial.off(failed)
@@ -140,15 +135,15 @@ def test_node_does_not_freeze_its_vms_merely_because_its_ceph_query_fails(site, 
     drop = "table ip deaf { chain in { type filter hook input priority -10; icmp type echo-reply drop; }; }"
     since = int(time.time())
     with changed(site, *faults[fault]), changed(site, vm.node, f"nft '{drop}'", "nft delete table ip deaf"):
-        shell(site, vm.node, f"systemctl restart {GUARD}")
+        site.shell(vm.node, f"systemctl restart {GUARD}")
         assert not wait_for(lambda: frozen(site, vm), bool, OBSERVE_S)
-        journal = shell(site, vm.node, f"journalctl --unit {GUARD} --since @{since}")
+        journal = site.shell(vm.node, f"journalctl --unit {GUARD} --since @{since}")
         assert "freezing" not in journal and "Traceback" not in journal
     assert writes(vm)
 
 
 def frozen(site, vm):
-    return shell(site, vm.node, f"cat /proc/$(cat /run/libvirt/qemu/one-{vm.number}.pid)/stat").split()[2] == "T"
+    return site.shell(vm.node, f"cat /proc/$(cat /run/libvirt/qemu/one-{vm.number}.pid)/stat").split()[2] == "T"
 
 
 def test_isolated_node_keeps_its_vms_frozen_until_its_vm_guard_service_is_stopped(site, vm):
@@ -159,7 +154,7 @@ def test_isolated_node_keeps_its_vms_frozen_until_its_vm_guard_service_is_stoppe
     with changed(site, vm.node, cut, f"{restore}; systemctl start {GUARD}"):
         network.switch(other, "down")
         assert wait_for(lambda: frozen(site, vm), bool, OBSERVE_S)
-        shell(site, vm.node, f"systemctl stop {GUARD}")
+        site.shell(vm.node, f"systemctl stop {GUARD}")
         assert not frozen(site, vm)
         network.switch(other, "up")
     assert writes(vm, trial.BACK_WITHIN)

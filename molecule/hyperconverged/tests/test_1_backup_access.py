@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.support.backup.steps import back_up, delete_backup, real
+from tests.support.backup.steps import back_up, delete_backup, real, terminate
 from tests.support.guests.cloud import ALL, ALL_OWNERS, Guest, Site
 from tests.support.zone.api import wait_for
 
@@ -43,8 +43,7 @@ def guest(site: Site, owner: Site) -> Iterator[Guest]:
     started = site.instantiate("owned")
     site.call("one.vm.chown", started.number, int(ET.fromstring(owner.call("one.user.info", -1)).findtext("ID")), USERS)
     yield started
-    site.call("one.vm.action", "terminate-hard", started.number)
-    assert wait_for(lambda: started.name not in site.guests(), bool, 120)
+    terminate(site, started)
 
 
 @pytest.fixture(scope="module")

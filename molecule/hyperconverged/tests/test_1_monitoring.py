@@ -14,6 +14,7 @@ from urllib.parse import quote
 
 import pytest
 
+from tests.support.backup.steps import terminate
 from tests.support.client.browser import Visitor
 from tests.support.doubles.mailbox import Mailbox
 from tests.support.drift.play import ROOT, run
@@ -23,12 +24,6 @@ from tests.support.guests.hyperconverged import health, spread
 from tests.support.zone.api import wait_for, wait_for_user
 
 IDLE_S = int(os.environ.get("HCI_IDLE_S", "3900"))
-
-
-def terminate(site: Site, name: str) -> None:
-    """Terminate a VM and wait, because OpenNebula then removes the image snapshot that a new VM would clone."""
-    site.call("one.vm.action", "terminate-hard", site.running(name).number)
-    assert wait_for(lambda: name not in site.guests(), bool, 120)
 
 
 @pytest.mark.slow
@@ -88,7 +83,7 @@ def test_the_status_page_shows_a_new_vm_and_graphs(site: Site, session: str, tmp
             assert visitor.errors() == []
             visitor.driver.save_screenshot(str(ROOT / "tests" / "output" / "status-page.png"))
         finally:
-            terminate(site, guest.name)
+            terminate(site, site.running(guest.name))
 
 
 @pytest.mark.soak
@@ -109,7 +104,7 @@ def test_restart_of_a_crashed_vm_is_reported_by_mail(site: Site, mailbox: Mailbo
     os.kill(qemu.running(site, guest).pid, signal.SIGKILL)
     (mail,) = wait_for(lambda: mailbox.since(began), bool, 150)
     assert mail.subject == f"[OpenNebula] VM crashes ({guest.number}) was restarted"
-    terminate(site, guest.name)
+    terminate(site, site.running(guest.name))
 
 
 @pytest.mark.soak

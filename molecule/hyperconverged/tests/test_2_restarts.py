@@ -13,20 +13,15 @@ from lab.hosts import access, machines
 from plugins.daemons.leader_services.reconcile import STARTED
 from tests.support.client import trial
 from tests.support.client.evaluation import compare_writes
+from tests.support.gray.cloud import wait_until_healthy
 from tests.support.guests import client, hyperconverged
 from tests.support.guests.cloud import Site
-from tests.support.status import read_status
 from tests.support.units import read_units
 from tests.support.zone import database
 from tests.support.zone.api import wait_for
 
 ONED = "opennebula.service"
 RESTARTED_S, HEALTHY_S = 120, 300
-
-
-def wait_until_healthy(site: Site) -> None:
-    status = wait_for(lambda: read_status(site.lab, site.lab.hosts[0].name), lambda one: one["healthy"], HEALTHY_S, 2)
-    assert status["healthy"], status["problems"]
 
 
 def has_restarted(site: Site, host: str, before: dict[str, str]) -> bool:
@@ -95,7 +90,7 @@ def test_restart_of_networkd_on_all_hosts_leaves_the_network_as_it_was(site: Sit
     before = {host.name: read_network(host.name) for host in site.lab.hosts}
     script = "systemctl restart systemd-networkd; /lib/systemd/systemd-networkd-wait-online --interface=br0"
     machines.each(lambda host: site.shell(host.name, script), site.lab.hosts)
-    wait_until_healthy(site)
+    wait_until_healthy(site, HEALTHY_S)
     assert {name: read_network(name) for name in before} == before
 
 
@@ -109,7 +104,7 @@ def test_every_service_returns_after_sigterm(site: Site) -> None:
             site.shell(host, f"systemctl kill --signal=TERM {name}")
             access.wait_until_answering(site.lab, site.lab.host(host))
             assert has_restarted(site, host, unit), name
-    wait_until_healthy(site)
+    wait_until_healthy(site, HEALTHY_S)
 
 
 @pytest.mark.slow
@@ -123,4 +118,4 @@ def test_stopped_oned_stays_stopped_and_waits_for_a_stopped_mariadb(site: Site) 
         assert "MariaDB does not run" in wait_for(lambda: site.shell(host, show), lambda text: "MariaDB" in text, 60)
     finally:
         site.shell(host, f"systemctl start mariadb {ONED}", 180)
-    wait_until_healthy(site)
+    wait_until_healthy(site, HEALTHY_S)

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from lab.hosts.plan import BRIDGE, NODE
-from tests.support.backup.steps import real
+from tests.support.backup.steps import real, terminate
 from tests.support.faults.injectors import main_process
 from tests.support.guests import client
 from tests.support.guests.cloud import Guest, Site
@@ -41,8 +41,7 @@ def guest(site: Site) -> Iterator[Guest]:
     finally:
         site.wait_for_api()
         if NAME in site.guests():
-            site.call("one.vm.action", "terminate-hard", site.guests()[NAME].number)
-            assert NAME not in wait_for(site.guests, lambda guests: NAME not in guests, 120)
+            terminate(site, site.guests()[NAME])
         site.call("one.vn.delete", network)
         wait_for(lambda: site.call("one.vnpool.info", -2, -1, -1), lambda pool: NAME not in pool, 60)
         site.call("one.secgroup.delete", group)

@@ -14,7 +14,6 @@ from tests.support.client.evaluation import compare_writes
 from tests.support.client.rpc import call
 from tests.support.interrupt.kill_points import JOIN, Trial, plan_default_trials, plan_random_trials
 from tests.support.interrupt.trial import Outcome, Stage, conduct
-from tests.support.zone import database
 
 SEED = int(os.environ.get("KILLED_SEED", "1"))
 TRIALS = int(os.environ.get("KILLED_TRIALS", "0"))
@@ -79,7 +78,7 @@ def test_no_acknowledged_write_is_lost(outcome: Outcome, figures: list[str]) -> 
     figures.append(f"  {len(ledger.acknowledged)} of {len(outcome.calls)} writes acknowledged")
     assert len(ledger.acknowledged) > 0
     assert ledger.sound, ledger
-    assert database.differing(outcome.contents) == []
+    assert outcome.differing == []
     assert not any(outcome.unapplied.values()), outcome.unapplied
 
 

@@ -18,12 +18,13 @@ from tests.support.client.open_connections import held
 from tests.support.client.rpc import call
 from tests.support.client.web import find_start_page
 from tests.support.drift.play import Run, run
+from tests.support.faults import site
 from tests.support.interrupt.kill_points import KillPoint
 from tests.support.interrupt.run import kill
 from tests.support.members.steps import Step, Zone, check, under_writes
 from tests.support.status import read_status
 from tests.support.zone import api
-from tests.support.zone.raft import leader, problems
+from tests.support.zone.raft import problems
 
 NAMES = ("fe1", "fe2", "fe3")
 NEXT_RELEASE = "7.4.1"
@@ -40,13 +41,7 @@ PROCESSES = "for unit in $(ls /run/nebula-alive); do echo $unit $(systemctl show
 
 
 def term(zone: Zone) -> int:
-    """Return the leader's term."""
-    responses = api.servers(zone.endpoints(NAMES), zone.session)
-    found = leader(responses)
-    assert found
-    server = responses[found]
-    assert server
-    return server.term
+    return site.term(api.servers(zone.endpoints(NAMES), zone.session))
 
 
 @dataclasses.dataclass

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 import secrets
 import xml.etree.ElementTree as ET
 from pathlib import Path
@@ -27,11 +26,6 @@ FILES = "/etc/hosts /etc/ssh/ssh_known_hosts /var/lib/one/.ssh/authorized_keys /
 def is_real(operator: Operator) -> bool:
     """The test double has neither declared users nor backup jobs."""
     return get_source(operator.lab).kind != "standin"
-
-
-def read_problems(operator: Operator) -> set[tuple[str, str | None]]:
-    report = json.loads(operator.run("health", "--extra-vars=health_format=json").debug_lines[-1])
-    return {(problem["code"], problem["machine"]) for problem in report["problems"]}
 
 
 def list_storing_hosts(site: cloud.Site) -> set[str]:
@@ -101,7 +95,7 @@ def test_5_returned_host_does_no_harm_and_is_reported(operator: Operator, site: 
     guest = site.move(site.kept(), NEW)
     machines.power_on(site.lab, site.lab.host(DEAD))
     site.wait_until_healthy(600)
-    assert ("settings_outdated", DEAD) in read_problems(operator)
+    assert ("settings_outdated", DEAD) in [(one["code"], one["machine"]) for one in operator.read_health()["problems"]]
     assert list_storing_hosts(site) == {*SURVIVORS, NEW}
     ask(guest, "record")
 

@@ -7,7 +7,7 @@ import xml.etree.ElementTree as ET
 
 from tests.support.backup.measure import TIMEOUT_S
 from tests.support.everyday.tenant import POLL_S, Vm
-from tests.support.guests.cloud import Guest, Site
+from tests.support.guests.cloud import POWEROFF, Guest, Site
 from tests.support.zone.api import wait_for
 
 
@@ -50,3 +50,12 @@ def count_read(site: Site, vm: Vm, disk: int) -> int:
     """Return the bytes that the last backup has read from a disk."""
     journal = site.shell(vm.guest.node, "journalctl --identifier=nebula-backup --output=cat")
     return int(re.findall(rf"VM {vm.id}: read (\d+) bytes of disk {disk}", journal)[-1])
+
+
+def restore_in_place(vm: Vm, image: int) -> str:
+    """Restore all disks as the VM's owner, boot, and return the error that the restore has left."""
+    vm.act("poweroff-hard", POWEROFF)
+    vm.owner.api.call("one.vm.restore", vm.id, image, -1, -1)
+    error = vm.wait_for_state(POWEROFF).findtext("USER_TEMPLATE/ERROR", "")
+    vm.act("resume")
+    return error

@@ -89,3 +89,8 @@ def attached(vm: Vm, disk: Mapping[str, object]) -> Iterator[str]:
 def on_cd(device: str, command: str) -> str:
     """Return a script that runs a command in the root directory of a CD."""
     return f"mkdir -p /cd; mount -t iso9660 -o ro /dev/{device} /cd && (cd /cd; {command}); umount /cd"
+
+
+def read_image(vm: Vm, image: int) -> str:
+    with attached(vm, describe_image(vm.owner, image)) as device:
+        return vm.read_mark(device)

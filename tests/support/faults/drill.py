@@ -7,11 +7,9 @@ import dataclasses
 import json
 import os
 import subprocess
-import threading
 import time
 from collections import Counter
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
@@ -327,12 +325,7 @@ class Drill:
         for name in skipping - {leading}:
             self.rebuild(name, leading)
         result.wrong += site.wrong(HEALTHY_WITHIN)
-        contents = api.wait_for(
-            lambda: {name: database.contents(host) for name, host in self._frontends().items()},
-            lambda found: not database.differing(found),
-            20,
-        )
-        result.differing = database.differing(contents)
+        result.differing = database.wait_until_equal(self._frontends())
         return result
 
     def rebuild(self, name: str, source: str) -> None:
@@ -467,21 +460,7 @@ class Drill:
             begun + MONITORED_WITHIN - time.time(),
         )
 
-    @contextlib.contextmanager
-    def _aborts(self, results: Counter[str]) -> Iterator[None]:
+    def _aborts(self, results: Counter[str]) -> contextlib.AbstractContextManager[object]:
         """Abort calls to the virtual IP for the duration of the block, in batches of one second."""
-        stop = threading.Event()
-
-        def storm() -> None:
-            while not stop.is_set():
-                began = time.monotonic()
-                results.update(abort(self._site.cloud.api, self._site.cloud.ca, ABORTS_PER_SECOND, 5))
-                stop.wait(max(0.0, began + 1 - time.monotonic()))
-
-        with ThreadPoolExecutor(1) as pool:
-            future = pool.submit(storm)
-            try:
-                yield
-            finally:
-                stop.set()
-            future.result()
+        cloud = self._site.cloud
+        return poll(lambda: results.update(abort(cloud.api, cloud.ca, ABORTS_PER_SECOND, 5)), 1)

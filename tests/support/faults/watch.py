@@ -19,6 +19,7 @@ from typing import IO, Any
 from lab.hosts import cgroups
 from lab.hosts.plan import Host
 from tests.support.faults.evaluation import Observation
+from tests.support.pace import in_background
 
 MAX_SECONDS = 240.0
 # The prelude of every probe program. Its loop ends when stdin closes, or at the time limit.
@@ -141,18 +142,13 @@ def watch(host: Host, program: str, *arguments: str, every: float) -> Iterator[W
 @contextlib.contextmanager
 def poll(query: Callable[[], Any], every: float) -> Iterator[Watch]:
     """Poll from the controller for the duration of the block."""
-    seen, stop = Watch(), threading.Event()
+    seen = Watch()
 
-    def loop() -> None:
+    def loop(stop: threading.Event) -> None:
         while not stop.is_set():
             began = time.time()
             seen.add(Observation(began, query()))
             stop.wait(max(0.01, began + every - time.time()))
 
-    with ThreadPoolExecutor(1) as pool:
-        future = pool.submit(loop)
-        try:
-            yield seen
-        finally:
-            stop.set()
-        future.result()
+    with in_background(loop):
+        yield seen

@@ -22,10 +22,8 @@ def list_faults(status: Mapping[str, Any]) -> list[dict[str, Any]]:
     return [problem for problem in status["problems"] if problem["severity"] != "advice"]
 
 
-def wait_until_healthy(site: Site) -> None:
-    status = wait_for(
-        lambda: read_status(site.lab, site.lab.hosts[0].name), lambda found: found["healthy"], HEALTHY_WITHIN_S, 5
-    )
+def wait_until_healthy(site: Site, seconds: float = HEALTHY_WITHIN_S) -> None:
+    status = wait_for(lambda: read_status(site.lab, site.lab.hosts[0].name), lambda found: found["healthy"], seconds, 2)
     assert status["healthy"], status["problems"]
 
 

@@ -15,6 +15,7 @@ from lab.hosts import disks, network
 from lab.hosts.plan import Host
 from lab.hosts.run import run
 from tests.support.guests.cloud import Site
+from tests.support.pace import in_background
 
 NIC, STORAGE_NIC = "host0", "host1"
 # cgroup v1's limit for all processes, so that it also holds for an OSD that has restarted.
@@ -78,22 +79,16 @@ def lose_packets(site: Site, host: Host, percent: int) -> contextlib.AbstractCon
 @contextlib.contextmanager
 def flap(host: Host, down_s: float = 5, up_s: float = 15) -> Iterator[None]:
     """Take a host's link down again and again, each time too briefly for the host to count as failed."""
-    ends = threading.Event()
 
-    def repeat() -> None:
+    def repeat(ends: threading.Event) -> None:
         while not ends.is_set():
             network.switch(host, "down")
             ends.wait(down_s)
             network.switch(host, "up")
             ends.wait(up_s)
 
-    thread = threading.Thread(target=repeat, daemon=True)
-    thread.start()
-    try:
+    with in_background(repeat):
         yield
-    finally:
-        ends.set()
-        thread.join()
 
 
 def find_device(host: Host) -> Path:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import dataclasses
+import threading
 import time
 from collections.abc import Mapping
 from pathlib import Path
@@ -12,11 +13,13 @@ from testinfra.host import Host as Machine
 from lab.hosts import machines, snapshots
 from lab.hosts.plan import Lab
 from tests.support.client.calls import Call
+from tests.support.client.rpc import call
+from tests.support.client.run import DOCUMENT_TYPE
 from tests.support.drift.play import Run, run
 from tests.support.interrupt.kill_points import DEPLOYMENT, JOIN, KillPoint, Trial
 from tests.support.interrupt.progress import Step, read, steps
 from tests.support.interrupt.run import Killed, kill, progress_environment
-from tests.support.interrupt.writer import Writer
+from tests.support.pace import in_background
 from tests.support.zone import api, database
 
 SITE = "playbooks/site.yml"
@@ -80,7 +83,7 @@ class Outcome:
     prefix: str
     wrong: list[str]
     held: Mapping[str, list[str]]
-    contents: Mapping[str, Mapping[str, str]]
+    differing: list[str]
     unapplied: Mapping[str, list[str]]
     copies: Mapping[str, str]  # leftover database dumps, by host
 
@@ -99,18 +102,23 @@ def conduct(
 ) -> Outcome:
     """Under continuous writes, kill a run at each kill point and let one complete. Then run the playbook again."""
     endpoints = [f"http://{host.address}:2633/RPC2" for host in lab.of("frontends")]
-    with Writer(endpoints, session, f"killed-{time.time_ns()}-") as writer:
+    prefix, calls = f"killed-{time.time_ns()}-", list[Call]()
+
+    def write(ends: threading.Event) -> None:
+        """Write to each endpoint in turn, whether or not a server runs there yet."""
+        while not ends.wait(0.25):
+            endpoint, name, sent = endpoints[len(calls) % len(endpoints)], f"{prefix}{len(calls):06d}", time.time()
+            answer = call(endpoint, "one.document.allocate", (session, f'NAME = "{name}"', DOCUMENT_TYPE), 1.5)
+            calls.append(Call("write", name, endpoint, sent, time.time(), answer.outcome, reason=answer.reason))
+
+    with in_background(write):
         killed = [interrupt(SITE, lab, inventory, moment, directory) for moment in trial.moments]
         began = time.monotonic()
         finished = run(SITE, inventory)
         took = time.monotonic() - began
     wrong = api.wait_until_healthy(endpoints, session, HEALTHY_TIMEOUT_S)
-    contents = api.wait_for(
-        lambda: {name: database.contents(host) for name, host in frontends.items()},
-        lambda found: not database.differing(found),
-        HEALTHY_TIMEOUT_S,
-    )
-    held = {name: database.documents(host, writer.prefix) for name, host in frontends.items()}
+    differing = database.wait_until_equal(frontends, HEALTHY_TIMEOUT_S)
+    held = {name: database.documents(host, prefix) for name, host in frontends.items()}
     began = time.monotonic()
     again = run(SITE, inventory)
     return Outcome(
@@ -119,11 +127,11 @@ def conduct(
         finished=finished,
         again=again,
         seconds=(took, time.monotonic() - began),
-        calls=writer.calls,
-        prefix=writer.prefix,
+        calls=calls,
+        prefix=prefix,
         wrong=wrong,
         held=held,
-        contents=contents,
+        differing=differing,
         unapplied={name: database.unapplied(host) for name, host in frontends.items()},
         copies={name: host.check_output(CLONES) for name, host in frontends.items()},
     )

@@ -72,12 +72,7 @@ def settled(zone: Zone, names: Sequence[str]) -> tuple[list[str], list[str]]:
     """Write once so that an idle zone catches up. Return the zone's problems and the tables that differ."""
     api.ask(zone.leads(names).endpoint, zone.session, "one.document.allocate", f'NAME = "{time.time_ns()}"', 4200)
     wrong = api.wait_until_healthy(zone.endpoints(names), zone.session, 60)
-    differing = api.wait_for(
-        lambda: database.differing({name: database.contents(zone.frontends[name].machine) for name in names}),
-        lambda found: not found,
-        20,
-    )
-    return wrong, differing
+    return wrong, database.wait_until_equal({name: zone.frontends[name].machine for name in names})
 
 
 @contextlib.contextmanager

@@ -12,6 +12,7 @@ import pytest
 
 from lab.hosts.plan import NODE
 from plugins.daemons.vm_failover.guard import read_threads
+from tests.support.backup.steps import terminate
 from tests.support.guests import qemu
 from tests.support.guests.client import Client
 from tests.support.guests.cloud import Site
@@ -54,8 +55,7 @@ def began(site: Site) -> Iterator[float]:
     print(guest := site.guests().get(NAME))
     site.wait_until_healthy(300)
     if guest:
-        site.call("one.vm.action", "terminate-hard", site.running(NAME).number)
-        assert wait_for(lambda: NAME not in site.guests(), bool, 120), site.guests()[NAME]
+        terminate(site, site.running(NAME))
 
 
 def test_vm_restarts_elsewhere_when_the_leaders_host_loses_its_storage_link(
