@@ -20,6 +20,7 @@ SECRETS = (Path("group_vars/all/vault.yml"), Path(".vault-password"), Path("grou
 # The files and environment variables that decide what a deployment leaves on the hosts.
 PRODUCT = (
     *("plugins", "roles", "playbooks", "inventories", "lab/standin"),
+    "molecule/containers.yml",
     *("molecule/inventory", "molecule/hyperconverged/inventory", "molecule/hyperconverged/prepare.yml"),
     *(":(exclude)*.md", ":(exclude)*/tests/*"),
 )

@@ -2,16 +2,11 @@
 # inventories/hyperconverged on lab hosts, which start with a plain NIC and two blank disks.
 lab_name: hci
 lab_subnet: "{{ lookup('ansible.builtin.env', 'LAB_HCI_SUBNET', default='10.213.88.0/24') }}"
-lab_source: standin
 lab_debian: "13"
 lab_network: plain
 lab_disks: 2
 
-one_allow_standin: true
-one_subnet: "{{ lab_subnet }}"
 one_virtual_ip: "{{ lab_subnet | ansible.utils.nthhost(10) }}"
-# The tests query each oned from the lab server.
-one_trusted_sources: ["{{ lab_subnet | ansible.utils.nthhost(1) }}"]
 
 # The tests declare a network and an image that the lab can serve.
 # The test double runs no network drivers, and so none of their hooks.
@@ -21,9 +16,6 @@ one_gateway_uplinks: []
 one_images: {}
 one_templates: {}
 
-kvm_node_qemu_conf:
-  cgroup_controllers: '[ "cpu" ]'
-  security_driver: '"none"'
 # The hosts share the lab server's disk, which may have less free space than Ceph's monitors require by default.
 ceph_cluster_options: {mon_data_avail_warn: 2, mon_data_avail_crit: 1}
 

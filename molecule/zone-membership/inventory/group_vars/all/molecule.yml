@@ -1,14 +1,9 @@
 ---
 lab_name: members
 lab_subnet: "{{ lookup('ansible.builtin.env', 'LAB_MEMBERS_SUBNET', default='10.213.98.0/24') }}"
-lab_source: standin
 one_version: 6.10.5
 
-one_allow_standin: true
-one_subnet: "{{ lab_subnet }}"
 one_virtual_ip: "{{ lab_subnet | ansible.utils.nthhost(10) }}"
-# The tests connect directly to the hosts' ports, over the lab bridge.
-one_trusted_sources: ["{{ lab_subnet | ansible.utils.nthhost(1) }}"]
 one_timing: fast
 # The log is short enough for a test to make a server fall behind it, and long enough for a restart during writes.
 one_log_retention: 1000

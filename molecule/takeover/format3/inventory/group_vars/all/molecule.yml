@@ -2,18 +2,10 @@
 # Settings for the lab. LAB_TAKEOVER_SUBNET sets the subnet of these hosts.
 lab_name: takeover
 lab_subnet: "{{ lookup('ansible.builtin.env', 'LAB_TAKEOVER_SUBNET', default='10.213.99.0/24') }}"
-lab_source: standin
 lab_debian: 13
 lab_network: plain
 lab_disks: 1
 
-one_allow_standin: true
-# The tests connect directly to the hosts' ports, over the lab bridge.
-one_trusted_sources: ["{{ lab_subnet | ansible.utils.nthhost(1) }}"]
-
-kvm_node_qemu_conf:
-  cgroup_controllers: '[ "cpu" ]'
-  security_driver: '"none"'
 # The hosts share the lab server's disk, which may have less free space than Ceph's monitors require by default.
 ceph_cluster_options: {mon_data_avail_warn: 2, mon_data_avail_crit: 1}
 # Three hosts, an emulated VM and the tests' clients share two cores.
