@@ -2,9 +2,9 @@
 
 import pytest
 
-from tests.support.faults.site import Site
+from tests.support.guests.cloud import Site
 
 
 @pytest.fixture(scope="session")
-def site(lab, cloud, machines, endpoints, session) -> Site:
-    return Site(lab, cloud, machines, endpoints, session)
+def site(declared_site: Site) -> Site:
+    return declared_site

@@ -207,10 +207,7 @@ def test_8_leader_dies_and_the_next_one_manages_the_vm(adopted: Site, guest: Gue
     (process,) = qemu.processes(adopted, guest)
     # The VM's disk is local, so its host has to hand over the leadership first.
     if find_writing_server(adopted) == process.node:
-        adopted.shell(process.node, "systemctl stop opennebula", 180)
-        find_writing_server(adopted)
-        adopted.shell(process.node, "systemctl start opennebula", 180)
-        adopted.wait_for_api()
+        adopted.replace_leader()
     leader = adopted.leader()
     assert leader.name != process.node
     user = dataclasses.replace(adopted, session=LOGIN)

@@ -68,7 +68,7 @@ def test_file_is_copied_to_the_shared_file_system(site: Site) -> None:
 
 
 def test_upload_is_deleted_after_its_copy(site: Site) -> None:
-    user = FireEdgeUser(site.api.removesuffix(":2633/RPC2"), site.ca)
+    user = FireEdgeUser(site.web, site.ca)
     assert user.login(site.session) == 200
     path = user.upload("disk.img", b"data" * 2**20)
     assert try_image(site, f'NAME=uploaded PATH="{path}"') == ""

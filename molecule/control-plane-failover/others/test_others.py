@@ -14,7 +14,6 @@ from typing import Any
 import pytest
 from testinfra.host import Host as Machine
 
-from lab.hosts.plan import Lab
 from tests.support.client import trial
 from tests.support.client.calls import Call
 from tests.support.client.evaluation import (
@@ -26,9 +25,9 @@ from tests.support.client.evaluation import (
 )
 from tests.support.client.web import FireEdgeBrowser, open_browser
 from tests.support.faults.injectors import Injector, freeze_host, kill_host, kill_unit, stop_unit
-from tests.support.faults.site import Site, term
+from tests.support.guests.cloud import Site
 from tests.support.zone import api, database
-from tests.support.zone.raft import Server, leader
+from tests.support.zone.raft import Server, leader, term
 
 FOLLOWER = "a follower's machine is killed"
 FROZEN = "a follower is frozen"
@@ -54,45 +53,43 @@ FROZEN_FIREEDGE_LIMIT = 9.5
 SETTLES = 5.0  # seconds after recovery, by which exactly one balancer must hold the VIP
 
 
-@dataclasses.dataclass
-class FaultSite(Site):
-    """The cloud, with methods that select the host for each fault."""
+def find_cache_in_use(site: Site) -> str:
+    """Return the name of the cache that stores a login's session."""
+    browser = open_browser(site.web, site.session, site.ca, 3)
+    # FireEdge writes nothing for a user who is logged in already, but it polls the cache.
+    counter = "cmd_get" if isinstance(browser, FireEdgeBrowser) else "cmd_set"
 
-    def cache_in_use(self) -> str:
-        """Return the name of the cache that stores a login's session."""
-        browser = open_browser(self.cloud.web, self.session, self.cloud.ca, 3)
-        # FireEdge writes nothing for a user who is logged in already, but it polls the cache.
-        counter = "cmd_get" if isinstance(browser, FireEdgeBrowser) else "cmd_set"
+    def counts() -> dict[str, int]:
+        return {host.name: count_commands(site, str(host.address), counter) for host in site.lab.of("caches")}
 
-        def counts() -> dict[str, int]:
-            return {host.name: self._count(str(host.address), counter) for host in self.lab.of("caches")}
+    before = counts()
+    assert browser.login().outcome == "acknowledged"
+    (name,) = [name for name, count in api.wait_for(counts, before.__ne__, 5).items() if count > before[name]]
+    return name
 
-        before = counts()
-        assert browser.login().outcome == "acknowledged"
-        (name,) = [name for name, count in api.wait_for(counts, before.__ne__, 5).items() if count > before[name]]
-        return name
 
-    def _count(self, address: str, counter: str) -> int:
-        script = "import socket, sys; s = socket.create_connection((sys.argv[1], 11211), 2)\n"
-        script += "s.sendall(b'stats\\r\\nquit\\r\\n'); print(s.makefile().read())"
-        stats = self.machines[next(iter(self.endpoints))].check_output("python3 -c %s %s", script, address)
-        return int(next(line.split()[2] for line in stats.splitlines() if line.startswith(f"STAT {counter} ")))
+def count_commands(site: Site, address: str, counter: str) -> int:
+    script = "import socket, sys; s = socket.create_connection((sys.argv[1], 11211), 2)\n"
+    script += "s.sendall(b'stats\\r\\nquit\\r\\n'); print(s.makefile().read())"
+    stats = site.machines[next(iter(site.endpoints))].check_output("python3 -c %s %s", script, address)
+    return int(next(line.split()[2] for line in stats.splitlines() if line.startswith(f"STAT {counter} ")))
 
-    def strike(self, name: str, leading: str) -> tuple[str, Injector]:
-        """Prepare the fault. Return the name of its target, and the fault."""
-        if name == GATE:
-            return leading, kill_unit(self.machines[leading], "nebula-api-gate")
-        if name == CACHE:
-            victim = self.cache_in_use()
-            return victim, stop_unit(self.machines[victim], "memcached")
-        victim = self.active() if name in AT_BALANCER else next(other for other in self.endpoints if other != leading)
-        host = self.lab.host(victim)
-        units = {HAPROXY: "haproxy", KEEPALIVED: "keepalived"}
-        if name in units:
-            return victim, kill_unit(self.machines[victim], units[name])
-        if name in (FROZEN, BALANCER_FROZEN):
-            return victim, freeze_host(host)
-        return victim, kill_host(self.lab, host)
+
+def prepare_fault(site: Site, name: str, leading: str) -> tuple[str, Injector]:
+    """Prepare the fault. Return the name of its target, and the fault."""
+    if name == GATE:
+        return leading, kill_unit(site.machines[leading], "nebula-api-gate")
+    if name == CACHE:
+        victim = find_cache_in_use(site)
+        return victim, stop_unit(site.machines[victim], "memcached")
+    victim = site.active() if name in AT_BALANCER else next(other for other in site.endpoints if other != leading)
+    host = site.lab.host(victim)
+    units = {HAPROXY: "haproxy", KEEPALIVED: "keepalived"}
+    if name in units:
+        return victim, kill_unit(site.machines[victim], units[name])
+    if name in (FROZEN, BALANCER_FROZEN):
+        return victim, freeze_host(host)
+    return victim, kill_host(site.lab, host)
 
 
 @dataclasses.dataclass
@@ -114,14 +111,6 @@ class Trial:
     unapplied: Mapping[str, list[str]]
 
 
-@pytest.fixture(scope="module")
-def site(
-    lab: Lab, cloud: Any, machines: Mapping[str, Machine], endpoints: Mapping[str, str], session: str
-) -> FaultSite:
-    """The cloud of this scenario."""
-    return FaultSite(lab, cloud, machines, endpoints, session)
-
-
 @pytest.fixture(
     scope="module",
     params=[pytest.param(fault, marks=() if fault in ONCE else pytest.mark.soak) for fault in FAULTS],
@@ -129,7 +118,7 @@ def site(
 )
 def result(
     request: pytest.FixtureRequest,
-    site: FaultSite,
+    site: Site,
     frontends: Mapping[str, Machine],
     auth_file: Path,
     write: Callable[[str, str], str],
@@ -140,11 +129,11 @@ def result(
     before = site.servers()
     leading = leader(before)
     assert leading
-    victim, strike = site.strike(request.param, leading)
+    victim, strike = prepare_fault(site, request.param, leading)
     proofs: list[str] = []
     prefix = f"trial-{FAULTS.index(request.param)}-"
     folder = tmp_path_factory.mktemp("trial")
-    asked = trial.ClientOptions(site.cloud.api, auth_file, site.cloud.web, site.cloud.ca)
+    asked = trial.ClientOptions(site.api, auth_file, site.web, site.ca)
     try:
         calls, fault = trial.run(
             folder, prefix, asked, strike.do, lambda: proofs.append(strike.prove()), watched(request.param)

@@ -15,10 +15,10 @@ from testinfra.host import Host as Machine
 from lab.hosts import machines, network
 from lab.hosts.plan import Host, Lab
 from tests.support.faults.injectors import cut_link
-from tests.support.faults.site import Site, term
 from tests.support.faults.watch import inside
+from tests.support.guests.cloud import Site
 from tests.support.zone import api, database
-from tests.support.zone.raft import leader
+from tests.support.zone.raft import leader, term
 
 pytestmark = pytest.mark.soak
 TRIALS = int(os.environ.get("RETURNS_TRIALS", "1"))

@@ -25,8 +25,8 @@ from tests.support.client.evaluation import (
 from tests.support.drift.play import ROOT
 from tests.support.faults import drill, evaluation
 from tests.support.faults.drill import ABORTS, CUT, DATABASE, FROZEN, HUNG, KILLED, STOPPED, Drill, Trial
-from tests.support.faults.site import Site, term
-from tests.support.zone.raft import leader
+from tests.support.guests.cloud import Site
+from tests.support.zone.raft import leader, term
 
 CASES = drill.chosen()
 # The measurements of every trial, one per line, for `make bench`.

@@ -8,7 +8,6 @@ import pytest
 
 from lab.hosts import access, machines
 from tests.support.faults.injectors import lock_database, main_process
-from tests.support.faults.site import term
 from tests.support.gray import load
 from tests.support.gray.cloud import choose_hosts, wait_until_healthy
 from tests.support.guests import trial
@@ -30,8 +29,8 @@ def healthy(site, declared_backups):
 
 
 def read_leadership(site):
-    servers = api.servers(list(site.endpoints.values()), site.session)
-    return raft.leader(servers), term(servers)
+    servers = site.servers()
+    return raft.leader(servers), raft.term(servers)
 
 
 def test_osd_that_keeps_exiting_stays_out_until_an_operator_starts_it(site):

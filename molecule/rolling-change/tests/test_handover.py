@@ -4,7 +4,6 @@ from tests.support.client import trial
 from tests.support.client.evaluation import find_avoidable_failures, list_balancer_periods
 from tests.support.client.open_connections import held
 from tests.support.client.web import find_start_page
-from tests.support.faults.site import Site
 from tests.support.members.steps import REQUEST_TIMEOUT_S
 from tests.support.pace import TIMEOUT_S
 from tests.support.zone.api import wait_for
@@ -12,18 +11,16 @@ from tests.support.zone.api import wait_for
 MOVES = 6
 
 
-def test_moving_the_vip_by_stopping_keepalived_loses_no_api_call(
-    lab, cloud, machines, endpoints, session, auth_file, tmp_path, figures
-):
+def test_moving_the_vip_by_stopping_keepalived_loses_no_api_call(declared_site, machines, auth_file, tmp_path, figures):
     """A write rarely coincides with the VIP's move, so the test keeps slow API calls in progress at all times."""
-    site = Site(lab, cloud, machines, endpoints, session)
+    site = declared_site
     assert site.wrong(TIMEOUT_S) == []
     asked = trial.ClientOptions(
-        cloud.api, auth_file, ca=cloud.ca, interval=0.1, read_interval=1.0, timeout=REQUEST_TIMEOUT_S
+        site.api, auth_file, ca=site.ca, interval=0.1, read_interval=1.0, timeout=REQUEST_TIMEOUT_S
     )
     with (
         trial.client(tmp_path, "handover-", asked) as writer,
-        held(find_start_page(cloud.web, cloud.ca), cloud.api, cloud.ca) as results,
+        held(find_start_page(site.web, site.ca), site.api, site.ca) as results,
     ):
         for _ in range(MOVES):
             enough = results["call: 200"] + 6

@@ -18,12 +18,11 @@ from tests.support.client.open_connections import held
 from tests.support.client.rpc import call
 from tests.support.client.web import find_start_page
 from tests.support.drift.play import Run, run
-from tests.support.faults import site
 from tests.support.interrupt.kill_points import KillPoint
 from tests.support.interrupt.run import kill
 from tests.support.members.steps import Step, Zone, check, under_writes
 from tests.support.status import read_status
-from tests.support.zone import api
+from tests.support.zone import api, raft
 from tests.support.zone.raft import problems
 
 NAMES = ("fe1", "fe2", "fe3")
@@ -41,7 +40,7 @@ PROCESSES = "for unit in $(ls /run/nebula-alive); do echo $unit $(systemctl show
 
 
 def term(zone: Zone) -> int:
-    return site.term(api.servers(zone.endpoints(NAMES), zone.session))
+    return raft.term(api.servers(zone.endpoints(NAMES), zone.session))
 
 
 @dataclasses.dataclass

@@ -7,27 +7,11 @@ from pathlib import Path
 
 import pytest
 
-from lab.hosts.plan import Host
 from tests.support.client.rpc import call
 from tests.support.guests import trial
 from tests.support.guests.cloud import CALL_S, RUNNING, Site
 from tests.support.tenants import browser, certificates, traffic
-from tests.support.zone import raft
-from tests.support.zone.api import servers, wait_for
-
-
-def wait_for_other_leader(site: Site, earlier: Host) -> None:
-    others = [endpoint for name, endpoint in site.endpoints.items() if name != earlier.name]
-    assert wait_for(lambda: raft.leader(servers(others, site.session)), bool, 120)
-
-
-def make_a_balancer_lead(site: Site) -> Host:
-    if (leader := site.leader()) not in site.lab.of("balancers"):
-        site.shell(leader.name, "systemctl stop opennebula", 180)
-        wait_for_other_leader(site, leader)
-        site.shell(leader.name, "systemctl start opennebula", 180)
-        site.wait_until_healthy()
-    return site.leader()
+from tests.support.zone.api import wait_for
 
 
 def test_certificate_is_renewed_on_both_load_balancers(site: Site, first_serial: int | None) -> None:
@@ -39,12 +23,15 @@ class TestWithoutTheLeadersHost:
     @pytest.fixture(scope="class", autouse=True)
     def serial(self, site: Site, vms: None) -> Iterator[int | None]:
         """Keep the host without power until the last test. Yield the certificate that is served without it."""
-        leader = make_a_balancer_lead(site)
+        if site.leader() not in site.lab.of("balancers"):
+            site.replace_leader()
+            site.wait_until_healthy()
+        leader = site.leader()
         assert leader in site.lab.of("balancers")
         site.move(site.running("research-1"), leader.name)
         trial.off(leader)
         try:
-            wait_for_other_leader(site, leader)
+            site.wait_for_other_leader(leader)
             serial = wait_for(lambda: certificates.fetch_serial(site.lab), bool, 30)
 
             def list_unrecovered() -> list[str]:

@@ -8,6 +8,7 @@ from typing import NamedTuple
 from tests.support.client.rpc import call
 from tests.support.guests.cloud import CALL_S, Site
 from tests.support.zone.api import raft_states, wait_for
+from tests.support.zone.raft import term
 
 
 class Writes(NamedTuple):
@@ -18,12 +19,11 @@ class Writes(NamedTuple):
 
 
 def read_term(site: Site) -> int:
-    states = wait_for(lambda: raft_states(site.endpoints, site.session).values(), any, 60)
-    return max(state.term for state in states if state)
+    return term(wait_for(lambda: raft_states(site.endpoints, site.session), lambda found: any(found.values()), 60))
 
 
 def write_for(site: Site, seconds: float) -> Writes:
-    term, end = read_term(site), time.monotonic() + seconds
+    first, end = read_term(site), time.monotonic() + seconds
     durations, failures = [], []
     while (began := time.monotonic()) < end:
         arguments = (site.session, f'NAME = "write-{time.time_ns()}"', 4200)
@@ -32,4 +32,4 @@ def write_for(site: Site, seconds: float) -> Writes:
         if answer.outcome != "acknowledged":
             failures.append(f"{time.strftime('%T')} {answer.reason}")
         time.sleep(max(1 - durations[-1], 0))
-    return Writes(len(durations), failures, max(durations), read_term(site) - term)
+    return Writes(len(durations), failures, max(durations), read_term(site) - first)

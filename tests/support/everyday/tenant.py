@@ -12,7 +12,6 @@ import secrets
 import xml.etree.ElementTree as ET
 from collections.abc import Callable, Iterator, Mapping
 from typing import Any
-from urllib.parse import urlsplit
 from xml.sax.saxutils import escape
 
 from tests.support.backup.steps import delete_backup
@@ -51,7 +50,7 @@ class Tenant:
     def __init__(self, api: Site, number: int) -> None:
         self.api, self.id = api, number
         self.name, _, self.password = api.session.partition(":")
-        self.url = f"https://{urlsplit(api.api).hostname}"
+        self.url = api.web
         self.web = FireEdgeUser(self.url, api.ca, timeout=api.timeout)
         assert self.web.login(api.session) == 200
 

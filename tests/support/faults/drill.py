@@ -31,10 +31,10 @@ from tests.support.faults.injectors import (
     make_database_read_only,
     stop_unit,
 )
-from tests.support.faults.site import Site, term
 from tests.support.faults.watch import AGENT_RESPONSE, SERVERS, UNITS, poll, watch
+from tests.support.guests.cloud import Site
 from tests.support.zone import api, database
-from tests.support.zone.raft import FOLLOWER, Server, leader
+from tests.support.zone.raft import FOLLOWER, Server, leader, term
 
 KILLED = "oned killed"
 STOPPED = "oned stopped"
@@ -219,10 +219,10 @@ class Drill:
         balancer = site.lab.host(site.active())
         address = str(site.lab.host(victim).address)
         asked = trial.ClientOptions(
-            site.cloud.api,
+            site.api,
             self._auth_file,
-            ca=site.cloud.ca,
-            read_server=f"{site.cloud.web}:{self._read_port}/RPC2",
+            ca=site.ca,
+            read_server=f"{site.web}:{self._read_port}/RPC2",
             interval=write_interval(),
             read_interval=0.2,
         )
@@ -441,7 +441,7 @@ class Drill:
             try:
                 yield
             finally:
-                gone = rpc.call(site.cloud.api, "one.hook.delete", (site.session, hook), 5, site.cloud.ca)
+                gone = rpc.call(site.api, "one.hook.delete", (site.session, hook), 5, site.ca)
             assert gone.outcome == "acknowledged", gone.reason
         finally:
             for host in self._frontends().values():
@@ -462,5 +462,5 @@ class Drill:
 
     def _aborts(self, results: Counter[str]) -> contextlib.AbstractContextManager[object]:
         """Abort calls to the virtual IP for the duration of the block, in batches of one second."""
-        cloud = self._site.cloud
-        return poll(lambda: results.update(abort(cloud.api, cloud.ca, ABORTS_PER_SECOND, 5)), 1)
+        site = self._site
+        return poll(lambda: results.update(abort(site.api, site.ca, ABORTS_PER_SECOND, 5)), 1)

@@ -11,8 +11,7 @@ from lab.hosts.plan import Host
 from plugins.module_utils._gray.published import RELIEF
 from tests.support.guests.cloud import Site
 from tests.support.status import read_status
-from tests.support.zone import raft
-from tests.support.zone.api import servers, wait_for
+from tests.support.zone.api import wait_for
 
 # A part returns only after it has been good for a time, which grows with each fault.
 HEALTHY_WITHIN_S = 900
@@ -50,15 +49,8 @@ def find_virtual_ip(site: Site) -> Host | None:
 
 
 def replace_leader(site: Site) -> Host:
-    """Stop the leader's oned until another host leads, and return that one."""
-    old = site.leader()
-    others = [endpoint for name, endpoint in site.endpoints.items() if name != old.name]
-    try:
-        site.shell(old.name, "systemctl stop opennebula", 180)
-        assert wait_for(lambda: raft.leader(servers(others, site.session)), bool, 60)
-    finally:
-        site.shell(old.name, "systemctl start opennebula", site.timeout)
-    site.wait_for_api()
+    """Hand the leadership over, and return the new leader once the cloud is healthy."""
+    site.replace_leader()
     wait_until_healthy(site)
     return site.leader()
 

@@ -6,15 +6,18 @@ import dataclasses
 import subprocess
 import xml.etree.ElementTree as ET
 from collections.abc import Mapping
+from ipaddress import IPv4Address
 from pathlib import Path
 from typing import Any
+from urllib.parse import urlsplit
 
 from testinfra.host import Host as Machine
 
 from lab.guest import image
 from lab.hosts import access
+from lab.hosts.arp import holders
 from lab.hosts.plan import BRIDGE, NODE, Host, Lab
-from tests.support.client.rpc import call
+from tests.support.client.rpc import BALANCED_BY, call, request
 from tests.support.guests import client
 from tests.support.guests.redfish import BmcServer
 from tests.support.zone import api as ask
@@ -132,6 +135,10 @@ class Site:
     # Seconds in which a VM has to reach the state RUNNING.
     timeout: float = 120
 
+    @property
+    def web(self) -> str:
+        return f"https://{urlsplit(self.api).hostname}"
+
     def call(self, method: str, *arguments: object, timeout: float = CALL_S) -> Any:
         """Call the API at the VIP, require success, and return the payload."""
         answer = call(self.api, method, (self.session, *arguments), timeout, self.ca)
@@ -225,10 +232,40 @@ class Site:
             for one in pool.iter("HOST")
         }
 
+    def servers(self, but: str = "") -> dict[str, raft.Server | None]:
+        """Return each server's own status by name, except for the server `but`."""
+        asked = {name: endpoint for name, endpoint in self.endpoints.items() if name != but}
+        return dict(zip(asked, ask.servers(list(asked.values()), self.session).values(), strict=True))
+
+    def wrong(self, seconds: float) -> list[str]:
+        """Wait for the zone to be healthy, and return the remaining problems."""
+        return ask.wait_until_healthy(list(self.endpoints.values()), self.session, seconds)
+
     def leader(self) -> Host:
-        """Return the leader."""
-        leads = raft.leader(ask.servers(list(self.endpoints.values()), self.session))
-        return next(self.lab.host(name) for name, endpoint in self.endpoints.items() if endpoint == leads)
+        name = raft.leader(self.servers())
+        assert name, "the zone has no leader"
+        return self.lab.host(name)
+
+    def wait_for_other_leader(self, old: Host) -> None:
+        assert ask.wait_for(lambda: raft.leader(self.servers(but=old.name)), bool, 120)
+
+    def replace_leader(self) -> None:
+        """Stop the leader's oned until another host leads."""
+        old = self.leader()
+        try:
+            self.shell(old.name, "systemctl stop opennebula", 180)
+            self.wait_for_other_leader(old)
+        finally:
+            self.shell(old.name, "systemctl start opennebula", self.timeout)
+        self.wait_for_api()
+
+    def active(self) -> str:
+        """Return the name of the balancer that responds at the virtual IP."""
+        return request("GET", self.web, 3, ca=self.ca).headers[BALANCED_BY]
+
+    def holders(self) -> list[str]:
+        """Return all hosts that claim the virtual IP."""
+        return sorted(holders(self.lab, IPv4Address(urlsplit(self.api).hostname), 2.0).values())
 
     def waits(self) -> str:
         """Return the problems that the leader reports as needing an operator."""
@@ -241,7 +278,7 @@ class Site:
         def outcome() -> str:
             return call(self.api, "one.system.version", (self.session,), CALL_S, self.ca).outcome
 
-        assert ask.wait_until_healthy(list(self.endpoints.values()), self.session, seconds) == []
+        assert self.wrong(seconds) == []
         assert ask.wait_for(outcome, "acknowledged".__eq__, seconds) == "acknowledged"
 
     def wait_until_healthy(self, seconds: float = 180) -> None:

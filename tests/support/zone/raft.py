@@ -46,9 +46,14 @@ def leader(servers: Mapping[str, Server | None]) -> str | None:
     alive = {endpoint: server for endpoint, server in servers.items() if server}
     if 2 * len(alive) <= len(servers):
         return None
-    highest = max(server.term for server in alive.values())
+    highest = term(servers)
     leading = [endpoint for endpoint, server in alive.items() if server.state == LEADER and server.term == highest]
     return leading[0] if len(leading) == 1 else None
+
+
+def term(servers: Mapping[str, Server | None]) -> int:
+    """Return the highest term that any server reports."""
+    return max(server.term for server in servers.values() if server)
 
 
 def problems(servers: Mapping[str, Server | None]) -> list[str]:
