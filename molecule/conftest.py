@@ -146,16 +146,6 @@ def session(frontends: Mapping[str, Host]) -> str:
 
 
 @pytest.fixture(scope="session")
-def auth_file(session: str, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
-    """The credentials in a private file, for client programs."""
-    path = tmp_path_factory.mktemp("auth") / "one_auth"
-    path.touch(mode=0o600)
-    path.write_text(session)
-    yield path
-    path.unlink()
-
-
-@pytest.fixture(scope="session")
 def real_opennebula(lab: Lab) -> None:
     if get_source(lab).kind == "standin":
         pytest.skip("needs a real OpenNebula (ONE_SOURCE): the test double lacks its schema, drivers and FireEdge")
@@ -180,29 +170,21 @@ def declared_site(lab: Lab, cloud: Cloud, session: str, endpoints: dict[str, str
 
 @pytest.fixture(scope="module")
 def zone(
-    lab: Lab,
-    frontends: Mapping[str, Host],
-    session: str,
-    cloud: Cloud,
-    auth_file: Path,
-    tmp_path_factory: pytest.TempPathFactory,
+    lab: Lab, frontends: Mapping[str, Host], session: str, cloud: Cloud, tmp_path_factory: pytest.TempPathFactory
 ) -> Zone:
     """The front-ends, for tests that break and repair them."""
     members = {name: Frontend(lab.host(name), machine) for name, machine in frontends.items()}
-    return Zone(members, session, tmp_path_factory.mktemp("zone"), cloud, auth_file)
+    return Zone(members, session, tmp_path_factory.mktemp("zone"), cloud)
 
 
 @pytest.fixture(scope="module")
-def user(zone: Zone, tmp_path_factory: pytest.TempPathFactory) -> Zone:
+def user(zone: Zone) -> Zone:
     """The zone with an ordinary user's credentials, which stay valid when oneadmin's password changes."""
     password = secrets.token_hex(16)
     names = list(zone.frontends)
     assert ask.wait_until_healthy(zone.endpoints(names), zone.session, 90) == []
     ask.ask(zone.leads(names).endpoint, zone.session, "one.user.allocate", "writer", password, "")
-    auth_file = tmp_path_factory.mktemp("writer") / "one_auth"
-    auth_file.touch(mode=0o600)
-    auth_file.write_text(f"writer:{password}")
-    return dataclasses.replace(zone, auth_file=auth_file)
+    return dataclasses.replace(zone, login=f"writer:{password}")
 
 
 @pytest.fixture(scope="session")

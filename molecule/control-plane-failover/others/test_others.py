@@ -8,7 +8,6 @@ from __future__ import annotations
 import dataclasses
 import time
 from collections.abc import Callable, Mapping
-from pathlib import Path
 from typing import Any
 
 import pytest
@@ -23,6 +22,7 @@ from tests.support.client.evaluation import (
     list_balancer_periods,
     measure_service,
 )
+from tests.support.client.run import Plan
 from tests.support.client.web import FireEdgeBrowser, open_browser
 from tests.support.faults.injectors import Injector, freeze_host, kill_host, kill_unit, stop_unit
 from tests.support.guests.cloud import Site
@@ -120,7 +120,6 @@ def result(
     request: pytest.FixtureRequest,
     site: Site,
     frontends: Mapping[str, Machine],
-    auth_file: Path,
     write: Callable[[str, str], str],
     tmp_path_factory: pytest.TempPathFactory,
 ) -> Trial:
@@ -133,10 +132,10 @@ def result(
     proofs: list[str] = []
     prefix = f"trial-{FAULTS.index(request.param)}-"
     folder = tmp_path_factory.mktemp("trial")
-    asked = trial.ClientOptions(site.api, auth_file, site.web, site.ca)
+    asked = Plan(site.api, site.session, prefix, web=site.web, ca=site.ca)
     try:
         calls, fault = trial.run(
-            folder, prefix, asked, strike.do, lambda: proofs.append(strike.prove()), watched(request.param)
+            folder, asked, strike.do, lambda: proofs.append(strike.prove()), watched(request.param)
         )
         during = site.servers()
     finally:

@@ -62,8 +62,8 @@ def tolerance(case: drill.Case, seconds: float = TOLERANCE_S) -> float:
 
 
 @pytest.fixture(scope="module")
-def leader_drill(site: Site, inventory: Path, auth_file: Path, variables: Mapping[str, Any], write: Any) -> Drill:
-    return Drill(site, inventory, auth_file, variables, write)
+def leader_drill(site: Site, inventory: Path, variables: Mapping[str, Any], write: Any) -> Drill:
+    return Drill(site, inventory, variables, write)
 
 
 @pytest.fixture(scope="module")

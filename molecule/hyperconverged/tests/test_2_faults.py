@@ -32,7 +32,7 @@ FaultInjector = Callable[[list[Host], str], Outage]
 
 
 @pytest.fixture
-def inject_fault(site: Site, inventory: Path, auth_file: Path, tmp_path: Path, figures: list[str]) -> FaultInjector:
+def inject_fault(site: Site, inventory: Path, tmp_path: Path, figures: list[str]) -> FaultInjector:
     """Inject a fault, check that no write is lost, and wait until the cloud recovers by itself."""
 
     def inject(hosts: list[Host], fault: str) -> Outage:
@@ -44,7 +44,7 @@ def inject_fault(site: Site, inventory: Path, auth_file: Path, tmp_path: Path, f
                 ask = partial(read_status, site.lab, survivors[0].name)
                 statuses.append(wait_for(ask, lambda status: status["exit"] == 1, STATUS_S))
 
-        outage = hyperconverged.inject_fault(site, hosts, fault, auth_file, tmp_path, ask_survivor)
+        outage = hyperconverged.inject_fault(site, hosts, fault, tmp_path, ask_survivor)
         figures.append(str(outage))
         with FIGURES.open("a") as lines:
             lines.write(json.dumps(dataclasses.asdict(outage)) + "\n")

@@ -13,6 +13,7 @@ from lab.hosts import access, machines
 from plugins.daemons.leader_services.reconcile import STARTED
 from tests.support.client import trial
 from tests.support.client.evaluation import compare_writes
+from tests.support.client.run import Plan
 from tests.support.gray.cloud import wait_until_healthy
 from tests.support.guests import client, hyperconverged
 from tests.support.guests.cloud import Site
@@ -59,11 +60,11 @@ def test_every_service_restarts_after_any_exit(site: Site) -> None:
 
 
 @pytest.mark.parametrize("role", ["follower", "leader"])
-def test_oned_returns_after_a_crash_of_mariadb(site: Site, auth_file: Path, tmp_path: Path, role: str) -> None:
+def test_oned_returns_after_a_crash_of_mariadb(site: Site, tmp_path: Path, role: str) -> None:
     leader, prefix = site.leader(), f"crash-{time.time_ns()}-"
     host = next(one.name for one in site.lab.hosts if (one == leader) == (role == "leader"))
     oned = read_units(site, host)[ONED]
-    with trial.client(tmp_path, prefix, trial.ClientOptions(site.api, auth_file, ca=site.ca, interval=0.5)) as writer:
+    with trial.client(tmp_path, Plan(site.api, site.session, prefix, ca=site.ca, interval=0.5)) as writer:
         site.shell(host, "systemctl kill --signal=KILL mariadb")
         assert has_restarted(site, host, oned)
         site.wait_for_api()

@@ -3,6 +3,7 @@
 from tests.support.client import trial
 from tests.support.client.evaluation import find_avoidable_failures, list_balancer_periods
 from tests.support.client.open_connections import held
+from tests.support.client.run import Plan
 from tests.support.client.web import find_start_page
 from tests.support.members.steps import REQUEST_TIMEOUT_S
 from tests.support.pace import TIMEOUT_S
@@ -11,15 +12,13 @@ from tests.support.zone.api import wait_for
 MOVES = 6
 
 
-def test_moving_the_vip_by_stopping_keepalived_loses_no_api_call(declared_site, machines, auth_file, tmp_path, figures):
+def test_moving_the_vip_by_stopping_keepalived_loses_no_api_call(declared_site, machines, tmp_path, figures):
     """A write rarely coincides with the VIP's move, so the test keeps slow API calls in progress at all times."""
     site = declared_site
     assert site.wrong(TIMEOUT_S) == []
-    asked = trial.ClientOptions(
-        site.api, auth_file, ca=site.ca, interval=0.1, read_interval=1.0, timeout=REQUEST_TIMEOUT_S
-    )
+    asked = Plan(site.api, site.session, "handover-", 0.1, REQUEST_TIMEOUT_S, ca=site.ca, read_interval=1.0)
     with (
-        trial.client(tmp_path, "handover-", asked) as writer,
+        trial.client(tmp_path, asked) as writer,
         held(find_start_page(site.web, site.ca), site.api, site.ca) as results,
     ):
         for _ in range(MOVES):

@@ -14,6 +14,7 @@ from lab.molecule import releases
 from lab.source import replace_packages
 from tests.support.client import trial
 from tests.support.client.evaluation import find_avoidable_failures
+from tests.support.client.run import Plan
 from tests.support.drift.play import ROOT, Run, run
 from tests.support.members.steps import Zone, check, under_writes
 
@@ -70,16 +71,16 @@ def test_long_timeout_client_sees_no_error_during_planned_restarts(
     figures: list[str],
     tmp_path: Path,
 ) -> None:
-    short_timeout = trial.ClientOptions(
-        user.cloud.api, user.auth_file, ca=user.cloud.ca, interval=0.1, read_interval=1.0, timeout=SHORT_TIMEOUT_S
-    )
     prefix = f"{change.replace(' ', '-')}-{number}-"
+    short_timeout = Plan(
+        user.cloud.api, user.login, f"hasty-{prefix}", 0.1, SHORT_TIMEOUT_S, 600, ca=user.cloud.ca, read_interval=1.0
+    )
     timed_out = 0
 
     def play() -> Run:
         """Apply the change under the short-timeout client, which stops before the databases are compared."""
         nonlocal timed_out
-        with trial.client(tmp_path, f"hasty-{prefix}", short_timeout, 600) as running:
+        with trial.client(tmp_path, short_timeout) as running:
             done = changes[change](number)
             timed_out = len(find_avoidable_failures(running.calls()))
         one_auth = zone.frontends["fe1"].machine.file("/var/lib/one/.one/one_auth")

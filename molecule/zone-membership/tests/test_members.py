@@ -49,11 +49,7 @@ def bare(
     """The fresh hosts."""
     frontends = {name: Frontend(lab.host(name), machines[name]) for name in FIVE}
     session = by_hand.credentials(by_hand.secrets(inventory))
-    folder = tmp_path_factory.mktemp("members")
-    auth_file = folder / "one_auth"
-    auth_file.touch(mode=0o600)
-    auth_file.write_text(session)
-    return Members(frontends, session, folder, cloud, auth_file, inventory)
+    return Members(frontends, session, tmp_path_factory.mktemp("members"), cloud, inventory)
 
 
 @pytest.fixture(scope="module")

@@ -1,17 +1,12 @@
-"""Abort many calls with a TCP reset, bounded in count, time and concurrency.
-
-python -m tests.support.client.abort --url https://ADDRESS:PORT/RPC2 --ca FILE    KINDS lists the points of abort
-"""
+"""Abort many calls with a TCP reset, bounded in count, time and concurrency."""
 
 from __future__ import annotations
 
-import argparse
 import contextlib
 import itertools
 import socket
 import ssl
 import struct
-import sys
 import threading
 import time
 import urllib.parse
@@ -134,22 +129,3 @@ def abort(
         for future in [pool.submit(work) for _ in range(CONCURRENCY)]:
             future.result()
     return counts
-
-
-def main() -> int:
-    """Parse the arguments, run the aborts and print the counts."""
-    parser = argparse.ArgumentParser(prog="python -m tests.support.client.abort", description=__doc__)
-    parser.add_argument("--url", required=True, help="endpoint of the API, at a lab's address")
-    parser.add_argument("--ca", default="", help="CA certificate file for HTTPS")
-    parser.add_argument("--count", type=int, default=600, help=f"number of aborts, at most {MAX_COUNT}")
-    parser.add_argument(
-        "--seconds", type=float, default=20.0, help=f"maximum duration in seconds, at most {MAX_SECONDS:g}"
-    )
-    parser.add_argument("--kinds", nargs="+", choices=KINDS, default=list(KINDS), help="kinds of abort, used in turn")
-    options = parser.parse_args()
-    print(dict(abort(options.url, options.ca, options.count, options.seconds, options.kinds)))
-    return 0
-
-
-if __name__ == "__main__":
-    sys.exit(main())

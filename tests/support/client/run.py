@@ -30,7 +30,7 @@ class Plan:
     prefix: str
     interval: float = 0.2  # seconds between writes, and so the resolution of a measured outage
     timeout: float = 1.5
-    seconds: float = 120.0
+    seconds: float = 240.0
     stop_file: Path | None = None  # holds the epoch time at which to stop, once that is known
     web: str = ""  # URL of the web interface; empty to use only the API
     ca: str = ""  # CA certificate file for https

@@ -17,6 +17,7 @@ from typing import Any
 
 import pytest
 
+from tests.support.client import trial
 from tests.support.client.calls import Call, from_lines
 from tests.support.client.local_server import served
 from tests.support.client.rpc import call
@@ -166,6 +167,14 @@ def test_client_stops_at_the_time_in_the_stop_file_or_at_its_time_limit(tmp_path
             started = time.monotonic()
             Client(Plan(endpoint, SESSION, "p-", seconds=seconds, stop_file=stop_file), io.StringIO()).run()
             assert time.monotonic() - started < TIMEOUT_S / 2
+
+
+def test_client_process_runs_its_plan_around_a_fault(tmp_path: Path) -> None:
+    zone = Zone()
+    with serve(zone) as endpoint:
+        calls, fault = trial.run(tmp_path, Plan(endpoint, SESSION, "p-", 0.1, TIMEOUT_S), time.time, time.time, 1)
+    assert sorted(entry.name for entry in calls if entry.kind == "write") == sorted(zone.names)
+    assert calls[0].sent < fault.ordered < calls[-1].done
 
 
 def test_credentials_appear_neither_in_the_client_log_nor_in_the_repr_of_its_settings(run: Run) -> None:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import dataclasses
+import json
 import subprocess
 import sys
 import time
@@ -12,37 +13,11 @@ from pathlib import Path
 
 from tests.support.client.calls import Call, from_lines
 from tests.support.client.evaluation import Fault
+from tests.support.client.run import Plan
 
 WARM = 10  # successes of each kind before the fault
 WATCH = 30.0  # seconds to observe after the fault takes effect
 SLACK = 15.0  # extra seconds for the last call and for a busy host
-LONGEST = 240.0
-
-
-@dataclasses.dataclass(frozen=True)
-class ClientOptions:
-    """The client's endpoints, credentials and rates."""
-
-    server: str
-    auth_file: Path
-    web: str = ""
-    ca: str = ""
-    read_server: str = ""
-    interval: float = 0.2
-    read_interval: float = 0.0
-    timeout: float = 1.5
-
-    @property
-    def kinds(self) -> tuple[str, ...]:
-        """The kinds of calls that the client makes."""
-        return ("write", "read", "page") if self.web else ("write", "read")
-
-    def options(self) -> list[str]:
-        """Return the client's command-line arguments."""
-        options = [f"--server={self.server}", f"--auth-file={self.auth_file}", f"--interval={self.interval}"]
-        options += [f"--read-interval={self.read_interval}", f"--timeout={self.timeout}"]
-        named = {"web": self.web, "ca": self.ca, "read-server": self.read_server}
-        return options + [f"--{name}={value}" for name, value in named.items() if value]
 
 
 class Running:
@@ -86,39 +61,27 @@ class Running:
 
 
 @contextlib.contextmanager
-def client(
-    directory: Path, prefix: str, options: ClientOptions, seconds: float = LONGEST, kinds: Sequence[str] = ()
-) -> Iterator[Running]:
+def client(directory: Path, plan: Plan, kinds: Sequence[str] = ()) -> Iterator[Running]:
     """Start the client and yield it once its calls succeed. It is stopped when the block exits."""
     log, stop = directory / "client.jsonl", directory / "stop"
-    command = [
-        sys.executable,
-        "-m",
-        "tests.support.client",
-        f"--prefix={prefix}",
-        f"--log={log}",
-        f"--stop-file={stop}",
-    ]
-    command += [f"--seconds={seconds}", *options.options()]
-    with subprocess.Popen(command, cwd=Path(__file__).resolve().parents[3]) as process:
+    command = [sys.executable, "-m", "tests.support.client", str(log), str(stop)]
+    with subprocess.Popen(command, cwd=Path(__file__).resolve().parents[3], stdin=subprocess.PIPE) as process:
         try:
+            assert process.stdin
+            with process.stdin as stream:
+                stream.write(json.dumps(dataclasses.asdict(plan)).encode())
             running = Running(process, log, stop)
-            running.wait_until_warm(kinds or options.kinds)
+            running.wait_until_warm(kinds or ("write", "read", *["page"] * bool(plan.web)))
             yield running
         finally:
             process.kill()
 
 
 def run(
-    directory: Path,
-    prefix: str,
-    options: ClientOptions,
-    inject: Callable[[], object],
-    prove: Callable[[], object],
-    watch: float = WATCH,
+    directory: Path, plan: Plan, inject: Callable[[], object], prove: Callable[[], object], watch: float = WATCH
 ) -> tuple[list[Call], Fault]:
     """Inject and verify a fault while the client runs. Return the client's log and the times of the fault."""
-    with client(directory, prefix, options) as running:
+    with client(directory, plan) as running:
         ordered = time.time()
         inject()
         fault = Fault(ordered=ordered, hit=time.time())

@@ -17,6 +17,7 @@ from tests.support.client import rpc, trial
 from tests.support.client.abort import abort
 from tests.support.client.calls import Call
 from tests.support.client.evaluation import Fault
+from tests.support.client.run import Plan
 from tests.support.drift.play import ROOT, run
 from tests.support.faults import evaluation
 from tests.support.faults.evaluation import Observation, none_runs
@@ -181,9 +182,9 @@ class Trial:
 class Drill:
     """Run trials one after another in one cloud."""
 
-    def __init__(self, site: Site, inventory: Path, auth_file: Path, variables: Mapping[str, Any], write: Any) -> None:
+    def __init__(self, site: Site, inventory: Path, variables: Mapping[str, Any], write: Any) -> None:
         """Start with the timing profile that the cloud's inventory sets."""
-        self._site, self._inventory, self._auth_file, self._write = site, inventory, auth_file, write
+        self._site, self._inventory, self._write = site, inventory, write
         self._profile = str(variables["one_timing"])
         self._health_port = int(variables["one_health_port"])
         self._read_port = int(variables["one_api_read_port"])
@@ -218,9 +219,10 @@ class Drill:
         survivors = {name: endpoint for name, endpoint in site.endpoints.items() if name != victim}
         balancer = site.lab.host(site.active())
         address = str(site.lab.host(victim).address)
-        asked = trial.ClientOptions(
+        asked = Plan(
             site.api,
-            self._auth_file,
+            site.session,
+            prefix,
             ca=site.ca,
             read_server=f"{site.web}:{self._read_port}/RPC2",
             interval=write_interval(),
@@ -237,12 +239,10 @@ class Drill:
             states = stack.enter_context(poll(lambda: api.raft_states(survivors, site.session), 0.25))
             if case.thorough:
                 stack.enter_context(self._hook(victim))
-            client = stack.enter_context(trial.client(directory, prefix, asked))
-            waits = dataclasses.replace(asked, timeout=LONG_TIMEOUT_S, read_interval=1.0)
+            client = stack.enter_context(trial.client(directory, asked))
+            waits = dataclasses.replace(asked, prefix=f"{prefix}patient-", timeout=LONG_TIMEOUT_S, read_interval=1.0)
             (directory / "patient").mkdir()
-            patient = stack.enter_context(
-                trial.client(directory / "patient", f"{prefix}patient-", waits, kinds=("write",))
-            )
+            patient = stack.enter_context(trial.client(directory / "patient", waits, kinds=("write",)))
             if case.thorough:
                 assert api.wait_for(lambda: self._ran(victim), bool, HOOK_WITHIN), (
                     "the hook did not run before the fault"

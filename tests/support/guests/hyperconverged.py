@@ -17,6 +17,7 @@ from lab.hosts import machines, network
 from lab.hosts.plan import NODE, Host
 from tests.support.client import trial as api_trial
 from tests.support.client.evaluation import compare_writes
+from tests.support.client.run import Plan
 from tests.support.drift.play import run
 from tests.support.guests import qemu, trial
 from tests.support.guests.client import Client, pause
@@ -85,12 +86,7 @@ def spread(site: Site) -> list[Guest]:
 
 
 def inject_fault(
-    site: Site,
-    hosts: Sequence[Host],
-    fault: str,
-    auth_file: Path,
-    directory: Path,
-    while_down: Callable[[], None] = lambda: None,
+    site: Site, hosts: Sequence[Host], fault: str, directory: Path, while_down: Callable[[], None] = lambda: None
 ) -> Outage:
     """Inject a fault into hosts, wait for their VMs, and end the fault. If all hosts fail, the fault ends at once."""
     guests, names, prefix = spread(site), {host.name for host in hosts}, f"hci-{time.time_ns()}-"
@@ -117,8 +113,8 @@ def inject_fault(
                 (one.at - injected_at for one in clients[guest].answers if one.record.boot != boots[guest]), math.inf
             )
 
-        asked = api_trial.ClientOptions(site.api, auth_file, ca=site.ca, interval=0.5, read_interval=0.5)
-        calls, _fault = api_trial.run(directory, prefix, asked, inject, lambda: None)
+        asked = Plan(site.api, site.session, prefix, ca=site.ca, interval=0.5, read_interval=0.5)
+        calls, _fault = api_trial.run(directory, asked, inject, lambda: None)
         back = wait_for(lambda: max(map(restarted, lost)), math.isfinite, BACK_WITHIN_S)
         for client in clients.values():
             client.interval = HEALING_INTERVAL_S

@@ -12,7 +12,7 @@ from typing import Any, ClassVar
 from tests.support.client import trial
 from tests.support.client.calls import Call
 from tests.support.client.evaluation import Fault, Ledger, compare_writes, find_avoidable_failures, measure_service
-from tests.support.client.run import LONGEST_S
+from tests.support.client.run import LONGEST_S, Plan
 from tests.support.drift.play import Run
 from tests.support.members.by_hand import Frontend
 from tests.support.zone import api, database
@@ -32,7 +32,8 @@ class Zone:
     session: str
     folder: Path
     cloud: Any
-    auth_file: Path
+    # The writers' credentials, unless they use `session`.
+    login: str = dataclasses.field(default="", kw_only=True)
 
     # Seconds between two writes to the virtual IP. While a playbook runs on two cores, the test doubles commit seven to
     # nine a second. At a higher rate the client's queue grows until every call times out, which looks like an outage.
@@ -84,18 +85,12 @@ def writing(zone: Zone, prefix: str, servers: Sequence[str]) -> Iterator[list[li
         for number, server in enumerate(servers):
             folder = zone.folder / f"{prefix}{number}"
             folder.mkdir()
+            plan = Plan(server, zone.login or zone.session, f"{prefix}{number}-", seconds=LONGEST_S)
             if server.startswith("https"):
-                asked = trial.ClientOptions(
-                    server,
-                    zone.auth_file,
-                    ca=zone.cloud.ca,
-                    interval=zone.write_interval,
-                    read_interval=1.0,
-                    timeout=REQUEST_TIMEOUT_S,
+                plan = dataclasses.replace(
+                    plan, ca=zone.cloud.ca, interval=zone.write_interval, read_interval=1.0, timeout=REQUEST_TIMEOUT_S
                 )
-            else:
-                asked = trial.ClientOptions(server, zone.auth_file)
-            clients.append(stack.enter_context(trial.client(folder, f"{prefix}{number}-", asked, LONGEST_S)))
+            clients.append(stack.enter_context(trial.client(folder, plan)))
         yield calls
         assert all(client.is_running() for client in clients), "a client ended early, and would miss a later outage"
         for client in clients:
