@@ -4,8 +4,9 @@ from urllib.parse import urlsplit
 
 import pytest
 
-from tests.support.everyday.gateways import FIRST, GATEWAY, SECOND, Exercise, expect, publish, run, run_from_manual
+from tests.support.everyday.gateways import FIRST, GATEWAY, SECOND, Exercise, expect, publish, run_from_manual
 from tests.support.everyday.tenant import RefusedError, to_xml
+from tests.support.guests.client import run_script
 from tests.support.guests.cloud import RUNNING
 from tests.support.zone.api import wait_for
 
@@ -37,7 +38,7 @@ def test_guest_reaches_onegate_but_no_host(exercise, site, lab):
     virtual_ip = urlsplit(site.api).hostname
     expect(exercise.public, f"wget -O- http://{virtual_ip}:5030/vm", "HTTP/1.1 40")
     for address in (virtual_ip, *(host.address for host in lab.hosts)):
-        assert "No route to host" in run(exercise.public, f"nc -w 3 {address} 22")
+        assert "No route to host" in run_script(exercise.public, f"nc -w 3 {address} 22")
 
 
 def test_public_addresses_count_against_the_quota(exercise, site, tenant):
@@ -59,7 +60,7 @@ def test_security_groups_apply_to_the_public_address(exercise):
     group = to_xml({"NAME": "closed", "RULE": {"PROTOCOL": "ALL", "RULE_TYPE": "outbound"}})
     vm.change("PUT", "attachsg", nic=0, secgroup=vm.owner.api.call("one.secgroup.allocate", group))
     vm.change("PUT", "detachsg", nic=0, secgroup=0)
-    assert not wait_for(lambda: run(exercise.public, "echo open", 5), lambda output: not output, 60, 1)
-    assert not run(exercise.public, "echo open")
+    assert not wait_for(lambda: run_script(exercise.public, "echo open", 5), lambda output: not output, 60, 1)
+    assert not run_script(exercise.public, "echo open")
     vm.change("PUT", "attachsg", nic=0, secgroup=0)
     expect(exercise.public, "echo open", "open")

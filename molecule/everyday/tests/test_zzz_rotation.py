@@ -18,7 +18,7 @@ from tests.support.backup.steps import ask, list_backups, terminate
 from tests.support.client.rpc import call
 from tests.support.everyday.dead_disk import DeadDisk
 from tests.support.everyday.rotation import AGENT_KEY, SSH_KEY, Secrets, Writer, open_vault, read_secrets
-from tests.support.guests.client import Answer, Client, parse, pause, wrong
+from tests.support.guests.client import Answer, Client, parse, parse_disk, pause, wrong
 from tests.support.guests.cloud import Guest, Site
 from tests.support.guests.hyperconverged import ceph
 from tests.support.interrupt.kill_points import KillPoint
@@ -109,13 +109,15 @@ def rotation(operator: Operator, before: Before) -> Rotation:
         return [first, wait_for(lambda: read_status(site), lambda found: "ceph_rotation_unfinished" in found, 90, 5)]
 
     def rotate() -> Rotation:
-        began = time.time()
-        with Writer(operator.connect(), WRITER) as writer, Client(before.guest.address, 10, 1) as client:
+        began, writer = time.time(), Writer(operator.connect(), WRITER)
+        with writer.running(), Client(before.guest.address, 10, 1) as client:
             once(operator.lab, "killed-in-keys", lambda: interrupt(WORST_MOMENT))
             once(operator.lab, "killed-in-migrations", lambda: interrupt(MIGRATIONS))
             reports = once(operator.lab, "reports-of-rotation", read_reports)
             operator.run("passwords", EVERYTHING).must_succeed()
-        return Rotation(writer.prefix, writer.acknowledged, client.answers, began, time.time() - began, reports)
+            writer.await_writes(1, 60)
+        writes = {write.mark: write.done for write in writer.list_acknowledged()}
+        return Rotation(writer.prefix, writes, client.answers, began, time.time() - began, reports)
 
     return once(operator.lab, "rotation", rotate)
 
@@ -163,7 +165,7 @@ def test_no_api_write_is_lost(rotation: Rotation, rotated: Site, figures: list[s
 def test_vm_keeps_running_and_writing(rotation: Rotation, before: Before, figures: list[str]) -> None:
     figures.append(f"rotation: {len(rotation.answers)} guest writes, longest pause {pause(rotation.answers):.0f} s")
     latest = parse(ask(before.guest, "record"))
-    disk = [parse(line) for line in ask(before.guest, "records").replace("\0", "").splitlines()]
+    disk = parse_disk(ask(before.guest, "records"))
     assert wrong(rotation.answers, disk) == []
     assert {record.boot for record in disk} == {latest.boot}
     assert len(rotation.answers) > rotation.seconds / 10

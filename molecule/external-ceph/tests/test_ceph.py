@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import time
 from functools import partial
-from pathlib import Path
 
 import pytest
 
@@ -42,12 +41,6 @@ def test_vm_survives_the_failure_of_its_node(site: Site, guest: Guest, fault: st
     assert site.machines[here.node].check_output("virsh --connect qemu:///system list --name").split() == []
 
 
-def is_frozen(site: Site, guest: Guest) -> bool:
-    """Return whether the VM's qemu is stopped. Reads the lab server's /proc, as the node is cut off."""
-    (process,) = qemu.processes(site, guest)
-    return "State:\tT" in Path(f"/proc/{process.pid}/status").read_text()
-
-
 def test_two_unresponsive_nodes_of_four_are_reported_but_not_fenced(site: Site, guest: Guest) -> None:
     """Simulate a switch failure. Each node's VM guard freezes its VMs during the outage and resumes them afterwards."""
     here = site.running(guest.name)
@@ -59,7 +52,7 @@ def test_two_unresponsive_nodes_of_four_are_reported_but_not_fenced(site: Site, 
             time.sleep(APART_S)
         assert "assuming a network failure" in wait_for(site.waits, bool, 60)
         # The leader may report the outage before the guard's query to Ceph has timed out.
-        assert wait_for(lambda: is_frozen(site, here), bool, 30)
+        assert wait_for(lambda: qemu.is_frozen(site, here), bool, 30)
         for name in (other, here.node):
             network.switch(site.lab.host(name), "up")
             time.sleep(APART_S)

@@ -15,7 +15,7 @@ import pytest
 from lab.hosts import network
 from lab.hosts.plan import CEPH, NODE
 from tests.support.drift.play import run
-from tests.support.guests import client, ipmi, trial
+from tests.support.guests import client, ipmi, qemu, trial
 from tests.support.guests import redfish as board
 from tests.support.guests.cloud import bmc_variables
 from tests.support.zone.api import wait_for
@@ -136,14 +136,10 @@ def test_node_does_not_freeze_its_vms_merely_because_its_ceph_query_fails(site, 
     since = int(time.time())
     with changed(site, *faults[fault]), changed(site, vm.node, f"nft '{drop}'", "nft delete table ip deaf"):
         site.shell(vm.node, f"systemctl restart {GUARD}")
-        assert not wait_for(lambda: frozen(site, vm), bool, OBSERVE_S)
+        assert not wait_for(lambda: qemu.is_frozen(site, vm), bool, OBSERVE_S)
         journal = site.shell(vm.node, f"journalctl --unit {GUARD} --since @{since}")
         assert "freezing" not in journal and "Traceback" not in journal
     assert writes(vm)
-
-
-def frozen(site, vm):
-    return site.shell(vm.node, f"cat /proc/$(cat /run/libvirt/qemu/one-{vm.number}.pid)/stat").split()[2] == "T"
 
 
 def test_isolated_node_keeps_its_vms_frozen_until_its_vm_guard_service_is_stopped(site, vm):
@@ -153,9 +149,9 @@ def test_isolated_node_keeps_its_vms_frozen_until_its_vm_guard_service_is_stoppe
     other = next(node for node in site.lab.of(NODE) if node.name != vm.node)
     with changed(site, vm.node, cut, f"{restore}; systemctl start {GUARD}"):
         network.switch(other, "down")
-        assert wait_for(lambda: frozen(site, vm), bool, OBSERVE_S)
+        assert wait_for(lambda: qemu.is_frozen(site, vm), bool, OBSERVE_S)
         site.shell(vm.node, f"systemctl stop {GUARD}")
-        assert not frozen(site, vm)
+        assert not qemu.is_frozen(site, vm)
         network.switch(other, "up")
     assert writes(vm, trial.BACK_WITHIN)
 

@@ -92,18 +92,14 @@ def test_follower_returns_without_an_election(site, fault):
         server = api.server(site.endpoints[host.name], site.session)
         return bool(server and server.state == raft.FOLLOWER)
 
-    def await_writes(count):
-        wanted = len(writer.list_acknowledged()) + count
-        assert wait_for(lambda: len(writer.list_acknowledged()), wanted.__le__, STOPS_WITHIN_S) >= wanted
-
     with writer.running():
         with fault(site, host):
             assert not wait_for(follows, lambda found: not found, STOPS_WITHIN_S)
             # That outlasts the 10 s after which the agent has oned killed for its database.
-            await_writes(15)
+            writer.await_writes(15, STOPS_WITHIN_S)
         assert wait_for(follows, bool, RETURNS_WITHIN_S, 2)
         # A lagging server catches up only with a write.
-        await_writes(3)
+        writer.await_writes(3, STOPS_WITHIN_S)
     site.wait_for_api()
     assert read_leadership(site) == before
     assert writer.list_violations() == []

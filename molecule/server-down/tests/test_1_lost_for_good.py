@@ -8,7 +8,6 @@ import pytest
 
 from lab.hosts import disks, machines
 from lab.hosts.cgroups import groups
-from tests.support.everyday.rotation import Writer
 from tests.support.gray.cloud import replace_leader
 from tests.support.guests import cloud, trial
 from tests.support.guests.hyperconverged import ceph
@@ -58,7 +57,7 @@ def test_1_site_deploys_the_proposed_cloud(operator: Operator) -> None:
     operator.deploy({"one_monitoring": True})
 
 
-def test_2_old_hosts_rejoin_after_a_loss_of_quorum(operator: Operator, site: cloud.Site, writer: Writer) -> None:
+def test_2_old_hosts_rejoin_after_a_loss_of_quorum(operator: Operator, site: cloud.Site, writer: None) -> None:
     recover_without_two_hosts(operator, site)
     machines.each(lambda host: machines.power_on(site.lab, host), map(site.lab.host, LOST))
     # They have a quorum of the old zone, whose leader must get no write.
@@ -79,7 +78,7 @@ def test_3_rejoined_zone_has_equal_databases_and_needs_no_change(operator: Opera
 
 @pytest.mark.soak
 @pytest.mark.usefixtures("real_opennebula")
-def test_4_replaced_disk_gets_a_new_osd(operator: Operator, site: cloud.Site, writer: Writer) -> None:
+def test_4_replaced_disk_gets_a_new_osd(operator: Operator, site: cloud.Site, writer: None) -> None:
     before, host = read_osds(site), site.lab.host("one2")
     trial.off(host)  # a container's disk cannot be swapped while it runs
     disks.detach(host)
@@ -95,7 +94,7 @@ def test_4_replaced_disk_gets_a_new_osd(operator: Operator, site: cloud.Site, wr
 @pytest.mark.soak
 @pytest.mark.usefixtures("real_opennebula")
 def test_5_blank_hosts_replace_two_lost_ones(
-    operator: Operator, site: cloud.Site, writer: Writer, inventory: Path
+    operator: Operator, site: cloud.Site, writer: None, inventory: Path
 ) -> None:
     before = read_osds(site)
     recover_without_two_hosts(operator, site)

@@ -29,7 +29,7 @@ from tests.support.drift.play import Run, run
 from tests.support.everyday import backups, gateways, snapshots
 from tests.support.everyday.tenant import Tenant, Vm
 from tests.support.guests import qemu
-from tests.support.guests.client import Client, parse, wrong
+from tests.support.guests.client import Client, parse, parse_disk, run_script, wrong
 from tests.support.guests.cloud import POWEROFF, TEMPLATE, Guest, Site
 from tests.support.guests.hyperconverged import HEALING_INTERVAL_S, TIMEOUT_S, ceph, health, wait_until_healthy
 from tests.support.guests.trial import REQUEST_TIMEOUT_S, served
@@ -177,7 +177,7 @@ def log_in(owner: Site) -> Tenant:
 def overwrite(address: str, mib: int) -> str:
     """Replace the start of the tenant's data, and return the checksum of all of it."""
     write = f"dd if=/dev/urandom of=/dev/vda bs=1M seek={DATA_START_MIB} count={mib} conv=notrunc,fsync status=none"
-    checksum = gateways.run(address, f"{write} && {CHECKSUM}", 300)
+    checksum = run_script(address, f"{write} && {CHECKSUM}", 300)
     assert re.fullmatch(r"[0-9a-f]{32} +-", checksum), checksum
     return checksum
 
@@ -223,7 +223,7 @@ def published(site: Site, owner: Site, standin: bool, backup_server: object) -> 
         in_backup, image = overwrite(address, 1), backups.back_up(site, vm)
         assert 0 < backups.count_read(site, vm, 0) < DATA_MIB * 2**20 / 2
         overwrite(address, DATA_MIB)
-        boot = gateways.run(address, "cat /run/boot")
+        boot = run_script(address, "cat /run/boot")
         assert boot
         return Published(vm.id, address, boot, snapshot, in_snapshot, image, in_backup)
 
@@ -360,8 +360,7 @@ def test_collection_upgrade_loses_no_api_write(takeover: Takeover, figures: list
 def test_vm_keeps_running_during_the_collection_upgrade(takeover: Takeover, guest: Guest) -> None:
     """The VM still has its network and was never restarted, and every acknowledged record is on its disk."""
     latest = parse(ask(guest, "record"))
-    disk = ask(guest, "records").replace("\0", "")
-    assert wrong(takeover.answers, [parse(line) for line in disk.splitlines()]) == []
+    assert wrong(takeover.answers, parse_disk(ask(guest, "records"))) == []
     assert {answer.record.boot for answer in takeover.answers} == {latest.boot}
 
 

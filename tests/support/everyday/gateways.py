@@ -8,8 +8,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from pathlib import Path
 
-from tests.support.client.rpc import NotAnsweredError, NotReachedError, request
 from tests.support.everyday.tenant import Tenant, Vm, to_xml
+from tests.support.guests.client import run_script
 from tests.support.guests.cloud import RUNNING, TEMPLATE, Site
 from tests.support.zone.api import wait_for
 
@@ -17,16 +17,8 @@ GATEWAY, FIRST, SECOND, THIRD = "10.101.0.1", "10.101.0.10", "10.101.0.11", "10.
 MANUAL = Path(__file__).resolve().parents[3] / "docs"
 
 
-def run(address: str, script: str, timeout: float = 20) -> str:
-    """Return a script's output in the guest with this public address, or an empty string if it does not respond."""
-    try:
-        return request("POST", f"http://{address}/cgi-bin/shell", timeout, script.encode()).body.decode().strip()
-    except (NotAnsweredError, NotReachedError):
-        return ""
-
-
 def expect(address: str, script: str, text: str) -> None:
-    assert text in wait_for(lambda: run(address, script), lambda output: text in output, 180, 1)
+    assert text in wait_for(lambda: run_script(address, script), lambda output: text in output, 180, 1)
 
 
 def forward(address: str, script: str) -> str:
@@ -109,5 +101,8 @@ class Exercise:
         """Read the database's record through the load balancer and the application server, as only its owner can."""
         expect(self.public, forward(SECOND, f'wget -qO- --post-data="cat /run/table" {THIRD}/cgi-bin/shell'), "record")
         expect(self.public, forward(SECOND, f'wget -qO- --post-data="cat /run/owner" {FIRST}/cgi-bin/shell'), "tenant")
-        assert [run(one, "cat /run/owner") for one in (self.public, self.strangers_public)] == ["tenant", "stranger"]
-        assert run(self.strangers_public, forward(SECOND, "true")).endswith("unreachable")
+        assert [run_script(one, "cat /run/owner") for one in (self.public, self.strangers_public)] == [
+            "tenant",
+            "stranger",
+        ]
+        assert run_script(self.strangers_public, forward(SECOND, "true")).endswith("unreachable")

@@ -4,18 +4,14 @@ from __future__ import annotations
 
 import dataclasses
 import hashlib
-import itertools
-import threading
-import time
 from pathlib import Path
 
 import yaml
 from ansible.parsing.vault import VaultLib, VaultSecret
 
-from tests.support.client.rpc import call
+from tests.support.gray.load import ApiWriter
 from tests.support.guests.cloud import Site
 
-DOCUMENT_TYPE = 4200
 SSH_KEY, AGENT_KEY = "/var/lib/one/.ssh/id_rsa", "/var/lib/nebula-vm-agent/key"
 TLS_KEY = "/etc/haproxy/one.pem.key"
 KEYRINGS = (
@@ -50,33 +46,17 @@ def read_secrets(site: Site, inventory: Path) -> Secrets:
     return Secrets(password, open_vault(inventory, password), files)
 
 
-class Writer:
-    """Create documents at the virtual IP, as a user who trusts the old CA and each new ca.crt."""
+class Writer(ApiWriter):
+    """A user who trusts the old CA and each new ca.crt."""
+
+    interval_s = 2.0
 
     def __init__(self, site: Site, session: str) -> None:
-        self.prefix = f"rotation-{time.time_ns()}-"
-        # The time at which each document's creation was acknowledged.
-        self.acknowledged: dict[str, float] = {}
-        self._site, self._session, self._old_ca = site, session, Path(site.ca).read_text()
-        self._ends = threading.Event()
-        self._thread = threading.Thread(target=self._run, daemon=True)
+        super().__init__(dataclasses.replace(site, session=session))
+        self._old_ca = Path(site.ca).read_text()
 
-    def _run(self) -> None:
-        for number in itertools.count():
-            trusted = self._old_ca + Path(self._site.ca).read_text()
-            bundle = self._site.lab.folder / f"{hashlib.sha256(trusted.encode()).hexdigest()}.crt"
-            bundle.write_text(trusted)
-            arguments = (self._session, f'NAME = "{self.prefix}{number}"', DOCUMENT_TYPE)
-            if call(self._site.api, "one.document.allocate", arguments, 15, str(bundle)).outcome == "acknowledged":
-                self.acknowledged[f"{self.prefix}{number}"] = time.monotonic()
-            if self._ends.wait(2):
-                return
-
-    def __enter__(self) -> Writer:
-        self._thread.start()
-        return self
-
-    def __exit__(self, *_error: object) -> None:
-        assert self._thread.is_alive(), "the writer ended early"
-        self._ends.set()
-        self._thread.join()
+    def provide_ca(self) -> str:
+        trusted = self._old_ca + Path(self.site.ca).read_text()
+        bundle = self.site.lab.folder / f"{hashlib.sha256(trusted.encode()).hexdigest()}.crt"
+        bundle.write_text(trusted)
+        return str(bundle)

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import contextlib
 import dataclasses
+import functools
 import json
 import secrets
 import xml.etree.ElementTree as ET
@@ -16,7 +17,8 @@ from xml.sax.saxutils import escape
 
 from tests.support.backup.steps import delete_backup
 from tests.support.client.fireedge import FireEdgeUser
-from tests.support.client.rpc import NotAnsweredError, NotReachedError, request
+from tests.support.client.rpc import request
+from tests.support.guests.client import run_script
 from tests.support.guests.cloud import ALL, POWEROFF, RUNNING, TEMPLATE, Guest, Site
 from tests.support.tenants.users import list_ids
 from tests.support.zone.api import wait_for, wait_for_user
@@ -139,14 +141,7 @@ class Vm:
 
     def boot_id(self) -> str:
         """Wait until the guest responds, and return the ID of its current boot."""
-        url = f"http://{self.guest.address}/cgi-bin/shell"
-
-        def ask() -> str:
-            try:
-                return request("POST", url, 10, b"cat /run/boot").body.decode().strip()
-            except (NotAnsweredError, NotReachedError):
-                return ""
-
+        ask = functools.partial(run_script, self.guest.address, "cat /run/boot", 10)
         found = wait_for(ask, bool, self.owner.api.timeout, POLL_S)
         assert found, f"{self.guest} does not respond"
         return found

@@ -13,8 +13,9 @@ import xml.etree.ElementTree as ET
 from collections.abc import Iterator, Sequence
 
 from lab.hosts import access
-from tests.support.client.rpc import NotAnsweredError, NotReachedError, call, request
+from tests.support.client.rpc import call
 from tests.support.guests import qemu
+from tests.support.guests.client import run_script
 from tests.support.guests.cloud import ALL, ALL_OWNERS, Guest, Site
 from tests.support.tenants.users import list_ids
 from tests.support.zone import database
@@ -81,6 +82,11 @@ class Writer(abc.ABC):
     def list_acknowledged(self) -> list[Write]:
         return [write for write in self.writes if not write.error]
 
+    def await_writes(self, count: int, seconds: float) -> None:
+        """Wait until this many further writes are acknowledged."""
+        wanted = len(self.list_acknowledged()) + count
+        assert wait_for(lambda: len(self.list_acknowledged()) >= wanted, bool, seconds), self.writes[-1:]
+
     def between(self, start: float, end: float) -> list[Write]:
         """Return the writes that were under way at some time in this period."""
         return [write for write in self.writes if write.done > start and write.sent < end]
@@ -103,9 +109,12 @@ class ApiWriter(Writer):
         super().__init__("API")
         self.site = site
 
+    def provide_ca(self) -> str:
+        return self.site.ca
+
     def write(self, number: int) -> tuple[float, str]:
         began, arguments = time.monotonic(), (self.site.session, f'NAME = "{self.prefix}{number}"', *self.options)
-        answer = call(self.site.api, self.method, arguments, TIMEOUT_S, self.site.ca)
+        answer = call(self.site.api, self.method, arguments, TIMEOUT_S, self.provide_ca())
         return time.monotonic() - began, "" if answer.outcome == "acknowledged" else answer.reason or answer.outcome
 
     def list_violations(self) -> list[str]:
@@ -127,16 +136,10 @@ class GuestWriter(Writer):
         self.site, self.guest = site, guest
         self.boots: set[str] = set()
 
-    def run(self, script: str, timeout: float = TIMEOUT_S) -> str:
-        try:
-            return request("POST", f"http://{self.guest.address}/cgi-bin/shell", timeout, script.encode()).body.decode()
-        except (NotAnsweredError, NotReachedError):
-            return ""
-
     def write(self, number: int) -> tuple[float, str]:
         assert number < BLOCKS
         blocks = " ".join(str(index * BLOCKS + number) for index in OBJECTS)
-        words = self.run(ROUND.format(mark=f"{self.prefix}{number}", blocks=blocks)).split()
+        words = run_script(self.guest.address, ROUND.format(mark=f"{self.prefix}{number}", blocks=blocks)).split()
         if len(words) != 3:
             return 0.0, " ".join(words) or "no response"
         self.boots.add(words[0])
@@ -146,7 +149,7 @@ class GuestWriter(Writer):
         found = []
         for index in OBJECTS:
             read = f"dd if=/dev/vda bs=4k skip={index * BLOCKS} count={len(self.writes)} iflag=direct status=none"
-            stored = self.run(f"{read} | tr -d ' \\0'", 120).split()
+            stored = run_script(self.guest.address, f"{read} | tr -d ' \\0'", 120).split()
             found += [
                 f"{one.mark} is not in object {index}" for one in self.list_acknowledged() if one.mark not in stored
             ]

@@ -36,6 +36,11 @@ def parse(line: str) -> Record:
     return Record(int(number), boot)
 
 
+def parse_disk(text: str) -> list[Record]:
+    """An unwritten block reads as zeros, so its record counts as missing."""
+    return [parse(line) for line in text.replace("\0", "").splitlines()]
+
+
 def ask(address: str, what: str, timeout: float = REQUEST_TIMEOUT_S) -> str:
     """Send one request. Return the body, or an empty string without a complete, successful response."""
     try:
@@ -43,6 +48,14 @@ def ask(address: str, what: str, timeout: float = REQUEST_TIMEOUT_S) -> str:
     except (NotReachedError, NotAnsweredError):
         return ""
     return response.body.decode() if response.status == 200 else ""
+
+
+def run_script(address: str, script: str, timeout: float = 20) -> str:
+    """Return a script's output in the guest lab/guest/shell, or an empty string if that does not respond."""
+    try:
+        return request("POST", f"http://{address}/cgi-bin/shell", timeout, script.encode()).body.decode().strip()
+    except (NotAnsweredError, NotReachedError):
+        return ""
 
 
 class Client:
@@ -73,9 +86,7 @@ class Client:
     def end(self) -> list[str]:
         """Stop the requests, and return the inconsistencies between the responses and the disk."""
         self.__exit__()
-        # An unwritten block reads as zeros, so its record counts as missing.
-        disk = ask(self.address, "records", 10).replace("\0", "")
-        return wrong(self.answers, [parse(line) for line in disk.splitlines()])
+        return wrong(self.answers, parse_disk(ask(self.address, "records", 10)))
 
 
 def pause(answers: Sequence[Answer]) -> float:

@@ -25,6 +25,10 @@ class Process:
     # The process's start time, on the clock of time.monotonic().
     started: float = dataclasses.field(compare=False)
 
+    def is_frozen(self) -> bool:
+        """The VM guard freezes QEMU with SIGSTOP, which libvirt does not notice."""
+        return Path(f"/proc/{self.pid}/stat").read_text().rpartition(") ")[2][0] == "T"
+
 
 def list_processes(site: Site) -> dict[int, list[Process]]:
     """List the qemu processes on all nodes, by VM ID."""
@@ -43,6 +47,11 @@ def list_processes(site: Site) -> dict[int, list[Process]]:
 def processes(site: Site, guest: Guest) -> list[Process]:
     """List the VM's qemu processes on all nodes."""
     return list_processes(site).get(guest.number, [])
+
+
+def is_frozen(site: Site, guest: Guest) -> bool:
+    (process,) = processes(site, guest)
+    return process.is_frozen()
 
 
 def running(site: Site, guest: Guest) -> Process:

@@ -9,7 +9,6 @@ import subprocess
 import time
 import xml.etree.ElementTree as ET
 from collections.abc import Collection
-from pathlib import Path
 
 from lab.hosts.cgroups import groups
 from lab.hosts.plan import Host, LabError
@@ -66,17 +65,12 @@ def read_term(site: Site) -> str:
     return ET.fromstring(site.call("one.zone.raftstatus")).findtext("TERM", "")
 
 
-def is_stopped(process: qemu.Process) -> bool:
-    """The VM guard freezes QEMU with SIGSTOP, which libvirt does not notice."""
-    return Path(f"/proc/{process.pid}/stat").read_text().rpartition(") ")[2][0] == "T"
-
-
 def read_host(site: Site, name: str) -> HostState:
     domains, rules, ipv6_rules, relief, sockets, osds = site.shell(name, HOST_STATE).split("===\n")
     states = {int(vm): state for vm, state in re.findall(r" one-(\d+) +(.*\S)", domains)}
     for vm, processes in qemu.list_processes(site).items():
         for process in (one for one in processes if one.node == name):
-            states[vm] = "frozen" if is_stopped(process) else states.get(vm, "a QEMU without a domain")
+            states[vm] = "frozen" if process.is_frozen() else states.get(vm, "a QEMU without a domain")
     backs_off = bool(json.loads(relief or "{}").get("done")) or "start-pre" in osds
     on_demand = re.findall(r"\S+\.service", sockets)
     return HostState(list_units(site, name), states, rules, backs_off, on_demand, ipv6_rules)
@@ -103,7 +97,7 @@ def list_packages(site: Site, host: str) -> dict[str, str]:
 def read_qemu_state(site: Site, vm: int, process: qemu.Process) -> str:
     host = site.lab.host(process.node)
     with contextlib.suppress(*ERRORS):
-        if groups().frozen(host) or is_stopped(process):
+        if groups().frozen(host) or process.is_frozen():
             return "frozen"
         return run_inside(host, f"virsh --readonly --connect qemu:///system domstate one-{vm}", 5).strip()
     return "unknown"

@@ -120,8 +120,7 @@ class Run:
         def check_disk(owner: Owner) -> Iterable[Finding]:
             disk = wait_for(lambda: client.ask(owner.guest.address, "records", 30), bool, 60)
             assert disk, f"the guest of VM {owner.guest.number} does not return its records"
-            records = map(client.parse, disk.replace("\0", "").splitlines())
-            return checkers.check_guest_writes(self.history, owner.guest.number, list(records))
+            return checkers.check_guest_writes(self.history, owner.guest.number, client.parse_disk(disk))
 
         for host in self.site.endpoints:  # a follower applies the last write only with the next heartbeat
             self.findings += wait_for(partial(attempt, partial(check_database, host)), [].__eq__, 10, 2)
