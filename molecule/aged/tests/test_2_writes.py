@@ -2,18 +2,15 @@
 
 from __future__ import annotations
 
-import json
-
 from tests.support.aged import years
 from tests.support.aged.writer import write_for
-from tests.support.drift.play import ROOT
+from tests.support.guests import bench
 from tests.support.guests.cloud import Site
 
 
 def assert_steady_writes(site: Site, cloud: str, seconds: int) -> None:
     writes = write_for(site, seconds)
-    with (ROOT / "tests/output/aged.jsonl").open("a") as records:
-        print(json.dumps({"cloud": cloud, **writes._asdict()}), file=records)
+    bench.store("aged", {"cloud": cloud, **writes._asdict()})
     assert (writes.failures, writes.elections) == ([], 0)
     assert writes.slowest < 5
 

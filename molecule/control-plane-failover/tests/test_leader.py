@@ -22,15 +22,13 @@ from tests.support.client.evaluation import (
     measure_pause,
     measure_service,
 )
-from tests.support.drift.play import ROOT
 from tests.support.faults import drill, evaluation
 from tests.support.faults.drill import ABORTS, CUT, DATABASE, FROZEN, HUNG, KILLED, STOPPED, Drill, Trial
+from tests.support.guests import bench
 from tests.support.guests.cloud import Site
 from tests.support.zone.raft import leader, term
 
 CASES = drill.chosen()
-# The measurements of every trial, one per line, for `make bench`.
-RECORDS = ROOT / "tests" / "output" / "drill.jsonl"
 # The longest allowed write outage in seconds with the timing profile `fast`, by fault.
 FAST = {KILLED: 3.5, STOPPED: 3.5, CUT: 5.0, FROZEN: 5.0, HUNG: 5.0, ABORTS: 5.0}
 # The same for a fault of the database, with the profiles `fast` and `default`.
@@ -68,9 +66,7 @@ def leader_drill(site: Site, inventory: Path, variables: Mapping[str, Any], writ
 
 @pytest.fixture(scope="module")
 def records() -> list[evaluation.Record]:
-    """The measurements of the trials so far, which are also written to disk."""
-    RECORDS.parent.mkdir(parents=True, exist_ok=True)
-    RECORDS.write_text("")
+    """The measurements of the trials so far."""
     return []
 
 
@@ -91,8 +87,7 @@ def result(
     found = leader_drill.trial(request.param, tmp_path_factory.mktemp("trial"))
     record = recorded(found)
     records.append(record)
-    with RECORDS.open("a") as lines:
-        lines.write(json.dumps(dataclasses.asdict(record)) + "\n")
+    bench.store("drill", dataclasses.asdict(record))
     figures.append(
         f"{request.param}: {found.victim}, then {record.led}: no successful write for {record.gap:.2f} s, "
         f"{record.ratio:.2f} of {record.timer:g} s, reads {record.read_gap:.2f} s, term +{record.risen}, "

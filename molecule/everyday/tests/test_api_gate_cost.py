@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 import statistics
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -10,9 +9,8 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from tests.support.client.rpc import call
-from tests.support.drift.play import ROOT
+from tests.support.guests import bench
 
-RECORDS = ROOT / "tests/output/gate.jsonl"
 DIRECT, GATE = 2633, 2651
 DOCUMENT_TYPE = 4201
 TEMPLATE = """CPU=1 VCPU=2 MEMORY=2048 DESCRIPTION="A web server" SCHED_REQUIREMENTS="HYPERVISOR=kvm"
@@ -58,7 +56,7 @@ def test_gate_adds_little_time_and_memory(site, tenant, figures):
         for number in documents:
             site.call("one.document.delete", number)
     record["peak_mib"] = int(site.shell(leader.name, PEAK_KIB)) // 1024
-    RECORDS.write_text(f"{json.dumps(record)}\n")
+    bench.store("gate", record)
     figures.append(f"API gate: {record}")
     assert record["read"]["extra_ms"] < 50
     assert record["peak_mib"] < 90

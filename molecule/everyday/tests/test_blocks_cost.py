@@ -3,19 +3,17 @@
 from __future__ import annotations
 
 import dataclasses
-import json
 import os
 
 import pytest
 
 from tests.support.backup.disks import GIB, MIB, Disk
 from tests.support.backup.measure import measure_call
-from tests.support.drift.play import ROOT
 from tests.support.everyday.backups import back_up
 from tests.support.everyday.tenant import Tenant
+from tests.support.guests import bench
 from tests.support.guests.cloud import IMAGE, RUNNING, Site
 
-RECORDS = ROOT / "tests/output/blocks.jsonl"
 SIZES = [int(one) * MIB for one in os.environ.get("BLOCKS_MIB", "").split()]
 # oned refuses an owner's backup whose virtual size exceeds the free space. ROUNDS=backup measures 2 TiB.
 THIN = 32 * GIB
@@ -43,6 +41,5 @@ def test_backups_upload_all_new_data(
         written = disk.write(pattern, data)
         cost = measure_call(site, vm.guest, repository, lambda: back_up(site, vm))
         figures.append(f"{data // MIB} MiB, {step}: {cost}, {cost.read} bytes read")
-        with RECORDS.open("a") as lines:
-            print(json.dumps({"mode": "FULL", "data": data, "step": step} | dataclasses.asdict(cost)), file=lines)
+        bench.store("blocks", {"mode": "FULL", "data": data, "step": step} | dataclasses.asdict(cost))
         assert cost.uploaded >= written, "the backup lacks some of the random data"

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import base64
 import itertools
-import json
 import statistics
 import timeit
 import xmlrpc.client
@@ -17,9 +16,8 @@ import pytest
 
 from tests.support.client.crowding import busy, is_silent, stalled
 from tests.support.client.rpc import call, request
-from tests.support.drift.play import ROOT
+from tests.support.guests import bench
 
-RECORDS = ROOT / "tests/output/fairness.jsonl"
 ROUNDS, THREADS, STALLED = 31, 150, 600
 # Leaves room for a busy lab. With one queue for all users, the ratio is 30.
 MAX_RATIO = 10
@@ -73,8 +71,7 @@ def test_write_takes_little_longer_beside_a_busy_or_stalling_client(site, tenant
         name: {"median_ms": round(1000 * statistics.median(found), 1), "longest_ms": round(1000 * max(found), 1)}
         for name, found in times.items()
     }
-    RECORDS.parent.mkdir(exist_ok=True)
-    RECORDS.write_text(f"{json.dumps(record)}\n")
+    bench.store("fairness", record)
     figures.append(f"A tenant's write: {record}. The busy client's: {dict(outcomes)}")
     assert all(one["median_ms"] < MAX_RATIO * record["alone"]["median_ms"] for one in record.values()), record
     assert outcomes["acknowledged"] >= THREADS

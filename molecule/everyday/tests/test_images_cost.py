@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 import os
 import statistics
 import time
@@ -10,14 +9,13 @@ from xml.etree import ElementTree
 
 import pytest
 
-from tests.support.drift.play import ROOT
 from tests.support.everyday import storage
 from tests.support.everyday.images import qemu_img
 from tests.support.everyday.tenant import IMAGE_ERROR, IMAGE_READY, to_xml
+from tests.support.guests import bench
 from tests.support.tenants.users import list_ids
 from tests.support.zone.api import wait_for
 
-RECORDS = ROOT / "tests/output/imports.jsonl"
 DATA_MIB, TRIALS = 256, 3
 
 
@@ -56,6 +54,6 @@ def test_confined_import_takes_little_longer_than_the_drivers(site, tenant, figu
                     ]
     finally:
         site.call("one.datastore.delete", files)
-    RECORDS.write_text(f"{json.dumps(record)}\n")
+    bench.store("imports", record)
     figures.append(f"Imports, confined and by the driver: {record}")
     assert all(confined < 3 * driver for confined, driver in record.values())

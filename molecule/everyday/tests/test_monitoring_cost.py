@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 import statistics
 import timeit
 import xml.etree.ElementTree as ET
@@ -10,19 +9,17 @@ import xml.etree.ElementTree as ET
 import pytest
 
 from tests.support.aged.writer import write_for
-from tests.support.drift.play import ROOT
+from tests.support.guests import bench
 from tests.support.guests.cloud import ALL_OWNERS
 from tests.support.monitored import vms
 from tests.support.zone.api import wait_for
 
 pytestmark = pytest.mark.soak
-RECORDS = ROOT / "tests/output/monitoring.jsonl"
 VMS, ROUNDS = 200, 2
 
 
 def record(figures, values):
-    with RECORDS.open("a") as lines:
-        print(json.dumps(values), file=lines)
+    bench.store("monitoring", values)
     figures.append(f"Monitoring of {VMS} VMs: {values}")
 
 

@@ -6,7 +6,6 @@ Ceph holds one copy of the data at a time, and the lab's server also the backup 
 from __future__ import annotations
 
 import dataclasses
-import json
 import os
 import time
 
@@ -15,13 +14,12 @@ import pytest
 from tests.support.backup.disks import MIB, Disk
 from tests.support.backup.measure import TIMEOUT_S, Cost, measure_call
 from tests.support.backup.steps import terminate
-from tests.support.drift.play import ROOT
 from tests.support.everyday.backups import back_up
 from tests.support.everyday.settings import GROUP
 from tests.support.everyday.tenant import Tenant, temporary_tenant
+from tests.support.guests import bench
 from tests.support.guests.cloud import IMAGE, RUNNING, Site
 
-RECORDS = ROOT / "tests/output/restore.jsonl"
 SIZES = [int(one) * MIB for one in os.environ.get("RESTORE_MIB", "614 6144").split()]
 FILE, IMPORTED = "/root/restore-cost.raw", "one/restore-cost"
 
@@ -68,9 +66,7 @@ def test_random_data_returns_unchanged_at_a_steady_cost(site: Site, figures: lis
             backup, restore = save_and_restore(site, tenant, data)
             figures.append(f"{data // MIB} MiB: backup {backup}; restore {restore}; rbd import {import_s:.0f} s")
         costs = {"backup": dataclasses.asdict(backup), "restore": dataclasses.asdict(restore)}
-        RECORDS.parent.mkdir(exist_ok=True)
-        with RECORDS.open("a") as lines:
-            print(json.dumps({"data": data, "import_s": import_s, **costs}), file=lines)
+        bench.store("restore", {"data": data, "import_s": import_s, **costs})
         memories.append(restore.memory)
     assert memories[-1] < 2 * memories[0]
     assert restore.seconds < 5 * import_s + 60

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 import re
 from datetime import datetime
 
@@ -10,10 +9,10 @@ import pytest
 
 from lab.guest import agent
 from lab.hosts import access
-from tests.support.drift.play import ROOT
 from tests.support.everyday.backups import back_up, find_datastore
 from tests.support.everyday.snapshots import WRITER, attach_vdb, revert, take
 from tests.support.everyday.tenant import DONE, Tenant, Vm
+from tests.support.guests import bench
 from tests.support.guests.cloud import CMDLINE, IMAGE, POWEROFF, Site
 from tests.support.guests.tpm import DEFINE_INDEX, READ_INDEX, UNDEFINE_INDEX, tpm_accepts
 
@@ -137,9 +136,7 @@ def test_snapshot_or_backup_pauses_a_writing_guest_briefly(site: Site, tenant: T
         for event in ("Suspended", "Resumed")
     )
     pauses = [(end - start).total_seconds() for start, end in zip(began, ended, strict=True)]
-    (ROOT / "tests/output").mkdir(exist_ok=True)
-    with (ROOT / "tests/output/snapshot.jsonl").open("a") as records:
-        for first, operation in enumerate(("snapshot", "backup")):
-            print(json.dumps({"operation": operation, "mib": mib, "pauses": pauses[first::2]}), file=records)
+    for first, operation in enumerate(("snapshot", "backup")):
+        bench.store("snapshot", {"operation": operation, "mib": mib, "pauses": pauses[first::2]})
     assert len(pauses) == 6
     assert max(pauses) < 10

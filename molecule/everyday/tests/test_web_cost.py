@@ -2,15 +2,13 @@
 
 from __future__ import annotations
 
-import json
 import statistics
 import timeit
 from concurrent.futures import ThreadPoolExecutor
 
-from tests.support.drift.play import ROOT
+from tests.support.guests import bench
 from tests.support.guests.cloud import ALL, ALL_OWNERS
 
-RECORDS = ROOT / "tests/output/web.jsonl"
 ROUNDS, AT_ONCE = 31, 50
 # Leaves room for a busy lab. A process for each request costs far more.
 MAX_RATIO = 5
@@ -28,7 +26,7 @@ def test_request_takes_little_longer_than_its_api_call(tenant, stranger, figures
 
     # oned remembers one secret for each user, so the user's own API call makes it check the web session again.
     record = {"web only": compare(stranger.api), "web and API in turn": compare(tenant.api)}
-    RECORDS.write_text(f"{json.dumps(record)}\n")
+    bench.store("web", record)
     figures.append(f"Milliseconds for a web request and its API call: {record}")
     assert all(web < MAX_RATIO * api for web, api in record.values()), record
 

@@ -3,18 +3,15 @@
 from __future__ import annotations
 
 import contextlib
-import json
 import time
 
 import pytest
 
-from tests.support.drift.play import ROOT
-from tests.support.guests import trial
+from tests.support.guests import bench, trial
 from tests.support.guests.cloud import RUNNING
 from tests.support.guests.scenario import IDLE
 from tests.support.zone.api import wait_for
 
-RECORDS = ROOT / "tests/output/dozen.jsonl"
 TIMEOUT_S = 600
 
 
@@ -61,7 +58,6 @@ def test_vm_with_the_highest_priority_runs_first(site, operator, names, figures,
     assert wait_for(all_run, bool, TIMEOUT_S, 2), running
     first, last = running[names[-1]], max(running.values())
     record = {"vms": count, "leader": led, "ordered_s": min(ordered.values()), "priority_s": first, "last_s": last}
-    with RECORDS.open("a") as file:
-        file.write(f"{json.dumps(record)}\n")
+    bench.store("dozen", record)
     figures.append(f"Failover: {record}")
     assert first == min(running.values()), running

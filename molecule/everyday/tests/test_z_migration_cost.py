@@ -6,7 +6,6 @@ MIGRATION_MIB selects another size.
 from __future__ import annotations
 
 import http.client
-import json
 import os
 import time
 from bisect import bisect
@@ -19,12 +18,11 @@ import pytest
 from lab.guest.image import HERE
 from plugins.module_utils._migration.progress import Job, parse_job
 from tests.support.client.rpc import request
-from tests.support.drift.play import ROOT
+from tests.support.guests import bench
 from tests.support.guests.cloud import RUNNING
 from tests.support.status import read_status
 from tests.support.zone.api import wait_for
 
-RECORDS = ROOT / "tests/output/migration.jsonl"
 MEMORY_MIB = int(os.environ.get("MIGRATION_MIB", "6144"))
 CHUNK_MIB = 8
 # The rest is for the guest's kernel and the script's seeds.
@@ -115,8 +113,7 @@ def test_busy_guest_comes_through_maintain_with_its_memory(site, operator, tenan
         "slowest_mib_s": min(rate(steps, start - WINDOW_S, start) for start in during),
         "longest_step_s": round(max(later - earlier for earlier, later in pairwise(during)), 1),
     }
-    with RECORDS.open("a") as file:
-        file.write(f"{json.dumps(record)}\n")
+    bench.store("migration", record)
     figures.append(f"Migration: {record}")
     assert record["longest_step_s"] < 60, record
     site.call("one.vm.action", "terminate-hard", vm.id)

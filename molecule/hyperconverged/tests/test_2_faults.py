@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import dataclasses
 import itertools
-import json
 import subprocess
 from collections.abc import Callable
 from functools import partial
@@ -14,8 +13,7 @@ import pytest
 
 from lab.hosts.plan import Host
 from tests.support.doubles.mailbox import Mail, Mailbox
-from tests.support.drift.play import ROOT
-from tests.support.guests import hyperconverged
+from tests.support.guests import bench, hyperconverged
 from tests.support.guests.cloud import Site
 from tests.support.guests.hyperconverged import Outage, health
 from tests.support.status import read_status
@@ -26,7 +24,6 @@ from tests.support.zone.api import wait_for
 STALL_S, BACK_S, API_PAUSE_S = 25.0, 150.0, 25.0
 MAIL_S, RESOLVED_S, GOSSIP_S = 90.0, 400.0, 2.0
 STATUS_S = 45.0
-FIGURES = ROOT / "tests" / "output" / "hyperconverged.jsonl"
 
 FaultInjector = Callable[[list[Host], str], Outage]
 
@@ -46,8 +43,7 @@ def inject_fault(site: Site, inventory: Path, tmp_path: Path, figures: list[str]
 
         outage = hyperconverged.inject_fault(site, hosts, fault, tmp_path, ask_survivor)
         figures.append(str(outage))
-        with FIGURES.open("a") as lines:
-            lines.write(json.dumps(dataclasses.asdict(outage)) + "\n")
+        bench.store("hyperconverged", dataclasses.asdict(outage))
         assert outage.wrong == []
         hyperconverged.wait_until_healthy(site, inventory)
         for status in statuses:

@@ -14,15 +14,14 @@ import pytest
 
 from lab.hosts import network
 from plugins.module_utils._gray.published import RELIEF
-from tests.support.drift.play import ROOT
 from tests.support.gray import congestion, faults, load
 from tests.support.gray.cloud import HEALTHY_WITHIN_S, choose_hosts, forget_relapses, list_faults, wait_until_healthy
+from tests.support.guests import bench
 from tests.support.guests.cloud import RUNNING
 from tests.support.status import read_status
 from tests.support.units import read_units
 from tests.support.zone.api import wait_for
 
-RECORDS = ROOT / "tests/output/gray.jsonl"
 # Writes are judged from RELIEF_S after the fault until its end.
 RELIEF_S, FAULT_S = 60, 110
 # The status is taken before that, because its probes take the CPU from the emulated guests.
@@ -102,9 +101,7 @@ class Trial:
         wait_for(lambda: all(writer.writes[-1].done > ended for writer in self.writers), bool, load.TIMEOUT_S)
         results = {writer.name: summarize(writer, began, judged_from, ended) for writer in self.writers}
         record = {"fault": fault, "role": self.role, **more, "healed_s": healed_s, "writers": results}
-        RECORDS.parent.mkdir(exist_ok=True)
-        with RECORDS.open("a") as file:
-            file.write(f"{json.dumps(record)}\n")
+        bench.store("gray", record)
         self.figures.append(f"Gray failure: {record}")
         return list(results.values())
 

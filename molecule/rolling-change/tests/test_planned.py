@@ -15,14 +15,13 @@ from lab.source import replace_packages
 from tests.support.client import trial
 from tests.support.client.evaluation import find_avoidable_failures
 from tests.support.client.run import Plan
-from tests.support.drift.play import ROOT, Run, run
+from tests.support.drift.play import Run, run
+from tests.support.guests import bench
 from tests.support.members.steps import Zone, check, under_writes
 
 # test_rolling_change.py makes each change once. These trials leave other passwords, so they run alone.
 TRIALS = range(1, 1 + int(os.environ.get("PLANNED_TRIALS", "0")))
 CHANGES = ("settings of oned", "certificates", "a later release", "passwords")
-# The file with the measurements of every trial, one per line.
-RECORDS = ROOT / "tests" / "output" / "planned.jsonl"
 SHORT_TIMEOUT_S = 1.5
 
 Change = Callable[[int], Run]
@@ -96,7 +95,6 @@ def test_long_timeout_client_sees_no_error_during_planned_restarts(
         "impatient": timed_out,
         "patient": len(step.failed),
     }
-    with RECORDS.open("a") as lines:
-        lines.write(json.dumps(record) + "\n")
+    bench.store("planned", record)
     check(step, f"{change} {number}, {timed_out} failed of a client that gives up", figures)
     assert step.failed == []

@@ -1,4 +1,4 @@
-"""Store trial results for make bench. GUESTS_TRIALS sets the number of trials, including those already stored."""
+"""Store measurements for make bench. GUESTS_TRIALS sets the number of VMs' trials, including those already stored."""
 
 from __future__ import annotations
 
@@ -19,6 +19,13 @@ def _records(scenario: str) -> Path:
     return ROOT / "tests" / "output" / f"{scenario}.jsonl"
 
 
+def store(name: str, record: object) -> None:
+    """Append a record to the file that a round of tools/bench.py empties and reads."""
+    _records(name).parent.mkdir(exist_ok=True)
+    with _records(name).open("a") as lines:
+        print(json.dumps(record), file=lines)
+
+
 def faults(scenario: str, otherwise: Iterable[str]) -> list[str]:
     """Return the faults that still need trials, or `otherwise` outside make bench."""
     if not TRIALS:
@@ -32,5 +39,4 @@ def faults(scenario: str, otherwise: Iterable[str]) -> list[str]:
 def keep(scenario: str, done: Trial) -> None:
     """Record a trial if make bench is running."""
     if TRIALS:
-        with _records(scenario).open("a") as lines:
-            lines.write(json.dumps(dataclasses.asdict(done)) + "\n")
+        store(scenario, dataclasses.asdict(done))

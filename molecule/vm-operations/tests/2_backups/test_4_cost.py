@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import dataclasses
-import json
 import secrets
 from collections.abc import Callable
 
@@ -13,11 +12,10 @@ from tests.support.backup.disks import MIB, TIB, Disk, declare_disk
 from tests.support.backup.measure import Cost, measure
 from tests.support.backup.sftp_server import BackupServer
 from tests.support.backup.steps import ask, real
-from tests.support.drift.play import ROOT
+from tests.support.guests import bench
 from tests.support.guests.cloud import Guest, Site
 
 pytestmark = real
-RECORDS = ROOT / "tests" / "output" / "backup.jsonl"
 SIZES = {"205MiB": 205 * MIB, "2GiB": 2048 * MIB}
 RESTIC = "runuser -u oneadmin -- env RESTIC_PASSWORD=plain restic --quiet --repo=sftp:nebula-backup:/srv/backups/{}"
 
@@ -29,10 +27,8 @@ def record(figures: list[str]) -> Recorder:
     def append(mode: str, data: int, step: str, written: int, cost: Cost) -> None:
         figures.append(f"{mode}, {data / MIB:.0f} MiB, {step}, {written / MIB:.1f} MiB written: {cost}")
         assert cost.uploaded >= written, "the backup lacks some of the random data"
-        RECORDS.parent.mkdir(exist_ok=True)
-        with RECORDS.open("a") as lines:
-            subject = {"mode": mode, "data": data, "step": step, "written": written}
-            lines.write(json.dumps(subject | dataclasses.asdict(cost)) + "\n")
+        subject = {"mode": mode, "data": data, "step": step, "written": written}
+        bench.store("backup", subject | dataclasses.asdict(cost))
 
     return append
 
