@@ -14,7 +14,7 @@ import pytest
 import yaml
 from ansible_collections.nebula.ha.plugins.plugin_utils._settings.role_specs import load_options
 
-from tests.support.ca import create_ca
+from tests.support.tls import create_ca
 
 ROOT = Path(__file__).resolve().parents[2]
 LISTING = subprocess.run(["git", "ls-files", "-z"], cwd=ROOT, capture_output=True, text=True, check=True).stdout

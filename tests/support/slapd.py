@@ -26,7 +26,7 @@ def is_listening(port):
 @contextlib.contextmanager
 def running_slapd(home, entries):
     """Serve entries below dc=org, given as LDIF attributes by DN. Yield keys of one_ldap, with LDAPS and StartTLS."""
-    pem, ports = create_pem("127.0.0.1"), {"ldaps": free_port(), "ldap": free_port()}
+    pem, ports = create_pem(), {"ldaps": free_port(), "ldap": free_port()}
     (home / "pem").write_text(pem)
     conf = [f"include {PACKAGE}/etc/ldap/schema/{name}.schema" for name in ("core", "cosine", "nis")]
     conf += [f"attributetype ( 2.999.{number} NAME '{name}' {TEXT} )" for number, name in enumerate(ATTRIBUTES)]

@@ -1,20 +1,34 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A certificate for a server on the loopback interface."""
+"""Self-signed certificates."""
 
-import datetime
-import ipaddress
-
-from cryptography import x509
-from cryptography.hazmat.primitives import hashes, serialization
-from cryptography.hazmat.primitives.asymmetric import ec
+import ssl
+import subprocess
+import tempfile
+from pathlib import Path
 
 
-def create_pem(address):
-    """Return a key and a self-signed certificate."""
-    key, now = ec.generate_private_key(ec.SECP256R1()), datetime.datetime.now(datetime.UTC)
-    name, day = x509.Name.from_rfc4514_string("CN=server"), datetime.timedelta(1)
-    names = x509.SubjectAlternativeName([x509.IPAddress(ipaddress.ip_address(address))])
-    builder = x509.CertificateBuilder(name, name, key.public_key(), 1, now - day, now + day).add_extension(names, False)
-    pem = serialization.Encoding.PEM
-    private = key.private_bytes(pem, serialization.PrivateFormat.PKCS8, serialization.NoEncryption())
-    return (private + builder.sign(key, hashes.SHA256()).public_bytes(pem)).decode()
+def self_signed(directory: Path, address: str = "127.0.0.1") -> tuple[Path, Path]:
+    """Write a certificate for an address, and its key."""
+    certificate, key = directory / "crt", directory / "key"
+    command = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 2 -subj /CN=x"
+    files = ["-addext", f"subjectAltName=IP:{address}", "-keyout", str(key), "-out", str(certificate)]
+    subprocess.run([*command.split(), *files], check=True, capture_output=True)
+    return certificate, key
+
+
+def create_server_context(certificate: Path, key: Path) -> ssl.SSLContext:
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(certificate, key)
+    return context
+
+
+def create_ca() -> dict[str, str]:
+    """Return a CA as playbooks/secrets.yml writes it to the vault."""
+    with tempfile.TemporaryDirectory() as directory:
+        certificate, key = self_signed(Path(directory))
+        return {"one_ca_certificate": certificate.read_text(), "one_ca_key": key.read_text()}
+
+
+def create_pem() -> str:
+    """Return a certificate for the loopback interface, and its key."""
+    return "".join(create_ca().values())

@@ -8,7 +8,6 @@ import hashlib
 import http.server
 import lzma
 import secrets
-import threading
 from collections.abc import Iterator
 from pathlib import Path
 from xml.etree import ElementTree
@@ -16,6 +15,7 @@ from xml.etree import ElementTree
 import pytest
 
 from lab.guest import shell
+from tests.support.client.local_server import served
 from tests.support.everyday import storage
 from tests.support.everyday.images import qemu_img, refuse_image, serving_marker
 from tests.support.everyday.storage import create_image, read_image
@@ -121,17 +121,10 @@ class Redirect(http.server.BaseHTTPRequestHandler):
 
 def test_only_an_administrator_downloads_from_an_internal_server(tenant: Tenant, site: Site) -> None:
     leader = site.leader().name
-    with (
-        serving_marker(site, leader) as (port, directory),
-        http.server.ThreadingHTTPServer((str(site.lab.gateway), 0), Redirect) as server,
-    ):
-        threading.Thread(target=server.serve_forever, daemon=True).start()
-        url, redirect = f"http://127.0.0.1:{port}/marker", f"http://{site.lab.gateway}:{server.server_port}"
-        try:
-            for path in (url, url.replace("127.0.0.1", "localhost"), f"{redirect}/{url}"):
-                assert f":{port} to one_image_mirrors" in refuse_image(tenant, PATH=path)
-        finally:
-            server.shutdown()
+    with serving_marker(site, leader) as (port, directory), served(Redirect, str(site.lab.gateway)) as redirect:
+        url = f"http://127.0.0.1:{port}/marker"
+        for path in (url, url.replace("127.0.0.1", "localhost"), f"{redirect}/{url}"):
+            assert f":{port} to one_image_mirrors" in refuse_image(tenant, PATH=path)
         assert "/marker" not in site.shell(leader, f"cat {directory}/log")
         template = to_xml({"NAME": tenant.name, "TYPE": "DATABLOCK", "PATH": url})
         image = site.call("one.image.allocate", template, tenant.find("datastore", "default"))

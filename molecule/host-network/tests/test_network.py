@@ -1,20 +1,18 @@
 """The role host_network on one host. Each test starts from the state that the previous one leaves."""
 
 import json
-import os
 import select
 import socket
 import struct
-import subprocess
 import time
-import uuid
 
 import pytest
 
 from lab.hosts.access import close_masters
 from lab.hosts.machines import power_cut, power_on
-from tests.support.drift.play import ROOT, run
-from tests.support.interrupt import processes
+from tests.support.drift.play import run
+from tests.support.interrupt.run import kill
+from tests.support.pace import wait_until
 
 PLAYBOOK = "molecule/host-network/role.yml"
 BRIDGE = {"one_bridge": "br0"}
@@ -86,13 +84,6 @@ def responds(host, seconds=1.0):
             return False
 
 
-def wait_until(condition, seconds):
-    deadline = time.monotonic() + seconds
-    while not condition():
-        assert time.monotonic() < deadline, f"timed out after {seconds} s"
-        time.sleep(0.2)
-
-
 def boot(lab, host, shell):
     close_masters(lab.masters)
     power_on(lab, host)
@@ -102,13 +93,7 @@ def boot(lab, host, shell):
 def lock_out(inventory, lab, host, seconds):
     """Start a run with a wrong VLAN, and kill it once the host has been unreachable for several seconds."""
     variables = json.dumps({**WRONG, "host_network_rollback_s": seconds})
-    command = ["ansible-playbook", f"--inventory={inventory}", PLAYBOOK, "-e", variables]
-    mark = uuid.uuid4().hex
-    with subprocess.Popen(command, cwd=ROOT, stdin=subprocess.DEVNULL, env={**os.environ, processes.MARK: mark}):
-        try:
-            wait_until(lambda: not any(responds(host) for _ in range(20)), 300)
-        finally:
-            processes.kill(mark)
+    kill(PLAYBOOK, inventory, lambda: not any(responds(host) for _ in range(20)), lab.folder, "-e", variables)
     close_masters(lab.masters)
 
 
@@ -177,7 +162,7 @@ def test_traffic_continues_when_the_bond_loses_its_active_link(shell, host, figu
     set_link(host, first, up=False)
     try:
         began = time.monotonic()
-        wait_until(lambda: all(responds(host, 0.2) for _ in range(20)), 3)
+        wait_until("20 pings in a row", lambda: all(responds(host, 0.2) for _ in range(20)), 3)
         figures.append(f"Bond failover: 20 pings in a row after {time.monotonic() - began:.1f} s")
         assert shell(active) not in (first, "")
     finally:
@@ -201,8 +186,10 @@ def test_network_change_with_a_wrong_vlan_is_rolled_back_without_the_ansible_con
     shell(f"ip route add {unconfigured}")
     before = read_state(shell)
     lock_out(inventory, lab, host, ROLLBACK_S)
-    wait_until(lambda: responds(host), ROLLBACK_S + 60)
-    wait_until(lambda: shell("systemctl show -P ActiveState nebula-network-change") == "inactive", 60)
+    wait_until("the host responds", lambda: responds(host), ROLLBACK_S + 60)
+    wait_until(
+        "the rollback ends", lambda: shell("systemctl show -P ActiveState nebula-network-change") == "inactive", 60
+    )
     assert "No confirmation arrived" in shell("cat /var/lib/nebula-ha-network/last.log")
     assert read_state(shell) == before
     assert read_links(shell)["tap0"]["master"] == "br0"
@@ -230,7 +217,7 @@ def test_systemd_networkd_gets_the_same_interfaces_as_ifupdown(play, shell, lab,
     settings = f"[Match]\nName=ens3\n[Network]\nAddress={host.address}/{lab.subnet.prefixlen}\nGateway={lab.gateway}"
     shell("echo %s > /etc/systemd/network/10-ens3.network", settings)
     shell("ip route flush 192.0.2.0/24 && systemctl start systemd-networkd")
-    wait_until(lambda: "configured" in shell("networkctl list ens3"), 60)
+    wait_until("networkd has the NIC", lambda: "configured" in shell("networkctl list ens3"), 60)
     play(BONDED).must_succeed()
     links = read_links(shell)
     assert [links[name]["master"] for name in ("ens3", "ens4", "bond0")] == ["bond0", "bond0", "br0"]

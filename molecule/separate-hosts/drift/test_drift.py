@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 from testinfra.host import Host
 
-from tests.support.drift.argv import Watch
+from tests.support.drift.argv import Watch, watching
 from tests.support.drift.fingerprints import differences, fingerprint
 from tests.support.drift.play import Run, only, run
 from tests.support.zone import api, database
@@ -85,7 +85,7 @@ def repair(machines: Mapping[str, Host], frontends: Mapping[str, Host], inventor
     predicted = run("playbooks/site.yml", inventory, "--check", "--diff", "--limit", damaged)
     touched = {name: differences(before[name], fingerprint(host)) for name, host in frontends.items()}
     still_damaged = detect_drift(machines)
-    with Watch([session.partition(":")[2], password]) as watch:
+    with watching([session.partition(":")[2], password]) as watch:
         made = run("playbooks/site.yml", inventory, "--diff")
     differs = {name: set(differences(before[name], fingerprint(host))) for name, host in frontends.items()}
     return Repair(predicted, still_damaged, touched, made, differs, watch)

@@ -10,6 +10,7 @@ from collections.abc import Iterator
 from concurrent.futures import Future, ThreadPoolExecutor
 
 from tests.support.client.rpc import SERVED_BY, request
+from tests.support.pace import in_background
 
 CONCURRENCY = 40
 MAX_RATE = 50
@@ -34,7 +35,6 @@ class Load:
         if not 0 < per_second <= MAX_RATE:
             raise ValueError(f"{per_second} requests per second: the rate must be from 1 to {MAX_RATE}")
         self._url, self._ca, self._pause, self._timeout = url, ca, 1 / per_second, timeout
-        self._stop = threading.Event()
         self._futures: list[Future[Result]] = []
 
     def ask(self) -> Result:
@@ -47,17 +47,13 @@ class Load:
         wrong = "" if response.status == 200 else f"HTTP {response.status}"
         return Result(sent, time.time() - sent, response.headers.get(SERVED_BY, ""), wrong)
 
-    def pace(self) -> None:
+    def pace(self, ends: threading.Event) -> None:
         """Send requests at the fixed rate until stopped, without waiting for responses."""
         start = time.monotonic()
         with ThreadPoolExecutor(CONCURRENCY) as pool:
-            while not self._stop.is_set() and time.monotonic() - start < MAX_SECONDS:
+            while not ends.is_set() and time.monotonic() - start < MAX_SECONDS:
                 self._futures.append(pool.submit(self.ask))
-                self._stop.wait(max(0.0, start + len(self._futures) * self._pause - time.monotonic()))
-
-    def stop(self) -> None:
-        """Stop sending requests."""
-        self._stop.set()
+                ends.wait(max(0.0, start + len(self._futures) * self._pause - time.monotonic()))
 
     @property
     def asked(self) -> list[Result]:
@@ -78,10 +74,5 @@ class Load:
 def load(url: str, ca: str, per_second: int, timeout: float = 10.0) -> Iterator[Load]:
     """Send requests for the duration of the block. All have completed when it exits."""
     generator = Load(url, ca, per_second, timeout)
-    thread = threading.Thread(target=generator.pace)
-    thread.start()
-    try:
+    with in_background(generator.pace):
         yield generator
-    finally:
-        generator.stop()
-        thread.join()

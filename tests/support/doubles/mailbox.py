@@ -4,8 +4,6 @@ from __future__ import annotations
 
 import email
 import email.policy
-import ssl
-import subprocess
 import time
 from dataclasses import dataclass
 from pathlib import Path
@@ -14,6 +12,7 @@ from aiosmtpd.controller import Controller
 from aiosmtpd.smtp import SMTP, AuthResult
 
 from tests.support.pace import TIMEOUT_S
+from tests.support.tls import create_server_context, self_signed
 
 # The prompts of Postfix, Dovecot and Exchange for the mechanism LOGIN. Alertmanager knows no others.
 SMTP.AuthLoginUsernameChallenge, SMTP.AuthLoginPasswordChallenge = "Username:", "Password:"
@@ -36,20 +35,14 @@ class Mailbox:
 
     def __init__(self, address: str, port: int, user: str, password: str, directory: Path) -> None:
         self.mails: list[Mail] = []
-        self.certificate, key = directory / "smtp.crt", directory / "smtp.key"
-        algorithm = "ec -pkeyopt ec_paramgen_curve:P-256"
-        request = f"req -x509 -newkey {algorithm} -nodes -days 2 -subj /CN=smtp -addext subjectAltName=IP:{address}"
-        command = ["openssl", *request.split(), "-keyout", key, "-out", self.certificate]
-        subprocess.run(command, check=True, capture_output=True)
-        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-        context.load_cert_chain(self.certificate, key)
+        self.certificate, key = self_signed(directory, address)
         login = (user.encode(), password.encode())
         self._server = Controller(
             self,
             hostname=address,
             port=port,
             ready_timeout=TIMEOUT_S,
-            tls_context=context,
+            tls_context=create_server_context(self.certificate, key),
             require_starttls=True,
             auth_required=True,
             authenticator=lambda *given: AuthResult(success=tuple(given[-1]) == login, handled=False),

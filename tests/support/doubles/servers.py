@@ -6,12 +6,10 @@ from __future__ import annotations
 import contextlib
 import socket
 import struct
-import subprocess
 import sys
 import threading
 from collections.abc import Callable, Iterator
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
-from pathlib import Path
 
 Handler = Callable[[str], "tuple[int, str]"]
 
@@ -147,12 +145,3 @@ def resets() -> Iterator[tuple[str, list[int]]]:
         threading.Thread(target=serve, daemon=True).start()
         yield f"http://127.0.0.1:{port}/RPC2", seen
         listener.shutdown(socket.SHUT_RDWR)
-
-
-def self_signed(directory: Path) -> tuple[Path, Path]:
-    """Create a self-signed certificate for 127.0.0.1 and its key."""
-    certificate, key = directory / "crt", directory / "key"
-    command = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 2 -subj /CN=x"
-    files = ["-addext", "subjectAltName=IP:127.0.0.1", "-keyout", str(key), "-out", str(certificate)]
-    subprocess.run([*command.split(), *files], check=True, capture_output=True)
-    return certificate, key

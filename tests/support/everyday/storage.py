@@ -7,11 +7,11 @@ import contextlib
 import functools
 import http.server
 import secrets
-import threading
 from collections.abc import Iterator, Mapping
 from pathlib import Path
 
 from lab.hosts import access
+from tests.support.client.local_server import served
 from tests.support.everyday.tenant import POLL_S, Tenant, Vm, to_xml
 from tests.support.guests.cloud import Site
 from tests.support.zone.api import wait_for
@@ -30,16 +30,9 @@ def make_iso(site: Site, files: Mapping[str, bytes] | None = None, options: str 
     return iso
 
 
-@contextlib.contextmanager
-def serving(directory: Path, address: str) -> Iterator[str]:
+def serving(directory: Path, address: str) -> contextlib.AbstractContextManager[str]:
     """Serve a directory over HTTP during the block, and yield its URL."""
-    handler = functools.partial(http.server.SimpleHTTPRequestHandler, directory=str(directory))
-    with http.server.ThreadingHTTPServer((address, 0), handler) as server:
-        threading.Thread(target=server.serve_forever, daemon=True).start()
-        try:
-            yield f"http://{address}:{server.server_port}"
-        finally:
-            server.shutdown()
+    return served(functools.partial(http.server.SimpleHTTPRequestHandler, directory=str(directory)), address)
 
 
 def create_image(tenant: Tenant, name: str, datastore: str = "default", **attributes: object) -> int:

@@ -5,8 +5,6 @@ from __future__ import annotations
 import base64
 import contextlib
 import json
-import ssl
-import subprocess
 import threading
 from collections.abc import Iterator
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
@@ -15,6 +13,7 @@ from pathlib import Path
 from lab.hosts import machines, network
 from lab.hosts.cgroups import groups
 from lab.hosts.plan import Lab
+from tests.support.tls import create_server_context, self_signed
 
 SYSTEMS = "/redfish/v1/Systems/"
 RESET = "/Actions/ComputerSystem.Reset"
@@ -84,15 +83,7 @@ class Handler(BaseHTTPRequestHandler):
 @contextlib.contextmanager
 def serving(lab: Lab, user: str, password: str, directory: Path) -> Iterator[BmcServer]:
     """Serve the BMCs over TLS with a self-signed certificate, like a factory-new BMC."""
-    key, certificate = directory / "board.key", directory / "board.crt"
-    subject = ["-subj", "/CN=board", "-days", "1", "-keyout", str(key), "-out", str(certificate)]
-    subprocess.run(
-        ["openssl", "req", "-x509", "-nodes", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", *subject],
-        check=True,
-        capture_output=True,
-    )
-    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-    context.load_cert_chain(certificate, key)
+    context = create_server_context(*self_signed(directory))
     with BmcServer(lab, user, password) as bmcs:
         bmcs.socket = context.wrap_socket(bmcs.socket, server_side=True)
         thread = threading.Thread(target=bmcs.serve_forever, daemon=True)

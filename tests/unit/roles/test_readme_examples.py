@@ -9,7 +9,7 @@ from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.serialization import Encoding
 
-from tests.support.ca import create_ca
+from tests.support.tls import create_ca
 from tests.unit.plugins.plugin_utils._raft.test_planner import fresh, healthy
 
 from .simulated_hosts import DEFAULT_VARIABLES, ROOT, run_play

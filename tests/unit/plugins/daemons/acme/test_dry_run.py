@@ -45,7 +45,7 @@ class Handler(BaseHTTPRequestHandler):
 def config(tmp_path, monkeypatch):
     monkeypatch.setenv("PATH", str(LEGO.parent), prepend=":")
     monkeypatch.setattr(dry_run, "TIMEOUT_S", TIMEOUT_S)
-    (tmp_path / "pem").write_text(create_pem("127.0.0.1"))
+    (tmp_path / "pem").write_text(create_pem())
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     context.load_cert_chain(tmp_path / "pem")
     with ThreadingHTTPServer(("127.0.0.1", 0), Handler) as server:

@@ -24,9 +24,10 @@ from ansible_collections.nebula.ha.plugins.module_utils._api.client import (
 from ansible_collections.nebula.ha.plugins.module_utils._api.model import FailureKind, ServerState
 from ansible_collections.nebula.ha.plugins.module_utils._health.zone_evaluation import evaluate_zone
 
-from tests.support.doubles.servers import Fake, black_hole, failure, full_backlog, resets, self_signed, success
+from tests.support.doubles.servers import Fake, black_hole, failure, full_backlog, resets, success
 from tests.support.pace import TIMEOUT_S
 from tests.support.ports import free_port
+from tests.support.tls import self_signed
 
 from .clock import Clock, clock
 

@@ -18,8 +18,8 @@ from ansible_collections.nebula.ha.plugins.module_utils._health import probes
 from ansible_collections.nebula.ha.plugins.module_utils._health.checks import web
 from ansible_collections.nebula.ha.plugins.module_utils._health.probes import ProbeValues
 
-from tests.support.doubles.servers import self_signed
 from tests.support.ports import free_port
+from tests.support.tls import self_signed
 
 from ..clouds import (
     Case,
