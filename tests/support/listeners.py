@@ -47,6 +47,11 @@ def list_listeners(host: Host) -> set[Listener]:
     return set(filter(is_service, map(parse_listener, host.check_output(COMMAND).splitlines())))
 
 
+def list_addresses(host: Host, port: int) -> set[str | None]:
+    """Return the addresses on which a host listens on a TCP port. None stands for all of them."""
+    return {one.address for one in list_listeners(host) if (one.protocol, one.port) == ("tcp", port)}
+
+
 def fits(claim: ports.Claim, listener: Listener) -> bool:
     """Check the port and the protocol, and that the socket is bound to no more addresses than the table says."""
     return (

@@ -8,10 +8,9 @@ from collections.abc import Iterator
 import pytest
 
 from tests.support.client.fireedge import FireEdgeUser
-from tests.support.guests.cloud import DISK, Site
+from tests.support.guests.cloud import DISK, IMAGE_READY, Site
 from tests.support.zone.api import wait_for
 
-READY, ERROR = "1", "5"
 REPLACE, MERGE = 0, 1
 SMALL, SOURCE = "/run/lab-staging", "/var/tmp/lab-source.qcow2"  # noqa: S108
 LEFTOVERS = "find /var/tmp -maxdepth 1 -regextype egrep -regex '.*[0-9a-f]{32}.*'"
@@ -25,20 +24,16 @@ def find_datastore(site: Site, driver: str) -> int:
 def try_image(site: Site, template: str, driver: str = "ceph") -> str:
     """Create and delete an image. Return its error, which is empty if it became ready."""
     number = site.call("one.image.allocate", template, find_datastore(site, driver), False)
-    image = wait_for(
-        lambda: ET.fromstring(site.call("one.image.info", number)),
-        lambda found: found.findtext("STATE") in (READY, ERROR),
-        300,
-    )
+    image = site.wait_for_copy(number)
     site.call("one.image.delete", number, True)
-    return "" if image.findtext("STATE") == READY else image.findtext("TEMPLATE/ERROR", "still locked")
+    return "" if image.findtext("STATE") == IMAGE_READY else image.findtext("TEMPLATE/ERROR", "failed")
 
 
 @pytest.fixture
 def cramped(site: Site) -> Iterator[str]:
     """Give the Ceph datastore 100 MiB for staging, and return the leader's name."""
     leader, store = site.leader().name, find_datastore(site, "ceph")
-    (before,) = ET.fromstring(site.call("one.datastore.info", store)).findall("TEMPLATE")
+    (before,) = site.read("datastore", store).findall("TEMPLATE")
     site.shell(leader, f"mkdir -p {SMALL} && mount -t tmpfs -o size=100m lab {SMALL}")
     site.call("one.datastore.update", store, f'STAGING_DIR="{SMALL}"', MERGE)
     yield leader

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import base64
 import random
-import xml.etree.ElementTree as ET
 
 import pytest
 
@@ -51,7 +50,7 @@ def test_recover_commits_a_large_record_and_the_object_stays_usable(operator: Op
     assert "is too large" in stall["sentence"]
 
     operator.run("recover").must_succeed()
-    stored = ET.fromstring(site.call("one.template.info", template))
+    stored = site.read("template", template)
     assert {attribute.tag for attribute in stored.findall("TEMPLATE/*")}.issuperset(acknowledged)
     site.call("one.template.rename", template, "renamed")
     assert write_for(site, 5).failures == []

@@ -9,6 +9,7 @@ import pytest
 from testinfra.host import Host as Machine
 
 from tests.support.client.web import Browser
+from tests.support.listeners import list_addresses
 from tests.support.zone import api
 
 
@@ -32,11 +33,8 @@ def test_both_nodes_are_monitored(endpoints: Mapping[str, str], session: str) ->
 def test_services_on_a_balancer_do_not_bind_all_addresses(machines: Mapping[str, Machine], port: int) -> None:
     """On a front-end that is also a balancer, only HAProxy may listen on the VIP."""
     for name in ("one1", "one2"):
-        listening = machines[name].check_output("ss --listening --tcp --numeric --no-header 'sport = %s'", str(port))
-        own = {line.split()[3].rsplit(":", 1)[0] for line in listening.splitlines()}
-        assert own
-        everywhere = {"0.0.0.0", "*", "[::]"}  # noqa: S104
-        assert not own & everywhere, (name, own)
+        own = list_addresses(machines[name], port)
+        assert own and None not in own, (name, own)
 
 
 def test_cli_reaches_oned_through_localhost(machines: Mapping[str, Machine], frontends: Mapping[str, Machine]) -> None:

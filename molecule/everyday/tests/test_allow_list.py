@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-from xml.etree import ElementTree
 
 import pytest
 
@@ -27,7 +26,7 @@ def send(user, method, *arguments):
 
 
 def read(site, kind, number):
-    document = ElementTree.fromstring(site.call(f"one.{kind}.info", number))
+    document = site.read(kind, number)
     assert document.find(".//MARKER") is None
     if kind != "vm":
         return tenant_templates.read_stored(document.find("TEMPLATE"))

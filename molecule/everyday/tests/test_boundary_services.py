@@ -79,11 +79,8 @@ def service(site: Site, tenant: Tenant) -> int:
     """A service with one VM, and a network of its own."""
     role = {"name": "web", "type": "vm", "template_id": tenant.find("template", TEMPLATE), "cardinality": 1}
     role |= {"cooldown": 1, "min_vms": 1, "max_vms": 3}
-    template = {"name": "shop", "deployment": "straight", "roles": [role]}
-    number = tenant.send("POST", "service_template", template=template)["DOCUMENT"]["ID"]
     networks = [{"own": {"reserve_from": tenant.find("vn", "lan"), "extra": "SIZE=1"}}]
-    action = {"perform": "instantiate", "params": {"merge_template": {"name": "shop", "networks_values": networks}}}
-    found = int(tenant.send("POST", f"service_template/action/{number}", action=action)["DOCUMENT"]["ID"])
+    found = tenant.start_service("shop", {"roles": [role]}, networks_values=networks)
     wait_for_vms(site, found, 1)
     return found
 

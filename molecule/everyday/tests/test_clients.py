@@ -148,11 +148,8 @@ def test_service_makes_a_router_of_a_template_with_prices(site, tenant, share):
     source = share("template", "router", f'{SMALL} VROUTER=YES CPU_COST=0.02 CONTEXT=[PASSWORD="Harbor7"]')
     contents = {"NIC": [{"NETWORK_ID": str(network), "FLOATING_IP": "yes"}]}
     role = {"name": "edge", "type": "vr", "template_id": source, "cardinality": 1, "template_contents": contents}
-    template = {"name": "shop", "deployment": "straight", "on_hold": True, "roles": [role]}
-    number = tenant.send("POST", "service_template", template=template)["DOCUMENT"]["ID"]
-    action = {"perform": "instantiate", "params": {"merge_template": {"name": "shop"}}}
-    service = tenant.send("POST", f"service_template/action/{number}", action=action)
-    found = tenant.wait("document", int(service["DOCUMENT"]["ID"]), lambda one: "deploy_id" in "".join(one.itertext()))
+    service = tenant.start_service("shop", {"on_hold": True, "roles": [role]})
+    found = tenant.wait("document", service, lambda one: "deploy_id" in "".join(one.itertext()))
     (role,) = json.loads(found.findtext("TEMPLATE/BODY"))["roles"]
     values = [read_plain(site, role["nodes"][0]["deploy_id"], path) for path in ("TEMPLATE/CPU_COST", PASSWORD)]
     site.call("one.vrouter.delete", int(role["vrouter_id"]))

@@ -5,14 +5,14 @@ from __future__ import annotations
 import os
 import statistics
 import time
-from xml.etree import ElementTree
 
 import pytest
 
 from tests.support.everyday import storage
 from tests.support.everyday.images import qemu_img
-from tests.support.everyday.tenant import IMAGE_ERROR, IMAGE_READY, to_xml
+from tests.support.everyday.tenant import to_xml
 from tests.support.guests import bench
+from tests.support.guests.cloud import IMAGE_ERROR, IMAGE_READY
 from tests.support.tenants.users import list_ids
 from tests.support.zone.api import wait_for
 
@@ -24,11 +24,8 @@ def test_confined_import_takes_little_longer_than_the_drivers(site, tenant, figu
     def time_import(api, url, datastore):
         started = time.monotonic()
         number = api.call("one.image.allocate", to_xml({"NAME": tenant.name, "PATH": url}), datastore)
-
-        def read_state():
-            return ElementTree.fromstring(site.call("one.image.info", number)).findtext("STATE")
-
-        state = wait_for(read_state, lambda found: found in (IMAGE_READY, IMAGE_ERROR), 600, 0.2)
+        done = (IMAGE_READY, IMAGE_ERROR)
+        state = wait_for(lambda: site.read("image", number).findtext("STATE"), done.__contains__, 600, 0.2)
         seconds = time.monotonic() - started
         site.call("one.image.delete", number)
         assert wait_for(lambda: number not in list_ids(site, "image").values(), bool, site.timeout, 0.5)

@@ -36,7 +36,7 @@ def foreign(stranger):
 
 
 def test_only_administrators_see_a_datastores_secrets(site, tenant, datastore):
-    encrypted = ET.fromstring(site.call("one.datastore.info", datastore)).findtext("TEMPLATE/NETAPP_PASS")
+    encrypted = site.read("datastore", datastore).findtext("TEMPLATE/NETAPP_PASS")
     assert len(encrypted) == 44
     assert MARKER in site.call("one.datastorepool.info")
 

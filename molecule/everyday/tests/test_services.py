@@ -34,16 +34,9 @@ def wait_for_vms(tenant: Tenant, service: int, count: int) -> list[Vm]:
     return list_vms(found.findtext("TEMPLATE/BODY", ""))
 
 
-def start_service(tenant: Tenant, name: str, role: dict[str, object]) -> int:
-    template = {"name": name, "deployment": "straight", "roles": [role]}
-    number = tenant.send("POST", "service_template", template=template)["DOCUMENT"]["ID"]
-    action = {"perform": "instantiate", "params": {"merge_template": {"name": name}}}
-    return int(tenant.send("POST", f"service_template/action/{number}", action=action)["DOCUMENT"]["ID"])
-
-
 @pytest.fixture(scope="module")
 def service(tenant: Tenant) -> int:
-    return start_service(tenant, "shop", describe_role(tenant, "web"))
+    return tenant.start_service("shop", {"roles": [describe_role(tenant, "web")]})
 
 
 def test_service_runs_a_vm_of_its_owner(tenant: Tenant, service: int) -> None:
@@ -91,7 +84,7 @@ def test_deleted_service_leaves_no_vm(tenant: Tenant, service: int) -> None:
 
 def test_service_over_quota_is_recovered_and_deleted(tenant: Tenant, site: Site) -> None:
     site.call("one.user.quota", tenant.id, "VM = [VMS = 0]")
-    number = start_service(tenant, "late", describe_role(tenant, "web"))
+    number = tenant.start_service("late", {"roles": [describe_role(tenant, "web")]})
     tenant.wait(
         "document", number, lambda it: json.loads(it.findtext("TEMPLATE/BODY", ""))["state"] == FAILED_DEPLOYING
     )

@@ -8,7 +8,6 @@ import json
 import secrets
 import shlex
 import time
-import xml.etree.ElementTree as ET
 
 import pytest
 
@@ -50,7 +49,7 @@ def watchers(site, image):
 
 def images(site, vm):
     """Return the RBD names of a VM's own disk and of its ISO."""
-    disk, iso = ET.fromstring(site.call("one.vm.info", vm.number, False)).findall("TEMPLATE/DISK/SOURCE")
+    disk, iso = site.read("vm", vm.number).findall("TEMPLATE/DISK/SOURCE")
     return f"{disk.text}-{vm.number}-0", iso.text
 
 

@@ -11,11 +11,9 @@ from pathlib import Path
 import pytest
 
 from tests.support.backup.steps import back_up, delete_backup, real, terminate
-from tests.support.guests.cloud import ALL, ALL_OWNERS, Guest, Site
-from tests.support.zone.api import wait_for
+from tests.support.guests.cloud import ALL, ALL_OWNERS, IMAGE_ERROR, Guest, Site
 
 pytestmark = [pytest.mark.soak, real, pytest.mark.usefixtures("backup_server")]
-READY, LOCKED, ERROR = "1", "4", "5"
 DEFAULT_DATASTORE, USERS, MERGE = 1, 1, 1
 
 
@@ -41,7 +39,7 @@ def other(site: Site) -> Iterator[Site]:
 @pytest.fixture(scope="module")
 def guest(site: Site, owner: Site) -> Iterator[Guest]:
     started = site.instantiate("owned")
-    site.call("one.vm.chown", started.number, int(ET.fromstring(owner.call("one.user.info", -1)).findtext("ID")), USERS)
+    site.call("one.vm.chown", started.number, int(owner.read("user", -1).findtext("ID")), USERS)
     yield started
     terminate(site, started)
 
@@ -53,17 +51,11 @@ def backup(owner: Site, guest: Guest, inventory: Path) -> int:
     return next(int(one.findtext("ID")) for one in images if one.findtext("VMS/ID") == str(guest.number))
 
 
-def wait_for_copy(user: Site, image: int) -> ET.Element:
-    return wait_for(
-        lambda: ET.fromstring(user.call("one.image.info", image)), lambda one: one.findtext("STATE") != LOCKED, 300
-    )
-
-
 @pytest.fixture(scope="module")
 def restored(owner: Site, backup: int) -> ET.Element:
-    return wait_for_copy(
-        owner, int(owner.call("one.image.restore", backup, DEFAULT_DATASTORE, "DISK_ID=0").split()[-1])
-    )
+    """The image to which the owner has restored her backup."""
+    response = owner.call("one.image.restore", backup, DEFAULT_DATASTORE, "DISK_ID=0")
+    return owner.wait_for_image(int(response.split()[-1]))
 
 
 def behind_gate(user: Site) -> Site:
@@ -79,13 +71,9 @@ def allocate_like(user: Site, image: ET.Element, suffix: str = "") -> int:
     return behind_gate(user).call("one.image.allocate", template, DEFAULT_DATASTORE, False)
 
 
-def test_owner_restores_a_backup_as_an_image(restored: ET.Element) -> None:
-    assert restored.findtext("STATE") == READY, restored.findtext("TEMPLATE/ERROR")
-
-
 def test_user_cannot_create_an_image_from_another_users_backup(other: Site, restored: ET.Element) -> None:
-    image = wait_for_copy(other, allocate_like(other, restored))
-    assert (image.findtext("STATE"), image.findtext("SOURCE")) == (ERROR, "")
+    image = other.wait_for_copy(allocate_like(other, restored))
+    assert (image.findtext("STATE"), image.findtext("SOURCE")) == (IMAGE_ERROR, "")
     assert "Use oneimage restore" in image.findtext("TEMPLATE/ERROR")
 
 
@@ -108,5 +96,5 @@ def test_restore_with_an_invalid_backup_job_id_is_rejected(
 
 def test_user_creates_and_clones_a_formatted_image(other: Site) -> None:
     created = other.call("one.image.allocate", "NAME=data TYPE=DATABLOCK SIZE=16 FS=ext4", DEFAULT_DATASTORE, False)
-    assert wait_for_copy(other, created).findtext("STATE") == READY
-    assert wait_for_copy(other, other.call("one.image.clone", created, "clone", -1)).findtext("STATE") == READY
+    other.wait_for_image(created)
+    other.wait_for_image(other.call("one.image.clone", created, "clone", -1))

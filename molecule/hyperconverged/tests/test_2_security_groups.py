@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import socket
-import xml.etree.ElementTree as ET
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -22,7 +21,6 @@ NAME = "filtered"
 RULES = "RULE=[PROTOCOL=TCP,RULE_TYPE=INBOUND,RANGE=80]\nRULE=[PROTOCOL=ALL,RULE_TYPE=OUTBOUND]"
 VIRSH = "virsh --connect qemu:///system"
 MERGE = 1
-READY = "1"
 
 
 @pytest.fixture
@@ -34,9 +32,7 @@ def guest(site: Site) -> Iterator[Guest]:
     try:
         # A new network always gets the default group, which admits everything.
         site.call("one.vn.update", network, f"SECURITY_GROUPS={group}", MERGE)
-        assert wait_for(
-            lambda: ET.fromstring(site.call("one.vn.info", network, False)).findtext("STATE") == READY, bool, 60
-        )
+        site.wait("vn", network, lambda found: found.findtext("STATE") == "1")
         yield site.start(NAME, f"NIC=[NETWORK_ID={network},MODEL=virtio]", list_followers(site)[0])
     finally:
         site.wait_for_api()

@@ -52,8 +52,7 @@ def start_on_a_file(site: Site, name: str, image: str) -> Guest:
         site.shell(site.leader().name, f"qemu-img convert -O qcow2 /{DISK} /var/tmp/guest.qcow2")
         persistent = "YES" if image == "persistent" else "NO"
         template = f"NAME={image} TYPE=OS DEV_PREFIX=vd PATH=/var/tmp/guest.qcow2 PERSISTENT={persistent}"
-        number = site.call("one.image.allocate", template, int(store), True)
-        wait_for(lambda: ET.fromstring(site.call("one.image.info", number)).findtext("STATE"), "1".__eq__, 60)
+        site.wait_for_image(site.call("one.image.allocate", template, int(store), True))
     return site.instantiate(name, f"DISK=[IMAGE={image}]{INCREMENTS}", node="one2")
 
 
@@ -90,7 +89,7 @@ def test_deleted_vm_is_restored_with_the_same_disk_checksum(site: Site, inventor
         checksum,
     )
     assert ".1  " in site.shell("one1", "nebula-backup list").partition(f"VM {name} ({guest.number}), deleted")[2]
-    documents = [ET.fromstring(site.call("one.vm.info", one.number)) for one in (guest, returned)]
+    documents = [site.read("vm", one.number) for one in (guest, returned)]
     before, after = ([one.findtext("TEMPLATE/CONTEXT/SCRIPT"), len(one.findall("TEMPLATE/DISK"))] for one in documents)
     assert before == after
     assert not restore(inventory, vm=guest.number).must_succeed().changes

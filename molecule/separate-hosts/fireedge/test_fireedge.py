@@ -15,6 +15,7 @@ from lab.hosts.plan import Lab
 from tests.support.client.fireedge import LOGIN, FireEdgeUser
 from tests.support.client.rpc import NotAnsweredError, NotReachedError
 from tests.support.faults.injectors import stop_unit
+from tests.support.listeners import list_addresses
 from tests.support.zone import api
 
 FIREEDGE = "opennebula-fireedge"
@@ -102,8 +103,7 @@ def test_logout_applies_on_every_web_host(
 def test_guacd_listens_only_on_loopback(frontends: Mapping[str, Machine]) -> None:
     """By default guacd listens on all addresses, without a password."""
     for name, machine in frontends.items():
-        listening = machine.check_output("ss --listening --tcp --numeric --no-header 'sport = 4822'")
-        assert [line.split()[3] for line in listening.splitlines()] == ["127.0.0.1:4822"], name
+        assert list_addresses(machine, 4822) == {"127.0.0.1"}, name
 
 
 def test_vm_log_is_merged_from_all_front_ends(frontends: Mapping[str, Machine]) -> None:

@@ -18,6 +18,7 @@ from lab.hosts.arp import holders
 from lab.hosts.plan import Lab
 from tests.support.client.rpc import BALANCED_BY, NotReachedError, call, request
 from tests.support.client.web import open_browser
+from tests.support.listeners import list_addresses
 from tests.support.zone import api
 from tests.support.zone.raft import leader
 
@@ -62,12 +63,6 @@ def mounting(lab: Lab, machines: Mapping[str, Host]) -> dict[str, Host]:
 def names(lab: Lab, *groups: str) -> list[str]:
     """Return the names of the hosts in these groups."""
     return [host.name for group in groups for host in lab.of(group)]
-
-
-def listening(host: Host, port: int) -> set[str]:
-    """Return the addresses on which a host listens on this TCP port."""
-    lines = host.check_output(f"ss --no-header --listening --tcp --numeric 'sport = :{port}'").splitlines()
-    return {line.split()[3].rpartition(":")[0] for line in lines}
 
 
 def reachable(address: object, port: int) -> bool:
@@ -252,7 +247,7 @@ class TestListeners:
         """The services must not bind all addresses, because a host may have a public network."""
         for group, port in (("caches", MEMCACHED), ("one_web_hosts", SUNSTONE)):
             for host in lab.of(group):
-                assert listening(machines[host.name], port) == {str(host.address)}, f"{host.name}, port {port}"
+                assert list_addresses(machines[host.name], port) == {str(host.address)}, f"{host.name}, port {port}"
 
     def test_web_hosts_proxies_listen_only_on_loopback(self, lab: Lab, machines: Mapping[str, Host]) -> None:
         """An openly reachable cache would expose sessions."""
@@ -260,7 +255,7 @@ class TestListeners:
             for port in (MEMCACHED, 12633, 2474):
                 # The leader's OneFlow also listens on this port, at the host's address.
                 own = {str(host.address)} if port == 2474 and host in lab.of("frontends") else set()
-                listens = listening(machines[host.name], port)
+                listens = list_addresses(machines[host.name], port)
                 assert listens - own == {"127.0.0.1"}, f"{host.name}, port {port}"
                 assert reachable(host.address, port) == bool(listens & own), f"{host.name}, port {port}"
 
@@ -269,7 +264,7 @@ class TestListeners:
     ) -> None:
         """HAProxy's statistics need not be public, because operators reach them through SSH."""
         for host in lab.of("balancers"):
-            assert listening(machines[host.name], STATISTICS) == {"127.0.0.1"}, host.name
+            assert list_addresses(machines[host.name], STATISTICS) == {"127.0.0.1"}, host.name
             assert answers(machines[host.name], STATISTICS), host.name
             assert not reachable(host.address, STATISTICS)
         assert not reachable(cloud.address, STATISTICS)
@@ -300,5 +295,5 @@ class TestLeadersServices:
 
         assert api.wait_for(found, lambda seen: seen == where, 60) == where
         name = next(name for name, (runs, _answers) in where.items() if runs)
-        assert str(lab.host(name).address) in listening(frontends[name], LEADER_SERVICES[unit])
-        assert not listening(frontends[name], LEADER_SERVICES[unit]) & {"0.0.0.0", "*", "[::]"}  # noqa: S104
+        assert str(lab.host(name).address) in list_addresses(frontends[name], LEADER_SERVICES[unit])
+        assert not list_addresses(frontends[name], LEADER_SERVICES[unit]) & {None}

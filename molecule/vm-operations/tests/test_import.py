@@ -101,7 +101,7 @@ def test_2_guest_boots_with_its_data_and_mac_address(
     import_vm(site, inventory, kind).must_succeed()
     figures.append(f"import of {export.name}: {time.monotonic() - began:.0f} s")
     guest = site.running(export.name)
-    template = ET.fromstring(site.call("one.vm.info", guest.number)).find("TEMPLATE")
+    template = site.read("vm", guest.number).find("TEMPLATE")
     assert template is not None
     assert template.findtext("NIC/MAC", "").lower() == export.mac
     assert (template.findtext("MEMORY"), template.findtext("VCPU", "1")) == (str(MEMORY_MB), "1")
@@ -145,10 +145,7 @@ def test_5_libvirt_runs_the_hardware_of_the_source(site: Site, inventory: Path, 
     variables = {"import_vm_source": f"/srv/import/{name}/{source}", "import_vm_networks": NETWORK}
     run("nebula.ha.import_vm", inventory, "-e", json.dumps(variables), env={"ANSIBLE_TIMEOUT": "60"}).must_succeed()
     guest = site.running(name)
-    images = [
-        int(one.text or "")
-        for one in ET.fromstring(site.call("one.vm.info", guest.number)).findall("TEMPLATE/DISK/IMAGE_ID")
-    ]
+    images = [int(one.text or "") for one in site.read("vm", guest.number).findall("TEMPLATE/DISK/IMAGE_ID")]
     domain = ET.fromstring(site.shell(guest.node, f"virsh dumpxml one-{guest.number}"))
     terminate(site, guest)
     for image in images:

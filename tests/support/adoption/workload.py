@@ -22,7 +22,7 @@ from tests.support.zone.api import states, wait_for
 
 VM, OWNER, PASSWORD = "writer", "alice", "her-own-password"
 LOGIN = f"{OWNER}:{PASSWORD}"
-ADMINS, USERS, DOCUMENT_TYPE, IMAGE_DATASTORE, READY = 0, 1, 4200, 1, "1"
+ADMINS, USERS, DOCUMENT_TYPE, IMAGE_DATASTORE = 0, 1, 4200, 1
 EVERYTHING = (ALL_OWNERS, ALL, ALL)
 POOLS = {
     **dict.fromkeys(("user", "group", "datastore"), ()),
@@ -41,8 +41,7 @@ def start_vm(site: Site, node: str, real: bool) -> Guest:
     site.call("one.vn.allocate", f"NAME=office\nVN_MAD=bridge\nBRIDGE={BRIDGE}\n{addresses}", -1)
     disk = f'NAME=records\nPATH="/{DISK}"\nTYPE=DATABLOCK\nFORMAT=raw\nDEV_PREFIX=vd'
     image = site.call("one.image.allocate", disk, IMAGE_DATASTORE, True)
-    state = wait_for(lambda: states(site.call("one.imagepool.info", *EVERYTHING))["records"], READY.__eq__, 120)
-    assert state == READY, site.call("one.image.info", image)
+    site.wait_for_image(image)
     template = site.call(
         "one.template.allocate",
         f"NAME=recorder\nCPU=0.1\nMEMORY=96\nDISK=[IMAGE_ID={image}]\nNIC=[NETWORK=office,MODEL=virtio]\n"

@@ -37,7 +37,7 @@ class Disk:
     @classmethod
     def of_held(cls, site: Site, guest: Guest, index: int = 0) -> Disk:
         """Return a disk of a VM that is on hold."""
-        sources = ET.fromstring(site.call("one.vm.info", guest.number)).findall("TEMPLATE/DISK/SOURCE")
+        sources = site.read("vm", guest.number).findall("TEMPLATE/DISK/SOURCE")
         return cls(site, site.leader().name, sources[index].text or "")
 
     def _run(self, command: str, argument: object = "") -> Any:

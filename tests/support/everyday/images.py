@@ -8,8 +8,8 @@ import subprocess
 from collections.abc import Iterator
 from pathlib import Path
 
-from tests.support.everyday.tenant import IMAGE_ERROR, IMAGE_READY, Tenant, to_xml
-from tests.support.guests.cloud import Site
+from tests.support.everyday.tenant import Tenant, to_xml
+from tests.support.guests.cloud import IMAGE_ERROR, Site
 from tests.support.zone.api import wait_for
 
 
@@ -24,7 +24,7 @@ def refuse_image(tenant: Tenant, **attributes: object) -> str:
         number = tenant.api.call("one.image.allocate", template, tenant.find("datastore", "default"))
     except AssertionError as refusal:
         return str(refusal)
-    image = tenant.wait("image", number, lambda found: found.findtext("STATE") in (IMAGE_READY, IMAGE_ERROR))
+    image = tenant.api.wait_for_copy(number)
     assert image.findtext("STATE") == IMAGE_ERROR, "the image was imported"
     return image.findtext("TEMPLATE/ERROR", "")
 

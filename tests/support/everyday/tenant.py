@@ -11,7 +11,7 @@ import functools
 import json
 import secrets
 import xml.etree.ElementTree as ET
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Iterator, Mapping
 from typing import Any
 from xml.sax.saxutils import escape
 
@@ -24,7 +24,6 @@ from tests.support.tenants.users import list_ids
 from tests.support.zone.api import wait_for, wait_for_user
 
 PENDING, HOLD, STOPPED, SUSPENDED, DONE, UNDEPLOYED = (1, 0), (2, 0), (4, 0), (5, 0), (6, 0), (9, 0)
-IMAGE_READY, IMAGE_ERROR = "1", "5"
 RECOVER_DELETE = 3
 SERVICE, SERVICE_TEMPLATE = 100, 101  # OneFlow's document types
 POLL_S = 1.0
@@ -51,6 +50,7 @@ class Tenant:
 
     def __init__(self, api: Site, number: int) -> None:
         self.api, self.id = api, number
+        self.read, self.wait, self.wait_for_image = api.read, api.wait, api.wait_for_image
         self.name, _, self.password = api.session.partition(":")
         self.url = api.web
         self.web = FireEdgeUser(self.url, api.ca, timeout=api.timeout)
@@ -66,20 +66,6 @@ class Tenant:
     def find(self, kind: str, name: str) -> int:
         """Return the ID of an object that the user can see."""
         return list_ids(self.api, kind)[name]
-
-    def read(self, kind: str, number: int) -> ET.Element:
-        return ET.fromstring(self.api.call(f"one.{kind}.info", number))
-
-    def wait(self, kind: str, number: int, condition: Callable[[ET.Element], bool]) -> ET.Element:
-        """Wait until an object's document meets a condition, and return it."""
-        found = wait_for(lambda: self.read(kind, number), condition, self.api.timeout, POLL_S)
-        assert condition(found), ET.tostring(found, encoding="unicode")
-        return found
-
-    def wait_for_image(self, number: int) -> ET.Element:
-        found = self.wait("image", number, lambda image: image.findtext("STATE") in (IMAGE_READY, IMAGE_ERROR))
-        assert found.findtext("STATE") == IMAGE_READY, found.findtext("TEMPLATE/ERROR")
-        return found
 
     def create(self, name: str, template: str = TEMPLATE, *, hold: bool = False, **attributes: object) -> Vm:
         """Instantiate a template. The attributes replace the template's."""
@@ -98,6 +84,13 @@ class Tenant:
         vm.wait_for_state(RUNNING)
         vm.boot_id()
         return vm
+
+    def start_service(self, name: str, template: Mapping[str, object], **merged: object) -> int:
+        """Create a service template with these roles and settings, and return the ID of its instance."""
+        created = self.send("POST", "service_template", template={"name": name, "deployment": "straight", **template})
+        action = {"perform": "instantiate", "params": {"merge_template": {"name": name, **merged}}}
+        path = f"service_template/action/{created['DOCUMENT']['ID']}"
+        return int(self.send("POST", path, action=action)["DOCUMENT"]["ID"])
 
 
 @dataclasses.dataclass(frozen=True)

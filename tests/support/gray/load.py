@@ -16,7 +16,7 @@ from lab.hosts import access
 from tests.support.client.rpc import call
 from tests.support.guests import qemu
 from tests.support.guests.client import run_script
-from tests.support.guests.cloud import ALL, ALL_OWNERS, Guest, Site
+from tests.support.guests.cloud import Guest, Site
 from tests.support.tenants.users import list_ids
 from tests.support.zone import database
 from tests.support.zone.api import wait_for
@@ -166,14 +166,7 @@ def provide_image(site: Site) -> None:
     stores = ET.fromstring(site.call("one.datastorepool.info"))
     store = next(int(one.findtext("ID", "")) for one in stores if one.findtext("DS_MAD") == "ceph")
     template = f'NAME = "{IMAGE}"\nPATH = "/{IMAGE_FILE}"\nTYPE = DATABLOCK\nFORMAT = raw\nDEV_PREFIX = vd'
-    site.call("one.image.allocate", template, store)
-
-    def read_state() -> str | None:
-        return ET.fromstring(site.call("one.imagepool.info", ALL_OWNERS, ALL, ALL)).findtext(
-            f"IMAGE[NAME='{IMAGE}']/STATE"
-        )
-
-    assert wait_for(read_state, "1".__eq__, site.timeout) == "1"
+    site.wait_for_image(site.call("one.image.allocate", template, store))
 
 
 def place_guests(site: Site, nodes: Sequence[str]) -> list[Guest]:

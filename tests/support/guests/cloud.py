@@ -5,7 +5,7 @@ from __future__ import annotations
 import dataclasses
 import subprocess
 import xml.etree.ElementTree as ET
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from ipaddress import IPv4Address
 from pathlib import Path
 from typing import Any
@@ -30,9 +30,10 @@ ALL_OWNERS, ALL = -2, -1
 # On a busy host, the timer test of an emulated kernel can fail, and the guest panics.
 CMDLINE = "quiet no_timer_check"
 RUNNING, POWEROFF = (3, 3), (8, 0)
+IMAGE_READY, IMAGE_ERROR = "1", "5"
 # State 1 is a monitored host that is being probed again.
 MONITORED = ("1", "2")
-CALL_S = 20.0
+CALL_S, OBJECT_S = 20.0, 300.0
 WAITS = "/run/nebula-vm-failover/waits"
 
 
@@ -145,6 +146,24 @@ class Site:
         assert answer.outcome == "acknowledged", f"{method}{arguments}: {answer.reason}"
         return answer.payload
 
+    def read(self, kind: str, number: int) -> ET.Element:
+        return ET.fromstring(self.call(f"one.{kind}.info", number))
+
+    def wait(self, kind: str, number: int, condition: Callable[[ET.Element], bool]) -> ET.Element:
+        """Wait until an object's document meets a condition, and return it."""
+        found = ask.wait_for(lambda: self.read(kind, number), condition, OBJECT_S, 1)
+        assert condition(found), ET.tostring(found, encoding="unicode")
+        return found
+
+    def wait_for_copy(self, image: int) -> ET.Element:
+        """Wait until an image is ready or has failed."""
+        return self.wait("image", image, lambda found: found.findtext("STATE") in (IMAGE_READY, IMAGE_ERROR))
+
+    def wait_for_image(self, image: int) -> ET.Element:
+        found = self.wait_for_copy(image)
+        assert found.findtext("STATE") == IMAGE_READY, found.findtext("TEMPLATE/ERROR")
+        return found
+
     def guests(self) -> dict[str, Guest]:
         """Return all VMs that are not terminated, by name."""
         pool = ET.fromstring(self.call("one.vmpool.infoextended", ALL_OWNERS, ALL, ALL, ALL))
@@ -208,9 +227,7 @@ class Site:
         def there(guest: Guest) -> bool:
             return guest.state == RUNNING and guest.came and node in ("", guest.node)
 
-        found = ask.wait_for(
-            lambda: Guest.read(ET.fromstring(self.call("one.vm.info", number, False))), there, self.timeout
-        )
+        found = ask.wait_for(lambda: Guest.read(self.read("vm", number)), there, self.timeout)
         assert there(found), found
         return found
 

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import contextlib
 import socket
-import xml.etree.ElementTree as ET
 
 import pytest
 
@@ -88,7 +87,7 @@ def assert_private_networks_are_separate(site: Site) -> None:
     guests = first, second, other = [site.running(name) for name in ("research-1", "research-2", "sales-1")]
     private = {}
     for guest in guests:
-        private[guest] = ET.fromstring(site.call("one.vm.info", guest.number)).findtext("TEMPLATE/NIC[2]/IP", "")
+        private[guest] = site.read("vm", guest.number).findtext("TEMPLATE/NIC[2]/IP", "")
         enable_private_nic(guest.address, private[guest])
     assert reaches(first.address, private[second])
     assert not reaches(first.address, private[other])

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import xml.etree.ElementTree as ET
 from pathlib import Path
 
 from tests.support.backup.steps import ask, real
@@ -64,7 +63,7 @@ def test_vm_with_volatile_disks_survives_a_crash_of_ceph_fuse(
 
         site.call("one.vm.attachnic", guest.number, f"NIC=[NETWORK={NETWORK},MODEL=virtio]")
         site.reaches(guest, RUNNING)
-        assert len(ET.fromstring(site.call("one.vm.info", guest.number)).findall("TEMPLATE/NIC")) == 2
+        assert len(site.read("vm", guest.number).findall("TEMPLATE/NIC")) == 2
         site.move(guest, followers[1])
         assert writes_continue()
         assert client.end() == []

@@ -56,10 +56,6 @@ def list_images(site: Site) -> dict[str, ET.Element]:
     }
 
 
-def read_vm(site: Site, guest: Guest) -> ET.Element:
-    return ET.fromstring(site.call("one.vm.info", guest.number, False))
-
-
 def read_guests(site: Site) -> dict[str, Guest]:
     """Return the test's VMs, or none while the zone has no leader."""
     with contextlib.suppress(AssertionError):
@@ -149,13 +145,13 @@ def test_busy_vms_run_again_after_power_loss_of_the_leaders_host(
 
     # Each operation has failed cleanly.
     assert list_images(site)[IMAGE].findtext("STATE") == IMAGE_ERROR
-    assert read_vm(site, snapshotting).findall("SNAPSHOTS/SNAPSHOT") == []
-    assert len(read_vm(site, attaching).findall("TEMPLATE/NIC")) == 1
-    assert read_vm(site, backing_up).findall("BACKUPS/BACKUP_IDS/ID") == []
+    assert site.read("vm", snapshotting.number).findall("SNAPSHOTS/SNAPSHOT") == []
+    assert len(site.read("vm", attaching.number).findall("TEMPLATE/NIC")) == 1
+    assert site.read("vm", backing_up.number).findall("BACKUPS/BACKUP_IDS/ID") == []
     # The snapshot that the driver has left in Ceph does not obstruct the next one.
     site.call("one.vm.disksnapshotcreate", snapshotting.number, 0, "repeated")
     site.running(snapshotting.name)
-    assert [one.text for one in read_vm(site, snapshotting).findall("SNAPSHOTS/SNAPSHOT/NAME")] == ["repeated"]
+    assert [one.text for one in site.read("vm", snapshotting.number).findall("SNAPSHOTS/SNAPSHOT/NAME")] == ["repeated"]
 
 
 def test_operation_on_a_working_node_is_failed_once_its_driver_has_ended(site: Site, leader: Host) -> None:

@@ -16,7 +16,7 @@ from tests.support.backup.measure import measure
 from tests.support.backup.s3_server import S3Server
 from tests.support.backup.sftp_server import BackupServer
 from tests.support.backup.steps import ask, real, restore, settings, terminate
-from tests.support.guests.cloud import ALL, ALL_OWNERS, CMDLINE, KERNEL, RUNNING, Guest, Site
+from tests.support.guests.cloud import ALL, ALL_OWNERS, CMDLINE, KERNEL, RUNNING, Site
 from tests.support.zone.api import wait_for
 
 pytestmark = real
@@ -71,10 +71,6 @@ def list_images(site: Site) -> set[str]:
     return names | set(site.shell("one1", "rbd ls one").split())
 
 
-def read(site: Site, guest: Guest, path: str) -> str | None:
-    return ET.fromstring(site.call("one.vm.info", guest.number)).findtext(path)
-
-
 @pytest.mark.usefixtures("small_var_tmp")
 @pytest.mark.parametrize(("repository", "firmware"), [("sftp", "bios"), ("s3", "uefi")], indirect=["repository"])
 def test_deleted_vm_returns_to_its_owner_with_equal_data(
@@ -93,7 +89,7 @@ def test_deleted_vm_returns_to_its_owner_with_equal_data(
 
     user.call("one.vm.disksnapshotcreate", guest.number, 0, "by-the-user")
     site.reaches(guest, RUNNING)
-    assert read(user, guest, "SNAPSHOTS/SNAPSHOT/NAME") == "by-the-user"
+    assert user.read("vm", guest.number).findtext("SNAPSHOTS/SNAPSHOT/NAME") == "by-the-user"
     changed = disk.write("scattered", DATA)
     ask(guest, "record")
     if firmware == "uefi":
@@ -108,7 +104,7 @@ def test_deleted_vm_returns_to_its_owner_with_equal_data(
     restore(inventory, *repository.options, vm=name).must_succeed()
     figures.append(f"  restore: {time.monotonic() - began:.0f} s")
     restored = user.running(name)
-    assert (read(user, restored, "UID"), restored.address) == (str(owner), guest.address)
+    assert (user.read("vm", restored.number).findtext("UID"), restored.address) == (str(owner), guest.address)
     assert Disk.of(site, restored).summarize() == contents
     assert ask(restored, "records") == records
     assert DATA <= first.uploaded < 1.1 * DATA

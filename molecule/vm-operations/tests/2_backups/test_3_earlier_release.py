@@ -5,7 +5,6 @@ from __future__ import annotations
 import dataclasses
 import re
 import secrets
-import xml.etree.ElementTree as ET
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
@@ -31,7 +30,7 @@ from tests.support.zone.api import wait_for
 
 pytestmark = real
 FORMAT, DISK, DATA = 3, 64 * MIB, 32 * MIB
-DEFAULT_DATASTORE, READY = 1, "1"
+DEFAULT_DATASTORE = 1
 EXPORT = "nebula_ceph_export.rb"
 # The earlier role adds its own lines to OpenNebula's drivers, but would leave those of later releases.
 UNPATCH_DRIVERS = r"""
@@ -63,10 +62,7 @@ def install_earlier_release(site: Site, inventory: Path, option: str) -> None:
 
 
 def open_image(site: Site, number: int) -> Disk:
-    image = wait_for(
-        lambda: ET.fromstring(site.call("one.image.info", number)), lambda one: one.findtext("STATE") == READY, 120
-    )
-    return Disk(site, "one1", image.findtext("SOURCE", ""))
+    return Disk(site, "one1", site.wait_for_image(number).findtext("SOURCE", ""))
 
 
 @pytest.fixture(scope="module")
@@ -112,5 +108,5 @@ def test_control_plane_and_image_of_the_earlier_release_are_restored(site: Site,
     restore(inventory, saved.option, control_plane=True, backup=saved.control_plane).must_succeed()
     site.wait_until_healthy()
     restore(inventory, saved.option, confirm=True).must_succeed()
-    assert ET.fromstring(site.call("one.user.info", saved.user)).findtext("NAME") == saved.guest.name
+    assert site.read("user", saved.user).findtext("NAME") == saved.guest.name
     assert open_image(site, saved.image).summarize() == saved.image_contents
