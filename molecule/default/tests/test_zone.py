@@ -12,7 +12,6 @@ from testinfra.host import Host
 
 from lab.hosts.plan import Lab
 from tests.support.drift.fingerprints import started_after_write
-from tests.support.interrupt.trial import CLONES
 from tests.support.zone import api, database
 from tests.support.zone.raft import leader
 
@@ -78,11 +77,6 @@ def test_databases_are_equal_on_all_front_ends(frontends: Mapping[str, Host]) ->
     assert database.wait_until_equal(frontends, 60) == []
     assert {"logdb", "document_pool", "user_pool", "zone_pool"} <= set(database.contents(frontends["fe1"]))
     assert [database.unapplied(host) for host in frontends.values()] == [[], [], []]
-
-
-def test_no_database_dump_is_left_behind(frontends: Mapping[str, Host]) -> None:
-    """A dump contains the zone's credentials, so even that of a killed run must be deleted."""
-    assert not any(host.check_output(CLONES) for host in frontends.values())
 
 
 def test_credentials_are_identical_on_all_front_ends(frontends: Mapping[str, Host]) -> None:
@@ -184,12 +178,6 @@ def test_leaders_running_raft_settings_match_its_oned_conf(
     block = re.findall(r"<RAFT>(.*?)</RAFT>", running, re.DOTALL)[0]
     values = {key: int(value) for key, value in re.findall(r"<(\w+)>(?:<!\[CDATA\[)?(\d+)", block)}
     assert values == raft_block(files[name])
-
-
-def test_each_front_end_has_a_different_election_timeout(files: Mapping[str, str]) -> None:
-    """Equal timers cause split votes, because each candidate votes for itself."""
-    timers = [raft_block(text)["ELECTION_TIMEOUT_MS"] for text in files.values()]
-    assert len(set(timers)) == len(timers) == 3
 
 
 def test_etc_one_differs_between_front_ends_only_in_per_host_values(

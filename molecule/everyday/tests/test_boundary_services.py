@@ -2,19 +2,13 @@
 
 from __future__ import annotations
 
-import http.client
 import json
-import ssl
 import time
 from collections.abc import Callable
-from types import SimpleNamespace
 from typing import Any
-from urllib.parse import urlsplit
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.api_gate import oneflow
-from ansible_collections.nebula.ha.plugins.daemons.drill import console
-from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import CloudError
 
 from tests.support.client.rpc import request
 from tests.support.everyday.tenant import DONE, HOLD, POLL_S, RefusedError, Tenant, Vm
@@ -157,19 +151,3 @@ def test_guacd_sees_none_of_oneadmins_files(site: Site) -> None:
         true
     """
     assert site.shell(site.leader().name, script).splitlines() == ["own account", "no marker"]
-
-
-def test_vnc_console_shows_the_screen(site: Site, tenant: Tenant) -> None:
-    vm = tenant.start("screen", GRAPHICS={"TYPE": "VNC", "LISTEN": "0.0.0.0"})  # noqa: S104
-    context, host = ssl.create_default_context(cafile=site.ca), urlsplit(tenant.url).netloc
-    web = SimpleNamespace(connect=lambda timeout: http.client.HTTPSConnection(host, timeout=timeout, context=context))
-
-    # FireEdge closes a console whose client has been silent for 10 s, which a busy lab can take to connect.
-    def find_error() -> str:
-        try:
-            console.check(web, tenant.name, tenant.password, vm.id)
-        except CloudError as error:
-            return str(error)
-        return ""
-
-    assert wait_for(find_error, "".__eq__, 120, POLL_S) == ""

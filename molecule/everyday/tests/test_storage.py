@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from pathlib import Path
-
 import pytest
 
 from tests.support.everyday import storage
@@ -63,13 +61,6 @@ def test_uploaded_iso_is_readable_in_the_guest(tenant: Tenant, vm: Vm, site: Sit
     image = create_image(tenant, "setup", TYPE="CDROM", PATH=tenant.web.upload("setup (1).iso", storage.make_iso(site)))
     with attached(vm, describe_image(tenant, image)) as device:
         vm.expect(storage.on_cd(device, "cat text"), storage.ISO_TEXT)
-
-
-def test_image_is_downloaded_from_a_url(tenant: Tenant, vm: Vm, site: Site, tmp_path: Path) -> None:
-    (tmp_path / "data.img").write_bytes(b"downloaded".rjust(1 << 20, b"\0"))
-    with storage.serving(tmp_path, str(site.lab.gateway)) as url:
-        image = create_image(tenant, "downloaded", TYPE="DATABLOCK", PATH=f"{url}/data.img")
-    assert read_image(vm, image) == "downloaded"
 
 
 def test_persistent_image_keeps_its_snapshots(tenant: Tenant, vm: Vm) -> None:

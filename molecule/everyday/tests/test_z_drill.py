@@ -8,13 +8,12 @@ import pytest
 
 from tests.support.guests.cloud import Site
 from tests.support.new_inventory import Operator
+from tests.support.upgrade import require_tenant_drill
 
 
 @pytest.mark.usefixtures("backups")
 def test_all_checks_pass_and_leave_nothing(site: Site, operator: Operator, tmp_path: Path) -> None:
-    rules, page = site.call("one.acl.info"), tmp_path / "drill.html"
-    operator.run("drill", f"--extra-vars=drill_steps=tenant drill_report={page}").must_succeed()
-    assert ">Passed</td>" in page.read_text()
-    assert "Not checked" not in page.read_text()
+    rules = site.call("one.acl.info")
+    require_tenant_drill(operator, tmp_path / "drill.html")
     assert site.call("one.acl.info") == rules
     assert "nebula-drill" not in site.call("one.userpool.info") + site.call("one.vnpool.info", -2, -1, -1)

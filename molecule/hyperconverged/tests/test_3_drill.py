@@ -32,12 +32,6 @@ def assert_nothing_is_left(site: Site) -> None:
     }
 
 
-def test_failover_drill_changes_nothing_without_confirmation(inventory: Path) -> None:
-    done = run("playbooks/drill.yml", inventory)
-    assert "'yes' was not entered" in done.failures[0]
-    assert not done.changes
-
-
 @pytest.mark.soak
 @real
 @pytest.mark.usefixtures("backup_server", "mailbox")

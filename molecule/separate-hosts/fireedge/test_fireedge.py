@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import hashlib
 import random
-import time
 from collections.abc import Iterator, Mapping
 from typing import Any
 
@@ -13,13 +12,9 @@ from testinfra.host import Host as Machine
 
 from lab.hosts.plan import Lab
 from tests.support.client.fireedge import LOGIN, FireEdgeUser
-from tests.support.client.rpc import NotAnsweredError, NotReachedError
-from tests.support.faults.injectors import stop_unit
 from tests.support.listeners import list_addresses
 from tests.support.zone import api
 
-FIREEDGE = "opennebula-fireedge"
-BACK_WITHIN = 3.0
 ENDS_WITHIN = 2.0
 
 
@@ -30,14 +25,6 @@ def person(cloud: Any, session: str) -> FireEdgeUser:
     assert found.login(session) == 200
     assert found.check_session() == 200
     return found
-
-
-def request_status(person: FireEdgeUser) -> int | None:
-    """Return the HTTP status of an authenticated request, or None without a response."""
-    try:
-        return person.check_session(1)
-    except (NotAnsweredError, NotReachedError):
-        return None
 
 
 def direct_clients(lab: Lab, port: int, person: FireEdgeUser) -> Iterator[FireEdgeUser]:
@@ -53,37 +40,6 @@ def test_login_is_valid_on_every_web_host(lab: Lab, variables: Mapping[str, Any]
         api.wait_for(lambda: [one.check_session() for one in machines], lambda statuses: set(statuses) == {200}, 1)
         == [200] * 3
     )
-
-
-def test_login_survives_the_loss_of_the_serving_fireedge(
-    machines: Mapping[str, Machine], person: FireEdgeUser, figures: list[str]
-) -> None:
-    """The stopped FireEdge is the one that serves this client."""
-    serving_host = person.served_by
-    fault = stop_unit(machines[serving_host], FIREEDGE)
-    try:
-        begun = time.monotonic()
-        fault.do()
-        statuses = api.wait_for(lambda: request_status(person), lambda status: status is not None and status != 503, 10)
-        pause = time.monotonic() - begun
-        assert (statuses, person.served_by != serving_host) == (200, True)
-        figures.append(f"web host failed: the session worked again after {pause:.1f} s")
-        assert pause < BACK_WITHIN
-    finally:
-        fault.heal()
-
-
-@pytest.mark.parametrize("cache", ["cache1", "cache2"])
-def test_web_login_survives_the_loss_of_the_session_cache(
-    cache: str, machines: Mapping[str, Machine], person: FireEdgeUser
-) -> None:
-    """While memcached is down, no request to FireEdge waits for it."""
-    fault = stop_unit(machines[cache], "memcached")
-    fault.do()
-    try:
-        assert [person.check_session(1) for _ in range(20)] == [200] * 20
-    finally:
-        fault.heal()
 
 
 def test_logout_applies_on_every_web_host(

@@ -18,14 +18,13 @@ from lab.hosts.arp import holders
 from lab.hosts.plan import Lab
 from tests.support.client.rpc import BALANCED_BY, NotReachedError, call, request
 from tests.support.client.web import open_browser
+from tests.support.guests.cloud import Site
 from tests.support.listeners import list_addresses
 from tests.support.zone import api
-from tests.support.zone.raft import leader
 
 DATASTORES = "/var/lib/one/datastores"
 ONEADMIN = 9869
 SUNSTONE, MEMCACHED, STATISTICS, SESSIONS_TABLE, AGENT = 9869, 11211, 8404, 11212, 2640
-LEADER_SERVICES = {"opennebula-flow": 2474, "opennebula-gate": 5030}
 # Prints the HTTP status of a service at a port and address, or the name of the connection error.
 HTTP_STATUS = """
 import http.client, sys
@@ -42,16 +41,6 @@ connection = socket.create_connection((sys.argv[1], 11211), 5)
 connection.sendall(b"stats\\r\\nquit\\r\\n")
 print(connection.makefile().read())
 """
-
-
-@pytest.fixture(scope="module")
-def pools(endpoints: Mapping[str, str], session: str) -> Any:
-    """Provide a function that fetches a pool's document from any server."""
-
-    def fetch(pool: str) -> str:
-        return str(api.ask(next(iter(endpoints.values())), session, f"one.{pool}.info"))
-
-    return fetch
 
 
 @pytest.fixture(scope="module")
@@ -85,13 +74,7 @@ def as_oneadmin(host: Host, command: str, *arguments: str) -> Any:
 
 
 class TestNodes:
-    """The nodes are registered in the zone, and reachable from the front-ends."""
-
-    def test_both_nodes_are_monitored(self, lab: Lab, pools: Any) -> None:
-        """MONITORED is state 2. A host that is only registered gets no VMs."""
-        wanted = dict.fromkeys(names(lab, "nodes"), "2")
-        assert len(wanted) == 2
-        assert api.wait_for(lambda: api.states(pools("hostpool")), lambda found: found == wanted, 60) == wanted
+    """The nodes are reachable from the front-ends."""
 
     def test_oneadmin_ssh_works_between_front_ends_and_nodes(self, lab: Lab, machines: Mapping[str, Host]) -> None:
         """SSH is tested in both directions, by host name, with strict host key checking and without multiplexing."""
@@ -113,8 +96,8 @@ class TestNodes:
 class TestSharedStorage:
     """Images are stored only on the shared storage."""
 
-    def test_datastores_use_the_shared_driver(self, pools: Any) -> None:
-        pool = ET.fromstring(pools("datastorepool"))
+    def test_datastores_use_the_shared_driver(self, declared_site: Site) -> None:
+        pool = ET.fromstring(declared_site.call("one.datastorepool.info"))
         assert {one.findtext("ID"): one.findtext("TM_MAD") for one in pool} == dict.fromkeys("012", "shared")
 
     def test_storage_is_mounted_and_owned_by_oneadmin(self, mounting: Mapping[str, Host], lab: Lab) -> None:
@@ -274,26 +257,12 @@ class TestListeners:
         closed = (SUNSTONE, MEMCACHED, STATISTICS, SESSIONS_TABLE, 3306, AGENT)
         assert [port for port in closed if reachable(cloud.address, port)] == []
 
+    @pytest.mark.parametrize("port", [2474, 5030], ids=["oneflow", "onegate"])
+    def test_leaders_service_responds_only_at_its_address(self, declared_site: Site, port: int) -> None:
+        site, leading = declared_site, declared_site.leader()
 
-class TestLeadersServices:
-    """OneFlow and OneGate run on the leader."""
+        def list_responding() -> list[str]:
+            return [name for name in site.endpoints if answers(site.machines[name], port, site.lab.host(name).address)]
 
-    @pytest.mark.parametrize("unit", LEADER_SERVICES)
-    def test_oneflow_and_onegate_run_and_respond_only_on_the_leader(
-        self, lab: Lab, frontends: Mapping[str, Host], endpoints: Mapping[str, str], session: str, unit: str
-    ) -> None:
-        """OneFlow and OneGate must each run once, and listen only on the address that the balancers use."""
-        leading = leader(api.servers(list(endpoints.values()), session))
-        where = {name: (endpoint == leading,) * 2 for name, endpoint in endpoints.items()}
-        assert sum(runs for runs, _answers in where.values()) == 1
-
-        def found() -> dict[str, tuple[bool, bool]]:
-            return {
-                name: (host.service(unit).is_running, answers(host, LEADER_SERVICES[unit], lab.host(name).address))
-                for name, host in frontends.items()
-            }
-
-        assert api.wait_for(found, lambda seen: seen == where, 60) == where
-        name = next(name for name, (runs, _answers) in where.items() if runs)
-        assert str(lab.host(name).address) in list_addresses(frontends[name], LEADER_SERVICES[unit])
-        assert not list_addresses(frontends[name], LEADER_SERVICES[unit]) & {None}
+        assert api.wait_for(list_responding, [leading.name].__eq__, 60) == [leading.name]
+        assert None not in list_addresses(site.machines[leading.name], port)

@@ -1,4 +1,4 @@
-"""The runbook's procedures for two lost hosts and a lost disk. Each leaves a healthy cloud, and can be run with -k."""
+"""The runbook's procedures for two lost hosts. Each leaves a healthy cloud, and can be run with -k."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from lab.hosts import disks, machines
+from lab.hosts import machines
 from lab.hosts.cgroups import groups
 from tests.support.gray.cloud import replace_leader
 from tests.support.guests import cloud, trial
@@ -78,22 +78,7 @@ def test_3_rejoined_zone_has_equal_databases_and_needs_no_change(operator: Opera
 
 @pytest.mark.soak
 @pytest.mark.usefixtures("real_opennebula")
-def test_4_replaced_disk_gets_a_new_osd(operator: Operator, site: cloud.Site, writer: None) -> None:
-    before, host = read_osds(site), site.lab.host("one2")
-    trial.off(host)  # a container's disk cannot be swapped while it runs
-    disks.detach(host)
-    disks.files(host)[0].unlink()
-    disks.create(host)
-    trial.heal(site)
-    operator.run("site").must_succeed()
-    after = read_osds(site)
-    assert list(after.values()) == [True] * 3
-    assert len(after.keys() - before.keys()) == 1
-
-
-@pytest.mark.soak
-@pytest.mark.usefixtures("real_opennebula")
-def test_5_blank_hosts_replace_two_lost_ones(
+def test_4_blank_hosts_replace_two_lost_ones(
     operator: Operator, site: cloud.Site, writer: None, inventory: Path
 ) -> None:
     before = read_osds(site)

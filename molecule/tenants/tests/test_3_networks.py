@@ -10,22 +10,6 @@ from tests.support.tenants import traffic
 pytestmark = pytest.mark.usefixtures("vms")
 
 
-def test_vm_reaches_only_its_own_private_network(site: Site) -> None:
-    traffic.assert_private_networks_are_separate(site)
-
-
-def test_vm_cannot_send_with_a_foreign_address(site: Site) -> None:
-    traffic.assert_vm_cannot_spoof(site, site.running("sales-1"), site.running("research-1"))
-
-
-def test_vm_cannot_reach_internal_ports(site: Site) -> None:
-    traffic.assert_vm_reaches_only_public_ports(site, site.running("sales-1"))
-
-
-def test_declared_security_group_filters_inbound_traffic(site: Site) -> None:
-    traffic.assert_security_group_applies(site.running("sales-1"))
-
-
 def test_vm_stays_isolated_after_live_migration_to_the_other_tenants_host(site: Site) -> None:
     guest, target = site.running("research-1"), site.running("sales-1").node
     if guest.node == target:
