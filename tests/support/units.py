@@ -5,6 +5,8 @@ from __future__ import annotations
 
 import re
 
+from testinfra.host import Host
+
 from tests.support.guests.cloud import Site
 
 # What a blank Debian runs too, and one-off jobs. All else counts, so that a new service is tested without an entry.
@@ -25,3 +27,11 @@ def read_units(site: Site, host: str) -> dict[str, dict[str, str]]:
 def list_units(site: Site, host: str) -> list[str]:
     """Return the names of the running services of the cloud."""
     return sorted(read_units(site, host))
+
+
+def assert_retired(host: Host, *units: str) -> None:
+    """Require that these units of a removed host are stopped and disabled, and that none of ours is enabled."""
+    assert host.run("systemctl list-unit-files --state=enabled --no-legend 'nebula-*'").stdout == ""
+    for unit in units:
+        assert host.run("systemctl is-active %s", unit).stdout.strip() != "active", unit
+        assert host.run("systemctl is-enabled %s", unit).stdout.strip() != "enabled", unit

@@ -5,18 +5,14 @@ The leader's faults run earlier, in `tests`.
 
 from __future__ import annotations
 
-import dataclasses
 import time
-from collections.abc import Callable, Mapping
-from typing import Any
 
 import pytest
-from testinfra.host import Host as Machine
 
 from tests.support.client import trial
-from tests.support.client.calls import Call
 from tests.support.client.evaluation import (
-    Fault,
+    Service,
+    Sessions,
     compare_writes,
     count_lost_sessions,
     list_balancer_periods,
@@ -27,7 +23,7 @@ from tests.support.client.web import FireEdgeBrowser, open_browser
 from tests.support.faults.injectors import Injector, freeze_host, kill_host, kill_unit, stop_unit
 from tests.support.guests.cloud import Site
 from tests.support.zone import api, database
-from tests.support.zone.raft import Server, leader, term
+from tests.support.zone.raft import leader, term
 
 FOLLOWER = "a follower's machine is killed"
 FROZEN = "a follower is frozen"
@@ -92,121 +88,30 @@ def prepare_fault(site: Site, name: str, leading: str) -> tuple[str, Injector]:
     return victim, kill_host(site.lab, host)
 
 
-@dataclasses.dataclass
-class Trial:
-    """A fault, what the client observed, and the cloud's state before, during and after it."""
-
-    name: str
-    victim: str
-    proof: str
-    calls: list[Call]
-    fault: Fault
-    prefix: str
-    before: Mapping[str, Server | None]
-    during: Mapping[str, Server | None]
-    holders: list[str]
-    wrong_after: list[str]
-    held: Mapping[str, list[str]]
-    differing: list[str]
-    unapplied: Mapping[str, list[str]]
-
-
-@pytest.fixture(
-    scope="module",
-    params=[pytest.param(fault, marks=() if fault in ONCE else pytest.mark.soak) for fault in FAULTS],
-    ids=lambda text: text.replace(" ", "-").replace("'", ""),
-)
-def result(
-    request: pytest.FixtureRequest,
-    site: Site,
-    frontends: Mapping[str, Machine],
-    write: Callable[[str, str], str],
-    tmp_path_factory: pytest.TempPathFactory,
-) -> Trial:
-    """Run one trial: check the zone, inject the fault under load, undo it, and wait for recovery."""
-    assert site.wrong(HEALS_WITHIN) == [], "the zone was not healthy before the fault"
-    before = site.servers()
-    leading = leader(before)
-    assert leading
-    victim, strike = prepare_fault(site, request.param, leading)
-    proofs: list[str] = []
-    prefix = f"trial-{FAULTS.index(request.param)}-"
-    folder = tmp_path_factory.mktemp("trial")
-    asked = Plan(site.api, site.session, prefix, web=site.web, ca=site.ca)
-    try:
-        calls, fault = trial.run(
-            folder, asked, strike.do, lambda: proofs.append(strike.prove()), watched(request.param)
-        )
-        during = site.servers()
-    finally:
-        strike.heal()
-    healed = time.monotonic()
-    api.wait_for(site.servers, lambda servers: all(servers.values()) and leader(servers) is not None, HEALS_WITHIN)
-    time.sleep(max(0.0, healed + SETTLES - time.monotonic()))  # the VIP must be on a single balancer by this time
-    holding = site.holders()
-    # Write once, because a lagging Raft server catches up only with the next write, not in an idle zone.
-    write(site.endpoints[leader(site.servers()) or leading], "settle")
-    wrong_after = site.wrong(HEALS_WITHIN)
-    return Trial(
-        name=request.param,
-        victim=victim,
-        proof=proofs[0],
-        calls=calls,
-        fault=fault,
-        prefix=prefix,
-        before=before,
-        during=during,
-        holders=holding,
-        wrong_after=wrong_after,
-        differing=database.wait_until_equal(frontends),
-        held={name: database.documents(host, prefix) for name, host in frontends.items()},
-        unapplied={name: database.unapplied(host) for name, host in frontends.items()},
-    )
-
-
-def watched(name: str) -> float:
-    """Return the seconds for which the client continues after the fault."""
-    return WATCH if name in (FOLLOWER, FROZEN) else WATCH_BALANCER
-
-
-def test_fault_of_a_follower_balancer_or_cache_causes_no_leader_election(result: Trial) -> None:
-    assert result.proof
-    new = leader(result.during)
-    assert new
-    assert new == leader(result.before)
-    assert term(result.during) == term(result.before)
-
-
-@pytest.mark.parametrize("kind", ["write", "read", "page"])
-def test_api_and_web_requests_resume_in_time_after_a_follower_balancer_or_cache_fault(
-    result: Trial, kind: Any, series: Any, figures: list[str]
-) -> None:
+def assert_service_resumed(name: str, service: Service, web: str, watched: float, figures: list[str]) -> None:
     """The time limit applies to the outage after the fault, and to any later gap."""
-    limit = BALANCER_LIMIT if result.name in AT_BALANCER else BEHIND_LIMIT
-    if (result.name, kind, series.web) == (FROZEN, "page", "fireedge"):
+    limit = BALANCER_LIMIT if name in AT_BALANCER else BEHIND_LIMIT
+    if (name, service.kind, web) == (FROZEN, "page", "fireedge"):
         limit = FROZEN_FIREEDGE_LIMIT
-    service = measure_service(result.calls, kind, result.fault)
     figures.append(
-        f"{result.name}: {kind}s back after {service.outage and round(service.outage, 2)} s (limit {limit:g} s), "
+        f"{name}: {service.kind}s back after {service.outage and round(service.outage, 2)} s (limit {limit:g} s), "
         f"longest gap {service.longest_gap:.2f} s, {dict(service.counts)}"
     )
     assert service.before >= trial.WARM
-    assert service.watched >= watched(result.name) - 2
+    assert service.watched >= watched - 2
     assert service.outage is not None
     assert service.outage <= limit
     assert service.longest_gap <= limit
 
 
-def test_sessions_survive_unless_sunstone_loses_its_cache(result: Trial, series: Any, figures: list[str]) -> None:
-    """The Ruby Sunstone loses a session with its cache, and a new login then works within seconds.
+def assert_sessions_survived(name: str, sessions: Sessions, web: str, figures: list[str]) -> None:
+    """Only the Ruby Sunstone loses a session with its cache, and a new login then works within seconds.
 
     One login is enough, unless another web host serves a page before it has marked the cache as down too.
     """
-    sessions = count_lost_sessions(result.calls, result.fault)
-    if result.name == CACHE and series.web == "sunstone":
+    if (name, web) == (CACHE, "sunstone"):
         figures.append(
-            f"{result.name}: {sessions.lost} sessions lost, back after {sessions.holds_after} s "
-            f"(limit {BEHIND_LIMIT:g} s)"
+            f"{name}: {sessions.lost} sessions lost, back after {sessions.holds_after} s (limit {BEHIND_LIMIT:g} s)"
         )
         assert sessions.lost > 0, "no session was lost, so the failed cache did not hold the session"
         assert sessions.holds_after is not None
@@ -215,30 +120,48 @@ def test_sessions_survive_unless_sunstone_loses_its_cache(result: Trial, series:
         assert sessions.lost == 0
 
 
-def test_vip_moves_at_most_once_after_a_follower_balancer_or_cache_fault(result: Trial) -> None:
-    """The two balancers never alternate, and after recovery exactly one holds the VIP."""
-    balancers = [turn.balancer for turn in list_balancer_periods(result.calls)]
-    assert len(balancers) == len(set(balancers)) <= (2 if result.name in AT_BALANCER else 1)
-    if result.name in (BALANCER, BALANCER_FROZEN):
-        assert balancers == [result.victim, *(set(balancers) - {result.victim})]
-        assert len(balancers) == 2
-    assert len(result.holders) == 1, result.holders
+@pytest.mark.parametrize(
+    "name",
+    [pytest.param(fault, marks=() if fault in ONCE else pytest.mark.soak) for fault in FAULTS],
+    ids=lambda text: text.replace(" ", "-").replace("'", ""),
+)
+def test_fault_costs_no_election_write_or_long_outage(name, site, frontends, series, write, tmp_path, figures) -> None:
+    assert site.wrong(HEALS_WITHIN) == [], "the zone was not healthy before the fault"
+    before, leading = site.servers(), site.leader().name
+    victim, strike = prepare_fault(site, name, leading)
+    prefix, watched = f"trial-{FAULTS.index(name)}-", WATCH if name in (FOLLOWER, FROZEN) else WATCH_BALANCER
+    plan = Plan(site.api, site.session, prefix, web=site.web, ca=site.ca)
+    try:
+        calls, fault = trial.run(tmp_path, plan, strike.do, strike.prove, watched)
+        during = site.servers()
+    finally:
+        strike.heal()
+    healed = time.monotonic()
+    api.wait_for(site.servers, lambda servers: all(servers.values()) and leader(servers) is not None, HEALS_WITHIN)
+    time.sleep(max(0.0, healed + SETTLES - time.monotonic()))  # the VIP must be on a single balancer by this time
+    holders = site.holders()
+    # Write once, because a lagging Raft server catches up only with the next write, not in an idle zone.
+    write(site.endpoints[leader(site.servers()) or leading], "settle")
+    assert site.wrong(HEALS_WITHIN) == []
+    assert (leader(during), term(during)) == (leading, term(before))
 
+    for kind in ("write", "read", "page"):
+        assert_service_resumed(name, measure_service(calls, kind, fault), series.web, watched, figures)
+    assert_sessions_survived(name, count_lost_sessions(calls, fault), series.web, figures)
 
-def test_no_acknowledged_write_is_lost_or_duplicated(result: Trial, figures: list[str]) -> None:
-    """Each acknowledged write is in the databases of all three front-ends exactly once."""
-    ledger = compare_writes(result.calls, result.held, result.prefix)
+    # The two balancers never alternate.
+    balancers = [turn.balancer for turn in list_balancer_periods(calls)]
+    assert len(balancers) == len(set(balancers)) <= (2 if name in AT_BALANCER else 1)
+    if name in (BALANCER, BALANCER_FROZEN):
+        assert (balancers[0], len(balancers)) == (victim, 2)
+    assert len(holders) == 1, holders
+
+    assert database.wait_until_equal(frontends) == []
+    assert [database.unapplied(host) for host in frontends.values()] == [[], [], []]
+    ledger = compare_writes(calls, {one: database.documents(host, prefix) for one, host in frontends.items()}, prefix)
     figures.append(
-        f"{result.name}: {len(ledger.acknowledged)} writes acknowledged, in all three databases once; "
+        f"{name}: {len(ledger.acknowledged)} writes acknowledged, in all three databases once; "
         f"{len(ledger.applied_unacknowledged)} applied without a response"
     )
-    assert len(ledger.acknowledged) > 3 * watched(result.name)
-    assert len(result.held) == 3
+    assert len(ledger.acknowledged) > 3 * watched
     assert ledger.sound, ledger
-
-
-def test_zone_is_healthy_after_the_fault(result: Trial) -> None:
-    """All three servers report the same state, and their databases have equal contents."""
-    assert result.wrong_after == []
-    assert result.differing == []
-    assert not any(result.unapplied.values()), result.unapplied

@@ -3,17 +3,24 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Mapping
+import threading
+import time
 from pathlib import Path
 
 import pytest
-from testinfra.host import Host as Machine
 
+from lab.hosts import machines
 from lab.hosts.plan import Lab
+from tests.support.client.calls import Call
 from tests.support.client.evaluation import compare_writes
 from tests.support.client.rpc import call
+from tests.support.client.run import DOCUMENT_TYPE
+from tests.support.drift.play import run
 from tests.support.interrupt.kill_points import JOIN, Trial, plan_default_trials, plan_random_trials
-from tests.support.interrupt.trial import Outcome, Stage, conduct
+from tests.support.interrupt.run import kill
+from tests.support.interrupt.stage import SITE, Stage
+from tests.support.pace import in_background
+from tests.support.zone import api, database
 
 SEED = int(os.environ.get("KILLED_SEED", "1"))
 TRIALS = int(os.environ.get("KILLED_TRIALS", "0"))
@@ -38,56 +45,44 @@ def trials(stage: Stage, lab: Lab) -> list[Trial]:
     return plan_random_trials(SEED, TRIALS, stage.rehearse(), names) if TRIALS else plan_default_trials(SEED, names)
 
 
-@pytest.fixture(scope="module", params=range(TRIALS if TRIALS and not GIVEN else 1), ids=lambda number: str(number + 1))
-def outcome(
-    request: pytest.FixtureRequest,
-    trials: list[Trial],
-    stage: Stage,
-    lab: Lab,
-    inventory: Path,
-    frontends: Mapping[str, Machine],
-    session: str,
-    figures: list[str],
-    tmp_path_factory: pytest.TempPathFactory,
-) -> Outcome:
-    """Run one trial."""
-    trial = trials[request.param]
+@pytest.mark.parametrize("number", range(1, 1 + (TRIALS if TRIALS and not GIVEN else 1)))
+def test_next_run_finishes_a_killed_one_and_loses_no_write(
+    number, trials, stage, lab, inventory, frontends, endpoints, session, figures, tmp_path
+) -> None:
+    trial, urls = trials[number - 1], list(endpoints.values())
     # Print the trial's kill points first, so that it can be repeated even if it fails.
-    figures.append(f"{request.param + 1}, seed {SEED}: KILLED_TRIAL='{trial}'")
+    figures.append(f"{number}, seed {SEED}: KILLED_TRIAL='{trial}'")
     stage.set(trial.of)
-    found = conduct(trial, lab, inventory, frontends, session, tmp_path_factory.mktemp("trial"))
-    figures += [f"  {killed}" for killed in found.killed]
-    figures.append("  the completing run took {:.0f} s, the next {:.0f} s".format(*found.seconds))
-    return found
+    prefix, calls = f"killed-{time.time_ns()}-", list[Call]()
 
+    def write(ends: threading.Event) -> None:
+        """Write to each endpoint in turn, whether or not a server runs there yet."""
+        while not ends.wait(0.25):
+            url, name, sent = urls[len(calls) % len(urls)], f"{prefix}{len(calls):06d}", time.time()
+            answer = call(url, "one.document.allocate", (session, f'NAME = "{name}"', DOCUMENT_TYPE), 1.5)
+            calls.append(Call("write", name, url, sent, time.time(), answer.outcome, reason=answer.reason))
 
-def test_next_site_run_finishes_the_work_of_a_killed_run(outcome: Outcome) -> None:
-    """A successful run means that every host is healthy, and the zone's own status confirms that."""
-    outcome.finished.must_succeed()
-    assert outcome.wrong == []
-
-
-def test_site_changes_nothing_once_a_killed_run_has_been_completed(outcome: Outcome) -> None:
-    outcome.again.must_succeed()
-    assert not any(outcome.again.changed.values()), outcome.again.changes
-
-
-def test_no_acknowledged_write_is_lost(outcome: Outcome, figures: list[str]) -> None:
-    """Even a write to a partly built zone is in every database once, and all databases are equal."""
-    ledger = compare_writes(outcome.calls, outcome.held, outcome.prefix)
-    figures.append(f"  {len(ledger.acknowledged)} of {len(outcome.calls)} writes acknowledged")
-    assert len(ledger.acknowledged) > 0
+    with in_background(write):
+        for moment in trial.moments:
+            figures.append(f"  {kill(SITE, inventory, moment, tmp_path)}")
+            if moment.off:
+                machines.power_cut(lab.host(moment.off))
+                machines.power_on(lab, lab.host(moment.off))
+        run(SITE, inventory).must_succeed()
+    assert api.wait_until_healthy(urls, session, 60) == []
+    assert database.wait_until_equal(frontends, 60) == []
+    # Even a write to a partly built zone is in every database once.
+    ledger = compare_writes(calls, {name: database.documents(host, prefix) for name, host in frontends.items()}, prefix)
+    figures.append(f"  {len(ledger.acknowledged)} of {len(calls)} writes acknowledged")
+    assert ledger.acknowledged
     assert ledger.sound, ledger
-    assert outcome.differing == []
-    assert not any(outcome.unapplied.values()), outcome.unapplied
+    run(SITE, inventory).must_change_nothing()
+    for host in frontends.values():
+        assert database.unapplied(host) == []
+        # A dump contains the zone's credentials.
+        assert host.check_output("find /var/tmp /tmp -name 'nebula-ha-clone-*'") == ""
 
 
-def test_no_database_dump_is_left_behind(outcome: Outcome) -> None:
-    """No database dump may remain on a host, because a dump contains the zone's credentials."""
-    assert not any(outcome.copies.values()), outcome.copies
-
-
-@pytest.mark.usefixtures("outcome")
 def test_users_pass_the_api_gate_without_load_balancers(lab: Lab, session: str) -> None:
     for host in lab.hosts:
         url = f"http://{host.address}:2633/RPC2"

@@ -1,10 +1,9 @@
-"""Settings, passwords and code change while clients write."""
+"""Settings, passwords and code change while clients write. Each test continues from the one before."""
 
 from __future__ import annotations
 
 import dataclasses
 import ssl
-from collections import Counter
 from collections.abc import Iterator, Mapping
 from pathlib import Path
 
@@ -20,15 +19,13 @@ from tests.support.client.web import find_start_page
 from tests.support.drift.play import Run, run
 from tests.support.interrupt.kill_points import KillPoint
 from tests.support.interrupt.run import kill
-from tests.support.members.steps import Step, Zone, check, under_writes
+from tests.support.members.steps import Zone, check, under_writes
 from tests.support.status import read_status
 from tests.support.zone import api, raft
 from tests.support.zone.raft import problems
 
 NAMES = ("fe1", "fe2", "fe3")
 NEXT_RELEASE = "7.4.1"
-# The release that the inventory declares after the upgrade.
-DECLARED = ("--extra-vars", f"one_version={NEXT_RELEASE}")
 # Options that force one certificate renewal: the renewal threshold exceeds the current certificates' validity, but not
 # that of the new ones.
 LONGER = ("--extra-vars", '{"balancer_certificate_days": 3000, "balancer_certificate_renew_days": 1000}')
@@ -43,40 +40,23 @@ def term(zone: Zone) -> int:
     return raft.term(api.servers(zone.endpoints(NAMES), zone.session))
 
 
-@dataclasses.dataclass
-class CertificateRenewal:
-    """A certificate renewal, and its effect on open connections."""
-
-    step: Step
-    certificates: list[str]
-    terms: list[int]
-    responses: Counter[str]
-
-
-@pytest.fixture(scope="module")
-def renewal(zone: Zone, inventory: Path) -> CertificateRenewal:
-    """Renew the balancers' certificates, as a run does when too few days of validity remain."""
+@pytest.mark.soak
+def test_certificate_renewal_drops_no_client_connection(zone: Zone, inventory: Path, figures: list[str]) -> None:
+    """No page or call fails, even one in progress: each balancer's old process finishes its requests."""
     assert api.wait_until_healthy(zone.endpoints(NAMES), zone.session, 60) == []
     address = (zone.cloud.address, 443)
-    certificates, terms = [ssl.get_server_certificate(address)], [term(zone)]
+    certificate, before = ssl.get_server_certificate(address), term(zone)
     with held(find_start_page(zone.cloud.web, zone.cloud.ca), zone.cloud.api, zone.cloud.ca) as responses:
         step = under_writes(zone, "certified-", NAMES, lambda: run("playbooks/site.yml", inventory, *LONGER))
-    certificates.append(ssl.get_server_certificate(address))
-    terms.append(term(zone))
-    return CertificateRenewal(step, certificates, terms, responses)
-
-
-@pytest.mark.soak
-def test_certificate_renewal_drops_no_client_connection(renewal: CertificateRenewal, figures: list[str]) -> None:
-    """No page or call fails, even one in progress: each balancer's old process finishes its requests."""
-    check(renewal.step, "certificates", figures)
-    assert renewal.step.failed == []
-    assert renewal.certificates[0] != renewal.certificates[1]
-    assert set(renewal.responses) == {"page: 200", "call: 200"}, renewal.responses
-    assert min(renewal.responses.values()) >= 10
+    check(step, "certificates", figures)
+    assert step.failed == []
+    assert ssl.get_server_certificate(address) != certificate
+    assert set(responses) == {"page: 200", "call: 200"}, responses
+    assert min(responses.values()) >= 10
     # The VIP did not move, and no oned was restarted.
-    assert len({call.balanced_by for call in renewal.step.calls if call.balanced_by}) == 1
-    assert renewal.terms[0] == renewal.terms[1]
+    assert len({call.balanced_by for call in step.calls if call.balanced_by}) == 1
+    assert term(zone) == before
+    run("playbooks/site.yml", inventory, *LONGER).must_change_nothing()
 
 
 @pytest.mark.soak
@@ -100,15 +80,7 @@ def test_hosts_enter_and_leave_maintenance(zone: Zone, inventory: Path, figures:
 
 
 @pytest.mark.soak
-def test_valid_certificate_is_not_renewed_again(renewal: CertificateRenewal, inventory: Path) -> None:
-    again = run("playbooks/site.yml", inventory, *LONGER).must_succeed()
-    assert not any(again.changed.values()), again.changes
-
-
-@pytest.mark.soak
-def test_certificate_that_does_not_match_its_key_is_replaced(
-    renewal: CertificateRenewal, machines: Mapping[str, Host], inventory: Path
-) -> None:
+def test_certificate_that_does_not_match_its_key_is_replaced(machines: Mapping[str, Host], inventory: Path) -> None:
     """A run killed after creating a key leaves it with the old certificate, which HAProxy would reject at its start."""
     balancer = machines["lb2"]
     balancer.check_output("rm %s", KEY)
@@ -118,40 +90,28 @@ def test_certificate_that_does_not_match_its_key_is_replaced(
     balancer.check_output("haproxy -c -f /etc/haproxy/haproxy.cfg")
 
 
-@dataclasses.dataclass
-class RollingChange:
-    """A change of settings, and the Raft terms before and after it."""
-
-    step: Step
-    before: int
-    after: int
-    again: Run
-
-
 @pytest.fixture(scope="module")
 def declared() -> list[str]:
     """The playbook options of the last change, which later runs must repeat so that they do not undo it."""
     return []
 
 
-@pytest.fixture(scope="module")
-def rolled(zone: Zone, inventory: Path, declared: list[str]) -> RollingChange:
-    """Change settings that oned and MariaDB read only at startup."""
+def roll_out(zone: Zone, inventory: Path, options: list[str], what: str, figures: list[str]) -> None:
+    """Apply a change that restarts every oned. It needs only one election, because the leader restarts last."""
     assert api.wait_until_healthy(zone.endpoints(NAMES), zone.session, 60) == []
-    changed = ("--extra-vars", '{"one_db_connections": 24, "database_max_connections": 210}')
-    declared[:] = changed
     before = term(zone)
-    step = under_writes(zone, "rolled-", NAMES, lambda: run("playbooks/site.yml", inventory, *changed))
-    return RollingChange(step, before, term(zone), run("playbooks/site.yml", inventory, *changed))
+    step = under_writes(zone, "rolled-", NAMES, lambda: run("playbooks/site.yml", inventory, *options))
+    check(step, what, figures)
+    assert step.failed == []
+    assert term(zone) == before + 1
+    run("playbooks/site.yml", inventory, *options).must_change_nothing()
 
 
-def test_rolling_change_of_settings_causes_one_election(rolled: RollingChange, figures: list[str]) -> None:
-    """A rolling change needs only one election, because the leader restarts last."""
-    check(rolled.step, "settings of oned and MariaDB", figures)
-    assert rolled.step.failed == []
-    assert rolled.after == rolled.before + 1
-    rolled.again.must_succeed()
-    assert not any(rolled.again.changed.values()), rolled.again.changes
+def test_rolling_change_of_settings_causes_one_election(
+    zone: Zone, inventory: Path, declared: list[str], figures: list[str]
+) -> None:
+    declared[:] = ["--extra-vars", '{"one_db_connections": 24, "database_max_connections": 210}']
+    roll_out(zone, inventory, declared, "settings of oned and MariaDB", figures)
 
 
 def publish_faulty(release: str, files: Mapping[str, str], lab: Lab, directory: Path) -> str:
@@ -223,34 +183,13 @@ def test_release_whose_oned_does_not_start_is_rolled_back(
     assert (step.failed, term(zone)) == ([], first_term)
 
 
-@pytest.fixture(scope="module")
-def upgrade(
-    zone: Zone,
-    rolled: RollingChange,
-    lab: Lab,
-    inventory: Path,
-    declared: list[str],
-    tmp_path_factory: pytest.TempPathFactory,
-) -> RollingChange:
-    """Publish a later release of the series, and declare it."""
-    packages = releases.build(NEXT_RELEASE, tmp_path_factory.mktemp("release"))
-    replace_packages(packages, lab.repository)
-    declared[:] = DECLARED
-    before = term(zone)
-    step = under_writes(zone, "released-", NAMES, lambda: run("playbooks/site.yml", inventory, *DECLARED))
-    return RollingChange(step, before, term(zone), run("playbooks/site.yml", inventory, *DECLARED))
-
-
 @pytest.mark.soak
 def test_rolling_opennebula_upgrade_causes_one_election_and_no_failed_write(
-    upgrade: RollingChange, machines: Mapping[str, Host], zone: Zone, figures: list[str]
+    machines, zone, lab, inventory, declared, tmp_path, figures
 ) -> None:
-    """The upgrade is a rolling change, and reaches every host with OpenNebula packages."""
-    check(upgrade.step, "a later release", figures)
-    assert upgrade.step.failed == []
-    assert upgrade.after == upgrade.before + 1
-    upgrade.again.must_succeed()
-    assert not any(upgrade.again.changed.values()), upgrade.again.changes
+    replace_packages(releases.build(NEXT_RELEASE, tmp_path), lab.repository)
+    declared[:] = ["--extra-vars", f"one_version={NEXT_RELEASE}"]
+    roll_out(zone, inventory, declared, "a later release", figures)
     for name in (*NAMES, "node1"):
         versions = machines[name].check_output("dpkg-query --show --showformat '${Version}\\n' 'opennebula*'")
         assert {version.split("-")[0] for version in versions.split()} == {NEXT_RELEASE}, name
@@ -258,62 +197,38 @@ def test_rolling_opennebula_upgrade_causes_one_election_and_no_failed_write(
         assert api.ask(endpoint, zone.session, "one.system.version") == NEXT_RELEASE
 
 
-@dataclasses.dataclass
-class PasswordChange:
-    """The passwords before and after their change."""
-
-    step: Step
-    old: str
-    new: str
-    unsettled: str
-    again: Run
-
-
 @pytest.fixture(scope="module")
-def password_change(zone: Zone, user: Zone, inventory: Path, declared: list[str]) -> Iterator[PasswordChange]:
-    """Change both passwords. Restore the vault afterwards, because the shared snapshot has the old ones."""
+def restored_vault(inventory: Path) -> Iterator[None]:
+    """Restore the vault after the last test, because the shared snapshot has the old passwords."""
     vault = inventory / "group_vars/all/vault.yml"
     kept = vault.read_bytes()
-    one_auth = zone.frontends["fe1"].machine.file("/var/lib/one/.one/one_auth")
-    old = str(one_auth.content_string).strip()
-    known: list[str] = []
+    yield
+    vault.write_bytes(kept)
+
+
+@pytest.mark.usefixtures("restored_vault")
+def test_password_change_fails_no_write_and_ends_the_old_password(
+    zone: Zone, user: Zone, inventory: Path, declared: list[str], figures: list[str]
+) -> None:
+    """No call is refused during the change, in particular none between servers."""
+    one_auth, old = zone.frontends["fe1"].machine.file("/var/lib/one/.one/one_auth"), zone.session
 
     def play() -> Run:
         done = run("playbooks/passwords.yml", inventory, *declared)
         # All further checks of the zone need the new password.
-        known.append(str(one_auth.content_string).strip())
-        zone.session = user.session = known[0]
+        zone.session = user.session = str(one_auth.content_string).strip()
         return done
 
-    try:
-        step = under_writes(user, "renewed-", NAMES, play)
-        named = run("playbooks/preflight.yml", inventory, *declared)
-        yield PasswordChange(
-            step, old, known[0], " ".join(named.failures), run("playbooks/site.yml", inventory, *declared)
-        )
-    finally:
-        vault.write_bytes(kept)
-
-
-def test_password_change_fails_no_write(password_change: PasswordChange, figures: list[str]) -> None:
-    """No call is refused during the change, in particular none between servers."""
-    check(password_change.step, "passwords", figures)
-    assert password_change.step.failed == []
-    assert password_change.unsettled == ""
-
-
-def test_the_old_password_is_refused_everywhere(password_change: PasswordChange, zone: Zone) -> None:
-    """Every front-end refuses oneadmin's old password and accepts the new one."""
-    assert password_change.old != password_change.new
+    step = under_writes(user, "renewed-", NAMES, play)
+    check(step, "passwords", figures)
+    assert step.failed == []
+    assert zone.session != old
     for endpoint in zone.endpoints(NAMES):
-        assert "couldn't be authenticated" in call(endpoint, "one.zone.raftstatus", (password_change.old,), 2.0).reason
-        api.ask(endpoint, password_change.new, "one.zone.raftstatus")
-
-
-def test_site_changes_nothing_after_the_password_change(password_change: PasswordChange) -> None:
-    """A run of site.yml without changes shows that the vault has the passwords that the cloud uses."""
-    password_change.again.must_succeed()
-    assert not any(password_change.again.changed.values()), password_change.again.changes
+        assert "couldn't be authenticated" in call(endpoint, "one.zone.raftstatus", (old,), 2.0).reason
+        api.ask(endpoint, zone.session, "one.zone.raftstatus")
+    # The vault has the passwords that the cloud uses.
+    assert run("playbooks/preflight.yml", inventory, *declared).failures == ()
+    run("playbooks/site.yml", inventory, *declared).must_change_nothing()
 
 
 def list_processes(machines):

@@ -1,13 +1,14 @@
-"""A web host and a node are added and removed, and a front-end is drained and stopped, while users request pages."""
+"""A web host and a node are added and removed, and a front-end is drained and stopped, while users request pages.
+
+Each test continues from the one before.
+"""
 
 from __future__ import annotations
 
-import dataclasses
 import re
 import time
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from pathlib import Path
-from typing import Any
 
 import pytest
 from testinfra.host import Host as Machine
@@ -18,6 +19,8 @@ from lab.hosts.plan import Lab
 from tests.support.client.load import Load, load
 from tests.support.client.web import find_start_page
 from tests.support.drift.play import Run, run
+from tests.support.guests.cloud import Site
+from tests.support.units import assert_retired
 from tests.support.zone import api
 
 WEB, NODE = "web1", "node3"
@@ -28,90 +31,52 @@ MONITORED = "2"
 UNITS = "opennebula mariadb opennebula-fireedge nebula-loopback memcached haproxy keepalived libvirtd"
 
 
-def nodes(endpoints: Mapping[str, str], session: str) -> dict[str, str]:
-    """Return the state of every host in the zone, as the first front-end reports it."""
-    pool = api.ask(next(iter(endpoints.values())), session, "one.hostpool.info")
-    return api.states(str(pool))
+@pytest.fixture
+def site(declared_site: Site) -> Site:
+    return declared_site
 
 
-def processes(machines: Mapping[str, Machine]) -> dict[str, str]:
-    """Return the main PID of each of the cloud's services, by host."""
-    return {
-        name: machine.check_output(f"systemctl show --property Id,MainPID {UNITS}")
-        for name, machine in machines.items()
-        if name not in (WEB, NODE)
-    }
+def read_nodes(site: Site) -> dict[str, str]:
+    return api.states(site.call("one.hostpool.info"))
 
 
-@dataclasses.dataclass
-class Step:
-    """A playbook run under load, and the hosts that served requests after it."""
-
-    play: Run
-    asked: Load
-    served: set[str]
-    nodes: Mapping[str, str]
+def list_processes(site: Site) -> list[str]:
+    """Return the main PIDs of the services on each of the original hosts."""
+    command = f"systemctl show --property Id,MainPID {UNITS}"
+    return [machine.check_output(command) for name, machine in site.machines.items() if name not in (WEB, NODE)]
 
 
-def under_load(cloud: Any, per_second: int, play: Any, read_nodes: Any) -> Step:
-    """Run a playbook while clients send requests, and keep sending for a while afterwards."""
-    with load(find_start_page(cloud.web, cloud.ca), cloud.ca, per_second) as traffic:
+def under_load(site: Site, per_second: int, play: Callable[[], Run]) -> tuple[Load, set[str]]:
+    """Run a playbook while no request may fail. Return the load, and the hosts that served it after the run."""
+    with load(find_start_page(site.web, site.ca), site.ca, per_second) as traffic:
         time.sleep(1)
-        done = play().must_succeed()
+        play().must_succeed()
         after = time.time()
-        enough = api.wait_for(lambda: [one for one in traffic.asked if one.sent > after], lambda new: len(new) > 60, 30)
-        assert len(enough) > 60
-    return Step(done, traffic, traffic.served(after), read_nodes())
+        assert api.wait_for(lambda: sum(one.sent > after for one in traffic.asked) > 60, bool, 30)
+    assert traffic.wrong == []
+    return traffic, traffic.served(after)
 
 
-@pytest.fixture(scope="module")
-def before(machines: Mapping[str, Machine]) -> dict[str, str]:
-    """The services' PIDs before any host is added."""
-    return processes(machines)
-
-
-@pytest.fixture(scope="module")
-def added(before: Mapping[str, str], cloud: Any, inventory: Path, endpoints: Mapping[str, str], session: str) -> Step:
-    """Add the web host and the node."""
-    return under_load(
-        cloud,
-        10,
-        lambda: run("playbooks/site.yml", inventory, WEB_INVENTORY, NODE_INVENTORY),
-        lambda: nodes(endpoints, session),
-    )
-
-
-def test_added_web_host_serves_and_added_node_is_monitored(added: Step, figures: list[str]) -> None:
-    """Adding a host takes only one line in the inventory."""
-    figures.append(f"added {WEB} and {NODE}: {len(added.asked.asked)} requests, {len(added.asked.wrong)} failed")
-    assert WEB in added.served
-    assert added.nodes == {"node1": MONITORED, "node2": MONITORED, NODE: MONITORED}
-
-
-def test_adding_hosts_fails_no_request(added: Step) -> None:
-    assert len(added.asked.asked) > 100
-    assert added.asked.wrong == []
-
-
-def test_adding_hosts_restarts_no_service(
-    before: Mapping[str, str], added: Step, machines: Mapping[str, Machine]
-) -> None:
-    """Adding hosts at most reloads the existing services, so every PID is unchanged."""
-    assert processes(machines) == before
+def test_added_web_host_serves_and_added_node_is_monitored(site: Site, inventory: Path, figures: list[str]) -> None:
+    """Adding a host takes one line in the inventory, and at most reloads the existing services."""
+    before = list_processes(site)
+    traffic, served = under_load(site, 10, lambda: run("playbooks/site.yml", inventory, WEB_INVENTORY, NODE_INVENTORY))
+    figures.append(f"added {WEB} and {NODE}: {len(traffic.asked)} requests, {len(traffic.wrong)} failed")
+    assert len(traffic.asked) > 100
+    assert WEB in served
+    assert read_nodes(site) == {"node1": MONITORED, "node2": MONITORED, NODE: MONITORED}
+    assert list_processes(site) == before
 
 
 @pytest.mark.soak
-def test_second_run_with_the_added_hosts_changes_nothing(added: Step, inventory: Path) -> None:
-    again = run("playbooks/site.yml", inventory, WEB_INVENTORY, NODE_INVENTORY).must_succeed()
-    assert not any(again.changed.values()), again.changes
+def test_second_run_with_the_added_hosts_changes_nothing(inventory: Path) -> None:
+    run("playbooks/site.yml", inventory, WEB_INVENTORY, NODE_INVENTORY).must_change_nothing()
 
 
-@pytest.fixture(scope="module")
-def drained(
-    added: Step, cloud: Any, lab: Lab, inventory: Path, machines: Mapping[str, Machine], tmp_path_factory: Any
-) -> Any:
-    """Drain a front-end at the balancers, power it off and on, and return it to service."""
-    play = tmp_path_factory.mktemp("drain") / "drain.yml"
+def test_drained_front_end_reboots_without_a_failed_request_and_serves_again(
+    site: Site, inventory: Path, tmp_path: Path, figures: list[str]
+) -> None:
+    play = tmp_path / "drain.yml"
     play.write_text(
         "- hosts: balancers\n  become: true\n  gather_facts: false\n  tasks:\n    - ansible.builtin.include_role:\n"
         "        name: nebula.ha.balancer\n        tasks_from: drain.yml\n"
@@ -121,8 +86,8 @@ def drained(
         variables = f'{{"balancer_drain_host": "{DRAINED}", "balancer_drain_state": "{wanted}"}}'
         run(str(play), inventory, WEB_INVENTORY, NODE_INVENTORY, "--extra-vars", variables).must_succeed()
 
-    host = lab.host(DRAINED)
-    with load(find_start_page(cloud.web, cloud.ca), cloud.ca, 50) as traffic:
+    host = site.lab.host(DRAINED)
+    with load(find_start_page(site.web, site.ca), site.ca, 50) as traffic:
         time.sleep(1)
         state("drain")
         quiet = time.time()
@@ -130,76 +95,38 @@ def drained(
         cgroups.groups().halt(host)
         off = time.time()
         time.sleep(5)
-    hosts.power_on(lab, host)
+    hosts.power_on(site.lab, host)
     state("ready")
-    with load(find_start_page(cloud.web, cloud.ca), cloud.ca, 20) as afterwards:
-        api.wait_for(afterwards.served, lambda served: DRAINED in served, 60)
-    return traffic, quiet, off, afterwards
-
-
-def test_a_drained_front_end_is_stopped_without_a_failed_request(drained: Any, figures: list[str]) -> None:
-    """Clients send 50 requests per second, from before the drain until after the host is off."""
-    traffic, quiet, off, _ = drained
+    with load(find_start_page(site.web, site.ca), site.ca, 20) as afterwards:
+        assert DRAINED in api.wait_for(afterwards.served, lambda served: DRAINED in served, 60)
     figures.append(f"{DRAINED} drained and stopped: {len(traffic.asked)} requests, {len(traffic.wrong)} failed")
     assert DRAINED in traffic.served(), "the front-end served no request before the drain"
     assert DRAINED not in traffic.served(quiet)
     assert len([one for one in traffic.asked if one.sent > off]) > 100
     assert traffic.wrong == []
+    assert site.wrong(90) == []
 
 
-def test_drained_front_end_serves_requests_again_after_its_reboot(
-    drained: Any, endpoints: Mapping[str, str], session: str
+def test_removed_web_host_stops_serving_and_removed_node_is_deleted(
+    site: Site, inventory: Path, figures: list[str]
 ) -> None:
-    """After its reboot, the drained front-end is ready at the balancers, and a Raft follower again."""
-    assert DRAINED in drained[3].served()
-    assert api.wait_until_healthy(list(endpoints.values()), session, 90) == []
+    """The web host is no longer in the inventory when the node is removed."""
 
-
-@pytest.fixture(scope="module")
-def removed(drained: Any, cloud: Any, inventory: Path, endpoints: Mapping[str, str], session: str) -> list[Step]:
-    """Remove the web host, then the node. The web host is no longer in the inventory when the node is removed."""
-
-    def remove(name: str, *lines: str) -> Step:
+    def remove(name: str, *lines: str) -> tuple[Load, set[str]]:
         variables = f'{{"remove_host": "{name}", "remove_confirm": true}}'
-        return under_load(
-            cloud,
-            20,
-            lambda: run("playbooks/remove.yml", inventory, *lines, "--extra-vars", variables),
-            lambda: nodes(endpoints, session),
-        )
+        return under_load(site, 20, lambda: run("playbooks/remove.yml", inventory, *lines, "--extra-vars", variables))
 
-    return [remove(WEB, WEB_INVENTORY, NODE_INVENTORY), remove(NODE, NODE_INVENTORY)]
-
-
-def test_removed_web_host_stops_serving_and_removed_node_is_deleted(removed: list[Step], figures: list[str]) -> None:
-    web, node = removed
-    figures.append(f"removed {WEB}: {len(web.asked.asked)} requests, {len(web.asked.wrong)} failed")
-    assert WEB in web.asked.served(), "the web host served no request before its removal"
-    assert WEB not in web.served
-    assert node.nodes == {"node1": MONITORED, "node2": MONITORED}
+    traffic, served = remove(WEB, WEB_INVENTORY, NODE_INVENTORY)
+    remove(NODE, NODE_INVENTORY)
+    figures.append(f"removed {WEB}: {len(traffic.asked)} requests, {len(traffic.wrong)} failed")
+    assert WEB in traffic.served(), "the web host served no request before its removal"
+    assert WEB not in served
+    assert read_nodes(site) == {"node1": MONITORED, "node2": MONITORED}
+    assert_retired(site.machines[WEB], "opennebula-fireedge", "nebula-loopback")
+    assert_retired(site.machines[NODE], "libvirtd", "nebula-firewall", "nebula-vm-agent")
 
 
-def test_removing_hosts_fails_no_request(removed: list[Step]) -> None:
-    assert all(step.asked.wrong == [] for step in removed)
-
-
-def test_removed_hosts_have_their_services_stopped_and_disabled(
-    removed: list[Step], machines: Mapping[str, Machine]
-) -> None:
-    stopped = {
-        WEB: ("opennebula-fireedge", "nebula-loopback"),
-        NODE: ("libvirtd", "nebula-firewall", "nebula-vm-agent"),
-    }
-    for name, units in stopped.items():
-        assert machines[name].run("systemctl list-unit-files --state=enabled --no-legend 'nebula-*'").stdout == ""
-        for unit in units:
-            assert machines[name].run("systemctl is-active %s", unit).stdout.strip() != "active", (name, unit)
-            assert machines[name].run("systemctl is-enabled %s", unit).stdout.strip() != "enabled", (name, unit)
-
-
-def test_removed_hosts_are_deleted_from_the_firewall_rules(
-    removed: list[Step], lab: Lab, machines: Mapping[str, Machine]
-) -> None:
+def test_removed_hosts_are_deleted_from_the_firewall_rules(lab: Lab, machines: Mapping[str, Machine]) -> None:
     """The other hosts' rules no longer have the removed addresses, and the removed hosts' table is deleted."""
 
     def named(name: str, rules: str) -> bool:
@@ -214,6 +141,5 @@ def test_removed_hosts_are_deleted_from_the_firewall_rules(
 
 
 @pytest.mark.soak
-def test_run_without_the_removed_hosts_changes_nothing(removed: list[Step], inventory: Path) -> None:
-    again = run("playbooks/site.yml", inventory).must_succeed()
-    assert not any(again.changed.values()), again.changes
+def test_run_without_the_removed_hosts_changes_nothing(inventory: Path) -> None:
+    run("playbooks/site.yml", inventory).must_change_nothing()

@@ -2,18 +2,17 @@
 
 from __future__ import annotations
 
-import dataclasses
 import re
 from collections.abc import Mapping
 from pathlib import Path
 
-import pytest
 from testinfra.host import Host
 
-from tests.support.drift.argv import Watch, watching
+from tests.support.drift.argv import watching
 from tests.support.drift.fingerprints import differences, fingerprint
 from tests.support.drift.play import Run, only, run
-from tests.support.zone import api, database
+from tests.support.guests.cloud import Site
+from tests.support.zone import database
 
 # One kind of drift per host, so that each change on a host can be attributed to it.
 EDITED, STOPPED, DROPPED = "fe1", "fe2", "fe3"
@@ -32,18 +31,6 @@ REPAIRS = {
     BEHIND: {"unit_started"},
 }
 GRANTS = "SELECT COUNT(*) FROM mysql.db WHERE Db = 'opennebula' AND User = 'oneadmin'"
-
-
-@dataclasses.dataclass
-class Repair:
-    """The results of the check-mode run and of the repairing run."""
-
-    predicted: Run
-    still_damaged: tuple[bool, ...]
-    touched: Mapping[str, object]
-    made: Run
-    differs: Mapping[str, set[str]]  # what the repair changed on each front-end
-    argv: Watch
 
 
 def detect_drift(machines: Mapping[str, Host]) -> tuple[bool, ...]:
@@ -68,9 +55,9 @@ def repairs(made: Run) -> dict[str, set[str]]:
     return found
 
 
-@pytest.fixture(scope="module")
-def repair(machines: Mapping[str, Host], frontends: Mapping[str, Host], inventory: Path, session: str) -> Repair:
-    """Introduce drift on five hosts, run site.yml in check mode, and then run it for real."""
+def test_check_mode_reports_drift_and_site_repairs_nothing_else(
+    declared_site: Site, machines: Mapping[str, Host], frontends: Mapping[str, Host], inventory: Path, session: str
+) -> None:
     frontends[EDITED].check_output(r"sed -i -E 's/(XMLRPC_TIMEOUT_MS\s*=\s*)[0-9]+/\1777/' %s", CONF)
     frontends[STOPPED].check_output("systemctl stop opennebula")
     host = frontends[DROPPED]
@@ -88,71 +75,28 @@ def repair(machines: Mapping[str, Host], frontends: Mapping[str, Host], inventor
     with watching([session.partition(":")[2], password]) as watch:
         made = run("playbooks/site.yml", inventory, "--diff")
     differs = {name: set(differences(before[name], fingerprint(host))) for name, host in frontends.items()}
-    return Repair(predicted, still_damaged, touched, made, differs, watch)
 
-
-def test_check_mode_repairs_no_drift(repair: Repair) -> None:
-    """Check mode changes no file, mode, package or process, and reports the stopped server."""
-    assert len(repair.predicted.failures) == 1, repair.predicted.failures
-    assert "degraded" in repair.predicted.failures[0]
-    assert STOPPED in repair.predicted.failures[0]
-    assert all(repair.still_damaged)
-    assert not any(repair.touched.values()), repair.touched
-
-
-def test_diff_of_check_mode_matches_the_diff_of_the_real_run(repair: Repair) -> None:
-    """The diffs of check mode and of the real run both show the value that was edited in oned.conf."""
-    predicted = only(repair.predicted.of(EDITED), CONF)
-    made = only(repair.made.of(EDITED), CONF)
-    assert predicted.diffs == made.diffs
-    assert "777" in made.diffs[0]
-
-
-def test_stopped_unit_is_reported_as_drift(repair: Repair) -> None:
-    """Both check mode and the real run report that the stopped unit has to be started."""
-    for result in (repair.predicted, repair.made):
-        assert any("unit_started" in change.action for change in result.of(STOPPED)), result.of(STOPPED)
-
-
-def test_dropped_database_grant_is_reported_as_drift(repair: Repair) -> None:
-    """Both check mode and the real run report that the dropped database grant has to be restored."""
-    for result in (repair.predicted, repair.made):
+    # Check mode changes no file, mode, package or process, and reports the stopped server.
+    (failure,) = predicted.failures
+    assert "degraded" in failure and STOPPED in failure
+    assert all(still_damaged)
+    assert not any(touched.values()), touched
+    assert only(predicted.of(EDITED), CONF).diffs == only(made.of(EDITED), CONF).diffs
+    assert "777" in only(made.of(EDITED), CONF).diffs[0]
+    # Both runs report each drift, also where the files are correct and only the kernel or a process is not.
+    for result in (predicted, made):
         only(result.of(DROPPED), "mariadb_user")
-
-
-def test_flushed_firewall_rules_are_reported_as_drift(repair: Repair) -> None:
-    """Check mode and the real run both compare the kernel's firewall rules, because the rules file is unchanged."""
-    for result in (repair.predicted, repair.made):
         assert ["nft_table" in change.action for change in result.of(FLUSHED)] == [True], result.of(FLUSHED)
+        for name in (STOPPED, BEHIND):
+            assert any("unit_started" in change.action for change in result.of(name)), result.of(name)
 
-
-def test_service_older_than_its_configuration_is_reported_as_drift(repair: Repair) -> None:
-    """Check mode and the real run both report the service's pending restart, although its file is correct."""
-    for result in (repair.predicted, repair.made):
-        assert any("unit_started" in change.action for change in result.of(BEHIND)), result.of(BEHIND)
-
-
-def test_run_repairs_all_drift_and_nothing_else(repair: Repair, machines: Mapping[str, Host]) -> None:
-    """Each change belongs to its host's drift, and the other hosts report no change."""
-    repair.made.must_succeed()
     assert not any(detect_drift(machines))
-    assert repairs(repair.made) == REPAIRS, repair.made.changes
-
-
-def test_drift_repair_leaves_correct_files_and_processes_untouched(repair: Repair) -> None:
-    """Repairing oned.conf restarts one oned, and the stopped oned is started. Packages and modes are unchanged."""
-    assert repair.differs == {
+    assert repairs(made.must_succeed()) == REPAIRS, made.changes
+    assert differs == {
         EDITED: {f"content of {CONF}", "process of opennebula"},
         STOPPED: {"process of opennebula"},
         DROPPED: set(),
     }
-
-
-def test_no_password_appears_on_a_command_line(repair: Repair) -> None:
-    """The processes of the controller and of all hosts are polled dozens of times during the run."""
-    assert repair.argv.polls > 20
-    assert repair.argv.seen == set()
-
-
-def test_zone_is_healthy_after_the_repair(repair: Repair, endpoints: Mapping[str, str], session: str) -> None:
-    assert api.wait_until_healthy(list(endpoints.values()), session, 60) == []
+    assert watch.polls > 20
+    assert watch.seen == set(), "a password was on a command line"
+    assert declared_site.wrong(60) == []

@@ -389,8 +389,7 @@ def test_collection_upgrade_does_not_change_the_ansible_vault(takeover: Takeover
 
 
 def test_second_run_after_the_collection_upgrade_changes_nothing(takeover: Takeover, current_site) -> None:
-    again = current_site().must_succeed()
-    assert not any(again.changed.values()), again.changes
+    current_site().must_change_nothing()
 
 
 def test_web_session_sticks_to_a_single_web_host(takeover: Takeover, cloud: Any, session: str) -> None:

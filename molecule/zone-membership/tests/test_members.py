@@ -6,6 +6,7 @@ import dataclasses
 import json
 import time
 from collections.abc import Mapping, Sequence
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -20,6 +21,7 @@ from tests.support.members import by_hand
 from tests.support.members.by_hand import SOLO, Frontend
 from tests.support.members.runbook import commands
 from tests.support.members.steps import Step, Zone, check, under_writes
+from tests.support.units import assert_retired
 from tests.support.zone import api, database
 
 THREE, FIVE = ("fe1", "fe2", "fe3"), ("fe1", "fe2", "fe3", "fe4", "fe5")
@@ -97,14 +99,12 @@ def adopted(zone: Members) -> Step:
     return under_writes(zone, "adopted-", THREE, lambda: zone.play("site", THREE), zone.endpoints(THREE))
 
 
-def test_manually_built_zone_keeps_serving_while_site_adopts_it(adopted: Step, figures: list[str]) -> None:
+def test_manually_built_zone_keeps_serving_while_site_adopts_it(
+    zone: Members, adopted: Step, figures: list[str]
+) -> None:
     """While one server restarts, writes continue on the others."""
     check(adopted, "adopted", figures)
-
-
-def test_second_run_after_adopting_a_manually_built_zone_changes_nothing(zone: Members, adopted: Step) -> None:
-    again = zone.play("site", THREE).must_succeed()
-    assert not any(again.changed.values()), again.changes
+    zone.play("site", THREE).must_change_nothing()
 
 
 @pytest.fixture(scope="module")
@@ -134,9 +134,10 @@ def grown(zone: Members, foreign: Frontend) -> Step:
     )
 
 
-def test_zone_grows_from_three_to_five_servers_under_writes(grown: Step, figures: list[str]) -> None:
+def test_zone_grows_from_three_to_five_servers_under_writes(grown: Step, foreign: Frontend, figures: list[str]) -> None:
     """The servers join one by one, while clients write."""
     check(grown, "3 to 5", figures)
+    assert dump_contains(foreign, ALONE)
 
 
 def dump_contains(frontend: Frontend, name: str) -> bool:
@@ -146,27 +147,21 @@ def dump_contains(frontend: Frontend, name: str) -> bool:
     return frontend.machine.run(f"zcat {folder}/*.sql.gz | grep --quiet %s", name).rc == 0
 
 
-def test_replaced_database_is_kept_as_a_dump(grown: Step, foreign: Frontend) -> None:
-    assert dump_contains(foreign, ALONE)
-
-
-def reinstall(zone: Members, lab: Lab) -> Frontend:
+def reinstall(zone: Members, lab: Lab) -> None:
     """Reinstall a follower, which gives it new host keys."""
     frontend = zone.follower(FIVE)
     hosts.raze(frontend.host, groups())
     hosts.create(lab, zone.inventory, [frontend.host])
-    return frontend
 
 
-def drop(zone: Members, _lab: Lab) -> Frontend:
+def drop(zone: Members, _lab: Lab) -> None:
     """Drop a follower's database, and leave the rest intact."""
     frontend = zone.follower(FIVE)
     frontend.run("systemctl stop opennebula")
     frontend.sql("DROP DATABASE opennebula; CREATE DATABASE opennebula")
-    return frontend
 
 
-def fall_behind_the_log(zone: Members, _lab: Lab) -> Frontend:
+def fall_behind_the_log(zone: Members, _lab: Lab) -> None:
     """Stop a follower until the leader has purged the records that it lacks."""
     frontend = zone.follower(FIVE)
     frontend.run("systemctl stop opennebula")
@@ -178,10 +173,9 @@ def fall_behind_the_log(zone: Members, _lab: Lab) -> Frontend:
         for _ in range(100):
             name = f'NAME = "outrun-{time.time_ns()}"'
             api.ask(leading.endpoint, zone.session, "one.document.allocate", name, 4200)
-    return frontend
 
 
-def skip(zone: Members, frontend: Frontend) -> Frontend:
+def skip(zone: Members, frontend: Frontend) -> None:
     """Make a server skip one Raft record, as happens when an isolated leader returns."""
     api.ask(zone.leads(FIVE).endpoint, zone.session, "one.document.allocate", 'NAME = "skipped"', 4200)
     api.ask(zone.leads(FIVE).endpoint, zone.session, "one.document.allocate", 'NAME = "after it"', 4200)
@@ -194,41 +188,27 @@ def skip(zone: Members, frontend: Frontend) -> Frontend:
     frontend.run("systemctl start opennebula")
     assert database.unapplied(frontend.machine)
     api.wait_until_healthy(zone.endpoints(FIVE), zone.session, 60)
-    return frontend
 
 
-def skip_following(zone: Members, _lab: Lab) -> Frontend:
-    """Make a follower skip a Raft record."""
-    return skip(zone, zone.follower(FIVE))
-
-
-def skip_leading(zone: Members, _lab: Lab) -> Frontend:
+def skip_leading(zone: Members, _lab: Lab) -> None:
     """Make the leader skip a Raft record, so that its database must not be copied to other servers."""
     frontend = zone.leads(FIVE)
     skip(zone, frontend)
     others = [name for name in FIVE if name != frontend.name]
     for _ in range(10):
         if zone.leads(FIVE) == frontend:
-            return frontend
+            return
         zone.leads(others).run("systemctl restart opennebula")
         api.wait_until_healthy(zone.endpoints(FIVE), zone.session, 60)
     raise AssertionError(f"{frontend.name} did not become the leader after ten leader restarts")
 
 
-def use_duplicate_id(zone: Members, _lab: Lab) -> Frontend:
+def use_duplicate_id(zone: Members, _lab: Lab) -> None:
     """Give a follower another server's ID."""
     frontend = zone.follower(FIVE)
     own = api.server(frontend.endpoint, zone.session)
     assert own
     frontend.restart_as(next(number for number in own.ids.values() if number != own.server_id))
-    return frontend
-
-
-def use_unknown_id(zone: Members, _lab: Lab) -> Frontend:
-    """Give a follower an ID that is not in the zone."""
-    frontend = zone.follower(FIVE)
-    frontend.restart_as(99)
-    return frontend
 
 
 def run_solo(zone: Members, _lab: Lab) -> Frontend:
@@ -243,50 +223,29 @@ BROKEN = {
     "reinstalled": reinstall,
     "without its database": drop,
     "out of the leader's log": fall_behind_the_log,
-    "a follower that skipped a record": skip_following,
+    "a follower that skipped a record": lambda zone, _lab: skip(zone, zone.follower(FIVE)),
     "a leader that skipped a record": skip_leading,
     "with the id of another": use_duplicate_id,
-    "with an id that nobody has": use_unknown_id,
+    "with an id that nobody has": lambda zone, _lab: zone.follower(FIVE).restart_as(99),
     "solo": run_solo,
 }
 
 
-@dataclasses.dataclass
-class Repair:
-    """The kind of damage, and the results of the repairing run and the next one."""
-
-    how: str
-    step: Step
-    again: Run
-
-
-@pytest.fixture(scope="module", params=BROKEN, ids=lambda text: text.replace(" ", "-").replace("'", ""))
-def repaired(request: pytest.FixtureRequest, zone: Members, lab: Lab, grown: Step) -> Repair:
-    """Break one server, run site.yml under a client, and run it again."""
-    how = str(request.param)
+@pytest.mark.usefixtures("grown")
+@pytest.mark.parametrize("how", BROKEN, ids=lambda text: text.replace(" ", "-").replace("'", ""))
+def test_site_repairs_a_broken_server(zone: Members, lab: Lab, how: str, figures: list[str]) -> None:
     BROKEN[how](zone, lab)
-    prefix = f"repaired-{list(BROKEN).index(how)}-"
     ((playbook, *_options),) = commands("Replace a failed front-end")
-    step = under_writes(zone, prefix, FIVE, lambda: zone.play(playbook, FIVE))
-    return Repair(how, step, zone.play("site", FIVE).must_succeed())
+    step = under_writes(zone, f"repaired-{list(BROKEN).index(how)}-", FIVE, lambda: zone.play(playbook, FIVE))
+    assert any("Copy the zone's database" in change.task for change in step.play.changes)
+    check(step, how, figures)
+    zone.play("site", FIVE).must_change_nothing()
 
 
-def test_site_repairs_a_broken_server(repaired: Repair, figures: list[str]) -> None:
-    """No acknowledged write is lost."""
-    assert any("Copy the zone's database" in change.task for change in repaired.step.play.changes)
-    check(repaired.step, repaired.how, figures)
-
-
-def test_a_second_run_after_the_repair_changes_nothing(repaired: Repair) -> None:
-    assert not any(repaired.again.changed.values()), repaired.again.changes
-
-
-def test_database_written_in_solo_mode_is_replaced_only_on_request(zone: Members, grown: Step) -> None:
+def test_database_written_in_solo_mode_is_replaced_only_on_request(zone: Members, lab: Lab, grown: Step) -> None:
     """The replaced database is kept as a dump."""
-    frontend = zone.follower(FIVE)
+    frontend = run_solo(zone, lab)
     name = f"{ALONE}-by-{frontend.name}"
-    frontend.restart_as(-1)
-    frontend.becomes(SOLO, zone.session)
     api.ask(frontend.endpoint, zone.session, "one.document.allocate", f'NAME = "{name}"', 4200)
     refused = zone.play("site", FIVE)
     assert refused.returncode != 0
@@ -298,54 +257,21 @@ def test_database_written_in_solo_mode_is_replaced_only_on_request(zone: Members
     assert dump_contains(frontend, name)
 
 
-@dataclasses.dataclass
-class Removal:
-    """The removed and the remaining servers, and the results of the removal."""
-
-    names: tuple[str, ...]
-    rest: tuple[str, ...]
-    step: Step
-
-
-@pytest.fixture(scope="module")
-def shrunk(zone: Members, grown: Step) -> Removal:
-    """Remove the leader and one follower."""
+@pytest.mark.usefixtures("grown")
+def test_leader_and_follower_are_removed_and_added_again_under_writes(zone: Members, figures: list[str]) -> None:
     leading = zone.leads(FIVE).name
     names = (leading, next(name for name in reversed(FIVE) if name != leading))
     rest = tuple(name for name in FIVE if name not in names)
-    step = under_writes(
-        zone, "shrunk-", rest, lambda: zone.play("remove", FIVE, remove_host=",".join(names), remove_confirm=True)
-    )
-    return Removal(names, rest, step)
-
-
-def test_zone_shrinks_from_five_to_three_servers_under_writes(shrunk: Removal, figures: list[str]) -> None:
-    """The leader is removed last, so that there is only one election."""
-    check(shrunk.step, "5 to 3", figures)
-
-
-def test_removed_servers_are_stopped_and_deleted_from_the_zone(zone: Members, shrunk: Removal) -> None:
-    """A deleted server that kept running would request votes forever."""
-    for name in shrunk.names:
-        enabled = zone.frontends[name].machine.run("systemctl list-unit-files --state=enabled --no-legend 'nebula-*'")
-        assert enabled.stdout == ""
-        for unit in ("opennebula", "mariadb", "nebula-health-agent"):
-            assert zone.frontends[name].machine.run("systemctl is-active %s", unit).stdout.strip() != "active"
-            assert zone.frontends[name].machine.run("systemctl is-enabled %s", unit).stdout.strip() != "enabled"
-    status = api.server(zone.leads(shrunk.rest).endpoint, zone.session)
+    remove = partial(zone.play, "remove", FIVE, remove_host=",".join(names), remove_confirm=True)
+    check(under_writes(zone, "shrunk-", rest, remove), "5 to 3", figures)
+    # A deleted server that kept running would request votes forever.
+    for name in names:
+        assert_retired(zone.frontends[name].machine, "opennebula", "mariadb", "nebula-health-agent")
+    status = api.server(zone.leads(rest).endpoint, zone.session)
     assert status
-    assert set(status.ids) == set(zone.endpoints(shrunk.rest))
-
-
-def test_site_stops_reporting_changes_after_the_removal_of_front_ends(zone: Members, shrunk: Removal) -> None:
-    """The first run shortens the election timeouts of servers that moved up in rank; the next changes nothing."""
-    zone.play("site", shrunk.rest).must_succeed()
-    again = zone.play("site", shrunk.rest).must_succeed()
-    assert not any(again.changed.values()), again.changes
-
-
-def test_removed_front_ends_can_be_added_again_without_confirming_their_database_replacement(
-    zone: Members, shrunk: Removal, figures: list[str]
-) -> None:
-    """The removed servers' databases are only outdated copies of the zone's."""
+    assert set(status.ids) == set(zone.endpoints(rest))
+    # The first run shortens the election timeouts of servers that moved up in rank.
+    zone.play("site", rest).must_succeed()
+    zone.play("site", rest).must_change_nothing()
+    # Their databases are only outdated copies of the zone's, so replacing them needs no confirmation.
     check(under_writes(zone, "back-", FIVE, lambda: zone.play("site", FIVE)), "two come back", figures)

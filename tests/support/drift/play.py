@@ -60,6 +60,9 @@ class Run:
         )
         return self
 
+    def must_change_nothing(self) -> None:
+        assert not any(self.must_succeed().changed.values()), self.changes
+
 
 def _diffs(result: Mapping[str, Any]) -> Iterator[str]:
     """Yield the non-empty diffs of a result and its loop items."""
