@@ -113,7 +113,6 @@ def cloud(lab: Lab, inventory: Path) -> Cloud:
 
 @pytest.fixture(scope="session")
 def endpoints(lab: Lab) -> dict[str, str]:
-    """Each front-end's XML-RPC endpoint."""
     return {host.name: f"http://{host.address}:2633/RPC2" for host in lab.of("frontends")}
 
 
@@ -221,7 +220,6 @@ def visitor(visit: Callable[[str | None], Visitor], cloud: Any) -> Visitor:
 
 @pytest.fixture(scope="session")
 def from_tarball(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """A collections path with nebula.ha from its tarball."""
     scratch = tmp_path_factory.mktemp("tarball")
     return build.install(str(build.build(scratch)), scratch / "collections")
 

@@ -43,7 +43,6 @@ def backups(request: pytest.FixtureRequest, lab: Lab) -> Iterator[None]:
 
 @pytest.fixture(scope="session")
 def copy(operator: Operator) -> CopyHost:
-    """The host with the protected copy."""
     host = CopyHost(operator.lab.folder / "copy-host")
     host.deploy(partial(operator.run, "backup_copy"))
     return host

@@ -27,7 +27,6 @@ def whole_site(request):
 
 @pytest.fixture(scope="session")
 def play(whole_site, lab, inventory, tmp_path_factory):
-    """Run a playbook on the cloud with the new node."""
     create(lab, inventory, [lab.host(scenario.NODE)])
     if whole_site:
         guest.provide(lab)

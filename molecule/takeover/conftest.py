@@ -27,7 +27,6 @@ def lab() -> Lab:
 
 @pytest.fixture(scope="session")
 def standin(lab: Lab) -> bool:
-    """Whether the hosts run the test double."""
     return get_source(lab).kind == "standin"
 
 

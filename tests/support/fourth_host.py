@@ -17,7 +17,6 @@ GROUPS = ("nodes", "ceph_hosts")
 
 
 def add_fourth_host(operator: Operator, inventory: Path) -> None:
-    """Create the host, and list it in the operator's inventory."""
     larger = read_lab(inventory, ROOT / "molecule/first-install/fourth.yml")
     machines.create(larger, inventory, [larger.host(NEW)])
     cloud.provide(larger)
@@ -30,7 +29,6 @@ def add_fourth_host(operator: Operator, inventory: Path) -> None:
 
 
 def forget_fourth_host(operator: Operator) -> None:
-    """Delete the host from the operator's inventory."""
     path = operator.inventory / "hosts.yml"
     groups = yaml.safe_load(path.read_text())
     for group in ("all", *GROUPS):

@@ -33,7 +33,6 @@ def configure(collections: Path) -> dict[str, str]:
 
 
 def run_site(collections: Path, inventory: Path, *options: str) -> Run:
-    """Run nebula.ha.site from a collections path."""
     return run("nebula.ha.site", inventory, *options, cwd=collections.parent, env=configure(collections))
 
 

@@ -43,7 +43,6 @@ def is_service(listener: Listener) -> bool:
 
 
 def list_listeners(host: Host) -> set[Listener]:
-    """List the sockets of the host's services."""
     return set(filter(is_service, map(parse_listener, host.check_output(COMMAND).splitlines())))
 
 

@@ -19,7 +19,6 @@ SAMPLES = 9
 
 
 def wait_until(what: str, condition: Callable[[], object], seconds: float = TIMEOUT_S) -> None:
-    """Poll until a condition holds."""
     deadline = time.monotonic() + seconds
     while not condition():
         assert time.monotonic() < deadline, f"{what}: timed out after {seconds:g} s"

@@ -27,7 +27,6 @@ def own_ports() -> tuple[Iterator[int], socket.socket]:
 
 
 def free_port(address: str = "127.0.0.1") -> int:
-    """Return an unused port from this test run's range."""
     while True:
         port = next(own_ports()[0])
         with socket.socket() as probe:

@@ -63,8 +63,6 @@ class Published:
 
 @dataclasses.dataclass
 class Before:
-    """The state of the hyperconverged cloud before the takeover."""
-
     backup: Backup
     ceph: Mapping[str, object]
     process: qemu.Process

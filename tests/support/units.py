@@ -25,7 +25,6 @@ def read_units(site: Site, host: str) -> dict[str, dict[str, str]]:
 
 
 def list_units(site: Site, host: str) -> list[str]:
-    """Return the names of the running services of the cloud."""
     return sorted(read_units(site, host))
 
 

@@ -50,7 +50,6 @@ SETTLES = 5.0  # seconds after recovery, by which exactly one balancer must hold
 
 
 def find_cache_in_use(site: Site) -> str:
-    """Return the name of the cache that stores a login's session."""
     browser = open_browser(site.web, site.session, site.ca, 3)
     # FireEdge writes nothing for a user who is logged in already, but it polls the cache.
     counter = "cmd_get" if isinstance(browser, FireEdgeBrowser) else "cmd_set"

@@ -50,7 +50,6 @@ SELF_STOP_LIMIT = 10.0 + 3.0  # seconds for an isolated leader to notice its iso
 
 
 def has_enough_trials(case: drill.Case) -> bool:
-    """Return whether a case has enough trials for the strict limits."""
     return TRIALS[case.profile, case.fault] >= MIN_TRIALS
 
 
@@ -66,7 +65,6 @@ def leader_drill(site: Site, inventory: Path, variables: Mapping[str, Any], writ
 
 @pytest.fixture(scope="module")
 def records() -> list[evaluation.Record]:
-    """The measurements of the trials so far."""
     return []
 
 
@@ -99,7 +97,6 @@ def result(
 
 
 def recorded(found: Trial) -> evaluation.Record:
-    """Return the measurements of a trial."""
     assert found.elected
     name, at = found.elected
     writes = pause(found)
@@ -136,7 +133,6 @@ def pause(found: Trial) -> Pause:
 
 
 def failures(calls: Sequence[Call]) -> int:
-    """Count the writes that were not acknowledged."""
     return sum(call.kind == "write" and call.outcome != "acknowledged" for call in calls)
 
 
@@ -151,7 +147,6 @@ def missing(found: Trial) -> set[str]:
 
 
 def test_fault_of_the_leader_makes_another_server_the_leader(result: Trial) -> None:
-    """The fault took effect, writes failed, and another server leads."""
     assert result.proof
     assert measure_pause(result.calls, "write", result.fault).failed
     new = leader({**result.during, result.victim: None})
@@ -193,7 +188,6 @@ def test_reads_continue_during_the_election(result: Trial) -> None:
 
 
 def test_leader_failure_causes_no_split_vote_or_second_election(result: Trial) -> None:
-    """The failed server's return must not cause another election."""
     assert term(result.after) == term(result.during)
     if result.case.profile != COLLIDES:
         assert not evaluation.collided(result.logs), result.logs
@@ -325,5 +319,4 @@ MEDIANS = {fault: limit for fault, limit in DEFAULT.items() if TRIALS["default",
 if MEDIANS:
 
     def test_median_write_outage_with_default_raft_timers_is_within_the_limit(records: list[evaluation.Record]) -> None:
-        """The write outage is measured in multiples of the election timeout, over all trials."""
         assert evaluation.broken(records, "default", MEDIANS) == []

@@ -73,7 +73,6 @@ def test_a_write_on_each_server_reaches_all_databases(
 
 
 def test_databases_are_equal_on_all_front_ends(frontends: Mapping[str, Host]) -> None:
-    """The databases are compared table by table, including the Raft log."""
     assert database.wait_until_equal(frontends, 60) == []
     assert {"logdb", "document_pool", "user_pool", "zone_pool"} <= set(database.contents(frontends["fe1"]))
     assert [database.unapplied(host) for host in frontends.values()] == [[], [], []]
@@ -91,8 +90,6 @@ def test_credentials_are_identical_on_all_front_ends(frontends: Mapping[str, Hos
 
 @pytest.mark.parametrize("name", ["fe1", "fe2", "fe3"])
 class TestFrontend:
-    """Checks that run on each front-end separately."""
-
     def test_secret_files_have_restricted_permissions(self, frontends: Mapping[str, Host], name: str) -> None:
         """The secret files are oneadmin's credentials and oned.conf, which has the database password."""
         host = frontends[name]
@@ -158,7 +155,6 @@ class TestFrontend:
     def test_package_version_description_and_marker_file_agree_on_whether_oned_is_a_test_double(
         self, frontends: Mapping[str, Host], name: str, series: Any
     ) -> None:
-        """The package's version, its description and a marker file all tell whether oned is the test double."""
         host = frontends[name]
         version, description = host.check_output(
             "dpkg-query --show --showformat='${Version}|${Description}' opennebula"

@@ -16,7 +16,6 @@ DATA = 205 * MIB
 
 
 def attach(vm: Vm, target: str, image_format: str, mib: int) -> int:
-    """Attach a volatile disk, and return its ID."""
     vm.owner.api.call("one.vm.attach", vm.id, f"DISK=[TYPE=fs,FORMAT={image_format},TARGET={target},SIZE={mib}]")
     return int(vm.wait_for_state(RUNNING).findtext(f"TEMPLATE/DISK[TARGET='{target}']/DISK_ID", ""))
 

@@ -27,7 +27,6 @@ def read_body(site: Site, service: int) -> Body:
 
 
 def wait_for_vms(site: Site, service: int, count: int) -> list[int]:
-    """Wait until the service runs with this many VMs."""
 
     def has_them(body: Body) -> bool:
         return bool(body["state"] == RUNNING and len(body["roles"][0]["nodes"]) == count)

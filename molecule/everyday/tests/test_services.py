@@ -23,7 +23,6 @@ def describe_role(tenant: Tenant, name: str) -> dict[str, object]:
 
 
 def wait_for_vms(tenant: Tenant, service: int, count: int) -> list[Vm]:
-    """Wait until the service runs with this many VMs."""
 
     def list_vms(text: str) -> list[Vm]:
         body = json.loads(text)

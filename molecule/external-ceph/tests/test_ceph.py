@@ -24,7 +24,6 @@ APART_S = 3.0
 
 @pytest.fixture(scope="module")
 def guest(site: Site) -> Guest:
-    """A VM with its disk in Ceph."""
     return site.kept()
 
 
@@ -71,7 +70,6 @@ def boot(guest: Guest) -> str:
 
 
 def restarted(guest: Guest, before: str) -> bool:
-    """Wait for a response with a different boot ID."""
     return wait_for(lambda: boot(guest) not in ("", before), bool, 2 * trial.BACK_WITHIN)
 
 

@@ -20,7 +20,6 @@ CONF = "/etc/one/oned.conf"
 
 @pytest.fixture(scope="module")
 def before(frontends: Mapping[str, Host]) -> dict[str, str]:
-    """Each front-end's oned.conf before the run."""
     return {name: host.file(CONF).content_string for name, host in frontends.items()}
 
 

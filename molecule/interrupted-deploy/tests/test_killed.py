@@ -29,13 +29,11 @@ GIVEN = os.environ.get("KILLED_TRIAL", "")
 
 @pytest.fixture(scope="module")
 def stage(lab: Lab, inventory: Path, tmp_path_factory: pytest.TempPathFactory) -> Stage:
-    """The hosts, which are reset to their initial state for each trial."""
     return Stage(lab, inventory, tmp_path_factory.mktemp("rehearsal"))
 
 
 @pytest.fixture(scope="module")
 def trials(stage: Stage, lab: Lab) -> list[Trial]:
-    """The trials that the KILLED_* environment variables select."""
     names = [host.name for host in lab.hosts]
     if GIVEN:
         trial = Trial.read(GIVEN)

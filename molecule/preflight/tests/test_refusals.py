@@ -23,7 +23,6 @@ class FakeSsh:
     """A test double for ssh that records any attempt to connect to a host."""
 
     def __init__(self, folder: Path) -> None:
-        """Write the fake ssh program."""
         self.mark = folder / "touched"
         self.program = folder / "ssh"
         self.program.write_text(f'#!/bin/sh\necho "$@" >> {self.mark}\nexit 255\n')
@@ -31,20 +30,17 @@ class FakeSsh:
 
     @property
     def was_called(self) -> bool:
-        """Whether a connection was attempted."""
         return self.mark.exists()
 
 
 @pytest.fixture
 def ssh(tmp_path: Path) -> FakeSsh:
-    """A fake ssh that has not been called yet."""
     return FakeSsh(tmp_path)
 
 
 def site(
     folder: Path, ssh: FakeSsh, groups: dict[str, dict[str, str]], variables: dict[str, Any], *options: str
 ) -> Run:
-    """Run site.yml with an inventory of these groups and variables."""
     inventory = folder / "inventory"
     inventory.mkdir()
     children = {
@@ -57,7 +53,6 @@ def site(
 
 
 def test_unreachable_hosts_are_all_reported_with_a_fix(tmp_path: Path, ssh: FakeSsh) -> None:
-    """The message shows the --limit that skips an unreachable node. No host is changed."""
     done = site(tmp_path, ssh, {**FRONTENDS, "nodes": {"node1": "10.213.95.31"}}, GOOD)
     output = " ".join(done.failures)
     assert done.returncode != 0

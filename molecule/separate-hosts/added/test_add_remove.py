@@ -41,7 +41,6 @@ def read_nodes(site: Site) -> dict[str, str]:
 
 
 def list_processes(site: Site) -> list[str]:
-    """Return the main PIDs of the services on each of the original hosts."""
     command = f"systemctl show --property Id,MainPID {UNITS}"
     return [machine.check_output(command) for name, machine in site.machines.items() if name not in (WEB, NODE)]
 
@@ -127,7 +126,6 @@ def test_removed_web_host_stops_serving_and_removed_node_is_deleted(
 
 
 def test_removed_hosts_are_deleted_from_the_firewall_rules(lab: Lab, machines: Mapping[str, Machine]) -> None:
-    """The other hosts' rules no longer have the removed addresses, and the removed hosts' table is deleted."""
 
     def named(name: str, rules: str) -> bool:
         return bool(re.search(rf"(?<![\d.]){re.escape(str(lab.host(name).address))}(?![\d.])", rules))

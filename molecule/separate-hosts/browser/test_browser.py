@@ -32,15 +32,12 @@ def page(inventory: Path, tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 @pytest.fixture(scope="module")
 def reader(visit: Callable[[str | None], Visitor], page: Path) -> Visitor:
-    """A browser that has opened the report."""
     visitor = visit(None)
     visitor.driver.get(page.as_uri())
     return visitor
 
 
 class TestWebInterface:
-    """The login at the VIP."""
-
     def test_browser_without_the_ca_shows_a_warning(self, visit: Callable[[str | None], Visitor], cloud: Any) -> None:
         """A negative control: the browser of the other tests does verify the certificate."""
         untrusting = visit(None)
@@ -103,7 +100,6 @@ class TestHealthPage:
         assert [url for url in reader.asked() if not url.startswith("data:")] == [page.as_uri()]
 
     def test_html_health_report_fits_a_phone_screen(self, reader: Visitor, lab: Lab) -> None:
-        """On a phone screen the report needs no horizontal scrolling, and shows the same host statuses."""
         before = read_statuses(reader)
         screen: Mapping[str, object] = {"width": PHONE, "height": 844, "deviceScaleFactor": 2, "mobile": False}
         reader.driver.execute_cdp_cmd("Emulation.setDeviceMetricsOverride", dict(screen))
@@ -113,7 +109,6 @@ class TestHealthPage:
 
 
 def read_statuses(reader: Visitor) -> dict[str, str]:
-    """Return each host's status from the visible text of the table."""
     rows = reader.driver.find_elements(By.CSS_SELECTOR, "tr:has(td[data-is=Host])")
     return {
         row.find_element(By.CSS_SELECTOR, "td[data-is=Host]").text: row.find_element(

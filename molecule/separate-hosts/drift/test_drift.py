@@ -45,7 +45,6 @@ def detect_drift(machines: Mapping[str, Host]) -> tuple[bool, ...]:
 
 
 def repairs(made: Run) -> dict[str, set[str]]:
-    """Return the modules that changed something, by host."""
     found: dict[str, set[str]] = {}
     for change in made.changes:
         module = change.action.rpartition(".")[2]

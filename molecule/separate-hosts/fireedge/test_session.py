@@ -63,18 +63,14 @@ fetch("/fireedge/api/user/info", {signal}).then((answer) => done(answer.status),
 
 
 class WebSession:
-    """A user's browser, and direct access to the zone to verify the results."""
-
     def __init__(self, visitor: Visitor, web: str, endpoint: str, session: str) -> None:
         self.visitor, self.driver, self.web = visitor, visitor.driver, web
         self.endpoint, self.session = endpoint, session
 
     def object(self, kind: str, number: str) -> ET.Element:
-        """Return an object's document from the zone."""
         return ET.fromstring(str(api.ask(self.endpoint, self.session, f"one.{kind}.info", int(number), False)))
 
     def fill(self, **fields: str) -> None:
-        """Type into the fields with these IDs."""
         for field, text in fields.items():
             self.driver.find_element(By.ID, field).send_keys(text)
 
@@ -101,7 +97,6 @@ class WebSession:
 
 @pytest.fixture(scope="module")
 def browser(visitor: Visitor, cloud: Any, session: str, endpoints: Mapping[str, str]) -> WebSession:
-    """A browser that is logged in."""
     visitor.driver.get(cloud.web)
     visitor.log_in(*session.split(":", 1))
     visitor.wait_until("(document.getElementById('hosts')?.textContent ?? '') !== ''")
@@ -110,7 +105,6 @@ def browser(visitor: Visitor, cloud: Any, session: str, endpoints: Mapping[str, 
 
 @pytest.fixture(scope="module")
 def file(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
-    """An image of 300 MB."""
     path = tmp_path_factory.mktemp("images") / "disk.img"
     data = random.Random(22)
     with path.open("wb") as file:

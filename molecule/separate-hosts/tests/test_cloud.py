@@ -45,12 +45,10 @@ print(connection.makefile().read())
 
 @pytest.fixture(scope="module")
 def mounting(lab: Lab, machines: Mapping[str, Host]) -> dict[str, Host]:
-    """The hosts that mount the shared storage."""
     return {name: machines[name] for name in names(lab, "frontends", "nodes")}
 
 
 def names(lab: Lab, *groups: str) -> list[str]:
-    """Return the names of the hosts in these groups."""
     return [host.name for group in groups for host in lab.of(group)]
 
 
@@ -69,13 +67,10 @@ def answers(host: Host, port: int, address: object = "127.0.0.1") -> bool:
 
 
 def as_oneadmin(host: Host, command: str, *arguments: str) -> Any:
-    """Run a command as OpenNebula's own user."""
     return host.run(f"runuser -u oneadmin -- {command}", *arguments)
 
 
 class TestNodes:
-    """The nodes are reachable from the front-ends."""
-
     def test_oneadmin_ssh_works_between_front_ends_and_nodes(self, lab: Lab, machines: Mapping[str, Host]) -> None:
         """SSH is tested in both directions, by host name, with strict host key checking and without multiplexing."""
         fresh = "-n -o BatchMode=yes -o StrictHostKeyChecking=yes -o ControlPath=none -o ConnectTimeout=10"
@@ -129,8 +124,6 @@ class TestSharedStorage:
 
 
 class TestVirtualIp:
-    """The services at the VIP."""
-
     def test_exactly_one_balancer_holds_the_vip(self, lab: Lab, machines: Mapping[str, Host], cloud: Any) -> None:
         """ARP, the hosts' address lists and the balancer's response header must agree on who holds the VIP."""
         (holder,) = holders(lab, ip_address(cloud.address), 2.0).values()
@@ -176,7 +169,6 @@ class TestVirtualIp:
             assert [line for line in found if not line.startswith("600 root ")] == [], name
 
     def test_http_redirects_to_https(self, cloud: Any) -> None:
-        """The redirect from HTTP to HTTPS is permanent, and keeps the path and query."""
         answer = request("GET", f"http://{cloud.address}/some?page=1", 5)
         assert (answer.status, answer.headers["Location"]) == (301, f"{cloud.web}/some?page=1")
 
@@ -191,8 +183,6 @@ class TestVirtualIp:
 
 
 class TestSessions:
-    """A login is stored in one cache."""
-
     def numbers(self, host: Host, address: object) -> dict[str, int]:
         """Return a cache's counters, queried from a web host."""
         stats = host.check_output("python3 -c %s %s", CACHE_STATS, str(address))
@@ -224,8 +214,6 @@ class TestSessions:
 
 
 class TestListeners:
-    """Services listen only on the intended addresses."""
-
     def test_caches_and_web_hosts_bind_only_their_own_address(self, lab: Lab, machines: Mapping[str, Host]) -> None:
         """The services must not bind all addresses, because a host may have a public network."""
         for group, port in (("caches", MEMCACHED), ("one_web_hosts", SUNSTONE)):

@@ -32,7 +32,6 @@ Endpoint = tuple[str, int]
 
 
 def probe_from(host: Host, targets: Iterable[Endpoint]) -> dict[Endpoint, str]:
-    """Connect from a host to each address and port, and return the results."""
     wanted = sorted(set(targets))
     answers = json.loads(host.check_output("python3 -c %s %s", PROBE, json.dumps(wanted)))
     return dict(zip(wanted, answers, strict=True))
@@ -48,7 +47,6 @@ def reached(lab: Lab, machines: Mapping[str, Host]) -> dict[str, dict[Endpoint, 
 
 
 def cloud_of(lab: Lab) -> list[str]:
-    """Return the names of the hosts that belong to the cloud."""
     return [host.name for host in lab.hosts if host.groups & set(ports.GROUPS)]
 
 

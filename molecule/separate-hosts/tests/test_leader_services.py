@@ -57,7 +57,6 @@ def override_oneflow(host: Host, *settings: str) -> None:
 
 
 def test_oneflow_onegate_hooks_and_showback_run_only_on_the_leader(site: Site, frontends: Mapping[str, Host]) -> None:
-    """The agent's leader marker also exists only on the leader."""
     name, _ = leader_and_follower(site)
     assert_units_run_on(site, name, FOLLOW_WITHIN)
     assert [other for other, host in frontends.items() if host.file(LEADS).exists] == [name]

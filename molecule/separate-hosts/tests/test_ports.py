@@ -18,7 +18,6 @@ STANDIN_LACKS = ("monitord", "hook manager")
 
 @pytest.fixture(scope="module")
 def listeners(lab: Lab, machines: Mapping[str, Host]) -> dict[str, set[Listener]]:
-    """The listening sockets of each host of the cloud."""
     return {name: list_listeners(host) for name, host in machines.items() if lab.host(name).groups & set(ports.GROUPS)}
 
 

@@ -36,7 +36,6 @@ def image_file(lab: Lab) -> None:
 
 
 def declare(inventory: Path, *options: str, **changed: Any) -> Run:
-    """Run the role resources with the default declaration and these overrides."""
     declared = json.dumps({**DECLARED, **changed})
     return run("molecule/default/resources.yml", inventory, "--extra-vars", declared, *options).must_succeed()
 

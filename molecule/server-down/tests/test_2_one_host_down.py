@@ -29,7 +29,6 @@ def is_real(operator: Operator) -> bool:
 
 
 def list_storing_hosts(site: cloud.Site) -> set[str]:
-    """Return the hosts with an OSD that is up."""
     nodes = ceph(site, "osd tree", host=SURVIVORS[0])["nodes"]
     up = {node["id"] for node in nodes if node.get("status") == "up"}
     return {node["name"] for node in nodes if node["type"] == "host" and up & set(node["children"])}

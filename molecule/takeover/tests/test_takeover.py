@@ -170,7 +170,6 @@ def read_audit(site: Site, guest: Guest) -> set[tuple[Any, ...]]:
 
 
 def log_in(owner: Site) -> Tenant:
-    """Log in to the web interface as the tenant."""
     return Tenant(owner, users.list_ids(owner, "user")["alice"])
 
 
@@ -276,7 +275,6 @@ def audited(site: Site, before: Before) -> set[tuple[Any, ...]]:
 
 @pytest.fixture(scope="module")
 def customized(request, zone, lab, standin, tmp_path_factory) -> None:
-    """Use and customize the earlier release's cloud as users do."""
 
     def customize() -> None:
         if not HYPERCONVERGED:
@@ -330,7 +328,6 @@ def takeover(request, customized, lab, zone, machines, inventory) -> Takeover:
 
 @pytest.fixture(scope="module")
 def report(takeover: Takeover, inventory: Path) -> dict[str, Any]:
-    """The health report after the takeover."""
     return wait_for(lambda: health(inventory), lambda found: found["healthy"] and found["protection"], 180)
 
 
@@ -344,7 +341,6 @@ def test_earlier_release_deploys_a_working_cloud(customized, site: Site, machine
 def test_check_mode_on_an_earlier_releases_cloud_succeeds_and_changes_nothing(
     customized, machines, current_site
 ) -> None:
-    """The hosts' files, packages and processes are compared before and after the run in check mode."""
     prints = {name: fingerprint(machine) for name, machine in machines.items()}
     current_site("--check", "--diff").must_succeed()
     touched = {name: differences(prints[name], fingerprint(machine)) for name, machine in machines.items()}
@@ -352,13 +348,11 @@ def test_check_mode_on_an_earlier_releases_cloud_succeeds_and_changes_nothing(
 
 
 def test_collection_upgrade_loses_no_api_write(takeover: Takeover, figures: list[str]) -> None:
-    """Every write during the takeover is in all databases exactly once."""
     check(takeover.step, f"taken over in {takeover.ended - takeover.began:.0f} s", figures)
 
 
 @pytest.mark.skipif(FIRST_FORMAT, reason="format 1 cannot declare a VM's resources")
 def test_vm_keeps_running_during_the_collection_upgrade(takeover: Takeover, guest: Guest) -> None:
-    """The VM still has its network and was never restarted, and every acknowledged record is on its disk."""
     latest = parse(ask(guest, "record"))
     assert wrong(takeover.answers, parse_disk(ask(guest, "records"))) == []
     assert {answer.record.boot for answer in takeover.answers} == {latest.boot}

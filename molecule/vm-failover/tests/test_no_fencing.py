@@ -57,7 +57,6 @@ def test_storage_outage_on_all_nodes_fences_none(site):
 
 
 def test_two_unresponsive_nodes_are_reported_but_not_fenced(site):
-    """Two nodes become unresponsive at once, as in a switch failure."""
     nodes = site.lab.of(NODE)
 
     def outage():

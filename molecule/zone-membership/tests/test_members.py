@@ -32,12 +32,9 @@ PURGED_WITHIN = 300.0
 
 @dataclasses.dataclass
 class Members(Zone):
-    """The hosts, and playbook runs with a chosen set of them as front-ends."""
-
     inventory: Path
 
     def play(self, playbook: str, names: Sequence[str], **variables: Any) -> Run:
-        """Run a playbook with these front-ends in the inventory."""
         lines = self.folder / f"{'-'.join(names)}.yml"
         lines.write_text(json.dumps({"frontends": {"hosts": dict.fromkeys(names)}}))
         given = json.dumps({**ADOPT, **variables})
@@ -48,7 +45,6 @@ class Members(Zone):
 def bare(
     lab: Lab, machines: Mapping[str, Machine], inventory: Path, cloud: Any, tmp_path_factory: pytest.TempPathFactory
 ) -> Members:
-    """The fresh hosts."""
     frontends = {name: Frontend(lab.host(name), machines[name]) for name in FIVE}
     session = by_hand.credentials(by_hand.secrets(inventory))
     return Members(frontends, session, tmp_path_factory.mktemp("members"), cloud, inventory)
@@ -87,7 +83,6 @@ def test_new_zone_starts_its_servers_in_parallel(first_start: float, manual_seco
 
 
 def test_manually_built_zone_is_refused_unless_the_variable_one_adopt_is_set(zone: Members) -> None:
-    """Preflight's message tells the operator to set one_adopt."""
     refused = zone.play("preflight", THREE, one_adopt=False)
     assert refused.returncode != 0
     assert "set one_adopt: true to adopt the existing zone" in " ".join(refused.failures)
@@ -102,7 +97,6 @@ def adopted(zone: Members) -> Step:
 def test_manually_built_zone_keeps_serving_while_site_adopts_it(
     zone: Members, adopted: Step, figures: list[str]
 ) -> None:
-    """While one server restarts, writes continue on the others."""
     check(adopted, "adopted", figures)
     zone.play("site", THREE).must_change_nothing()
 
@@ -135,7 +129,6 @@ def grown(zone: Members, foreign: Frontend) -> Step:
 
 
 def test_zone_grows_from_three_to_five_servers_under_writes(grown: Step, foreign: Frontend, figures: list[str]) -> None:
-    """The servers join one by one, while clients write."""
     check(grown, "3 to 5", figures)
     assert dump_contains(foreign, ALONE)
 
@@ -204,7 +197,6 @@ def skip_leading(zone: Members, _lab: Lab) -> None:
 
 
 def use_duplicate_id(zone: Members, _lab: Lab) -> None:
-    """Give a follower another server's ID."""
     frontend = zone.follower(FIVE)
     own = api.server(frontend.endpoint, zone.session)
     assert own
@@ -212,7 +204,6 @@ def use_duplicate_id(zone: Members, _lab: Lab) -> None:
 
 
 def run_solo(zone: Members, _lab: Lab) -> Frontend:
-    """Restart a follower in solo mode, without writing to it."""
     frontend = zone.follower(FIVE)
     frontend.restart_as(-1)
     frontend.becomes(SOLO, zone.session)

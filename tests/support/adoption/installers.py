@@ -119,7 +119,6 @@ def write_one_deploy_inventory(lab: Lab, path: Path) -> None:
 
 
 def run_one_deploy(lab: Lab, frontends: Sequence[Frontend]) -> None:
-    """Run one-deploy, then make the operator's changes and restart oned."""
     assert get_source(lab).kind == "folder", "one-deploy needs a directory of packages in ONE_SOURCE"
     checkout, inventory, log = (
         provide_one_deploy(),

@@ -44,7 +44,6 @@ class CopyHost:
         self.option = f"--inventory={self._inventory}"
 
     def deploy(self, play: Callable[..., Run]) -> Run:
-        """Run the playbook with a function that takes its options."""
         return play(self.option, "--skip-tags=service").must_succeed()
 
     def run(self, *arguments: str, status: int = 0) -> str:

@@ -25,8 +25,6 @@ PROCESSES = re.compile(
 
 @dataclasses.dataclass(frozen=True)
 class Cost:
-    """What a command has cost."""
-
     seconds: float
     # The part of that time in which the VM was in the state BACKUP.
     vm_seconds: float

@@ -36,7 +36,6 @@ def list_data(disk: int, data: int) -> list[Extent]:
 
 
 def list_contiguous_changes(disk: int, data: int) -> list[Extent]:
-    """Return 1 % of the data as one extent."""
     return [(list_data(disk, data)[-1][0], align(data // 100))]
 
 

@@ -84,7 +84,6 @@ class BackupServer:
         subprocess.run(["find", *emptied, "-mindepth", "1", "-delete"], check=True)
 
     def shell(self, script: str) -> str:
-        """Run a script in the server's namespace."""
         command = ["nsenter", f"--target={self._process.pid}", "--mount", "sh", "-ec", script]
         return subprocess.run(command, check=True, capture_output=True, text=True).stdout
 

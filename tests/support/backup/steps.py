@@ -35,7 +35,6 @@ def back_up(inventory: Path) -> str:
 
 
 def restore(inventory: Path, *options: str, **variables: object) -> Run:
-    """Run the playbook restore."""
     given = (f"--extra-vars=restore_{name}={value}" for name, value in variables.items())
     return run("nebula.ha.restore", inventory, *given, *options)
 

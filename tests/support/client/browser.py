@@ -51,19 +51,15 @@ class Visitor:
         self.driver.set_page_load_timeout(TIMEOUT_S)
 
     def close(self) -> None:
-        """Quit the browser and its driver."""
         self.driver.quit()
 
     def wait_for(self, *where: str) -> Any:
-        """Wait for an element and return it."""
         return WebDriverWait(self.driver, TIMEOUT_S).until(lambda driver: driver.find_element(*where))
 
     def wait_until(self, condition: str) -> None:
-        """Wait until a JavaScript expression is true."""
         WebDriverWait(self.driver, TIMEOUT_S).until(lambda driver: driver.execute_script(f"return {condition}"))
 
     def log_in(self, user: str, password: str) -> None:
-        """Fill in and submit the login form."""
         self.wait_for(*LOGIN_FORM)
         for field, text in (("username", user), ("password", password)):
             self.driver.find_element(By.ID, field).send_keys(text)

@@ -30,7 +30,6 @@ class Call:
     balanced_by: str = ""  # the balancer that forwarded the call
 
     def to_line(self) -> str:
-        """Serialize the call as one line of the log."""
         return json.dumps(dataclasses.asdict(self), sort_keys=True)
 
 

@@ -20,8 +20,6 @@ class Fault:
 
 @dataclasses.dataclass(frozen=True)
 class Service:
-    """The availability of one kind of call after a fault."""
-
     kind: Kind
     outage: float | None  # seconds from the trigger to the first success of a call sent after the fault took effect
     longest_gap: float  # longest time without a success, from the trigger to the end of the log
@@ -32,8 +30,6 @@ class Service:
 
 @dataclasses.dataclass(frozen=True)
 class Ledger:
-    """The result of comparing a client's writes with the documents in each database."""
-
     acknowledged: frozenset[str]
     missing: Mapping[str, frozenset[str]]  # database -> acknowledged names that it does not hold
     repeated: Mapping[str, frozenset[str]]  # database -> names that it holds more than once
@@ -47,7 +43,6 @@ class Ledger:
 
 
 def measure_service(calls: Sequence[Call], kind: Kind, fault: Fault) -> Service:
-    """Measure one kind of call around a fault."""
     selected = sorted((call for call in calls if call.kind == kind), key=lambda call: call.sent)
     good = [call for call in selected if call.outcome == "acknowledged"]
     afterwards = [call.done for call in good if call.sent >= fault.hit]
@@ -127,8 +122,6 @@ def find_avoidable_failures(calls: Sequence[Call], fault: Fault | None = None) -
 
 @dataclasses.dataclass(frozen=True)
 class Sessions:
-    """The effect of a fault on the web interface user's sessions."""
-
     lost: int  # number of sessions lost
     holds_after: float | None  # seconds from the fault to a session that lasted until the end; 0 if none was lost
 
@@ -149,8 +142,6 @@ def count_lost_sessions(calls: Sequence[Call], fault: Fault) -> Sessions:
 
 @dataclasses.dataclass(frozen=True)
 class BalancerPeriod:
-    """A period of consecutive responses from one balancer."""
-
     balancer: str
     first: float
     last: float

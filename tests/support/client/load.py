@@ -28,10 +28,7 @@ class Result:
 
 
 class Load:
-    """A load generator and the results of its requests."""
-
     def __init__(self, url: str, ca: str, per_second: int, timeout: float) -> None:
-        """Reject a rate outside the limit for tests."""
         if not 0 < per_second <= MAX_RATE:
             raise ValueError(f"{per_second} requests per second: the rate must be from 1 to {MAX_RATE}")
         self._url, self._ca, self._pause, self._timeout = url, ca, 1 / per_second, timeout
@@ -57,16 +54,13 @@ class Load:
 
     @property
     def asked(self) -> list[Result]:
-        """All completed requests."""
         return [one.result() for one in self._futures if one.done()]
 
     @property
     def wrong(self) -> list[Result]:
-        """The failed requests."""
         return [one for one in self.asked if one.wrong]
 
     def served(self, since: float = 0.0) -> set[str]:
-        """Return the hosts that served the requests sent at or after `since`."""
         return {one.served_by for one in self.asked if one.sent >= since and one.served_by}
 
 

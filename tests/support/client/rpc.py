@@ -29,8 +29,6 @@ class Answer(NamedTuple):
 
 
 class Response(NamedTuple):
-    """A complete HTTP response."""
-
     status: int
     headers: http.client.HTTPMessage
     body: bytes

@@ -23,8 +23,6 @@ MIN_CONCURRENCY = 10  # minimum concurrency per kind of call, so that a hung cal
 
 @dataclasses.dataclass(frozen=True)
 class Plan:
-    """The client's endpoints, credentials, rates and duration."""
-
     server: str  # API endpoint
     session: str = dataclasses.field(repr=False)
     prefix: str
@@ -38,13 +36,11 @@ class Plan:
     read_interval: float = 0.0  # seconds between reads and between web requests; 0 to use `interval`
 
     def __post_init__(self) -> None:
-        """Reject a plan without a server, a time limit or a minimum interval."""
         if not self.server or min(self.interval, self.read_pace) < 0.02 or not 0 < self.seconds <= LONGEST_S:
             raise ValueError(f"the client needs a server, intervals of 0.02 s or more and an end within {LONGEST_S} s")
 
     @property
     def read_pace(self) -> float:
-        """Seconds between two reads."""
         return self.read_interval or self.interval
 
     def concurrency(self, interval: float) -> int:
@@ -56,7 +52,6 @@ class Client:
     """Write documents, read one back and poll the web interface, each at its own rate and without retries."""
 
     def __init__(self, plan: Plan, log: TextIO) -> None:
-        """Calls are written to `log` as they complete."""
         self._plan = plan
         self._log = log
         self._lock = threading.Lock()
@@ -67,7 +62,6 @@ class Client:
         self._logging_in = threading.Lock()
 
     def run(self) -> None:
-        """Run all loops until the end of the plan."""
         plan, end = self._plan, time.time() + self._plan.seconds
         steps: list[tuple[Callable[[int], None], float]] = [(self._write, plan.interval), (self._read, plan.read_pace)]
         steps += [(self._poll_web, plan.read_pace)] * bool(plan.web)
@@ -78,7 +72,6 @@ class Client:
             thread.join()
 
     def _ticks(self, interval: float, end: float) -> Iterator[int]:
-        """Yield a counter every `interval` seconds."""
         start = time.monotonic()
         tick = 0
         while time.time() < min(end, self._read_stop_time()):

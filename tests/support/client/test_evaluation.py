@@ -63,7 +63,6 @@ def test_longest_gap_includes_a_second_outage_after_an_early_success() -> None:
 
 
 def test_read_and_write_outages_are_measured_separately() -> None:
-    """Successful reads do not shorten the write outage."""
     calls = [*TRIAL, make("read", 10.6, "acknowledged")]
     assert measure_service(calls, "read", FAULT).outage == pytest.approx(0.62)
     assert measure_service(calls, "write", FAULT).outage == pytest.approx(5.5)
@@ -110,7 +109,6 @@ HELD = ["p-9", "p-9.8", "p-10.2", "p-15", "p-40.5", "somebody-elses", "somebody-
 
 
 def test_write_check_passes_if_every_database_has_each_acknowledged_write_once() -> None:
-    """Documents whose names lack the client's prefix are ignored, even if duplicated."""
     ledger = compare_writes(TRIAL, {"fe1": HELD, "fe2": HELD}, "p-")
     assert ledger.sound
     assert len(ledger.acknowledged) == 5

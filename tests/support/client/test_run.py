@@ -58,7 +58,6 @@ class Zone:
         self.reads: list[str] = []
 
     def __call__(self, method: str, arguments: list[object]) -> object:
-        """Respond as oned does."""
         if method == "one.document.allocate":
             self.names.append(str(arguments[1]).split('"')[1])
             return [True, len(self.names), 0]
@@ -89,7 +88,6 @@ def run(tmp_path: Path) -> Run:
 
 
 def count(calls: list[Call], kind: str) -> int:
-    """Count the acknowledged calls of a kind."""
     return sum((entry.kind, entry.outcome) == (kind, "acknowledged") for entry in calls)
 
 
@@ -133,7 +131,6 @@ def test_write_without_a_response_times_out(run: Run) -> None:
 
 
 def test_write_to_a_dead_server_is_a_definite_failure(run: Run) -> None:
-    """A write whose connection was refused was never sent, so it certainly failed."""
     writes = [entry for entry in run(f"http://127.0.0.1:{free_port()}/RPC2", bool) if entry.kind == "write"]
     assert {entry.outcome for entry in writes} == {"failed"}
     assert all("not reached" in entry.reason for entry in writes)

@@ -26,7 +26,6 @@ class Site:
         self.status = 200
 
     def served(self) -> AbstractContextManager[str]:
-        """Serve on a free loopback port."""
         site = self
 
         class Handler(BaseHTTPRequestHandler):
@@ -69,7 +68,6 @@ def test_lost_session_is_detected_and_login_starts_a_new_one() -> None:
 
 
 def test_wrong_password_error_page_and_dead_server_count_as_failures_not_as_lost_sessions() -> None:
-    """A wrong password, an error page and a dead server are not mistaken for a lost session."""
     site = Site()
     with site.served() as base:
         assert Browser(base, "oneadmin:other", "", TIMEOUT_S).login().outcome == "failed"

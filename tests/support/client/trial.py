@@ -21,22 +21,17 @@ SLACK = 15.0  # extra seconds for the last call and for a busy host
 
 
 class Running:
-    """A running client process."""
-
     def __init__(self, process: subprocess.Popen[bytes], log: Path, stop: Path) -> None:
         self._process, self._log, self._stop = process, log, stop
 
     def calls(self) -> list[Call]:
-        """Return the calls that have completed so far."""
         text = self._log.read_text() if self._log.exists() else ""
         return from_lines(text[: text.rfind("\n") + 1].splitlines())
 
     def is_running(self) -> bool:
-        """Return whether the client still sends calls."""
         return self._process.poll() is None
 
     def stop_at(self, moment: float) -> None:
-        """Tell the client to stop at the given epoch time."""
         whole = self._stop.with_suffix(".new")
         whole.write_text(f"{moment}\n")
         whole.rename(self._stop)

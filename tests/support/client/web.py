@@ -29,7 +29,6 @@ class Browser:
     """One session in the Ruby Sunstone of 6.10."""
 
     def __init__(self, base: str, session: str, ca: str, timeout: float) -> None:
-        """Take the address of the web interface and `user:password`."""
         self._base = base.rstrip("/")
         self._session = session
         self._ca = ca

@@ -54,8 +54,6 @@ def install_template() -> Path:
 
 
 class Server:
-    """A private MariaDB server in a directory."""
-
     def __init__(self, directory: Path) -> None:
         self.folder = directory
         self.socket = directory / "s.sock"

@@ -47,8 +47,6 @@ class Node:
 
 @dataclass
 class Pools(ApiDispatcher):
-    """An oned with hosts, datastores and clusters."""
-
     nodes: list[Node] = field(default_factory=list)
     datastores: dict[int, dict[str, str]] = field(default_factory=dict)
     clusters: dict[str, int] = field(default_factory=lambda: {"default": 0, "other": 100})

@@ -76,7 +76,6 @@ class Fake:
 
 
 def success(value: object) -> str:
-    """Build oned's XML-RPC response to a successful call."""
     if isinstance(value, int):
         inner = f"<i4>{value}</i4>"
     else:
@@ -90,7 +89,6 @@ def success(value: object) -> str:
 
 
 def failure(message: str, number: int) -> str:
-    """Build oned's XML-RPC response to a rejected call."""
     return (
         '<?xml version="1.0"?><methodResponse><params><param><value><array><data>'
         f"<value><boolean>0</boolean></value><value><string>{message}</string></value>"

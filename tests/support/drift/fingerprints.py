@@ -22,7 +22,6 @@ def fingerprint(host: Host) -> dict[str, str]:
 
 
 def differences(before: dict[str, str], after: dict[str, str]) -> dict[str, tuple[str | None, str | None]]:
-    """Return the entries that differ, with their old and new values."""
     keys = before.keys() | after.keys()
     return {key: (before.get(key), after.get(key)) for key in sorted(keys) if before.get(key) != after.get(key)}
 

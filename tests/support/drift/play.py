@@ -29,8 +29,6 @@ class Change:
 
 @dataclasses.dataclass(frozen=True)
 class Run:
-    """The result of a playbook run."""
-
     returncode: int
     changes: tuple[Change, ...]
     stats: Mapping[str, Mapping[str, int]]
@@ -40,7 +38,6 @@ class Run:
     times: tuple[tuple[str, datetime, datetime], ...] = ()  # each task's name, start and end
 
     def of(self, host: str) -> list[Change]:
-        """Return the changes on one host."""
         return [change for change in self.changes if change.host == host]
 
     @property
@@ -109,7 +106,6 @@ def run(
     env: Mapping[str, str] | None = None,
     cwd: Path = ROOT,
 ) -> Run:
-    """Run a playbook and return its result. `env` extends the environment."""
     process = subprocess.run(
         ["ansible-playbook", f"--inventory={inventory}", playbook, *options],
         cwd=cwd,

@@ -27,7 +27,6 @@ PLAY = """
 
 
 def play(folder: Path, *options: str, good: str = "true") -> Run:
-    """Run the small playbook."""
     (folder / "play.yml").write_text(PLAY.format(folder=folder, good=good))
     (folder / "hosts").write_text("localhost\n")
     return run(str(folder / "play.yml"), folder / "hosts", *options)

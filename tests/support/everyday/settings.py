@@ -21,7 +21,6 @@ def propose_backups(lab: Lab) -> dict[str, object]:
 
 
 def propose_tenants(lab: Lab) -> dict[str, object]:
-    """Return the settings for two tenants, with backups."""
     return {
         "one_groups": GROUPS,
         "one_image_mirrors": [str(lab.gateway)],

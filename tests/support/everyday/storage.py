@@ -31,7 +31,6 @@ def make_iso(site: Site, files: Mapping[str, bytes] | None = None, options: str 
 
 
 def serving(directory: Path, address: str) -> contextlib.AbstractContextManager[str]:
-    """Serve a directory over HTTP during the block, and yield its URL."""
     return served(functools.partial(http.server.SimpleHTTPRequestHandler, directory=str(directory)), address)
 
 

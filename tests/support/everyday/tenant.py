@@ -145,7 +145,6 @@ class Vm:
         return request("POST", f"http://{self.guest.address}/cgi-bin/shell", 120, script.encode()).body.decode().strip()
 
     def expect(self, script: str, output: str) -> None:
-        """Wait until a script has this output."""
         found = wait_for(lambda: self.run(script), output.__eq__, 90, POLL_S)
         assert found == output, f"`{script}` printed {found!r}, not {output!r}"
 
@@ -162,7 +161,6 @@ class Vm:
 
 
 def delete_user(site: Site, user: int) -> None:
-    """Delete a user with everything that the user owns."""
 
     def list_owned(kind: str) -> list[ET.Element]:
         return list(ET.fromstring(site.call(f"one.{kind}pool.info", user, ALL, ALL, *[ALL] * (kind == "vm"))))
@@ -204,7 +202,6 @@ def create_tenant(site: Site, prefix: str, group: str) -> Tenant:
 
 @contextlib.contextmanager
 def temporary_tenant(site: Site, prefix: str, group: str) -> Iterator[Tenant]:
-    """Create a member of a group for the block."""
     tenant = create_tenant(site, prefix, group)
     try:
         yield tenant

@@ -72,15 +72,12 @@ ABORTS_PER_SECOND = 60
 
 @dataclasses.dataclass(frozen=True)
 class Case:
-    """One trial of one fault with one timing profile."""
-
     profile: str
     fault: str
     number: int
     thorough: bool = False  # also run the checks that take minutes: a hook, and node monitoring
 
     def __str__(self) -> str:
-        """Return the case as a test ID."""
         return f"{self.profile}-{self.fault.replace(' ', '-')}-{self.number + 1}"
 
 
@@ -119,8 +116,6 @@ def chosen(environment: Mapping[str, str] = os.environ) -> list[Case]:
 
 @dataclasses.dataclass(frozen=True)
 class Before:
-    """The state of the cloud before the fault."""
-
     servers: Mapping[str, Server | None]
     leading: str
     timers: Mapping[str, float]
@@ -165,7 +160,6 @@ class Trial:
 
     @property
     def survivors(self) -> list[str]:
-        """The servers that had no fault injected."""
         return [name for name in self.before.timers if name != self.victim]
 
     @property
@@ -180,8 +174,6 @@ class Trial:
 
 
 class Drill:
-    """Run trials one after another in one cloud."""
-
     def __init__(self, site: Site, inventory: Path, variables: Mapping[str, Any], write: Any) -> None:
         """Start with the timing profile that the cloud's inventory sets."""
         self._site, self._inventory, self._write = site, inventory, write
@@ -196,7 +188,6 @@ class Drill:
             self._profile = profile
 
     def prepare_fault(self, fault: str, name: str) -> Injector:
-        """Prepare the fault."""
         host, machine = self._site.lab.host(name), self._site.machines[name]
         injectors: dict[str, Callable[[], Injector]] = {
             KILLED: lambda: kill_unit(machine, ONED),
@@ -374,7 +365,6 @@ class Drill:
         return {name: self._site.machines[name] for name in self._site.endpoints}
 
     def _ages(self) -> dict[str, float]:
-        """Return the uptime of each oned in seconds."""
         command = f"ps --quick-pid $(systemctl show --property MainPID --value {ONED}) --format etimes="
         return {name: float(host.check_output(command)) for name, host in self._frontends().items()}
 
@@ -397,7 +387,6 @@ class Drill:
         }
 
     def _follows(self, name: str, new: str) -> bool:
-        """Return whether a server is a follower in the new leader's term."""
         servers = self._site.servers()
         one, other = servers[name], servers[new]
         return bool(one and other and one.state == FOLLOWER and one.term == other.term)
@@ -418,7 +407,6 @@ class Drill:
         return json.loads(rpc.request("GET", url, 3).body)
 
     def _list_reported_servers(self) -> dict[str, set[str]]:
-        """Return, for each agent, the servers that it reports for skipped records."""
         return {
             name: {
                 problem["server"]

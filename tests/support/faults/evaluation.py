@@ -18,14 +18,11 @@ ENDED = ("inactive", "failed")
 
 @dataclasses.dataclass(frozen=True)
 class Observation:
-    """An observation and its time."""
-
     at: float
     value: Any
 
 
 def election_timeout(conf: str) -> float:
-    """Return the election timeout in seconds from the text of oned.conf."""
     lines = "\n".join(line.split("#")[0] for line in conf.splitlines())
     found = re.findall(r"^\s*RAFT\s*=\s*\[[^\]]*?\bELECTION_TIMEOUT_MS\s*=\s*\"?(\d+)", lines, re.MULTILINE)
     if len(found) != 1:
@@ -68,7 +65,6 @@ def holds_since(observations: Sequence[Observation], true: Callable[[Any], bool]
 
 
 def all_run(units: Mapping[str, str] | None) -> bool:
-    """Return whether every unit is active."""
     return bool(units) and all(state == "active" for state in (units or {}).values())
 
 
@@ -88,8 +84,6 @@ def taken(observations: Iterable[Observation], server: str) -> list[Observation]
 
 @dataclasses.dataclass(frozen=True)
 class Record:
-    """The measurements of one trial."""
-
     profile: str
     fault: str
     trial: int

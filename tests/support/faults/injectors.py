@@ -30,13 +30,11 @@ def nothing() -> None:
 
 
 def unreachable(host: Host) -> None:
-    """Assert that the host is unreachable, even on the SSH port."""
     with pytest.raises(OSError, match=r"timed out|[Nn]o route|unreachable"):
         socket.create_connection((str(host.address), 22), timeout=0.5)
 
 
 def kill_host(lab: Lab, host: Host) -> Injector:
-    """Cut the host's power."""
 
     def prove() -> str:
         unreachable(host)
@@ -73,7 +71,6 @@ def freeze_host(host: Host) -> Injector:
 
 
 def main_process(machine: Machine, unit: str) -> int:
-    """Return the main PID of a running unit."""
     pid = int(machine.check_output("systemctl show --property MainPID --value %s", unit))
     assert pid > 1, f"{unit} is not running"
     return pid

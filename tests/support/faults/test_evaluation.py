@@ -25,7 +25,6 @@ OTHER = [ ELECTION_TIMEOUT_MS = 8000 ]
 
 
 def raft_status(state: int, term: int) -> Server:
-    """Build a server's Raft status."""
     return Server(0, state, term, 9, 9, {})
 
 

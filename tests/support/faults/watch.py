@@ -95,8 +95,6 @@ def inside(host: Host, *command: str) -> list[str]:
 
 
 class Watch:
-    """The observations collected so far."""
-
     def __init__(self) -> None:
         self._observations: list[Observation] = []
 
@@ -105,7 +103,6 @@ class Watch:
 
     @property
     def observations(self) -> list[Observation]:
-        """All observations so far, oldest first."""
         return list(self._observations)
 
 

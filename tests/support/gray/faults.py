@@ -92,7 +92,6 @@ def flap(host: Host, down_s: float = 5, up_s: float = 15) -> Iterator[None]:
 
 
 def find_device(host: Host) -> Path:
-    """Return the loop device of a host's first disk."""
     return Path(run(["losetup", "--noheadings", "--output=NAME", "--associated", disks.files(host)[0]]).strip())
 
 

@@ -83,7 +83,6 @@ class Writer(abc.ABC):
         return [write for write in self.writes if not write.error]
 
     def await_writes(self, count: int, seconds: float) -> None:
-        """Wait until this many further writes are acknowledged."""
         wanted = len(self.list_acknowledged()) + count
         assert wait_for(lambda: len(self.list_acknowledged()) >= wanted, bool, seconds), self.writes[-1:]
 

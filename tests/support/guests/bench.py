@@ -37,6 +37,5 @@ def faults(scenario: str, otherwise: Iterable[str]) -> list[str]:
 
 
 def keep(scenario: str, done: Trial) -> None:
-    """Record a trial if make bench is running."""
     if TRIALS:
         store(scenario, dataclasses.asdict(done))

@@ -16,8 +16,6 @@ EVERY_S, REQUEST_TIMEOUT_S = 0.05, 0.4
 
 @dataclasses.dataclass(frozen=True)
 class Record:
-    """A record that the VM wrote: its number, and the boot that wrote it."""
-
     number: int
     boot: str
 
@@ -31,7 +29,6 @@ class Answer:
 
 
 def parse(line: str) -> Record:
-    """Parse a record in the guest's format."""
     number, boot = line.split()
     return Record(int(number), boot)
 

@@ -80,7 +80,6 @@ def hyperconverged_resources(lab: Lab) -> dict[str, Any]:
 
 
 def bmc_variables(bmcs: BmcServer, user: str, password: str) -> dict[str, Any]:
-    """Return inventory variables that give each node a BMC."""
     address, port = bmcs.server_address[:2]
     bmc = {"agent": "fence_redfish", "ip": str(address), "ipport": port, "username": user, "password": password}
     return {
@@ -95,8 +94,6 @@ def bmc_variables(bmcs: BmcServer, user: str, password: str) -> dict[str, Any]:
 
 @dataclasses.dataclass(frozen=True)
 class Guest:
-    """A VM as OpenNebula reports it."""
-
     number: int
     name: str
     state: tuple[int, int]
@@ -109,7 +106,6 @@ class Guest:
 
     @classmethod
     def read(cls, item: ET.Element) -> Guest:
-        """Parse a VM's XML document."""
         stays = item.findall("HISTORY_RECORDS/HISTORY")
         return cls(
             int(item.findtext("ID", "")),
@@ -124,8 +120,6 @@ class Guest:
 
 @dataclasses.dataclass
 class Site:
-    """The deployed cloud on which a trial runs."""
-
     lab: Lab
     api: str
     ca: str
@@ -206,7 +200,6 @@ class Site:
         return found
 
     def power_off(self, guest: Guest, action: str = "poweroff-hard") -> Guest:
-        """Power a VM off as a user."""
         self.call("one.vm.action", action, guest.number)
         return self.reaches(guest, POWEROFF)
 
@@ -281,7 +274,6 @@ class Site:
         return request("GET", self.web, 3, ca=self.ca).headers[BALANCED_BY]
 
     def holders(self) -> list[str]:
-        """Return all hosts that claim the virtual IP."""
         return sorted(holders(self.lab, IPv4Address(urlsplit(self.api).hostname), 2.0).values())
 
     def waits(self) -> str:

@@ -56,19 +56,16 @@ class Outage:
 
 
 def ceph(site: Site, *words: str, host: str = "one1") -> Any:
-    """Run a Ceph query."""
     return json.loads(site.shell(host, f"ceph {' '.join(words)} --format=json"))
 
 
 def health(inventory: Path, *options: str) -> dict[str, Any]:
-    """Return the health report."""
     done = run("nebula.ha.health", inventory, "-e", "health_format=json", *options)
     assert done.debug_lines, done.failures
     return dict(json.loads(done.debug_lines[-1]))
 
 
 def wait_until_healthy(site: Site, inventory: Path, seconds: float = 300) -> None:
-    """Wait until the cloud has recovered by itself."""
     site.wait_until_healthy(seconds)
     wait_for(lambda: ceph(site, "health")["status"], "HEALTH_OK".__eq__, 60)
     report = wait_for(lambda: health(inventory), lambda found: found["healthy"], seconds)

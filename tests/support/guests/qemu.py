@@ -45,7 +45,6 @@ def list_processes(site: Site) -> dict[int, list[Process]]:
 
 
 def processes(site: Site, guest: Guest) -> list[Process]:
-    """List the VM's qemu processes on all nodes."""
     return list_processes(site).get(guest.number, [])
 
 

@@ -20,8 +20,6 @@ RESET = "/Actions/ComputerSystem.Reset"
 
 
 class BmcServer(ThreadingHTTPServer):
-    """One server for the BMCs of all hosts."""
-
     def __init__(self, lab: Lab, user: str, password: str) -> None:
         super().__init__((str(lab.gateway), 0), Handler)
         self.lab = lab
@@ -33,7 +31,6 @@ class BmcServer(ThreadingHTTPServer):
         self.fenced: list[str] = []
 
     def runs(self, name: str) -> bool:
-        """Return whether a host is powered on."""
         return groups().running(self.lab.host(name))
 
     def reset(self, name: str, kind: str) -> None:
@@ -48,8 +45,6 @@ class BmcServer(ThreadingHTTPServer):
 
 
 class Handler(BaseHTTPRequestHandler):
-    """Handle one Redfish request."""
-
     server: BmcServer
 
     def _start_response(self) -> str:
@@ -64,7 +59,6 @@ class Handler(BaseHTTPRequestHandler):
         return name if status == 200 else ""
 
     def do_GET(self) -> None:
-        """Report the host's power state."""
         if name := self._start_response():
             actions = {"#ComputerSystem.Reset": {"target": f"{SYSTEMS}{name}{RESET}"}}
             state = {"PowerState": "On" if self.server.runs(name) else "Off", "Actions": actions}

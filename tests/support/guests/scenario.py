@@ -105,8 +105,6 @@ def responds(guest: Guest) -> bool:
 
 @dataclasses.dataclass(frozen=True)
 class Health:
-    """The result of health.yml."""
-
     returncode: int
     problems: list[dict[str, Any]]
 
@@ -119,8 +117,6 @@ class Health:
 
 @dataclasses.dataclass(frozen=True)
 class Playbooks:
-    """Runs playbooks with the scenario's variables."""
-
     lab: Lab
     inventory: Path
     variables: Path

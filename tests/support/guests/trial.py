@@ -31,8 +31,6 @@ PROVEN = (["off"], ["shut-out"])
 
 @dataclasses.dataclass
 class Trial:
-    """The result of one trial for one VM."""
-
     fault: str
     # Seconds from the fault to the first response of the restarted VM.
     seconds: float
@@ -59,7 +57,6 @@ def _node(site: Site, guest: Guest) -> Host:
 
 
 def power(site: Site, guest: Guest) -> None:
-    """The node loses power."""
     off(_node(site, guest))
 
 
@@ -193,8 +190,6 @@ def try_one(site: Site, guest: Guest, fault: str) -> Trial:
 
 @dataclasses.dataclass
 class Move:
-    """What a client observed during a live migration."""
-
     pause: float
     wrong: list[str]
     restarted: bool

@@ -47,7 +47,6 @@ def vm(number: int = 1, *history: HistoryRecord, state: int = RUNNING, **more: A
 
 
 def off(number: int, *history: HistoryRecord, **more: Any) -> Guest:
-    """Return a powered-off VM."""
     return vm(number, *history, state=0, vm_state=POWEROFF, **more)
 
 
@@ -89,7 +88,6 @@ def steps(state: ClusterState, policy: Policy = ACT_POLICY) -> list[tuple[Action
 
 
 def only(found: Decision) -> Step:
-    """Return the single step of a decision."""
     (step,) = found.steps
     return step
 

@@ -37,7 +37,6 @@ class KillPoint:
 
     @classmethod
     def read(cls, words: str) -> KillPoint:
-        """Parse a formatted kill point."""
         found = LINE.fullmatch(words.strip())
         if not found:
             raise ValueError(
@@ -60,7 +59,6 @@ class Trial:
 
     @classmethod
     def read(cls, words: str) -> Trial:
-        """Parse a formatted trial."""
         of, _, moments = words.partition(": ")
         if of not in CRITICAL_STEPS:
             raise ValueError(
@@ -79,7 +77,6 @@ class KillRange:
     program: str = ""
 
     def draw(self, rng: random.Random, off: str = "") -> KillPoint:
-        """Choose a random kill point in the range."""
         results = rng.randint(*self.results)
         return KillPoint(self.task, results, round(rng.uniform(0, self.seconds), 2), off, self.program)
 

@@ -28,7 +28,6 @@ class Process(NamedTuple):
 
 
 def find_descendants(processes: Mapping[int, Process], roots: Collection[int]) -> set[int]:
-    """Return the given processes and all their descendants."""
     found = set(roots) & processes.keys()
     while more := {pid for pid, process in processes.items() if process.parent in found} - found:
         found |= more

@@ -23,14 +23,11 @@ Moment = KillPoint | Callable[[], object]
 
 
 class Killed(NamedTuple):
-    """The state of a run when it was killed."""
-
     moment: Moment
     seconds: float  # run time until the kill
     processes: list[Process]
 
     def __str__(self) -> str:
-        """Describe the kill in one line."""
         remote = ", ".join(sorted({process.command for process in self.processes if process.remote})) or "nothing"
         return f"killed at {self.moment}, after {self.seconds:.0f} s; killed on the hosts: {remote}"
 

@@ -20,7 +20,6 @@ class Stage:
     """The lab hosts, and the snapshots from which a trial starts."""
 
     def __init__(self, lab: Lab, inventory: Path, directory: Path) -> None:
-        """Start with freshly created hosts."""
         self._lab, self._inventory, self._directory = lab, inventory, directory
         self._fresh = True
 

@@ -18,7 +18,6 @@ class Heartbeat(NamedTuple):
 
 
 def provide(lab):
-    """Copy the VM's disk to the front-ends."""
     disk = heartbeat.build_disk()
     for host in lab.of("frontends"):
         access.put(lab, host, cloud.DISK, disk)

@@ -36,12 +36,10 @@ class Frontend:
 
     @property
     def name(self) -> str:
-        """The host's name."""
         return self.host.name
 
     @property
     def endpoint(self) -> str:
-        """The XML-RPC endpoint of the host's oned."""
         return f"http://{self.host.address}:2633/RPC2"
 
     def run(self, *commands: str) -> None:
@@ -98,7 +96,6 @@ def install(frontend: Frontend, passwords: dict[str, str]) -> None:
 
 
 def use_mariadb(frontend: Frontend, secret: str) -> None:
-    """Create the database and its user, and configure oned for them."""
     frontend.sql(
         "CREATE DATABASE opennebula; SET GLOBAL TRANSACTION ISOLATION LEVEL READ COMMITTED; "
         f"GRANT ALL ON opennebula.* TO oneadmin@localhost IDENTIFIED BY '{secret}'"
@@ -108,7 +105,6 @@ def use_mariadb(frontend: Frontend, secret: str) -> None:
 
 
 def credentials(passwords: dict[str, str]) -> str:
-    """Return oneadmin's session string."""
     return f"oneadmin:{passwords['one_oneadmin_password']}"
 
 

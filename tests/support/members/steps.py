@@ -26,8 +26,6 @@ REQUEST_TIMEOUT_S = 15.0
 
 @dataclasses.dataclass
 class Zone:
-    """The zone's front-ends, and the credentials to call them."""
-
     frontends: Mapping[str, Frontend]
     session: str
     folder: Path
@@ -40,25 +38,20 @@ class Zone:
     write_interval: ClassVar[float] = 0.2
 
     def endpoints(self, names: Sequence[str]) -> list[str]:
-        """Return the endpoints of these front-ends."""
         return [self.frontends[name].endpoint for name in names]
 
     def leads(self, names: Sequence[str]) -> Frontend:
-        """Return the leader."""
         found = leader(api.servers(self.endpoints(names), self.session))
         assert found
         return next(frontend for frontend in self.frontends.values() if frontend.endpoint == found)
 
     def follower(self, names: Sequence[str]) -> Frontend:
-        """Return a follower."""
         leading = self.leads(names)
         return next(self.frontends[name] for name in names if self.frontends[name] != leading)
 
 
 @dataclasses.dataclass
 class Step:
-    """The results of a playbook run under write load, and the zone's state after it."""
-
     play: Run
     calls: list[Call]
     ledger: Ledger

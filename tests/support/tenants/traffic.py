@@ -21,7 +21,6 @@ INTERNAL_PORTS = (2633, 3300, 11211)
 
 
 def run(address: str, script: str) -> str:
-    """Run a script in a VM, and return its output."""
     assert wait_for(lambda: client.ask(address, "record", 10), bool, 240), f"{address} does not respond"
     return request("POST", f"http://{address}/cgi-bin/shell", 120, script.encode()).body.decode().strip()
 
@@ -60,7 +59,6 @@ def send_frames(lab: Lab, address: str, foreign_address: str) -> set[tuple[str, 
 
 
 def list_open_ports(address: str, targets: list[tuple[str, int]]) -> set[tuple[str, int]]:
-    """Return the targets to which a VM can connect."""
     script = "\n".join(f"nc -w 3 {host} {port} -e true 2>/dev/null && echo {host} {port} &" for host, port in targets)
     return {(host, int(port)) for host, port in map(str.split, run(address, f"{script}\nwait").splitlines())}
 

@@ -26,13 +26,11 @@ SKIPPED = (
 
 
 def query(host: Host, statement: str, database: str = "opennebula") -> list[list[str]]:
-    """Return the rows of an SQL statement."""
     text = host.check_output("mariadb --batch --skip-column-names %s --execute %s", database, statement)
     return [line.split("\t") for line in text.splitlines()]
 
 
 def documents(host: Host, prefix: str) -> list[str]:
-    """Return the document names that start with `prefix`, one per row."""
     return [row[0] for row in query(host, f"SELECT name FROM document_pool WHERE name LIKE '{prefix}%'")]
 
 
@@ -55,7 +53,6 @@ def unapplied(host: Host) -> list[str]:
 
 
 def differing(held: Mapping[str, Mapping[str, str]]) -> list[str]:
-    """Return the tables that differ between servers."""
     tables = {table for tables in held.values() for table in tables}
     return sorted(table for table in tables if len({tables.get(table) for tables in held.values()}) > 1)
 

@@ -52,7 +52,6 @@ def leader(servers: Mapping[str, Server | None]) -> str | None:
 
 
 def term(servers: Mapping[str, Server | None]) -> int:
-    """Return the highest term that any server reports."""
     return max(server.term for server in servers.values() if server)
 
 

@@ -53,7 +53,6 @@ def test_leader_needs_the_highest_term_and_a_quorum() -> None:
 
 
 def test_responses_are_parsed_with_and_without_cdata() -> None:
-    """oned sends values both with and without CDATA."""
     numbers = {"SERVER_ID": 1, "STATE": 2, "TERM": 4, "COMMIT": 9, "LOG_INDEX": 9}
     raft = f"<RAFT>{''.join(f'<{tag}>{number}</{tag}>' for tag, number in numbers.items())}</RAFT>"
     pool = "".join(

@@ -99,7 +99,6 @@ def leader(site: Site, inventory: Path) -> Iterator[Host]:
 
 @pytest.fixture
 def backups(site: Site, leader: Host) -> Iterator[int]:
-    """A backup datastore on another host."""
     other = next(host.name for host in site.lab.of(NODE) if host != leader)
     settings = (
         f"TYPE=BACKUP_DS DS_MAD=rsync TM_MAD=- RSYNC_HOST={other} RSYNC_USER=oneadmin DATASTORE_CAPACITY_CHECK=NO"

@@ -36,11 +36,9 @@ class CallbackModule(CallbackBase):  # type: ignore[misc]
         self._log.write(json.dumps(event) + "\n")
 
     def v2_playbook_on_task_start(self, task: Any, is_conditional: bool) -> None:
-        """Log the start of a task."""
         self._log_event(task.get_name())
 
     def v2_playbook_on_handler_task_start(self, task: Any) -> None:
-        """Log the start of a handler like that of a task."""
         self._log_event(task.get_name())
 
     def v2_runner_on_ok(self, result: Any) -> None:
@@ -49,5 +47,4 @@ class CallbackModule(CallbackBase):  # type: ignore[misc]
             self.v2_runner_item_on_ok(result)
 
     def v2_runner_item_on_ok(self, result: Any) -> None:
-        """Log the result of a loop item."""
         self._log_event(result.task.get_name(), result.host.get_name(), result.is_changed())
