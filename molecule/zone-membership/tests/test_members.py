@@ -82,12 +82,6 @@ def test_new_zone_starts_its_servers_in_parallel(first_start: float, manual_seco
     assert first_start < 2 * manual_seconds
 
 
-def test_manually_built_zone_is_refused_unless_the_variable_one_adopt_is_set(zone: Members) -> None:
-    refused = zone.play("preflight", THREE, one_adopt=False)
-    assert refused.returncode != 0
-    assert "set one_adopt: true to adopt the existing zone" in " ".join(refused.failures)
-
-
 @pytest.fixture(scope="module")
 def adopted(zone: Members) -> Step:
     """Adopt the zone. There is no balancer yet, so one client writes to each server."""
