@@ -4,19 +4,20 @@ from __future__ import annotations
 
 import json
 import os
-import subprocess
+import shlex
 import time
-from collections.abc import Callable, Mapping
+from collections.abc import Mapping
+from functools import partial
 from typing import Any
 
 import pytest
 from testinfra.host import Host as Machine
 
-from lab.hosts import machines, network
-from lab.hosts.plan import Host, Lab
+from lab.hosts import machines
+from lab.hosts.plan import Host
 from tests.support.faults.injectors import cut_link
-from tests.support.faults.watch import inside
 from tests.support.guests.cloud import Site
+from tests.support.random_faults import observe
 from tests.support.zone import api, database
 from tests.support.zone.raft import leader, term
 
@@ -53,37 +54,18 @@ TAIL = "SELECT COUNT(*) FROM logdb WHERE log_index > (SELECT MAX(log_index) FROM
 
 
 def run_inside(host: Host, *command: str) -> str:
-    """Return the output of a command in a host, without using the network."""
-    return subprocess.run(inside(host, *command), capture_output=True, text=True, check=True, timeout=30).stdout.strip()
-
-
-def reconnected(_lab: Lab, host: Host) -> Callable[[], None]:
-    """Return a function that only restores the host's link."""
-    return lambda: network.switch(host, "up")
-
-
-def powered_off(lab: Lab, host: Host) -> Callable[[], None]:
-    """Power off the isolated host. Return a function that boots it with its link restored."""
-    machines.power_cut(host)
-    return lambda: machines.power_on(lab, host)
+    return observe.run_inside(host, shlex.join(command)).strip()
 
 
 @pytest.mark.parametrize("number", range(TRIALS))
-@pytest.mark.parametrize("way", [reconnected, powered_off])
+@pytest.mark.parametrize("way", ["reconnected", "powered_off"])
 def test_rejoined_leader_has_the_same_database_as_the_other_servers(
-    way: Callable[[Lab, Host], Callable[[], None]],
-    number: int,
-    site: Site,
-    frontends: Mapping[str, Machine],
-    write: Any,
-    figures: list[str],
+    way: str, number: int, site: Site, frontends: Mapping[str, Machine], write: Any, figures: list[str]
 ) -> None:
     """The tables are equal, the logs are equal by index, term and SQL, and no record is left unapplied."""
     assert site.wrong(HEALTHY_WITHIN) == []
-    before = site.servers()
-    old_leader = leader(before)
-    assert old_leader
-    host, prefix = site.lab.host(old_leader), f"pending-{way.__name__}-{number}-{time.time_ns()}-"
+    old_leader = site.leader().name
+    host, prefix = site.lab.host(old_leader), f"pending-{way}-{number}-{time.time_ns()}-"
     cut = cut_link(host)
     comes_back = cut.heal
     cut.do()
@@ -100,13 +82,15 @@ def test_rejoined_leader_has_the_same_database_as_the_other_servers(
         elected = term(site.servers(but=old_leader))
         # These new Raft records replace the old leader's uncommitted ones.
         written = [write(site.endpoints[new], "committed") for _ in range(PENDING + 2)]
-        comes_back = way(site.lab, host)
+        if way == "powered_off":
+            machines.power_cut(host)
+            comes_back = partial(machines.power_on, site.lab, host)
     finally:
         comes_back()
     healed = time.monotonic()
     follows = api.wait_for(lambda: site.servers()[old_leader], bool, FOLLOWS_WITHIN)
     assert follows, "the former leader did not rejoin"
-    figures.append(f"{way.__name__}: back after {time.monotonic() - healed:.0f} s")
+    figures.append(f"{way}: back after {time.monotonic() - healed:.0f} s")
     written.append(write(site.endpoints[new], "settle"))
     assert site.wrong(HEALTHY_WITHIN) == []
     assert term(site.servers()) == elected, "the former leader's return caused an election"
@@ -119,18 +103,12 @@ def test_rejoined_leader_has_the_same_database_as_the_other_servers(
 
 def test_follower_that_was_cut_off_returns_without_an_election(site: Site, write: Any) -> None:
     assert site.wrong(HEALTHY_WITHIN) == []
-    before = site.servers()
-    leading = leader(before)
-    assert leading
-    cut = cut_link(site.lab.host(next(name for name in site.endpoints if name != leading)))
-    cut.do()
-    try:
+    before, leading = site.servers(), site.leader().name
+    with cut_link(site.lab.host(next(name for name in site.endpoints if name != leading))).lasting():
         until = time.monotonic() + CUT_FOR
         while time.monotonic() < until:
             write(site.endpoints[leading], "meanwhile")
             time.sleep(1)
-    finally:
-        cut.heal()
     assert site.wrong(HEALTHY_WITHIN) == []
     assert term(site.servers()) == term(before), "the follower's return caused an election"
 

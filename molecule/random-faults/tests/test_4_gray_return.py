@@ -63,14 +63,8 @@ def test_osd_that_keeps_exiting_stays_out_until_an_operator_starts_it(site):
     assert wait_for(read_start, bool, 120, 2)
 
 
-@contextlib.contextmanager
 def locked_database(site, host):
-    lock = lock_database(site.machines[host.name])
-    lock.do()
-    try:
-        yield
-    finally:
-        lock.heal()
+    return lock_database(site.machines[host.name]).lasting()
 
 
 @contextlib.contextmanager

@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+import contextlib
 import socket
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from typing import NamedTuple
 
 import pytest
@@ -24,9 +25,13 @@ class Injector(NamedTuple):
     prove: Callable[[], str]
     heal: Callable[[], object]
 
-
-def nothing() -> None:
-    """Do nothing, for a fault that the unit's automatic restart repairs."""
+    @contextlib.contextmanager
+    def lasting(self) -> Iterator[None]:
+        self.do()
+        try:
+            yield
+        finally:
+            self.heal()
 
 
 def unreachable(host: Host) -> None:
@@ -106,7 +111,7 @@ def kill_unit(machine: Machine, unit: str) -> Injector:
         assert "status=9/KILL" in told
         return f"process {pid} of {unit} is gone, killed by signal 9"
 
-    return Injector(inject, prove, nothing)
+    return Injector(inject, prove, lambda: None)  # systemd restarts the unit
 
 
 def stop_unit(machine: Machine, unit: str, wait: bool = True) -> Injector:

@@ -93,10 +93,6 @@ def assert_private_networks_are_separate(site: Site) -> None:
     assert not reaches(other.address, private[second])
 
 
-def assert_vm_cannot_spoof(site: Site, guest: Guest, neighbor: Guest) -> None:
-    assert send_frames(site.lab, guest.address, neighbor.address) == {("arp", "own", "own"), ("ip", "own", "own")}
-
-
 def assert_vm_reaches_only_public_ports(site: Site, guest: Guest) -> None:
     """Try every host that runs a VM, the VM's own included."""
     hosts = {other.node for other in site.guests().values() if other.node}
@@ -115,7 +111,8 @@ def assert_security_group_applies(guest: Guest) -> None:
 def assert_isolated(site: Site) -> None:
     """Make all checks on research-1, the VM that the tests move."""
     guest = site.running("research-1")
-    assert_vm_cannot_spoof(site, guest, site.running("sales-1"))
+    frames = send_frames(site.lab, guest.address, site.running("sales-1").address)
+    assert frames == {("arp", "own", "own"), ("ip", "own", "own")}
     assert_private_networks_are_separate(site)
     assert_vm_reaches_only_public_ports(site, guest)
     assert_security_group_applies(guest)
