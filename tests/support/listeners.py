@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The listening sockets of a host, as ss reports them."""
+"""The listening sockets of a host, as ss reports them, and the counters of the session caches."""
 
 from __future__ import annotations
 
@@ -8,6 +8,7 @@ from typing import NamedTuple
 
 from testinfra.host import Host
 
+from lab.hosts.plan import Lab
 from plugins.module_utils._network import ports
 
 COMMAND = "ss --no-header --listening --tcp --udp --numeric --processes"
@@ -49,6 +50,16 @@ def list_listeners(host: Host) -> set[Listener]:
 def list_addresses(host: Host, port: int) -> set[str | None]:
     """Return the addresses on which a host listens on a TCP port. None stands for all of them."""
     return {one.address for one in list_listeners(host) if (one.protocol, one.port) == ("tcp", port)}
+
+
+def count_in_caches(lab: Lab, web_host: Host) -> dict[str, dict[str, int]]:
+    """Return each session cache's counters of items and commands, which only a web host may query."""
+    query = "exec 3<>/dev/tcp/$0/11211 && printf 'stats\\r\\nquit\\r\\n' >&3 && cat <&3"
+    stats = {
+        one.name: web_host.check_output("timeout 5 bash -c %s %s", query, str(one.address)) for one in lab.of("caches")
+    }
+    counter = re.compile(r"STAT (curr_items|cmd_[gs]et) (\d+)")
+    return {name: {key: int(value) for key, value in counter.findall(text)} for name, text in stats.items()}
 
 
 def fits(claim: ports.Claim, listener: Listener) -> bool:

@@ -22,6 +22,7 @@ from tests.support.client.run import Plan
 from tests.support.client.web import FireEdgeBrowser, open_browser
 from tests.support.faults.injectors import Injector, freeze_host, kill_host, kill_unit, stop_unit
 from tests.support.guests.cloud import Site
+from tests.support.listeners import count_in_caches
 from tests.support.zone import api, database
 from tests.support.zone.raft import leader, term
 
@@ -55,19 +56,13 @@ def find_cache_in_use(site: Site) -> str:
     counter = "cmd_get" if isinstance(browser, FireEdgeBrowser) else "cmd_set"
 
     def counts() -> dict[str, int]:
-        return {host.name: count_commands(site, str(host.address), counter) for host in site.lab.of("caches")}
+        found = count_in_caches(site.lab, site.machines[next(iter(site.endpoints))])
+        return {name: counters[counter] for name, counters in found.items()}
 
     before = counts()
     assert browser.login().outcome == "acknowledged"
     (name,) = [name for name, count in api.wait_for(counts, before.__ne__, 5).items() if count > before[name]]
     return name
-
-
-def count_commands(site: Site, address: str, counter: str) -> int:
-    script = "import socket, sys; s = socket.create_connection((sys.argv[1], 11211), 2)\n"
-    script += "s.sendall(b'stats\\r\\nquit\\r\\n'); print(s.makefile().read())"
-    stats = site.machines[next(iter(site.endpoints))].check_output("python3 -c %s %s", script, address)
-    return int(next(line.split()[2] for line in stats.splitlines() if line.startswith(f"STAT {counter} ")))
 
 
 def prepare_fault(site: Site, name: str, leading: str) -> tuple[str, Injector]:

@@ -8,6 +8,7 @@ import ssl
 import uuid
 import xml.etree.ElementTree as ET
 from collections.abc import Mapping
+from functools import partial
 from ipaddress import ip_address
 from typing import Any
 
@@ -19,7 +20,7 @@ from lab.hosts.plan import Lab
 from tests.support.client.rpc import BALANCED_BY, NotReachedError, call, request
 from tests.support.client.web import open_browser
 from tests.support.guests.cloud import Site
-from tests.support.listeners import list_addresses
+from tests.support.listeners import count_in_caches, list_addresses
 from tests.support.zone import api
 
 DATASTORES = "/var/lib/one/datastores"
@@ -34,12 +35,6 @@ try:
     print(connection.getresponse().status)
 except OSError as error:
     print(type(error).__name__)
-"""
-CACHE_STATS = """
-import socket, sys
-connection = socket.create_connection((sys.argv[1], 11211), 5)
-connection.sendall(b"stats\\r\\nquit\\r\\n")
-print(connection.makefile().read())
 """
 
 
@@ -183,20 +178,11 @@ class TestVirtualIp:
 
 
 class TestSessions:
-    def numbers(self, host: Host, address: object) -> dict[str, int]:
-        """Return a cache's counters, queried from a web host."""
-        stats = host.check_output("python3 -c %s %s", CACHE_STATS, str(address))
-        return {key: int(value) for key, value in re.findall(r"STAT (curr_items|cmd_set) (\d+)", stats)}
-
     def test_web_login_is_stored_as_one_item_in_one_memcached(
         self, lab: Lab, frontends: Mapping[str, Host], endpoints: dict[str, str], cloud: Any, session: str, series: Any
     ) -> None:
         """Sunstone stores an item per login. FireEdge writes all logins into one item, in the background."""
-        web_host = next(iter(frontends.values()))
-
-        def counts() -> dict[str, dict[str, int]]:
-            return {host.name: self.numbers(web_host, host.address) for host in lab.of("caches")}
-
+        counts = partial(count_in_caches, lab, next(iter(frontends.values())))
         # A new user: FireEdge reuses the token of one who has logged in before.
         name, password = f"user-{uuid.uuid4().hex}", uuid.uuid4().hex
         created = call(cloud.api, "one.user.allocate", (session, name, password, ""), 10, cloud.ca)
@@ -206,7 +192,7 @@ class TestSessions:
         before = counts()
         for answer in (browser.login(), browser.page()):
             assert answer.outcome == "acknowledged", answer
-        after = api.wait_for(counts, before.__ne__, 5)
+        after = api.wait_for(counts, lambda now: any(now[one]["cmd_set"] > before[one]["cmd_set"] for one in now), 5)
         used = [name for name in after if after[name]["cmd_set"] > before[name]["cmd_set"]]
         assert len(used) == 1, f"{before} before, {after} after"
         items = before[used[0]]["curr_items"] + 1 if series.web == "sunstone" else 1

@@ -117,11 +117,11 @@ def observe_api(hosts: Sequence[Host], endpoints: Sequence[str]) -> Iterator[Obs
         poll(lambda: write_document(endpoints), 3) as writes,
     ):
         yield observed
-    acknowledged = [one for one in writes.observations if one.value]
-    moments = [writes.observations[0].at, *(one.at for one in acknowledged), time.time()]
+    acknowledged = [one for one in writes if one.value]
+    moments = [writes[0].at, *(one.at for one in acknowledged), time.time()]
     observed.documents = [one.value for one in acknowledged]
     observed.api_pause = max(later - earlier for earlier, later in itertools.pairwise(moments))
-    observed.serving = [names for names, _same in itertools.groupby(one.value for one in listening.observations)]
+    observed.serving = [names for names, _same in itertools.groupby(one.value for one in listening)]
 
 
 @contextlib.contextmanager

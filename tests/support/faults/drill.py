@@ -247,9 +247,7 @@ class Drill:
                 injector.do()
                 fault = Fault(ordered, time.time())
                 proof = injector.prove()
-                seen = api.wait_for(
-                    lambda: evaluation.elected(states.observations, term(before.servers)), bool, HEALTHY_WITHIN
-                )
+                seen = api.wait_for(lambda: evaluation.elected(states, term(before.servers)), bool, HEALTHY_WITHIN)
                 assert seen, f"no survivor leads within {HEALTHY_WITHIN:g} s"
                 self._wait_for_services(case, victim, seen, units)
                 # The fault must last for a minimum time, so this is a fixed wait.
@@ -297,10 +295,10 @@ class Drill:
             during=during,
             after=after,
             holders=(holding, site.holders()),
-            units={name: found.observations for name, found in units.items()},
+            units=units,
             units_after=self._units(),
-            balanced=balanced.observations,
-            agent=agent.observations,
+            balanced=balanced,
+            agent=agent,
             logs=self._logs(before),
             processes=self._processes(),
             held={name: database.documents(host, prefix) for name, host in self._frontends().items()},
@@ -396,7 +394,7 @@ class Drill:
         others = [name for name in units if name != seen[0] and (name != victim or case.fault not in (FROZEN, ABORTS))]
 
         def settled() -> bool:
-            last = {name: found.observations[-1].value if found.observations else None for name, found in units.items()}
+            last = {name: found[-1].value if found else None for name, found in units.items()}
             return evaluation.all_run(last[seen[0]]) and all(none_runs(last[name]) for name in others)
 
         api.wait_for(settled, bool, seen[1] + SERVICES_WITHIN + LATE - time.time())

@@ -94,29 +94,17 @@ def inside(host: Host, *command: str) -> list[str]:
     return ["nsenter", "--target", str(first_process(host)), *spaces, *command]
 
 
-class Watch:
-    def __init__(self) -> None:
-        self._observations: list[Observation] = []
-
-    def add(self, observation: Observation) -> None:
-        self._observations.append(observation)
-
-    @property
-    def observations(self) -> list[Observation]:
-        return list(self._observations)
-
-
 @contextlib.contextmanager
-def watch(host: Host, program: str, *arguments: str, every: float) -> Iterator[Watch]:
+def watch(host: Host, program: str, *arguments: str, every: float) -> Iterator[list[Observation]]:
     """Run a probe inside the host for the duration of the block."""
     text = f"{POLL_LOOP}{program}\npoll(probe, {every}, {MAX_SECONDS})\n"
     command = inside(host, "python3", "-c", text, *arguments)
-    seen = Watch()
+    seen: list[Observation] = []
 
     def read(lines: IO[str]) -> None:
         for line in lines:
             output = json.loads(line)
-            seen.add(Observation(output["at"], output["value"]))
+            seen.append(Observation(output["at"], output["value"]))
 
     with (
         subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, cwd="/") as process,
@@ -137,14 +125,14 @@ def watch(host: Host, program: str, *arguments: str, every: float) -> Iterator[W
 
 
 @contextlib.contextmanager
-def poll(query: Callable[[], Any], every: float) -> Iterator[Watch]:
+def poll(query: Callable[[], Any], every: float) -> Iterator[list[Observation]]:
     """Poll from the controller for the duration of the block."""
-    seen = Watch()
+    seen: list[Observation] = []
 
     def loop(stop: threading.Event) -> None:
         while not stop.is_set():
             began = time.time()
-            seen.add(Observation(began, query()))
+            seen.append(Observation(began, query()))
             stop.wait(max(0.01, began + every - time.time()))
 
     with in_background(loop):
