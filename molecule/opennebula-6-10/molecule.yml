@@ -1,6 +1,6 @@
 ---
-# OpenNebula 6.10 with the Ruby Sunstone, on the hosts of `default`. The tests of
-# `default`, `separate-hosts` and `control-plane-failover` follow. No snapshot is taken.
+# OpenNebula 6.10 with the Ruby Sunstone, on the hosts of `default`. The tests of `default`, `separate-hosts` and
+# `control-plane-failover` run on it. No snapshot is taken.
 scenario:
   test_sequence:
     - dependency
