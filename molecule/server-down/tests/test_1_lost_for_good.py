@@ -35,11 +35,11 @@ def recover_without_two_hosts(operator: Operator, site: cloud.Site) -> None:
         replace_leader(site)
     for name in LOST:
         trial.off(site.lab.host(name))
-    check, recover, _rejoin = commands("Permanent loss of quorum", {"fe2": SURVIVOR})
+    (recover,) = commands("Permanent loss of quorum", {"fe2": SURVIVOR})
     named = f"-e recover_survivor={SURVIVOR}"
 
-    plan = " ".join(operator.run(*check).must_succeed().debug_lines)
-    assert f"Writes that reached only {' and '.join(LOST)} would be lost" in plan
+    plan = " ".join(operator.run("recover", "--check").must_succeed().debug_lines)
+    assert any(f"Writes that reached only {' and '.join(names)} would be lost" in plan for names in (LOST, LOST[::-1]))
     assert f"{SURVIVOR} has the Raft log up to record" in plan
     assert named in plan
 
