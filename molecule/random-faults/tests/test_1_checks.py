@@ -8,7 +8,7 @@ from tests.support.guests.cloud import Site
 from tests.support.random_faults.run import QUERY, Run
 from tests.support.zone.api import wait_for
 
-pytestmark = pytest.mark.usefixtures("real_opennebula")
+pytestmark = pytest.mark.usefixtures("real_opennebula", "backup_server")
 
 DROP_IN = "/run/systemd/system/opennebula.service.d/zz-lab.conf"
 # oned exits with 0 when it loses its database, so this unit of an earlier release leaves it down.
@@ -19,7 +19,6 @@ systemctl kill --kill-whom=main --signal=KILL mariadb
 """
 
 
-@pytest.mark.usefixtures("backup_server")
 def test_checks_report_lost_writes_and_an_oned_that_stays_down(site: Site) -> None:
     run = Run(site, "broken")
     leader, owner = site.leader().name, run.owners[0]

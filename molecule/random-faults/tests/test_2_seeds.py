@@ -12,13 +12,12 @@ from tests.support.random_faults import nemesis
 from tests.support.random_faults.generator import generate
 from tests.support.random_faults.run import Run
 
-pytestmark = pytest.mark.usefixtures("real_opennebula")
+pytestmark = pytest.mark.usefixtures("real_opennebula", "backup_server")
 
 SEEDS = [secrets.randbelow(10**6) if one == "new" else int(one) for one in os.environ.get("FAULT_SEEDS", "new").split()]
 SECONDS = int(os.environ.get("FAULT_SECONDS", "600"))
 
 
-@pytest.mark.usefixtures("backup_server")
 @pytest.mark.parametrize("seed", SEEDS)
 def test_cloud_heals_itself_after_random_faults(site: Site, figures: list[str], seed: int) -> None:
     print(f"\nFAULT_SEEDS={seed} FAULT_SECONDS={SECONDS} replays this run.", flush=True)

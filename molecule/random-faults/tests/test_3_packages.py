@@ -14,12 +14,11 @@ from tests.support.random_faults.nemesis import reinstall
 from tests.support.random_faults.observe import list_packages
 from tests.support.random_faults.run import Run
 
-pytestmark = pytest.mark.usefixtures("real_opennebula")
+pytestmark = pytest.mark.usefixtures("real_opennebula", "backup_server")
 
 SERVICES = {"systemd", "mariadb", "libvirt", "ceph", "haproxy", "keepalived", "nftables"}
 
 
-@pytest.mark.usefixtures("backup_server")
 @pytest.mark.parametrize("scope", ["services", "everything"])
 def test_reinstalled_packages_leave_the_cloud_as_it_was(site: Site, figures: list[str], scope: str) -> None:
     def update(host: Host) -> None:

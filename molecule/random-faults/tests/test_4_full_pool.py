@@ -12,7 +12,7 @@ from tests.support.guests.cloud import RUNNING, Site
 from tests.support.status import read_status
 from tests.support.zone.api import wait_for
 
-pytestmark = pytest.mark.usefixtures("real_opennebula")
+pytestmark = pytest.mark.usefixtures("real_opennebula", "backup_server")
 
 RATIOS = {"nearfull": 0.85, "backfillfull": 0.9, "full": 0.95}
 
@@ -28,7 +28,6 @@ def wait_for_problems(site: Site, *texts: str) -> dict[str, Any]:
     return status
 
 
-@pytest.mark.usefixtures("backup_server")
 def test_advised_ratio_ends_a_full_pool_and_a_crashed_vm_then_restarts(site: Site) -> None:
     wait_until_healthy(site)
     guest = next(one for one in site.guests().values() if one.state == RUNNING)

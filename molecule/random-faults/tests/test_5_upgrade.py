@@ -28,7 +28,7 @@ from tests.support.new_inventory import Operator
 from tests.support.random_faults.run import Run
 from tests.support.zone.api import wait_for
 
-pytestmark = pytest.mark.usefixtures("backup_server")
+pytestmark = pytest.mark.usefixtures("real_opennebula", "backup_server")
 MERGE, LATEST, EVERY_DISK = 1, -1, -1
 
 
