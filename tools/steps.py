@@ -186,6 +186,7 @@ SOAK = [
     scenario("rack", DEBIAN_13, *RACK_WITH_MONITORING, suffix="debian-13"),
 ]
 
+PREPARATION = "release/test_cloud.py::test_cloud_is_healthy_and_empty"
 BROKEN_PATH = "test_cloud_names_the_fault_and_works_again_within_a_minute[path-follower-host0]"
 # make test-release runs these tests, below molecule/, in this order on the cloud that `takeover` leaves.
 REUSES = {
@@ -194,11 +195,12 @@ REUSES = {
         f"everyday/tests/test_{name}.py" for name in ("api_gate", "boundary_accounts", "secrets", "z_drill")
     ),
     "restore": ("everyday/tests/test_owner.py",),
-    "quorum": ("server-down/tests/test_1_lost_for_good.py::test_2_old_hosts_rejoin_after_a_loss_of_quorum",),
     "random-faults": ("random-faults/tests/test_2_seeds.py",),
     "bad-link": (f"random-faults/tests/test_4_gray_faults.py::{BROKEN_PATH}",),
+    # Last, because a failure leaves two zones, on which no other step could run.
+    "quorum": ("server-down/tests/test_1_lost_for_good.py::test_2_old_hosts_rejoin_after_a_loss_of_quorum",),
 }
-ON_THE_DOUBLE = ("quorum", "bad-link")
+ON_THE_DOUBLE = ("bad-link", "quorum")
 LEFT_OUT = (
     "This run used the test double, which is not enough for a release. It left out the steps "
     f"{', '.join(name for name in REUSES if name not in ON_THE_DOUBLE)}, and the takeover's tenant and restores. "
@@ -218,15 +220,14 @@ def list_release_steps(real: bool) -> list[Step]:
     ]
 
     def on_cloud(*tests: str) -> list[str]:
-        return [*environment, *pytest("--durations=10", *(f"molecule/{test}" for test in tests))]
+        return [*environment, *pytest("--durations=10", *(f"molecule/{test}" for test in (PREPARATION, *tests)))]
 
     def step(name: str, command: list[str], after: Iterable[Step] = (), probe: Sequence[str] = ()) -> Step:
         return Step(f"{kind}-{name}", command, alone=True, needs=tuple(one.name for one in after), probe=probe)
 
     destroy = "molecule destroy --scenario-name takeover"
     deploy = [*environment, "sh", "-ec", f"{destroy}; molecule test --destroy=never --scenario-name takeover"]
-    healthy = on_cloud("release/test_cloud.py::test_cloud_is_healthy_after_an_interruption")
-    cloud = [step("takeover", deploy, probe=healthy)]
+    cloud = [step("takeover", deploy, probe=on_cloud())]
     if real:
         declare = on_cloud("release/test_cloud.py::test_site_adds_the_tenants_of_the_other_scenarios")
         declared = ["test", "-e", "/var/lib/nebula-lab/takeover/inventory/group_vars/all/release.yml"]

@@ -9,17 +9,17 @@ from tests.support.guests.cloud import Site
 from tests.support.new_inventory import Operator
 
 
-@pytest.mark.usefixtures("backup_server")
-def test_site_adds_the_tenants_of_the_other_scenarios(operator: Operator, site: Site) -> None:
+def test_cloud_is_healthy_and_empty(request: pytest.FixtureRequest, operator: Operator, site: Site) -> None:
+    """Each step begins here, so it has the backup server, and no failed host or VM of an earlier or interrupted one."""
+    trial.heal(site)
+    request.getfixturevalue("backup_server")
     for guest in site.guests().values():
         terminate(site, guest)
+    operator.wait_until_healthy(300)
+
+
+def test_site_adds_the_tenants_of_the_other_scenarios(operator: Operator) -> None:
     (operator.inventory / "group_vars/all/tenant.yml").unlink(missing_ok=True)
     groups = {**GROUPS, GROUP: {**GROUPS[GROUP], "QUOTA": {"VMS": "unlimited"}}}
     operator.declare("release", {**propose_random_faults(operator.lab), "one_groups": groups})
     operator.run("site").must_succeed()
-
-
-def test_cloud_is_healthy_after_an_interruption(request: pytest.FixtureRequest, operator: Operator, site: Site) -> None:
-    trial.heal(site)
-    request.getfixturevalue("backup_server")
-    operator.wait_until_healthy(300)
