@@ -8,10 +8,9 @@ from collections.abc import Iterator
 import pytest
 
 from tests.support.everyday.storage import attached, create_image, describe_image, find_last_disk
-from tests.support.everyday.tenant import POLL_S, Tenant, Vm, to_xml
+from tests.support.everyday.tenant import Tenant, Vm, to_xml
 from tests.support.guests.cloud import POWEROFF, RUNNING, Site
 from tests.support.tenants.users import list_ids
-from tests.support.zone.api import wait_for
 
 MARKER, TEXT, MIB = "/var/lib/one/datastores/format-marker", "marker of another user", 1 << 20
 STORES = {"raw-files": "raw", "qcow2-files": "qcow2"}
@@ -26,8 +25,7 @@ def stores(site: Site) -> Iterator[None]:
         numbers.append(list_ids(site, "datastore").get(name) or site.call("one.datastore.allocate", template, -1))
         site.call("one.datastore.chmod", numbers[-1], *[-1] * 6, 1, -1, -1)
     for number in numbers:
-        read = lambda number=number: site.call("one.datastore.info", number)  # noqa: E731
-        wait_for(read, lambda found: "<FREE_MB>0<" not in found, site.timeout, POLL_S)
+        site.wait("datastore", number, lambda found: found.findtext("FREE_MB") != "0")
     yield
     for number in numbers:
         site.call("one.datastore.delete", number)

@@ -8,7 +8,7 @@ from functools import partial
 import pytest
 
 from tests.support.backup.copy_host import NAME, CopyHost, erase_repository, run_in_repository
-from tests.support.everyday.tenant import RUNNING, Tenant, Vm
+from tests.support.everyday.tenant import DONE, RUNNING, Tenant, Vm
 from tests.support.guests.cloud import Site
 from tests.support.new_inventory import Operator
 
@@ -37,7 +37,7 @@ def test_vm_is_restored_after_the_repository_is_forged_and_erased(
     site.shell("one1", "nebula-backup run", TIMEOUT_S)
     generation = copy.pull()
     tenant.api.call("one.vm.action", "terminate-hard", vm.id)
-    tenant.wait("vm", vm.id, lambda record: record.findtext("STATE") == "6")
+    vm.wait_for_state(DONE)
     try:
         run_in_repository(site, f"find control-plane vms -type f -exec shred -fxn1 {{}} + && printf forged > {FORGED}")
         assert copy.pull() != generation

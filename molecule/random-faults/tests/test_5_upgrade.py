@@ -18,18 +18,18 @@ from tests.support.backup.steps import ask
 from tests.support.drift.fingerprints import differences, fingerprint
 from tests.support.drift.play import ROOT
 from tests.support.everyday import snapshots
-from tests.support.everyday.backups import back_up
+from tests.support.everyday.backups import back_up, restore_in_place
 from tests.support.everyday.settings import GROUP
 from tests.support.everyday.tenant import Tenant, Vm, create_tenant
 from tests.support.fourth_host import NEW, add_fourth_host
 from tests.support.guests import client, qemu, trial
-from tests.support.guests.cloud import POWEROFF, Site, provide
+from tests.support.guests.cloud import Site, provide
 from tests.support.new_inventory import Operator
 from tests.support.random_faults.run import Run
 from tests.support.zone.api import wait_for
 
 pytestmark = pytest.mark.usefixtures("real_opennebula", "backup_server")
-MERGE, LATEST, EVERY_DISK = 1, -1, -1
+MERGE = 1
 
 
 @pytest.fixture(scope="module", autouse=True)
@@ -113,13 +113,10 @@ def test_earlier_snapshot_reverts(saved: Vm) -> None:
     assert saved.read_mark() == saved.read().findtext("USER_TEMPLATE/MARK")
 
 
-def test_earlier_backup_restores(site: Site, saved: Vm) -> None:
+def test_earlier_backup_restores(saved: Vm) -> None:
     """This deletes the snapshot."""
     mark, backup = (saved.read().findtext(f"USER_TEMPLATE/{name}", "") for name in ("MARK", "MARK_BACKUP"))
-    saved.act("poweroff-hard", POWEROFF)
-    site.call("one.vm.restore", saved.id, int(backup), LATEST, EVERY_DISK)
-    saved.wait_for_state(POWEROFF)
-    saved.act("resume")
+    restore_in_place(saved, int(backup))
     assert saved.read_mark() == mark
 
 
