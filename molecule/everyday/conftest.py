@@ -3,8 +3,6 @@
 Each file has its own users, so files can run in parallel, unless one starts a backup round, which holds each VM.
 """
 
-from __future__ import annotations
-
 import socket
 from collections.abc import Iterator
 from functools import partial

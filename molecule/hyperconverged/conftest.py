@@ -1,7 +1,5 @@
 """Fixtures of the hyperconverged three-host cloud. Its other scenarios symlink to this file."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

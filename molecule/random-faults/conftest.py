@@ -1,7 +1,5 @@
 """The cloud of the gray failures."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import pytest

@@ -1,7 +1,5 @@
 """The cloud of the scenario `takeover`, as the earlier release deploys it."""
 
-from __future__ import annotations
-
 import json
 import shutil
 from collections.abc import Iterator

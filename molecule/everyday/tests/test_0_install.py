@@ -1,7 +1,5 @@
 """The first stage. The other files need its cloud."""
 
-from __future__ import annotations
-
 import xml.etree.ElementTree as ET
 
 from lab.guest import shell

@@ -1,7 +1,5 @@
 """oned stores exactly the attributes that the allow-list has admitted, and a refusal says what to do."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

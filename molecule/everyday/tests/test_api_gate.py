@@ -1,7 +1,5 @@
 """An account has its own rights by every way into the cloud, and the audit log says who did what."""
 
-from __future__ import annotations
-
 import base64
 import json
 import re

@@ -1,7 +1,5 @@
 """The measurements of `make bench ROUNDS=gate`: a tenant's calls through the leader's gate beside direct ones."""
 
-from __future__ import annotations
-
 import statistics
 import time
 from concurrent.futures import ThreadPoolExecutor

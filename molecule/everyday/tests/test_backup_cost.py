@@ -1,7 +1,5 @@
 """A VM keeps its repository, so its owner's first backup and a new FS_FREEZE cost only what has changed."""
 
-from __future__ import annotations
-
 import re
 
 from tests.support.everyday.backups import back_up, count_read, run_schedule

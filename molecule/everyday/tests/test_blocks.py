@@ -1,7 +1,5 @@
 """Backups of a VM whose owner adds disks, and takes and reverts snapshots."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.support.backup.disks import MIB, Disk

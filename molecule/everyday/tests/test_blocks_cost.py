@@ -1,7 +1,5 @@
 """The measurements of `make bench ROUNDS=blocks`. BLOCKS_MIB lists the amounts of data."""
 
-from __future__ import annotations
-
 import dataclasses
 import os
 

@@ -1,7 +1,5 @@
 """The drivers treat a disk in its recorded format, whatever its guest has written."""
 
-from __future__ import annotations
-
 import base64
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """A service acts only on what its owner owns, and consoles reach none of a host's files."""
 
-from __future__ import annotations
-
 import json
 import time
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """A tenant's first day in Chromium, in order. It needs packages with FireEdge's client."""
 
-from __future__ import annotations
-
 import contextlib
 import xml.etree.ElementTree as ET
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Backups of a VM that writes to two disks, has one replaced, and is undeployed. The tests continue each other."""
 
-from __future__ import annotations
-
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest

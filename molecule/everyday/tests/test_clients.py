@@ -1,7 +1,5 @@
 """oned stores what tenants' own tools send, and a refusal's advice works. No VM is started."""
 
-from __future__ import annotations
-
 import base64
 import json
 from xml.etree import ElementTree

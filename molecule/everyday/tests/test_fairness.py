@@ -3,8 +3,6 @@
 All clients have the same address here, which is the hardest case.
 """
 
-from __future__ import annotations
-
 import base64
 import itertools
 import statistics

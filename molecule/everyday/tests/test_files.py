@@ -1,7 +1,5 @@
 """The operator lists and fetches single files of a VM's backup."""
 
-from __future__ import annotations
-
 import json
 import shlex
 import shutil

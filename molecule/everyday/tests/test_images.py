@@ -1,7 +1,5 @@
 """A tenant's images work, and read no host's file and no internal service. Only the tests' markers are tried."""
 
-from __future__ import annotations
-
 import base64
 import contextlib
 import hashlib

@@ -1,7 +1,5 @@
 """The measurements of `make bench ROUNDS=imports`: a tenant's import beside an administrator's unconfined one."""
 
-from __future__ import annotations
-
 import os
 import statistics
 import time

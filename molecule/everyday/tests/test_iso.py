@@ -1,7 +1,5 @@
 """The manual's procedure "Install a guest from an ISO", in order. Its entries and its command come from the page."""
 
-from __future__ import annotations
-
 import json
 import re
 import shlex

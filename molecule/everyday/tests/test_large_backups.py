@@ -1,7 +1,5 @@
 """What only the backups of a large site meet: a staged file above 1 TiB, and snapshot IDs that begin alike."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.support.backup.steps import delete_backup

@@ -1,7 +1,5 @@
 """The monitoring of 200 simulated VMs on the two survivors of a failover. `make bench ROUNDS=monitoring` prints it."""
 
-from __future__ import annotations
-
 import statistics
 import timeit
 import xml.etree.ElementTree as ET

@@ -1,7 +1,5 @@
 """No request makes an object too large to replicate, and large ordinary objects work."""
 
-from __future__ import annotations
-
 import base64
 import hashlib
 import json

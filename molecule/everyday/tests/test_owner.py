@@ -1,7 +1,5 @@
 """An owner backs up and restores her VM with FireEdge's requests, and cannot harm its scheduled backups."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.support.everyday.backups import run_schedule

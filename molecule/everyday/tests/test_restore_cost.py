@@ -3,8 +3,6 @@
 Ceph holds one copy of the data at a time, and the lab's server also the backup or the imported file.
 """
 
-from __future__ import annotations
-
 import dataclasses
 import os
 import time

@@ -1,7 +1,5 @@
 """Users see no secret of the infrastructure, and get only their own values decrypted. All secrets are markers."""
 
-from __future__ import annotations
-
 import secrets
 import xml.etree.ElementTree as ET
 

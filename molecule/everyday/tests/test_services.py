@@ -1,7 +1,5 @@
 """The page Services, in the order of a service's life."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

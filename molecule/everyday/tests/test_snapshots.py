@@ -1,7 +1,5 @@
 """Snapshots of whole VMs on Ceph. `make bench ROUNDS=snapshot` reports the pauses."""
 
-from __future__ import annotations
-
 import re
 from datetime import datetime
 

@@ -1,7 +1,5 @@
 """A VM's host loses power, after one snapshot and in the middle of the revert to another."""
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Iterator
 

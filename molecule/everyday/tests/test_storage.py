@@ -1,7 +1,5 @@
 """A VM's tab Storage, and the page Images."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.support.everyday import storage

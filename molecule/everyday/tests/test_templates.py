@@ -1,7 +1,5 @@
 """The pages Files and Templates, and a VM's tab Configuration."""
 
-from __future__ import annotations
-
 import shlex
 from urllib.parse import urlencode, urlsplit
 

@@ -1,7 +1,5 @@
 """The tenants' views offer what oned permits, and nothing that it refuses."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

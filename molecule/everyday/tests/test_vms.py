@@ -1,7 +1,5 @@
 """A VM's toolbar, and its tabs Info, Network and Scheduled actions."""
 
-from __future__ import annotations
-
 import time
 
 import pytest

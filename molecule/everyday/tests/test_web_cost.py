@@ -1,7 +1,5 @@
 """Requests of the web interface beside their API calls. `make bench ROUNDS=web` applies the target."""
 
-from __future__ import annotations
-
 import statistics
 import timeit
 from concurrent.futures import ThreadPoolExecutor

@@ -1,7 +1,5 @@
 """The protected copy outlasts the repository. The last test erases that, so this file runs alone."""
 
-from __future__ import annotations
-
 import hashlib
 from functools import partial
 

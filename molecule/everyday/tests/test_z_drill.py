@@ -1,7 +1,5 @@
 """The drill's step `tenant`. It needs a healthy cloud, so no other file may run meanwhile."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

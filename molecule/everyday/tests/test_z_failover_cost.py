@@ -1,7 +1,5 @@
 """The measurements of `make bench ROUNDS=dozen`: the leader's host loses power under one VM, and under twelve."""
 
-from __future__ import annotations
-
 import contextlib
 import time
 

@@ -1,7 +1,5 @@
 """The list of VMs follows their states in Chromium, without a reload. It needs packages with FireEdge's client."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import time

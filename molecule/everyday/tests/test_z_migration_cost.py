@@ -3,8 +3,6 @@
 MIGRATION_MIB selects another size.
 """
 
-from __future__ import annotations
-
 import http.client
 import os
 import time

@@ -1,7 +1,5 @@
 """SIGSTOP to each resident program in turn. It needs a healthy cloud, so no other file may run meanwhile."""
 
-from __future__ import annotations
-
 from tests.support.guests.cloud import Site
 from tests.support.residents import check_frozen_programs
 

@@ -3,8 +3,6 @@
 The steps share only a file in the lab's directory. To continue after a failure, deselect those that have passed.
 """
 
-from __future__ import annotations
-
 import dataclasses
 import json
 import secrets

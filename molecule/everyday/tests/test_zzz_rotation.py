@@ -1,7 +1,5 @@
 """`passwords` replaces every secret under API and guest writes. The other files' sessions end, so it runs last."""
 
-from __future__ import annotations
-
 import dataclasses
 import hashlib
 import json

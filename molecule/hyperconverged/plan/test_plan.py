@@ -1,7 +1,5 @@
 """site.yml with --check on new hosts."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Mapping
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Backups of the control plane, to a server that fails in several ways."""
 
-from __future__ import annotations
-
 import re
 import time
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Ordinary users can restore their own backups, and cannot reach those of others."""
 
-from __future__ import annotations
-
 import dataclasses
 import secrets
 import xml.etree.ElementTree as ET

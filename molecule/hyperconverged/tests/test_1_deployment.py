@@ -1,7 +1,5 @@
 """The state after one run of site.yml on three hosts with a blank disk each."""
 
-from __future__ import annotations
-
 import socket
 import xml.etree.ElementTree as ET
 from collections.abc import Mapping

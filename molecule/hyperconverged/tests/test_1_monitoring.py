@@ -1,7 +1,5 @@
 """Alerts and the status page of a healthy cloud. The alerts of failed hosts are in test_2_faults.py."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import signal

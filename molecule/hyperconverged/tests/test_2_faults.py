@@ -1,7 +1,5 @@
 """Hosts lose their power or their link while each runs a VM that writes synced records."""
 
-from __future__ import annotations
-
 import dataclasses
 import itertools
 import subprocess

@@ -1,7 +1,5 @@
 """SIGSTOP to each resident program in turn ends with its restart, or with its name in health."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.support.guests.cloud import Site

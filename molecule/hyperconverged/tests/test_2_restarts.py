@@ -1,7 +1,5 @@
 """Services end or restart under API writes and running VMs, and nobody helps."""
 
-from __future__ import annotations
-
 import json
 import time
 from collections.abc import Iterator

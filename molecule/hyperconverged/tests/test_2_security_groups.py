@@ -1,7 +1,5 @@
 """A VM keeps its security groups when the leader fails during its live migration."""
 
-from __future__ import annotations
-
 import socket
 from collections.abc import Iterator
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The playbook drill, on a cloud with a VM on each host."""
 
-from __future__ import annotations
-
 import xml.etree.ElementTree as ET
 from pathlib import Path
 

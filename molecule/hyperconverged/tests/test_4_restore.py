@@ -1,7 +1,5 @@
 """Backups and restores of VMs and of the control plane. Each test continues from the one before."""
 
-from __future__ import annotations
-
 import hashlib
 import re
 import time

@@ -1,7 +1,5 @@
 """The first stage. The other files need its cloud, and can run alone on it."""
 
-from __future__ import annotations
-
 import os
 from ipaddress import IPv4Network
 

@@ -1,7 +1,5 @@
 """The checks fail on a cloud that breaks its promises."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.support.guests.cloud import Site

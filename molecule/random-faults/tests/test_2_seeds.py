@@ -1,7 +1,5 @@
 """Random faults. FAULT_SEEDS lists the seeds, in which `new` draws one, and FAULT_SECONDS is the length of each run."""
 
-from __future__ import annotations
-
 import os
 import secrets
 

@@ -1,7 +1,5 @@
 """Debian's packages are reinstalled on all hosts at once, which runs the scripts of an upgrade."""
 
-from __future__ import annotations
-
 import time
 
 import pytest

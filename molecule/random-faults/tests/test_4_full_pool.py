@@ -1,7 +1,5 @@
 """A VM crashes while Ceph is full. Lowered ratios make it so without filling the disks."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """A link or a disk half works or is busy, while the API and two guests are written to. One runs on that host."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import math

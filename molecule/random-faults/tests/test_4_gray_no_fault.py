@@ -1,7 +1,5 @@
 """Load and unequal hardware take nothing out of service."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 from pathlib import Path

@@ -1,7 +1,5 @@
 """A daemon or a host fails and returns. control-plane-failover has the return of a leader, and of a cut link."""
 
-from __future__ import annotations
-
 import contextlib
 
 import pytest

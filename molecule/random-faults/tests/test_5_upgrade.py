@@ -1,7 +1,5 @@
 """The cloud is upgraded to the packages in ONE_NEXT_SOURCE. Each test after the upgrade can run alone on its result."""
 
-from __future__ import annotations
-
 import json
 from functools import partial
 from pathlib import Path

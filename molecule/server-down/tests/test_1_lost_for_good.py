@@ -1,7 +1,5 @@
 """The runbook's procedures for two lost hosts. Each leaves a healthy cloud, and can be run with -k."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest
