@@ -1,9 +1,11 @@
 """Measure the CPU time of an idle cloud with two VMs, at the baseline commit and in this checkout.
 
     make bench ROUNDS=idle ONE_SOURCE=...
+    python -m tools.bench_idle baseline      only the CPU time of the lab as it is, which later ratios refer to
     python -m tools.bench_idle standing      only the CPU time and nebula-ha status, on the lab as it is
 
-The cloud is that of `init`, on a real OpenNebula. The steps are those of bench_site.py, whose figures are printed too.
+The cloud is that of `init`, on a real OpenNebula. NEBULA_INVENTORY selects another lab with such a cloud for the last
+two commands. The first one's steps are those of bench_site.py, whose figures are printed too.
 """
 
 from __future__ import annotations
@@ -38,9 +40,11 @@ SECONDS = 120
 MIN_PERCENT = 0.1
 # The instances of a template share a slice.
 OURS = ("nebula-", "system-nebula")
-# 100 calls, which span several rounds of monitoring. A cloud that needs more than 80 s for them gets fewer.
+# Our units that only run a packaged program.
+PACKAGED = ("nebula-prometheus", "nebula-alertmanager", "nebula-node-exporter", "nebula-loopback")
+# 100 calls, which span several rounds of monitoring. A cloud that needs more than 300 s for them gets fewer.
 STATUS_SCRIPT = """TIMEFORMAT=%R; for _ in {1..100}; do
-time nebula-ha status </dev/null &>/dev/null; echo $?; ((SECONDS < 80)) || break; sleep 0.1; done"""
+{ time nebula-ha status </dev/null &>/dev/null; } 2>&1; echo $?; ((SECONDS < 300)) || break; sleep 0.1; done"""
 
 
 def read_cpu_time(lab: Lab) -> Counter[tuple[str, str]]:
@@ -48,7 +52,9 @@ def read_cpu_time(lab: Lab) -> Counter[tuple[str, str]]:
     used: Counter[tuple[str, str]] = Counter()
     for host in lab.hosts:
         root = next(folder for folder in groups().folders(host) if (folder / "cgroup.controllers").exists())
-        units = [*root.glob("**/user.slice"), *root.glob("**/system.slice"), *root.glob("**/system.slice/*.s*e")]
+        # Unlike glob, os.walk skips the cgroups that vanish meanwhile.
+        found = (Path(path) for path, _, _ in os.walk(root))
+        units = [one for one in found if any(map(one.match, ("user.slice", "system.slice", "system.slice/*.s*e")))]
         for name, folder in [("all", root), *((unit.name, unit) for unit in units)]:
             # The unit of a timer or a request may have ended meanwhile.
             with contextlib.suppress(OSError):
@@ -67,16 +73,31 @@ def measure_idle(lab: Lab, report: Callable[[str], None]) -> dict[str, float]:
     lasting = sum(own for unit, own in used.items() if unit not in ("all", "user.slice", "system.slice"))
     used["timers"] = used.pop("system.slice") - lasting
     used["ours"] = used["timers"] + sum(own for unit, own in used.items() if unit.startswith(OURS))
+    used["programs"] = used["ours"] - sum(own for unit, own in used.items() if unit.startswith(PACKAGED))
     percent = {unit: own / SECONDS / 1e4 for unit, own in used.most_common()}
     report(f"in % of a core: {', '.join(f'{unit} {own:.1f}' for unit, own in percent.items() if own >= MIN_PERCENT)}")
     return percent
+
+
+def compare_idle(lab: Lab, step: str, report: Callable[[str], None]) -> None:
+    """Measure and store the CPU time. Any step but the baseline also reports its ratios, and times nebula-ha status."""
+    percent, path = measure_idle(lab, report), lab.folder / "idle-baseline.json"
+    state.write(lab.folder / f"idle-{step}.json", percent)
+    if step == "baseline":
+        return
+    if path.exists():
+        baseline = json.loads(path.read_text())
+        for key in ("all", "ours", "programs"):
+            report(f"ratio of CPU time, {key}: {percent[key] / baseline[key]:.2f}")
+    measure_status(lab, report)
 
 
 def time_status(lab: Lab) -> str:
     """Describe how long nebula-ha status takes on the first host, without the SSH login."""
     command = access.ssh(lab, lab.hosts[0], "sudo", "bash")
     done = subprocess.run(command, input=STATUS_SCRIPT, capture_output=True, text=True, timeout=600, check=True)
-    seconds, exits = sorted(map(float, done.stderr.split())), Counter(done.stdout.split())
+    words = done.stdout.split()
+    seconds, exits = sorted(map(float, words[::2])), Counter(words[1::2])
     return (
         f"{sum(one < 1 for one in seconds)} of {len(seconds)} calls under 1 s (target: 95 of 100), "
         f"median {statistics.median(seconds):.2f} s, longest {seconds[-1]:.2f} s, exit statuses {dict(exits)}"
@@ -96,7 +117,7 @@ def measure_status(lab: Lab, report: Callable[[str], None]) -> None:
 
 
 class IdleBench(Bench):
-    """Sample the CPU time before each timed run."""
+    """Sample the CPU time after each timed run, by when the services that were restarted before it have settled."""
 
     @property
     def inventory(self) -> Path:
@@ -115,20 +136,14 @@ class IdleBench(Bench):
         site = Operator(self.lab, {}).connect()
         for number in range(len(site.guests()), VMS):
             site.start(f"idle-{number}")
-        percent = measure_idle(self.lab, lambda line: self.report(f"{step}, {line}"))
-        measure_status(self.lab, lambda line: self.report(f"{step}, {line}"))
-        state.write(self.lab.folder / f"idle-{step}.json", percent)
-        baseline = json.loads((self.lab.folder / "idle-baseline.json").read_text())
-        for key in ("all", "ours"):
-            self.report(f"ratio of CPU time, {key}: {percent[key] / baseline[key]:.2f}")
-        return super().time_site(step, checkout)
+        timing = super().time_site(step, checkout)
+        compare_idle(self.lab, step, lambda line: self.report(f"{step}, {line}"))
+        return timing
 
 
 def main() -> None:
-    if sys.argv[1:] == ["standing"]:
-        lab = read_lab(HOSTS)
-        measure_idle(lab, print)
-        measure_status(lab, print)
+    if sys.argv[1:] in (["baseline"], ["standing"]):
+        compare_idle(read_lab(state.CHECKOUT / os.environ.get("NEBULA_INVENTORY", HOSTS)), sys.argv[1], print)
         return
     if not os.environ.get("ONE_SOURCE"):
         sys.exit("Set ONE_SOURCE to a real OpenNebula: the test double has no probes.")

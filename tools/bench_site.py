@@ -29,7 +29,7 @@ from lab.hosts.plan import Lab, LabError
 from lab.hosts.state import CHECKOUT
 from lab.molecule import earlier
 
-BASELINE_FORMAT = 6
+BASELINE_FORMAT = 7
 LAYOUTS = {
     # Both commits accept this inventory. Those of later formats describe only the lab's hosts.
     "hyperconverged": CHECKOUT / "molecule/takeover/format3/inventory",

@@ -67,7 +67,7 @@ def test_site_benchmark_times_the_baseline_and_the_current_commit_after_the_same
     )
     printed = capsys.readouterr().out
     results = "2 tasks, 302 ok and 121 skipped on all hosts"
-    assert f"scale: bb0f8a9 without changes: 200 s, 80 s of CPU time, {results}\n" in printed
+    assert f"scale: 6f405c2 without changes: 200 s, 80 s of CPU time, {results}\n" in printed
     assert printed.endswith(
         "ratio 0.45, of CPU time 0.75\nscale: a new network with --tags resources: 18 s, 0.20 of a run\n"
     )
