@@ -32,6 +32,7 @@ argument_specs:
         description: Memory in MiB at which Ceph's manager is killed and restarted.
         type: int
         default: 2048
+        version_added: 0.10.0
       ceph_cluster_rebuild_delay_s:
         description: Seconds for which an OSD may be down before Ceph rebuilds its replicas elsewhere.
         type: int

@@ -61,6 +61,7 @@ argument_specs:
         type: list
         elements: str
         default: []
+        version_added: 0.10.0
       health_timeout_s:
         description: Timeout in seconds for each probe. The login gets three times as long.
         type: int

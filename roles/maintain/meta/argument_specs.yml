@@ -30,6 +30,7 @@ argument_specs:
         description: Whether to stop the host's services before its VMs migrate, and leave it out of service. Use it for a bad link.
         type: bool
         default: false
+        version_added: 0.10.0
       maintain_done:
         description: Whether the work is already done, so that the host is only returned to service.
         type: bool

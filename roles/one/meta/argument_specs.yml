@@ -14,6 +14,7 @@ argument_specs:
         description: An untested later series of OpenNebula that the cloud may run, such as C('7.6') (docs/series.md).
         type: str
         default: ""
+        version_added: 0.10.0
       one_source:
         description: >-
           The package source. C(upstream), the http(s) URL of an apt repository, or the absolute path of a flat repository on the hosts.
