@@ -19,6 +19,5 @@ ansible:
         - --inventory=${MOLECULE_SCENARIO_DIRECTORY}/inventory
   playbooks:
     converge: ../default/converge.yml
-# Generate the vault and the CA of this scenario's inventory.
 dependency:
   command: python -m lab.molecule.secrets molecule/compact-layout/inventory

@@ -1,4 +1,4 @@
-"""The cloud that the faults hit."""
+"""The cloud of the shared inventory."""
 
 import pytest
 

@@ -7,8 +7,4 @@
     - role: nebula.ha.vm_failover
 
 - name: Create the resources of the test VMs
-  hosts: frontends
-  become: true
-  gather_facts: false
-  roles:
-    - role: nebula.ha.resources
+  ansible.builtin.import_playbook: ../default/resources.yml

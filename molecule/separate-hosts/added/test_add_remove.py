@@ -31,11 +31,6 @@ MONITORED = "2"
 UNITS = "opennebula mariadb opennebula-fireedge nebula-loopback memcached haproxy keepalived libvirtd"
 
 
-@pytest.fixture
-def site(declared_site: Site) -> Site:
-    return declared_site
-
-
 def read_nodes(site: Site) -> dict[str, str]:
     return api.states(site.call("one.hostpool.info"))
 
@@ -126,7 +121,6 @@ def test_removed_web_host_stops_serving_and_removed_node_is_deleted(
 
 
 def test_removed_hosts_are_deleted_from_the_firewall_rules(lab: Lab, machines: Mapping[str, Machine]) -> None:
-
     def named(name: str, rules: str) -> bool:
         return bool(re.search(rf"(?<![\d.]){re.escape(str(lab.host(name).address))}(?![\d.])", rules))
 

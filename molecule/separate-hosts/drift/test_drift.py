@@ -55,7 +55,7 @@ def repairs(made: Run) -> dict[str, set[str]]:
 
 
 def test_check_mode_reports_drift_and_site_repairs_nothing_else(
-    declared_site: Site, machines: Mapping[str, Host], frontends: Mapping[str, Host], inventory: Path, session: str
+    site: Site, machines: Mapping[str, Host], frontends: Mapping[str, Host], inventory: Path, session: str
 ) -> None:
     frontends[EDITED].check_output(r"sed -i -E 's/(XMLRPC_TIMEOUT_MS\s*=\s*)[0-9]+/\1777/' %s", CONF)
     frontends[STOPPED].check_output("systemctl stop opennebula")
@@ -98,4 +98,4 @@ def test_check_mode_reports_drift_and_site_repairs_nothing_else(
     }
     assert watch.polls > 20
     assert watch.seen == set(), "a password was on a command line"
-    assert declared_site.wrong(60) == []
+    assert site.wrong(60) == []

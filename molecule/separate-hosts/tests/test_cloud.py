@@ -9,15 +9,13 @@ import uuid
 import xml.etree.ElementTree as ET
 from collections.abc import Mapping
 from functools import partial
-from ipaddress import ip_address
 from typing import Any
 
 import pytest
 from testinfra.host import Host
 
-from lab.hosts.arp import holders
 from lab.hosts.plan import Lab
-from tests.support.client.rpc import BALANCED_BY, NotReachedError, call, request
+from tests.support.client.rpc import NotReachedError, request
 from tests.support.client.web import open_browser
 from tests.support.guests.cloud import Site
 from tests.support.listeners import count_in_caches, list_addresses
@@ -86,8 +84,8 @@ class TestNodes:
 class TestSharedStorage:
     """Images are stored only on the shared storage."""
 
-    def test_datastores_use_the_shared_driver(self, declared_site: Site) -> None:
-        pool = ET.fromstring(declared_site.call("one.datastorepool.info"))
+    def test_datastores_use_the_shared_driver(self, site: Site) -> None:
+        pool = ET.fromstring(site.call("one.datastorepool.info"))
         assert {one.findtext("ID"): one.findtext("TM_MAD") for one in pool} == dict.fromkeys("012", "shared")
 
     def test_storage_is_mounted_and_owned_by_oneadmin(self, mounting: Mapping[str, Host], lab: Lab) -> None:
@@ -119,15 +117,15 @@ class TestSharedStorage:
 
 
 class TestVirtualIp:
-    def test_exactly_one_balancer_holds_the_vip(self, lab: Lab, machines: Mapping[str, Host], cloud: Any) -> None:
+    def test_exactly_one_balancer_holds_the_vip(self, site: Site, cloud: Any) -> None:
         """ARP, the hosts' address lists and the balancer's response header must agree on who holds the VIP."""
-        (holder,) = holders(lab, ip_address(cloud.address), 2.0).values()
+        (holder,) = site.holders()
         having = [
             name
-            for name in names(lab, "balancers")
-            if f" {cloud.address}/" in machines[name].check_output("ip -oneline -4 address")
+            for name in names(site.lab, "balancers")
+            if f" {cloud.address}/" in site.machines[name].check_output("ip -oneline -4 address")
         ]
-        assert having == [holder] == [request("GET", cloud.web, 5, ca=cloud.ca).headers[BALANCED_BY]]
+        assert having == [holder] == [site.active()]
 
     @pytest.mark.filterwarnings("ignore:ssl.TLSVersion:DeprecationWarning")
     @pytest.mark.parametrize("port", [443, 2633, 2643, 2474])
@@ -178,17 +176,14 @@ class TestVirtualIp:
 
 
 class TestSessions:
-    def test_web_login_is_stored_as_one_item_in_one_memcached(
-        self, lab: Lab, frontends: Mapping[str, Host], endpoints: dict[str, str], cloud: Any, session: str, series: Any
-    ) -> None:
+    def test_web_login_is_stored_as_one_item_in_one_memcached(self, site: Site, series: Any) -> None:
         """Sunstone stores an item per login. FireEdge writes all logins into one item, in the background."""
-        counts = partial(count_in_caches, lab, next(iter(frontends.values())))
+        counts = partial(count_in_caches, site.lab, site.machines["fe1"])
         # A new user: FireEdge reuses the token of one who has logged in before.
         name, password = f"user-{uuid.uuid4().hex}", uuid.uuid4().hex
-        created = call(cloud.api, "one.user.allocate", (session, name, password, ""), 10, cloud.ca)
-        assert created.outcome == "acknowledged", created
-        api.wait_for_user(endpoints.values(), f"{name}:{password}")
-        browser = open_browser(cloud.web, f"{name}:{password}", cloud.ca, 10)
+        site.call("one.user.allocate", name, password, "")
+        api.wait_for_user(site.endpoints.values(), f"{name}:{password}")
+        browser = open_browser(site.web, f"{name}:{password}", site.ca, 10)
         before = counts()
         for answer in (browser.login(), browser.page()):
             assert answer.outcome == "acknowledged", answer
@@ -232,8 +227,8 @@ class TestListeners:
         assert [port for port in closed if reachable(cloud.address, port)] == []
 
     @pytest.mark.parametrize("port", [2474, 5030], ids=["oneflow", "onegate"])
-    def test_leaders_service_responds_only_at_its_address(self, declared_site: Site, port: int) -> None:
-        site, leading = declared_site, declared_site.leader()
+    def test_leaders_service_responds_only_at_its_address(self, site: Site, port: int) -> None:
+        leading = site.leader()
 
         def list_responding() -> list[str]:
             return [name for name in site.endpoints if answers(site.machines[name], port, site.lab.host(name).address)]

@@ -40,11 +40,6 @@ def assert_units_run_on(site: Site, leading: str, within: float) -> None:
     assert api.wait_for(lambda: read_running_units(site), wanted.__eq__, within) == wanted
 
 
-@pytest.fixture
-def site(declared_site: Site) -> Site:
-    return declared_site
-
-
 def leader_and_follower(site: Site) -> tuple[str, str]:
     name = site.leader().name
     return name, next(other for other in site.endpoints if other != name)

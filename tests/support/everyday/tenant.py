@@ -161,7 +161,6 @@ class Vm:
 
 
 def delete_user(site: Site, user: int) -> None:
-
     def list_owned(kind: str) -> list[ET.Element]:
         return list(ET.fromstring(site.call(f"one.{kind}pool.info", user, ALL, ALL, *[ALL] * (kind == "vm"))))
 

@@ -40,7 +40,6 @@ def unreachable(host: Host) -> None:
 
 
 def kill_host(lab: Lab, host: Host) -> Injector:
-
     def prove() -> str:
         unreachable(host)
         return f"{host.address} is unreachable"
