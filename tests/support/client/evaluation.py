@@ -60,13 +60,9 @@ def measure_service(calls: Sequence[Call], kind: Kind, fault: Fault) -> Service:
 
 @dataclasses.dataclass(frozen=True)
 class Pause:
-    """The outage of one kind of call after a fault.
-
-    The three durations differ by the time that triggering the fault took, and by calls that complete out of order.
-    """
+    """The outage of one kind of call after a fault. The durations differ by calls that complete out of order."""
 
     failing: float | None  # longest time from sending the first of a run of failed calls to the next success; 0 if none
-    back: float | None  # seconds from the trigger to the success that ended that run
     gap: float  # longest time without a successful call
     failed: int  # number of unsuccessful calls
 
@@ -83,20 +79,19 @@ def measure_pause(calls: Sequence[Call], kind: Kind, fault: Fault) -> Pause:
     selected = sorted(
         (call for call in calls if call.kind == kind and call.done >= fault.ordered), key=lambda call: call.sent
     )
-    failing = back = 0.0
+    failing = 0.0
     since: float | None = None
     for call in selected:
         if call.outcome != "acknowledged":
             since = call.sent if since is None else since
         elif since is not None:
-            if call.done - since > failing:
-                failing, back = call.done - since, call.done - fault.ordered
+            failing = max(failing, call.done - since)
             since = None
     failed = sum(call.outcome != "acknowledged" for call in selected)
     gap = measure_service(calls, kind, fault).longest_gap
     came_back = any(call.outcome == "acknowledged" for call in selected)
     lasting = since is not None and (not came_back or max(call.done for call in selected) - since > TAIL)
-    return Pause(None, None, gap, failed) if lasting else Pause(failing, back, gap, failed)
+    return Pause(None if lasting else failing, gap, failed)
 
 
 # Seconds after which no balancer routes calls to a failed server.

@@ -80,7 +80,6 @@ def test_service_pause_is_measured_from_the_first_failed_call_to_the_next_succes
     calls += [make("write", 10.3, "failed"), make("write", 12.4, "acknowledged"), make("write", 13.0, "acknowledged")]
     pause = measure_pause(calls, "write", FAULT)
     assert pause.failing == pytest.approx(2.22)
-    assert pause.back == pytest.approx(2.42)
     assert pause.gap == pytest.approx(2.30)
     assert pause.failed == 2
 

@@ -6,7 +6,6 @@ import contextlib
 import dataclasses
 import json
 import os
-import subprocess
 import time
 from collections import Counter
 from collections.abc import Callable, Iterator, Mapping, Sequence
@@ -18,7 +17,7 @@ from tests.support.client.abort import abort
 from tests.support.client.calls import Call
 from tests.support.client.evaluation import Fault
 from tests.support.client.run import Plan
-from tests.support.drift.play import ROOT, run
+from tests.support.drift.play import run
 from tests.support.faults import evaluation
 from tests.support.faults.evaluation import Observation, none_runs
 from tests.support.faults.injectors import (
@@ -184,8 +183,11 @@ class Drill:
     def switch(self, profile: str) -> None:
         """Change the timing profile by running site.yml, as a user would. The front-ends apply it one at a time."""
         if profile != self._profile:
-            run("playbooks/site.yml", self._inventory, "--extra-vars", f"one_timing={profile}").must_succeed()
-            self._profile = profile
+            self._run_site(profile)
+
+    def _run_site(self, profile: str) -> None:
+        run("playbooks/site.yml", self._inventory, "--extra-vars", f"one_timing={profile}").must_succeed()
+        self._profile = profile
 
     def prepare_fault(self, fault: str, name: str) -> Injector:
         host, machine = self._site.lab.host(name), self._site.machines[name]
@@ -311,33 +313,11 @@ class Drill:
             wrong=wrong,
             differing=[],
         )
-        for name in skipping - {leading}:
-            self.rebuild(name, leading)
+        if skipping:  # site.yml replaces the database of a server that has skipped a record
+            self._run_site(self._profile)
         result.wrong += site.wrong(HEALTHY_WITHIN)
         result.differing = database.wait_until_equal(self._frontends())
         return result
-
-    def rebuild(self, name: str, source: str) -> None:
-        """Replace a diverged server's database with the leader's: stop oned, load a fresh dump, and start oned."""
-        machine = self._site.machines[name]
-        machine.check_output("systemctl stop %s", ONED)
-        clone = [
-            "ansible",
-            name,
-            f"--inventory={self._inventory}",
-            "--become",
-            "--module-name=nebula.ha.database_clone",
-        ]
-        done = subprocess.run(
-            [*clone, f"--args=source={source}"], cwd=ROOT, capture_output=True, text=True, timeout=120, check=False
-        )
-        assert done.returncode == 0, f"{name} has no copy of {source}'s database: {done.stdout[-2000:]}{done.stderr}"
-        machine.check_output("systemctl start %s", ONED)
-        endpoint = self._site.endpoints[source]
-        server = api.wait_for(lambda: self._site.servers()[name], bool, FOLLOWS_WITHIN)
-        assert server, f"{name} does not respond after it was rebuilt"
-        api.ask(endpoint, self._site.session, "one.zone.resetserver", 0, server.server_id)
-        self._write(endpoint, "rebuilt")
 
     def _observe_before(self, case: Case) -> Before:
         site = self._site

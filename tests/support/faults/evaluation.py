@@ -10,8 +10,7 @@ from typing import Any
 
 from tests.support.zone.raft import LEADER, Server
 
-# A candidate's log messages for a lost election and for a vote given to another, in both oned and the test double.
-LOST = "No leader found"
+# A candidate's log message for a vote given to another, in both oned and the test double.
 TAKEN = "Already voted for another candidate"
 ENDED = ("inactive", "failed")
 
@@ -91,17 +90,14 @@ class Record:
     led: str  # the leader after the fault
     timer: float  # the lowest election timeout among the survivors
     failing: float | None  # seconds from the first failed write to the next successful one
-    back: float | None  # seconds from triggering the fault to that successful write
     gap: float  # longest time without a successful write
     read_gap: float
     risen: int  # increase of the Raft term
-    lost: int  # elections without a winner, in the logs of the survivors
     collided: bool
     services: float | None  # seconds from the election until all leader services run on the new leader
     skipped: int  # Raft records that the old leader never applied
     acknowledged: int
     missing: int  # acknowledged writes missing from the leader's database or from a majority of databases
-    unanswered: int  # unacknowledged writes that were applied
     impatient: int  # failed writes of the client with a 1.5 s timeout
     patient: int  # failed writes of the client with a 15 s timeout
 

@@ -99,7 +99,7 @@ def test_server_counts_as_receiving_traffic_while_haproxy_reports_it_up() -> Non
     assert [observation.at for observation in evaluation.taken(seen, "api/a")] == [100.0, 101.0, 104.0]
 
 
-RECORD = Record("default", KILLED, 0, "a", "b", 4.0, 4.4, 4.5, 4.5, 0.2, 1, 0, False, 3.0, 0, 200, 0, 0, 45, 2)
+RECORD = Record("default", KILLED, 0, "a", "b", 4.0, 4.4, 4.5, 0.2, 1, False, 3.0, 0, 200, 0, 45, 2)
 
 
 def test_median_outage_is_compared_with_the_limit_per_fault() -> None:
@@ -121,8 +121,8 @@ def test_drill_trials_are_selected_by_profiles_and_environment_variables() -> No
     assert [case.profile for case in found].count("upstream") == 3 * (len(FAULTS) - len(DATABASE))
     assert [case for case in found if case.thorough] == [next(case for case in found if case.fault == KILLED)]
     assert len({str(case) for case in found}) == len(found)
-    assert [(case.profile, case.fault) for case in chosen({})] == [("default", fault) for fault in FAULTS]
     found = chosen({})
+    assert {case.profile for case in found} == {"default"}
     assert [(case.fault, case.thorough) for case in found] == [(fault, fault == KILLED) for fault in FAULTS]
     assert {case.fault for case in chosen({"DRILL_FAULTS": ABORTS, "DRILL_TRIALS": "4"})} == {ABORTS}
     with pytest.raises(ValueError, match="DRILL_FAULTS names"):
