@@ -1,5 +1,5 @@
 ---
-# The cloud's own Ceph: failed and added disks, added and removed hosts, and a rolling update.
+# The cloud's own Ceph: a full cluster, failed and added disks, added and removed hosts, and a rolling update.
 ansible:
   env:
     NEBULA_SNAPSHOT: converged

@@ -1,11 +1,12 @@
 ---
-# OpenNebula 6.10 with the Ruby Sunstone, on the hosts of `default`. The tests of `default`, `separate-hosts` and
-# `control-plane-failover` run on it. No snapshot is taken.
+# OpenNebula 6.10 with the Ruby Sunstone, on the hosts of `default`. The first run is killed and the second completes it. The tests of
+# `default`, `separate-hosts` and `control-plane-failover` follow. No snapshot is taken.
 scenario:
   test_sequence:
     - dependency
     - destroy
     - create
+    - verify killed
     - converge
     - verify ../default/tests
     - verify ../separate-hosts/tests

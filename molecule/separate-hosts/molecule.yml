@@ -1,5 +1,5 @@
 ---
-# Verify a cloud on separate hosts: the firewall, TLS, the leader's services and the web interface.
+# Verify a cloud on separate hosts: the firewall, TLS, the leader's services, declared resources and the web interface.
 # Its hosts drift from the inventory and are repaired, and a web host and a node are added and removed under load.
 scenario:
   test_sequence:

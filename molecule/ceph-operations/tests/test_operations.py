@@ -107,6 +107,20 @@ def test_ceph_is_repaired_while_cephfs_hangs(site: Site, inventory: Path) -> Non
     assert "CephFS is unresponsive. Run nebula.ha.site" in " ".join(unrepaired.failures)
 
 
+def test_health_reports_a_full_ceph_cluster(site: Site, inventory: Path) -> None:
+    """Ceph requires nearfull <= backfillfull <= full, so the test lowers the ratios in that order."""
+    defaults = {"nearfull": 0.85, "backfillfull": 0.9, "full": 0.95}
+    levels = ((["nearfull"], "OSD_NEARFULL", "ceph_nearly_full"), (defaults, "OSD_FULL", "ceph_osd_full"))
+    try:
+        for ratios, name, code in levels:
+            site.shell("one1", "; ".join(f"ceph osd set-{ratio}-ratio 0.001" for ratio in ratios))
+            assert name in wait_for(lambda: ceph(site, "health")["checks"], lambda found, name=name: name in found, 60)
+            assert code in health(inventory)["codes"]
+    finally:
+        site.shell("one1", "; ".join(f"ceph osd set-{ratio}-ratio {value}" for ratio, value in defaults.items()))
+    hyperconverged.wait_until_healthy(site, inventory)
+
+
 @pytest.mark.soak
 def test_disk_with_data_becomes_an_osd_only_if_a_wipe_is_requested(site: Site, inventory: Path) -> None:
     site.shell("one2", f"mkfs.ext4 -q -L photos {SECOND}")

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import re
 import socket
 import ssl
@@ -9,6 +10,7 @@ import uuid
 import xml.etree.ElementTree as ET
 from collections.abc import Mapping
 from functools import partial
+from pathlib import Path
 from typing import Any
 
 import pytest
@@ -17,6 +19,7 @@ from testinfra.host import Host
 from lab.hosts.plan import Lab
 from tests.support.client.rpc import NotReachedError, request
 from tests.support.client.web import open_browser
+from tests.support.drift.play import run
 from tests.support.guests.cloud import Site
 from tests.support.listeners import count_in_caches, list_addresses
 from tests.support.zone import api
@@ -61,6 +64,24 @@ def answers(host: Host, port: int, address: object = "127.0.0.1") -> bool:
 
 def as_oneadmin(host: Host, command: str, *arguments: str) -> Any:
     return host.run(f"runuser -u oneadmin -- {command}", *arguments)
+
+
+def test_declared_network_and_template_are_created_once_and_updated(site: Site, inventory: Path) -> None:
+    ranges = [{"TYPE": "IP4", "IP": "192.0.2.100", "SIZE": 50}, {"TYPE": "IP4", "IP": "192.0.2.200", "SIZE": 5}]
+    lan = {"VN_MAD": "vxlan", "PHYDEV": "eth1", "AUTOMATIC_VLAN_ID": True, "SECURITY_GROUPS": 100, "AR": ranges[0]}
+    script = 'printf "ready\\n" \\\n  >/etc/motd'
+    small = {"CPU": 0.5, "MEMORY": "1G", "NIC": {"NETWORK": "lan"}, "CONTEXT": {"START_SCRIPT": script}}
+
+    def count_changes(network: object, *options: str) -> int:
+        declared = json.dumps({"one_networks": {"lan": network}, "one_templates": {"small": small}})
+        return len(run("molecule/default/resources.yml", inventory, "-e", declared, *options).must_succeed().changes)
+
+    assert [count_changes(lan, "--check"), count_changes(lan), count_changes(lan)] == [1, 1, 0]
+    assert count_changes({**lan, "BRIDGE": "br1", "PERMISSIONS": "644", "AR": ranges}) == 1
+    (network,), (template,) = (ET.fromstring(site.call(f"one.{k}pool.info", -2, -1, -1)) for k in ("vn", "template"))
+    assert [network.findtext(name) for name in ("TEMPLATE/BRIDGE", "PERMISSIONS/OTHER_U")] == ["br1", "1"]
+    assert [item.text for item in network.findall("AR_POOL/AR/IP")] == [one["IP"] for one in ranges]
+    assert [template.findtext(f"TEMPLATE/{name}") for name in ("MEMORY", "CONTEXT/START_SCRIPT")] == ["1024", script]
 
 
 class TestNodes:

@@ -84,7 +84,9 @@ def test_new_zone_starts_its_servers_in_parallel(first_start: float, manual_seco
 
 @pytest.fixture(scope="module")
 def adopted(zone: Members) -> Step:
-    """Adopt the zone. There is no balancer yet, so one client writes to each server."""
+    """Adopt the zone, which is refused without one_adopt. There is no balancer yet, so each server gets a client."""
+    refused = zone.play("preflight", THREE, one_adopt=False)
+    assert "set one_adopt: true to adopt the existing zone" in " ".join(refused.failures)
     return under_writes(zone, "adopted-", THREE, lambda: zone.play("site", THREE), zone.endpoints(THREE))
 
 
