@@ -65,13 +65,14 @@ def quickest(measure: Callable[[], float], limit: float, tries: int = 5) -> floa
 
 
 @contextlib.contextmanager
-def in_background(repeat: Callable[[threading.Event], None]) -> Iterator[None]:
-    """Run a function in a thread during the block. It gets an event that is set when it has to return."""
+def in_background(*repeats: Callable[[threading.Event], None]) -> Iterator[None]:
+    """Run each function in a thread during the block. It gets an event that is set when it has to return."""
     ends = threading.Event()
-    with ThreadPoolExecutor(1) as pool:
-        future = pool.submit(repeat, ends)
+    with ThreadPoolExecutor(len(repeats)) as pool:
+        futures = [pool.submit(repeat, ends) for repeat in repeats]
         try:
             yield
         finally:
             ends.set()
-    future.result()
+    for future in futures:
+        future.result()

@@ -12,6 +12,7 @@ from testinfra.host import Host
 
 from lab.hosts.plan import Lab
 from tests.support.drift.fingerprints import started_after_write
+from tests.support.faults.evaluation import raft_block
 from tests.support.zone import api, database
 from tests.support.zone.raft import leader
 
@@ -32,14 +33,6 @@ with socket.create_connection((sys.argv[1], 2633), 5) as line:
 def files(frontends: Mapping[str, Host]) -> dict[str, str]:
     """Each front-end's oned.conf."""
     return {name: host.file("/etc/one/oned.conf").content_string for name, host in frontends.items()}
-
-
-def raft_block(text: str) -> dict[str, int]:
-    """Parse the RAFT block independently of the collection's parser, which wrote it."""
-    blocks = re.findall(r"^RAFT\s*=\s*\[(.*?)\]", text, re.MULTILINE | re.DOTALL)
-    assert len(blocks) == 1, f"oned.conf holds {len(blocks)} RAFT blocks"
-    lines = "\n".join(line.split("#")[0] for line in blocks[0].splitlines())
-    return {key: int(value) for key, value in re.findall(r"(\w+)\s*=\s*\"?(\d+)\"?", lines)}
 
 
 def wanted(variables: Mapping[str, Any], rank: int) -> dict[str, int]:

@@ -2,11 +2,11 @@
 
 import pytest
 
+from tests.support.backup.steps import ask
 from tests.support.guests import client, qemu, trial
 from tests.support.guests.cloud import CMDLINE, KERNEL
 from tests.support.guests.scenario import real_only
 from tests.support.guests.tpm import DEFINE_INDEX, READ_INDEX, tpm_accepts
-from tests.support.zone.api import wait_for
 
 pytestmark = [pytest.mark.soak, real_only]
 
@@ -16,16 +16,12 @@ OS = [ ARCH = "x86_64", MACHINE = "q35", FIRMWARE = "UEFI",
        KERNEL = "/{KERNEL}/kernel", INITRD = "/{KERNEL}/initrd", KERNEL_CMD = "{CMDLINE}" ]
 TPM = [ MODEL = "tpm-crb" ]
 """
-BOOT_S, REQUEST_S = 240, 20
-
-
-def wait_for_boot(vm):
-    assert wait_for(lambda: client.ask(vm.address, "record", trial.REQUEST_TIMEOUT_S), bool, BOOT_S)
+REQUEST_S = 20
 
 
 def test_uefi_variables_and_tpm_state_survive_a_failover(site):
     vm = site.instantiate("firmware", FIRMWARE, "node1")
-    wait_for_boot(vm)
+    ask(vm, "record")
     assert not tpm_accepts(vm, READ_INDEX)
     assert tpm_accepts(vm, DEFINE_INDEX)
     assert client.ask(vm.address, "efivar?kept", REQUEST_S) == "kept"
@@ -36,7 +32,7 @@ def test_uefi_variables_and_tpm_state_survive_a_failover(site):
     site.bmcs.defective.add("node1")
     trial.power(site, vm)
     site.running(vm.name, "node2")
-    wait_for_boot(vm)
+    ask(vm, "record")
     assert qemu.running(site, vm).node == "node2"
     assert client.ask(vm.address, "efivar", REQUEST_S) == "kept"
     assert tpm_accepts(vm, READ_INDEX)

@@ -332,7 +332,7 @@ class Drill:
         return Before(
             servers=servers,
             leading=leading,
-            timers={name: evaluation.election_timeout(text) for name, text in conf.items()},
+            timers={name: evaluation.raft_block(text)["ELECTION_TIMEOUT_MS"] / 1000 for name, text in conf.items()},
             processes=self._processes(),
             lines={name: int(host.check_output(f"wc -l < {LOG}")) for name, host in self._frontends().items()},
             # A leader has only the monitoring data that it received itself, so none right after its election.

@@ -21,12 +21,12 @@ class Observation:
     value: Any
 
 
-def election_timeout(conf: str) -> float:
-    lines = "\n".join(line.split("#")[0] for line in conf.splitlines())
-    found = re.findall(r"^\s*RAFT\s*=\s*\[[^\]]*?\bELECTION_TIMEOUT_MS\s*=\s*\"?(\d+)", lines, re.MULTILINE)
-    if len(found) != 1:
-        raise ValueError(f"oned.conf gives {len(found)} values of ELECTION_TIMEOUT_MS, not one")
-    return int(found[0]) / 1000
+def raft_block(text: str) -> dict[str, int]:
+    """Parse the RAFT block independently of the collection's parser, which wrote it."""
+    blocks = re.findall(r"^RAFT\s*=\s*\[(.*?)\]", text, re.MULTILINE | re.DOTALL)
+    assert len(blocks) == 1, f"oned.conf holds {len(blocks)} RAFT blocks"
+    lines = "\n".join(line.split("#")[0] for line in blocks[0].splitlines())
+    return {key: int(value) for key, value in re.findall(r"(\w+)\s*=\s*\"?(\d+)\"?", lines)}
 
 
 def collided(logs: Mapping[str, str]) -> bool:

@@ -34,12 +34,12 @@ def observations(*seen: object) -> list[Observation]:
 
 
 def test_election_timeout_is_read_from_the_raft_block() -> None:
-    """Comments and other blocks of oned.conf are ignored. A file with no election timeout, or with two, is rejected."""
-    assert evaluation.election_timeout(CONF) == 3.0
-    assert evaluation.election_timeout("RAFT=[LIMIT_PURGE=1,ELECTION_TIMEOUT_MS=2000]") == 2.0
+    """Comments and other blocks of oned.conf are ignored. A file with no RAFT block, or with two, is rejected."""
+    assert evaluation.raft_block(CONF)["ELECTION_TIMEOUT_MS"] == 3000
+    assert evaluation.raft_block("RAFT=[LIMIT_PURGE=1,ELECTION_TIMEOUT_MS=2000]")["ELECTION_TIMEOUT_MS"] == 2000
     for broken in ("", CONF + CONF):
-        with pytest.raises(ValueError, match="not one"):
-            evaluation.election_timeout(broken)
+        with pytest.raises(AssertionError, match="RAFT blocks"):
+            evaluation.raft_block(broken)
 
 
 BEHIND = (

@@ -17,6 +17,7 @@ from tests.support.client.rpc import call
 from tests.support.guests import qemu
 from tests.support.guests.client import run_script
 from tests.support.guests.cloud import Guest, Site
+from tests.support.pace import in_background
 from tests.support.tenants.users import list_ids
 from tests.support.zone import database
 from tests.support.zone.api import wait_for
@@ -61,23 +62,14 @@ class Writer(abc.ABC):
     def list_violations(self) -> list[str]:
         """Describe each acknowledged write that is lost, and any other broken guarantee."""
 
-    @contextlib.contextmanager
-    def running(self) -> Iterator[None]:
-        ends = threading.Event()
-
-        def repeat() -> None:
+    def running(self) -> contextlib.AbstractContextManager[None]:
+        def repeat(ends: threading.Event) -> None:
             while not ends.wait(self.interval_s):
                 number, sent = len(self.writes), time.monotonic()
                 seconds, error = self.write(number)
                 self.writes.append(Write(f"{self.prefix}{number}", sent, time.monotonic(), seconds, error))
 
-        thread = threading.Thread(target=repeat, daemon=True)
-        thread.start()
-        try:
-            yield
-        finally:
-            ends.set()
-            thread.join()
+        return in_background(repeat)
 
     def list_acknowledged(self) -> list[Write]:
         return [write for write in self.writes if not write.error]

@@ -7,7 +7,7 @@ import random
 import threading
 import time
 from collections.abc import Callable, Iterator, Sequence
-from concurrent.futures import ThreadPoolExecutor
+from functools import partial
 
 from tests.support.client.rpc import call
 from tests.support.everyday import tenant
@@ -16,6 +16,7 @@ from tests.support.everyday.settings import GROUPS
 from tests.support.gray.load import ApiWriter
 from tests.support.guests.client import Client
 from tests.support.guests.cloud import CALL_S, IMAGE, Site
+from tests.support.pace import in_background
 from tests.support.random_faults.checkers import RUNNING
 from tests.support.random_faults.generator import deal
 from tests.support.random_faults.history import History, Operation, Vm
@@ -35,25 +36,16 @@ def start_guests(site: Site) -> list[tenant.Vm]:
     return [tenant.create_tenant(site, f"random-{group}", group).start("writer") for group in GROUPS]
 
 
-@contextlib.contextmanager
-def repeating(actions: Sequence[Callable[[], object]], pause_s: float) -> Iterator[None]:
+def repeating(actions: Sequence[Callable[[], object]], pause_s: float) -> contextlib.AbstractContextManager[None]:
     """Repeat each action in a thread of its own during the block. An action fails if the cloud does not respond."""
-    ends = threading.Event()
 
-    def repeat(action: Callable[[], object]) -> None:
+    def repeat(action: Callable[[], object], ends: threading.Event) -> None:
         while not ends.is_set():
             with contextlib.suppress(*ERRORS):
                 action()
             ends.wait(pause_s)
 
-    with ThreadPoolExecutor(len(actions)) as pool:
-        futures = [pool.submit(repeat, action) for action in actions]
-        try:
-            yield
-        finally:
-            ends.set()
-    for future in futures:
-        future.result()
+    return in_background(*(partial(repeat, action) for action in actions))
 
 
 class TemplateWriter(ApiWriter):
