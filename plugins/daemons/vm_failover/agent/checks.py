@@ -18,7 +18,7 @@ from .lease import DIRECTORY
 from .protocol import STALL_S
 
 INTERVAL_S = 2.0
-# A check of Ceph starts a process, which takes about 50 ms of CPU time.
+# A check of Ceph may start a process.
 CEPH_INTERVAL_S = 4.0
 CEPH_TIMEOUT_S = 20.0
 # All nodes ask for the same object, so that a slow OSD or an inactive placement group affects them alike.

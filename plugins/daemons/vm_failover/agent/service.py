@@ -17,7 +17,6 @@ from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from dataclasses import replace
-from functools import partial
 from pathlib import Path
 
 from ....module_utils._gray.meter import Meter
@@ -30,6 +29,7 @@ from ..config import Config
 from ..decide.faults import STORAGE_NAMES
 from ..guard import HELD
 from . import checks, disks, leftovers, migrations, protocol, relief, stale_domains
+from .ceph_check import CephCheck
 from .domains import Domains, system_is_stopping
 from .firmware import FirmwareCopier
 from .lease import StorageLease
@@ -105,7 +105,7 @@ class Agent:
         if config.share:
             self._storage[SHARE] = checks.StorageCheck(STORAGE_NAMES[SHARE], self._share.works)
         if config.ceph:
-            self._storage[CEPH] = checks.StorageCheck(STORAGE_NAMES[CEPH], partial(checks.ceph_works, config.ceph))
+            self._storage[CEPH] = checks.StorageCheck(STORAGE_NAMES[CEPH], CephCheck(config.ceph).works)
         self._disks = disks.DiskMonitor(config.share, self._storage)
         self._migrations = migrations.Supervisor(directory, config.migration_pause_ms, config.migration_stall_s)
         lease = StorageLease(Path(config.share), config.name, "")
