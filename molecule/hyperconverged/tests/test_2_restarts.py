@@ -49,12 +49,11 @@ pytestmark = pytest.mark.usefixtures("guests_keep_running")
 
 
 def test_every_service_restarts_after_any_exit(site: Site) -> None:
-    """nebula-leader-services restarts those of the leader."""
     wanted = {"Restart": "always", "RestartPreventExitStatus": "", "StartLimitIntervalUSec": "0"}
     for host in site.lab.hosts:
         units = read_units(site, host.name)
         assert ONED in units
-        assert [name for name, unit in units.items() if name not in STARTED and wanted.items() - unit.items()] == []
+        assert [name for name, unit in units.items() if wanted.items() - unit.items()] == []
 
 
 @pytest.mark.parametrize("role", ["follower", "leader"])

@@ -19,7 +19,6 @@ from lab.hosts.plan import Lab
 from tests.support.drift.play import Run, run
 from tests.support.members import by_hand
 from tests.support.members.by_hand import SOLO, Frontend
-from tests.support.members.runbook import commands
 from tests.support.members.steps import Step, Zone, check, under_writes
 from tests.support.units import assert_retired
 from tests.support.zone import api, database
@@ -222,8 +221,7 @@ BROKEN = {
 @pytest.mark.parametrize("how", BROKEN, ids=lambda text: text.replace(" ", "-").replace("'", ""))
 def test_site_repairs_a_broken_server(zone: Members, lab: Lab, how: str, figures: list[str]) -> None:
     BROKEN[how](zone, lab)
-    ((playbook, *_options),) = commands("Replace a failed front-end")
-    step = under_writes(zone, f"repaired-{list(BROKEN).index(how)}-", FIVE, lambda: zone.play(playbook, FIVE))
+    step = under_writes(zone, f"repaired-{list(BROKEN).index(how)}-", FIVE, lambda: zone.play("site", FIVE))
     assert any("Copy the zone's database" in change.task for change in step.play.changes)
     check(step, how, figures)
     zone.play("site", FIVE).must_change_nothing()
