@@ -38,6 +38,8 @@ ETHERNET_MTU = 1500
 
 # A slow disk exceeds this latency, and this multiple of its peers', in enough intervals.
 LATENCY_MS, PEER_FACTOR, SAMPLES = 100.0, 8.0, 5
+# A commit passes through several threads. With Ceph 18.2 on a busy host, it takes 4 to 8 times the wait for a CPU.
+CPU_WAITS = 12
 # Any working hard disk does more than this while requests wait. A disk that does as much may just be busy.
 HARD_DISK_IOPS, HARD_DISK_MB_PER_S = 25.0, 20.0
 
@@ -237,9 +239,10 @@ def is_busy(disk: Disk) -> bool:
 def _find_slow_disks(surveys: Mapping[str, Survey]) -> Iterator[Suspect]:
     for host, survey in sorted(surveys.items()):
         for disk in survey.disks:
+            latency_ms = disk.latency_ms - CPU_WAITS * disk.cpu_wait_ms
             # An SSD works in parallel, so its rate follows the demand however slow it is.
-            if disk.samples >= SAMPLES and disk.latency_ms >= LATENCY_MS and not (disk.rotational and is_busy(disk)):
+            if disk.samples >= SAMPLES and latency_ms >= LATENCY_MS and not (disk.rotational and is_busy(disk)):
                 others = (one for name, other in surveys.items() if name != host for one in other.disks)
                 peers = [one.latency_ms for one in others if one.samples]
-                if peers and disk.latency_ms >= PEER_FACTOR * median(peers):
+                if peers and latency_ms >= PEER_FACTOR * median(peers):
                     yield Suspect(Part.DISK, (host,), Symptom.SLOW, disk=disk, peers_ms=median(peers))

@@ -178,13 +178,15 @@ def _is_complete(one: Round) -> bool:
 
 
 class Counters(NamedTuple):
-    """An OSD's commits and their total latency, and the requests and bytes that its device has completed."""
+    """An OSD's commits and their total latency, what its device has completed, and its sync thread's scheduling."""
 
     time: float
     commits: float
     commit_s: float
     requests: float
     bytes: float
+    timeslices: float = 0
+    cpu_wait_s: float = 0
 
 
 class DiskHistory:
@@ -216,4 +218,5 @@ class DiskHistory:
             samples=len(busy),
             iops=round(median(step.requests / step.time for step in slow), 1),
             mb_per_s=round(median(step.bytes / step.time for step in slow) / 1e6, 1),
+            cpu_wait_ms=round(1000 * median(step.cpu_wait_s / max(step.timeslices, 1) for step in slow), 1),
         )

@@ -96,6 +96,8 @@ class Disk:
     iops: float = 0.0
     mb_per_s: float = 0.0
     rotational: bool = True
+    # How long the OSD waited for a CPU each time it was ready to run, in the same half.
+    cpu_wait_ms: float = 0.0
 
 
 @dataclass(frozen=True)

@@ -13,8 +13,10 @@ import json
 import os
 import re
 import socket
+import struct
 import time
 from contextlib import suppress
+from functools import lru_cache
 from pathlib import Path
 
 from .history import Counters, DiskHistory
@@ -25,20 +27,38 @@ TIMEOUT_S = 1.0
 # BlueStore's counter, and its name in Ceph 16.
 COUNTERS = ("txc_commit_lat", "commit_lat")
 SECTOR = 512
+# The thread through which every commit passes (src/os/bluestore/BlueStore.cc).
+SYNC_THREAD = b"bstore_kv_sync\n"
+UCRED = struct.Struct("3i")
 
 
-def read_commits(path: Path) -> tuple[int, float]:
-    """Return the number of an OSD's commits, and their total latency in seconds."""
+def read_commits(path: Path) -> tuple[int, int, float]:
+    """Return an OSD's process ID, the number of its commits, and their total latency in seconds."""
     for counter in COUNTERS:
         with socket.socket(socket.AF_UNIX) as connection, connection.makefile("rb") as stream:
             connection.settimeout(TIMEOUT_S)
             connection.connect(str(path))
+            pid = UCRED.unpack(connection.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, UCRED.size))[0]
             command = {"prefix": "perf dump", "logger": "bluestore", "counter": counter, "format": "json"}
             connection.sendall(json.dumps(command).encode() + b"\0")
             response = json.loads(stream.read(int.from_bytes(stream.read(4), "big")))
         if found := response.get("bluestore", {}).get(counter):
-            return int(found["avgcount"]), float(found["sum"])
+            return pid, int(found["avgcount"]), float(found["sum"])
     raise ValueError("no commit latency")
+
+
+@lru_cache(maxsize=256)
+def _find_sync_thread(process: Path) -> Path:
+    for thread in (process / "task").iterdir():
+        if (thread / "comm").read_bytes() == SYNC_THREAD:
+            return thread
+    raise LookupError("the OSD is still starting")
+
+
+def read_cpu_wait(process: Path) -> tuple[int, float]:
+    """Return how often an OSD's sync thread has got a CPU, and how many seconds it has waited for one."""
+    _ran_ns, waited_ns, timeslices = map(int, (_find_sync_thread(process) / "schedstat").read_bytes().split())
+    return timeslices, waited_ns / 1e9
 
 
 def identify(osd: int, block: Path, root: Path) -> Disk:
@@ -84,5 +104,7 @@ class DiskMeter:
         # Linux's Documentation/block/stat.rst: completed requests, merged ones, sectors and time; reads, then writes.
         fields = [int(field) for field in stat.read_bytes().split()]
         requests, sectors = sum(fields[0:2] + fields[4:6]), fields[2] + fields[6]
-        history.record(Counters(time.monotonic(), *read_commits(path), requests, SECTOR * sectors))
+        pid, commits, commit_s = read_commits(path)
+        cpu_wait = read_cpu_wait(self._root / f"proc/{pid}")
+        history.record(Counters(time.monotonic(), commits, commit_s, requests, SECTOR * sectors, *cpu_wait))
         return history.summarize(disk)

@@ -248,10 +248,11 @@ def test_member_of_a_bond_that_carries_two_of_four_paths_is_one_suspect():
     assert (suspect.key, suspect.networks, suspect.ports, suspect.proven) == ("link:a", ("management",), ports[1:], ())
 
 
-def measure_disk(osd, latency_ms, iops, mb_per_s=0.1):
+def measure_disk(osd, latency_ms, iops, mb_per_s=0.1, cpu_wait_ms=0):
     history = DiskHistory()
     for now in range(0, 20, 2):
-        history.record(Counters(now, 4 * now, 4 * now * latency_ms / 1000, iops * now, mb_per_s * 1e6 * now))
+        rates = 1, 4, 4 * latency_ms / 1000, iops, mb_per_s * 1e6, 10, 10 * cpu_wait_ms / 1000
+        history.record(Counters(*(rate * now for rate in rates)))
     return Survey(0.0, disks=(history.summarize(Disk(osd, "/dev/sdb", "S1")),))
 
 
@@ -263,8 +264,13 @@ def measure_disk(osd, latency_ms, iops, mb_per_s=0.1):
         ((900, 120), (2, 3000), False),
         ((900, 30, 110), (9, 30, 110), False),
         ((400, 5), (150, 5), False),
+        ((400, 5, 0.1, 50), (4, 20), False),
+        ((400, 5, 0.1, 4), (25, 20, 0.1, 4), True),
     ],
-    ids=["throttled", "idle hard disk", "hard disk under load", "hard disk in a recovery", "all are slow"],
+    ids=[
+        *("throttled", "idle hard disk", "hard disk under load", "hard disk in a recovery", "all are slow"),
+        *("host short of CPU", "throttled on busy hosts"),
+    ],
 )
 def test_disk_is_suspect_if_slow_beside_its_peers_without_load(own, peers, suspected):
     surveys = {"a": measure_disk(0, *own), "b": measure_disk(1, *peers), "c": measure_disk(2, *peers)}
@@ -281,7 +287,7 @@ def test_slow_ssd_is_suspect_under_any_load(latency_ms, peers_ms, iops, suspecte
 def test_start_of_a_load_on_a_hard_disk_makes_no_suspect():
     history, counters = DiskHistory(), Counters(0, 0, 0, 0, 0)
     for latency_s, requests in [(0.01, 4)] * 5 + [(0.2, 20)] + [(0.5, 200)] * 4:
-        counters = Counters(*map(sum, zip(counters, (2, 1, latency_s, requests, 0), strict=True)))
+        counters = Counters(*map(sum, zip(counters, (2, 1, latency_s, requests, 0, 0, 0), strict=True)))
         history.record(counters)
     assert not diagnose({}, {"a": Survey(0.0, disks=(history.summarize(Disk(0)),)), "b": measure_disk(1, 2, 5)})
 

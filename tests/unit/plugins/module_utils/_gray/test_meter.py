@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import json
+import os
 import socket
 import struct
 import threading
@@ -87,7 +88,20 @@ def test_commits_are_read_from_the_admin_socket(monkeypatch, tmp_path, counter):
         server.bind("osd")
         server.listen()
         threading.Thread(target=serve, daemon=True).start()
-        assert osds.read_commits("osd") == (7, 0.5)
+        assert osds.read_commits("osd") == (os.getpid(), 7, 0.5)
+
+
+def test_cpu_wait_is_read_once_the_sync_thread_has_started(tmp_path):
+    def add_thread(number, name, schedstat):
+        (tmp_path / f"task/{number}").mkdir(parents=True)
+        (tmp_path / f"task/{number}/comm").write_text(f"{name}\n")
+        (tmp_path / f"task/{number}/schedstat").write_text(f"{schedstat}\n")
+
+    add_thread(7, "ceph-osd", "1 2 3")
+    with pytest.raises(LookupError):
+        osds.read_cpu_wait(tmp_path)
+    add_thread(8, "bstore_kv_sync", "90000000 1500000000 489")
+    assert osds.read_cpu_wait(tmp_path) == (489, 1.5)
 
 
 def test_disk_below_a_logical_volume_is_named(tmp_path):
