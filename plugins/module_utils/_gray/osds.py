@@ -52,12 +52,16 @@ def _find_sync_thread(process: Path) -> Path:
     for thread in (process / "task").iterdir():
         if (thread / "comm").read_bytes() == SYNC_THREAD:
             return thread
-    raise LookupError("the OSD is still starting")
+    raise LookupError(SYNC_THREAD)
 
 
 def read_cpu_wait(process: Path) -> tuple[int, float]:
     """Return how often an OSD's sync thread has got a CPU, and how many seconds it has waited for one."""
-    _ran_ns, waited_ns, timeslices = map(int, (_find_sync_thread(process) / "schedstat").read_bytes().split())
+    try:
+        _ran_ns, waited_ns, timeslices = map(int, (_find_sync_thread(process) / "schedstat").read_bytes().split())
+    except (OSError, LookupError):  # The OSD is starting, or /proc has hidepid. Its disk must still be measured.
+        _find_sync_thread.cache_clear()
+        return 0, 0.0
     return timeslices, waited_ns / 1e9
 
 

@@ -98,8 +98,7 @@ def test_cpu_wait_is_read_once_the_sync_thread_has_started(tmp_path):
         (tmp_path / f"task/{number}/schedstat").write_text(f"{schedstat}\n")
 
     add_thread(7, "ceph-osd", "1 2 3")
-    with pytest.raises(LookupError):
-        osds.read_cpu_wait(tmp_path)
+    assert osds.read_cpu_wait(tmp_path) == osds.read_cpu_wait(tmp_path / "hidden") == (0, 0.0)
     add_thread(8, "bstore_kv_sync", "90000000 1500000000 489")
     assert osds.read_cpu_wait(tmp_path) == (489, 1.5)
 
