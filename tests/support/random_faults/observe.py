@@ -41,7 +41,10 @@ done
 def run_inside(host: Host, script: str, timeout: float = 30) -> str:
     """Run a script as root on a host whose network or sshd may be down."""
     command, path = inside(host, "timeout", str(timeout), "sh", "-ec", script), {"PATH": "/usr/sbin:/usr/bin"}
-    done = subprocess.run(command, input="", env=path, capture_output=True, text=True, timeout=timeout + 5, check=False)
+    # oned cuts its log lines inside characters.
+    done = subprocess.run(
+        command, input="", env=path, capture_output=True, errors="replace", timeout=timeout + 5, check=False
+    )
     assert done.returncode == 0, f"{host.name}: `{script}` exited with {done.returncode}: {done.stderr.strip()}"
     return done.stdout
 
