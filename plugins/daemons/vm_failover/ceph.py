@@ -26,8 +26,8 @@ TIMEOUT_S = 15.0
 TEN_YEARS_S = "315360000"
 NO_SUCH_IMAGE = 2
 MONITOR_PORTS = (3300, 6789)
-# The leader polls the blocklist, for which the ceph command of 18.2 needs four times the CPU time of its library.
-# That gets a process too, because a call into it cannot be interrupted.
+# The ceph command of 18.2 needs four times the CPU time of its library, and times out on a saturated leader.
+# The library gets a process too, because a call into it cannot be interrupted.
 # It sends each argument as a command to the monitors or to the manager.
 _QUERY = """
 import json, os, sys, rados
@@ -46,6 +46,11 @@ _ENDPOINT = re.compile(r"\[?(?:v[12]:)?(?:\[?([0-9a-fA-F]*:[0-9a-fA-F]*:[0-9a-fA
 
 class CephError(Exception):
     """A Ceph command failed or timed out."""
+
+
+def _shorten(output: str) -> CephError:
+    """Keep the last line of a command's errors, which names the cause."""
+    return CephError(output.splitlines()[-1])
 
 
 def parse_monitors(conf: str) -> list[tuple[str, int]]:
@@ -69,13 +74,22 @@ class Ceph:
     def add_to_blocklist(self, addresses: Iterable[str]) -> None:
         """Blocklist every client at the addresses."""
         for address in addresses:
-            self._run("ceph", "osd", "blocklist", "add", address, TEN_YEARS_S)
+            self._change_blocklist("add", address, expire=TEN_YEARS_S)
 
     def remove_from_blocklist(self, addresses: Iterable[str]) -> None:
         """Remove the addresses from the blocklist, if they are on it."""
         for address in addresses:
             # Earlier releases recorded IPv6 addresses in brackets, which the ceph command rejects.
-            self._run("ceph", "osd", "blocklist", "rm", address.strip("[]"))
+            self._change_blocklist("rm", address.strip("[]"))
+
+    def _change_blocklist(self, operation: str, address: str, **seconds: str) -> None:
+        if find_spec("rados"):
+            # The monitors of 18.2 refuse a time that is an integer.
+            times = {name: float(value) for name, value in seconds.items()}
+            command = {"prefix": "osd blocklist", "blocklistop": operation, "addr": address, **times}
+            self._send("mon", [command], TIMEOUT_S)
+        else:
+            self._run("ceph", "osd", "blocklist", operation, address, *seconds.values())
 
     def blocklist(self, timeout: float = TIMEOUT_S) -> Blocklist:
         """Read the blocklist. Monitors serve it even to a blocklisted host, and no pool or OSD is involved."""
@@ -107,7 +121,7 @@ class Ceph:
 
     def _send(self, daemon: str, commands: Iterable[Mapping[str, Any]], timeout: float) -> list[str]:
         query = self._build_query(daemon, ({**command, "format": "json"} for command in commands))
-        return run(*query, timeout=timeout, error=CephError).stdout.splitlines()
+        return run(*query, timeout=timeout, error=_shorten).stdout.splitlines()
 
     def _build_query(self, daemon: str, commands: Iterable[Mapping[str, Any]]) -> list[str]:
         return [sys.executable, "-Ic", _QUERY, self.conf, self.user, daemon, *map(json.dumps, commands)]
@@ -138,5 +152,4 @@ class Ceph:
         command = rbd_command(access_options(self.user, conf=self.conf), *arguments, program=program)
         if arguments == LIST_COMMAND and find_spec("rados"):
             command = self._build_query("mon", [{"prefix": " ".join(arguments)}])
-        done = run(*command, timeout=timeout, accepted=accepted, error=lambda why: CephError(why.splitlines()[-1]))
-        return done.stdout
+        return run(*command, timeout=timeout, accepted=accepted, error=_shorten).stdout

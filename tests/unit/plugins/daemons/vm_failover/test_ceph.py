@@ -211,23 +211,41 @@ class Rados:
     def connect(self):
         self.connected = True
     def mon_command(self, command, data):
-        assert self.connected and (json.loads(command), data) == ({"prefix": "osd blocklist ls"}, b"")
+        assert self.connected and (json.dumps(json.loads(command), sort_keys=True), data) == (%r, b"")
         %s
 """
 
 
 @pytest.fixture
-def query(tmp_path, monkeypatch):
-    """Return a function that reads the blocklist from a library whose mon_command ends with a given statement."""
+def connect(tmp_path, monkeypatch):
+    """Return a function that provides a library whose mon_command expects a command and ends with a statement."""
 
-    def read(statement, timeout=60):
-        (tmp_path / "rados.py").write_text(RADOS % statement)
+    def provide(command, statement):
+        (tmp_path / "rados.py").write_text(RADOS % (json.dumps(command, sort_keys=True), statement))
         monkeypatch.syspath_prepend(tmp_path)
-        script = f"import sys; sys.path.insert(0, {str(tmp_path)!r}){ceph_module._QUERY}"
-        monkeypatch.setattr(ceph_module, "_QUERY", script)
-        return Ceph("/ceph.conf", "one", "").blocklist(timeout)
+        return Ceph("/ceph.conf", "one", "")
 
-    return read
+    monkeypatch.setattr(ceph_module, "_QUERY", f"import sys; sys.path.insert(0, {str(tmp_path)!r}){ceph_module._QUERY}")
+    return provide
+
+
+@pytest.fixture
+def query(connect):
+    return lambda statement, timeout=60: connect({"prefix": "osd blocklist ls"}, statement).blocklist(timeout)
+
+
+@pytest.mark.parametrize(
+    ("change", "arguments"),
+    [
+        (Ceph.add_to_blocklist, {"blocklistop": "add", "expire": 315360000.0}),
+        (Ceph.remove_from_blocklist, {"blocklistop": "rm"}),
+    ],
+)
+def test_blocklist_is_changed_through_the_library(connect, change, arguments):
+    command = {"prefix": "osd blocklist", "addr": "10.1.0.1", "format": "json", **arguments}
+    change(connect(command, "return 0, b'', 'done'"), ["10.1.0.1"])
+    with pytest.raises(CephError, match="access denied"):
+        change(connect(command, "return -13, b'', 'access denied'"), ["10.1.0.1"])
 
 
 def test_long_blocklist_is_read_whole_through_the_library(query):
