@@ -1,6 +1,6 @@
 ---
 release_summary: >-
-  Released on 2027-01-05. Fixes three faults that need no broken hardware: oned stayed down after a crash of MariaDB, an update of systemd
+  Fixes three faults that need no broken hardware: oned stayed down after a crash of MariaDB, an update of systemd
   gave the bridges a wrong MTU, and congestion took a healthy host out of service. The new playbook ``upgrade`` upgrades OpenNebula,
   Debian and Ceph. Read the next two sections, then run ``nebula.ha.site`` without tags and with all hosts up. oned restarts on one
   front-end at a time, and Ceph's managers once, while the VMs run.
@@ -21,7 +21,9 @@ major_changes:
   - >-
     upgrade - takes a cloud to the next series of OpenNebula while its VMs run. It rehearses the migration, and returns to the old release
     if anything fails before the API opens. OpenNebula's own migrators are untested here: read ``docs/series.md`` first.
-  - upgrade - with ``-e upgrade_debian=13``, upgrades the hosts from Debian 12 in place, one at a time. There is no way back.
+  - >-
+    upgrade - with ``-e upgrade_debian=13``, upgrades the hosts from Debian 12 in place, one at a time. There is no way back, and only a
+    part has been tested (``docs/tested.md``).
   - upgrade - with ``-e upgrade_ceph=true``, takes the cloud's own Ceph to the release in ``one_ceph_repository``.
 minor_changes:
   - >-
@@ -57,14 +59,17 @@ bugfixes:
     ceph_cluster - if Ceph's manager leaked memory, the kernel killed VMs. The manager is now killed first, at the latest at
     ``ceph_cluster_manager_memory_limit_mb``. It also restarts if a module fails, and a restarting OSD no longer delays the mount of
     CephFS.
+  - health - an OSD that waited for a CPU could count as a slow disk, and be stopped.
   - filters - ``plugins.filter.NAME`` has its class ``FilterModule`` again, which 0.9.0 had removed.
   - health - a lasting fault of a link or disk suppressed the alerts about later problems, and a saturated uplink could count as faulty.
   - kvm_node - a restart of ifupdown disconnected the VMs. A VM with ``OVMF_CODE.fd`` lost its UEFI variables on a node with Debian 13.
   - >-
     passwords - a dead Ceph disk stopped ``passwords_all`` halfway, with HA paused for a week. Stopping a monitor meanwhile hung the VMs
     with the old key, so the playbooks and mitigations no longer do.
+  - maintain, restore - wait five minutes for oned to start, like ``site``, instead of two.
   - site - reports packages that lack ``onecfg upgrade``, instead of counting the configuration as migrated.
   - >-
     vm_failover - completes deployments, terminations, poweroffs and migrations that a fault has interrupted. A VM that was killed during
     its migration restarts, and terminating a VM whose node is down deletes its Ceph volumes.
+  - vm_failover - on a saturated leader, the release of a fenced node could take minutes.
   - vm_failover - with a full Ceph pool, VMs counted as protected and used up their restart attempts. They now wait for space.
