@@ -23,7 +23,8 @@ from ..lib.process import run
 
 TIMEOUT_S = 15.0
 # A blocklist entry expires after an hour by default, and a node may stay cut off for months.
-TEN_YEARS_S = "315360000"
+# The monitors of 18.2 refuse a time that is an integer.
+TEN_YEARS_S = 315360000.0
 NO_SUCH_IMAGE = 2
 MONITOR_PORTS = (3300, 6789)
 # The ceph command of 18.2 needs four times the CPU time of its library, and times out on a saturated leader.
@@ -74,26 +75,25 @@ class Ceph:
     def add_to_blocklist(self, addresses: Iterable[str]) -> None:
         """Blocklist every client at the addresses."""
         for address in addresses:
-            self._change_blocklist("add", address, expire=TEN_YEARS_S)
+            self._send_to_blocklist({"blocklistop": "add", "addr": address, "expire": TEN_YEARS_S})
 
     def remove_from_blocklist(self, addresses: Iterable[str]) -> None:
         """Remove the addresses from the blocklist, if they are on it."""
         for address in addresses:
             # Earlier releases recorded IPv6 addresses in brackets, which the ceph command rejects.
-            self._change_blocklist("rm", address.strip("[]"))
-
-    def _change_blocklist(self, operation: str, address: str, **seconds: str) -> None:
-        if find_spec("rados"):
-            # The monitors of 18.2 refuse a time that is an integer.
-            times = {name: float(value) for name, value in seconds.items()}
-            command = {"prefix": "osd blocklist", "blocklistop": operation, "addr": address, **times}
-            self._send("mon", [command], TIMEOUT_S)
-        else:
-            self._run("ceph", "osd", "blocklist", operation, address, *seconds.values())
+            self._send_to_blocklist({"blocklistop": "rm", "addr": address.strip("[]")})
 
     def blocklist(self, timeout: float = TIMEOUT_S) -> Blocklist:
         """Read the blocklist. Monitors serve it even to a blocklisted host, and no pool or OSD is involved."""
-        return Blocklist.parse(self._run("ceph", *LIST_COMMAND, timeout=timeout))
+        return Blocklist.parse(self._send_to_blocklist({"prefix": " ".join(LIST_COMMAND)}, timeout))
+
+    def _send_to_blocklist(self, fields: Mapping[str, Any], timeout: float = TIMEOUT_S) -> str:
+        """Return the plain response to a blocklist command. Without the library, the ceph command gets its values."""
+        command = {"prefix": "osd blocklist", **fields}
+        if find_spec("rados"):
+            return run(*self._build_query("mon", [command]), timeout=timeout, error=_shorten).stdout
+        prefix, *values = map(str, command.values())
+        return self._run("ceph", *prefix.split(), *values, timeout=timeout)
 
     def ask(self, *queries: str, timeout: float = TIMEOUT_S) -> list[Any]:
         """Return the monitors' responses to queries such as `osd tree`."""
@@ -150,6 +150,4 @@ class Ceph:
 
     def _run(self, program: str, *arguments: str, timeout: float = TIMEOUT_S, accepted: tuple[int, ...] = (0,)) -> str:
         command = rbd_command(access_options(self.user, conf=self.conf), *arguments, program=program)
-        if arguments == LIST_COMMAND and find_spec("rados"):
-            command = self._build_query("mon", [{"prefix": " ".join(arguments)}])
         return run(*command, timeout=timeout, accepted=accepted, error=_shorten).stdout

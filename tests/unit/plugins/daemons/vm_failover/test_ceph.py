@@ -41,7 +41,7 @@ class CephHosts:
 
     def run(self, *words, **_options):
         match words:
-            case ("ceph", "osd", "blocklist", "add", address, "315360000"):
+            case ("ceph", "osd", "blocklist", "add", address, "315360000.0"):
                 self.blocklist.add(address)
             case ("ceph", "osd", "blocklist", "rm", address):
                 self.blocklist.discard(address)
@@ -242,7 +242,7 @@ def query(connect):
     ],
 )
 def test_blocklist_is_changed_through_the_library(connect, change, arguments):
-    command = {"prefix": "osd blocklist", "addr": "10.1.0.1", "format": "json", **arguments}
+    command = {"prefix": "osd blocklist", "addr": "10.1.0.1", **arguments}
     change(connect(command, "return 0, b'', 'done'"), ["10.1.0.1"])
     with pytest.raises(CephError, match="access denied"):
         change(connect(command, "return -13, b'', 'access denied'"), ["10.1.0.1"])
