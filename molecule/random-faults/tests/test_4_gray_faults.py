@@ -22,8 +22,6 @@ from tests.support.zone.api import wait_for
 
 # Writes are judged from RELIEF_S after the fault until its end.
 RELIEF_S, FAULT_S = 60, 110
-# The status is taken before that, because its probes take the CPU from the emulated guests.
-STATUS_S = 47
 SLOWDOWN, PAUSE_S = 2, 10
 # The fault of a host and its peer, and the words with which health names it.
 FAULTS = {
@@ -37,6 +35,7 @@ FAULTS = {
 }
 LOAD_S = int(os.environ.get("GRAY_LOAD_SECONDS", "600"))
 SERVICES = re.compile(r"ceph-(mon|mgr|mds|osd)@|(opennebula(-fireedge)?|keepalived|nebula-gateway-vrrp)\.")
+ALERTS = "curl --silent --show-error --fail http://{}:2642/metrics | sed -n '/^nebula_problem{{/p'"
 MEASURES = f"""cat {RELIEF} 2>/dev/null || echo '{{"done": {{}}}}'"""
 # The leader also holds the virtual IP.
 CASES = [
@@ -83,14 +82,18 @@ class Trial:
         assert [len(guest.boots) for guest in self.writers[1:]] == [1, 1]
 
     def watch(self):
-        """Let a fault take its course. Return its beginning and end, and the status in between."""
+        """Let a fault take its course. Return the period, monitoring's problems at RELIEF_S, and the status after it.
+
+        The status has to wait, because it runs all probes of all hosts at once, on the cores of the emulated guests.
+        """
         began = time.monotonic()
-        time.sleep(STATUS_S)
-        status = read_status(self.site.lab, self.third.name)
+        time.sleep(RELIEF_S)
+        alerts = self.site.shell(self.third.name, ALERTS.format(self.third.address))
+        time.sleep(max(0.0, began + FAULT_S - time.monotonic()))
+        ended, status = time.monotonic(), read_status(self.site.lab, self.third.name)
         for one in status["problems"]:
             print(f"{one['code']}: {one['sentence']}", *one.get("measures", ()), one["next_step"], sep="\n  ")
-        time.sleep(max(0.0, began + FAULT_S - time.monotonic()))
-        return began, time.monotonic(), status
+        return began, ended, alerts, status
 
     def record(self, fault, began, judged_from, ended, repaired=None, **more):
         """Wait until the cloud is healthy, and save the figures of a period. Return those of the API and each guest."""
@@ -122,8 +125,9 @@ def test_cloud_names_the_fault_and_works_again_within_a_minute(prepared, figures
     trial = Trial(site, figures, role)
     with trial.writing():
         with inject(site, trial.host, trial.peer, nic):
-            began, ended, status = trial.watch()
-        results = trial.record(fault, began, began + RELIEF_S, ended, nic=nic)
+            began, ended, alerts, status = trial.watch()
+        results = trial.record(fault, began, began + RELIEF_S, ended, time.monotonic(), nic=nic)
+    assert words in alerts
     cause = list_faults(status)[0]
     assert words in cause["sentence"]
     assert all(end.name in cause["sentence"] for end in (trial.host, trial.peer)[: 2 if fault == "path" else 1])
@@ -137,8 +141,9 @@ def test_operator_takes_a_lossy_host_out_and_returns_it(prepared, operator, figu
     with trial.writing(3600):
         try:
             with faults.lose_packets(site, host, 20):
-                began, asked, status = trial.watch()
-                print({writer.name: summarize(writer, began, began + RELIEF_S, asked) for writer in trial.writers})
+                began, watched, alerts, status = trial.watch()
+                print({writer.name: summarize(writer, began, began + RELIEF_S, watched) for writer in trial.writers})
+                asked = time.monotonic()
                 run = operator.run("maintain", named, "--extra-vars=maintain_bad_link=true")
                 done = time.monotonic()
                 time.sleep(FAULT_S - RELIEF_S)
@@ -149,11 +154,13 @@ def test_operator_takes_a_lossy_host_out_and_returns_it(prepared, operator, figu
         finally:
             repaired = time.monotonic()
             operator.run("maintain", named, "--extra-vars=maintain_done=true").must_succeed()
-        trial.record("20 % loss", began, began + RELIEF_S, asked, repaired)
+        trial.record("20 % loss", began, began + RELIEF_S, watched, repaired)
         results = trial.record("20 % loss, maintain", began, done, ended, repaired, command_s=round(done - asked))
     run.must_succeed()
     assert (measures, left) == ({}, [])
-    assert f"maintain_host={host.name} -e maintain_bad_link=true" in list_faults(status)[0]["next_step"]
+    advice = f"maintain_host={host.name} -e maintain_bad_link=true"
+    assert advice in alerts
+    assert advice in list_faults(status)[0]["next_step"]
     assert_relieved(*results)
 
 
