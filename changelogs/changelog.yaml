@@ -583,6 +583,8 @@ releases:
           problems, and a saturated uplink could count as faulty.
         - health - an OSD that waited for a CPU could count as a slow disk, and be
           stopped.
+        - health_agent - a leader that froze while another front-end was down could
+          skip a record when it resumed.
         - kvm_node - a restart of ifupdown disconnected the VMs. A VM with ``OVMF_CODE.fd``
           lost its UEFI variables on a node with Debian 13.
         - maintain, restore - wait five minutes for oned to start, like ``site``,

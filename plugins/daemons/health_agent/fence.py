@@ -14,12 +14,17 @@ import time
 from ...module_utils._fencing.raft_peers import Fence, PeerState, Snapshot
 from ..lib import files
 from ..lib.journal import log
-from .state import AgentState
+from .state import AgentState, PeerStatus
 
 # systemd misses a file change while it handles the previous one. The file is therefore rewritten after REPEAT seconds,
 # and then every RENEW seconds so that the rules do not expire.
 REPEAT = 1.0
 RENEW = 20.0
+
+
+def _summarize(peer: PeerStatus) -> PeerState:
+    view, overtaken = peer.view, peer.machine.overtaken if peer.machine else ()
+    return PeerState(view.name, view.raft, peer.asked, peer.start, peer.heard, peer.since, peer.refused, overtaken)
 
 
 class FenceProbe:
@@ -41,10 +46,7 @@ class FenceProbe:
         # Other threads update these values. Read the poll time, then the result, then the clock, so that no value is
         # older than one read before it.
         asked, own = agent.own_polled, agent.own.raft
-        peers = [
-            PeerState(peer.view.name, peer.view.raft, peer.asked, peer.start, peer.heard, peer.since, peer.refused)
-            for peer in agent.peers
-        ]
+        peers = list(map(_summarize, agent.peers))
         now = time.monotonic()
         snapshot = Snapshot(own, asked, peers, agent.members().quorum, now, agent.limits.silence)
         self._fences = snapshot.fences(self._fences)

@@ -14,6 +14,9 @@ No process on the frozen host can intervene in time, because all of them were fr
 traffic to and from an unresponsive leader. The fence goes up before a new leader can be elected, and stays until the
 old leader's oned has restarted through the start guard.
 
+If the leader froze while another server was down, the fence goes up once that server has returned. Its agent has
+never seen the leader, and learns of it from the others.
+
 If no successor was elected, the fence is lifted without a restart. That decision uses only polls sent after the old
 leader responded again, because an older poll may have missed an election. One race remains: an election between that
 poll and the lifting of the fence.
@@ -38,6 +41,7 @@ class PeerState:
     heard: float  # send time of the latest request that the peer's agent answered
     since: float  # start of the peer's current period of uninterrupted responsiveness
     refused: bool = False  # the host is up but its agent is down, so it cannot report an oned restart
+    overtaken: tuple[str, ...] = ()  # the start IDs of the deposed leaders that the peer has fenced
 
 
 def responsive_since(before: float, heard: float, asked: float, limit: float) -> float:
@@ -47,7 +51,10 @@ def responsive_since(before: float, heard: float, asked: float, limit: float) ->
 
 @dataclass(frozen=True)
 class Fence:
-    """A fenced leader: the start ID of its oned, the term it led, and the time it was seen to respond again."""
+    """A fenced leader: the start ID of its oned, the term it led, and the time it was seen to respond again.
+
+    A fence that rests on a peer's report has the term 0, and no start ID until the fenced server responds.
+    """
 
     start: str
     term: int
@@ -72,17 +79,24 @@ class Snapshot:
         """Compute the new fences from the previous ones, by server name."""
         after = {}
         successor = self._successor_term(before)
+        reported = {start for peer in self.sights for start in peer.overtaken} - {one.start for one in before.values()}
         for peer in self.sights:
             fence = before.get(peer.name)
             if peer.refused:
                 continue
             if fence is None:
+                if not (self._unresponsive(peer) and self._has_quorum_without(peer)):
+                    continue
                 # Older agents report no start ID, so their fence could never be lifted.
-                led = peer.start and peer.raft is not None and peer.raft.state is ServerState.LEADER
-                if led and peer.raft is not None and self._unresponsive(peer) and self._kept_quorum_without(peer):
+                if peer.start and peer.raft is not None and peer.raft.state is ServerState.LEADER:
                     after[peer.name] = Fence(peer.start, peer.raft.term)
+                elif reported:
+                    after[peer.name] = Fence("", 0)
             elif self._unresponsive(peer):
                 after[peer.name] = replace(fence, awake=None)
+            elif not fence.start:
+                if peer.start in reported:
+                    after[peer.name] = Fence(peer.start, 0, self.now)
             elif peer.start == fence.start:
                 awake = self.now if fence.awake is None else fence.awake
                 if successor > fence.term or not self._all_polled_after(awake, before):
@@ -92,21 +106,24 @@ class Snapshot:
     def overtaken(self, held: Mapping[str, Fence]) -> tuple[str, ...]:
         """Return the start IDs of fenced leaders that must stop because a successor is or may soon be elected."""
         successor = self._successor_term(held)
-        return tuple(fence.start for fence in held.values() if successor > fence.term)
+        return tuple(fence.start for fence in held.values() if fence.start and successor > fence.term)
 
     def _unresponsive(self, peer: PeerState) -> bool:
         return self.now - peer.heard > self.limit
 
-    def _kept_quorum_without(self, silent: PeerState) -> bool:
-        """Return whether the local server stayed in contact with a quorum while a peer was unresponsive.
+    def _has_quorum_without(self, silent: PeerState) -> bool:
+        """Return whether the local server has been in contact with a quorum while a peer was unresponsive.
 
         To a server that was itself isolated, all peers look unresponsive. It returns with a newer term and must not
-        stop the leader that the others kept following.
+        stop the leader that the others kept following. A renewed contact therefore counts only after a poll that was
+        lost before it has timed out, and the next one could have succeeded.
         """
-        there = [
-            peer for peer in self.sights if peer.since <= silent.heard and peer.heard > silent.heard + self.limit / 2
-        ]
-        return 1 + len(there) >= self.quorum
+
+        def outlasts(peer: PeerState) -> bool:
+            is_renewed = peer.since > silent.heard
+            return peer.heard > (peer.since + 2 * self.limit if is_renewed else silent.heard + self.limit / 2)
+
+        return 1 + sum(map(outlasts, self.sights)) >= self.quorum
 
     def _all_polled_after(self, moment: float, held: Mapping[str, Fence]) -> bool:
         """Return whether the local oned and all responsive, unfenced peers were polled after `moment`."""

@@ -17,7 +17,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._fencing.raft_peers impo
     Snapshot,
     responsive_since,
 )
-from ansible_collections.nebula.ha.plugins.module_utils._raft.leadership import Limits, Observation
+from ansible_collections.nebula.ha.plugins.module_utils._raft.leadership import NEVER, Limits, Observation
 from ansible_collections.nebula.ha.plugins.module_utils._raft.log_tail import Decision, Peer, Step, decide, outlived
 
 from lab.standin.oned.raft import RECORDED, NotLeader, Raft, Send, VoteRequest
@@ -137,10 +137,16 @@ class Machines(Network):
 
     def _fence(self, me: int) -> None:
         """Block all traffic to and from an unresponsive leader."""
-        peer_states = [
-            PeerState(str(peer), status.raft, moment, self._starts[me][peer], moment, self._since[me][peer])
-            for peer, (moment, status) in self._heard[me].items()
-        ]
+
+        def summarize(peer: int) -> PeerState:
+            if peer not in self._heard[me]:
+                return PeerState(str(peer), None, NEVER, "", NEVER, NEVER)
+            moment, status = self._heard[me][peer]
+            start, since = self._starts[me][peer], self._since[me][peer]
+            overtaken = self._overtaken.get(peer, ()) if moment == self.now else ()
+            return PeerState(str(peer), status.raft, moment, start, moment, since, overtaken=overtaken)
+
+        peer_states = [summarize(peer) for peer in self.members if peer != me]
         snapshot = Snapshot(self._rafts.get(me), self.now, peer_states, len(self.members) // 2 + 1, self.now, SILENCE)
         before = self._fences.get(me, {})
         self._fences[me] = snapshot.fences(before)
@@ -297,3 +303,18 @@ class FrozenLeaders(Machines):
         if leader is not None:
             self.sleep(leader, self.random.uniform(1.0, 1.5), machine=True)
         self.at(3.0, self._fault)
+
+
+class FrozenBesideADeadHost(Machines):
+    """A follower's host loses power, and then the leader's is frozen until the follower has returned."""
+
+    def _fault(self) -> None:
+        leader = self.leader()
+        if leader is not None:
+            dead = self.random.choice([me for me in self.members if me != leader])
+            self._end(dead)
+            self._off.add(dead)
+            self._heard[dead].clear()
+            self.at(self.random.uniform(0.0, 0.3), partial(self.sleep, leader, 3.0, True))
+            self.at(1.0, partial(self._restart, dead))
+        self.at(5.0, self._fault)

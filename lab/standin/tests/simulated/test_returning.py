@@ -21,7 +21,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._api.model import LogFac
 from ansible_collections.nebula.ha.plugins.module_utils._raft.log_tail import Decision, Peer, Step, decide
 
 from lab.standin.oned.raft import State
-from lab.standin.tests.simulated.machines import FrozenLeaders, Machines
+from lab.standin.tests.simulated.machines import FrozenBesideADeadHost, FrozenLeaders, Machines
 from lab.standin.tests.simulated.network import Result, assert_enough_faults, outcome, run_many
 
 # Simulations with hosts take five times as long as those of Raft alone, so run a fifth as many.
@@ -35,8 +35,8 @@ def simulate(seed: int, options: dict[str, Any]) -> Result:
     return outcome(seed, Machines(seed, **options))
 
 
-def freeze(seed: int, fenced: bool) -> Result:
-    return outcome(seed, FrozenLeaders(seed, fenced=fenced), 12.0)
+def freeze(seed: int, kind: type[Machines], fenced: bool) -> Result:
+    return outcome(seed, kind(seed, fenced=fenced), 20.0)
 
 
 def faulty_guard(own: LogFacts, peers: list[Peer], waited: float) -> Decision:
@@ -85,13 +85,14 @@ def test_raft_safety_is_violated_if_a_safeguard_for_rejoining_servers_is_missing
     assert found[check] >= at_least, found
 
 
-def test_frozen_leader_rejoins_safely() -> None:
+@pytest.mark.parametrize("kind", [FrozenLeaders, FrozenBesideADeadHost])
+def test_frozen_leader_rejoins_safely(kind: type[Machines]) -> None:
     """The frozen leader may also resume during the election of its successor."""
-    results = run_many(partial(freeze, fenced=True), RUNS // 10)
+    results = run_many(partial(freeze, kind=kind, fenced=True), RUNS // 10)
     broken = [result for result in results if result.violation]
     assert not broken, f"{len(broken)} of {len(results)} runs broke a check; the first: {broken[0]}"
     assert_enough_faults(results, {"pauses": 3, "fenced": 3, "ended by its agent": 3})
-    without = run_many(partial(freeze, fenced=False), FEW // 4)
+    without = run_many(partial(freeze, kind=kind, fenced=False), FEW // 4)
     assert any(result.violation for result in without)
 
 

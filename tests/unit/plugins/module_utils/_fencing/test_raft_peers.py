@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 from __future__ import annotations
 
+from dataclasses import replace
 from itertools import permutations
 from typing import Literal, get_args
 
@@ -60,11 +61,36 @@ def test_only_an_unresponsive_leader_is_fenced(peer: PeerState, expected: dict[s
     [
         pytest.param(other_peer(heard=9.2), id="just partitioned from both peers"),
         pytest.param(other_peer(since=9.9), id="reconnected, but only one peer has responded"),
+        pytest.param(other_peer(since=9.2, heard=10.0), id="reconnected, but a lost poll has not timed out"),
         pytest.param(other_peer(heard=2.0), id="long partitioned from both peers"),
     ],
 )
 def test_isolated_server_fences_no_peer(other: PeerState) -> None:
     assert snapshot(old_leader(9.1), other).fences({}) == {}
+
+
+def test_leader_that_froze_while_a_follower_was_down_is_fenced_after_the_followers_return() -> None:
+    assert snapshot(old_leader(2.0), other_peer(heard=1.5), own=CANDIDATE).fences({}) == {}
+    assert snapshot(old_leader(2.0), other_peer(since=8.0), own=CANDIDATE).fences({}) == FENCED
+
+
+@pytest.mark.parametrize(("start", "stays"), [("a", True), ("restarted", False), ("", False)])
+def test_new_agent_fences_the_leader_that_a_peer_reports_until_it_has_restarted(start: str, stays: bool) -> None:
+    unknown, reporter = old_leader(float("-inf"), None, ""), replace(other_peer(NEW_FOLLOWER), overtaken=("a",))
+    assert snapshot(unknown, other_peer(NEW_FOLLOWER), own=NEW_LEADER).fences({}) == {}
+    frozen = snapshot(unknown, reporter, own=NEW_LEADER)
+    fences = frozen.fences({})
+    # An empty start ID would stop every oned that is about to start.
+    assert (list(fences), frozen.overtaken(fences)) == (["one1"], ())
+    resumed = snapshot(old_leader(9.9, start=start), reporter, own=NEW_LEADER)
+    for _poll in range(3):
+        fences = resumed.fences(fences)
+        assert (list(fences), resumed.overtaken(fences)) == ((["one1"], ("a",)) if stays else ([], ()))
+
+
+def test_report_of_a_known_leader_fences_no_unresponsive_follower() -> None:
+    reporter, silent = replace(other_peer(NEW_LEADER), overtaken=("a",)), replace(other_peer(heard=5.0), name="one4")
+    assert snapshot(old_leader(2.0), reporter, silent).fences(FENCED) == FENCED
 
 
 @pytest.mark.parametrize(
