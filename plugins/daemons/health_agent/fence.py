@@ -23,8 +23,8 @@ RENEW = 20.0
 
 
 def _summarize(peer: PeerStatus) -> PeerState:
-    view, overtaken = peer.view, peer.machine.overtaken if peer.machine else ()
-    return PeerState(view.name, view.raft, peer.asked, peer.start, peer.heard, peer.since, peer.refused, overtaken)
+    view = peer.view
+    return PeerState(view.name, view.raft, peer.asked, peer.start, peer.heard, peer.since, peer.refused, peer.overtaken)
 
 
 class FenceProbe:

@@ -128,7 +128,8 @@ def parse_peer_status(
     if response.raft is not None:
         view = Observation(peer.name, peer.endpoint, response.raft, oned_asked, response.failure)
     since = responsive_since(before.since, before.heard, asked, silence)
-    return PeerStatus(view, response, status.machine, asked, since, status.machine.start, asked=oned_asked)
+    facts = status.machine
+    return PeerStatus(view, response, facts, asked, since, facts.start, asked=oned_asked, overtaken=facts.overtaken)
 
 
 class PeerProbe:

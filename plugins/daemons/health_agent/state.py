@@ -69,6 +69,8 @@ class PeerStatus:
     refused: bool = False
     # The time at which the peer's agent last polled its oned, successfully or not.
     asked: float = NEVER
+    # The start IDs of the deposed leaders that the peer last reported. Unlike `machine`, they outlast a failed poll.
+    overtaken: tuple[str, ...] = ()
 
 
 class AgentState:

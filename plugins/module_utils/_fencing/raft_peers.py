@@ -14,8 +14,8 @@ No process on the frozen host can intervene in time, because all of them were fr
 traffic to and from an unresponsive leader. The fence goes up before a new leader can be elected, and stays until the
 old leader's oned has restarted through the start guard.
 
-If the leader froze while another server was down, the fence goes up once that server has returned. Its agent has
-never seen the leader, and learns of it from the others.
+If the leader froze while another server was down, the fence goes up some seconds after that server's return, or just
+after the election if that comes first. A new agent has never seen the leader, and learns of it from the others.
 
 If no successor was elected, the fence is lifted without a restart. That decision uses only polls sent after the old
 leader responded again, because an older poll may have missed an election. One race remains: an election between that
@@ -24,7 +24,7 @@ poll and the lifting of the fence.
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, replace
 
 from .._api.model import RaftStatus, ServerState
@@ -53,7 +53,7 @@ def responsive_since(before: float, heard: float, asked: float, limit: float) ->
 class Fence:
     """A fenced leader: the start ID of its oned, the term it led, and the time it was seen to respond again.
 
-    A fence that rests on a peer's report has the term 0, and no start ID until the fenced server responds.
+    A fence that rests on a peer's report has the term 0, and no start ID while that of the fenced server is unknown.
     """
 
     start: str
@@ -79,19 +79,14 @@ class Snapshot:
         """Compute the new fences from the previous ones, by server name."""
         after = {}
         successor = self._successor_term(before)
-        reported = {start for peer in self.sights for start in peer.overtaken} - {one.start for one in before.values()}
+        reported = {start for peer in self.sights for start in peer.overtaken}
         for peer in self.sights:
             fence = before.get(peer.name)
             if peer.refused:
                 continue
             if fence is None:
-                if not (self._unresponsive(peer) and self._has_quorum_without(peer)):
-                    continue
-                # Older agents report no start ID, so their fence could never be lifted.
-                if peer.start and peer.raft is not None and peer.raft.state is ServerState.LEADER:
-                    after[peer.name] = Fence(peer.start, peer.raft.term)
-                elif reported:
-                    after[peer.name] = Fence("", 0)
+                if self._unresponsive(peer) and (new := self._propose_fence(peer, reported)):
+                    after[peer.name] = new
             elif self._unresponsive(peer):
                 after[peer.name] = replace(fence, awake=None)
             elif not fence.start:
@@ -107,6 +102,18 @@ class Snapshot:
         """Return the start IDs of fenced leaders that must stop because a successor is or may soon be elected."""
         successor = self._successor_term(held)
         return tuple(fence.start for fence in held.values() if fence.start and successor > fence.term)
+
+    def _propose_fence(self, silent: PeerState, reported: Collection[str]) -> Fence | None:
+        """Return the fence for an unresponsive peer that was the leader, or may be the one that others report."""
+        # Older agents report no start ID, so their fence could never be lifted.
+        if silent.start and silent.raft is not None and silent.raft.state is ServerState.LEADER:
+            fence = Fence(silent.start, silent.raft.term)
+        elif silent.start in reported or (reported and not silent.start):
+            fence = Fence(silent.start, 0)
+        else:
+            return None
+        is_successor = self.own is not None and self.own.state is ServerState.LEADER and self.own.term > fence.term
+        return fence if is_successor or self._has_quorum_without(silent) else None
 
     def _unresponsive(self, peer: PeerState) -> bool:
         return self.now - peer.heard > self.limit

@@ -315,6 +315,6 @@ class FrozenBesideADeadHost(Machines):
             self._end(dead)
             self._off.add(dead)
             self._heard[dead].clear()
-            self.at(self.random.uniform(0.0, 0.3), partial(self.sleep, leader, 3.0, True))
+            self.at(self.random.uniform(0.0, 0.3), partial(self.sleep, leader, self.random.uniform(0.8, 3.0), True))
             self.at(1.0, partial(self._restart, dead))
         self.at(5.0, self._fault)

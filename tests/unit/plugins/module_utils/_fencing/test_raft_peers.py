@@ -72,6 +72,8 @@ def test_isolated_server_fences_no_peer(other: PeerState) -> None:
 def test_leader_that_froze_while_a_follower_was_down_is_fenced_after_the_followers_return() -> None:
     assert snapshot(old_leader(2.0), other_peer(heard=1.5), own=CANDIDATE).fences({}) == {}
     assert snapshot(old_leader(2.0), other_peer(since=8.0), own=CANDIDATE).fences({}) == FENCED
+    assert snapshot(old_leader(2.0), other_peer(since=9.9), own=CANDIDATE).fences({}) == {}
+    assert snapshot(old_leader(2.0), other_peer(since=9.9), own=NEW_LEADER).fences({}) == FENCED
 
 
 @pytest.mark.parametrize(("start", "stays"), [("a", True), ("restarted", False), ("", False)])
@@ -88,9 +90,10 @@ def test_new_agent_fences_the_leader_that_a_peer_reports_until_it_has_restarted(
         assert (list(fences), resumed.overtaken(fences)) == ((["one1"], ("a",)) if stays else ([], ()))
 
 
-def test_report_of_a_known_leader_fences_no_unresponsive_follower() -> None:
+@pytest.mark.parametrize("fences", [FENCED, {"one1": Fence("", 0)}])
+def test_report_of_a_dead_leader_fences_no_unresponsive_follower(fences: dict[str, Fence]) -> None:
     reporter, silent = replace(other_peer(NEW_LEADER), overtaken=("a",)), replace(other_peer(heard=5.0), name="one4")
-    assert snapshot(old_leader(2.0), reporter, silent).fences(FENCED) == FENCED
+    assert snapshot(old_leader(2.0), reporter, silent).fences(fences) == fences
 
 
 @pytest.mark.parametrize(
