@@ -23,6 +23,8 @@ from . import media
 
 POLL_S = 2.0
 SOCKET_TIMEOUT_S = 2.0
+# Ceph 18.2 has no name for a rejected session. That is the only state that it prints as "unknown" (MetaSession.cc).
+REJECTED = ("rejected", "unknown")
 
 
 def query_socket(path: str, command: str) -> Any:
@@ -40,7 +42,7 @@ def query_socket(path: str, command: str) -> Any:
 def is_evicted(path: str) -> bool:
     """Return whether the client was blocklisted, or its metadata server has rejected it."""
     sessions = query_socket(path, "mds_sessions").get("sessions", ())
-    return bool(query_socket(path, "status").get("blocklisted")) or any(one["state"] == "rejected" for one in sessions)
+    return bool(query_socket(path, "status").get("blocklisted")) or any(one["state"] in REJECTED for one in sessions)
 
 
 def main(arguments: list[str]) -> int:
