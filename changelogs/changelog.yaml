@@ -577,8 +577,9 @@ releases:
           manager is now killed first, at the latest at ``ceph_cluster_manager_memory_limit_mb``.
           It also restarts if a module fails, and a restarting OSD no longer delays
           the mount of CephFS.
-        - datastore - after its host had been frozen, CephFS could stay unusable instead of
-          being mounted again. The fix takes effect at a host's next reboot.
+        - datastore - after its host had been frozen or briefly fenced, CephFS could stay
+          unusable instead of being mounted again. The fix takes effect at a host's next
+          reboot.
         - filters - ``plugins.filter.NAME`` has its class ``FilterModule`` again,
           which 0.9.0 had removed.
         - health - a lasting fault of a link or disk suppressed the alerts about later

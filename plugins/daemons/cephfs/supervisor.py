@@ -23,8 +23,9 @@ from . import media
 
 POLL_S = 2.0
 SOCKET_TIMEOUT_S = 2.0
-# Ceph 18.2 has no name for a rejected session. That is the only state that it prints as "unknown" (MetaSession.cc).
-REJECTED = ("rejected", "unknown")
+# The states that a session keeps for good, in Client.cc and MetaSession.cc of 18.2.7. "stale" is no timeout: the
+# metadata server has reset the connection. A rejected session has no name there, and is the only "unknown" one.
+ENDED = ("stale", "rejected", "unknown")
 
 
 def query_socket(path: str, command: str) -> Any:
@@ -40,9 +41,9 @@ def query_socket(path: str, command: str) -> Any:
 
 
 def is_evicted(path: str) -> bool:
-    """Return whether the client was blocklisted, or its metadata server has rejected it."""
+    """Return whether the client has lost its session, or is blocklisted. It can miss a brief blocklisting."""
     sessions = query_socket(path, "mds_sessions").get("sessions", ())
-    return bool(query_socket(path, "status").get("blocklisted")) or any(one["state"] in REJECTED for one in sessions)
+    return bool(query_socket(path, "status").get("blocklisted")) or any(one["state"] in ENDED for one in sessions)
 
 
 def main(arguments: list[str]) -> int:

@@ -43,11 +43,12 @@ def test_admin_socket_query_returns_the_response_or_nothing_if_it_is_incomplete(
     [
         ({}, "", False),
         ({"blocklisted": False}, "open", False),
-        ({"blocklisted": False}, "stale", False),
+        ({"blocklisted": False}, "opening", False),
         ({"blocklisted": False}, "rejected", True),
+        # Recorded on 18.2.7: the host was blocklisted only while its link was down.
+        ({"blocklisted": False}, "stale", True),
         # Recorded on 18.2.7: the metadata server has rejected a client whose OSD map is older than its blocklisting.
         ({"blocklisted": False}, "unknown", True),
-        ({"blocklisted": False}, "opening", False),
         ({"blocklisted": True}, "", True),
     ],
 )
