@@ -639,7 +639,7 @@ releases:
           ``RESERVED_CPU=100%``. A VM in a failure state gets five attempts. A slow
           disk's OSD stays stopped after the third time, if its host has room for
           the data.
-      release_summary: 'Released on 2027-01-05. Fixes three faults that need no broken
+      release_summary: 'Released on 2027-01-06. Fixes three faults that need no broken
         hardware: oned stayed down after a crash of MariaDB, an update of systemd
         gave the bridges a wrong MTU, and congestion took a healthy host out of service.
         The new playbook ``upgrade`` upgrades OpenNebula, Debian and Ceph. Read the
@@ -656,4 +656,4 @@ releases:
           of running VMs. With ``one_vm_isolation``, they now return at once.
     fragments:
       - 0.10.0.yml
-    release_date: '2027-01-05'
+    release_date: '2027-01-06'
