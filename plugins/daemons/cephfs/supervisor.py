@@ -14,6 +14,7 @@ import socket
 import struct
 import subprocess
 import threading
+import time
 from contextlib import suppress
 from typing import Any
 
@@ -23,9 +24,10 @@ from . import media
 
 POLL_S = 2.0
 SOCKET_TIMEOUT_S = 2.0
-# The states that a session keeps for good, in Client.cc and MetaSession.cc of 18.2.7. "stale" is no timeout: the
-# metadata server has reset the connection. A rejected session has no name there, and is the only "unknown" one.
-ENDED = ("stale", "rejected", "unknown")
+# In MetaSession.cc of 16.2 and 18.2, a rejected session has no name, and is the only "unknown" one.
+REJECTED = ("rejected", "unknown")
+# How long the monitors may take to announce a restarted metadata server.
+ANNOUNCEMENT_S = 60.0
 
 
 def query_socket(path: str, command: str) -> Any:
@@ -40,10 +42,36 @@ def query_socket(path: str, command: str) -> Any:
     return {}
 
 
-def is_evicted(path: str) -> bool:
-    """Return whether the client has lost its session, or is blocklisted. It can miss a brief blocklisting."""
+class Sessions:
+    """The client's sessions with the metadata servers, as observed over time.
+
+    A session is "stale" once its server has reset the connection (Client.cc of 16.2 and 18.2). That is final if the
+    server has dropped the session. A restarted server resets it too, but then has a new address, and reopens the
+    session after its journal replay, which can take minutes.
+    """
+
+    def __init__(self) -> None:
+        # Both by rank. An address is the one from before the session became stale.
+        self._addresses: dict[int, Any] = {}
+        self._stale_since: dict[int, float] = {}
+
+    def is_lost(self, session: dict[str, Any], now: float) -> bool:
+        """Record a session's state, and return whether the session has ended for good."""
+        rank, address = session["mds"], session["addrs"]
+        if session["state"] != "stale":
+            self._addresses[rank] = address
+            self._stale_since.pop(rank, None)
+            return session["state"] in REJECTED
+        if self._addresses.setdefault(rank, address) != address:
+            return False
+        return now - self._stale_since.setdefault(rank, now) >= ANNOUNCEMENT_S
+
+
+def is_evicted(path: str, known: Sessions) -> bool:
+    """Return whether the client has lost a session, or is blocklisted. It can miss a brief blocklisting."""
     sessions = query_socket(path, "mds_sessions").get("sessions", ())
-    return bool(query_socket(path, "status").get("blocklisted")) or any(one["state"] in ENDED for one in sessions)
+    lost = any(known.is_lost(session, time.monotonic()) for session in sessions)
+    return lost or bool(query_socket(path, "status").get("blocklisted"))
 
 
 def main(arguments: list[str]) -> int:
@@ -60,11 +88,12 @@ def main(arguments: list[str]) -> int:
     # With a timeout, Popen.wait would wake up twenty times a second.
     waiter = threading.Thread(target=client.wait, daemon=True)
     waiter.start()
+    sessions = Sessions()
     while True:
         resident.beat()
         waiter.join(POLL_S)
         if client.returncode is not None:
             return client.returncode
-        if is_evicted(path):
+        if is_evicted(path, sessions):
             log("Ceph has evicted this client: mounting the shared storage again.", WARNING)
             client.kill()

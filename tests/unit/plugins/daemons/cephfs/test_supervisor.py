@@ -13,6 +13,11 @@ import pytest
 from ansible_collections.nebula.ha.plugins.daemons.cephfs import supervisor
 
 
+def describe_session(state, nonce=1):
+    address = {"type": "v2", "addr": "192.0.2.1:6800", "nonce": nonce}
+    return {"mds": 0, "addrs": {"addrvec": [address]}, "state": state}
+
+
 @pytest.mark.parametrize(
     ("response", "parsed"),
     [(struct.pack(">I", 8) + b'{"a": 1}', {"a": 1}), (struct.pack(">I", 8) + b'{"a"', {}), (b"", {})],
@@ -55,9 +60,30 @@ def test_admin_socket_query_returns_the_response_or_nothing_if_it_is_incomplete(
 def test_cephfs_client_is_killed_only_after_eviction(
     monkeypatch: pytest.MonkeyPatch, status: Any, session: str, evicted: bool
 ) -> None:
-    responses = {"status": status, "mds_sessions": {"sessions": [{"state": session}]} if session else {}}
+    responses = {"status": status, "mds_sessions": {"sessions": [describe_session(session)]} if session else {}}
     monkeypatch.setattr(supervisor, "query_socket", lambda _path, command: responses[command])
     monkeypatch.setattr(supervisor, "POLL_S", 0.01)
+    monkeypatch.setattr(supervisor, "ANNOUNCEMENT_S", 0.02)
     monkeypatch.setattr(signal, "signal", lambda *_arguments: None)
     script = "exec sleep 60" if evicted else '[ "$0" = --admin-socket=asok ] && sleep 0.05; exit $((3 + $?))'
     assert supervisor.main(["asok", "sh", "-c", script]) == (-signal.SIGKILL if evicted else 3)
+
+
+def list_losses(*history):
+    """Return the times at which a session counts as lost. A row of its history has time, state and server's nonce."""
+    sessions = supervisor.Sessions()
+    return [now for now, state, nonce in history if sessions.is_lost(describe_session(state, nonce), now)]
+
+
+def test_session_is_lost_after_a_minute_of_being_stale_on_the_same_server():
+    assert list_losses((0, "open", 1), (100, "stale", 1), (158, "stale", 1), (160, "stale", 1)) == [160]
+
+
+@pytest.mark.parametrize("nonce", [1, 2], ids=["seen before the announcement", "seen after the announcement"])
+def test_stale_session_survives_the_journal_replay_of_a_restarted_server(nonce):
+    assert list_losses((0, "open", 1), (2, "stale", nonce), (30, "stale", 2), (900, "stale", 2)) == []
+
+
+def test_session_that_was_reopened_can_be_lost_later():
+    restart = (0, "open", 1), (2, "stale", 1), (4, "stale", 2), (90, "open", 2)
+    assert list_losses(*restart, (200, "stale", 2), (260, "stale", 2)) == [260]
