@@ -31,5 +31,7 @@ def test_ansible_run_against_a_destroyed_lab_fails_before_sending_a_packet(tmp_p
     )
     (tmp_path / "group_vars").mkdir()
     (tmp_path / "group_vars/all.yml").symlink_to(INVENTORY / "group_vars/all/lab.yml")
-    output = run_without_lab("ansible", "host", f"--inventory={tmp_path}", "--module-name=ansible.builtin.ping")
+    # Another module is piped into ssh, and if ssh has already exited, Ansible reports only the broken pipe.
+    command = ("ansible", "host", f"--inventory={tmp_path}", "--module-name=ansible.builtin.raw", "--args=true")
+    output = run_without_lab(*command)
     assert f"bind {lab.gateway}: Cannot assign requested address" in output
