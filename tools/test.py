@@ -1,8 +1,8 @@
 """Run linters, tests and scenarios, and end with the number that passed and failed.
 
 A failed step does not stop the others. Unit tests run first, on all CPUs, and then those that mostly wait. Scenarios
-measure time, so they follow one by one, with the linters beside them at low priority. A step's output is in
-tests/output/NAME.log.
+measure time, so they follow one by one. The linters run at low priority from the start, in whatever CPU time is left.
+A step's output is in tests/output/NAME.log.
 """
 
 from __future__ import annotations
@@ -129,7 +129,6 @@ def run_all(steps: list[Step], run: Callable[[Step], Outcome] = run) -> dict[str
         (processors + 1, [step for step in others if step.waits]),
         (1, alone),
     ]
-    phases = [phase for phase in phases if phase[1]]
     yields = iter([step for step in steps if step.yields])  # low-priority steps, shared by the fill() threads
 
     def fill() -> dict[str, Outcome]:
@@ -137,13 +136,11 @@ def run_all(steps: list[Step], run: Callable[[Step], Outcome] = run) -> dict[str
 
     outcomes: dict[str, Outcome] = {}
     with ThreadPoolExecutor(processors) as spare:
-        fillers = []
-        for number, (lanes, found) in enumerate(phases, 1):
-            if number == len(phases):
-                fillers.append(spare.submit(fill))
+        fillers = [spare.submit(fill)]
+        for lanes, found in phases:
             with ThreadPoolExecutor(lanes) as pool:
                 outcomes |= zip((step.name for step in found), pool.map(run, found), strict=True)
-        fillers += [spare.submit(fill) for _ in range(processors - len(fillers))]
+        fillers += [spare.submit(fill) for _ in range(processors - 1)]
     return outcomes | {name: outcome for filler in fillers for name, outcome in filler.result().items()}
 
 

@@ -169,16 +169,16 @@ def test_runner_runs_timing_sensitive_steps_one_at_a_time_after_the_parallel_ste
 
     monkeypatch.setattr(test, "OUTPUT", tmp_path)
     monkeypatch.setattr("os.cpu_count", lambda: 2)
-    others = [test.Step(name, command(2)) for name in ("a", "b")]
+    others = [test.Step(name, command(3)) for name in ("a", "b")]
     # Of the steps that mostly wait, the runner starts one more at once than there are CPUs.
-    waits = [test.Step(name, command(5), waits=True) for name in ("c", "d", "e", "f")]
-    # One low-priority step runs beside the timing-sensitive ones.
+    waits = [test.Step(name, command(6), waits=True) for name in ("c", "d", "e", "f")]
     measures = [test.Step(name, command(8), alone=True) for name in ("g", "h")]
-    yields = [test.Step("i", command(8), yields=True)]
+    # One low-priority step runs beside all others.
+    yields = [test.Step("i", command(9), yields=True)]
     assert "".join(test.run_all([*yields, *measures, *waits, *others])) == "abcdefghi"
     events = "".join(log.read_text().split())
-    assert events[:4] == "0011"
-    for together, most in ((events[4:12], 3), (events[12:], 2)):
+    assert events[:5] == "00011"
+    for together, most in ((events[5:13], 3), (events[13:], 1)):
         assert max(accumulate(-1 if word == "1" else 1 for word in together)) == most
 
 
