@@ -19,7 +19,7 @@ dependencies:
   ansible.mariadb: ">=6.0.2,<7.0.0"
   ansible.posix: ">=2.1.0,<3.0.0"
   community.crypto: ">=3.0.5,<4.0.0"
-  community.general: ">=11.4.2,<14.0.0"
+  community.general: ">=11.4.2,<15.0.0"
 # Set this before publishing to Galaxy.
 repository: ""
 # Development files that the built collection leaves out.
@@ -37,6 +37,7 @@ build_ignore:
   - .mypy_cache
   - .pre-commit-config.yaml
   - .pytest_cache
+  - .python-version
   - .ruff_cache
   - .venv
   - .yamllint

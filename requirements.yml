@@ -8,4 +8,4 @@ collections:
   - name: community.crypto
     version: ">=3.0.5,<4.0.0"
   - name: community.general
-    version: ">=11.4.2,<14.0.0"
+    version: ">=11.4.2,<15.0.0"

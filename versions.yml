@@ -9,26 +9,25 @@ standin: 6.10.5-1+standin1
 minio: "2025.01.20.14.49.07"
 
 debian: bookworm
+# The checkout needs the Python of .python-version. The collection also runs on these: under the oldest ansible-core, and on hosts.
 python_controller: "3.11"
 python_target: "3.9"
 
 ansible_core: ">=2.19.0"
-ansible_core_tested: 2.19.14
-# From conda-forge, for the scenario install-from-tarball
-python_for_newest_ansible: "3.13"
+ansible_core_tested: 2.22.1
 
 # Bounds for users, who install from Galaxy; the wheel carries one version of each for machines without Galaxy.
 collections:
   ansible.mariadb: ">=6.0.2,<7.0.0"
   ansible.posix: ">=2.1.0,<3.0.0"
   community.crypto: ">=3.0.5,<4.0.0"
-  community.general: ">=11.4.2,<14.0.0"
+  community.general: ">=11.4.2,<15.0.0"
 
 collections_wheel:
   name: ansible
-  version: 14.5.0
-  python: "3.12"
-  sha256: 245623ccc2d31d0f6f4bdb63168d550cad305fb032cc43d96e8f61ce8ab0ba84
+  version: 15.1.0
+  python: "3.13"
+  sha256: 41746068bc0a87f9d574af37a2ad0666731e173ba6c92757643979db59c0f4d9
   also:  # not for users, or brought by one of those above
     - ansible.utils  # the lab's inventories compute addresses
     - community.library_inventory_filtering_v1  # community.general asks for it

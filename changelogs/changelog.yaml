@@ -552,6 +552,8 @@ releases:
   0.10.0:
     changes:
       breaking_changes:
+        - A checkout needs Python 3.15, and ``make run-tools`` replaces its ``.venv``
+          with ansible-core 2.22. An installed collection still runs with 2.19.
         - API gate - refuses a ``NIC/IP6_GLOBAL``, ``DISK/POOL_NAME`` or similar attribute
           that a tenant has set, instead of removing it silently.
         - ceph_cluster - ``site`` refuses a ``one_ceph_repository`` with a newer release
@@ -639,7 +641,7 @@ releases:
           ``RESERVED_CPU=100%``. A VM in a failure state gets five attempts. A slow
           disk's OSD stays stopped after the third time, if its host has room for
           the data.
-      release_summary: 'Released on 2027-01-06. Fixes three faults that need no broken
+      release_summary: 'Released on 2027-01-08. Fixes three faults that need no broken
         hardware: oned stayed down after a crash of MariaDB, an update of systemd
         gave the bridges a wrong MTU, and congestion took a healthy host out of service.
         The new playbook ``upgrade`` upgrades OpenNebula, Debian and Ceph. Read the
@@ -656,4 +658,4 @@ releases:
           of running VMs. With ``one_vm_isolation``, they now return at once.
     fragments:
       - 0.10.0.yml
-    release_date: '2027-01-06'
+    release_date: '2027-01-08'

@@ -66,7 +66,7 @@ def playbook(inventory: Path, name: str, *options: str, quiet: bool, checkout: P
     """Run a playbook of a checkout, by default this one, with the inventory's own vault password."""
     settings = {"ANSIBLE_CONFIG": str(checkout / "ansible.cfg"), "ANSIBLE_SSH_ARGS": SSH}
     environment = {**os.environ, **settings}
-    command = [str(Path(sys.executable).parent / "ansible-playbook"), f"--inventory={inventory.resolve()}"]
+    command = [str(checkout / ".venv/bin/ansible-playbook"), f"--inventory={inventory.resolve()}"]
     # Pass the vault password file as an option, not in the environment: the final report prints commands with it.
     password = inventory / ".vault-password"
     if password.exists():

@@ -100,7 +100,7 @@ class Bench:
         }
         if not (inventory / ".vault-password").exists():
             del environment["ANSIBLE_VAULT_PASSWORD_FILE"]
-        command = [str(Path(sys.executable).parent / program), *arguments, f"--inventory={inventory}"]
+        command = [str(checkout / ".venv/bin" / program), *arguments, f"--inventory={inventory}"]
         log.parent.mkdir(parents=True, exist_ok=True)
         start = time.monotonic()
         with log.open("w", encoding="utf-8") as stream:

@@ -14,8 +14,6 @@ import sys
 import tempfile
 from pathlib import Path
 
-import yaml
-
 from tools.build import COLLECTION, ROOT, build, link_dependencies
 
 # ansible-test would download pip from a site that not every host can reach.
@@ -42,7 +40,7 @@ def main(arguments: list[str]) -> int:
     cache = home / ".ansible" / "test" / "cache"
     cache.mkdir(parents=True, exist_ok=True)
     (cache / pip_script()).write_text(ENSUREPIP, encoding="utf-8")
-    python = yaml.safe_load((ROOT / "versions.yml").read_text(encoding="utf-8"))["python_controller"]
+    python = f"{sys.version_info.major}.{sys.version_info.minor}"
     with tempfile.TemporaryDirectory(prefix="nebula-sanity-") as directory:
         scratch = Path(directory)
         collection = link_dependencies(scratch / "collections") / COLLECTION

@@ -87,7 +87,7 @@ LINT = [
     background("ruff", ["ruff", "check", "."]),
     background("mypy", ["mypy"]),
     background("imports", ["lint-imports", "--no-cache"]),
-    background("ansible-lint", ["ansible-lint", "--nocolor", "--parseable"]),
+    background("ansible-lint", ["ansible-lint", "--nocolor", "--format=pep8"]),
     background("changelog", ["antsibull-changelog", "lint"]),
     background("build", python("tools/build.py")),
     background("docsite", python("-m", "tools.docsite")),

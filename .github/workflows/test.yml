@@ -24,8 +24,8 @@ jobs:
       fail-fast: false
       matrix:
         include:
-          - {ansible_core: "2.19.0", python: "3.11"}
-          - {ansible_core: "2.22.*", python: "3.13"}
+          - {ansible_core: "2.19.0", python: "3.13"}  # the newest Python that this release supports
+          - {ansible_core: "2.22.*", python: "3.15"}
     env:
       ANSIBLE_CORE: ${{ matrix.ansible_core }}
       PYTHON: /usr/local/bin/python3
@@ -47,7 +47,7 @@ jobs:
     runs-on: ubuntu-latest
     # The lab's hosts need loop devices, and directories that are not on the container's overlay.
     container:
-      image: debian:12
+      image: python:3.15-bookworm
       options: --init --privileged
       volumes:
         - /dev:/dev
@@ -55,8 +55,6 @@ jobs:
         - /mnt/nebula-lab-cache:/var/cache/nebula-lab
     timeout-minutes: 180
     steps:
-      - name: Install git and make
-        run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates git make
       - name: Check out the repository with the last release
         uses: actions/checkout@v4
         with:

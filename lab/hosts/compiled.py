@@ -18,14 +18,14 @@ archives = vars(zipimport)
 compile_source = archives["_compile_source"]
 
 
-def compiled(path: str, source: bytes) -> CodeType:
+def compiled(path: str, source: bytes, *name: str) -> CodeType:  # Python 3.15 also passes the module's name
     kept = f"{KEPT}/{imp['source_hash'](0, source).hex()}"
     try:
         with open(kept, "rb") as stream:  # noqa: PTH123 importing pathlib would cost more than this saves
             code: CodeType = marshal.loads(stream.read())  # noqa: S302 as trusted as Python's own .pyc files
         imp["_fix_co_filename"](code, path)
     except OSError:
-        code = compile_source(path, source)
+        code = compile_source(path, source, *name)
         keep(code, kept)
     return code
 

@@ -17,7 +17,6 @@ from lab.hosts.plan import LabError
 from lab.hosts.state import CHECKOUT
 from lab.up import playbook
 
-COLLECTIONS = Path(".cache/collections/ansible_collections")
 # On a busy host, probes time out while the last services start. Earlier releases know only this name.
 HEALTH_ATTEMPTS = "--extra-vars=health_looks=12"
 
@@ -32,11 +31,18 @@ def selected_format() -> int:
 
 
 def checkout(number: int | None = None) -> Path:
-    """Return a directory with the files of an earlier commit, and links to this checkout's other collections."""
+    """Return a directory with an earlier commit, and with the Ansible and the collections that it locked."""
     commit = str(read_formats()[number or selected_format()])
-    folder = CHECKOUT / ".cache" / "formats" / commit
-    if folder.exists():
-        return folder
+    folder = CHECKOUT / ".cache" / "releases" / commit
+    if not folder.exists():
+        extract(commit, folder)
+    # The ansible-core of the releases up to format 7 does not support this checkout's Python.
+    environment = {**os.environ, "PYTHON": "/usr/bin/python3", "ANSIBLE_CORE": ""}
+    subprocess.run([folder / "tools/bootstrap", "run"], env=environment, check=True)
+    return folder
+
+
+def extract(commit: str, folder: Path) -> None:
     archive = subprocess.run(["git", "archive", commit], cwd=CHECKOUT, capture_output=True, check=False)
     if archive.returncode != 0:
         raise LabError(
@@ -46,13 +52,7 @@ def checkout(number: int | None = None) -> Path:
     shutil.rmtree(part, ignore_errors=True)
     part.mkdir(parents=True)
     subprocess.run(["tar", "--extract", f"--directory={part}"], input=archive.stdout, check=True)
-    own = part / COLLECTIONS / "nebula" / "ha"
-    own.parent.mkdir(parents=True)
-    own.symlink_to(folder)
-    for path in (CHECKOUT / COLLECTIONS).iterdir():
-        if path.name != "nebula":
-            (part / COLLECTIONS / path.name).symlink_to(path)
-    return part.rename(folder)
+    part.rename(folder)
 
 
 def run(name: str, inventory: Path, *options: str) -> None:

@@ -6,13 +6,13 @@ from pathlib import Path
 
 import pytest
 
-from tests.support.installed import install_newest_ansible
+from tests.support.installed import install_oldest_ansible
 from tools import build
 
 
 @pytest.fixture(scope="session")
 def from_git(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """A collections path with nebula.ha from a git URL, which the newest ansible-core runs."""
+    """A collections path with nebula.ha from a git URL, which the oldest ansible-core runs."""
     scratch = tmp_path_factory.mktemp("git")
-    install_newest_ansible(scratch / "collections")
+    install_oldest_ansible(scratch / "collections")
     return build.install(build.create_repository(build.copy_tracked(scratch / "source")), scratch / "collections")

@@ -89,7 +89,7 @@ def parse(body: bytes) -> Answer:
     root = ET.fromstring(body)
     fault = root.find("fault/value/struct")
     if fault is not None:
-        members = {m.findtext("name"): typed(m.find("value") or ET.Element("value")) for m in fault.findall("member")}
+        members = {m.findtext("name"): typed(value) for m in fault.findall("member") for value in m.findall("value")}
         return Answer(fault=(int(members["faultCode"][1]), members["faultString"][1]))
     data = root.find("params/param/value/array/data")
     if data is None:

@@ -4,11 +4,13 @@
 import os
 import shutil
 import subprocess
+import sys
 from pathlib import Path
 
 import pytest
 
 ROOT = Path(__file__).resolve().parents[2]
+FILES = ("tools/bootstrap", "tools/fetch_collections.py", "requirements.txt", "versions.yml", ".python-version")
 LOCKED = "--no-deps --require-hashes --requirement requirements.txt"
 PYTHON = """#!/bin/sh
 [ "$2" = pip ] || exit 0
@@ -23,7 +25,7 @@ def bootstrap(tmp_path):
     """Return a function that runs the script in a copy, and returns its exit status and pip's calls."""
     for name in ("tools", ".venv/bin", ".cache/collections"):
         (tmp_path / name).mkdir(parents=True)
-    for name in ("tools/bootstrap", "tools/fetch_collections.py", "requirements.txt", "versions.yml"):
+    for name in FILES:
         shutil.copy(ROOT / name, tmp_path / name)
     programs = tmp_path / ".venv/bin"
     for name in ("python", "pip", "ssh"):
@@ -61,6 +63,25 @@ def test_failed_installation_is_not_recorded_as_done(bootstrap):
     bootstrap()
     assert bootstrap("0") == (1, [LOCKED, "ansible-core==0"])
     assert bootstrap() == (0, [LOCKED])
+
+
+def test_environment_of_an_older_python_is_replaced(bootstrap, tmp_path):
+    bootstrap()
+    (tmp_path / ".venv/bin/python").rename(tmp_path / "new")
+    (tmp_path / ".venv/bin/python").symlink_to("/bin/false")
+    creation = '[ "$2" != venv ] || { rm .venv/.requirements .venv/bin/python; cp new .venv/bin/python; }'
+    (tmp_path / "python3").write_text(f"#!/bin/sh\n{creation}\n")
+    (tmp_path / "python3").chmod(0o755)
+    assert bootstrap(path=f"{tmp_path}:{os.defpath}") == (0, [LOCKED])
+
+
+def test_too_old_python_is_refused_unless_an_ansible_core_is_requested(bootstrap, tmp_path, capfd):
+    (tmp_path / ".python-version").write_text("3.99\n")
+    real_check = f'[ "$1" != -c ] || exec {sys.executable} "$@"'
+    (tmp_path / ".venv/bin/python").write_text(PYTHON.replace("\n", f"\n{real_check}\n", 1))
+    assert bootstrap() == (1, [])
+    assert "needs Python 3.99 or later" in capfd.readouterr().err
+    assert bootstrap("2.19.0") == (0, [LOCKED, "ansible-core==2.19.0"])
 
 
 def test_checkout_whose_files_are_all_executable_gets_a_warning(bootstrap, tmp_path, capfd):

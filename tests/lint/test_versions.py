@@ -52,10 +52,17 @@ def test_ansible_core_version_is_the_same_in_all_files() -> None:
     assert f"ansible-core>={VERSIONS['ansible_core_tested']}," in text("requirements.in")
 
 
-def test_workflow_tests_the_oldest_supported_ansible_core() -> None:
-    matrix = load(".github/workflows/test.yml")["jobs"]["test"]["strategy"]["matrix"]["include"]
-    oldest = {"ansible_core": VERSIONS["ansible_core"].removeprefix(">="), "python": VERSIONS["python_controller"]}
-    assert oldest in matrix
+def test_workflow_tests_the_oldest_supported_ansible_core_and_the_checkouts_python() -> None:
+    jobs, python = load(".github/workflows/test.yml")["jobs"], text(".python-version").strip()
+    oldest, newest = jobs["test"]["strategy"]["matrix"]["include"]
+    assert oldest["ansible_core"] == VERSIONS["ansible_core"].removeprefix(">=")
+    assert newest["python"] == python
+    assert jobs["release"]["container"]["image"] == f"python:{python}-bookworm"
+
+
+def test_manual_names_the_checkouts_python() -> None:
+    for path in ("README.md", "docs/install.md"):
+        assert f"Python {text('.python-version').strip()} or later" in text(path)
 
 
 def test_runtime_and_dev_lock_files_agree() -> None:
@@ -74,8 +81,6 @@ def test_tools_target_the_declared_python_versions() -> None:
     old = VERSIONS["python_target"].replace(".", "")
     assert f'target-version = "py{old}"' in text("pyproject.toml")
     assert f'python_version = "{VERSIONS["python_controller"]}"' in text("pyproject.toml")
-    major, minor = VERSIONS["python_controller"].split(".")
-    assert f"sys.version_info < ({major}, {minor})" in text("tools/bootstrap")
 
 
 def test_every_required_collection_is_used() -> None:

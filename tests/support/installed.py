@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import os
 import re
-import shutil
 import subprocess
 from pathlib import Path
 
@@ -13,14 +12,12 @@ import yaml
 from tests.support.drift.play import ROOT, TIMEOUT_S, Run, run
 
 
-def install_newest_ansible(collections: Path) -> None:
-    """Install the ansible-core that pip selects today, for runs from a collections path. It needs a recent Python."""
-    assert shutil.which("micromamba"), "Install micromamba: this test needs it to get Python from conda-forge."
-    version = yaml.safe_load((ROOT / "versions.yml").read_text())["python_for_newest_ansible"]
+def install_oldest_ansible(collections: Path) -> None:
+    """Install the oldest supported ansible-core on Debian's Python, for runs from a collections path."""
+    version = yaml.safe_load((ROOT / "versions.yml").read_text())["ansible_core"].removeprefix(">=")
     prefix = collections.with_name("python")
-    options = ["--yes", "--quiet", "--override-channels", "--channel=conda-forge", f"--prefix={prefix}"]
-    subprocess.run(["micromamba", "create", *options, f"python={version}", "pip"], check=True)
-    subprocess.run([prefix / "bin/pip", "install", "--quiet", "ansible-core", "netaddr"], check=True)
+    subprocess.run(["/usr/bin/python3", "-m", "venv", prefix], check=True)
+    subprocess.run([prefix / "bin/pip", "install", "--quiet", f"ansible-core=={version}", "netaddr"], check=True)
 
 
 def configure(collections: Path) -> dict[str, str]:

@@ -20,5 +20,7 @@ def test_site_from_the_tarball_deploys_a_healthy_zone(
 ) -> None:
     deployed = run_site(from_tarball, inventory).must_succeed()
     assert all(deployed.changed[name] for name in endpoints)
+    report = "\n".join(deployed.debug_lines)
+    assert "as oneadmin" in report and "REDACTED" not in report
     session = request.getfixturevalue("session")  # reads a file that the deployment creates
     assert api.wait_until_healthy(list(endpoints.values()), session, TIMEOUT_S) == []

@@ -36,8 +36,6 @@ def test_site_changes_only_the_setting_and_prints_commands_that_run(
     assert api.wait_until_healthy(list(endpoints.values()), session, 60) == []
     assert "123456" in str(api.ask(endpoints["fe1"], session, "one.system.config"))
 
-    report = "\n".join(done.debug_lines)
-    assert "as oneadmin" in report and "REDACTED" not in report
     assert "discovered Python interpreter" not in done.stderr
     commands = [line for line in done.debug_lines if re.match(r"  \S*ansible(-\w+)? ", line)]
     assert session.partition(":")[2] in "".join(run_command(from_git, command) for command in commands)

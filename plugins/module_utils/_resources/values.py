@@ -175,7 +175,7 @@ def _read_words(text: str) -> str:
 
 def _read_security_groups(text: str) -> str:
     """Read IDs and names. Only a name can contain spaces."""
-    groups = []
+    groups: list[str] = []
     for item in filter(None, (item.strip() for item in re.split("[,;]", text))):
         groups += [str(int(word)) for word in item.split()] if re.fullmatch(r"[0-9\s]+", item) else [item]
     return ",".join(groups)

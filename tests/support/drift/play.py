@@ -106,8 +106,9 @@ def run(
     env: Mapping[str, str] | None = None,
     cwd: Path = ROOT,
 ) -> Run:
+    own = cwd / ".venv/bin/ansible-playbook"  # an earlier release has its own
     process = subprocess.run(
-        ["ansible-playbook", f"--inventory={inventory}", playbook, *options],
+        [own if own.exists() else "ansible-playbook", f"--inventory={inventory}", playbook, *options],
         cwd=cwd,
         env={**os.environ, "ANSIBLE_STDOUT_CALLBACK": "ansible.posix.json", "ANSIBLE_NOCOLOR": "1", **(env or {})},
         capture_output=True,

@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import importlib
 import json
+import sys
 from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
@@ -17,6 +18,17 @@ from tests.support.doubles.mariadb import PASSWORD, SCHEMA, Machine, Server
 from tests.support.pace import TIMEOUT_S
 
 Run = Callable[..., "dict[str, Any]"]
+
+
+def mask_reported_secrets(value: Any, secrets: list[str]) -> Any:
+    """From ansible-core 2.22 on, a module only reports its secrets, and the controller masks them in its output."""
+    if isinstance(value, dict):
+        return {name: mask_reported_secrets(item, secrets) for name, item in value.items()}
+    if isinstance(value, list):
+        return [mask_reported_secrets(item, secrets) for item in value]
+    for secret in sorted(secrets, key=len, reverse=True) if isinstance(value, str) else ():
+        value = value.replace(secret, "********")
+    return value
 
 
 @pytest.fixture
@@ -40,10 +52,14 @@ def run(
             "_ansible_diff": True,
             "_ansible_remote_tmp": str(tmp_path_factory.mktemp("remote")),
         }
+        if registry := sys.modules.get("ansible.module_utils.secrets"):
+            # A process reports each secret only once.
+            monkeypatch.setattr(registry._secret_masker, "_secrets", set())
         with patch_module_args(given), pytest.raises(SystemExit):
             module.main()
         result = json.loads(capsys.readouterr().out.strip().splitlines()[-1])
-        return {"failed": False, **result, "warnings": warnings}
+        secrets = result.pop("_ansible_new_secrets", [])
+        return mask_reported_secrets({"failed": False, **result, "warnings": warnings}, secrets)
 
     return runner
 

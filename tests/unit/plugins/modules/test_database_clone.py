@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import fcntl
+import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -11,7 +12,6 @@ import pytest
 from ansible_collections.nebula.ha.plugins.module_utils._database.peer import PeerError, database_values, defaults_file
 
 from tests.support.doubles.mariadb import PASSWORD, SCHEMA, Machine, Server, needs_mariadb
-from tests.support.pace import TIMEOUT_S
 
 from .conftest import Run
 
@@ -115,12 +115,16 @@ def test_concurrent_clones_are_serialized_and_stale_dumps_removed(
     (machine.scratch / "nebula-ha-clone-killed.sql").write_text("half a dump")
     with ThreadPoolExecutor() as threads, machine.config.open() as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
-        second = threads.submit(run, "database_clone", **machine.arguments(servers[1]))
-        with pytest.raises(TimeoutError):
-            second.result(timeout=2)
-        assert not machine.seen.exists(), "the peer was contacted during another copy"
-        fcntl.flock(lock, fcntl.LOCK_UN)
-        assert second.result(timeout=TIMEOUT_S)["index"] == 42
+
+        def release_later() -> bool:
+            time.sleep(2)
+            contacted = machine.seen.exists()
+            fcntl.flock(lock, fcntl.LOCK_UN)
+            return contacted
+
+        first = threads.submit(release_later)  # AnsibleModule needs the main thread
+        assert run("database_clone", **machine.arguments(servers[1]))["index"] == 42
+        assert not first.result(), "the peer was contacted during another copy"
     assert list(machine.scratch.iterdir()) == []
 
 

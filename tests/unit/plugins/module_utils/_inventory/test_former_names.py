@@ -190,7 +190,8 @@ def test_roles_render_the_same_files_from_old_and_new_variable_names(tmp_path: P
         "health": ("web1", "['exporter' | nebula.ha.monitoring_config, health_cloud, __health_probes.sunstone]"),
         "balancer": ("lb1", "[balancer_web_servers, balancer_user_address]"),
         "remove": ("web1", "__remove_groups"),
-        "vm_failover": ("fe1", "__vm_failover_bmcs"),
+        # Compared in the play, because ansible-core 2.22 masks the values of a vault.
+        "vm_failover": ("fe1", f"__vm_failover_bmcs == dict(node1={json.dumps(BMC)}, node2=dict())"),
     }
     results = []
     for web, address, bmc in (
@@ -212,7 +213,7 @@ def test_roles_render_the_same_files_from_old_and_new_variable_names(tmp_path: P
     assert ["192.0.2.31", "192.0.2.32"] in [rule["ip"] for rule in firewall["rules"]]
     assert json.loads(exporter)["hosts"]["web1"]["groups"] == ["sunstones"]
     assert web_probe
-    assert others == [[["web1", "web2"], "192.0.2.10"], ["one_web_hosts"], {"node1": BMC, "node2": {}}]
+    assert others == [[["web1", "web2"], "192.0.2.10"], ["one_web_hosts"], True]
 
 
 def test_unrelated_group_of_web_servers_is_accepted() -> None:
