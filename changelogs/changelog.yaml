@@ -554,6 +554,7 @@ releases:
       breaking_changes:
         - A checkout needs Python 3.15, and ``make run-tools`` replaces its ``.venv``
           with ansible-core 2.22. An installed collection still runs with 2.19.
+          If you see ``$REDACTED$`` for ordinary text, move all but the secrets out of your vault.
         - API gate - refuses a ``NIC/IP6_GLOBAL``, ``DISK/POOL_NAME`` or similar attribute
           that a tenant has set, instead of removing it silently.
         - ceph_cluster - ``site`` refuses a ``one_ceph_repository`` with a newer release

@@ -11,7 +11,6 @@ argument_specs:
       resources_users:
         description: Users by name, with their groups, passwords and quotas. Defaults to the cloud's C(one_users).
         type: dict
-        no_log: true
       resources_datastores:
         description: Datastores by name, with their attributes. Defaults to one Ceph datastore if Ceph is configured.
         type: dict
@@ -21,18 +20,15 @@ argument_specs:
       resources_networks:
         description: Virtual networks by name, with their attributes. Defaults to the cloud's C(one_networks).
         type: dict
-        no_log: true
       resources_images:
         description: Images by name, with their attributes. Defaults to the cloud's C(one_images).
         type: dict
-        no_log: true
       resources_vm_groups:
         description: VM groups by name, with their roles and affinity rules. Defaults to the cloud's C(one_vm_groups).
         type: dict
       resources_templates:
         description: Templates of virtual machines by name, with their attributes. Defaults to the cloud's C(one_templates).
         type: dict
-        no_log: true
       resources_image_wait_s:
         description: Seconds to wait for new images to become ready, which may include a download.
         type: int

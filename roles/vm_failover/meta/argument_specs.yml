@@ -16,12 +16,10 @@ argument_specs:
         description: >-
           The node's BMC, set per node (docs/vm-ha.md). Keep the password in the vault.
         type: dict
-        no_log: true
         default: {}
       vm_failover_board:
         description: Former name of O(vm_failover_bmc).
         type: raw
-        no_log: true
       vm_failover_node_timeout_s:
         description: Seconds after which an unresponsive node is considered failed.
         type: int

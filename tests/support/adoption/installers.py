@@ -91,7 +91,7 @@ def provide_one_deploy() -> Path:
         shutil.rmtree(checkout, ignore_errors=True)
         run(["git", "clone", "--quiet", os.environ.get("ONE_DEPLOY", ONE_DEPLOY_URL), checkout])
         run(["git", "checkout", "--quiet", ONE_DEPLOY_COMMIT], cwd=checkout)
-        run(["python3", "-m", "venv", checkout / ".venv"])
+        run(["/usr/bin/python3", "-m", "venv", checkout / ".venv"])
         run([checkout / ".venv/bin/pip", "install", "--quiet", "--no-compile", *ONE_DEPLOY_REQUIREMENTS])
     return checkout
 
