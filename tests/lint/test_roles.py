@@ -88,9 +88,15 @@ def test_argument_validation_cannot_print_secrets(role: Path) -> None:
     """A failed argument validation prints the spec, in which Ansible has evaluated every expression."""
     spec = DataLoader().load_from_file(str(role / "meta" / "argument_specs.yml"), trusted_as_template=True)
     assert Templar().template(spec)["argument_specs"] == load_entry_points(role)
-    assert [
-        name for name, option in load_options(role).items() if is_sensitive(name) and not option.get("no_log")
-    ] == []
+    strings = {name: option for name, option in load_options(role).items() if option["type"] not in ("dict", "raw")}
+    assert [name for name, option in strings.items() if is_sensitive(name) and not option.get("no_log")] == []
+
+
+@pytest.mark.parametrize("role", ROLES, ids=lambda role: role.name)
+def test_only_strings_are_validated_with_no_log(role: Path) -> None:
+    """ansible-core 2.22 would mask each value of a mapping, such as a template's `CPU: 1`, in all further output."""
+    options = load_entry_points(role).get("main", {}).get("options", {})
+    assert [name for name, option in options.items() if option.get("no_log") and option["type"] != "str"] == []
 
 
 @pytest.mark.parametrize("playbook", ["site", "preflight", "health", "passwords", "remove"])

@@ -93,6 +93,16 @@ def test_invalid_role_variable_fails_without_printing_secrets(tmp_path: Path) ->
     assert SECRET not in output
 
 
+@pytest.mark.parametrize("users", [SECRET, [{"PASSWORD": SECRET}]])
+def test_invalid_mapping_is_not_printed_and_values_of_a_valid_one_are_not_masked(tmp_path: Path, users: Any) -> None:
+    play = {"hosts": "frontends[0]", "roles": ["nebula.ha.resources"]}
+    templates = {"small": {"NETWORK": "failed"}}
+    _status, output = run(tmp_path, "example", [play], "-vvv", resources_users=users, resources_templates=templates)
+    assert "Validation of arguments failed" in output
+    assert "argument 'resources_users' is of type" in output
+    assert SECRET not in output
+
+
 @pytest.mark.parametrize(("mode", "errors"), [("Act", 0), (True, 0), ("off", 0), ("acts", 1), (["act"], 1)])
 def test_preflight_accepts_the_failover_modes_that_the_role_does(mode: Any, errors: int) -> None:
     assert len(check_role_variables("node1", {"vm_failover_mode": mode})) == errors

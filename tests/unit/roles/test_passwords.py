@@ -138,6 +138,14 @@ def test_interrupted_rotation_resumes_with_the_secrets_that_it_generated(tmp_pat
     assert last["one_backup_password"] not in (tmp_path / "output").read_text()
 
 
+def test_unfinished_rotation_adds_no_ordinary_word_to_the_vault(tmp_path: Path, vault_option: str) -> None:
+    """ansible-core 2.22 masks the values of a vault in all output."""
+    stored = run_secrets(tmp_path, vault_option, "renew_keys", "retire_keys")
+    assert stored["secrets_rotation_migrates"] == stored["secrets_rotation_began"]
+    run_secrets(tmp_path, vault_option, "replace_vault_password")
+    assert f"began at {stored['secrets_rotation_began'].lower()} is complete" in (tmp_path / "output").read_text()
+
+
 def test_secret_that_is_overridden_outside_the_vault_is_refused(tmp_path: Path, vault_option: str) -> None:
     run_secrets(tmp_path, f"{vault_option} -eone_backup_password=elsewhere", "require_stored", status=2)
     assert "The new value of one_backup_password would have no effect" in (tmp_path / "output").read_text()
