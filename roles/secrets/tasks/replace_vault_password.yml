@@ -26,7 +26,8 @@
 - name: Show what the operator has to do
   ansible.builtin.debug:
     msg: >-
-      {{ ['The rotation that began at ' ~ __secrets_stored.secrets_rotation_began | lower ~ ' is complete. It replaced the secrets of that time.',
+      {{ ['The rotation that began at ' ~ __secrets_stored.secrets_rotation_began | lower ~ ' is complete.'
+      ~ ' It replaced the secrets of that time.',
       'Back up ' ~ secrets_password_file ~ ' and what it opens: '
       ~ __secrets_rekeyed.written | join(', ') ~ '.',
       'Change the secrets that you added yourself, such as those of BMCs and users, at their services and in the vault.']
