@@ -131,10 +131,10 @@ def test_interrupted_rotation_resumes_with_the_secrets_that_it_generated(tmp_pat
     assert last == {
         **kept,
         f"retired_backup_password_{began}": BACKUP_PASSWORD,
-        f"retired_vault_password_{began}": "one",
+        f"retired_vault_password_{began}": "password-of-the-vault",
     }
     assert (tmp_path / "group_vars/all/ca.crt").read_text() == last["one_ca_certificate"]
-    assert (tmp_path / ".vault-password").read_text() != "one\n"
+    assert (tmp_path / ".vault-password").read_text() != "password-of-the-vault\n"
     assert last["one_backup_password"] not in (tmp_path / "output").read_text()
 
 

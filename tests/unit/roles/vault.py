@@ -13,7 +13,7 @@ VAULT = Path(sys.executable).with_name("ansible-vault")
 def create_vault(directory: Path, text: str) -> tuple[Path, str]:
     """Create a vault with this text. Return its path and the option that decrypts it."""
     password = directory / ".vault-password"
-    password.write_text("one\n")
+    password.write_text("password-of-the-vault\n")
     vault = directory / "group_vars/all/vault.yml"
     vault.parent.mkdir(parents=True)
     vault.write_text(text)
