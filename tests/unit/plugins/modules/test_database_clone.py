@@ -4,7 +4,8 @@
 from __future__ import annotations
 
 import fcntl
-import time
+import os
+import re
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -12,6 +13,8 @@ import pytest
 from ansible_collections.nebula.ha.plugins.module_utils._database.peer import PeerError, database_values, defaults_file
 
 from tests.support.doubles.mariadb import PASSWORD, SCHEMA, Machine, Server, needs_mariadb
+from tests.support.pace import TIMEOUT_S
+from tests.support.zone.api import wait_for
 
 from .conftest import Run
 
@@ -116,13 +119,15 @@ def test_concurrent_clones_are_serialized_and_stale_dumps_removed(
     with ThreadPoolExecutor() as threads, machine.config.open() as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
 
-        def release_later() -> bool:
-            time.sleep(2)
+        def release_when_awaited() -> bool:
+            waiter = re.compile(rf"-> FLOCK +ADVISORY +WRITE +{os.getpid()} ").search
+            locks = wait_for(Path("/proc/locks").read_text, waiter, TIMEOUT_S, every=0.05)
             contacted = machine.seen.exists()
             fcntl.flock(lock, fcntl.LOCK_UN)
+            assert waiter(locks), "the clone did not wait for the lock"
             return contacted
 
-        first = threads.submit(release_later)  # AnsibleModule needs the main thread
+        first = threads.submit(release_when_awaited)  # AnsibleModule needs the main thread
         assert run("database_clone", **machine.arguments(servers[1]))["index"] == 42
         assert not first.result(), "the peer was contacted during another copy"
     assert list(machine.scratch.iterdir()) == []
