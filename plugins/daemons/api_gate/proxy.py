@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import asyncio
 import ipaddress
+import sys
 import time
 from collections.abc import AsyncIterator, Collection
 from contextlib import asynccontextmanager
@@ -195,27 +196,31 @@ class Proxy:
             return calls.decode(body)
 
     async def _read_body(self, exchange: Exchange) -> bytes:
-        request, transport, body = exchange.request, exchange.request.transport, bytearray()
+        request, transport, size = exchange.request, exchange.request.transport, 0
+        # Buffers that grow side by side would fragment the heap.
+        chunks: list[bytes] = []
         too_large = f"The request is larger than {MAX_REQUEST_BYTES // MIB} MiB."
         if (request.content_length or 0) > MAX_REQUEST_BYTES:
             raise Refusal(too_large)
         if transport and not request.content.is_eof():
             self.arrivals.expect(transport, exchange.client.address, BODY_S)
         try:
-            async for chunk in request.content.iter_any():
-                body += chunk
-                if len(body) > MAX_REQUEST_BYTES:
+            while chunk := await request.content.readany():
+                chunks.append(chunk)
+                size += len(chunk)
+                if size > MAX_REQUEST_BYTES:
                     raise Refusal(too_large)
                 if transport:
-                    self.arrivals.add_bytes(transport, len(chunk))
+                    self.arrivals.add_bytes(transport, sys.getsizeof(chunk))
         except (OSError, web.RequestPayloadError):
             # aiohttp keeps the error, and with it this frame, until the garbage collector runs.
-            body.clear()
+            chunks.clear()
+            chunk = b""
             raise Refusal("The request is incomplete.") from None
         if transport:
             self.arrivals.forget(transport)
-        exchange.size = len(body)
-        return bytes(body)
+        exchange.size = size
+        return b"".join(chunks)
 
     async def _admit_session(self, exchange: Exchange) -> Caller:
         caller = await self.admission.admit_session(exchange.client, exchange.session)
