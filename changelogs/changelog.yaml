@@ -581,9 +581,7 @@ releases:
           It also restarts if a module fails, and a restarting OSD no longer delays
           the mount of CephFS.
         - datastore - after its host had been frozen or briefly fenced, CephFS could stay
-          unusable instead of being mounted again. The fix takes effect at a host's next
-          reboot. Until then, if health reports ``share_unwritable`` after such a fault,
-          run ``systemctl restart nebula-cephfs`` on that host.
+          unusable instead of being mounted again.
         - filters - ``plugins.filter.NAME`` has its class ``FilterModule`` again,
           which 0.9.0 had removed.
         - health - a lasting fault of a link or disk suppressed the alerts about later

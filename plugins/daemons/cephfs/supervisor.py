@@ -28,6 +28,7 @@ SOCKET_TIMEOUT_S = 2.0
 REJECTED = ("rejected", "unknown")
 # How long the monitors may take to announce a restarted metadata server.
 ANNOUNCEMENT_S = 60.0
+EVICTED = "Ceph has evicted this client: mounting the shared storage again."
 
 
 def query_socket(path: str, command: str) -> Any:
@@ -95,5 +96,5 @@ def main(arguments: list[str]) -> int:
         if client.returncode is not None:
             return client.returncode
         if is_evicted(path, sessions):
-            log("Ceph has evicted this client: mounting the shared storage again.", WARNING)
+            log(EVICTED, WARNING)
             client.kill()

@@ -1,3 +1,4 @@
 ---
 - nebula-ha-datastores
+- nebula-cephfs-watcher
 - nebula-cephfs

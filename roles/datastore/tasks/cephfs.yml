@@ -1,10 +1,17 @@
 ---
-# A running client is never restarted, because VMs have files open. Changes take effect at the next reboot.
+# A running client is never restarted, because VMs have files open. Its options change at the next reboot.
 - name: Start the CephFS client
   nebula.ha.service:
     files: "{{ __datastore_cephfs_files }}"
     units:
-      nebula-cephfs: {}
+      nebula-cephfs: {restart: ["{{ __datastore_cephfs_supervisor }}"]}
+  register: __datastore_client
+
+- name: Start the watcher for a CephFS client whose supervisor is outdated
+  nebula.ha.service:
+    units:
+      nebula-cephfs-watcher: {enabled: false, at_once: true, restart: ["{{ __datastore_cephfs_watcher }}"]}
+  when: __datastore_client.restart | default([]) | length > 0
 
 # The drivers on a front-end, and their copy on a registered node.
 - name: Find the kvmrc files that lack the migration option

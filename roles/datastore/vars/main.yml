@@ -21,11 +21,15 @@ __datastore_source_matches: >-
 __datastore_ready: "{{ __datastore_mounted.ready and __datastore_source_matches }}"
 
 __datastore_cephfs_directory: /usr/local/lib/nebula-ha/cephfs
+__datastore_cephfs_supervisor: "{{ __datastore_cephfs_directory }}/__main__.py"
+__datastore_cephfs_watcher: "{{ __datastore_cephfs_directory }}/watcher"
 __datastore_volatile_program: "{{ __datastore_cephfs_directory }}/volatile-disks"
 __datastore_cephfs_files: >-
   {{ lookup('nebula.ha.program', 'cephfs', directory=__datastore_cephfs_directory,
-  launchers={__datastore_cephfs_directory ~ '/__main__.py': 'supervisor', __datastore_volatile_program: 'volatile'})
-  | combine({'/etc/systemd/system/nebula-cephfs.service': lookup('nebula.ha.template', 'nebula-cephfs.service.j2')}) }}
+  launchers={__datastore_cephfs_supervisor: 'supervisor', __datastore_cephfs_watcher: 'watcher',
+  __datastore_volatile_program: 'volatile'})
+  | combine({'/etc/systemd/system/nebula-cephfs.service': lookup('nebula.ha.template', 'nebula-cephfs.service.j2'),
+  '/etc/systemd/system/nebula-cephfs-watcher.service': lookup('nebula.ha.template', 'nebula-cephfs-watcher.service.j2')}) }}
 
 # Whether new volatile disks are RBD images instead of files in CephFS.
 __datastore_volatile_in_rbd: >-
