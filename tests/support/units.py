@@ -10,7 +10,9 @@ from testinfra.host import Host
 from tests.support.guests.cloud import Site
 
 # What a blank Debian runs too, and one-off jobs. All else counts, so that a new service is tested without an entry.
-OTHERS = re.compile(r"(systemd-.*|dbus|.*getty.*|user@.*|cron|polkit|run-.*|lab-.*|nebula-(status|image).*)\.service")
+OTHERS = re.compile(
+    r"(systemd-.*|dbus|.*getty.*|user@.*|cron|polkit|run-.*|lab-.*|nebula-(status|image|cephfs-watcher).*)\.service"
+)
 
 
 def read_units(site: Site, host: str) -> dict[str, dict[str, str]]:

@@ -63,7 +63,7 @@ class Sessions:
             self._addresses[rank] = address
             self._stale_since.pop(rank, None)
             return session["state"] in REJECTED
-        if self._addresses.setdefault(rank, address) != address:
+        if self._addresses.get(rank) != address:
             return False
         return now - self._stale_since.setdefault(rank, now) >= ANNOUNCEMENT_S
 

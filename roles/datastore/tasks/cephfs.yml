@@ -10,7 +10,8 @@
 - name: Start the watcher for a CephFS client whose supervisor is outdated
   nebula.ha.service:
     units:
-      nebula-cephfs-watcher: {enabled: false, at_once: true, restart: ["{{ __datastore_cephfs_watcher }}"]}
+      # It ends at once if the client has already been evicted.
+      nebula-cephfs-watcher: {enabled: false, wait: false, at_once: true, restart: ["{{ __datastore_cephfs_watcher }}"]}
   when: __datastore_client.restart | default([]) | length > 0
 
 # The drivers on a front-end, and their copy on a registered node.

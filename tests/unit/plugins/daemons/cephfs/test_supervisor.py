@@ -6,6 +6,7 @@ import signal
 import socket
 import struct
 import threading
+from itertools import chain, repeat
 from pathlib import Path
 from typing import Any
 
@@ -60,8 +61,14 @@ def test_admin_socket_query_returns_the_response_or_nothing_if_it_is_incomplete(
 def test_cephfs_client_is_killed_only_after_eviction(
     monkeypatch: pytest.MonkeyPatch, status: Any, session: str, evicted: bool
 ) -> None:
-    responses = {"status": status, "mds_sessions": {"sessions": [describe_session(session)]} if session else {}}
-    monkeypatch.setattr(supervisor, "query_socket", lambda _path, command: responses[command])
+    states = chain(["open"], repeat(session))
+
+    def query(_path: str, command: str) -> Any:
+        if command == "status":
+            return status
+        return {"sessions": [describe_session(next(states))]} if session else {}
+
+    monkeypatch.setattr(supervisor, "query_socket", query)
     monkeypatch.setattr(supervisor, "POLL_S", 0.01)
     monkeypatch.setattr(supervisor, "ANNOUNCEMENT_S", 0.02)
     monkeypatch.setattr(signal, "signal", lambda *_arguments: None)
@@ -82,6 +89,10 @@ def test_session_is_lost_after_a_minute_of_being_stale_on_the_same_server():
 @pytest.mark.parametrize("nonce", [1, 2], ids=["seen before the announcement", "seen after the announcement"])
 def test_stale_session_survives_the_journal_replay_of_a_restarted_server(nonce):
     assert list_losses((0, "open", 1), (2, "stale", nonce), (30, "stale", 2), (900, "stale", 2)) == []
+
+
+def test_session_that_is_first_seen_during_a_journal_replay_is_not_lost():
+    assert list_losses((0, "stale", 2), (900, "stale", 2)) == []
 
 
 def test_session_that_was_reopened_can_be_lost_later():
