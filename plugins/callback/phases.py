@@ -52,6 +52,11 @@ def identify_phase(play: Any) -> object:
     return play.vars.get(PHASE) or play._uuid
 
 
+def name_task(result: Any) -> str:
+    """Return a task's name without its role, which ansible-core 2.22 adds to `task_name`."""
+    return str(result.task.name or result.task_name)
+
+
 def phase_line(number: int, total: int, name: str, outcome: str) -> str:
     """Format the line of a finished phase, padded with dots up to the duration column."""
     head = "[%d/%d] %s " % (number, total, name)
@@ -238,7 +243,7 @@ class CallbackModule(CallbackBase):
         self._print([])
 
     def v2_runner_retry(self, result: Any) -> None:
-        self._show_status("%s, retrying on %s" % (result.task_name, result.host.name))
+        self._show_status("%s, retrying on %s" % (name_task(result), result.host.name))
 
     def v2_runner_on_ok(self, result: Any) -> None:
         self._ran = True
@@ -252,7 +257,7 @@ class CallbackModule(CallbackBase):
             self._hosts.add(result.host.name)
             if self._display.verbosity:
                 verb = "would change" if self._check_mode else "changed"
-                self._print(['%s: "%s" %s' % (result.host.name, result.task_name, verb)], color=C.COLOR_CHANGED)
+                self._print(['%s: "%s" %s' % (result.host.name, name_task(result), verb)], color=C.COLOR_CHANGED)
 
     def v2_runner_item_on_ok(self, result: Any) -> None:
         if result.task.action in C._ACTION_DEBUG:
@@ -264,7 +269,7 @@ class CallbackModule(CallbackBase):
         host, explained = result.host.name, result.task.vars.get(EXPLAINED)
         lines = self._failed_items.pop(host, [])
         if not result.result.get("results"):  # failed loop items were already reported individually
-            lines = failure_lines(host, result.task_name, result.result, ignored=ignore_errors)
+            lines = failure_lines(host, name_task(result), result.result, ignored=ignore_errors)
             self._print_error(lines, C.COLOR_ERROR, after_messages=not explained)
         if not ignore_errors:
             self._failed.add(host)
@@ -272,14 +277,14 @@ class CallbackModule(CallbackBase):
 
     def v2_runner_item_on_failed(self, result: Any) -> None:
         item = self._get_item_label(result.result)
-        ignored = bool(result.task_fields.get("ignore_errors"))
-        lines = failure_lines(result.host.name, result.task_name, result.result, item, ignored)
+        ignored = bool(result.task.ignore_errors)
+        lines = failure_lines(result.host.name, name_task(result), result.result, item, ignored)
         self._failed_items.setdefault(result.host.name, []).extend(lines)
         self._print_error(lines, C.COLOR_ERROR)
 
     def v2_runner_on_unreachable(self, result: Any) -> None:
         self._ran = True
-        host, ignored = result.host.name, result.task_fields.get("ignore_unreachable")
+        host, ignored = result.host.name, result.task.ignore_unreachable
         if ignored and host in self._unreachable:
             return
         self._unreachable.add(host)
@@ -296,7 +301,7 @@ class CallbackModule(CallbackBase):
             if isinstance(change, dict) and change.get("diff") and change.get("changed"):
                 text = self._get_diff(change["diff"])
                 if text:
-                    self._print(['%s: "%s"' % (result.host.name, result.task_name)], color=C.COLOR_CHANGED)
+                    self._print(['%s: "%s"' % (result.host.name, name_task(result))], color=C.COLOR_CHANGED)
                     self._print([text.rstrip("\n")])
 
     def v2_playbook_on_stats(self, stats: Any) -> None:

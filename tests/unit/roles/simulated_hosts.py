@@ -73,7 +73,7 @@ def run_play(
         text=True,
         check=False,
     )
-    (directory / "output").write_text(done.stdout + done.stderr)
+    (directory / "output").write_text(done.stderr + done.stdout)
     assert done.returncode == status, done.stdout + done.stderr
     calls = [line.split(" ", 2) for line in (directory / "calls").read_text().splitlines()]
     return [(host, module, json.loads(arguments)) for host, module, arguments in calls]

@@ -115,5 +115,6 @@ def test_safe_playbook_uses_a_surviving_front_end(tmp_path, playbook, options, m
 def test_unsafe_playbook_is_refused_before_any_change(tmp_path, playbook, options):
     play = f"- import_playbook: nebula.ha.{playbook}"
     calls = run_play(tmp_path, play, HOSTS, {**DOWN, "all": {}}, *options, status=2)
-    assert {module for _host, module, _given in calls} == {"ping"}
+    # Without arguments, upgrade_state only reads.
+    assert {module for _host, module, given in calls if (module, given) != ("upgrade_state", {})} == {"ping"}
     assert "fe1 is down" in " ".join((tmp_path / "output").read_text().split())
