@@ -57,7 +57,7 @@ apart:
   returned: success
   type: bool
 acted:
-  description: Whether any record missing from the zone's log is more than an automatic host or datastore update.
+  description: Whether any record missing from the zone's log is more than an update by monitoring.
   returned: success
   type: bool
 """

@@ -127,7 +127,9 @@ def find_difference(local: Iterable[Row], remote: Iterable[Row], log: Iterable[t
 def _is_automatic(command: bytes) -> bool:
     """Return whether a record comes from monitoring or from the health agent's test write."""
     table = find_changed_table(command)
-    return table in BY_NAME or (table == "user_pool" and next(extract_literals(command), b"") == b"serveradmin")
+    # Monitoring updates a running VM's history. A user's action on the VM also changes vm_pool.
+    monitored = table in (*BY_NAME, "history")
+    return monitored or (table == "user_pool" and next(extract_literals(command), b"") == b"serveradmin")
 
 
 ESCAPES = {b"0": b"\0", b"n": b"\n", b"r": b"\r", b"t": b"\t", b"Z": b"\x1a"}
