@@ -597,6 +597,8 @@ releases:
         - passwords - a dead Ceph disk stopped ``passwords_all`` halfway, with HA
           paused for a week. Stopping a monitor meanwhile hung the VMs with the old
           key, so the playbooks and mitigations no longer do.
+        - site - after ``recover``, could refuse to rejoin the old hosts because of
+          changes that only monitoring had made.
         - site - reports packages that lack ``onecfg upgrade``, instead of counting
           the configuration as migrated.
         - vm_failover - completes deployments, terminations, poweroffs and migrations

@@ -18,3 +18,13 @@ def test_health_agents_test_write_is_not_a_change_by_a_user():
         return find_difference([("logdb", "2", "7")], [("logdb", "2", "8")], [(2, statement)]).acted
 
     assert (is_users_change("serveradmin"), is_users_change("alice")) == (False, True)
+
+
+def test_monitoring_of_a_running_vm_is_not_a_change_by_a_user():
+    """OpenNebula 7.4.0 updates the history for each report of a VM's state (InformationManager.cc)."""
+
+    def is_users_change(table):
+        statement = f"UPDATE {table} SET body = '<BODY/>' WHERE vid = 21".encode()
+        return find_difference([("logdb", "2", "7")], [("logdb", "2", "8")], [(2, statement)]).acted
+
+    assert (is_users_change("history"), is_users_change("vm_pool")) == (False, True)
