@@ -581,7 +581,8 @@ releases:
           It also restarts if a module fails, and a restarting OSD no longer delays
           the mount of CephFS.
         - datastore - after its host had been frozen or briefly fenced, CephFS could stay
-          unusable instead of being mounted again.
+          unusable instead of being mounted again. Where it already is, run ``systemctl
+          restart nebula-cephfs``.
         - filters - ``plugins.filter.NAME`` has its class ``FilterModule`` again,
           which 0.9.0 had removed.
         - health - a lasting fault of a link or disk suppressed the alerts about later

@@ -10,7 +10,7 @@
 - name: Start the watcher for a CephFS client whose supervisor is outdated
   nebula.ha.service:
     units:
-      # It ends at once if the client has already been evicted.
+      # It ends at once if the client is already blocklisted or rejected.
       nebula-cephfs-watcher: {enabled: false, wait: false, at_once: true, restart: ["{{ __datastore_cephfs_watcher }}"]}
   when: __datastore_client.restart | default([]) | length > 0
 
