@@ -56,7 +56,7 @@ def restored(owner: Site, backup: int) -> ET.Element:
     return owner.wait_for_image(int(response.split()[-1]))
 
 
-def behind_gate(user: Site) -> Site:
+def bypassing_gate(user: Site) -> Site:
     """Return the user at oned's own port. The API gate refuses these requests before the drivers' guards can."""
     return dataclasses.replace(user, api=user.endpoints["one1"])
 
@@ -66,7 +66,7 @@ def allocate_like(user: Site, image: ET.Element, suffix: str = "") -> int:
     names = ("FROM_BACKUP_DS", "BACKUP_JOB_ID")
     attributes = " ".join(f"{name}={image.findtext(f'TEMPLATE/{name}')}" for name in names)
     template = f'NAME=copy TYPE=DATABLOCK PATH="{image.findtext("PATH")}{suffix}" {attributes}'
-    return behind_gate(user).call("one.image.allocate", template, DEFAULT_DATASTORE, False)
+    return bypassing_gate(user).call("one.image.allocate", template, DEFAULT_DATASTORE, False)
 
 
 def test_user_cannot_create_an_image_from_another_users_backup(other: Site, restored: ET.Element) -> None:
@@ -84,7 +84,7 @@ def test_restore_with_an_invalid_backup_job_id_is_rejected(
     site: Site, owner: Site, backup: int, restored: ET.Element
 ) -> None:
     site.call("one.image.unlock", backup)
-    behind_gate(owner).call("one.image.update", backup, 'BACKUP_JOB_ID="0 1"', MERGE)
+    bypassing_gate(owner).call("one.image.update", backup, 'BACKUP_JOB_ID="0 1"', MERGE)
     try:
         with pytest.raises(AssertionError, match="invalid BACKUP_JOB_ID"):
             owner.call("one.image.restore", backup, DEFAULT_DATASTORE, "DISK_ID=0")

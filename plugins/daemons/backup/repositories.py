@@ -21,7 +21,7 @@ from .vm_plan import LARGE_MB
 FULL_MB, FULL_VMS = 2**20, 32
 # A VM leaves a repository in which the others have this many times as much.
 CROWDED = 2
-# A move uploads all of a VM's data, so a VM may move on only one in so many days.
+# A move uploads all of a VM's data, so each VM may change its repository on one day in this many.
 MOVE_DAYS = 64
 # The number of the first repository that is not named after a job.
 FIRST_EXTRA = 1_000_000

@@ -103,7 +103,7 @@ def check_directory(request: Element, real_path: str) -> None:
         any(re.match(one, real_path) for one in each) for each in (safe, (*closed, *ALWAYS_RESTRICTED))
     )
     if is_closed and not is_safe:
-        raise RefusedError("Not allowed to copy this file, because of the datastore's RESTRICTED_DIRS.")
+        raise RefusedError("The path is in RESTRICTED_DIRS. Ask an administrator to add it to SAFE_DIRS.")
 
 
 def read_rate(request: Element) -> float:

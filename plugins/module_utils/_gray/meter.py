@@ -30,7 +30,7 @@ class Meter:
 
     @property
     def survey(self) -> dict[str, Any]:
-        """The result of `Survey.as_dict`, or nothing while measuring stands still."""
+        """The result of `Survey.as_dict`, or {} if it is older than MAX_AGE_S."""
         return self._survey if time.monotonic() - self._surveyed <= MAX_AGE_S else {}
 
     def start(self) -> None:

@@ -38,7 +38,7 @@ def test_only_free_ethernet_ports_that_may_have_a_cable_are_unused(tmp_path):
     assert list_unused_nics({**links, "lo": Link()}, tmp_path) == {"down": 0, "fast": 25000}
 
 
-def test_time_zone_is_that_of_the_link_before_that_of_the_file(tmp_path):
+def test_etc_localtime_overrides_etc_timezone(tmp_path):
     (tmp_path / "timezone").write_text("Europe/Berlin\n")
     assert read_timezone(tmp_path) == "Europe/Berlin"
     (tmp_path / "localtime").symlink_to("../usr/share/zoneinfo/US/Eastern")

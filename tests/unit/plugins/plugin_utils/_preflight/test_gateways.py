@@ -73,5 +73,5 @@ def test_front_end_needs_the_interfaces_of_both_sides(present, missing):
 @pytest.mark.parametrize(
     ("typed", "names"), [(["VM Network", 7], ["VM Network", "7"]), ("lan, a b", ["lan", "a", "b"])]
 )
-def test_item_of_the_uplinks_is_one_name(typed, names):
+def test_listed_uplink_may_contain_spaces(typed, names):
     assert read("one_gateway_uplinks", typed) == names
