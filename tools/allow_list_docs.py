@@ -95,7 +95,7 @@ def _is_like_vm(paths: Mapping[str, Form], vector: str) -> bool:
 
 
 def _list_attributes(paths: Mapping[str, Form], base: Mapping[str, Form]) -> Iterator[str]:
-    """Yield an alphabetical index, with single values first. Neighbors with one form share a line."""
+    """Yield an alphabetical index, with single values first. Neighbors with one vector and form share a line."""
     rows = {}
     for path, form in paths.items():
         vector, _slash, key = path.rpartition("/")
@@ -112,7 +112,7 @@ def _list_attributes(paths: Mapping[str, Form], base: Mapping[str, Form]) -> Ite
             rows[vector, key.replace("*", "~"), path] = _describe(form)
     if "USER_TEMPLATE/*" in paths and not base.get("USER_TEMPLATE/*"):
         rows["USER_TEMPLATE", "~", "USER_TEMPLATE/*"] = "as for a tag of that name"
-    for text, same in groupby(sorted(rows), rows.__getitem__):
+    for (_, text), same in groupby(sorted(rows), lambda row: (row[0], rows[row])):
         yield f"- {', '.join(f'`{path}`' for _vector, _key, path in same)}: {text}"
 
 
