@@ -187,7 +187,8 @@ from ansible_collections.nebula.ha.plugins.module_utils._placement.scheduler imp
 MIN_VISIBLE_TIMEOUT_S = 10.0
 # As a cluster ID, -1 selects the default cluster. In check mode it also marks a host that has no ID yet.
 NO_CLUSTER = NO_ID = -1
-ALL, ALL_OWNERS = -1, -2
+ALL = -1
+ALL_OWNERS = -2
 DEFAULT_CLUSTER = "default"
 STATES = ["present", "enabled", "disabled", "absent"]
 

@@ -58,9 +58,11 @@ from ansible_collections.nebula.ha.plugins.module_utils._gray.published import r
 from ansible_collections.nebula.ha.plugins.module_utils._system.atomic_file import write_atomically
 from ansible_collections.nebula.ha.plugins.module_utils._system.systemd import run_systemctl
 
-RELIEF, RECORD = "nebula-relief.service", Path("/run/nebula-relief/changes.json")
+RELIEF = "nebula-relief.service"
+RECORD = Path("/run/nebula-relief/changes.json")
 # Longer than that service's own timeout.
-RELIEF_S, POLL_S = 90.0, 0.2
+RELIEF_S = 90.0
+POLL_S = 0.2
 
 
 def list_units(module: AnsibleModule, names: Sequence[str], states: str) -> List[str]:

@@ -105,12 +105,14 @@ from ansible_collections.nebula.ha.plugins.module_utils._system.debian_record im
 from ansible_collections.nebula.ha.plugins.module_utils._system.repack import query
 from ansible_collections.nebula.ha.plugins.module_utils._system.systemd import run_systemctl
 
-HOLD, ARCHIVE = f"{DIRECTORY}/hold", f"{DIRECTORY}/files.tar"
+HOLD = f"{DIRECTORY}/hold"
+ARCHIVE = f"{DIRECTORY}/files.tar"
 HOME = "var/lib/one"
 APT_FILES = ("sources.list.d/opennebula.sources", "preferences.d/opennebula.pref", "keyrings/opennebula.asc")
 UPDATE_MARKERS = ("var/lib/nebula-ha-onecfg", "var/lib/nebula-ha-rollback/packages.json")
 # Below Ceph's mon_data_avail_crit, a monitor shuts down, and the dumps fill all front-ends' disks at once.
-MONITORS, MONITOR_PERCENT = "var/lib/ceph/mon", 5
+MONITORS = "var/lib/ceph/mon"
+MONITOR_PERCENT = 5
 # The role upgrade writes these.
 RULES_UNIT = "etc/systemd/system/nebula-upgrade.service"
 OWN_FILES = (

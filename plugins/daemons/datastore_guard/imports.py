@@ -139,6 +139,7 @@ def _prepare(request: Element, directory: Path, is_direct: bool) -> tuple[Path, 
 
     orders = {**sources.describe_conversion(request, is_direct), "action": "convert"}
     # Like the driver's names.
+    # pylint: disable-next=disallowed-name
     paths, files = [directory / os.urandom(16).hex() for _ in range(2)], list[int]()
     with ExitStack() as cleanup:
         for path in paths:

@@ -137,6 +137,7 @@ def _get(address: str, routes: Routes) -> http.client.HTTPResponse:
 
 
 def _open(url: str, routes: Routes) -> http.client.HTTPResponse:
+    # pylint: disable-next=disallowed-name
     for _ in range(MAX_REDIRECTS):
         response = _get(url, routes)
         if response.status not in REDIRECTS:

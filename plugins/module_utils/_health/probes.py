@@ -107,6 +107,7 @@ def run_probes(probes: Probes, abandoned: dict[str, int] | None = None) -> dict[
     for name in [name for name, pid in abandoned.items() if _has_exited(pid)]:
         del abandoned[name]
     own = {name: probe for name, (probe, _seconds) in probes.items() if isinstance(probe, InProcess)}
+    # pylint: disable-next=disallowed-name
     children = {name: _fork_probe(probe) for name, (probe, _) in probes.items() if name not in {*abandoned, *own}}
     results = {name: describe_timeout(seconds) for name, (_probe, seconds) in probes.items() if name in abandoned}
     results.update({name: result for name, probe in own.items() if (result := json.loads(_answer(probe)))})

@@ -145,6 +145,7 @@ class Chain:
 
 def split(extents: Iterable[Extent], sizes: Iterator[int]) -> Iterator[list[Extent]]:
     """Group extents into batches. Each size in bytes is taken only when its batch is wanted."""
+    # pylint: disable=stop-iteration-return
     batch, room = [], next(sizes)
     for first, length, layer, offset in extents:
         done = 0
