@@ -12,12 +12,13 @@ import yaml
 from tests.support.drift.play import ROOT, TIMEOUT_S, Run, run
 
 
-def install_oldest_ansible(collections: Path) -> None:
-    """Install the oldest supported ansible-core on Debian's Python, for runs from a collections path."""
+def install_oldest_ansible(collections: Path) -> Path:
+    """Install the oldest supported ansible-core on Debian's Python beside a collections path, and return its prefix."""
     version = yaml.safe_load((ROOT / "versions.yml").read_text())["ansible_core"].removeprefix(">=")
     prefix = collections.with_name("python")
     subprocess.run(["/usr/bin/python3", "-m", "venv", prefix], check=True)
     subprocess.run([prefix / "bin/pip", "install", "--quiet", f"ansible-core=={version}", "netaddr"], check=True)
+    return prefix
 
 
 def configure(collections: Path) -> dict[str, str]:
