@@ -10,6 +10,9 @@ from tests.support.everyday.tenant import POLL_S, Vm
 from tests.support.guests.cloud import POWEROFF, Guest, Site
 from tests.support.zone.api import wait_for
 
+# oned probes a datastore every 300 s.
+PROBED_S = 660
+
 
 def find_datastore(site: Site) -> int:
     """Return the backup datastore's ID. `site` could not create it, because the server did not know the key yet."""
@@ -20,7 +23,7 @@ def find_datastore(site: Site) -> int:
 
     if not read("ID"):
         site.shell(site.leader().name, "nebula-backup check", site.timeout)
-    assert wait_for(lambda: read("FREE_MB"), bool, TIMEOUT_S, POLL_S), "oned has not probed the backup server"
+    assert wait_for(lambda: read("FREE_MB"), bool, PROBED_S, POLL_S), "oned has not probed the backup server"
     return read("ID")
 
 
