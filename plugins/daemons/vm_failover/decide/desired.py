@@ -138,7 +138,7 @@ def should_run(guest: Guest, state: ClusterState) -> bool:
         return True
     if _last_command(guest).action != MONITOR or report is None:
         return False
-    return guest.id in report.failed or _never_arrived(guest, state) or _crashed_on_target(guest, state)
+    return guest.id in report.failed or _never_arrived(guest, state) or _crashed_on_peer(guest, state)
 
 
 def _never_arrived(guest: Guest, state: ClusterState) -> bool:
@@ -148,10 +148,10 @@ def _never_arrived(guest: Guest, state: ClusterState) -> bool:
     return moved and name in state.marks and name in state.reports and state.reports[name].lacks(guest.id)
 
 
-def _crashed_on_target(guest: Guest, state: ClusterState) -> bool:
-    """Return whether a VM has crashed on the target of a live migration that OpenNebula has reverted."""
-    target = find_reverted_target(guest, state)
-    report = state.last_reports.get(target.name) if target else None
+def _crashed_on_peer(guest: Guest, state: ClusterState) -> bool:
+    """Return whether a VM has crashed on the other node of a failed migration."""
+    peer = find_migration_peer(guest, state)
+    report = state.last_reports.get(peer.name) if peer else None
     return report is not None and guest.id in report.failed
 
 
@@ -160,12 +160,30 @@ def find_copy(guest: Guest, state: ClusterState) -> str:
     own = state.nodes_by_id[guest.node].name
     if state.running.get(guest.id, own) != own:
         return f"has a copy that runs on {state.running[guest.id]}"
-    if (target := find_reverted_target(guest, state)) and target.name in state.unaccounted:
-        return f"may be running on {target.name}, the target of a failed migration"
+    if (peer := find_migration_peer(guest, state)) and peer.name in state.unaccounted:
+        return f"may be running on {peer.name}, the other node of a failed migration"
     return ""
 
 
-def find_reverted_target(guest: Guest, state: ClusterState) -> Node | None:
+def find_migration_peer(guest: Guest, state: ClusterState) -> Node | None:
+    """Return the node on which a failed migration may have left a VM, although OpenNebula names another."""
+    return _find_reverted_target(guest, state) or find_unleft_source(guest, state)
+
+
+def find_unleft_source(guest: Guest, state: ClusterState) -> Node | None:
+    """Return the source of a migration that has a history record, but has not begun.
+
+    oned of 7.4.0 stores that record first (VirtualMachineAPI::migrate). If the leader fails then, the VM counts as
+    running on the target: at once, or from its next edit on, whose own record is lost.
+    """
+    history, index = guest.history, len(guest.history) - 1
+    while index > 0 and history[index].began and history[index - 1].action in EDITS:
+        index -= 1
+    unbegun = index > 0 and not history[index].began and history[index - 1].node != guest.node
+    return state.nodes_by_id.get(history[index - 1].node) if unbegun else None
+
+
+def _find_reverted_target(guest: Guest, state: ClusterState) -> Node | None:
     """Return the target of a live migration that has just failed. The VM may have arrived, and only the result not."""
     if len(guest.history) < 3:
         return None

@@ -21,7 +21,8 @@ from .desired import (
     failed_restarts,
     failover_enabled,
     find_copy,
-    find_reverted_target,
+    find_migration_peer,
+    find_unleft_source,
     has_failed_stop,
     is_managed,
     is_up,
@@ -41,6 +42,8 @@ MAX_NODES = 2
 PRIORITY_WAIT_S = 120.0
 # For this long after its storage came up, a node's VMs also wait for those on nodes that are not ready yet.
 COLD_START_S = 60.0
+# How long a busy oned may take to begin a migration that it has accepted.
+BEGIN_S = 30.0
 NO_STORAGE = "{} has not mounted the shared storage: its VMs restart when it has"
 RESTARTING = "is being restarted"
 # Such a VM waits. Further starts would use up its attempts, and it would stay down when there is space again.
@@ -98,11 +101,11 @@ class _Reconciler:
         return ""
 
     def _follow_migration(self, guest: Guest, node: Node) -> Step | None:
-        """Assign a VM to the target at which it has arrived, after OpenNebula has reverted its live migration.
+        """Assign a VM to the node on which it runs, after its migration was reverted too late or has never begun.
 
         OpenNebula moves a VM that is off without touching QEMU, and its monitoring then finds the VM running.
         """
-        state, target = self.state, find_reverted_target(guest, self.state)
+        state, target = self.state, find_migration_peer(guest, self.state)
         if target is None or state.running.get(guest.id) != target.name or target.name in state.marks:
             return None
         stopped = not should_run(guest, state) and guest.history[-1].action != MONITOR
@@ -110,7 +113,8 @@ class _Reconciler:
             return None
         message = f"{guest} runs on {target.name} after its failed migration: recording that"
         if is_up(guest):
-            return Step(Action.CLAIM, node, guest, message=message)
+            may_begin = find_unleft_source(guest, state) and state.unchanged.get(guest.id, BEGIN_S) < BEGIN_S
+            return None if may_begin else Step(Action.CLAIM, node, guest, message=message)
         movable = guest.vm_state == POWEROFF and guest.id not in state.refused
         return Step(Action.FOLLOW, node, guest, target, message=message) if movable else None
 

@@ -10,15 +10,24 @@ from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agent.protocol im
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.desired import MIGRATING
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.rules import decide
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.state import OFF, Action, Policy
-from ansible_collections.nebula.ha.plugins.module_utils._placement.scheduler import UNKNOWN, Role, VmGroup
+from ansible_collections.nebula.ha.plugins.module_utils._placement.scheduler import (
+    UNKNOWN,
+    HistoryRecord,
+    Role,
+    VmGroup,
+)
 
 from tests.support.ha_manager.states import (
     ACT_POLICY,
     LIVE_MIGRATE,
+    MANAGER,
+    MIGRATE,
     NODES,
+    POWEROFF_HARD,
     USER,
     cloud,
     make_unresponsive,
+    off,
     only,
     record,
     report,
@@ -85,3 +94,43 @@ def test_interrupted_migration_is_finished_or_retried(
     state = cloud(IN_FLIGHT, node1=source, node2=target)
     assert steps(state) == []
     assert steps(replace(state, interrupted=frozenset({1}))) == ([(action, "vm1")] if action else [])
+
+
+BACKUP = 50
+# A migration from node1 to node2 whose leader failed after it had stored the record.
+UNBEGUN = HistoryRecord(1, 2)
+ON_SOURCE = {"node1": report(running=[1])}
+
+
+@pytest.mark.parametrize(
+    "history",
+    [
+        pytest.param((record(), UNBEGUN), id="at once"),
+        pytest.param((record(BACKUP, USER), UNBEGUN), id="after a backup whose record was lost"),
+        pytest.param((record(), replace(UNBEGUN, action=BACKUP), record(node=2, ran=10)), id="before a backup"),
+    ],
+)
+def test_vm_returns_to_the_source_of_a_migration_that_never_began(history) -> None:
+    claim = only(decide(cloud(vm(1, *history), **ON_SOURCE), ACT_POLICY))
+    assert (claim.action, claim.node.name) == (Action.CLAIM, "node2")
+
+    claimed = off(1, *history[:-1], replace(history[-1], action=POWEROFF_HARD, user=MANAGER))
+    follow = only(decide(cloud(claimed, **ON_SOURCE), ACT_POLICY))
+    assert (follow.action, follow.target.name) == (Action.FOLLOW, "node1")
+
+
+def test_migration_that_is_about_to_begin_is_left_alone() -> None:
+    assert steps(replace(cloud(vm(1, record(), UNBEGUN), **ON_SOURCE), unchanged={1: 10.0})) == []
+
+
+def test_vm_is_not_assigned_to_a_copy_on_the_node_that_it_has_left() -> None:
+    moved = vm(1, record(MIGRATE, MANAGER), record(node=2, ran=10))
+    restarted = vm(1, record(), replace(UNBEGUN, action=POWEROFF_HARD, user=MANAGER), record(node=2, ran=10))
+    assert steps(cloud(moved, **ON_SOURCE)) == []
+    assert steps(cloud(restarted, **ON_SOURCE)) == []
+
+
+def test_vm_whose_migration_never_began_fails_over_only_if_it_does_not_run_on_the_source() -> None:
+    guest = vm(1, record(), UNBEGUN, state=UNKNOWN)
+    assert steps(make_unresponsive(cloud(guest), OFF, "node2")) == [(Action.MOVE, "vm1")]
+    assert "may be running on node1" in why_down(make_unresponsive(cloud(guest, node1=None), OFF, "node2"))
