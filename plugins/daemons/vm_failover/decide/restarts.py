@@ -111,10 +111,13 @@ class _Reconciler:
         stopped = not should_run(guest, state) and guest.history[-1].action != MONITOR
         if self.policy.reports or state.paused or stopped or guest.copies_files or guest.id in state.unverified:
             return None
+        # oned moves no VM whose previous record is open. Left as POWEROFF, the VM could be started a second time.
+        may_begin = is_up(guest) and state.unchanged.get(guest.id, BEGIN_S) < BEGIN_S
+        if find_unleft_source(guest, state) and (guest.arriving or may_begin):
+            return None
         message = f"{guest} runs on {target.name} after its failed migration: recording that"
         if is_up(guest):
-            may_begin = find_unleft_source(guest, state) and state.unchanged.get(guest.id, BEGIN_S) < BEGIN_S
-            return None if may_begin else Step(Action.CLAIM, node, guest, message=message)
+            return Step(Action.CLAIM, node, guest, message=message)
         movable = guest.vm_state == POWEROFF and guest.id not in state.refused
         return Step(Action.FOLLOW, node, guest, target, message=message) if movable else None
 

@@ -105,7 +105,6 @@ ON_SOURCE = {"node1": report(running=[1])}
 @pytest.mark.parametrize(
     "history",
     [
-        pytest.param((record(), UNBEGUN), id="at once"),
         pytest.param((record(BACKUP, USER), UNBEGUN), id="after a backup whose record was lost"),
         pytest.param((record(), replace(UNBEGUN, action=BACKUP), record(node=2, ran=10)), id="before a backup"),
     ],
@@ -123,6 +122,12 @@ def test_migration_that_is_about_to_begin_is_left_alone() -> None:
     assert steps(replace(cloud(vm(1, record(), UNBEGUN), **ON_SOURCE), unchanged={1: 10.0})) == []
 
 
+def test_vm_is_only_reported_while_oned_would_refuse_its_return() -> None:
+    state = cloud(vm(1, record(), UNBEGUN, arriving=True), **ON_SOURCE)
+    assert steps(state) == []
+    assert "copy that runs on node1" in why_down(state)
+
+
 def test_vm_is_not_assigned_to_a_copy_on_the_node_that_it_has_left() -> None:
     moved = vm(1, record(MIGRATE, MANAGER), record(node=2, ran=10))
     restarted = vm(1, record(), replace(UNBEGUN, action=POWEROFF_HARD, user=MANAGER), record(node=2, ran=10))
@@ -131,6 +136,6 @@ def test_vm_is_not_assigned_to_a_copy_on_the_node_that_it_has_left() -> None:
 
 
 def test_vm_whose_migration_never_began_fails_over_only_if_it_does_not_run_on_the_source() -> None:
-    guest = vm(1, record(), UNBEGUN, state=UNKNOWN)
+    guest = vm(1, record(BACKUP, USER), UNBEGUN, state=UNKNOWN)
     assert steps(make_unresponsive(cloud(guest), OFF, "node2")) == [(Action.MOVE, "vm1")]
     assert "may be running on node1" in why_down(make_unresponsive(cloud(guest, node1=None), OFF, "node2"))
