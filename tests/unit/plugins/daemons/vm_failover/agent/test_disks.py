@@ -67,10 +67,14 @@ class Node:
     def faults(self):
         """Check the descriptors twice, so that one check began after the test's last change."""
         for _check in range(2):
-            for check in self.disks._checks.values():
-                check._thread.join(TIMEOUT_S)
+            self.await_checks()
             self.disks.update()
         return self.agent.report().disk_faults
+
+    def await_checks(self):
+        """Wait for the descriptor checks. While one runs, its VM is in doubt and its counters are read."""
+        for check in self.disks._checks.values():
+            check._thread.join(TIMEOUT_S)
 
     def set_nfs_bytes(self, written):
         head = f"device nas:/one mounted on {DATASTORES} with fstype nfs4 statvers=1.1"
@@ -105,6 +109,7 @@ def test_healthy_vm_has_no_fault_and_costs_no_call_to_libvirt(node):
     for check in node.agent._storage.values():
         check._works = lambda: True
         check.update()
+    node.await_checks()
     node.count()
     assert (node.faults(), (node.directory / "calls").exists()) == ({}, False)
 
