@@ -4,8 +4,8 @@
     python -m tools.bench_idle baseline      only the CPU time of the lab as it is, which later ratios refer to
     python -m tools.bench_idle standing      only the CPU time and nebula-ha status, on the lab as it is
 
-The cloud is that of `init`, on a real OpenNebula. NEBULA_INVENTORY selects another lab with such a cloud for the last
-two commands. The first one's steps are those of bench_site.py, whose figures are printed too.
+The cloud is that of `init` with monitoring, on a real OpenNebula. NEBULA_INVENTORY selects another such lab for the
+last two commands. The first one's steps are those of bench_site.py, whose figures are printed too.
 """
 
 from __future__ import annotations
@@ -126,7 +126,9 @@ class IdleBench(Bench):
     def create(self, baseline: Path) -> None:
         self.destroy()
         run([sys.executable, "-m", "lab.hosts", "create", f"--inventory={HOSTS}"])
-        Operator(self.lab, {}, baseline).init_with_guest()
+        operator = Operator(self.lab, {}, baseline)
+        operator.init_with_guest()
+        operator.declare("bench", {"one_monitoring": True})
         provide(self.lab)
 
     def destroy(self) -> None:
