@@ -74,7 +74,7 @@ def _list_unfit_guards(root: str) -> list[str]:
 def reprobe_patches(last: probes.ProbeValues | None, root: str = "") -> probes.ProbeValues | None:
     """Keep a faultless result while none of its files has changed. A plan would parse all patched drivers again."""
     stamp = hash(frozenset(_stat_inputs(root)))
-    if last == {"missing": [], "stamp": stamp}:
+    if last == {"missing": [], "stamp": stamp, "failure": None}:
         return last
     found = probe_patches({}, root)
     return found and {**found, "stamp": stamp}

@@ -143,17 +143,17 @@ def overwrite_unnoticeably(path):
     ],
     ids=["edited file", "target of a link", "mode", "deletion", "version"],
 )
-def test_monitoring_plans_again_only_after_a_change(install, driver, tmp_path, copy, damage):
+def test_prober_verifies_the_patches_again_only_after_a_file_changes(install, driver, tmp_path, copy, damage):
     for top in (tmp_path / one for one in COPIES):
         (top / "needed").write_text(RUBY)
         (top / "link").symlink_to("needed")
     install({**FIX, "needs": {"remotes/link": ["Store#save"]}}, {**OTHER, "since": "7.0"})
-    first = reprobe_patches(None, str(tmp_path))
+    first = probes.run_probes({"it": (lambda: reprobe_patches(None, str(tmp_path)), 60)})["it"]
     (tmp_path / copy / "unrelated").touch()
     assert reprobe_patches(first, str(tmp_path)) is first
     assert first["missing"] == []
     damage(tmp_path / copy)
-    second = reprobe_patches(first, str(tmp_path))
+    second = reprobe_patches(first, str(tmp_path)) | {"failure": None}
     assert second["missing"]
     assert reprobe_patches(second, str(tmp_path)) is not second
 
@@ -285,7 +285,7 @@ def test_moved_directory_reaches_files_programs_and_health_despite_the_old_copy(
     moved = shutil.copytree(driver.parent, tmp_path / "moved")
     options = {"table": [FIX], "sources": {"remotes/new/fix": "@NODE_SCRIPTS@/tm\n"}, "node": True, "root": root}
     run("patches", **options)
-    healthy = reprobe_patches(None, root)
+    healthy = reprobe_patches(None, root) | {"failure": None}
     run("patches", node_scripts="/moved", **options)
     assert (read_node_scripts(root), (moved / "new/fix").read_text()) == ("/moved", "/moved/tm\n")
     assert not run("patches", **options)["changed"]
@@ -314,7 +314,7 @@ def test_node_is_reported_until_it_has_its_drivers(install, driver, tmp_path, mo
     monkeypatch.setattr(probes, "package", {"opennebula-node-kvm": version}.get)
     shutil.rmtree(tmp_path / COPIES[1])
     assert not install(FIX)["failed"]
-    first = reprobe_patches(None, str(tmp_path))
+    first = probes.run_probes({"it": (lambda: reprobe_patches(None, str(tmp_path)), 60)})["it"]
     assert first.get("no_drivers") == (f"/{COPIES[1]}" if reported else None)
     shutil.copytree(driver.parent, tmp_path / COPIES[1])
     assert set(reprobe_patches(first, str(tmp_path))) == {"missing", "stamp"}
@@ -325,7 +325,7 @@ def test_only_a_loaded_guard_that_does_not_fit_fireedge_is_reported(install, tmp
     install(FIX)
     write(tmp_path, FIREEDGE_UNIT, "NODE_OPTIONS=--require=/x/second_factor.js --require=/x/worker_pool.js")
     write(tmp_path, SERVER, 'require("speakeasy").totp.verify({})')
-    first = reprobe_patches(None, str(tmp_path))
+    first = probes.run_probes({"it": (lambda: reprobe_patches(None, str(tmp_path)), 60)})["it"]
     assert "fireedge" not in first
     write(tmp_path, SERVER, 'require("otplib").totp.verify({})')
     (misfit,) = reprobe_patches(first, str(tmp_path))["fireedge"]
