@@ -7,7 +7,6 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import replace
-from fnmatch import fnmatchcase
 
 from .._ceph.layout import CEPHFS_SOURCE
 from .cloud_view import Problem, View
@@ -16,7 +15,7 @@ EFFECT_STEP = "Repair that fault first, and check again."
 # The `fault` of the problems that have cost the zone or Ceph its quorum.
 QUORUM = "quorum"
 
-# The units whose stop a problem can report.
+# The units whose stop a problem can report. NAME@* stands for all instances of a template.
 UNITS = {
     "server_unreachable": ("opennebula",),
     "agent_silent": ("nebula-health-agent",),
@@ -49,7 +48,8 @@ CEPHFS_EFFECTS = frozenset(("share_silent", "share_missing"))
 
 def reports(code: str, unit: str) -> bool:
     """Return whether a problem with this code can be due to the stop of a unit."""
-    return any(fnmatchcase(unit, pattern) for pattern in UNITS.get(code, ()))
+    name, separator, _instance = unit.partition("@")
+    return (f"{name}@*" if separator else name) in UNITS.get(code, ())
 
 
 def is_stopped(view: View, problem: Problem) -> bool:

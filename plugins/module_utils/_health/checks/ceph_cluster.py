@@ -216,8 +216,14 @@ def probe_cluster(options: probes.Options) -> probes.ProbeValues:
             spare = _probe_capacity(cluster) if responses["mgr dump"]["available"] else {}
     except rados.Error as error:
         raise probes.ProbeError(str(error)) from None
-    releases = {"installed": installation.read_installed(), "required": installation.read_required()}
-    return {"monitors": options["monitors"], **summarize(*responses.values()), **spare, **releases}
+    return {"monitors": options["monitors"], **summarize(*responses.values()), **spare, **_probe_releases()}
+
+
+def _probe_releases() -> probes.ProbeValues:
+    """Read the OSDs' releases. ceph-osd takes as long to load as all queries, so it is asked only in an upgrade."""
+    required = installation.read_required()
+    is_settled = (probes.package("ceph-osd") or "").startswith(f"{required}.")
+    return {"installed": required if is_settled else installation.read_installed(), "required": required}
 
 
 def _read_cluster(view: View) -> Mapping[str, Any]:

@@ -295,6 +295,15 @@ def test_unusable_capacity_response_does_not_fail_the_probe(monkeypatch: pytest.
     assert "osds" in found and "disk_loss" not in found
 
 
+@pytest.mark.parametrize(("package", "installed"), [("16.2.15+ds-0+deb12u1", 16), ("18.2.7+ds-1", 18), (None, 18)])
+def test_cluster_probe_runs_ceph_osd_only_during_an_upgrade(monkeypatch, package, installed) -> None:
+    connect(monkeypatch, load())
+    monkeypatch.setattr(ceph_cluster.probes, "package", {"ceph-osd": package}.get)
+    monkeypatch.setattr(ceph_cluster.installation, "read_required", lambda: 16)
+    monkeypatch.setattr(ceph_cluster.installation, "read_installed", lambda: 18)
+    assert ceph_cluster.probe_cluster({"monitors": [], "timeout": 10})["installed"] == installed
+
+
 def test_cluster_probe_returns_the_daemons_or_the_librados_error(monkeypatch: pytest.MonkeyPatch) -> None:
     command = connect(monkeypatch, load()).mon_command
     found = run_probe(ceph_cluster.probe_cluster, monitors=["one1"])
