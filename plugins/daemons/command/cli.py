@@ -157,6 +157,19 @@ def _fail(message: str) -> int:
     return FAILED
 
 
+def _run(options: argparse.Namespace) -> int:
+    """Import the subcommands and run one. The imports are late, because each completion runs --help."""
+    from ..lib.health.config import Config
+    from . import protocol
+
+    if options.command == "status" and not (options.fresh or options.timeout):
+        # The hosts respond while the checks are being imported.
+        options.stored = protocol.request_stored(Config.read(protocol.CONFIG))
+    from . import commands
+
+    return commands.run(options)
+
+
 def main(arguments: Sequence[str]) -> int:
     """Run a subcommand."""
     if not arguments or arguments[0] == "help":
@@ -169,11 +182,8 @@ def main(arguments: Sequence[str]) -> int:
     options = build_parser().parse_args(arguments)
     if os.geteuid() != 0:
         return _fail(f"only root can ask the hosts: sudo nebula-ha {options.command}")
-    # Imported late, because each completion runs --help.
-    from . import commands
-
     try:
-        return commands.run(options)
+        return _run(options)
     except KeyboardInterrupt:
         return 128 + signal.SIGINT
     except BrokenPipeError:

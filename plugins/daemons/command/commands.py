@@ -11,7 +11,7 @@ import sys
 import time
 from argparse import Namespace
 from collections.abc import Mapping
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import Future
 from dataclasses import replace
 from typing import Any
 
@@ -27,8 +27,8 @@ from .screen import format_status
 CLEAR_SCREEN = "\033[H\033[2J"
 # Time limits of the checks: for those that wait for a dead host, and for busy hosts.
 QUICK_S, PATIENT_S = 4.0, 30.0
-# Stored results are of no use if a host or its oned is dead, so they are given up early.
-STORED_CONNECT_S, STORED_ZONE_S = 0.3, 1.0
+# Stored results are of no use if an oned is dead, so they are given up early.
+STORED_ZONE_S = 1.0
 EVENTS_S, AUDIT_S, POOL_S, REPORT_S = 30.0, 30.0, 120.0, 300.0
 
 
@@ -38,20 +38,17 @@ def _read_status(config: Config, seconds: float) -> dict[str, Any]:
     return status.evaluate(config, responses, time.time())
 
 
-def _recall_status(config: Config) -> dict[str, Any] | None:
+def _recall_status(config: Config, asked: Future[protocol.Responses] | None = None) -> dict[str, Any] | None:
     """Return the status from the stored results, with a new poll of the zone and new results for the outdated ones.
 
     Return None instead of a fault: it may be repaired, or arise only from results of different ages.
     """
-    pool = ThreadPoolExecutor(1)
-    polled = pool.submit(probe_zone, config, STORED_ZONE_S)
-    pool.shutdown(wait=False)
-    responses = protocol.ask_all(config, {"subject": "stored", "seconds": QUICK_S}, QUICK_S, STORED_CONNECT_S)
+    responses = (asked or protocol.request_stored(config)).result()
     stored = {name: one.get("stored", {}) for name, one in responses.items()}
     if not all(stored.values()):
         return None
     try:
-        zone = {**polled.result(), "failure": None}
+        zone = {**probe_zone(config, STORED_ZONE_S), "failure": None}
     except ProbeError:
         return None
     stored[config.name]["zone"] = {"result": zone, "age": 0.0, "services_changed": False}
@@ -67,9 +64,13 @@ def _recall_status(config: Config) -> dict[str, Any] | None:
     return found if found["state"] in ("healthy", status.UNKNOWN) else None
 
 
-def _await_status(config: Config, fresh: bool) -> dict[str, Any]:
+def _await_status(config: Config, options: Namespace) -> dict[str, Any]:
     """Return a fault at once, but give a cloud that is only slow the time to prove its health."""
-    found = (None if fresh else _recall_status(config)) or _read_status(config, QUICK_S)
+    if options.timeout:
+        return _read_status(config, options.timeout)
+    # The request that cli.py has sent serves only the first status of --watch.
+    asked = vars(options).pop("stored", None)
+    found = (None if options.fresh else _recall_status(config, asked)) or _read_status(config, QUICK_S)
     if not status.may_be_slow(found):
         return found
     if sys.stderr.isatty():
@@ -86,7 +87,7 @@ def _warn_of_missing(failures: Mapping[str, str]) -> int:
 def show_status(config: Config, options: Namespace) -> int:
     """Print the status, once or until interrupted."""
     while True:
-        found = _read_status(config, options.timeout) if options.timeout else _await_status(config, options.fresh)
+        found = _await_status(config, options)
         text = json.dumps(found) if options.json else format_status(config, found)
         redraws = options.watch and not options.json and sys.stdout.isatty()
         print(CLEAR_SCREEN + text if redraws else text, flush=True)

@@ -14,7 +14,7 @@ import json
 import secrets
 import socket
 from collections.abc import Mapping
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import Future, ThreadPoolExecutor
 from typing import Any
 
 from ...module_utils._health.probes import reason
@@ -27,6 +27,8 @@ BIND_ATTEMPTS = 50
 # Enough for one lost SYN, which Linux repeats after a second.
 CONNECT_S = 2.5
 PARALLEL = 64
+# Stored results are of no use if a host is dead, so they are given up early.
+STORED_CONNECT_S, STORED_S = 0.3, 4.0
 
 # The response of each host, by name. One that has failed has `msg`, like a registered Ansible task.
 Responses = Mapping[str, Mapping[str, Any]]
@@ -79,6 +81,14 @@ def ask_each(
 def ask_all(config: Config, request: Mapping[str, Any], timeout: float, connect_s: float = CONNECT_S) -> Responses:
     """Ask all hosts at once."""
     return ask_each(config, dict.fromkeys(config.hosts, request), timeout, connect_s)
+
+
+def request_stored(config: Config) -> Future[Responses]:
+    """Ask all hosts for their stored results, without waiting for them."""
+    pool = ThreadPoolExecutor(1)
+    asked = pool.submit(ask_all, config, {"subject": "stored", "seconds": STORED_S}, STORED_S, STORED_CONNECT_S)
+    pool.shutdown(wait=False)
+    return asked
 
 
 def list_failures(responses: Responses) -> dict[str, str]:

@@ -6,6 +6,7 @@ import random
 import subprocess
 import tarfile
 from pathlib import Path
+from unittest import mock
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.backup.cli import parse_arguments
@@ -80,6 +81,16 @@ def test_report_is_private_and_overwrites_nothing(responses, tmp_path):
 def test_status_waits_for_slow_checks_only_without_a_fault_or_a_timeout(options, states, exit_status, monkeypatch):
     monkeypatch.setattr(commands, "_read_status", lambda _config, seconds: {"state": states[seconds]})
     assert cli.main(["status", "--json", *options]) == exit_status
+
+
+@pytest.mark.parametrize(("options", "requests"), [([], 2), (["--fresh"], 0), (["--timeout=4"], 0)])
+def test_each_status_of_watch_requests_the_stored_results_once(responses, options, requests, monkeypatch):
+    subjects = []
+    monkeypatch.setattr(
+        commands.protocol, "ask_all", lambda _config, request, *_: subjects.append(request["subject"]) or responses
+    )
+    monkeypatch.setattr(commands.time, "sleep", mock.Mock(side_effect=[None, KeyboardInterrupt]))
+    assert (cli.main(["status", "--watch", "--json", *options]), subjects.count("stored")) == (130, requests)
 
 
 @pytest.mark.usefixtures("responses")
