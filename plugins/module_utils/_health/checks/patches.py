@@ -81,14 +81,14 @@ def reprobe_patches(last: probes.ProbeValues | None, root: str = "") -> probes.P
 
 
 def _stat_inputs(root: str) -> Iterator[tuple[object, ...]]:
-    """Yield the state of the table, of the files that it names, and of their directories."""
+    """Yield the state of the packages, the table, the files that it names, and their directories."""
     names, table = {"remotes/VERSION"}, read_table(root)
     for patch in table.patches:
         names.update(patch.files, patch.needs, *(edit.paths for edit in patch.edits))
     names.update([name[:end] for name in names for end, char in enumerate(name) if char == "/"])
     trees = [tree for one in patch_installer.list_installations(table, root) for tree in one.items()]
     paths = [top + name.removeprefix(tree) for tree, top in trees for name in names if name.startswith(tree)]
-    for path in (TABLE, RECORD, FIREEDGE_UNIT, fireedge_needs.SERVER, *paths):
+    for path in (TABLE, RECORD, FIREEDGE_UNIT, fireedge_needs.SERVER, probes.DPKG_STATUS, *paths):
         with suppress(OSError):
             for one in (os.lstat(root + path), os.stat(root + path)):
                 # Unlike mtime, ctime cannot be preserved. That of a directory also changes with unrelated files.

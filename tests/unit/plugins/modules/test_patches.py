@@ -309,6 +309,18 @@ def test_guards_of_a_front_end_do_not_vanish_with_the_drivers_version(install, d
     assert driver.read_bytes() == PATCHED
 
 
+def test_prober_verifies_a_node_again_when_dpkg_has_configured_its_package(install, driver, tmp_path, monkeypatch):
+    shutil.rmtree(tmp_path / COPIES[1])
+    install(FIX)
+    monkeypatch.setattr(probes, "DPKG_STATUS", "/status")
+    monkeypatch.setattr(probes, "package", {}.get)
+    unpacked = reprobe_patches(None, str(tmp_path)) | {"failure": None}
+    monkeypatch.setattr(probes, "package", {"opennebula-node-kvm": "7.4.0-1"}.get)
+    assert reprobe_patches(unpacked, str(tmp_path)) is unpacked
+    write(tmp_path, "status", "configured")
+    assert reprobe_patches(unpacked, str(tmp_path))["no_drivers"]
+
+
 @pytest.mark.parametrize(("version", "reported"), [("7.4.0-1", True), ("7.4.0-1+standin1", False)])
 def test_node_is_reported_until_it_has_its_drivers(install, driver, tmp_path, monkeypatch, version, reported):
     monkeypatch.setattr(probes, "package", {"opennebula-node-kvm": version}.get)
