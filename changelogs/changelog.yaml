@@ -583,6 +583,8 @@ releases:
         - datastore - after its host had been frozen or briefly fenced, CephFS could stay
           unusable instead of being mounted again. Where it already is, run ``systemctl
           restart nebula-cephfs``.
+        - datastore_guard - when space ran out, a small image could fail together
+          with the largest.
         - filters - ``plugins.filter.NAME`` has its class ``FilterModule`` again,
           which 0.9.0 had removed.
         - health - a lasting fault of a link or disk suppressed the alerts about later

@@ -41,6 +41,8 @@ CRITICAL = 0.8
 WRITE_RATE = 8 * GIB
 MIN_POLL_S, MAX_POLL_S = 0.05, 1.0
 HEARTBEAT_TIMEOUT_S = 120.0
+# How long a deletion waits for killed processes to close their files.
+EXIT_TIMEOUT_S = 5.0
 # Ceph refuses to remove an image for 30 s after its writer was killed (osd_client_watch_timeout).
 RBD_TIMEOUT_S = 60.0
 
@@ -81,15 +83,17 @@ def count_bytes(path: Path) -> int:
     return blocks * 512
 
 
+def _list_rivals(parent: Path) -> list[Path]:
+    return [*parent.glob(f"{PREFIX}*"), *parent.glob(f"{SCRATCH}/*")]
+
+
 def must_yield(path: Path, parent: Path) -> bool:
     """Return whether `path` has to make room. The largest goes first, so that the others can finish."""
     if measure(parent).spare >= 0:
         return False
-    rivals = [*parent.glob(f"{PREFIX}*"), *parent.glob(f"{SCRATCH}/*")]
-    # A rival that is renamed for its deletion meanwhile counts as empty, but still has its space.
-    is_next = max(rivals, key=count_bytes, default=path) == path and all(
-        one.suffix != DELETING and (one.suffix == LOCK or os.path.lexists(one)) for one in rivals
-    )
+    is_largest = max(_list_rivals(parent), key=count_bytes, default=path) == path
+    # A rival that was renamed for its deletion meanwhile has counted as empty, but still has its space.
+    is_next = is_largest and all(one.suffix != DELETING for one in _list_rivals(parent))
     # A rival may have made room meanwhile.
     space = measure(parent)
     return space.free < space.reserve * (1 if is_next else CRITICAL)
@@ -117,9 +121,13 @@ def discard(path: Path, block: bool = False, spared: int = 0) -> None:
     if block:
         with suppress(OSError):
             path.touch()
-    for pid in set(find_users(doomed)) - {spared}:
-        with suppress(OSError):
-            os.kill(pid, signal.SIGKILL)
+    # Files that are deleted while still open keep their space unseen, and the next largest rival would yield too.
+    deadline = time.monotonic() + EXIT_TIMEOUT_S
+    while time.monotonic() < deadline and (users := set(find_users(doomed)) - {spared}):
+        for pid in users:
+            with suppress(OSError):
+                os.kill(pid, signal.SIGKILL)
+        time.sleep(MIN_POLL_S)
     # The driver unpacks users' archives, whose directories may have any mode.
     script = 'find "$1" -type d ! -perm -700 -exec chmod 700 {} ";"; rm -rf "$1"'
     subprocess.run(["sh", "-c", script, "-", str(doomed)], capture_output=True, check=False)

@@ -5,6 +5,7 @@ import os
 import shutil
 import subprocess
 import sys
+from pathlib import Path
 from types import SimpleNamespace
 from xml.etree.ElementTree import fromstring
 
@@ -101,6 +102,43 @@ def test_only_the_largest_of_simultaneous_images_is_stopped(guard, tmp_path):
     assert guard.ask("fallocate -l 30M image; flock image sleep 60").startswith("CP FAILURE 7 Not enough")
     (tmp_path / "go").touch()
     assert guard.process.stdout.readline().startswith("CP SUCCESS 8 ")
+
+
+def test_small_image_stays_while_the_large_one_is_being_deleted(tmp_path, monkeypatch):
+    large, small = (tmp_path / f"{workspace.PREFIX}{name}" for name in ("large", "small"))
+    large.write_bytes(bytes(workspace.MIB))
+    small.write_bytes(b"data")
+
+    def count_bytes(path, count=workspace.count_bytes):
+        if large.stat().st_size:
+            large.rename(f"{large}{workspace.DELETING}")
+            large.touch()
+        return count(path)
+
+    monkeypatch.setattr(workspace, "measure", lambda _parent: workspace.Space(free=90, reserve=100))
+    monkeypatch.setattr(workspace, "count_bytes", count_bytes)
+    assert not workspace.must_yield(small, tmp_path)
+    Path(f"{large}{workspace.DELETING}").unlink()
+    assert workspace.must_yield(small, tmp_path)
+
+
+@pytest.mark.parametrize("exits", [True, False])
+def test_deletion_waits_a_limited_time_for_a_killed_writer(tmp_path, monkeypatch, exits):
+    image, present = tmp_path / "image", []
+
+    def kill(_pid, _signal):
+        present.append(image.with_suffix(workspace.DELETING).exists())
+        if exits and len(present) == 2:
+            writer.kill()
+            writer.wait()
+
+    monkeypatch.setattr(workspace, "os", SimpleNamespace(**vars(os) | {"kill": kill}))
+    monkeypatch.setattr(workspace, "time", SimpleNamespace(monotonic=lambda: len(present), sleep=lambda _s: None))
+    with image.open("w") as file:
+        writer = subprocess.Popen(["cat"], stdin=subprocess.PIPE, stdout=file)
+    with writer:
+        workspace.discard(image)
+    assert (present, list(tmp_path.iterdir())) == ([True] * (2 if exits else 5), [])
 
 
 def test_full_disk_refuses_a_copy_but_not_a_deletion(guard, tmp_path):
