@@ -24,6 +24,7 @@ UNIT_S |= {word + end: UNIT_S[word[0]] for word in ("second", "minute", "hour", 
 UNIT_S |= dict.fromkeys(("M", "month", "months"), 2629800) | dict.fromkeys(("y", "year", "years"), 31557600)
 MAX_S = 3650 * 86400
 MAX_ENTRIES = 10000
+STATUS_NICE = -5
 RESULTS = ("ok", "failed", "refused", "login_failed", "unknown", "unlisted")
 
 
@@ -159,6 +160,10 @@ def _fail(message: str) -> int:
 
 def _run(options: argparse.Namespace) -> int:
     """Import the subcommands and run one. The imports are late, because each completion runs --help."""
+    if options.command == "status":
+        # On a busy host, the imports would wait for a CPU four times as long as they run.
+        with contextlib.suppress(PermissionError):
+            os.nice(STATUS_NICE)
     from ..lib.health.config import Config
     from . import protocol
 

@@ -24,7 +24,16 @@ def responses(monkeypatch, tmp_path):
     monkeypatch.setattr(commands.protocol, "ask_all", lambda *_arguments: given)
     monkeypatch.setattr(commands.report, "ROOT", tmp_path)
     monkeypatch.setattr(cli.os, "geteuid", lambda: 0)
+    monkeypatch.setattr(cli.os, "nice", mock.Mock(side_effect=PermissionError))
     return given
+
+
+@pytest.mark.usefixtures("responses")
+@pytest.mark.parametrize(("command", "increments"), [("status", [-5]), ("events", [])])
+def test_only_status_tries_to_raise_its_priority(command, increments, capsys):
+    cli.main([command, "--json"])
+    assert json.loads(capsys.readouterr().out)
+    assert [call.args[0] for call in cli.os.nice.call_args_list] == increments
 
 
 def test_durations_are_read_as_typed():
