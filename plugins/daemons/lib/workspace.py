@@ -30,7 +30,7 @@ MIB, GIB = 2**20, 2**30
 PREFIX = ".nebula-staging-"
 # The directory beside the workspaces for temporary files whose path cannot be set for each request.
 SCRATCH = "nebula-scratch"
-LOCK, DELETING = ".lock", ".deleting"
+LOCK, DELETING, FREEING = ".lock", ".deleting", ".freeing"
 KEEP = "keep"
 # MariaDB and the Ceph monitor keep their data here. The monitor exits below 6% of free space.
 SYSTEM_DATA = "/var/lib"
@@ -41,8 +41,8 @@ CRITICAL = 0.8
 WRITE_RATE = 8 * GIB
 MIN_POLL_S, MAX_POLL_S = 0.05, 1.0
 HEARTBEAT_TIMEOUT_S = 120.0
-# How long a deletion waits for killed processes to close their files.
-EXIT_TIMEOUT_S = 5.0
+# How long the others wait for the space of an evicted workspace.
+FREEING_TIMEOUT_S = 10.0
 # Ceph refuses to remove an image for 30 s after its writer was killed (osd_client_watch_timeout).
 RBD_TIMEOUT_S = 60.0
 
@@ -93,7 +93,7 @@ def must_yield(path: Path, parent: Path) -> bool:
         return False
     is_largest = max(_list_rivals(parent), key=count_bytes, default=path) == path
     # A rival that was renamed for its deletion meanwhile has counted as empty, but still has its space.
-    is_next = is_largest and all(one.suffix != DELETING for one in _list_rivals(parent))
+    is_next = is_largest and all(one.suffix not in (DELETING, FREEING) for one in _list_rivals(parent))
     # A rival may have made room meanwhile.
     space = measure(parent)
     return space.free < space.reserve * (1 if is_next else CRITICAL)
@@ -121,16 +121,29 @@ def discard(path: Path, block: bool = False, spared: int = 0) -> None:
     if block:
         with suppress(OSError):
             path.touch()
-    # Files that are deleted while still open keep their space unseen, and the next largest rival would yield too.
-    deadline = time.monotonic() + EXIT_TIMEOUT_S
-    while time.monotonic() < deadline and (users := set(find_users(doomed)) - {spared}):
-        for pid in users:
-            with suppress(OSError):
-                os.kill(pid, signal.SIGKILL)
-        time.sleep(MIN_POLL_S)
+    for pid in set(find_users(doomed)) - {spared}:
+        with suppress(OSError):
+            os.kill(pid, signal.SIGKILL)
     # The driver unpacks users' archives, whose directories may have any mode.
     script = 'find "$1" -type d ! -perm -700 -exec chmod 700 {} ";"; rm -rf "$1"'
     subprocess.run(["sh", "-c", script, "-", str(doomed)], capture_output=True, check=False)
+
+
+def evict(directory: Path, spared: int = 0) -> None:
+    """Delete a workspace, and leave a marker until its space is back, or the next largest would yield too.
+
+    A deleted file keeps its space until its last user has closed it, and on CephFS until it is purged.
+    """
+    marker, parent = directory.with_suffix(FREEING), directory.parent
+    with suppress(OSError):
+        marker.touch()
+    try:
+        discard(directory, block=True, spared=spared)
+        deadline = time.monotonic() + FREEING_TIMEOUT_S
+        while measure(parent).spare < 0 and time.monotonic() < deadline:
+            time.sleep(MIN_POLL_S)
+    finally:
+        marker.unlink(missing_ok=True)
 
 
 def _open_lock(directory: Path) -> int:
@@ -189,9 +202,11 @@ def _supervise(directory: Path, spared: int) -> bool:
         elif time.monotonic() - heard > HEARTBEAT_TIMEOUT_S:
             break
         if not evicted and must_yield(directory, parent):
-            discard(directory, block=True, spared=spared)
+            evict(directory, spared)
             evicted = True
     if evicted or must_yield(directory, parent):
+        if not evicted:
+            evict(directory, spared)
         discard(directory, spared=spared)
         _report(error=describe_shortage(parent))
         return False

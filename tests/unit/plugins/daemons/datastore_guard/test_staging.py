@@ -122,23 +122,19 @@ def test_small_image_stays_while_the_large_one_is_being_deleted(tmp_path, monkey
     assert workspace.must_yield(small, tmp_path)
 
 
-@pytest.mark.parametrize("exits", [True, False])
-def test_deletion_waits_a_limited_time_for_a_killed_writer(tmp_path, monkeypatch, exits):
-    image, present = tmp_path / "image", []
-
-    def kill(_pid, _signal):
-        present.append(image.with_suffix(workspace.DELETING).exists())
-        if exits and len(present) == 2:
-            writer.kill()
-            writer.wait()
-
-    monkeypatch.setattr(workspace, "os", SimpleNamespace(**vars(os) | {"kill": kill}))
-    monkeypatch.setattr(workspace, "time", SimpleNamespace(monotonic=lambda: len(present), sleep=lambda _s: None))
-    with image.open("w") as file:
-        writer = subprocess.Popen(["cat"], stdin=subprocess.PIPE, stdout=file)
-    with writer:
-        workspace.discard(image)
-    assert (present, list(tmp_path.iterdir())) == ([True] * (2 if exits else 5), [])
+@pytest.mark.parametrize(("returns_s", "waited_s"), [(3, 3), (60, workspace.FREEING_TIMEOUT_S)])
+def test_small_image_waits_a_limited_time_for_the_space_of_an_evicted_one(tmp_path, monkeypatch, returns_s, waited_s):
+    large, small = (tmp_path / f"{workspace.PREFIX}{name}" for name in ("large", "small"))
+    large.write_bytes(bytes(workspace.MIB))
+    small.write_bytes(b"data")
+    polls = []
+    clock = SimpleNamespace(
+        monotonic=lambda: len(polls), sleep=lambda _s: polls.append(workspace.must_yield(small, tmp_path))
+    )
+    monkeypatch.setattr(workspace, "time", clock)
+    monkeypatch.setattr(workspace, "measure", lambda _path: workspace.Space(90 if len(polls) < returns_s else 200, 100))
+    workspace.evict(large)
+    assert (len(polls), any(polls), workspace.must_yield(small, tmp_path)) == (waited_s, False, returns_s > waited_s)
 
 
 def test_full_disk_refuses_a_copy_but_not_a_deletion(guard, tmp_path):
