@@ -125,6 +125,11 @@ def test_patch_that_an_update_removed_is_reported_and_restored(install, driver, 
     assert (driver.read_bytes(), probe_patches({}, str(tmp_path))) == (PATCHED, {"missing": []})
 
 
+def run_prober(last, root):
+    """Return the probe's result as the prober stores it for the next round."""
+    return probes.run_probes({"patches": (lambda: reprobe_patches(last, str(root)), 60)})["patches"]
+
+
 def overwrite_unnoticeably(path):
     before = path.stat()
     path.write_bytes(b"#" * before.st_size)
@@ -148,12 +153,12 @@ def test_prober_verifies_the_patches_again_only_after_a_file_changes(install, dr
         (top / "needed").write_text(RUBY)
         (top / "link").symlink_to("needed")
     install({**FIX, "needs": {"remotes/link": ["Store#save"]}}, {**OTHER, "since": "7.0"})
-    first = probes.run_probes({"it": (lambda: reprobe_patches(None, str(tmp_path)), 60)})["it"]
+    first = run_prober(None, tmp_path)
     (tmp_path / copy / "unrelated").touch()
     assert reprobe_patches(first, str(tmp_path)) is first
     assert first["missing"] == []
     damage(tmp_path / copy)
-    second = reprobe_patches(first, str(tmp_path)) | {"failure": None}
+    second = run_prober(first, tmp_path)
     assert second["missing"]
     assert reprobe_patches(second, str(tmp_path)) is not second
 
@@ -285,7 +290,7 @@ def test_moved_directory_reaches_files_programs_and_health_despite_the_old_copy(
     moved = shutil.copytree(driver.parent, tmp_path / "moved")
     options = {"table": [FIX], "sources": {"remotes/new/fix": "@NODE_SCRIPTS@/tm\n"}, "node": True, "root": root}
     run("patches", **options)
-    healthy = reprobe_patches(None, root) | {"failure": None}
+    healthy = run_prober(None, root)
     run("patches", node_scripts="/moved", **options)
     assert (read_node_scripts(root), (moved / "new/fix").read_text()) == ("/moved", "/moved/tm\n")
     assert not run("patches", **options)["changed"]
@@ -314,7 +319,7 @@ def test_prober_verifies_a_node_again_when_dpkg_has_configured_its_package(insta
     install(FIX)
     monkeypatch.setattr(probes, "DPKG_STATUS", "/status")
     monkeypatch.setattr(probes, "package", {}.get)
-    unpacked = reprobe_patches(None, str(tmp_path)) | {"failure": None}
+    unpacked = run_prober(None, tmp_path)
     monkeypatch.setattr(probes, "package", {"opennebula-node-kvm": "7.4.0-1"}.get)
     assert reprobe_patches(unpacked, str(tmp_path)) is unpacked
     write(tmp_path, "status", "configured")
@@ -326,7 +331,7 @@ def test_node_is_reported_until_it_has_its_drivers(install, driver, tmp_path, mo
     monkeypatch.setattr(probes, "package", {"opennebula-node-kvm": version}.get)
     shutil.rmtree(tmp_path / COPIES[1])
     assert not install(FIX)["failed"]
-    first = probes.run_probes({"it": (lambda: reprobe_patches(None, str(tmp_path)), 60)})["it"]
+    first = run_prober(None, tmp_path)
     assert first.get("no_drivers") == (f"/{COPIES[1]}" if reported else None)
     shutil.copytree(driver.parent, tmp_path / COPIES[1])
     assert set(reprobe_patches(first, str(tmp_path))) == {"missing", "stamp"}
@@ -337,7 +342,7 @@ def test_only_a_loaded_guard_that_does_not_fit_fireedge_is_reported(install, tmp
     install(FIX)
     write(tmp_path, FIREEDGE_UNIT, "NODE_OPTIONS=--require=/x/second_factor.js --require=/x/worker_pool.js")
     write(tmp_path, SERVER, 'require("speakeasy").totp.verify({})')
-    first = probes.run_probes({"it": (lambda: reprobe_patches(None, str(tmp_path)), 60)})["it"]
+    first = run_prober(None, tmp_path)
     assert "fireedge" not in first
     write(tmp_path, SERVER, 'require("otplib").totp.verify({})')
     (misfit,) = reprobe_patches(first, str(tmp_path))["fireedge"]
