@@ -228,5 +228,6 @@ TABLE = (
         80, "a VM that was killed in a migration cannot be powered off", "all", ("vm_failover",), "stale_domains"
     ),
     Workaround(81, "a running VM can be migrated to an older QEMU", "all", ("patches",), "migration_direction"),
+    Workaround(82, "a follower's database crash can lose writes", "all", ("patches",), "lost_database"),
 )
 NAMES = tuple(sorted(workaround.name for workaround in TABLE if workaround.name))

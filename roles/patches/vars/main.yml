@@ -160,6 +160,17 @@ __patches_table:
       # The patch replaces this script for valid tokens, and would skip a check that a release adds around the call.
       remotes/auth/server_cipher/authenticate: ['\.new_driver\n.*\.authenticate\(\w+, \w+, \w+\)\nrescue', '^if rc == true\n +exit 0']
 
+  # An oned that has lost its database ends before it refuses a request of another server.
+  - name: lost_database
+    enabled: "{{ 'lost_database' | nebula.ha.works_around }}"
+    files: [lib/ruby/nebula_lost_database.rb]
+    edits:
+      - paths: [lib/mads/one_auth_mad.rb]
+        line: require 'nebula_lost_database'
+        before: ^auth_driver = AuthDriver\.new
+    needs:
+      lib/mads/one_auth_mad.rb: [AuthDriver#authN/6]
+
   # A VM's firewall rules are added in batches. The role vm_filter has the rule for sudo.
   - name: rule_batches
     enabled: "{{ 'rule_batches' | nebula.ha.works_around }}"
