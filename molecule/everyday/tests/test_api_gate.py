@@ -78,6 +78,7 @@ def test_group_administrator_creates_only_ordinary_accounts(site, group_admin):
                 ("chauth", number, "server_x509", ""),
             ):
                 assert "Only the group" in call_by(way, group_admin, f"one.user.{arguments[0]}", *arguments[1:]).reason
+            assert "line break" in call_by(way, group_admin, "one.user.allocate", f"{name}2", "a\nb", "ldap", []).reason
         with pytest.raises(RefusedError, match="Only the group"):
             group_admin.send("POST", "user/allocate", username=f"{name}2", password="a", driver="server_cipher")
     finally:

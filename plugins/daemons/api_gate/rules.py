@@ -24,6 +24,7 @@ _RAW = re.compile(r"one\.(system\.sql(query)?|zone\.(fed)?replicate|\w+\.(alloca
 _LITERAL = re.compile(
     r"one\.(user\.(allocate|passwd|chauth|login)|vm\.exec|\w+\.\w*(rename|snapshotcreate)|\w+pool\.\w+)"
 )
+_PASSWORDS = {"one.user.allocate": 2, "one.user.passwd": 2, "one.user.chauth": 3}
 _ASSIGNMENT = re.compile(r'"[^"]*"?|\b(\w{1,64})[ \t]*=', re.ASCII)
 
 
@@ -70,6 +71,9 @@ def check_text(call: Call) -> Call:
     """Return the call with its XML template as it was parsed, or refuse text that oned would not store as typed."""
     if _RAW.fullmatch(call.method):
         return call
+    # oned writes a stored password into a line for its authentication driver, so a second line would forge a request.
+    if call.method in _PASSWORDS and re.search(r"[\r\n]", call.string(_PASSWORDS[call.method])):
+        raise Refusal("A password cannot contain a line break.")
     document = None
     literal = _LITERAL.fullmatch(call.method)
     for index, value in enumerate(call.values[1:], 1):

@@ -114,6 +114,17 @@ def test_gate_generates_login_tokens_and_refuses_markup_in_them(gate, oned):
     assert re.fullmatch("[0-9a-f]{64}", first) and first != second
 
 
+@pytest.mark.parametrize("password", ["a\nb", "a\r"])
+def test_password_cannot_contain_a_line_break(gate, oned, password):
+    for method, *arguments in (
+        ("one.user.allocate", "bob", password, "ldap", [100]),
+        ("one.user.passwd", 5, password),
+        ("one.user.chauth", 5, "saml", password),
+    ):
+        assert "line break" in gate.call(method, "alice:right", *arguments)[1]
+    assert oned.received == []
+
+
 def test_unstorable_text_is_refused_by_every_way(gate, oned):
     for way in ({}, {"service": True}, {"service": True, "path": "/onegate/RPC2"}):
         assert "NOTE contains" in gate.call("one.vm.update", "alice:right", 7, 'NOTE="a\n]]>"', 1, **way)[1]
