@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import http.client
+import os
 import queue
 import random
 import shlex
+import signal
 import socket
 import subprocess
 import threading
@@ -371,7 +373,7 @@ class Server:
             try:
                 return ask(self._core, time.monotonic())
             except StoreError as error:
-                raise Refused(api.INTERNAL, str(error)) from error
+                return Response(False, self._disk.term, str(error))
             finally:
                 self._dispatch()
 
@@ -520,7 +522,7 @@ class Server:
             raise wire.Fault(-506, f"Method '{call.method}' not defined")
         (session,) = wire.check(call.params[:1], "s")
         try:
-            caller = api.authenticate(self.store, self.sessions, str(session))
+            caller = self._authenticate(str(session))
             if caller is None:
                 raise Refused(api.AUTHENTICATION, "User couldn't be authenticated, aborting call.")
             leader = self._find_forward_target() if spec.leader else None
@@ -539,6 +541,15 @@ class Server:
             return wire.render_answer(methods.refusal(call.method, refused))
         except (StoreError, RecordError, CallError) as error:
             return wire.render_answer(methods.refusal(call.method, Refused(api.INTERNAL, str(error))))
+
+    def _authenticate(self, session: str) -> api.Caller | None:
+        """Die without a response if the users are unreadable, like the real oned with the patch `lost_database`."""
+        try:
+            return api.authenticate(self.store, self.sessions, session)
+        except StoreError as error:
+            self._log.write("AuM", "E", str(error))
+            os.kill(os.getpid(), signal.SIGKILL)
+            raise
 
     def _find_forward_target(self) -> str | None:
         """Return the leader's endpoint if the call must be forwarded. Raise Refused if there is no leader."""

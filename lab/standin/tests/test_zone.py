@@ -463,6 +463,20 @@ def test_leader_keeps_its_followers_while_its_database_hangs(trio: list[Oned], m
     writer.join()
 
 
+def test_database_error_of_a_follower_does_not_depose_the_leader(trio: list[Oned], maria: Database) -> None:
+    leader = wait_for("a leader", lambda: leader_of(trio))
+    follower, term = next(server for server in trio if server is not leader), leader.raft()["TERM"]
+    failure = "SIGNAL SQLSTATE '45000' SET MYSQL_ERRNO = 1021"
+    maria.query(f"CREATE TRIGGER full_disk BEFORE INSERT ON logdb FOR EACH ROW {failure}", follower.name)
+    assert leader.call("one.group.allocate", "refused")[0] is True
+    wait_for("the refusal", lambda: "refuses record" in (leader.root / "var/oned.log").read_text())
+    maria.query("ALTER TABLE user_pool DROP COLUMN body", follower.name)
+    assert follower.process is not None
+    assert follower.process.wait(TIMEOUT_S) == -signal.SIGKILL
+    assert leader.call("one.group.allocate", "after")[0] is True
+    assert leader.raft()["TERM"] == term
+
+
 def test_query_counts_a_users_documents(solo: Oned) -> None:
     def count() -> int:
         answer = solo.call("one.system.sqlquery", "SELECT COUNT(*) AS N FROM document_pool WHERE uid = 0")
