@@ -565,7 +565,8 @@ releases:
           you turn the workaround ``migration_direction`` off.
       bugfixes:
         - After a crash or an update of MariaDB, oned stayed down. It now waits for
-          MariaDB, and the cloud's services restart after any exit.
+          MariaDB, and the cloud's services restart after any exit. Such a crash on a follower
+          also deposed the leader, and could lose writes (workaround ``lost_database``).
         - An update of systemd on Debian 13 left the bridges with a wrong MTU and
           MAC address. ``site`` corrects their files, and restarts no interface.
         - Congestion, or 1% of packet loss, took a healthy host out of service. That
@@ -655,7 +656,8 @@ releases:
         the VMs run.'
       security_fixes:
         - API gate - refuses further ways to have another user's encrypted value decrypted,
-          and a malformed search that oned does not check.
+          a malformed search that oned does not check, and a password with a line break, with which
+          a group's administrator could forge requests to the authentication driver.
         - patches - a security workaround could lose its effect unnoticed, if drivers
           were missing or FireEdge had changed. The affected operations now fail,
           or health reports ``guard_ineffective``.

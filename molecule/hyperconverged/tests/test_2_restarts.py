@@ -16,7 +16,7 @@ from tests.support.gray.cloud import wait_until_healthy
 from tests.support.guests import client, hyperconverged
 from tests.support.guests.cloud import Site
 from tests.support.units import read_units
-from tests.support.zone import database
+from tests.support.zone import database, raft
 from tests.support.zone.api import wait_for
 
 ONED = "opennebula.service"
@@ -60,13 +60,16 @@ def test_every_service_restarts_after_any_exit(site: Site) -> None:
 def test_oned_returns_after_a_crash_of_mariadb(site: Site, tmp_path: Path, role: str) -> None:
     leader, prefix = site.leader(), f"crash-{time.time_ns()}-"
     host = next(one.name for one in site.lab.hosts if (one == leader) == (role == "leader"))
-    oned = read_units(site, host)[ONED]
+    oned, term = read_units(site, host)[ONED], raft.term(site.servers())
     with trial.client(tmp_path, Plan(site.api, site.session, prefix, ca=site.ca, interval=0.5)) as writer:
         site.shell(host, "systemctl kill --signal=KILL mariadb")
         assert has_restarted(site, host, oned)
         site.wait_for_api()
         writer.stop_at(time.time())
         calls = writer.ended(trial.SLACK)
+    # Only the leader's crash may cause an election, and terms must not restart at 0.
+    after = raft.term(site.servers())
+    assert after > term if role == "leader" else after == term
 
     def compare() -> object:
         stored = {one.name: database.documents(site.machines[one.name], prefix) for one in site.lab.hosts}

@@ -9,9 +9,9 @@ from tests.support.zone.api import wait_for
 pytestmark = pytest.mark.usefixtures("real_opennebula", "backup_server")
 
 DROP_IN = "/run/systemd/system/opennebula.service.d/zz-lab.conf"
-# oned exits with 0 when it loses its database, so this unit of an earlier release leaves it down.
-OLD_UNIT = f"""
-printf '[Service]\\nRestart=on-failure\\n' | install -D --mode=644 /dev/stdin {DROP_IN}
+# oned ends when it loses its database, and this unit leaves it down.
+NO_RESTART = f"""
+printf '[Service]\\nRestart=no\\n' | install -D --mode=644 /dev/stdin {DROP_IN}
 systemctl daemon-reload
 systemctl kill --kill-whom=main --signal=KILL mariadb
 """
@@ -28,9 +28,9 @@ def test_checks_report_lost_writes_and_an_oned_that_stays_down(site: Site) -> No
             site.call("one.template.delete", int(number), False)
             record = run.history.guest_writes[owner.guest.number][0].record.number
             owner.writer.run(f"dd if=/dev/zero of=/dev/vda bs=512 seek={record} count=1 conv=notrunc,fsync")
-            site.shell(follower, OLD_UNIT)
-            state = "systemctl show --value --property=SubState opennebula"
-            assert wait_for(lambda: site.shell(follower, state).strip(), "dead".__eq__, 120, 2) == "dead"
+            site.shell(follower, NO_RESTART)
+            state = "systemctl show --value --property=MainPID opennebula"
+            assert wait_for(lambda: site.shell(follower, state).strip(), "0".__eq__, 120, 2) == "0"
     finally:
         site.shell(follower, f"rm -f {DROP_IN}; systemctl daemon-reload; systemctl start opennebula", 300)
     report = "\n".join(map(str, run.findings))

@@ -43,6 +43,9 @@ def parse_login(line: bytes) -> Login | None:
     # The driver `default` is oned's choice for an unknown user, unless DEFAULT_AUTH names another.
     if len(words) < 6 or words[0] != b"AUTHENTICATE" or (words[3] != b"ldap" and words[2:4] != [b"-1", b"default"]):
         return None
+    # oned has lost its database, and the patch `lost_database` must keep any refusal from its peers.
+    if (words[2], words[4]) == (b"-1", b"oneadmin"):
+        return None
     try:
         password = base64.b64decode(b"".join(words[6:]))
     except binascii.Error:

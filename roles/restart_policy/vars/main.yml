@@ -3,7 +3,7 @@
 # ceph_cluster.
 __restart_policy_delays:
   cloud: {chrony: 1, ssh: 1}
-  # oned exits with status 0 when it loses its database. A condition in their units keeps the last three from restarting on a follower.
+  # oned can exit with status 0 when it loses its database. A condition in their units keeps the last three from restarting on a follower.
   frontends:
     {mariadb: 5, opennebula: 5, opennebula-scheduler: 5, opennebula-ssh-agent: 1, opennebula-flow: 5, opennebula-gate: 5, opennebula-hem: 5}
   one_web_hosts: {opennebula-fireedge: 1, opennebula-guacd: 1, opennebula-novnc: 1, opennebula-sunstone: 5}

@@ -25,7 +25,7 @@ from tests.support.random_faults.history import History
 from tests.support.random_faults.workload import PAUSE_S, Owner, repeating, start_guests
 from tests.support.status import read_status
 from tests.support.zone.api import wait_for
-from tests.support.zone.database import SKIPPED
+from tests.support.zone.database import SKIPPED, TERM_FALLS
 
 RECOVERY_S = 300
 VM_LOGS = "find /var/log/one /var/log/libvirt -regex '.*[/-]{vm}[.]log' -exec cat {{}} +"
@@ -116,6 +116,8 @@ class Run:
             yield from checkers.check_api_writes(self.history, host, self.site.shell(host, TEMPLATES).split())
             if skipped := self.site.shell(host, f'{QUERY} "{SKIPPED}"').split():
                 yield Finding("lost writes", f"{host} has skipped the Raft records {', '.join(skipped)}")
+            if falls := self.site.shell(host, f'{QUERY} "{TERM_FALLS}"').split():
+                yield Finding("terms", f"the term falls at the Raft records {', '.join(falls)} of {host}")
 
         def check_disk(owner: Owner) -> Iterable[Finding]:
             disk = wait_for(lambda: client.ask(owner.guest.address, "records", 30), bool, 60)

@@ -23,6 +23,11 @@ SKIPPED = (
     "SELECT log_index FROM logdb WHERE log_index > 0 AND applied = '0' "
     "AND log_index < (SELECT MAX(log_index) FROM logdb WHERE applied = '1')"
 )
+# The records at which the term falls. A server whose log ends before one could be elected, and drop all that follow.
+TERM_FALLS = (
+    "SELECT log_index FROM (SELECT log_index, term, LAG(term) OVER (ORDER BY log_index) AS previous FROM logdb "
+    "WHERE log_index > 0 AND applied = '1') AS records WHERE term < previous"
+)
 
 
 def query(host: Host, statement: str, database: str = "opennebula") -> list[list[str]]:

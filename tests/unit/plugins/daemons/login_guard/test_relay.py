@@ -72,6 +72,16 @@ def test_blank_password_never_reaches_the_directory(password):
     assert guard.oned.get_nowait() == b"AUTHENTICATE FAILURE 7 the password is empty\n"
 
 
+@pytest.mark.parametrize("driver", ["default", "ldap"])
+def test_unknown_oneadmin_is_not_refused_while_directory_logins_are_at_their_limit(driver):
+    guard = Guard()
+    for number in range(1000):
+        guard.relay.handle_request(request(number))
+    line = request(1000, driver, -1, "-").replace(b"alice", b"oneadmin")
+    guard.relay.handle_request(line)
+    assert guard.driver.queue[-1] == line
+
+
 def test_other_messages_pass_unchanged_while_directory_logins_are_at_their_limit():
     guard = Guard()
     for number in range(MAX_RUNNING + MAX_WAITING + 1):
