@@ -195,7 +195,7 @@ REUSES = {
         f"everyday/tests/test_{name}.py" for name in ("api_gate", "boundary_accounts", "secrets", "z_drill")
     ),
     "restore": ("everyday/tests/test_owner.py",),
-    "database-crash": ("hyperconverged/tests/test_2_restarts.py::test_oned_returns_after_a_crash_of_mariadb",),
+    "database-crash": ("release/test_cloud.py::test_database_crash_of_a_follower_causes_no_election",),
     "random-faults": ("random-faults/tests/test_2_seeds.py",),
     "bad-link": (f"random-faults/tests/test_4_gray_faults.py::{BROKEN_PATH}",),
     # Last, because a failure leaves two zones, on which no other step could run.

@@ -7,6 +7,8 @@ from tests.support.everyday.settings import GROUP, GROUPS, propose_random_faults
 from tests.support.guests import trial
 from tests.support.guests.cloud import Site
 from tests.support.new_inventory import Operator
+from tests.support.units import has_restarted, read_units
+from tests.support.zone import raft
 
 
 def test_cloud_is_healthy_and_empty(request: pytest.FixtureRequest, operator: Operator, site: Site) -> None:
@@ -23,3 +25,14 @@ def test_site_adds_the_tenants_of_the_other_scenarios(operator: Operator) -> Non
     groups = {**GROUPS, GROUP: {**GROUPS[GROUP], "QUOTA": {"VMS": "unlimited"}}}
     operator.declare("release", {**propose_random_faults(operator.lab), "one_groups": groups})
     operator.run("site").must_succeed()
+
+
+def test_database_crash_of_a_follower_causes_no_election(site: Site) -> None:
+    """The test double has no drivers, so `make test` does not run the patch `lost_database`."""
+    term = raft.term(site.servers())
+    for host in sorted(site.endpoints.keys() - {site.leader().name}):
+        oned = read_units(site, host)["opennebula.service"]
+        site.shell(host, "systemctl kill --signal=KILL mariadb")
+        assert has_restarted(site, host, oned)
+        site.wait_for_api()
+        assert raft.term(site.servers()) == term

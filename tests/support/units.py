@@ -8,7 +8,9 @@ import re
 from testinfra.host import Host
 
 from tests.support.guests.cloud import Site
+from tests.support.zone.api import wait_for
 
+RESTARTED_S = 120
 # What a blank Debian runs too, and one-off jobs. All else counts, so that a new service is tested without an entry.
 OTHERS = re.compile(
     r"(systemd-.*|dbus|.*getty.*|user@.*|cron|polkit|run-.*|lab-.*|nebula-(status|image|cephfs-watcher).*)\.service"
@@ -24,6 +26,13 @@ def read_units(site: Site, host: str) -> dict[str, dict[str, str]]:
     )
     units = (dict(line.split("=", 1) for line in block.splitlines()) for block in blocks)
     return {unit["Id"]: unit for unit in units if unit["Transient"] == "no" and not OTHERS.fullmatch(unit["Id"])}
+
+
+def has_restarted(site: Site, host: str, before: dict[str, str]) -> bool:
+    def read() -> str:
+        return read_units(site, host).get(before["Id"], before)["InvocationID"]
+
+    return wait_for(read, before["InvocationID"].__ne__, RESTARTED_S, 1) != before["InvocationID"]
 
 
 def list_units(site: Site, host: str) -> list[str]:

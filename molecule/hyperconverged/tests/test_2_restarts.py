@@ -15,19 +15,12 @@ from tests.support.client.run import Plan
 from tests.support.gray.cloud import wait_until_healthy
 from tests.support.guests import client, hyperconverged
 from tests.support.guests.cloud import Site
-from tests.support.units import read_units
+from tests.support.units import has_restarted, read_units
 from tests.support.zone import database, raft
 from tests.support.zone.api import wait_for
 
 ONED = "opennebula.service"
-RESTARTED_S, HEALTHY_S = 120, 300
-
-
-def has_restarted(site: Site, host: str, before: dict[str, str]) -> bool:
-    def read() -> str:
-        return read_units(site, host).get(before["Id"], before)["InvocationID"]
-
-    return wait_for(read, before["InvocationID"].__ne__, RESTARTED_S, 1) != before["InvocationID"]
+HEALTHY_S = 300
 
 
 @pytest.fixture(scope="module")
