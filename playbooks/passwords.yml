@@ -25,7 +25,6 @@
 - name: Report the cloud's health
   import_playbook: nebula.ha.health
   vars:
-    health_attempts: "{{ health_looks }}"  # so that -e works with either name
-    health_looks: 3
+    health_attempts: 3
     health_settle_s: 180
     health_tolerated: [ceph_osd_down, disk_failing]  # a dead disk, whose data Ceph has rebuilt unless it reports ceph_degraded too

@@ -285,5 +285,4 @@
   import_playbook: nebula.ha.health
   vars:
     one_leaving: "{{ groups['leaving'] }}"
-    health_attempts: "{{ health_looks }}"  # so that -e works with either name
-    health_looks: 3
+    health_attempts: 3

@@ -16,7 +16,6 @@ from typing import Any
 
 import yaml
 
-from plugins.module_utils._inventory.former_names import CHOICES, FORMER_VARIABLE
 from plugins.plugin_utils._settings.role_specs import load_options
 
 WIDTH = 140
@@ -29,7 +28,7 @@ def load_variables(role: Path) -> dict[str, dict[str, Any]]:
     written = yaml.safe_load(path.read_text(encoding="utf-8")) if path.exists() else {}
     options = load_options(role)
     for name, option in options.items():
-        default = written.get(FORMER_VARIABLE.get(name), written.get(name))
+        default = written.get(name)
         if "default" not in option and "{{" in str(default):
             parts = re.fullmatch(r"(.+) Defaults to (.+)\.", str(option["description"]))
             if parts is None:
@@ -61,15 +60,6 @@ def format_entry(name: str, value: Any, indent: str = "") -> list[str]:
     return [line] if len(line) <= WIDTH else [f"{key} >-", *wrap(value, inner)]
 
 
-def format_default(name: str, value: Any) -> list[str]:
-    """Format a variable's default. That of a renamed variable is under its former name, so that both names work."""
-    former = FORMER_VARIABLE.get(name)
-    if former is None:
-        return format_entry(name, value)
-    source = f"{CHOICES[former]}.get({former}, {former})" if former in CHOICES else former
-    return [*format_entry(name, f"{{{{ {source} }}}}"), "# Its former name", *format_entry(former, value)]
-
-
 def render(options: Mapping[str, Mapping[str, Any]]) -> str:
     """Return the file's text. A variable without a default is commented out."""
     blocks = [HEADER]
@@ -77,6 +67,6 @@ def render(options: Mapping[str, Mapping[str, Any]]) -> str:
         description = option["description"]
         text = description if isinstance(description, str) else " ".join(description)
         comment = wrap(re.sub(r"\b[CVO]\(([^)]*)\)", r"\1", text), "# ")
-        entry = format_default(name, option["default"]) if "default" in option else [f"# {name}:"]
+        entry = format_entry(name, option["default"]) if "default" in option else [f"# {name}:"]
         blocks.append("\n".join([*comment, *entry, ""]))
     return "\n".join(blocks)

@@ -12,8 +12,7 @@
 - name: Report the cloud's health
   import_playbook: nebula.ha.health
   vars:
-    health_attempts: "{{ health_looks }}"  # so that -e works with either name
-    health_looks: 3
+    health_attempts: 3
     health_settle_s: 180
     health_failures: >-
       {{ groups['frontends'] | map('extract', hostvars) | selectattr('__resources_result.failures', 'defined')

@@ -20,8 +20,7 @@
     - name: Probe the hosts and the zone
       ansible.builtin.import_role: {name: nebula.ha.health, rolespec_validate: false}
       vars:
-        health_attempts: "{{ health_looks }}"  # so that -e works with either name
-        health_looks: 3
+        health_attempts: 3
         health_settle_s: 180
         __health_quiet: true
       when: "'nebula_upgrade_starts' in groups"

@@ -6,8 +6,8 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-import yaml
 from ansible_collections.nebula.ha.plugins.filter.collection import FilterModule
+from ansible_collections.nebula.ha.plugins.module_utils._inventory import former_names
 from ansible_collections.nebula.ha.plugins.plugin_utils._settings.role_specs import load_options
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -51,6 +51,6 @@ def test_released_playbooks_roles_and_plugins_still_exist():
     assert [name for name in read_released("files") if name not in filters and not (ROOT / name).exists()] == []
 
 
-def test_released_variables_still_have_a_default_or_are_declared_without_one():
-    defaults = [yaml.safe_load(path.read_bytes()) or {} for path in ROOT.glob("roles/*/defaults/main.yml")]
-    assert set(read_released("variables")).difference(*defaults, *map(load_options, ROOT.glob("roles/*/"))) == set()
+def test_released_variables_are_declared_or_refused_as_former_names():
+    declared = map(load_options, ROOT.glob("roles/*/"))
+    assert set(read_released("variables")).difference(*declared) == set(former_names.VARIABLES)

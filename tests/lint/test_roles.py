@@ -13,7 +13,6 @@ import yaml
 from ansible.parsing.dataloader import DataLoader
 from ansible.template import Templar
 from ansible_collections.nebula.ha.plugins.daemons.leader_services.reconcile import STARTED, UPLOADS
-from ansible_collections.nebula.ha.plugins.module_utils._inventory.former_names import VARIABLES as RENAMED
 from ansible_collections.nebula.ha.plugins.module_utils._inventory.variables import keep_unchanged
 from ansible_collections.nebula.ha.plugins.plugin_utils._settings.cloud_variables import SETTINGS
 from ansible_collections.nebula.ha.plugins.plugin_utils._settings.leaving_units import read_plays
@@ -46,9 +45,7 @@ def test_role_defaults_are_generated_from_the_argument_spec(role: Path) -> None:
         assert entry_point.get("description")
     options, path = role_defaults.load_variables(role), role / "defaults" / "main.yml"
     assert not find_undescribed_options(options)
-    # A renamed variable's default is written under its old name, so map it to the new one.
-    written = {RENAMED.get(name, name): value for name, value in load(path).items() if name not in RENAMED.values()}
-    assert written == {name: option["default"] for name, option in options.items() if "default" in option}
+    assert load(path) == {name: option["default"] for name, option in options.items() if "default" in option}
     if options:
         assert path.read_text(encoding="utf-8") == role_defaults.render(options), f"{role.name}: run make docs"
 

@@ -7,7 +7,6 @@ Ansible validates the entry point `main` when a public role starts. The entry po
 Ansible only documents it: it holds the options of internal roles, and those that cannot be validated that early.
 
 The specs hold only constant defaults. Those that are expressions are in the roles' defaults/main.yml.
-A former name has an option of its own, because Ansible rejects an inline role parameter that the spec lacks.
 """
 
 from __future__ import annotations
@@ -16,7 +15,6 @@ from pathlib import Path
 from typing import Any
 
 from ansible.module_utils.common.yaml import yaml_load
-from ansible_collections.nebula.ha.plugins.module_utils._inventory.former_names import VARIABLES as RENAMED
 
 ROLES = Path(__file__).parents[3] / "roles"
 DECLARING = ("main", "variables")
@@ -29,7 +27,6 @@ def load_entry_points(role: Path) -> dict[str, dict[str, Any]]:
 
 
 def load_options(role: Path) -> dict[str, dict[str, Any]]:
-    """Return the spec of each variable of a role, under its current name."""
+    """Return the spec of each variable of a role."""
     specs = load_entry_points(role)
-    options = (item for entry in DECLARING for item in specs.get(entry, {}).get("options", {}).items())
-    return {name: option for name, option in options if name not in RENAMED}
+    return dict(item for entry in DECLARING for item in specs.get(entry, {}).get("options", {}).items())

@@ -10,9 +10,6 @@ argument_specs:
         type: str
         choices: [service, now]
         default: service
-      backup_of:
-        description: Former name of O(backup_stage).
-        type: raw
       backup_list:
         description: With O(backup_stage=now), only list the backups.
         type: bool

@@ -14,9 +14,7 @@ balancer_packages:
 balancer_address: "{{ 'one_address' | nebula.ha.setting }}"
 
 # The virtual IP. If empty, users connect to a single load balancer's own address.
-balancer_virtual_ip: "{{ balancer_floating_address }}"
-# Its former name
-balancer_floating_address: "{{ 'one_virtual_ip' | nebula.ha.setting }}"
+balancer_virtual_ip: "{{ 'one_virtual_ip' | nebula.ha.setting }}"
 
 # The address that users connect to.
 balancer_user_address: "{{ balancer_virtual_ip or balancer_address }}"
@@ -87,9 +85,7 @@ balancer_client_connections: "{{ balancer_connections | int // 4 }}"
 balancer_api_connections: "{{ ['one_rpc_connections' | nebula.ha.setting // 4, 1] | max }}"
 
 # Seconds that a call which has not reached any server waits for a new leader.
-balancer_leader_wait_s: "{{ balancer_patience_s }}"
-# Its former name
-balancer_patience_s: "{{ 'one_leader_wait_s' | nebula.ha.setting }}"
+balancer_leader_wait_s: "{{ 'one_leader_wait_s' | nebula.ha.setting }}"
 
 # Maximum number of calls per port that wait for a leader. Further calls get status 503.
 balancer_waiting_calls: 1000

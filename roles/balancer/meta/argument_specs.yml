@@ -24,9 +24,6 @@ argument_specs:
         description: >-
           The virtual IP. If empty, users connect to a single load balancer's own address. Defaults to the cloud's C(one_virtual_ip).
         type: str
-      balancer_floating_address:
-        description: Former name of O(balancer_virtual_ip).
-        type: raw
       balancer_user_address:
         description: The address that users connect to. Defaults to O(balancer_virtual_ip), or else O(balancer_address).
         type: str
@@ -116,9 +113,6 @@ argument_specs:
         description: >-
           Seconds that a call which has not reached any server waits for a new leader. Defaults to the cloud's C(one_leader_wait_s).
         type: int
-      balancer_patience_s:
-        description: Former name of O(balancer_leader_wait_s).
-        type: raw
       balancer_waiting_calls:
         description: Maximum number of calls per port that wait for a leader. Further calls get status 503.
         type: int

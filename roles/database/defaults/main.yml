@@ -28,6 +28,4 @@ database_isolation: READ-COMMITTED
 database_socket: /run/mysqld/mysqld.sock
 
 # Directory for the database dumps made by tasks_from=keep.
-database_dump_dir: "{{ database_kept_folder }}"
-# Its former name
-database_kept_folder: /var/backups/nebula-ha
+database_dump_dir: /var/backups/nebula-ha

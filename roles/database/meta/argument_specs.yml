@@ -43,6 +43,3 @@ argument_specs:
         description: Directory for the database dumps made by C(tasks_from=keep).
         type: str
         default: /var/backups/nebula-ha
-      database_kept_folder:
-        description: Former name of O(database_dump_dir).
-        type: raw

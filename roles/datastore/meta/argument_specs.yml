@@ -10,9 +10,6 @@ argument_specs:
         type: str
         choices: [host, zone]
         default: host
-      datastore_of:
-        description: Former name of O(datastore_stage).
-        type: raw
       datastore_source:
         description: >-
           Mount source of the shared storage. If empty, nothing is mounted and the drivers are not changed. Defaults to

@@ -11,8 +11,7 @@
     name: nebula.ha.health
     rolespec_validate: false
   vars:
-    health_attempts: "{{ health_looks }}"  # so that -e works with either name
-    health_looks: 3
+    health_attempts: 3
 
 - name: Require active HA
   ansible.builtin.fail:

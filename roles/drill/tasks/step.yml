@@ -28,8 +28,7 @@
     name: nebula.ha.health
     rolespec_validate: false
   vars:
-    health_attempts: "{{ health_looks }}"  # so that -e works with either name
-    health_looks: "{{ drill_health_attempts if __drill_step != 'alert' else 3 }}"
+    health_attempts: "{{ drill_health_attempts if __drill_step != 'alert' else 3 }}"
     __health_quiet: true
 
 - name: Mark the step as passed

@@ -24,9 +24,7 @@ firewall_ports:
   one_gate_port: "{{ 'one_gate_port' | nebula.ha.setting }}"
 
 # The virtual IP. Public ports are open only on this address, because internal services use the same port numbers.
-firewall_virtual_ip: "{{ firewall_floating_address }}"
-# Its former name
-firewall_floating_address: "{{ 'one_virtual_ip' | nebula.ha.setting }}"
+firewall_virtual_ip: "{{ 'one_virtual_ip' | nebula.ha.setting }}"
 
 # Hosts that are being removed and no longer get access.
 firewall_leaving: "{{ 'one_leaving' | nebula.ha.setting }}"

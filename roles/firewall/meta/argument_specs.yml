@@ -28,9 +28,6 @@ argument_specs:
           The virtual IP. Public ports are open only on this address, because internal services use the same port numbers. Defaults to
           C(one_virtual_ip).
         type: str
-      firewall_floating_address:
-        description: Former name of O(firewall_virtual_ip).
-        type: raw
       firewall_leaving:
         description: Hosts that are being removed and no longer get access. Defaults to the cloud's C(one_leaving).
         type: list

@@ -112,9 +112,7 @@ frontend_survivor: ""
 frontend_replace_databases: []
 
 # Names of servers to remove from the zone, whether or not their hosts still exist. Set by nebula.ha.remove.
-frontend_remove_servers: "{{ frontend_forget }}"
-# Its former name
-frontend_forget: "{{ 'one_leaving' | nebula.ha.setting }}"
+frontend_remove_servers: "{{ 'one_leaving' | nebula.ha.setting }}"
 
 # Packages to install.
 frontend_packages: "{{ 'frontend_packages' | nebula.ha.of_series }}"

@@ -143,9 +143,6 @@ argument_specs:
           C(one_leaving).
         type: list
         elements: str
-      frontend_forget:
-        description: Former name of O(frontend_remove_servers).
-        type: raw
   variables:
     short_description: Further variables, which are not validated when the role starts
     description:

@@ -3,9 +3,7 @@
 
 # check prints the report and fails if the cloud is unhealthy, report only writes health_report, and plan shows what nebula.ha.recover would
 # repair.
-health_stage: "{{ {'verdict': 'check'}.get(health_of, health_of) }}"
-# Its former name
-health_of: check
+health_stage: check
 
 # Messages about declared resources that failed earlier in the run. They follow the report, and fail the run.
 health_failures: []
@@ -29,9 +27,7 @@ health_database: "{{ 'one_db_name' | nebula.ha.setting }}"
 health_wait: 0
 
 # Number of attempts before the cloud is reported as unhealthy.
-health_attempts: "{{ health_looks }}"
-# Its former name
-health_looks: 1
+health_attempts: 1
 
 # Seconds for which the checks are repeated after the last attempt, while all hosts respond and a problem may end by itself.
 health_settle_s: 0
@@ -93,14 +89,10 @@ health_loopback_cache_port: 11211
 health_loopback_oned_port: 12633
 
 # Name of the sentinel file that identifies the shared storage's owner.
-health_storage_sentinel: "{{ health_share_sentinel }}"
-# Its former name
-health_share_sentinel: .nebula-share
+health_storage_sentinel: .nebula-share
 
 # Expected contents of the sentinel file.
-health_storage_owner: "{{ health_share_belongs_to }}"
-# Its former name
-health_share_belongs_to: "{{ ['one_zone_name' | nebula.ha.setting, 'one_subnet' | nebula.ha.setting] | select | join(' in ') }}"
+health_storage_owner: "{{ ['one_zone_name' | nebula.ha.setting, 'one_subnet' | nebula.ha.setting] | select | join(' in ') }}"
 
 # The Ceph cluster that front-ends and nodes use, with conf, user and pool. Empty means none.
 health_ceph: "{{ __one_ceph }}"

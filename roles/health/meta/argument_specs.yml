@@ -15,9 +15,6 @@ argument_specs:
           - check
           - report
           - plan
-      health_of:
-        description: Former name of O(health_stage).
-        type: raw
       health_failures:
         description: Messages about declared resources that failed earlier in the run. They follow the report, and fail the run.
         type: list
@@ -48,9 +45,6 @@ argument_specs:
         description: Number of attempts before the cloud is reported as unhealthy.
         type: int
         default: 1
-      health_looks:
-        description: Former name of O(health_attempts).
-        type: raw
       health_settle_s:
         description: >-
           Seconds for which the checks are repeated after the last attempt, while all hosts respond and a problem may end by itself.
@@ -117,16 +111,10 @@ argument_specs:
         description: Name of the sentinel file that identifies the shared storage's owner.
         type: str
         default: .nebula-share
-      health_share_sentinel:
-        description: Former name of O(health_storage_sentinel).
-        type: raw
       health_storage_owner:
         description: >-
           Expected contents of the sentinel file. Defaults to C(one_zone_name) and C(one_subnet), as in C(OpenNebula in 192.0.2.0/24).
         type: str
-      health_share_belongs_to:
-        description: Former name of O(health_storage_owner).
-        type: raw
       health_ceph:
         description: >-
           The Ceph cluster that front-ends and nodes use, with C(conf), C(user) and C(pool). Empty means none. Defaults to the cluster of

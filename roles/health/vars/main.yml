@@ -9,7 +9,7 @@ __health_probes:
     if 'frontends' in group_names or 'nodes' in group_names else [] }}
   balancer: "{{ __health_balancer if 'balancers' in group_names else none }}"
   cache: "{{ __health_cache if 'caches' in group_names else none }}"
-  sunstone: "{{ __health_sunstone if 'one_web_hosts' in __one_group_names else none }}"
+  sunstone: "{{ __health_sunstone if 'one_web_hosts' in group_names else none }}"
   frontend: "{{ __health_frontend if 'frontends' in group_names else none }}"
   node: "{{ {} if 'nodes' in group_names else none }}"
   share: "{{ __health_shared_storage if ('frontends' in group_names or 'nodes' in group_names) and health_cloud.share else none }}"

@@ -48,9 +48,7 @@ health_agent_services_grace_s: 10
 
 # Milliseconds without a quorum after which a leader with uncommitted records is stopped. Must be less than the time that the other servers
 # need to elect a new leader. A new leader's first heartbeat would make the old one apply those records.
-health_agent_self_fence_ms: "{{ health_agent_outlived_ms }}"
-# Its former name
-health_agent_outlived_ms: >-
+health_agent_self_fence_ms: >-
   {{ ('one_timing' | nebula.ha.setting | nebula.ha.raft_timers(0, {'election_timeout_ms': 'one_election_timeout_ms' | nebula.ha.setting,
   'broadcast_timeout_ms': 'one_broadcast_timeout_ms' | nebula.ha.setting, 'xmlrpc_timeout_ms': 'one_xmlrpc_timeout_ms' |
   nebula.ha.setting})).outlived_ms }}

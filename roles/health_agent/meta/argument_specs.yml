@@ -71,9 +71,6 @@ argument_specs:
           servers need to elect a new leader. A new leader's first heartbeat would make the old one apply those records. Defaults to a value
           derived from the timing profile (C(one_timing)) and its overrides.
         type: int
-      health_agent_outlived_ms:
-        description: Former name of O(health_agent_self_fence_ms).
-        type: raw
       health_agent_disk_paths:
         description: Directories whose disks must have free space for writes to be routed to the leader.
         type: list

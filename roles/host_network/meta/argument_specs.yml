@@ -11,9 +11,6 @@ argument_specs:
         type: str
         choices: [interfaces, drivers]
         default: interfaces
-      host_network_of:
-        description: Former name of O(host_network_stage).
-        type: raw
       host_network_rollback_s:
         description: Seconds after which a host rolls back an unconfirmed change. Must exceed the switch ports' forwarding delay.
         type: int

@@ -3,9 +3,7 @@
 
 # host installs the hypervisor, drivers configures OpenNebula's driver on front-ends and nodes, names renames the hosts of an adopted cloud,
 # zone registers the host, and leave deletes it from the zone.
-kvm_node_stage: "{{ {'machine': 'host'}.get(kvm_node_of, kvm_node_of) }}"
-# Its former name
-kvm_node_of: host
+kvm_node_stage: host
 
 # Additional settings for /etc/libvirt/qemu.conf, with values in that file's syntax.
 kvm_node_qemu_conf: {}

@@ -12,9 +12,6 @@ argument_specs:
         type: str
         choices: [host, drivers, names, zone, leave]
         default: host
-      kvm_node_of:
-        description: Former name of O(kvm_node_stage).
-        type: raw
       kvm_node_qemu_conf:
         description: Additional settings for /etc/libvirt/qemu.conf, with values in that file's syntax.
         type: dict

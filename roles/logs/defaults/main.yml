@@ -9,9 +9,7 @@ logs_packages:
 logs_size_mb: 20
 
 # Number of compressed old logs to keep for each service.
-logs_rotate_count: "{{ logs_kept }}"
-# Its former name
-logs_kept: 30
+logs_rotate_count: 30
 
 # Days after their last change at which a VM's log and its files in /var/lib/one/vms are deleted. 0 keeps them.
 logs_vm_keep_days: 365

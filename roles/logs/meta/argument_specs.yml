@@ -25,6 +25,3 @@ argument_specs:
         description: Days after their last change at which a VM's log and its files in /var/lib/one/vms are deleted. 0 keeps them.
         type: int
         default: 365
-      logs_kept:
-        description: Former name of O(logs_rotate_count).
-        type: raw

@@ -5,9 +5,7 @@
 maintain_host: []
 
 # choose selects the hosts, and host maintains one host.
-maintain_stage: "{{ {'machine': 'host'}.get(maintain_of, maintain_of) }}"
-# Its former name
-maintain_of: choose
+maintain_stage: choose
 
 # Whether to reboot the host. Otherwise the run waits until the operator types done.
 maintain_reboot: false
@@ -28,9 +26,7 @@ maintain_return: false
 maintain_wait_s: 300
 
 # Seconds after which a VM's migration is aborted, even if it makes progress. 0 is no limit.
-maintain_migration_timeout_s: "{{ maintain_move_s }}"
-# Its former name
-maintain_move_s: 0
+maintain_migration_timeout_s: 0
 
 # Seconds without progress after which a VM's migration is aborted.
 maintain_migration_stall_s: "{{ 'one_migration_stall_s' | nebula.ha.setting }}"

@@ -15,9 +15,6 @@ argument_specs:
         type: str
         choices: [choose, host]
         default: choose
-      maintain_of:
-        description: Former name of O(maintain_stage).
-        type: raw
       maintain_reboot:
         description: Whether to reboot the host. Otherwise the run waits until the operator types done.
         type: bool
@@ -47,9 +44,6 @@ argument_specs:
         description: Seconds after which a VM's migration is aborted, even if it makes progress. 0 is no limit.
         type: int
         default: 0
-      maintain_move_s:
-        description: Former name of O(maintain_migration_timeout_s).
-        type: raw
       maintain_migration_stall_s:
         description: Seconds without progress after which a VM's migration is aborted. Defaults to the cloud's C(one_migration_stall_s).
         type: int

@@ -84,9 +84,7 @@ one_db_connections: 25
 one_rpc_connections: 200
 
 # Seconds that an API, OneFlow or OneGate call which has not reached any server waits at the load balancers for a new leader.
-one_leader_wait_s: "{{ one_call_patience_s }}"
-# Its former name
-one_call_patience_s: 10
+one_leader_wait_s: 10
 
 # Timing profile for leader failover. default, fast or upstream (docs/timing.md).
 one_timing: default
@@ -119,9 +117,7 @@ one_timezone: Etc/UTC
 one_ntp_servers: []
 
 # The virtual IP (VIP) of the two load balancers. If empty, users connect to the single load balancer's own address.
-one_virtual_ip: "{{ one_floating_address }}"
-# Its former name
-one_floating_address: ""
+one_virtual_ip: ""
 
 # DNS name that users connect to, for the certificate.
 one_service_name: ""
@@ -332,9 +328,7 @@ one_backup_s3_secret: ""
 one_backup_s3_region: ""
 
 # Allow a new cloud with nodes but without shared storage, in which an image is lost with its front-end (docs/storage.md).
-one_allow_local_images: "{{ one_images_without_share }}"
-# Its former name
-one_images_without_share: false
+one_allow_local_images: false
 
 # File system type of the shared storage, as passed to mount.
 one_datastore_fstype: nfs

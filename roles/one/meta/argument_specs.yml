@@ -128,9 +128,6 @@ argument_specs:
           Seconds that an API, OneFlow or OneGate call which has not reached any server waits at the load balancers for a new leader.
         type: int
         default: 10
-      one_call_patience_s:
-        description: Former name of O(one_leader_wait_s).
-        type: raw
       one_timing:
         description: Timing profile for leader failover. C(default), C(fast) or C(upstream) (docs/timing.md).
         type: str
@@ -178,9 +175,6 @@ argument_specs:
         description: The virtual IP (VIP) of the two load balancers. If empty, users connect to the single load balancer's own address.
         type: str
         default: ""
-      one_floating_address:
-        description: Former name of O(one_virtual_ip).
-        type: raw
       one_service_name:
         description: DNS name that users connect to, for the certificate.
         type: str
@@ -490,9 +484,6 @@ argument_specs:
           Allow a new cloud with nodes but without shared storage, in which an image is lost with its front-end (docs/storage.md).
         type: bool
         default: false
-      one_images_without_share:
-        description: Former name of O(one_allow_local_images).
-        type: raw
       one_datastore_fstype:
         description: File system type of the shared storage, as passed to mount.
         type: str

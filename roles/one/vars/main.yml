@@ -7,9 +7,7 @@ __one_share_packages:
   nfs: [nfs-common]
   nfs4: [nfs-common]
 
-# The hosts of the group one_web_hosts, and this host's groups. An inventory may have that group under its former name.
-__one_web_hosts: "{{ (groups['one_web_hosts'] | default([]) + groups['sunstones'] | default([])) | unique }}"
-__one_group_names: "{{ group_names + (['one_web_hosts'] if 'sunstones' in group_names else []) }}"
+__one_web_hosts: "{{ groups['one_web_hosts'] | default([]) }}"
 
 # Whether the cloud runs its own Ceph, and whether that also provides the shared storage.
 __one_own_ceph: "{{ 'ceph_hosts' | nebula.ha.staying | length > 0 }}"

@@ -5,9 +5,7 @@
 passwords_all: false
 
 # health checks that all hosts are reachable, both accepts old and new passwords, and new revokes the old ones.
-passwords_stage: "{{ passwords_of }}"
-# Its former name
-passwords_of: both
+passwords_stage: both
 
 # Address of the local oned.
 passwords_address: "{{ 'one_address' | nebula.ha.setting }}"

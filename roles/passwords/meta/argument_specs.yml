@@ -17,9 +17,6 @@ argument_specs:
         type: str
         choices: [health, both, new]
         default: both
-      passwords_of:
-        description: Former name of O(passwords_stage).
-        type: raw
       passwords_address:
         description: Address of the local oned. Defaults to the cloud's C(one_address).
         type: str

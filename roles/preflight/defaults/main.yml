@@ -3,14 +3,10 @@
 
 # inventory validates the inventory on the controller, hosts checks the hosts, storage fails if a CephFS that was unresponsive in that check
 # still is, clocks fails if clocks that differed still do, and release only reads the installed OpenNebula release.
-preflight_stage: "{{ {'machines': 'hosts'}.get(preflight_of, preflight_of) }}"
-# Its former name
-preflight_of: hosts
+preflight_stage: hosts
 
 # Whether hosts that may need packages query the package repository.
-preflight_query_repository: "{{ preflight_ask_repository }}"
-# Its former name
-preflight_ask_repository: true
+preflight_query_repository: true
 
 # Minimum memory in MiB. A host needs the value for the system plus the value for each group that it is in.
 preflight_memory_mb:
@@ -40,11 +36,7 @@ preflight_database: "{{ 'one_db_name' | nebula.ha.setting }}"
 preflight_source: "{{ 'one_source' | nebula.ha.setting }}"
 
 # The virtual IP. Only the load balancers may respond on it.
-preflight_virtual_ip: "{{ preflight_floating_address }}"
-# Its former name
-preflight_floating_address: "{{ 'one_virtual_ip' | nebula.ha.setting }}"
+preflight_virtual_ip: "{{ 'one_virtual_ip' | nebula.ha.setting }}"
 
 # Mount point of the shared storage, which is checked if already mounted. Empty means no shared storage.
-preflight_mount_point: "{{ preflight_share }}"
-# Its former name
-preflight_share: "{{ '/var/lib/one/datastores' if 'one_datastore_source' | nebula.ha.setting | length > 0 else '' }}"
+preflight_mount_point: "{{ '/var/lib/one/datastores' if 'one_datastore_source' | nebula.ha.setting | length > 0 else '' }}"

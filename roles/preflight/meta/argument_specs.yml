@@ -18,16 +18,10 @@ argument_specs:
           - storage
           - release
           - clocks
-      preflight_of:
-        description: Former name of O(preflight_stage).
-        type: raw
       preflight_query_repository:
         description: Whether hosts that may need packages query the package repository.
         type: bool
         default: true
-      preflight_ask_repository:
-        description: Former name of O(preflight_query_repository).
-        type: raw
       preflight_memory_mb:
         description: Minimum memory in MiB. A host needs the value for the system plus the value for each group that it is in.
         type: dict
@@ -66,14 +60,8 @@ argument_specs:
       preflight_virtual_ip:
         description: The virtual IP. Only the load balancers may respond on it. Defaults to C(one_virtual_ip).
         type: str
-      preflight_floating_address:
-        description: Former name of O(preflight_virtual_ip).
-        type: raw
       preflight_mount_point:
         description: >-
           Mount point of the shared storage, which is checked if already mounted. Empty means no shared storage. Defaults to
           C(/var/lib/one/datastores) if the cloud has shared storage.
         type: str
-      preflight_share:
-        description: Former name of O(preflight_mount_point).
-        type: raw

@@ -9,7 +9,7 @@
     db_password: "{{ one_db_password if 'frontends' in group_names else omit }}"
     database: "{{ preflight_database }}"
     source: "{{ preflight_source }}"
-    groups: "{{ __one_group_names }}"
+    groups: "{{ group_names }}"
   register: __preflight_facts
   ignore_unreachable: true
   any_errors_fatal: false

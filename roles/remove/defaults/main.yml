@@ -5,9 +5,7 @@
 remove_host: []
 
 # Whether to skip the confirmation prompt.
-remove_confirm: "{{ remove_confirmed }}"
-# Its former name
-remove_confirmed: false
+remove_confirm: false
 
 # Whether the last host of a group may be removed.
 remove_last: false
@@ -16,9 +14,7 @@ remove_last: false
 remove_ceph_wait_s: 3600
 
 # The stage of nebula.ha.remove to run. The choices are listed in order.
-remove_stage: "{{ {'ask': 'confirm', 'address': 'virtual_ip', 'machine': 'host', 'farewell': 'summary'}.get(remove_of, remove_of) }}"
-# Its former name
-remove_of: confirm
+remove_stage: confirm
 
 # Hosts that run oned.
 remove_frontends: "{{ groups['frontends'] }}"

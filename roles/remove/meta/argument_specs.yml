@@ -14,9 +14,6 @@ argument_specs:
         description: Whether to skip the confirmation prompt.
         type: bool
         default: false
-      remove_confirmed:
-        description: Former name of O(remove_confirm).
-        type: raw
       remove_last:
         description: Whether the last host of a group may be removed.
         type: bool
@@ -30,9 +27,6 @@ argument_specs:
         type: str
         choices: [confirm, ceph_check, ceph, drain, zone, virtual_ip, host, summary]
         default: confirm
-      remove_of:
-        description: Former name of O(remove_stage).
-        type: raw
       remove_frontends:
         description: Hosts that run oned. Defaults to the cloud's group C(frontends).
         type: list

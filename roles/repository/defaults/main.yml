@@ -12,9 +12,7 @@ repository_allow_standin: "{{ 'one_allow_standin' | nebula.ha.setting }}"
 
 # Whether to remove other apt entries for this repository, which a manually installed cloud has. This is always done on a host without
 # OpenNebula.
-repository_exclusive: "{{ repository_sole }}"
-# Its former name
-repository_sole: "{{ 'one_adopt' | nebula.ha.setting }}"
+repository_exclusive: "{{ 'one_adopt' | nebula.ha.setting }}"
 
 # Whether to install the packages of all of a new host's roles in one apt call, as nebula.ha.site does. This is faster than one call per
 # role.

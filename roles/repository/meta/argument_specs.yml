@@ -21,9 +21,6 @@ argument_specs:
           Whether to remove other apt entries for this repository, which a manually installed cloud has. This is always done on a host
           without OpenNebula. Defaults to C(one_adopt).
         type: bool
-      repository_sole:
-        description: Former name of O(repository_exclusive).
-        type: raw
       repository_installs:
         description: >-
           Whether to install the packages of all of a new host's roles in one apt call, as C(nebula.ha.site) does. This is faster than

@@ -67,7 +67,7 @@
   nebula.ha.packages:
     name: "{{ __repository_initial_packages }}"
     install_recommends: false
-    policy_rc_d: "{{ 101 if __one_group_names | intersect(['frontends', 'one_web_hosts']) else omit }}"
+    policy_rc_d: "{{ 101 if group_names | intersect(['frontends', 'one_web_hosts']) else omit }}"
     remembered: true
   when:
     - repository_installs | bool

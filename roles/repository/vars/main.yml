@@ -39,6 +39,6 @@ __repository_packages_by_group:
   nodes: "{{ 'node_packages' | nebula.ha.of_series + 'qemu_packages' | nebula.ha.of_system }}"
 __repository_initial_packages: >-
   {{ ('ssh_packages' | nebula.ha.of_series
-  + __repository_packages_by_group | dict2items | selectattr('key', 'in', __one_group_names) | map(attribute='value') | flatten
+  + __repository_packages_by_group | dict2items | selectattr('key', 'in', group_names) | map(attribute='value') | flatten
   + (__one_share_packages['one_datastore_fstype' | nebula.ha.setting] | default([]) if 'one_datastore_source' | nebula.ha.setting
   and group_names | intersect(['frontends', 'nodes']) else [])) | unique }}

@@ -33,6 +33,4 @@ restore_wait_s: 180
 
 # request checks the options, zone replaces the database, and data restores images and VMs. The playbook runs nebula.ha.site before the last
 # two for a whole cloud.
-restore_stage: "{{ restore_of }}"
-# Its former name
-restore_of: request
+restore_stage: request

@@ -52,6 +52,3 @@ argument_specs:
         type: str
         choices: [request, zone, data]
         default: request
-      restore_of:
-        description: Former name of O(restore_stage).
-        type: raw

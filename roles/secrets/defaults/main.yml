@@ -3,9 +3,7 @@
 
 # generate adds missing secrets, renew adds new passwords beside the current ones, and finish deletes the old ones. nebula.ha.passwords runs
 # the last two in that order.
-secrets_stage: "{{ {'make': 'generate', 'settle': 'finish'}.get(secrets_of, secrets_of) }}"
-# Its former name
-secrets_of: generate
+secrets_stage: generate
 
 # The inventory directory.
 secrets_inventory: >-

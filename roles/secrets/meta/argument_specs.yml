@@ -12,9 +12,6 @@ argument_specs:
         type: str
         choices: [generate, renew, finish]
         default: generate
-      secrets_of:
-        description: Former name of O(secrets_stage).
-        type: raw
       secrets_inventory:
         description: The inventory directory. Defaults to that of the current run.
         type: str

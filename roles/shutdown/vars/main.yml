@@ -14,5 +14,5 @@ __shutdown_frontends: "{{ __shutdown_reachable | select('in', groups['frontends'
 __shutdown_stage: >-
   {{ 'Ceph hosts' if 'ceph_hosts' in group_names
   else 'front-ends' if 'frontends' in group_names
-  else 'other hosts' if __one_group_names | intersect(['balancers', 'one_web_hosts', 'caches']) | length > 0
+  else 'other hosts' if group_names | intersect(['balancers', 'one_web_hosts', 'caches']) | length > 0
   else 'nodes' if 'nodes' in group_names else '' }}

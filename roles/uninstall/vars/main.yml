@@ -8,5 +8,5 @@ __uninstall_erases_shared: >-
   and inventory_hostname == groups['frontends'] | first }}
 __uninstall_cloud: "{{ ['one_zone_name' | nebula.ha.setting, 'one_subnet' | nebula.ha.setting] | select | join(' in ') }}"
 __uninstall_hosts: >-
-  {{ ['frontends', 'one_web_hosts', 'sunstones', 'balancers', 'caches', 'nodes', 'ceph_hosts'] | select('in', groups)
+  {{ ['frontends', 'one_web_hosts', 'balancers', 'caches', 'nodes', 'ceph_hosts'] | select('in', groups)
   | map('extract', groups) | flatten | unique }}

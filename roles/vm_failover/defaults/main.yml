@@ -5,23 +5,17 @@
 vm_failover_mode: report
 
 # The node's BMC, set per node (docs/vm-ha.md). Keep the password in the vault.
-vm_failover_bmc: "{{ vm_failover_board }}"
-# Its former name
-vm_failover_board: {}
+vm_failover_bmc: {}
 
 # Seconds after which an unresponsive node is considered failed.
-vm_failover_node_timeout_s: "{{ vm_failover_silence_s }}"
-# Its former name
-vm_failover_silence_s: 8
+vm_failover_node_timeout_s: 8
 
 # Seconds that a node gets to boot before it is fenced again. After a site-wide power cut, a node is fenced if it is still down two thirds
 # of that time after the first one has booted.
 vm_failover_boot_timeout_s: 900
 
 # How many nodes may fail at once and still be fenced.
-vm_failover_max_failed_nodes: "{{ vm_failover_at_once }}"
-# Its former name
-vm_failover_at_once: 1
+vm_failover_max_failed_nodes: 1
 
 # Whether virtual machines without the attribute NEBULA_HA_FAILOVER are protected.
 vm_failover_default: true

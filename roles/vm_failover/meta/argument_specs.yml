@@ -17,16 +17,10 @@ argument_specs:
           The node's BMC, set per node (docs/vm-ha.md). Keep the password in the vault.
         type: dict
         default: {}
-      vm_failover_board:
-        description: Former name of O(vm_failover_bmc).
-        type: raw
       vm_failover_node_timeout_s:
         description: Seconds after which an unresponsive node is considered failed.
         type: int
         default: 8
-      vm_failover_silence_s:
-        description: Former name of O(vm_failover_node_timeout_s).
-        type: raw
       vm_failover_boot_timeout_s:
         description: >-
           Seconds that a node gets to boot before it is fenced again. After a site-wide power cut, a node is fenced if it is still down
@@ -37,9 +31,6 @@ argument_specs:
         description: How many nodes may fail at once and still be fenced.
         type: int
         default: 1
-      vm_failover_at_once:
-        description: Former name of O(vm_failover_max_failed_nodes).
-        type: raw
       vm_failover_default:
         description: Whether virtual machines without the attribute NEBULA_HA_FAILOVER are protected.
         type: bool

@@ -41,7 +41,7 @@ def run_serveradmin(
     plays = yaml.safe_load((ROOT / "playbooks" / playbook).read_text())
     play = [{**play, "tags": ["frontends"]} for play in plays if "serveradmin" in play["name"]]
     (directory / "web.ini").write_text(
-        "[sunstones]\nfe2\nweb1 ansible_connection=simulated ansible_python_interpreter=/usr/bin/python3\n"
+        "[one_web_hosts]\nfe2\nweb1 ansible_connection=simulated ansible_python_interpreter=/usr/bin/python3\n"
     )
     options = (*options, f"--inventory={directory / 'web.ini'}")
     answers = {"all": {"server_password": results}}

@@ -18,7 +18,7 @@ def test_run_that_skips_any_part_counts_as_incomplete():
 
 def test_tags_run_their_parts_with_included_tasks_and_leave_out_an_absent_host(tmp_path):
     plays = [{**part, "import_playbook": str(ROOT / "playbooks" / part["import_playbook"])} for part in PARTS]
-    groups = ("nodes", "caches", "balancers", "sunstones")
+    groups = ("nodes", "caches", "balancers", "one_web_hosts")
     (tmp_path / "groups.ini").write_text("".join(f"[{group}]\nfe1\nfe2\n" for group in groups))
     calls = run_play(
         tmp_path,

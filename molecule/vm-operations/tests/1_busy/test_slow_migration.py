@@ -48,7 +48,7 @@ def test_maintain_aborts_a_migration_that_outlasts_its_limit_and_leaves_the_node
     guest = start_throttled(site, followers[0])
     process = qemu.running(site, guest)
 
-    done = run("playbooks/maintain.yml", inventory, "-e", f"maintain_host={guest.node} maintain_move_s=15")
+    done = run("playbooks/maintain.yml", inventory, "-e", f"maintain_host={guest.node} maintain_migration_timeout_s=15")
     failures = " ".join(done.failures)
     assert "was aborted, because it has not finished in 15 s" in failures, done.failures
     assert f"{guest.node} is in service as before" in failures, done.failures
