@@ -128,6 +128,11 @@ class Config:
         return Path(self.waits).with_name("stalls")
 
     @property
+    def running(self) -> Path:
+        """The file that tells the API gate on which nodes each VM runs."""
+        return Path(self.waits).with_name("running.json")
+
+    @property
     def status_socket(self) -> Path:
         """The socket on which the manager offers the output of `status --json`."""
         return Path(self.waits).with_name("status.sock")

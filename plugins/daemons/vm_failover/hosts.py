@@ -14,13 +14,15 @@ from ...module_utils._api.model import HostState
 from ...module_utils._placement.reservations import ALL_CPUS, CLOSED_ATTRIBUTE, RESERVED_CPU
 from ...module_utils._placement.scheduler import Node, parse_nodes
 from ..lib.attributes import FENCE_ATTRIBUTE
-from .decide.state import OFF, Lease
+from .decide.state import OFF, ON, Lease
 
 # The node's watchdog lease: its name, the watchdog's timeout, and REVOKED if it is.
 LEASE_ATTRIBUTE = "NEBULA_HA_WATCHDOG"
 REVOKED = "revoked"
 # The IDs of the VMs whose network is unfinished on the node.
 NETWORK_ATTRIBUTE = "NEBULA_HA_UNFINISHED"
+# Set on a node that was off at its release, until it responds.
+ABSENT_ATTRIBUTE = "NEBULA_HA_ABSENT"
 
 
 def format_lease(lease: Lease | None) -> str:
@@ -44,13 +46,15 @@ class HostPool:
     # Each node's RESERVED_CPU, and the former one of each closed node.
     reserved: Mapping[str, str]
     closed: Mapping[str, str]
+    absent: frozenset[str] = frozenset()
 
     @classmethod
     def read(cls, oned: Client, clusters: str = "", monitoring: str = "") -> HostPool:
         """Fetch and parse the host pool. Placement requirements may refer to the two other documents."""
         document = oned.call("one.hostpool.info")
         states, marks, leases, unfinished, reserved, closed = {}, {}, {}, {}, {}, {}
-        for item in ElementTree.fromstring(document).findall("HOST"):
+        items = ElementTree.fromstring(document).findall("HOST")
+        for item in items:
             name = item.findtext("NAME", "")
             states[name] = HostState(int(item.findtext("STATE", "")))
             if words := (item.findtext(f"TEMPLATE/{FENCE_ATTRIBUTE}") or "").split():
@@ -74,6 +78,7 @@ class HostPool:
             unfinished,
             reserved,
             closed,
+            frozenset(item.findtext("NAME", "") for item in items if item.findtext(f"TEMPLATE/{ABSENT_ATTRIBUTE}")),
         )
 
 
@@ -88,6 +93,16 @@ def mark(oned: Client, node: Node, value: str, *more: object) -> None:
 def mark_off(oned: Client, node: Node, pool: HostPool) -> None:
     """Record that a node is off, and keep the rest of its mark."""
     mark(oned, node, OFF, *pool.blocklisted.get(node.name, ()), *pool.waiting.get(node.name, ()))
+
+
+def begin_absence(oned: Client, node: Node, waiting: Sequence[int]) -> None:
+    """Mark a node ON, and record that it is still off."""
+    oned.update_host(node.id, {FENCE_ATTRIBUTE: " ".join([ON, *map(str, waiting)]), ABSENT_ATTRIBUTE: "YES"})
+
+
+def end_absence(oned: Client, node: Node) -> None:
+    """Record that a node may have started VMs since its release."""
+    oned.update_host(node.id, {ABSENT_ATTRIBUTE: ""})
 
 
 def close(oned: Client, node: Node, pool: HostPool) -> bool:

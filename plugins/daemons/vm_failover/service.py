@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import json
 import threading
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
@@ -17,6 +18,7 @@ from pathlib import Path
 
 from ...module_utils._api.client import CallError, CredentialsError
 from ...module_utils._placement.scheduler import Guest, Node
+from ...module_utils._system.atomic_file import write_atomically
 from ..lib import events
 from ..lib.files import write_text
 from ..lib.journal import NOTICE, WARNING, log
@@ -29,6 +31,7 @@ from .act.network_steps import NetworkSteps
 from .act.node_steps import NodeSteps
 from .act.step_down import StepDown
 from .act.vm_steps import CLAIMS, VmSteps
+from .agent.protocol import Order
 from .config import CALL_TIMEOUT_S, Config
 from .decide.admission import select_to_close, select_to_open
 from .decide.advice import explain
@@ -40,11 +43,12 @@ from .decide.notes import plan_notes
 from .decide.operations import is_stalled
 from .decide.restarts import RESTARTING
 from .decide.rules import decide
-from .decide.state import BLOCKLISTED, OFF, Action, ClusterState, Decision, Step
+from .decide.state import BLOCKLISTED, OFF, Action, ClusterState, Decision, Step, locate_vms
 from .decide.stops import StopTracker
+from .fenced_nodes import FencedNodes
 from .observe import leader
 from .observe.agents import Agents
-from .observe.monitor import Monitor, Observation
+from .observe.monitor import Monitor, Observation, Sample
 from .observe.observer import Observer
 from .observe.orphans import OrphanFinder
 from .observe.space import SpaceCheck
@@ -96,6 +100,7 @@ class HaManager:
         account = Account(self._oned)
         self._observer = Observer(self._config, self._oned, account)
         self._vms = VmSteps(self._oned, account, self._agents)
+        self._fenced = FencedNodes(self._oned)
         self._stops = StopTracker()
         self._head_starts = HeadStarts()
         self._orphans = OrphanFinder(self._config.witnesses, self._config.policy)
@@ -115,7 +120,7 @@ class HaManager:
 
     def run(self) -> None:
         """Poll forever."""
-        self._monitor.start(self._leases.order)
+        self._monitor.start(self._order)
         # Leases that remain after the watchdog was switched off have to be released, too.
         threading.Thread(target=self._leases.run, daemon=True).start()
         offer = partial(status.serve, self._config, lambda: self._oned.session, lambda: self._offers_status)
@@ -135,6 +140,9 @@ class HaManager:
             interval = FAST_POLL_S if began < self._fast_until else POLL_S
             background.FINISHED.wait(max(began + interval - time.monotonic(), 0.0))
 
+    def _order(self, node: str, sample: Sample | None) -> Order:
+        return replace(self._leases.order(node, sample), leads=True, fenced=self._fenced.current())
+
     def _read_term(self) -> str | None:
         try:
             return self._config.leads.read_text(encoding="utf-8").strip() or "unknown"
@@ -152,6 +160,7 @@ class HaManager:
             self._publish([])
             stalls.write(self._config.stalls, ())
             self._announce(acts=False)
+            self._config.running.unlink(missing_ok=True)
         if not term:
             return
         try:
@@ -161,6 +170,7 @@ class HaManager:
             own = seen.reports.get(self._config.name)
             if not (own and ZONE in own.relief) and self._is_due(seen):
                 self._reconcile(seen)
+            self._publish_running(seen)
         except CallError as error:
             self._log_once(f"Cannot query the zone: {error}")
             self._reload_session()
@@ -189,6 +199,7 @@ class HaManager:
         now = time.monotonic()
         self._logged = {text: when for text, when in self._logged.items() if now - when < REPEAT_S}
         state = self._observer.read(seen)
+        self._fenced.update(state, self._observer.pool.absent)
         if self._reopen_nodes(state):
             # The VMs of a failed node may need that capacity now.
             state = self._observer.read(seen)
@@ -242,6 +253,16 @@ class HaManager:
                 self._config.acts.unlink()
             elif not self._config.acts.exists():
                 write_text(str(self._config.acts), "\n".join(self._config.addresses))
+
+    def _publish_running(self, seen: Observation) -> None:
+        """Tell the API gate where the VMs run. The file's age shows whether that is current."""
+        path = self._config.running
+        text = json.dumps(locate_vms(seen.reports, self._observer.pool.marks), sort_keys=True).encode()
+        with suppress(OSError):
+            if path.exists() and path.read_bytes() == text:
+                path.touch()
+            else:
+                write_atomically(path, text, mode=0o644)
 
     def _close_nodes(self, state: ClusterState) -> None:
         for node in select_to_close(state, self._config.policy):

@@ -51,6 +51,7 @@ class Cloud(Pools):
     # The VMs whose QEMU has ended, as `failed` or `stopped`.
     gone: dict[int, str] = field(default_factory=dict)
     marks: dict[int, str] = field(default_factory=dict)
+    absent: dict[int, str] = field(default_factory=dict)
     capacity: int = 9_999_999
     dead: set[int] = field(default_factory=set)
     # The number of starts on another node that fail on a locked disk, and the state that a resumed VM reaches.
@@ -114,6 +115,7 @@ class Cloud(Pools):
             mark = f"<TEMPLATE><NEBULA_HA_FENCED>{self.marks.get(node.id, '')}</NEBULA_HA_FENCED>"
             mark += f"<NEBULA_HA_UNLOCKED>{self.unlocked.get(node.id, '')}</NEBULA_HA_UNLOCKED>"
             mark += f"<NEBULA_HA_UNFINISHED>{self.unfinished.get(node.id, '')}</NEBULA_HA_UNFINISHED>"
+            mark += f"<NEBULA_HA_ABSENT>{self.absent.get(node.id, '')}</NEBULA_HA_ABSENT>"
             reservation = self.reservations.get(node.id, {})
             mark += "".join(f"<{name}>{value}</{name}>" for name, value in reservation.items())
             cpu = 0 if reservation.get("RESERVED_CPU") == "100%" else 800
@@ -126,9 +128,9 @@ class Cloud(Pools):
         if "NEBULA_HA_CLOSED" in template:
             self.reservations.setdefault(number, {}).update(attributes(template))
             return merge
-        ((name, value),) = attributes(template).items()
-        stores = {"FENCED": self.marks, "UNLOCKED": self.unlocked, "UNFINISHED": self.unfinished}
-        stores[name.removeprefix("NEBULA_HA_")][number] = value
+        stores = {"FENCED": self.marks, "UNLOCKED": self.unlocked, "UNFINISHED": self.unfinished, "ABSENT": self.absent}
+        for name, value in attributes(template).items():
+            stores[name.removeprefix("NEBULA_HA_")][number] = value
         return merge
 
     def _host_status(self, number: int, status: int) -> int:

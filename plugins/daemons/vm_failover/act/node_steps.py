@@ -287,7 +287,10 @@ class NodeSteps:
             self._monitor.forget(node.name)
             self._mark_on(node, step.waiting)
         else:
-            self._mark_on(node, step.waiting)
+            if responded or node.name not in self._unresponsive:
+                self._mark_on(node, step.waiting)
+            else:
+                hosts.begin_absence(self._oned, node, step.waiting)
             self._monitor.restart_timeout(node.name)
             if node.name in self._config.bmcs:
                 self._tasks.start(node.name, Kind.POWER_ON, self._power_on(node))

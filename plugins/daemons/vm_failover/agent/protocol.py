@@ -21,6 +21,8 @@ PORT = 2641
 STATE_DIRECTORY = "/var/lib/nebula-vm-agent"
 # Each agent creates its own key, which front-ends read over SSH.
 KEY_FILE = f"{STATE_DIRECTORY}/key"
+# The leader's list of fenced nodes, which the libvirt hook `disk_lock` reads.
+FENCED_FILE = "/run/nebula-vm-agent/fenced.json"
 MAX_LINE = 65536
 # The kinds of storage in a report. Earlier agents report "ceph", which shows only that a monitor is reachable.
 SHARE, CEPH = "share", "rados"
@@ -98,6 +100,9 @@ class Order:
     arm: bool = False
     # The fields of an `Advice`, in the requests that every front-end sends for that purpose.
     advice: Mapping[str, Any] = field(default_factory=dict)
+    # Whether the leading manager is the sender, and the nodes whose disk locks it declares void.
+    leads: bool = False
+    fenced: frozenset[str] = frozenset()
 
 
 Message = TypeVar("Message", Report, Order)

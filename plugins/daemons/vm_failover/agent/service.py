@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import ctypes
+import json
 import os
 import resource
 import secrets
@@ -22,6 +23,7 @@ from pathlib import Path
 from ....module_utils._gray.meter import Meter
 from ....module_utils._gray.published import AGENT_SURVEY
 from ....module_utils._opennebula import driver_processes
+from ....module_utils._system.atomic_file import write_atomically
 from ...lib import process, resident
 from ...lib.files import write_durably
 from ...lib.journal import ERROR, WARNING, log
@@ -112,6 +114,7 @@ class Agent:
         self._watchdog = Watchdog(directory / "watchdog.json", lease, config.watchdog)
         self._relief = relief.Relief(config)
         self._slots = threading.BoundedSemaphore(MAX_CONNECTIONS)
+        self._publishing = threading.Lock()
         self._server = socket.create_server((config.addresses[config.name], config.agent_port), backlog=BACKLOG)
         self._shutdown_reported = self._drivers_idle = False
         self._stale_domains = stale_domains.StaleDomains(directory) if config.removes_stale_domains else None
@@ -247,11 +250,19 @@ class Agent:
                         channel.send(self._describe())
                         continue
                     self._watchdog.obey(order)
+                    if order.leads:
+                        self._publish_fenced(order.fenced)
                     report = self.report()
                     channel.send(report)
                     self._shutdown_reported = report.shutting_down
         finally:
             self._slots.release()
+
+    def _publish_fenced(self, names: frozenset[str]) -> None:
+        # A full /run must not keep the agent from responding.
+        with self._publishing, suppress(OSError):
+            document = {"clock": time.monotonic(), "nodes": sorted(names)}
+            write_atomically(protocol.FENCED_FILE, json.dumps(document).encode(), mode=0o644)
 
     def close(self) -> None:
         """Stop listening, even if a thread that is blocked on the storage outlives the process."""

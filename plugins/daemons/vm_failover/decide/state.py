@@ -131,6 +131,15 @@ class Lease:
     expired: bool = False
 
 
+def locate_vms(reports: Mapping[str, Report], marks: Mapping[str, str]) -> dict[int, tuple[str, ...]]:
+    """Return the nodes that run each VM, in alphabetical order, without those that have a fencing mark."""
+    found: dict[int, tuple[str, ...]] = {}
+    for name in sorted(name for name in reports if marks.get(name, ON) == ON):
+        for vm in reports[name].running:
+            found[vm] = (*found.get(vm, ()), name)
+    return found
+
+
 @dataclass(frozen=True)
 class ClusterState:
     """The cluster state. Nodes are identified by name and VMs by ID."""

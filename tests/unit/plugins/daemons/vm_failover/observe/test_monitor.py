@@ -3,8 +3,10 @@
 
 from __future__ import annotations
 
+import json
 import socket
 import threading
+import time
 from contextlib import suppress
 from functools import partial
 from types import SimpleNamespace
@@ -233,3 +235,19 @@ def test_agent_without_vms_exits_only_after_reporting_the_hosts_shutdown(rig, mo
     wait_until("the agent reports the shutdown", lambda: rig.query().shutting_down)
     stop.join(TIMEOUT_S / 2)
     assert not stop.is_alive()
+
+
+def test_agent_publishes_the_fenced_nodes_of_the_leader_only(rig, monkeypatch):
+    path = rig.directory / "fenced.json"
+    monkeypatch.setattr(service.protocol, "FENCED_FILE", str(path))
+    rig.start()
+    assert rig.query()
+    assert not path.exists()
+    began = time.monotonic()
+    rig.agents.query(NODE, Order(leads=True, fenced=frozenset({"node2", "node1"})))
+    rig.query()
+    written = json.loads(path.read_text())
+    assert (written["nodes"], path.stat().st_mode & 0o777) == (["node1", "node2"], 0o644)
+    assert began <= written["clock"] <= time.monotonic()
+    rig.agents.query(NODE, Order(leads=True))
+    assert json.loads(path.read_text())["nodes"] == []

@@ -1,0 +1,48 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""List the nodes whose disk locks are void, for the libvirt hook `disk_lock` on the other nodes.
+
+A node is released as soon as its VMs have been assigned to other nodes, which is before they start. It therefore stays
+listed until it responds. A new leader reads that from ABSENT_ATTRIBUTE.
+"""
+
+from __future__ import annotations
+
+import time
+
+from ...module_utils._api.client import Client
+from ...module_utils._placement.scheduler import ACTIVE
+from . import hosts
+from .decide.state import ON, ClusterState
+
+# The list is withdrawn if the manager has not read the zone for this long. An idle manager reads it every 10 s.
+VALID_S = 15.0
+
+
+class FencedNodes:
+    """One instance serves one period of leadership. Any thread may call `current`."""
+
+    def __init__(self, oned: Client) -> None:
+        self._oned = oned
+        # The nodes that have ABSENT_ATTRIBUTE, but may have started a VM. None before the first update.
+        self._returned: set[str] | None = None
+        self._listed = float("-inf"), frozenset[str]()
+
+    def update(self, state: ClusterState, absent: frozenset[str]) -> None:
+        """Renew the list, and correct the zone's record of the `absent` nodes."""
+        if self._returned is None:
+            # Such a node may have returned and started a VM while no manager was watching.
+            self._returned = {state.nodes_by_id[guest.node].name for guest in state.guests if guest.vm_state == ACTIVE}
+        self._returned |= {name for name in absent if name not in state.unresponsive or state.marks.get(name) != ON}
+        self._returned &= absent
+        fenced = frozenset(node.name for node in state.nodes if state.is_fenced(node))
+        self._listed = time.monotonic(), fenced | (absent - self._returned)
+        for node in state.nodes:
+            if node.name in self._returned:
+                hosts.end_absence(self._oned, node)
+
+    def current(self) -> frozenset[str]:
+        """Return the nodes on which no QEMU can write to Ceph."""
+        when, names = self._listed
+        return names if time.monotonic() - when < VALID_S else frozenset()
