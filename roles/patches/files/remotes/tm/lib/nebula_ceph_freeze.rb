@@ -9,6 +9,8 @@ require 'shellwords'
 module NebulaCephFreeze
 
     PROGRAM = '/usr/local/lib/nebula-ha/vm-snapshots/node'
+    # 7.4.1 sets the trap that removes a failed backup's snapshots only after the freeze, in which these are taken.
+    CLEAN_UP = "if declare -F snapshot_cleanup >/dev/null; then trap snapshot_cleanup EXIT; fi\n"
 
     module Disk
 
@@ -42,7 +44,7 @@ module NebulaCephFreeze
     end
 
     def backup_disks_sh(options)
-        config = REXML::Document.new(@xml).elements['VM/BACKUPS/BACKUP_CONFIG']
+        config = REXML::Document.new(@xml.to_s).elements['VM/BACKUPS/BACKUP_CONFIG']
         @mode = config.text('FS_FREEZE').to_s.upcase
         # A single snapshot is atomic. A datastore's bridge cannot reach the guest.
         is_needed = options[:disks].size > 1 || ['AGENT', 'SUSPEND'].include?(@mode)
@@ -60,7 +62,7 @@ module NebulaCephFreeze
 
         before, held, after = @disks.compact.filter_map(&:steps).transpose
         command = [PROGRAM, @mode == 'AGENT' ? 'freeze' : 'pause', @vm_dir, *held.map(&:strip)]
-        ["#{before.join}#{command.shelljoin} </dev/null", after.join]
+        ["#{CLEAN_UP}#{before.join}#{command.shelljoin} </dev/null\n#{after.join}", '']
     end
 
 end

@@ -69,9 +69,27 @@ module NebulaCephScript
 
     module VM
 
-        # A cancelled script outlives its connection, and must remove its snapshots before the next one makes its own.
+        # 7.4.1 asks for a running VM's backup as two scripts, the second of which may run on a bridge. On one host they
+        # are joined, so that one lock and one cleanup cover the snapshots' whole life.
         def backup_disks_sh(options)
-            add_file_disks(options[:disks])
+            staging = add_file_disks(options[:disks], options[:backup_dir])
+            script = super
+            return locked("#{staging}#{script}") unless script.is_a?(Hash)
+
+            snapshot = "#{staging}#{script[:snapshot]}"
+            return { :snapshot => locked(snapshot), :export => locked(script[:export]) } unless setting('LAST_BRIDGE').empty?
+
+            { :snapshot => 'true', :export => locked("#{snapshot}#{script[:export]}") }
+        end
+
+        private
+
+        def setting(name)
+            REXML::Document.new(@xml.to_s).text("VM/BACKUPS/BACKUP_CONFIG/#{name}").to_s
+        end
+
+        # A cancelled script outlives its connection, and must remove its snapshots before the next one makes its own.
+        def locked(script)
             <<~SCRIPT
                 trap '' PIPE
                 mkdir -p #{@vm_dir} && exec 9>#{@vm_dir}/.backup.lock || exit
@@ -80,19 +98,18 @@ module NebulaCephScript
                     echo 'A revert or restore of the disks is unfinished: start the VM to complete it' >&2
                     exit 1
                 fi
-                #{super}
+                #{script}
             SCRIPT
         end
 
-        private
-
-        def add_file_disks(wanted)
+        # Returns the commands that stage the VM's record, which `hold` reads. 7.4.1 stages it only after the snapshots.
+        def add_file_disks(wanted, directory)
             ids = wanted - @disks.compact.map {|disk| disk.id.to_s }
             return if ids.empty?
 
-            mode = REXML::Document.new(@xml).text('VM/BACKUPS/BACKUP_CONFIG/MODE')
-            abort 'A VM with disks both in Ceph and in files needs the backup mode FULL' if mode == 'INCREMENT'
+            abort 'A VM with disks both in Ceph and in files needs the backup mode FULL' if setting('MODE') == 'INCREMENT'
             @disks = [FileDisks.new(ids, @vm_dir), *@disks]
+            "mkdir -p #{directory} && echo #{[@xml.to_s].pack('m0')} >#{directory}/vm.xml || exit\n"
         end
 
     end
