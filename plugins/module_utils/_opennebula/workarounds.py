@@ -229,5 +229,9 @@ TABLE = (
     ),
     Workaround(81, "a running VM can be migrated to an older QEMU", "all", ("patches",), "migration_direction"),
     Workaround(82, "a follower's database crash can lose writes", "all", ("patches",), "lost_database"),
+    Workaround(83, "a VM can run twice, and destroy its disk", "all", ("kvm_node",)),
+    Workaround(84, "a stop succeeds while libvirt is down", "all", ("patches",), "confirmed_stops"),
+    Workaround(85, "the disks of a VM that is wrongly listed as off can be deleted", "all", ("patches",), "open_disks"),
+    Workaround(86, "a new VM can boot from a forgotten VM's disk", "all", ("patches",), "fresh_clones"),
 )
 NAMES = tuple(sorted(workaround.name for workaround in TABLE if workaround.name))

@@ -5,3 +5,5 @@
 - libvirtd-admin.socket
 - libvirtd
 - nebula-conntrack
+- nebula-disk-lock.path
+- nebula-disk-lock

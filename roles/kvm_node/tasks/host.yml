@@ -7,6 +7,10 @@
   when: __kvm_node_packages_missing or ansible_facts['packages_outdated'] | default([]) | length > 0
   tags: [install]
 
+# Before libvirt's hook, which runs it.
+- name: Install the disk lock
+  ansible.builtin.import_tasks: "{{ role_path }}/tasks/disk_lock.yml"
+
 - name: Configure libvirt
   ansible.builtin.import_tasks: "{{ role_path }}/tasks/libvirt.yml"
 

@@ -27,9 +27,15 @@ __kvm_node_links: >-
   {{ {'/usr/bin/qemu-kvm-one': 'qemu-system-x86_64'}
   | combine('firmware_links' | nebula.ha.of_system if 'ovmf' in kvm_node_packages else {}) }}
 
+__kvm_node_lock_command: /usr/local/sbin/nebula-disk-lock
+__kvm_node_lock_units:
+  /etc/systemd/system/nebula-disk-lock.service: "{{ lookup('nebula.ha.template', 'nebula-disk-lock.service.j2') }}"
+  /etc/systemd/system/nebula-disk-lock.path: "{{ lookup('nebula.ha.template', 'nebula-disk-lock.path.j2') }}"
+
 __kvm_node_store_hook: /etc/libvirt/hooks/qemu.d/fit-uefi-store
 __kvm_node_hooks: >-
   {{ {'/etc/libvirt/hooks/qemu.d/restore-uefi-variables': lookup('ansible.builtin.file', 'restore-uefi-variables', rstrip=false),
+  '/etc/libvirt/hooks/qemu.d/disk-lock': lookup('nebula.ha.template', 'disk-lock.j2'),
   __kvm_node_store_hook: lookup('ansible.builtin.file', 'fit_uefi_store.py', rstrip=false)} }}
 
 __kvm_node_frontend_address: "{{ kvm_node_frontend | nebula.ha.host_address(hostvars) }}"

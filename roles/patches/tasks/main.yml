@@ -1,9 +1,11 @@
 ---
-- name: Install the program for VM snapshots
+- name: Install the programs for VM snapshots and the check of open disks
   nebula.ha.service:
     files: >-
       {{ lookup('nebula.ha.program', 'vm_snapshots', directory=__patches_snapshots, executable=true,
-      launchers={__patches_snapshots ~ '/driver': 'driver', __patches_snapshots ~ '/node': 'node'}) }}
+      launchers={__patches_snapshots ~ '/driver': 'driver', __patches_snapshots ~ '/node': 'node'})
+      | combine(lookup('nebula.ha.program', 'disk_lock', directory=__patches_disk_lock, executable=true,
+      launchers={__patches_disk_lock ~ '/check': 'check'})) }}
   when: group_names | intersect(['frontends', 'nodes']) | length > 0
   tags: [configure]
 

@@ -6,7 +6,7 @@ __patches_table:
   - name: disk_guard
     enabled: "{{ 'disk_guard' | nebula.ha.works_around }}"
     guard: true
-    files: [lib/ruby/nebula_disk_guard.rb]
+    files: [lib/ruby/nebula_disk_guard.rb, lib/ruby/nebula_api.rb]
     edits:
       - paths: [lib/mads/one_tm.rb]
         line: require 'nebula_disk_guard'
@@ -67,6 +67,7 @@ __patches_table:
     enabled: "{{ 'disk_formats' | nebula.ha.works_around }}"
     guard: true
     files:
+      - lib/ruby/nebula_api.rb
       - lib/ruby/nebula_disk_formats.rb
       - remotes/datastore/nebula_image_format.sh
       - remotes/nebula_bin/qemu-img
@@ -247,7 +248,7 @@ __patches_table:
   # Deleting or creating a Ceph disk succeeds after an interrupted attempt.
   - name: repeated_delete
     enabled: "{{ 'repeated_delete' | nebula.ha.works_around }}"
-    files: [remotes/tm/lib/nebula_repeated_delete.sh, remotes/tm/lib/nebula_repeated_mkimage.sh]
+    files: [remotes/tm/lib/nebula_repeated_delete.sh, remotes/tm/lib/nebula_repeated_mkimage.sh, remotes/tm/lib/nebula_clear_image.sh]
     edits:
       - paths: [remotes/tm/ceph/delete]
         line: . "$DRIVER_PATH/../lib/nebula_repeated_delete.sh"
@@ -283,6 +284,44 @@ __patches_table:
       lib/mads/one_vmm_exec.rb:
         [VmmAction#run, VmmAction#execute_steps/1, '@main_action =', '@xml_data +=', ':failed_info\] =', '@ssh_src =']
       lib/ruby/ssh_stream.rb: ['"Error connecting to #\{@host\}"']
+
+  # A stop succeeds only if libvirt confirms that the domain is gone.
+  - name: confirmed_stops
+    enabled: "{{ 'confirmed_stops' | nebula.ha.works_around }}"
+    guard: true
+    files: [remotes/vmm/kvm/nebula_confirmed_stops.sh]
+    edits:
+      - paths: [remotes/vmm/kvm/cancel, remotes/vmm/kvm/shutdown]
+        line: . "$(dirname "$0")/nebula_confirmed_stops.sh" || exit
+        after: ^deploy_id=\$1$
+    needs:
+      remotes/vmm/kvm/cancel: ['\$LIBVIRT_URI', scripts_common\.sh]
+      remotes/vmm/kvm/shutdown: ['\$LIBVIRT_URI', scripts_common\.sh]
+
+  # The transfer driver neither changes nor deletes the disks of a VM that is listed as off while a QEMU has them open.
+  - name: open_disks
+    enabled: "{{ 'open_disks' | nebula.ha.works_around }}"
+    guard: true
+    files: [lib/ruby/nebula_open_disks.rb, lib/ruby/nebula_api.rb]
+    edits:
+      - paths: [lib/mads/one_tm.rb]
+        line: require 'nebula_open_disks'
+        before: ^if __FILE__ ==
+    needs:
+      lib/mads/one_tm.rb: [TransferManagerDriver#do_transfer_action/3]
+      lib/ruby/ActionManager.rb: ['Thread\.new']
+
+  # A new VM never gets an existing Ceph disk of the same name.
+  - name: fresh_clones
+    enabled: "{{ 'fresh_clones' | nebula.ha.works_around }}"
+    guard: true
+    files: [remotes/tm/lib/nebula_fresh_clone.sh, remotes/tm/lib/nebula_clear_image.sh]
+    edits:
+      - paths: [remotes/tm/ceph/clone]
+        line: . "$DRIVER_PATH/../lib/nebula_fresh_clone.sh" || exit
+        before: ^ssh_exec_and_log_stdin "\$DST_HOST" "\$CLONE_CMD"
+    needs:
+      remotes/tm/ceph/clone: [^RBD_DST=, ^CLONE_CMD=, ^DRIVER_PATH=, ^DISK_ID=, ^VM_ID=, '^XPATH=.*--stdin']
 
   # Snapshots of whole VMs on Ceph. oned.conf names the first file.
   - name: vm_snapshots
@@ -591,6 +630,7 @@ __patches_packages: >-
   {{ ['opennebula', 'opennebula-common', 'opennebula-libs', 'opennebula-tools']
   + (['opennebula-fireedge'] if __one_web_hosts and 'web' | nebula.ha.of_series == 'fireedge' else []) }}
 __patches_snapshots: /usr/local/lib/nebula-ha/vm-snapshots
+__patches_disk_lock: /usr/local/lib/nebula-ha/disk-lock
 __patches_shared_drivers: [remotes/tm/shared, remotes/tm/qcow2]
 __patches_files: >-
   {{ __patches_table | zip(__patches_table | map(attribute='enabled', default=true)) | selectattr('1')

@@ -168,7 +168,7 @@ def test_disk_guard_repeats_a_failed_call_but_not_for_a_missing_object(tmp_path:
     """)
     script = f"""
         require 'json'; class TransferManagerDriver; end; require '{LIBRARY}/nebula_disk_guard'
-        def NebulaDiskGuard.sleep(_seconds) = nil
+        def NebulaApi.sleep(_seconds) = nil
         results = JSON.parse($stdin.read).map do |answers|
             $answers = answers
             NebulaDiskGuard.connect.call('vm.info', 7)&.name

@@ -3,13 +3,11 @@
 # Written by nebula.ha.patches (docs/upstream.md, disk_formats).
 # Gives a VM's transfer and migration scripts the recorded formats of its disks, and the qemu-img that applies them.
 require 'open3'
-require 'rexml/document'
+require_relative 'nebula_api'
 
 module NebulaDiskFormats
 
     BIN = '/var/lib/one/remotes/nebula_bin'
-    # Seconds between the attempts of an API call.
-    PAUSES = [1, 2, 4, 8].freeze
 
     # Returns pairs of FILE=FORMAT, for each disk and its image. QEMU opens a disk with its DRIVER, or else as raw.
     def self.describe(vm)
@@ -22,14 +20,11 @@ module NebulaDiskFormats
     end
 
     # Without an answer, only an action that needs a format fails.
-    def self.fetch(id, pauses = PAUSES)
-        require 'opennebula'
-        response = OpenNebula::Client.new.call('vm.info', id.to_i, false)
-        return describe(REXML::Document.new(response).root) unless OpenNebula.is_error?(response)
-        return '' if pauses.empty? || response.errno == OpenNebula::Error::ENO_EXISTS
-
-        sleep pauses.first
-        fetch(id, pauses.drop(1))
+    def self.fetch(id)
+        vm = NebulaApi.fetch(['vm.info', id.to_i, false])
+        vm ? describe(vm) : ''
+    rescue RuntimeError
+        ''
     end
 
     # The commands that this thread starts in the block get the formats.

@@ -3,14 +3,12 @@
 # Written by nebula.ha.patches (docs/upstream.md, defect 38).
 # Checks a VM's new disks before the transfer driver creates them. oned does not always authorize a disk's image, and
 # the drivers pass the owner's attributes to a shell.
-require 'rexml/document'
+require_relative 'nebula_api'
 
 module NebulaDiskGuard
 
     CREATES = /\A(clone|ln|mkimage|mkswap)\b/i.freeze
     REMOVES = /\A(delete|mvds)\b/i.freeze
-    # Seconds between the attempts of an API call. A failed check leaves a healthy VM in a state of failure.
-    PAUSES = [1, 2, 4, 8].freeze
 
     # The rights of a user, as OpenNebula derives them from an object's permissions and the ACLs.
     class Account
@@ -181,19 +179,8 @@ module NebulaDiskGuard
 
     # Returns a reader of oned's documents for one check.
     def self.connect
-        require 'opennebula'
         documents = {}
-        ->(*call) { documents[call] ||= fetch(call) }
-    end
-
-    def self.fetch(call, pauses = PAUSES)
-        response = OpenNebula::Client.new.call(*call)
-        return REXML::Document.new(response).root unless OpenNebula.is_error?(response)
-        return if response.errno == OpenNebula::Error::ENO_EXISTS
-        raise response.message if pauses.empty?
-
-        sleep pauses.first
-        fetch(call, pauses.drop(1))
+        ->(*call) { documents[call] ||= NebulaApi.fetch(call) }
     end
 
     # A refused VM has no files, and the commands that would remove them read the same attributes.
