@@ -23,7 +23,7 @@ from ...module_utils._api.xml_names import without_namespaces
 from ..lib.user_input import calls, ciphertext
 from ..lib.user_input.calls import AUTHENTICATION, Call, Refusal
 from ..lib.user_input.schema import SchemaFile
-from . import references, rules, vlans
+from . import references, responses, rules, vlans
 from .accounts import SERVICE_ACCOUNT, Directory, ServerSession, read_groups
 from .imports import Imports
 from .inspection import Inspection
@@ -77,20 +77,27 @@ class Admitted:
     # Why the allow-list would have refused the call.
     unlisted: str = ""
     keeps_vlans: bool = False
+    # The web interface reads hosts, clusters and the configuration with its own account, and shows them to any user.
+    is_for_anybody: bool = False
 
     async def find_retry(self, start: bytes) -> Admitted | None:
         """Return what to forward instead, if oned has wrongly refused the call. The locks are still held."""
         call = await vlans.find_retry(self.call, start, self.lookups) if self.keeps_vlans else None
         return replace(self, call=call, keeps_vlans=False) if call else None
 
-    async def finish(self, start: bytes, is_whole: bool) -> ciphertext.Masker | None:
+    async def finish(self, start: bytes, is_whole: bool) -> responses.Filter | None:
         """Release the locks once oned has answered, and return the filter for a response that may contain secrets."""
         await self.locks.aclose()
-        if self.secret_names is None or not calls.has_succeeded(start):
+        if not calls.has_succeeded(start):
             return None
-        if is_whole and ciphertext.mask(start, self.secret_names) == start:
+        if self.call.method == responses.CONFIGURATION:
+            return None if await self._may_see_secrets() else responses.Rewriter(responses.keep_public_settings)
+        if self.secret_names is None or (is_whole and ciphertext.mask(start, self.secret_names) == start):
             return None
-        return None if await self.lookups.is_administrator() else ciphertext.Masker(self.secret_names)
+        return None if await self._may_see_secrets() else ciphertext.Masker(self.secret_names)
+
+    async def _may_see_secrets(self) -> bool:
+        return not self.is_for_anybody and await self.lookups.is_administrator()
 
 
 class Admission:
@@ -156,7 +163,11 @@ class Admission:
                 await references.check(call, write, lookups)
                 self.imports.note(call, lookups.is_administrator)
             self._unlisted += bool(screening.unlisted)
-            yield Admitted(call, lookups, held, secret_names, describe(screening.unlisted), self._keeps_vlans)
+            unlisted, is_for_anybody = (
+                describe(screening.unlisted),
+                (client.via, caller.user) == ("web", SERVICE_ACCOUNT),
+            )
+            yield Admitted(call, lookups, held, secret_names, unlisted, self._keeps_vlans, is_for_anybody)
 
     async def _apply_rules(self, caller: Caller, call: Call, lookups: Lookups) -> Call:
         if call.string(0) != caller.session:

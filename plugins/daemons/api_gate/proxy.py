@@ -18,12 +18,12 @@ from aiohttp import web
 
 from ..lib.user_input import calls
 from ..lib.user_input.calls import Call, Refusal
-from ..lib.user_input.ciphertext import Masker
 from . import oneflow
 from .admission import Admission, Admitted, Caller, Client
 from .arrivals import BODY_S, Arrivals
 from .audit import MIB, UNLISTED, AuditLog, Entry
 from .changes import Changes
+from .responses import Filter
 from .throttle import RefusalPace
 from .turns import Lane, Overload, Turns
 from .upstream import ERRORS, NotForwarded, Upstream
@@ -276,7 +276,7 @@ async def _read_start(response: aiohttp.ClientResponse) -> bytes:
 
 
 async def _relay(
-    request: web.Request, response: aiohttp.ClientResponse, start: bytes, masker: Masker | None = None
+    request: web.Request, response: aiohttp.ClientResponse, start: bytes, masker: Filter | None = None
 ) -> web.StreamResponse:
     """Pass a response on, with only one chunk in memory."""
     headers = {"Content-Type": response.headers.get("Content-Type", "text/plain")}

@@ -1,0 +1,9 @@
+---
+security_fixes:
+  - >-
+    API gate - any user could obtain the zone's encryption key, and with it decrypt each encrypted attribute that the user could see,
+    now or earlier. Through FireEdge, any user could also read the credentials in the attributes of hosts and clusters.
+    The key cannot be replaced. If untrusted users have accounts, run ``site``, and then **replace** the ``CONTEXT/PASSWORD`` of shared VMs and
+    templates, the ``SSH_PRIVATE_KEY`` and ``SSH_PASSPHRASE`` of users whose accounts others can see, the credentials in hosts and clusters, and
+    attributes that your own ``*_ENCRYPTED_ATTR`` settings name. If the cloud ran 0.8.0 or earlier, also replace the datastores' passwords
+    (``SECURITY.md``). A user who kept the key can still decrypt the new values in objects that are shared with that user.
