@@ -7,3 +7,7 @@ security_fixes:
     templates, the ``SSH_PRIVATE_KEY`` and ``SSH_PASSPHRASE`` of users whose accounts others can see, the credentials in hosts and clusters, and
     attributes that your own ``*_ENCRYPTED_ATTR`` settings name. If the cloud ran 0.8.0 or earlier, also replace the datastores' passwords
     (``SECURITY.md``). A user who kept the key can still decrypt the new values in objects that are shared with that user.
+bugfixes:
+  - >-
+    API gate - a change of oneadmin's password or authentication driver left the zone without a leader, and could lose writes.
+    It is now refused. Use ``nebula.ha.passwords``.

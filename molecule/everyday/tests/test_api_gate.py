@@ -85,6 +85,17 @@ def test_group_administrator_creates_only_ordinary_accounts(site, group_admin):
         site.call("one.user.delete", number)
 
 
+@pytest.mark.parametrize("port", PORTS.values())
+def test_oneadmins_login_cannot_be_changed(site, port):
+    def refuse(verb, *arguments):
+        return call(f"{site.web}:{port}/RPC2", f"one.user.{verb}", (site.session, *arguments), 60, site.ca).reason
+
+    # The present values, so that a failure leaves the zone working.
+    assert "nebula.ha.passwords" in refuse("passwd", 0, site.session.partition(":")[2])
+    assert "nebula.ha.passwords" in refuse("chauth", 0, "core", "")
+    assert "Cannot enable/disable oneadmin" in refuse("enable", 0, True)
+
+
 def test_text_is_stored_as_typed(tenant):
     quoted = TEXT.replace('"', '\\"')
     for number in (

@@ -173,8 +173,13 @@ class Admission:
         if call.string(0) != caller.session:
             call = call.with_string(0, caller.session)
         call = rules.check_login_token(rules.check_text(call), lambda: secrets.token_hex(32))
+        rules.check_oneadmin(call)
         if (refusal := rules.find_privilege(call)) and not await lookups.is_administrator():
             raise refusal
+        creates_token = call.method == "one.user.login" and call.number(3)
+        if creates_token and await lookups.is_oneadmin_login(call.string(1), call.string(2)):
+            # oned looks for a token first, and would refuse the password once that has expired.
+            raise Refusal("A login token cannot be oneadmin's password, which only nebula.ha.passwords changes.")
         if call.method in rules.BACKUP_JOB_TEMPLATES and not await lookups.is_administrator():
             pool = await self._oned.read("one.vmpool.info", caller.session, OWN, ALL, ALL, ALL)
             own = {vm.findtext("ID", "") for vm in ElementTree.fromstring(without_namespaces(pool))}

@@ -99,6 +99,11 @@ class Lookups:
         except OSError:
             raise Refusal(_NO_LOGIN) from None
 
+    async def is_oneadmin_login(self, name: str, secret: str) -> bool:
+        """Return whether an administrator has named oneadmin's login. Others could use the answer to guess it."""
+        own, _colon, password = self.read_oneadmin_session().partition(":")
+        return name.lower() == own.lower() and await self.is_administrator() and secret == password
+
     async def query(self, sql: str) -> list[int]:
         """Return the numbers in the column N of a query, which the leader answers."""
         result = await self.read_as_oneadmin("one.system.sqlquery", sql)

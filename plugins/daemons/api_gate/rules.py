@@ -16,6 +16,7 @@ from ..lib.user_input.variables import CDATA_END
 from .accounts import is_server_driver
 
 APPEND = 1
+ONEADMIN = 0
 BACKUP_JOB_TEMPLATES = {"one.backupjob.allocate": 1, "one.backupjob.update": 2}
 _DRIVERS = {"one.user.allocate": 3, "one.user.chauth": 2}
 # These methods carry SQL or whole records.
@@ -111,6 +112,15 @@ def _read_xml(template: str) -> Element:
 def _name_attribute(template: str) -> str:
     names = _ASSIGNMENT.findall(template.partition(CDATA_END)[0].replace('\\"', ""))
     return next(filter(None, reversed(names)), "")
+
+
+def check_oneadmin(call: Call) -> None:
+    """Refuse a change of the login with which the front-ends replicate. oned refuses to disable, move or delete it."""
+    if call.method in ("one.user.passwd", "one.user.chauth") and call.number(1) == ONEADMIN:
+        raise Refusal(
+            "The front-ends log in to each other as oneadmin, so its driver cannot change, and its password only with "
+            "the playbook nebula.ha.passwords."
+        )
 
 
 def check_login_token(call: Call, generate: Callable[[], str]) -> Call:

@@ -125,6 +125,31 @@ def test_password_cannot_contain_a_line_break(gate, oned, password):
     assert oned.received == []
 
 
+@pytest.mark.parametrize("way", [{}, {"service": True}])
+def test_oneadmins_login_cannot_be_changed(gate, oned, way):
+    for method, *arguments in (
+        ("one.user.passwd", 0, "new"),
+        ("one.user.chauth", 0, "ldap", ""),
+        ("one.user.chauth", 0, "core", "new"),
+        ("one.user.login", "oneadmin", "right", 60, -1),
+    ):
+        assert "nebula.ha.passwords" in gate.call(method, "oneadmin:right", *arguments, **way)[1]
+    assert oned.received == []
+
+
+@pytest.mark.parametrize(
+    ("session", "method", "arguments"),
+    [
+        ("oneadmin:right", "one.user.passwd", (5, "new")),
+        ("oneadmin:right", "one.user.login", ("oneadmin", "chosen", 60, -1)),
+        ("oneadmin:right", "one.user.login", ("oneadmin", "right", 0, -1)),
+        ("alice:right", "one.user.login", ("oneadmin", "right", 60, -1)),
+    ],
+)
+def test_other_changes_of_logins_are_left_to_oned(gate, oned, session, method, arguments):
+    assert gate.call(method, session, *arguments)[0]
+
+
 def test_unstorable_text_is_refused_by_every_way(gate, oned):
     for way in ({}, {"service": True}, {"service": True, "path": "/onegate/RPC2"}):
         assert "NOTE contains" in gate.call("one.vm.update", "alice:right", 7, 'NOTE="a\n]]>"', 1, **way)[1]
