@@ -11,3 +11,7 @@ bugfixes:
   - >-
     API gate - a change of oneadmin's password or authentication driver left the zone without a leader, and could lose writes.
     It is now refused. Use ``nebula.ha.passwords``.
+  - >-
+    API gate - a VM that ran although it was recorded as off, as failed or on another node could be terminated, or lose a disk or NIC, and the
+    next VM then shared its persistent image or address. Such requests are now refused, and so are ``recover --delete-db`` and the forced
+    removal of an address range for any running VM.

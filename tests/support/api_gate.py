@@ -39,6 +39,7 @@ class Gate:
             "connections": 50,
             "auth_file": str(directory / "one_auth"),
             "oned_conf": str(directory / "oned.conf"),
+            "running_vms": str(directory / "running.json"),
             "objects_per_user": 1000,
             "log_directory": str(directory),
         }

@@ -29,6 +29,7 @@ from .imports import Imports
 from .inspection import Inspection
 from .locks import Locks
 from .lookups import SELF, Lookups
+from .running import RunningVms
 from .screening import Screening, describe
 from .sizes import Write
 from .throttle import Throttle
@@ -112,6 +113,7 @@ class Admission:
         objects_per_user: int,
         allow_list: AllowList,
         is_enforced: bool,
+        running_vms: RunningVms,
         keeps_vlans: bool = True,
     ) -> None:
         self._allow_list, self._is_enforced, self._unlisted = allow_list, is_enforced, 0
@@ -120,7 +122,7 @@ class Admission:
         self._declared = {
             name: [ipaddress.ip_network(source, strict=False) for source in declared[name]] for name in declared
         }
-        self.imports = Imports()
+        self.imports, self.running_vms = Imports(), running_vms
         self._throttle = Throttle()
         self._delayed = asyncio.Semaphore(MAX_DELAYED)
         self._lookups = asyncio.Semaphore(MAX_DELAYED)
@@ -157,6 +159,7 @@ class Admission:
             if calls.is_read(action):
                 secret_names = ciphertext.find_secret_names(action.partition(".")[0].removesuffix("pool"), schema)
             else:
+                await self.running_vms.check(call, lookups)
                 write = Write.parse(call)
                 call = await Inspection(lookups, schema, self._objects_per_user, self._locks, held).check(call, write)
                 call = await screening.check_template(call, write, schema)

@@ -76,14 +76,8 @@ class Proxy:
             return web.Response()
         # These reports concern all users. Our own clients send neither header, unlike programs that act for a user.
         is_own = self.for_services and not any(name in request.headers for name in ("Authorization", "User-Agent"))
-        if request.path == "/status" and is_own:
-            return web.json_response({**await self.admission.summarize(), "audit_error": self.log.error})
-        if request.path == "/importing" and is_own:
-            return web.json_response(await self.admission.imports.has_tenants(await request.text()))
-        if request.path == "/changes" and is_own:
-            return self._list_changes()
-        if request.path == "/wrong-code" and is_own:
-            return self._record_wrong_code(request, await request.text())
+        if is_own and (response := await self._serve_own(request)) is not None:
+            return response
         is_call = request.path.endswith("/RPC2")
         if is_call and request.method != "POST":
             return web.Response(status=405, headers={"Allow": "POST"})
@@ -94,6 +88,19 @@ class Proxy:
         task.add_done_callback(self.running.discard)
         # aiohttp 3.8 cancels the handler of a client that disconnects, whose change must still be recorded.
         return await asyncio.shield(task)
+
+    async def _serve_own(self, request: web.Request) -> web.Response | None:
+        if request.path == "/status":
+            return web.json_response({**await self.admission.summarize(), "audit_error": self.log.error})
+        if request.path == "/importing":
+            return web.json_response(await self.admission.imports.has_tenants(await request.text()))
+        if request.path == "/running":
+            return web.json_response(self.admission.running_vms.read_own())
+        if request.path == "/changes":
+            return self._list_changes()
+        if request.path == "/wrong-code":
+            return self._record_wrong_code(request, await request.text())
+        return None
 
     def _list_changes(self) -> web.Response:
         if self.changes.error:

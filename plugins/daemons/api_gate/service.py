@@ -21,12 +21,14 @@ from .arrivals import Arrivals
 from .audit import AuditLog
 from .changes import Changes
 from .proxy import Proxy
+from .running import RunningVms
 from .turns import Turns
 from .upstream import Upstream
 
 # systemd passes the sockets in the order of the socket unit.
 PUBLIC_FD, SERVICE_FD = 3, 4
 BACKLOG = 1024
+RUNNING_VMS = "/run/nebula-vm-failover/running.json"
 WATCHDOG_INTERVAL_S = 2.0
 LONG_CALLS_S, LAST_CALLS_S, LAST_ARRIVALS_S, POLL_S = 45.0, 15.0, 2.0, 0.05
 
@@ -38,7 +40,10 @@ async def serve(config: dict[str, Any], public: socket.socket, services: socket.
     allow_list, is_enforced = AllowList(config.get("allow_list_extra")), config.get("allow_list") == ENFORCE
     accounts, objects_per_user = config["server_accounts"], int(config["objects_per_user"])
     keeps_vlans = bool(config.get("keeps_vlans", True))
-    admission = Admission(oned, auth_file, accounts, oned_conf, objects_per_user, allow_list, is_enforced, keeps_vlans)
+    vms = RunningVms(Path(config.get("running_vms", RUNNING_VMS)), config.get("peers", ()))
+    admission = Admission(
+        oned, auth_file, accounts, oned_conf, objects_per_user, allow_list, is_enforced, vms, keeps_vlans
+    )
     log = AuditLog(Path(config["log_directory"]))
     running: set[asyncio.Task[web.StreamResponse]] = set()
     changes = Changes()

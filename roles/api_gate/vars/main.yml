@@ -12,6 +12,9 @@ __api_gate_config:
   oneflow: http://{{ api_gate_address }}:{{ api_gate_flow_port }}
   events: tcp://127.0.0.1:2101
   hosts: "{{ __api_gate_hosts }}"
+  peers: >-
+    {{ 'frontends' | nebula.ha.staying | map('nebula.ha.host_address', hostvars) | reject('eq', api_gate_address) | sort
+    | map('regex_replace', '^', 'http://') | map('regex_replace', '$', ':2652') | list }}
   server_accounts: "{{ 'one_server_accounts' | nebula.ha.setting }}"
   allow_list: "{{ 'one_allow_list' | nebula.ha.setting }}"
   allow_list_extra: "{{ 'one_allow_list_extra' | nebula.ha.setting }}"

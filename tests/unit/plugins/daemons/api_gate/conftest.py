@@ -59,6 +59,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
         name = session.split(":")[session.startswith(("serveradmin:", "billing:"))]
         if "wrong" in session:
             result = [False, "not authenticated", 256]
+        elif (method, *arguments[:1]) in self.server.documents:
+            result = self.server.documents[method, *arguments[:1]](name)
         elif method == "one.userpool.info":
             result = [True, f"<USER_POOL>{''.join(describe_user(key, *users[key]) for key in users)}</USER_POOL>", 0]
         elif method == "one.user.info":
@@ -89,6 +91,8 @@ class Backend(http.server.ThreadingHTTPServer):
     def reset(self):
         self.received, self.users, self.result, self.disconnects = [], dict(USERS), [True, 12, 0], False
         self.on_flow = lambda: None
+        # By method and first argument, functions from the user's name to the result.
+        self.documents = {}
         self.released = threading.Event()
         self.released.set()
 

@@ -12,6 +12,7 @@ from xml.etree import ElementTree
 import pytest
 
 from plugins.daemons.api_gate.admission import Admission, Caller, Client
+from plugins.daemons.api_gate.running import RunningVms
 from plugins.daemons.api_gate.upstream import Upstream
 from plugins.daemons.lib.user_input import calls, templates
 from plugins.daemons.lib.user_input.calls import Call, Refusal, Result
@@ -54,8 +55,9 @@ class Oned(Upstream):
             self.put("user", number, rest=f"<NAME>{name}</NAME><GROUPS><ID>{group}</ID></GROUPS>")
         (directory / "auth").write_text("oneadmin:right")
         (directory / "oned.conf").write_text(ONED_CONF)
+        vms = RunningVms(directory / "running.json")
         self.admission = Admission(
-            self, directory / "auth", {}, directory / "oned.conf", 3, AllowList(extra), is_enforced
+            self, directory / "auth", {}, directory / "oned.conf", 3, AllowList(extra), is_enforced, vms
         )
 
     def put(self, kind, number, template="", rest="", owner=5):

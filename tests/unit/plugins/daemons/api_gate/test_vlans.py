@@ -73,7 +73,8 @@ def test_no_other_response_causes_a_retry(oned, response):
 
 
 def test_workaround_can_be_turned_off(oned, tmp_path):
-    oned.admission = Admission(oned, tmp_path / "auth", {}, tmp_path / "oned.conf", 3, AllowList(), True, False)
+    vms = oned.admission.running_vms
+    oned.admission = Admission(oned, tmp_path / "auth", {}, tmp_path / "oned.conf", 3, AllowList(), True, vms, False)
     assert retry(oned, "update_ar", LABEL.format("")) is None
 
 
