@@ -149,6 +149,8 @@ vm_agent_down: The agent that reports a node's VMs and storage does not respond.
 node_disk_failed: A node's root disk returns I/O errors or is read-only.
 node_storage_lost: A node cannot access the shared storage or Ceph.
 watchdog_unarmed: A node's watchdog is not running, and so cannot fence it.
+vm_runs_twice: Two nodes run the same VM. [Keep one copy](vm-ha.md#wrong-records).
+vm_record_wrong: OpenNebula lists a running VM as off, or on another node.
 vm_down: A VM that should run is off, or its node or disks have failed.
 vm_failed: VMs stay in a failure state, such as `EPILOG_FAILURE`, after any automatic attempts.
 vm_unprotected: A VM would not restart elsewhere if its node failed.

@@ -49,6 +49,9 @@ def parse_arguments(arguments: list[str]) -> argparse.Namespace:
     for command in (pause, resume, shutdown):
         command.add_argument("--dry-run", action="store_true", help="only show what would change")
     commands.add_parser("is-off", help="confirm that a node is powered off").add_argument("node")
+    correct = commands.add_parser("correct", help="record a VM where it runs, and correct the hosts' used capacity")
+    correct.add_argument("vm", type=int, metavar="ID")
+    correct.add_argument("--keep", metavar="NODE", help="first destroy the VM's copies on all other nodes")
     finish = commands.add_parser("finish-network", help="apply the security groups and VLAN tags of running VMs again")
     finish.add_argument("vms", nargs="+", type=int, metavar="ID")
     reaches = commands.add_parser("reaches", help="check a node for the leader (internal)")
@@ -130,6 +133,8 @@ def _run_on_frontend(options: argparse.Namespace, config: Config) -> int:
         _become_owner(auth)
         if options.command == "finish-network":
             return commands.finish_networks(config, oned, options.vms)
+        if options.command == "correct":
+            return commands.correct(config, oned, options.vm, options.keep)
         if options.command == "shutdown":
             return commands.shut_down(config, oned, options.timeout, options.dry_run)
         if options.command == "pause":

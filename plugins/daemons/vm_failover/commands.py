@@ -11,15 +11,21 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from ...module_utils._api.client import CallError, Client
-from ...module_utils._placement.scheduler import ACTIVE
+from ...module_utils._placement.scheduler import ACTIVE, Guest
+from ...module_utils._punctuation import make_printable
+from ..lib import ssh
 from ..lib.attributes import OPERATOR
-from . import hosts, pause
+from . import hosts, pause, status
+from .account import Account
 from .act.network_drivers import run_job
 from .act.shutdown import Shutdown
+from .act.vm_steps import MAX_REJECTIONS, VmSteps
 from .config import Config
 from .decide.desired import MIGRATING, is_up
 from .decide.networks import NetworkJob, last_record
+from .decide.records import describe_record, find_manual_remedy, is_misrecorded, list_misallocated, plan_correction
 from .decide.shutdown_plan import may_run
+from .decide.state import ClusterState
 from .observe import leader, vms
 from .observe.agents import Agents
 from .observe.monitor import responds
@@ -29,6 +35,9 @@ REFUSED, INCOMPLETE = 2, 3
 ENABLED_UNIT = Path("/etc/systemd/system/multi-user.target.wants/nebula-vm-failover.service")
 DISARM_S = 60.0
 DISARM_POLL_S = 0.5
+# Long enough for OpenNebula's monitoring to find a suspended VM running.
+CORRECTION_S = 300.0
+CORRECTION_POLL_S = 2.0
 
 
 def is_off(config: Config, oned: Client, name: str) -> int:
@@ -41,6 +50,66 @@ def is_off(config: Config, oned: Client, name: str) -> int:
         return 1
     hosts.mark_off(oned, nodes[name], pool)
     print(f"{name} is marked as off: its VMs will restart on other nodes.")
+    return 0
+
+
+def correct(config: Config, oned: Client, vm: int, keep: str | None) -> int:
+    """Correct a VM's record and allocations as the manager does in `act` mode, and wait until they are true."""
+    leader.follow(config, oned)
+    steps, deadline = VmSteps(oned, Account(oned), Agents(config)), time.monotonic() + CORRECTION_S
+    problem, rejections = "", 0
+    while time.monotonic() < deadline and rejections < MAX_REJECTIONS:
+        state = status.read_state(config, oned)
+        guest = next((one for one in (*state.guests, *state.detached) if one.id == vm), None) or vms.read_any(oned, vm)
+        if guest is None:
+            return _fail(f"VM {vm} does not exist, or has never had a node.")
+        copies, wrong = [node.name for node in state.find_copies(guest)], is_misrecorded(guest, state)
+        if keep and keep not in copies:
+            return _fail(f"{guest} does not run on {keep}, or that node is fenced or its agent does not respond.")
+        if wrong and keep and len(copies) > 1:
+            if error := _destroy(guest, [name for name in copies if name != keep]):
+                return _fail(error)
+        elif wrong and (remedy := find_manual_remedy(guest, state)):
+            return _fail(f"{guest} {describe_record(guest, state)}. {remedy}")
+        counts = (step for step in list_misallocated(state) if step.guest == guest)
+        step = plan_correction(guest, state) if wrong else next(counts, None)
+        if not wrong and step is None and guest.is_in_operation:
+            problem = f"It is in the state {guest.lcm.name}"
+        elif wrong or step:
+            problem = f"It {describe_record(guest, state)}" if wrong or not step else step.message
+        else:
+            return _confirm(guest, state)
+        try:
+            if step and steps.is_due(step, guest) and steps.execute(step, guest, fenced=False):
+                print(make_printable(step.message), flush=True)
+        except CallError as error:
+            if not error.refused:
+                raise
+            problem, rejections = f"OpenNebula rejects that: {error.failure.detail}", rejections + 1
+        time.sleep(CORRECTION_POLL_S)
+    return _fail(f"The record of VM {vm} is not corrected. {problem}")
+
+
+def _fail(message: str) -> int:
+    print(make_printable(message), file=sys.stderr)
+    return 1
+
+
+def _destroy(guest: Guest, names: Sequence[str]) -> str:
+    """Destroy a VM's copies on some nodes. Return the first error, if any."""
+    for name in names:
+        done = ssh.run(name, f"{ssh.VIRSH} destroy one-{guest.id}", ssh.DESTROY_TIMEOUT_S)
+        if (left := ssh.domains(name)) is None or f"one-{guest.id}" in left:
+            return f"The copy of {guest} on {name} cannot be destroyed: {done.stderr.strip() if done else 'timeout'}"
+        print(f"Destroyed the copy on {name}. Check the guest's file systems.", flush=True)
+    return ""
+
+
+def _confirm(guest: Guest, state: ClusterState) -> int:
+    if not state.find_copies(guest) and state.unaccounted:
+        return _fail(f"{guest} may be running on {', '.join(state.unaccounted)}, whose agent does not respond.")
+    where = " and ".join(node.name for node in state.find_copies(guest)) or "no node"
+    print(make_printable(f"{guest} runs on {where}, and no record contradicts that."))
     return 0
 
 

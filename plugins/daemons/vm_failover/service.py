@@ -41,6 +41,7 @@ from .decide.head_start import HeadStarts
 from .decide.holds import ZONE
 from .decide.notes import plan_notes
 from .decide.operations import is_stalled
+from .decide.records import correct_allocations
 from .decide.restarts import RESTARTING
 from .decide.rules import decide
 from .decide.state import BLOCKLISTED, OFF, Action, ClusterState, Decision, Step, locate_vms
@@ -229,6 +230,7 @@ class HaManager:
             state = replace(state, indispensable=leader.find_indispensable(self._config, self._oned))
         state = self._confirm(state, seen)
         found = self._writers.decide(state, self._decide)
+        found += correct_allocations(state, self._config.policy, found)
         lease_errors = (
             f"The watchdog lease of {name} cannot be revoked: {error}. {manual_fencing_hint(name)}"
             for name, error in dict(self._leases.errors).items()

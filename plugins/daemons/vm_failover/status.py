@@ -34,6 +34,7 @@ from .config import CALL_TIMEOUT_S, Config
 from .decide.desired import is_up
 from .decide.operations import find_remedy
 from .decide.protection import Protection, Setup, evaluate
+from .decide.records import list_misrecorded
 from .decide.state import ClusterState
 from .observe.agents import SSH_PORT, Agents, Reply, probe_port
 from .observe.leader import find_indispensable, is_stalled
@@ -118,9 +119,15 @@ def read_state(config: Config, oned: Client, peer_timeout: float = PEER_TIMEOUT_
     # A VM may have booted or arrived since its node reported, so it is missing only if a later report lacks it too.
     expected = ((guest.id, state.nodes_by_id[guest.node].name) for guest in state.guests if is_up(guest))
     doubted = {name for vm, name in expected if name in state.reports and vm not in state.reports[name].running}
+    # Likewise, a record is wrong only if a later report contradicts it too.
+    misrecorded = {guest.id for guest in list_misrecorded(state)}
+    doubted.update(name for vm in misrecorded for name in state.running[vm])
     reports = dict(state.reports)
     for name, report in agents.query_all(doubted).items():
-        reports[name] = replace(report, running=report.running | reports[name].running)
+        earlier = reports[name].running
+        # A VM that only one of the two reports has may have been starting or stopping while the zone was read.
+        incoming = report.incoming | (report.running ^ earlier)
+        reports[name] = replace(report, running=report.running | earlier, incoming=incoming)
     state = replace(state, indispensable=needed.result() if needed else frozenset())
     last_reports = {**state.last_reports, **reports}
     state = replace(state, orphaned=stalls.read(config.stalls, state.guests))

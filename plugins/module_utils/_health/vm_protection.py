@@ -17,6 +17,8 @@ BMC, WATCHDOG, CEPH = "bmc", "watchdog", "ceph"
 # The cause for a VM that only nodes with stalled storage could take.
 STORAGE = "storage"
 FULL = "full"
+# The causes for a VM that runs twice, and for one that OpenNebula lists as off or on another node.
+COPIES, RECORD = "copies", "record"
 # The causes that prevent every restart. The HA manager may be hung or stopped, and the driver is a VM or transfer one.
 OUTAGES = {
     "manager": "the leader's HA manager does not work",
@@ -87,6 +89,8 @@ class VmStatus:
     @property
     def predicate(self) -> str:
         """What follows the name of an unprotected or down VM in a sentence."""
+        if self.cause == COPIES:
+            return end_sentence(self.reason)
         where = "" if self.node in self.reason else f" on {self.node}"
         return end_sentence(f"is {f'down{where}' if self.state == DOWN else 'not protected'}: it {self.reason}")
 

@@ -102,8 +102,8 @@ _COMPLETE = "If the operation makes no progress, complete it: onevm recover --su
 _REPEAT = "If the operation makes no progress, repeat it: onevm recover --retry {id}"
 _FIX = "Fix the cause (onevm show {id}), and run: onevm recover --retry {id}"
 _FIX_OR_BOOT = (
-    "Fix the cause (onevm show {id}), and run `onevm recover --retry {id}`. If the saved memory is lost and the VM "
-    "runs nowhere, boot it: `onevm recover --success {id}`, `onevm poweroff --hard {id}`, `onevm resume {id}`."
+    "Fix the cause (onevm show {id}), and run `onevm recover --retry {id}`. If the saved memory is lost, boot the "
+    "VM: `onevm recover --success {id}`, `onevm poweroff --hard {id}`, `onevm resume {id}`."
 )
 _CHECK_FILES = (
     "If no copy is in progress and the VM's files and persistent images are complete at their destination, run "
@@ -125,7 +125,6 @@ _CANCEL = (
     "Wait for the backup to end, or run `onevm backup-cancel {id}`. If the VM stays in that state, run: "
     "onevm recover --failure {id}"
 )
-_CLEAN_UP = "Make sure that the VM runs on no node, and run: onevm recover --success {id}"
 
 _UP = LcmState("", Kind.UP, _NONE, _NONE, _NONE)
 _HOT = LcmState("", Kind.HOT, _FAILURE, _FAILURE, _FAILURE, _GIVE_UP)
@@ -148,7 +147,7 @@ _SAVE = LcmState("", Kind.STOPPING, _FAILURE, _FAILURE, _SAVED, _GIVE_UP)
 _SHUTDOWN = LcmState("", Kind.STOPPING, _SUCCESS, Recovery.STOP_AGAIN, _SUCCESS, _STOP_ANEW)
 _EPILOG = LcmState("", Kind.STOPPING, _NONE, _MANUAL, _RETRY, _REPEAT, moves_files=True)
 # oned itself ignores the errors of a cleanup.
-_CLEANUP = LcmState("", Kind.STOPPING, _NONE, _MANUAL, _SUCCESS, _CLEAN_UP)
+_CLEANUP = LcmState("", Kind.STOPPING, _NONE, _MANUAL, _SUCCESS, _COMPLETE)
 _BOOT_FAILED = LcmState("", Kind.START_FAILED, _SUCCESS, _ADOPT, _RETRY, _FIX)
 _PROLOG_FAILED = replace(_BOOT_FAILED, running=_SUCCESS)
 _RESTORE_FAILED = replace(_BOOT_FAILED, gone=_UNLESS_CRASHED, remedy=_FIX_OR_BOOT)

@@ -63,6 +63,7 @@ class HistoryRecord:
     began: int = 0
     run_began: int = 0
     run_ended: int = 0
+    is_open: bool = False
 
 
 @dataclass(frozen=True)
@@ -146,6 +147,11 @@ class Guest:
         return look_up(self.state)
 
     @property
+    def occupies(self) -> bool:
+        """Whether the VM has a share of its host. Otherwise `node` is the last host that it had."""
+        return self.vm_state in (ACTIVE, POWEROFF, SUSPENDED)
+
+    @property
     def is_in_operation(self) -> bool:
         """Whether a driver of the leader works on the VM, so that a leader change would interrupt an operation."""
         return self.vm_state == ACTIVE and self.lcm.has_driver
@@ -186,6 +192,13 @@ def parse_guests(text: str, stopped: bool = False) -> list[Guest]:
         if int(item.findtext("STATE", "")) in states and history:
             found.append(_parse_guest(item, history))
     return found
+
+
+def parse_guest(text: str) -> Guest | None:
+    """Parse a response of one.vm.info in any state. Return None for a VM that has never had a host."""
+    item = ElementTree.fromstring(text)
+    history = item.findall("HISTORY_RECORDS/HISTORY")
+    return _parse_guest(item, history) if history else None
 
 
 def parse_priority(text: str) -> int:
@@ -307,6 +320,7 @@ def _parse_record(record: ElementTree.Element) -> HistoryRecord:
         began=int(record.findtext("STIME") or 0),
         run_began=int(record.findtext("RSTIME") or 0),
         run_ended=int(record.findtext("RETIME") or 0),
+        is_open=record.findtext("ETIME") == "0",
     )
 
 

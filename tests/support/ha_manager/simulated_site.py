@@ -26,6 +26,8 @@ from tests.support.doubles.pools import ERROR, MONITORED, Node, Pools, attribute
 # STATE and LCM_STATE.
 RUNNING, UNKNOWN, POWEROFF, BOOT_FAILED = (3, 3), (3, 16), (8, 0), (3, 36)
 SHUTDOWN_POWEROFF, BOOT_POWEROFF, MIGRATING = (3, 18), (3, 20), (3, 4)
+# The values of STATE in which a VM has a share of its host.
+OCCUPYING = (3, 5, 8)
 # The codes of the actions in a VM's history records, and user IDs.
 MIGRATE, RESUME, POWEROFF_HARD, MONITOR, BACKUP = 1, 11, 20, 44, 50
 ADA, MANAGER = 5, 6
@@ -52,6 +54,9 @@ class Cloud(Pools):
     gone: dict[int, str] = field(default_factory=dict)
     marks: dict[int, str] = field(default_factory=dict)
     absent: dict[int, str] = field(default_factory=dict)
+    # The VMs that each host counts although they are not recorded there.
+    leftovers: dict[int, list[int]] = field(default_factory=dict)
+    system_driver: str = ""
     capacity: int = 9_999_999
     dead: set[int] = field(default_factory=set)
     # The number of starts on another node that fail on a locked disk, and the state that a resumed VM reaches.
@@ -111,7 +116,8 @@ class Cloud(Pools):
     def _hostpool_info(self) -> str:
         text = ""
         for node in self.nodes:
-            node.vms = [number for number, (_state, host) in self.guests.items() if host == node.id]
+            own = (vm for vm, (state, host) in self.guests.items() if host == node.id and state[0] in OCCUPYING)
+            node.vms = [*own, *self.leftovers.get(node.id, ())]
             mark = f"<TEMPLATE><NEBULA_HA_FENCED>{self.marks.get(node.id, '')}</NEBULA_HA_FENCED>"
             mark += f"<NEBULA_HA_UNLOCKED>{self.unlocked.get(node.id, '')}</NEBULA_HA_UNLOCKED>"
             mark += f"<NEBULA_HA_UNFINISHED>{self.unfinished.get(node.id, '')}</NEBULA_HA_UNFINISHED>"
@@ -152,7 +158,7 @@ class Cloud(Pools):
         lock = self.locks.get(number)
         locked = f"<LOCK><LOCKED>{lock[0]}</LOCKED><OWNER>{lock[1]}</OWNER></LOCK>" if lock else ""
         records = [
-            f"<HISTORY><SEQ>{seq}</SEQ><HOSTNAME>node{one['HID']}</HOSTNAME>"
+            f"<HISTORY><SEQ>{seq}</SEQ><HOSTNAME>node{one['HID']}</HOSTNAME><TM_MAD>{self.system_driver}</TM_MAD>"
             f"{''.join(f'<{tag}>{value}</{tag}>' for tag, value in one.items())}</HISTORY>"
             for seq, one in enumerate(self.history(number))
         ]
@@ -217,6 +223,11 @@ class Cloud(Pools):
         assert not live and state in (UNKNOWN, POWEROFF)
         started = BOOT_FAILED if self.locked else RUNNING
         self.begin(number, POWEROFF if state == POWEROFF else started, target, MIGRATE, user)
+        return number
+
+    def _vm_deploy(self, number: int, target: int, *_rest: object) -> int:
+        self._accept("deploy", number)
+        self.begin(number, RUNNING, target, 0, -1)
         return number
 
     def _vm_recover(self, number: int, operation: int) -> int:

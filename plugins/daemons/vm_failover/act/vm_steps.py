@@ -22,7 +22,7 @@ from ..decide.retries import RETRIES_ATTRIBUTE
 from ..decide.state import Action, Step
 from ..observe import vms
 from ..observe.agents import Agents
-from . import locks, saved_images
+from . import bookkeeping, locks, saved_images
 
 # The operation codes of one.vm.recover.
 FAILURE, SUCCESS, RETRY, RECREATE = 0, 1, 2, 4
@@ -34,6 +34,8 @@ INTERVALS_S = {
     Action.RECORD_STOP: 10.0,
     Action.STOP: 3.0,
     Action.RESUME: 3.0,
+    Action.ADOPT: 20.0,
+    Action.RECOUNT: 20.0,
     Action.RETRY: 5.0,
     Action.FAIL: 3.0,
     Action.STOP_AGAIN: 3.0,
@@ -53,6 +55,7 @@ LEFT_S = 600.0
 # A live migration that fails may have slowed its guest for minutes, so the time until the next grows to this.
 MIGRATION_BACKOFF_S = 24 * 3600.0
 STATE_TIMEOUT_S = 5.0
+LIBVIRT_TIMEOUT_S = 5.0
 # From HostShare::test_compute, which names only the CPU if memory is short too.
 CPU_SHORTAGE = "Not enough CPU"
 POWEROFFS = (Action.CLAIM, Action.ABANDON, Action.RECORD_STOP, Action.STOP)
@@ -126,8 +129,11 @@ class VmSteps:
         try:
             if step.action is Action.UNPAUSE:
                 background.spawn(partial(_unpause, step, guest))
+            elif step.action is Action.RECOUNT:
+                bookkeeping.close_history(self._oned, current)
+                bookkeeping.recount(self._oned, step.node, current)
             else:
-                with locks.unlocked(self._oned, guest.node, guest.id, current.lock):
+                with locks.unlocked(self._oned, step.node.id, guest.id, current.lock):
                     if step.retries:
                         self._oned.call(
                             "one.vm.update", guest.id, template_text({RETRIES_ATTRIBUTE: step.retries}), MERGE
@@ -153,29 +159,52 @@ class VmSteps:
 
         A VM that is in the same phase before and after a report was in that phase when the agent wrote the report.
         """
-        if not fenced and step.action in (*POWEROFFS, Action.MOVE, Action.FOLLOW, Action.RESET, Action.RECREATE):
+        if step.corrects:
+            if not self._is_still_astray(step, guest):
+                return None
+        elif not fenced and step.action in (*POWEROFFS, Action.MOVE, Action.RESET, Action.RECREATE):
             report = self._agents.query(step.node.name)
             if report is None or not report.lacks(guest.id):
                 return None
             is_stop = step.action is Action.RECORD_STOP
             if step.action in POWEROFFS and step.action is not Action.STOP and (guest.id in report.stopped) != is_stop:
                 return None
-        current = vms.read(self._oned, guest.id)
+        current = vms.read_any(self._oned, guest.id)
         # A stop that has failed meanwhile changes only the error.
         if current is None or (vms.phase(current), read_error(current)) != (vms.phase(guest), read_error(guest)):
             return None
         return current
+
+    def _is_still_astray(self, step: Step, guest: Guest) -> bool:
+        """Return whether a correction would neither stop nor start a QEMU."""
+        name = (step.target or step.node).name
+        report = self._agents.query(name)
+        if report is None or guest.id not in report.running - report.incoming:
+            return False
+        if step.action is Action.CLAIM:
+            report = self._agents.query(step.node.name)
+            return report is not None and report.lacks(guest.id)
+        if step.action in (Action.ADOPT, Action.FOLLOW):
+            # A start that cannot ask libvirt fails, and removes the running VM's network.
+            done = ssh.run(name, f"LC_ALL=C {ssh.VIRSH} domstate one-{guest.id}", LIBVIRT_TIMEOUT_S)
+            if done is None or done.stdout.split()[-1:] not in (["running"], ["paused"]):
+                self._next[_key(step, guest)] = time.monotonic() + REJECTED_S
+                return False
+        return True
 
     def _send(self, step: Step, guest: Guest) -> None:
         action, target = step.action, step.target.id if step.target else -1
         client = self._choose_client(action, guest)
         if action in POWEROFFS:
             client.call("one.vm.action", "poweroff-hard", guest.id)
-        elif action is Action.RESUME:
+        elif action is Action.ADOPT and not guest.occupies:
+            client.call("one.vm.deploy", guest.id, target, False, guest.datastore, "")
+        elif action in (Action.RESUME, Action.ADOPT):
             client.call("one.vm.action", "resume", guest.id)
         elif action in (Action.MOVE, Action.MOVE_STOPPED):
             self._move(client, guest, target)
         elif action is Action.FOLLOW:
+            bookkeeping.close_history(self._oned, guest)
             # The VM already uses the target's capacity.
             client.call("one.vm.migrate", guest.id, target, False, False, -1, 0)
         elif action is Action.DESTROY:

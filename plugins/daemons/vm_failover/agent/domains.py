@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 from collections.abc import Callable, Mapping
 from contextlib import suppress
 from dataclasses import replace
@@ -27,6 +28,7 @@ LOG_TAIL = 65536
 MAX_RECORDS = 2000
 # The position of the number of threads in /proc/PID/stat, after the name.
 _THREADS = 17
+_INCOMING = re.compile(rb"<job [^>]*async='migration in'")
 
 
 def system_is_stopping() -> bool:
@@ -45,6 +47,14 @@ def _read(path: Path) -> str:
             return handle.read().decode(errors="replace")
     except FileNotFoundError:
         return ""
+
+
+def _is_incoming(vm: int) -> bool:
+    """Return whether libvirt is still receiving a VM, or has not written its status yet."""
+    try:
+        return _INCOMING.search((STATUS_DIRECTORY / f"one-{vm}.xml").read_bytes()) is not None
+    except FileNotFoundError:
+        return True
 
 
 def _modified(path: Path) -> int:
@@ -79,7 +89,8 @@ class Domains:
         version, report = self._versions[1], self._report
         present = frozenset(list_vms(STATUS_DIRECTORY))
         settled = report.settled and version == _modified(STATUS_DIRECTORY) and present <= report.running
-        return replace(report, running=report.running | present, settled=settled, shutting_down=self.shutting_down)
+        found = replace(report, running=report.running | present, incoming=report.incoming | (present - report.running))
+        return replace(found, settled=settled, shutting_down=self.shutting_down)
 
     def is_stored(self) -> bool:
         """Return whether the record on disk is current, or could not be written."""
@@ -99,6 +110,7 @@ class Domains:
             self._scan(running)
             self._report = Report(
                 running=frozenset(running),
+                incoming=frozenset(vm for vm in running if _is_incoming(vm)),
                 stopped=self._having(Outcome.STOPPED),
                 failed=self._having(Outcome.FAILED),
             )

@@ -53,6 +53,8 @@ class Report:
     running: frozenset[int] = frozenset()
     stopped: frozenset[int] = frozenset()
     failed: frozenset[int] = frozenset()
+    # Those of `running` that may still be arriving by live migration.
+    incoming: frozenset[int] = frozenset()
     # False while `stopped` and `failed` may lag behind `running`.
     settled: bool = True
     shutting_down: bool = False

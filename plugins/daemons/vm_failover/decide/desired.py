@@ -66,7 +66,7 @@ def is_resumed(guest: Guest) -> bool:
 def is_confirmed(guest: Guest, state: ClusterState) -> bool:
     """Return whether a VM's node has reported it as running since its last change, and is not fenced."""
     name = state.nodes_by_id[guest.node].name
-    runs = is_up(guest) and state.running.get(guest.id) == name and guest.id not in state.unverified
+    runs = is_up(guest) and state.runs_at_home(guest) and guest.id not in state.unverified
     return runs and state.marks.get(name, ON) == ON
 
 
@@ -158,8 +158,8 @@ def _crashed_on_peer(guest: Guest, state: ClusterState) -> bool:
 def find_copy(guest: Guest, state: ClusterState) -> str:
     """Return where a VM runs or may run besides its own node, as a predicate; empty if nowhere."""
     own = state.nodes_by_id[guest.node].name
-    if state.running.get(guest.id, own) != own:
-        return f"has a copy that runs on {state.running[guest.id]}"
+    if others := [name for name in state.running.get(guest.id, ()) if name != own]:
+        return f"has a copy that runs on {others[0]}"
     if (peer := find_migration_peer(guest, state)) and peer.name in state.unaccounted:
         return f"may be running on {peer.name}, the other node of a failed migration"
     return ""
@@ -167,10 +167,10 @@ def find_copy(guest: Guest, state: ClusterState) -> str:
 
 def find_migration_peer(guest: Guest, state: ClusterState) -> Node | None:
     """Return the node on which a failed migration may have left a VM, although OpenNebula names another."""
-    return _find_reverted_target(guest, state) or find_unleft_source(guest, state)
+    return _find_reverted_target(guest, state) or _find_unleft_source(guest, state)
 
 
-def find_unleft_source(guest: Guest, state: ClusterState) -> Node | None:
+def _find_unleft_source(guest: Guest, state: ClusterState) -> Node | None:
     """Return the source of a migration that has a history record, but has not begun.
 
     oned of 7.4.0 stores that record first (VirtualMachineAPI::migrate). If the leader fails then, the VM counts as

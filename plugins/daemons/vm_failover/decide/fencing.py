@@ -14,6 +14,7 @@ from .desired import failover_enabled, find_copy, is_managed, is_resumed, is_up,
 from .faults import STORAGE_TIMEOUT_S, accepts_vms, describe_fault, has_dead_disk, has_disks_on, lost_storage
 from .moves import Planner, count_movable, evacuate, find_blocker
 from .operations import end_after_fencing
+from .records import is_stale
 from .state import (
     BLOCKLISTED,
     BLOCKLISTING,
@@ -252,6 +253,8 @@ def _finish_recovery(node: Node, state: ClusterState, policy: Policy) -> Decisio
         # The agent's report keeps such a VM due, and a mark that lingers would delay the node's next fencing.
         if not (is_resumed(guest) and report and guest.id in report.failed)
     )
-    if not left:
+    # The mark keeps a copy that has survived the fencing from being taken for its VM.
+    stale = report and any(one.id in report.running and is_stale(one, node, state) for one in state.guests)
+    if not left and not stale:
         return perform(Step(Action.DELETE_MARK, node))
     return perform(Step(Action.UPDATE_MARK, node, waiting=left)) if set(left) != set(waiting) else Decision()

@@ -14,7 +14,7 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
 from ....module_utils._network.vm_security_groups import FILTERING
-from ....module_utils._placement.scheduler import ACTIVE, POWEROFF, Guest
+from ....module_utils._placement.scheduler import ACTIVE, Guest
 from .desired import MIGRATING, is_up, should_run
 from .state import BLOCKLISTED, ON, Action, ClusterState, Step
 
@@ -54,14 +54,15 @@ def find_unfinished(state: ClusterState, steps: Iterable[Step]) -> Iterator[tupl
             yield state.nodes_by_id[guest.before].name, guest
     for guest in state.guests:
         # A driver that has lost its connection after QEMU's start reports a failure.
-        name, lost = state.nodes_by_id[guest.node].name, guest.vm_state == POWEROFF or guest.state in BOOT_FAILED
-        if lost and guest.network_drivers and state.running.get(guest.id) == name and guest.id not in state.unverified:
+        name, lost = state.nodes_by_id[guest.node].name, guest.vm_state != ACTIVE or guest.state in BOOT_FAILED
+        if lost and guest.network_drivers and state.runs_at_home(guest) and guest.id not in state.unverified:
             yield name, guest
     for step in steps:
         # A node that is powered off or reboots loses its rules anyway.
         skips = step.action in (Action.FINISH, Action.STOP) and state.marks.get(step.node.name) == BLOCKLISTED
         finishes = step.action is Action.FINISH and step.guest is not None and step.guest.state in WITH_NETWORK_STEP
-        if (skips or (finishes and not state.is_fenced(step.node))) and step.guest and step.guest.network_drivers:
+        leaves = finishes or step.action is Action.FOLLOW
+        if (skips or (leaves and not state.is_fenced(step.node))) and step.guest and step.guest.network_drivers:
             yield step.node.name, step.guest
 
 

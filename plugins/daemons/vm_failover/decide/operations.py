@@ -23,7 +23,7 @@ from .desired import (
     should_run,
 )
 from .faults import storage_uptime
-from .state import BLOCKLISTED, ON, Action, ClusterState, Decision, Policy, Step, notify, perform
+from .state import BLOCKLISTED, ON, Action, ClusterState, Decision, Policy, Step, locate_vms, notify, perform
 
 # The action for each recovery, and the verb of its message.
 ACTIONS = {
@@ -79,11 +79,11 @@ def is_stalled(guest: Guest, state: ClusterState) -> bool:
 def find_remedy(guest: Guest, state: ClusterState, name: object = None) -> str:
     """Return how an operator gets a VM out of its state; empty if it is in no operation. `name` replaces its ID."""
     recovery = _select(guest, state) if is_held(guest) else Recovery.NONE
-    if guest.state == MIGRATING and state.running.get(guest.id) == state.nodes_by_id[guest.node].name:
+    if guest.state == MIGRATING and state.runs_at_home(guest):
         left = state.reports.get(find_site(guest, state).name, Report(settled=False)).lacks(guest.id)
         recovery = Recovery.SUCCESS if left else recovery
     remedy = describe_remedy(guest.lcm, name or guest.id, guest.copies_files, recovery)
-    if recovery is Recovery.MANUAL and guest.lcm.kind is not Kind.HOT and _runs_at_home(guest, state):
+    if recovery is Recovery.MANUAL and guest.lcm.kind is not Kind.HOT and state.runs_at_home(guest):
         return f"QEMU still runs the VM: first run `virsh shutdown one-{name or guest.id}` on its node. {remedy}"
     return remedy
 
@@ -134,16 +134,12 @@ def _risks_data(recovery: Recovery, guest: Guest, state: ClusterState) -> bool:
         removes = Recovery.SUCCESS if guest.lcm.kind is Kind.COLD else Recovery.FAILURE
         has_copy = guest.datastore not in state.shared or (guest.copies_files and guest.system_driver != "ceph")
         return recovery is removes and has_copy
-    if guest.lcm.kind in (Kind.STARTING, Kind.START_FAILED) and _runs_at_home(guest, state):
+    if guest.lcm.kind in (Kind.STARTING, Kind.START_FAILED) and state.runs_at_home(guest):
         return False
     # Without its source, tm/ceph/mv of 7.4.0 deletes the VM's directory and then fails.
     stranded = guest.lcm.kind is Kind.MIGRATING and state.is_fenced(find_site(guest, state))
     moves = (guest.lcm.moves_files or stranded) and recovery in (Recovery.SUCCESS, Recovery.RETRY)
     return moves and guest.copies_files and not is_managed(guest, state)
-
-
-def _runs_at_home(guest: Guest, state: ClusterState) -> bool:
-    return state.running.get(guest.id) == state.nodes_by_id[guest.node].name
 
 
 def _build_step(recovery: Recovery, guest: Guest, state: ClusterState) -> Step | None:
@@ -153,8 +149,8 @@ def _build_step(recovery: Recovery, guest: Guest, state: ClusterState) -> Step |
     message = f"{verb} the {'' if guest.has_failed else 'interrupted '}{guest.lcm.name} of {guest}"
     counts = guest.has_failed and action in (Action.RETRY, Action.DESTROY)
     attempt = retries.count_attempt(guest) if counts else ""
-    name = state.running.get(guest.id) if action is Action.DESTROY else None
-    node = next((one for one in state.nodes if one.name == name), state.nodes_by_id[guest.node])
+    names = state.running.get(guest.id, ()) if action is Action.DESTROY else ()
+    node = next((one for one in state.nodes if one.name in names), state.nodes_by_id[guest.node])
     return Step(action, node, guest, retries=attempt, message=message)
 
 
@@ -195,13 +191,13 @@ def _is_ready(step: Step, guest: Guest, state: ClusterState) -> bool:
     if step.action is Action.RETRY:
         report = state.reports[site.name]
         closed = report.shutting_down or report.disk_failed or state.is_revoked(site)
-        starts = kind is Kind.START_FAILED and not _runs_at_home(guest, state)
+        starts = kind is Kind.START_FAILED and not state.runs_at_home(guest)
         if closed or storage_uptime(guest, site, state) < 0 or (starts and site.name in state.disabled):
             return False
         if starts and state.lacks_space(guest):
             return False
-    copies = [name for name, report in state.reports.items() if guest.id in report.running and name != site.name]
-    return not copies and (_runs_at_home(guest, state) or not find_copy(guest, state))
+    copies = set(state.running.get(guest.id, ())) - {site.name}
+    return not copies and (state.runs_at_home(guest) or not find_copy(guest, state))
 
 
 def _end_operation(guest: Guest, state: ClusterState, policy: Policy) -> Decision:
@@ -267,7 +263,7 @@ def end_operations(state: ClusterState, policy: Policy, found: Decision) -> Deci
 def list_held(state: ClusterState) -> Iterator[tuple[Guest, str]]:
     """Yield the VMs that should run and do not, and that an operation or its failure keeps from being restarted."""
     # A copy on a blocklisted node cannot write to its disks.
-    running = {vm for name, one in state.reports.items() if state.marks.get(name, ON) == ON for vm in one.running}
+    running = locate_vms(state.reports, state.marks)
     for guest in state.guests:
         row, site = guest.lcm, find_site(guest, state)
         if guest.vm_state != ACTIVE or row.kind is Kind.UP:

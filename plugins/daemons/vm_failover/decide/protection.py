@@ -11,10 +11,13 @@ from dataclasses import dataclass, replace
 from ....module_utils._health.vm_protection import (
     BMC,
     CEPH,
+    COPIES,
     DOWN,
     FAULT_REASON,
     FULL,
+    RECORD,
     REMEDIES,
+    UNPROTECTED,
     WATCHDOG,
     VmStatus,
     abridge,
@@ -38,6 +41,7 @@ from .fencing import suspects
 from .holds import DISK, MONITOR, OSD, RELAY, ZONE, select
 from .moves import Planner
 from .operations import find_remedy, is_in_transit, is_stalled
+from .records import COMMAND, describe_record, find_manual_remedy, list_misrecorded
 from .restarts import NO_SPACE, RESTARTING
 from .rules import decide
 from .state import ON, ClusterState, Policy
@@ -80,9 +84,10 @@ def evaluate(state: ClusterState, policy: Policy, setup: Setup) -> Protection:
     """Evaluate a cluster state."""
     down = _find_down(state, policy)
     failed = [node.name for node in suspects(state, replace(policy, silence=0))]
-    vms = []
+    vms = [_describe_misrecorded(guest, state, policy) for guest in list_misrecorded(state)]
+    misrecorded = {vm.id for vm in vms}
     for node in state.nodes:
-        own = state.guests_by_node[node.id]
+        own = [guest for guest in state.guests_by_node[node.id] if guest.id not in misrecorded]
         up = [guest for guest in own if guest.id not in down and _counts(guest, state)]
         movable = [one for one in up if _is_managed(one, policy) and one.datastore in state.shared]
         failure = _Failure(node, state, policy, setup, Planner(state).place(node, movable), failed)
@@ -120,6 +125,14 @@ def _find_down(state: ClusterState, policy: Policy) -> dict[int, str]:
             elif dead or has_disks_on(guest, lost, state):
                 found[guest.id] = f"is on {node.name}, which {describe_fault(node, state)}"
     return found
+
+
+def _describe_misrecorded(guest: Guest, state: ClusterState, policy: Policy) -> VmStatus:
+    copy, *others = state.find_copies(guest)
+    remedy = find_manual_remedy(guest, state) or f"On the leader: {COMMAND} {guest.id}"
+    vm = VmStatus(guest.id, guest.name, copy.name, managed=_is_managed(guest, policy))
+    found = replace(vm, reason=describe_record(guest, state), remedy=remedy)
+    return replace(found, state=DOWN, cause=COPIES) if others else replace(found, state=UNPROTECTED, cause=RECORD)
 
 
 def _describe_down(guest: Guest, reason: str, state: ClusterState, policy: Policy) -> VmStatus:

@@ -15,14 +15,12 @@ from .desired import (
     FAILED,
     IN_PROGRESS,
     MIGRATING,
-    MONITOR,
     MOVE_FAILED,
     MOVING,
+    SHUTDOWN_POWEROFF,
     failed_restarts,
     failover_enabled,
     find_copy,
-    find_migration_peer,
-    find_unleft_source,
     has_failed_stop,
     is_managed,
     is_up,
@@ -42,8 +40,6 @@ MAX_NODES = 2
 PRIORITY_WAIT_S = 120.0
 # For this long after its storage came up, a node's VMs also wait for those on nodes that are not ready yet.
 COLD_START_S = 60.0
-# How long a busy oned may take to begin a migration that it has accepted.
-BEGIN_S = 30.0
 NO_STORAGE = "{} has not mounted the shared storage: its VMs restart when it has"
 RESTARTING = "is being restarted"
 # Such a VM waits. Further starts would use up its attempts, and it would stay down when there is space again.
@@ -77,8 +73,6 @@ class _Reconciler:
                 self.down.append((guest, f"waits for the agent on {node.name}"))
         elif is_up(guest) and guest.id in state.unverified:
             return
-        elif step := self._follow_migration(guest, node):
-            self.steps.append(step)
         elif should_run(guest, state):
             self._restart(guest, node)
         elif is_up(guest) and may_restart(guest, state, self.policy) and not state.paused:
@@ -99,27 +93,6 @@ class _Reconciler:
         if is_up(guest) and not explained and state.unaccounted:
             return f"is missing on {node.name}, and may be running on {', '.join(state.unaccounted)}"
         return ""
-
-    def _follow_migration(self, guest: Guest, node: Node) -> Step | None:
-        """Assign a VM to the node on which it runs, after its migration was reverted too late or has never begun.
-
-        OpenNebula moves a VM that is off without touching QEMU, and its monitoring then finds the VM running.
-        """
-        state, target = self.state, find_migration_peer(guest, self.state)
-        if target is None or state.running.get(guest.id) != target.name or target.name in state.marks:
-            return None
-        stopped = not should_run(guest, state) and guest.history[-1].action != MONITOR
-        if self.policy.reports or state.paused or stopped or guest.copies_files or guest.id in state.unverified:
-            return None
-        # oned moves no VM whose previous record is open. Left as POWEROFF, the VM could be started a second time.
-        may_begin = is_up(guest) and state.unchanged.get(guest.id, BEGIN_S) < BEGIN_S
-        if find_unleft_source(guest, state) and (guest.arriving or may_begin):
-            return None
-        message = f"{guest} runs on {target.name} after its failed migration: recording that"
-        if is_up(guest):
-            return Step(Action.CLAIM, node, guest, message=message)
-        movable = guest.vm_state == POWEROFF and guest.id not in state.refused
-        return Step(Action.FOLLOW, node, guest, target, message=message) if movable else None
 
     def _restart(self, guest: Guest, node: Node) -> None:
         state = self.state
@@ -186,7 +159,9 @@ class _Reconciler:
         if state.paused or state.is_revoked(node):
             return
         uptime = storage_uptime(guest, node, state)
-        if guest.state in IN_PROGRESS:
+        if guest.state != SHUTDOWN_POWEROFF and (copy := find_copy(guest, state)):
+            self.down += [(guest, copy)] if wanted else []
+        elif guest.state in IN_PROGRESS:
             if guest.id in state.interrupted:
                 self.steps.append(Step(Action.RETRY, node, guest, message=f"Continuing the recovery of {guest}"))
             if wanted:

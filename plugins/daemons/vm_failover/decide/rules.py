@@ -15,6 +15,7 @@ from .fencing import handle_failures, recover
 from .holds import CUT, VMS, select
 from .moves import Planner
 from .operations import end_operations, list_held
+from .records import correct_records
 from .restarts import reconcile
 from .state import CEPH_ACTIONS, Action, ClusterState, Decision, Policy, Step, perform
 
@@ -29,7 +30,12 @@ def decide(state: ClusterState, policy: Policy) -> Decision:
     quick = replace(begun, steps=tuple(step for step in begun.steps if step.action not in CEPH_ACTIONS))
     slow = perform(*(step for step in begun.steps if step.action in CEPH_ACTIONS))
     found = quick + reconcile(state, policy, planner)
-    found += end_operations(state, policy, found) + handle_failures(state, policy) + slow
+    found += end_operations(state, policy, found) + handle_failures(state, policy)
+    corrections = correct_records(state, policy)
+    corrected = {step.guest for step in corrections.steps}
+    found = (
+        replace(found, steps=tuple(step for step in found.steps if step.guest not in corrected)) + corrections + slow
+    )
     found += _list_stranded(state, found)
     known = {guest.id for guest, _why in found.down}
     found += Decision(down=tuple((guest, why) for guest, why in list_held(state) if guest.id not in known))
@@ -66,7 +72,7 @@ def _migrate(state: ClusterState, policy: Policy) -> Decision:
         replace(node, serves=node.serves and node.name in targets and accepts_vms(node, state, uptime))
         for node in state.nodes
     ]
-    running = [guest for guest in active if state.running.get(guest.id) == state.nodes_by_id[guest.node].name]
+    running = [guest for guest in active if state.running.get(guest.id) == (state.nodes_by_id[guest.node].name,)]
     movable = {
         guest.id
         for guest in running

@@ -60,8 +60,11 @@ class Action(Enum):
     MOVE = "move"
     # Assign a VM that a user stopped to another node.
     MOVE_STOPPED = "move stopped"
-    # Assign a powered-off VM to the node on which it runs.
+    # Assign a VM to the node on which it runs, and have OpenNebula start it there, which only updates the record.
     FOLLOW = "follow"
+    ADOPT = "adopt"
+    # Add a VM to the node's used capacity, or remove it.
+    RECOUNT = "recount"
     # Repeat an operation that failed or was interrupted, or declare it successful.
     RETRY = "retry"
     FINISH = "finish"
@@ -98,6 +101,8 @@ class Step:
     freeze: bool = False
     # The value of RETRIES_ATTRIBUTE, which is written before the command.
     retries: str = ""
+    # Whether the step only corrects the record of a VM that runs on `target`.
+    corrects: bool = False
     # For the journal.
     message: str = ""
 
@@ -214,6 +219,8 @@ class ClusterState:
     inherited: frozenset[int] = frozenset()
     # The VMs whose firewall rules and VLAN tags are still to be applied or removed, by node.
     unfinished: Mapping[str, frozenset[int]] = field(default_factory=dict)
+    # The VMs that occupy no node, such as undeployed ones, but that a node runs or counts.
+    detached: Sequence[Guest] = ()
 
     @cached_property
     def nodes_by_id(self) -> Mapping[int, Node]:
@@ -229,15 +236,31 @@ class ClusterState:
         return found
 
     @cached_property
-    def running(self) -> Mapping[int, str]:
-        """The node on which each VM runs, according to the agents."""
-        return {vm: name for name, report in self.reports.items() for vm in report.running}
+    def running(self) -> Mapping[int, tuple[str, ...]]:
+        """The nodes that have a QEMU of each VM, according to the agents, including fenced ones."""
+        return locate_vms(self.reports, {})
+
+    @cached_property
+    def nodes_by_name(self) -> Mapping[str, Node]:
+        """The nodes by name."""
+        return {node.name: node for node in self.nodes}
 
     @cached_property
     def unaccounted(self) -> Sequence[str]:
         """The nodes that may run any VM: no agent reports for them, and they have not been fenced."""
         fenced = {name for name, mark in self.marks.items() if mark != BLOCKLISTING}
         return [node.name for node in self.nodes if node.name not in self.reports and node.name not in fenced]
+
+    def runs_at_home(self, guest: Guest) -> bool:
+        """Return whether a VM runs on the node that OpenNebula records."""
+        return self.nodes_by_id[guest.node].name in self.running.get(guest.id, ())
+
+    def find_copies(self, guest: Guest) -> list[Node]:
+        """Return the nodes on which a VM can write to its disks: it is not still arriving, and they are not fenced."""
+        names = (name for name in self.running.get(guest.id, ()) if guest.id not in self.reports[name].incoming)
+        return [
+            self.nodes_by_name[name] for name in names if name in self.nodes_by_name and self.marks.get(name, ON) == ON
+        ]
 
     def is_fenced(self, node: Node) -> bool:
         """Return whether a node is certainly off, or cannot write to Ceph."""

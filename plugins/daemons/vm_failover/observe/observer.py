@@ -17,6 +17,7 @@ from ..account import Account
 from ..agent.protocol import Report
 from ..config import Config
 from ..decide.desired import DESIRED_ATTRIBUTE, MONITOR, is_resumed, is_up, should_run
+from ..decide.records import is_misrecorded
 from ..decide.state import ClusterState
 from ..hosts import EMPTY_POOL, HostPool
 from ..pause import read_pause
@@ -72,6 +73,8 @@ class Observer:
         seen = seen.isolate(self.pool.marks)
         if not full:
             self._vms.update(self._watched | self._find_changed(seen))
+        running = {vm for report in seen.reports.values() for vm in report.running}
+        self._vms.read_detached(running.union(*(node.vms for node in self.pool.nodes)))
         self.pause = pause
         self._requested.update(seen.requested)
         self._identify_account()
@@ -89,9 +92,9 @@ class Observer:
         return self._previous
 
     def _has_strayed(self, guest: Guest, seen: Observation) -> bool:
-        """Return whether OpenNebula has found a VM off that runs or has crashed on another node."""
+        """Return whether OpenNebula has found a VM off that has crashed on another node."""
         others = (seen.reports.get(node.name) for node in self.pool.nodes if node.id != guest.node)
-        known = (guest.id in report.running or guest.id in report.failed for report in others if report)
+        known = (guest.id in report.failed for report in others if report)
         return guest.history[-1].action == MONITOR and any(known)
 
     def _read_everything(self) -> None:
@@ -125,10 +128,10 @@ class Observer:
         for guest in state.guests:
             name = state.nodes_by_id[guest.node].name
             if is_up(guest):
-                unsettled = guest.state == UNKNOWN or (name in state.reports and state.running.get(guest.id) != name)
+                unsettled = guest.state == UNKNOWN or (name in state.reports and not state.runs_at_home(guest))
             else:
                 unsettled = guest.vm_state == ACTIVE or should_run(guest, state)
-            if unsettled:
+            if unsettled or is_misrecorded(guest, state):
                 found.add(guest.id)
         return found
 
@@ -141,10 +144,11 @@ class Observer:
         pool, now = self.pool, time.monotonic()
         names = {node.id: node.name for node in pool.nodes}
         entries = {vm: entry for vm, entry in self._vms.entries.items() if entry.guest.node in names}
-        unchanged: Mapping[int, float] = {vm: now - entry.since for vm, entry in entries.items()}
+        unchanged: Mapping[int, float] = {vm: now - entry.since for vm, entry in (self._vms.detached | entries).items()}
         return ClusterState(
             pool.nodes,
             [entry.guest for entry in entries.values()],
+            detached=[entry.guest for entry in self._vms.detached.values()],
             disabled=frozenset(name for name, state in pool.states.items() if state.disabled),
             offline=frozenset(name for name, state in pool.states.items() if state is HostState.OFFLINE),
             marks=pool.marks,

@@ -13,6 +13,7 @@ from xml.etree import ElementTree
 from ....module_utils._api.client import ALL_OWNERS, CallError, Client, Errno
 from ....module_utils._api.vm_document import read_vm
 from ....module_utils._placement.scheduler import Guest, parse_guests
+from ....module_utils._placement.vm_pool import parse_guest
 
 ALL = -1
 CLONING_FAILURE = 11
@@ -22,8 +23,14 @@ MANY = 100
 
 def read(oned: Client, number: int) -> Guest | None:
     """Read a VM with its history. Return None if it no longer occupies a node."""
+    guest = read_any(oned, number)
+    return guest if guest and guest.occupies else None
+
+
+def read_any(oned: Client, number: int) -> Guest | None:
+    """Read a VM with its history. Return None if it does not exist, or has never had a node."""
     try:
-        return next(iter(parse_guests(read_vm(oned.call, number), stopped=True)), None)
+        return parse_guest(read_vm(oned.call, number))
     except CallError as error:
         if error.failure.errno != Errno.NO_EXISTS:
             raise
@@ -71,6 +78,7 @@ class VmCache:
         self._oned = oned
         self._filled = False
         self.entries: dict[int, Entry] = {}
+        self.detached: dict[int, Entry] = {}
 
     def read_pool(self) -> None:
         """Update all VMs."""
@@ -88,6 +96,12 @@ class VmCache:
         """Read the history of those VMs that lack it."""
         self._read_singly([vm for vm in numbers if vm in self.entries and not self.entries[vm].complete])
 
+    def read_detached(self, numbers: set[int]) -> None:
+        """Read those of some VMs that occupy no node, and forget the other such VMs."""
+        guests = [guest for vm in sorted(numbers - set(self.entries)) if (guest := read_any(self._oned, vm))]
+        self.entries |= {guest.id: self._enter(guest, True) for guest in guests if guest.occupies}
+        self.detached = {guest.id: self._enter(guest, True) for guest in guests if not guest.occupies}
+
     def _read_singly(self, numbers: Iterable[int]) -> None:
         for number in numbers:
             if guest := read(self._oned, number):
@@ -96,7 +110,7 @@ class VmCache:
                 self.entries.pop(number, None)
 
     def _enter(self, guest: Guest, complete: bool) -> Entry:
-        known = self.entries.get(guest.id)
+        known = (self.entries if guest.occupies else self.detached).get(guest.id)
         if known is None or phase(known.guest) != phase(guest):
             now = time.monotonic()
             started = known.started if known and _run(known.guest) == _run(guest) else now

@@ -20,11 +20,13 @@ from ..._punctuation import end_sentence, make_printable
 from ..._runtime.layout import read_entry
 from .. import manager_progress, probes
 from ..cloud_view import Checks, Problem, View
-from ..problems import ADVICE, RUN, WARNING, YOU, row
+from ..problems import ADVICE, FATAL, RUN, WARNING, YOU, row
 from ..vm_protection import (
+    COPIES,
     DOWN,
     FULL,
     PROTECTED,
+    RECORD,
     REMEDIES,
     VmStatus,
     abridge,
@@ -87,6 +89,8 @@ KINDS = {
         after=("share_silent", "share_missing", "ceph_silent", "ceph_blocklisted"),
     ),
     "watchdog_unarmed": row(WARNING, YOU, "watchdog not armed", "On {name}: journalctl -u nebula-vm-agent"),
+    "vm_runs_twice": row(FATAL, YOU, "VM runs twice", "{remedy}"),
+    "vm_record_wrong": row(WARNING, YOU, "VM recorded wrongly", "{remedy}"),
     "vm_down": row(WARNING, YOU, "VM down", "{remedy}"),
     "vm_failed": row(
         ADVICE,
@@ -102,6 +106,8 @@ KINDS = {
         "In the mode act, the rule is restored when a node has capacity. Otherwise: onevm migrate --live VM NODE",
     ),
 }
+# These causes endanger a VM's disks, and so are never only advice.
+RECORD_CODES = {COPIES: "vm_runs_twice", RECORD: "vm_record_wrong"}
 NODE_CODES = {
     "agent": "vm_agent_down",
     "disk": "node_disk_failed",
@@ -203,9 +209,9 @@ def guests(view: View) -> Iterator[Problem]:
     reported = ("zone", "manager", FULL) if ceph.is_full(view) else ("zone", "manager")
     for vm in _list_vms(view, status):
         if vm.state == DOWN or (vm.state != PROTECTED and vm.cause not in reported):
-            code = "vm_down" if vm.state == DOWN else "vm_unprotected"
+            code = RECORD_CODES.get(vm.cause, "vm_down" if vm.state == DOWN else "vm_unprotected")
             problem = view.problem(code, None, "nodes", f"VM {vm} {vm.predicate}", remedy=vm.remedy)
-            yield advise_unless(vm.managed, replace(problem, vm=str(vm)))
+            yield advise_unless(vm.managed or vm.cause in RECORD_CODES, replace(problem, vm=str(vm)))
     for conflict in status["conflicts"]:
         yield view.problem("vm_group_conflict", None, "nodes", f"{conflict['message']}.")
 

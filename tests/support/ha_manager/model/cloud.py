@@ -16,13 +16,15 @@ MOVE_OFF, MOVE_OFF_FAILURE, MOVE_UNKNOWN, MOVE_UNKNOWN_FAILURE = 43, 44, 60, 61
 SAVE_MIGRATE, MOVE_SAVED, RESTORE, RESTORE_FAILURE, MOVE_SAVED_FAILURE = 7, 8, 35, 37, 38
 PROLOG, PROLOG_FAILURE, TERMINATE, EPILOG, EPILOG_FAILURE = 1, 39, 12, 11, 40
 # The VM states in which a VM has no host.
-PENDING, DONE = -1, -2
+PENDING, DONE, UNDEPLOYED = -1, -2, -3
+BOOT_UNDEPLOY, BOOT_UNDEPLOY_FAILURE = 32, 47
 STOPS, TERMINATED = (SHUTDOWN, TERMINATE), (EPILOG, EPILOG_FAILURE, DONE)
 # Users' long operations, each with the state before and after it: a NIC attachment, saved disks, snapshots and backups.
 LONG = {25: RUNNING, 26: RUNNING, 57: RUNNING, 69: RUNNING, 27: OFF, 51: OFF, 70: OFF}
 SAVING_DISK = (26, 27)
 RETRIES = {BOOT_FAILURE: BOOT, MOVE_OFF_FAILURE: MOVE_OFF, MOVE_UNKNOWN_FAILURE: MOVE_UNKNOWN}
 RETRIES |= {RESTORE_FAILURE: RESTORE, MOVE_SAVED_FAILURE: MOVE_SAVED, PROLOG_FAILURE: PROLOG, EPILOG_FAILURE: EPILOG}
+RETRIES |= {BOOT_UNDEPLOY_FAILURE: BOOT_UNDEPLOY}
 FAILURES = {state: failure for failure, state in RETRIES.items()}
 BUSY: tuple[int, ...] = (
     BOOT,
@@ -35,12 +37,12 @@ BUSY: tuple[int, ...] = (
     MOVE_SAVED,
     RESTORE,
 )
-BUSY += (PROLOG, TERMINATE, EPILOG)
+BUSY += (PROLOG, TERMINATE, EPILOG, BOOT_UNDEPLOY)
 MIGRATIONS = (MIGRATE, SAVE_MIGRATE)
 UP = (RUNNING, UNKNOWN)
 # The codes of the actions in a VM's history records.
 MIGRATED, LIVE_MIGRATED, RESUMED, POWERED_OFF, POWERED_OFF_HARD, MONITORED = 1, 2, 11, 19, 20, 44
-BACKED_UP, TERMINATED_HARD = 50, 28
+BACKED_UP, TERMINATED_HARD, UNDEPLOYED_HARD = 50, 28, 6
 
 
 @dataclass(eq=False)
@@ -116,6 +118,8 @@ class Vm:
     may_start: bool = False
     may_stay_off: bool = False
     boots: int = 0
+    # Whether an operator or a fault has separated the VM from its record. The disk lock then refuses other starts.
+    astray: bool = False
     # Whether the VM has yet to run for the first time, and whether OpenNebula has the name of its domain.
     new: bool = False
     deployed: bool = True
@@ -168,7 +172,7 @@ class Cloud:
 
     @property
     def placed(self) -> list[Vm]:
-        return [vm for vm in self.vms if vm.state not in (PENDING, DONE)]
+        return [vm for vm in self.vms if vm.state not in (PENDING, DONE, UNDEPLOYED)]
 
     def free(self, host: Host) -> int:
         return self.slots - sum(vm.last.node == host.id for vm in self.placed)
@@ -208,19 +212,42 @@ class Cloud:
         for vm in (vm for vm in self.vms if vm.state == PENDING):
             if hosts := [one for one in self.hosts.values() if not (one.error or one.closed) and self.free(one) > 0]:
                 vm.history = [one for one in vm.history if one.seq >= 0]
-                self._add_record(vm, self.random.choice(hosts).id)
-                self._enter(vm, PROLOG)
+                self.deploy(vm, self.random.choice(hosts))
+
+    def deploy(self, vm: Vm, host: Host) -> None:
+        undeployed = bool(vm.history) and vm.last.action == UNDEPLOYED_HARD
+        self._add_record(vm, host.id, run_began=self.now if undeployed else 0)
+        self._enter(vm, BOOT_UNDEPLOY if undeployed else PROLOG)
+
+    def separate(self, vm: Vm, target: Host, how: str) -> None:
+        """Leave a running VM with a wrong record."""
+        vm.astray = True
+        if how == "virsh":
+            self.host(vm).end(vm.id, "migrated")
+            target.domains.add(vm.id)
+            target.outcomes.pop(vm.id, None)
+        elif how == "unbegun":
+            vm.history.append(HistoryRecord(len(vm.history), target.id))
+        elif how == "recover":
+            self.migrate(vm, target, USER, live=True)
+            self.succeed(vm)
+        else:
+            vm.record(action=UNDEPLOYED_HARD, user=USER, run_ended=self.now)
+            self._enter(vm, UNDEPLOYED)
 
     def resume(self, vm: Vm, user: int) -> None:
-        if vm.state == OFF:
+        if vm.state == UNDEPLOYED:
+            self._enter(vm, PENDING)
+        elif vm.state == OFF:
             # oned records a resume under the VM's owner.
             self._add_record(vm, vm.last.node, action=RESUMED, user=USER, run_began=self.now)
             vm.resumed_by = user
             vm.boots += 1
             self._enter(vm, BOOT_POWEROFF)
 
-    def migrate(self, vm: Vm, target: Host, user: int, live: bool = False) -> None:
-        if vm.state not in ((RUNNING,) if live else (OFF, *UP)) or target is self.host(vm) or self.free(target) < 1:
+    def migrate(self, vm: Vm, target: Host, user: int, live: bool = False, enforce: bool = True) -> None:
+        full = enforce and self.free(target) < 1
+        if vm.state not in ((RUNNING,) if live else (OFF, *UP)) or target is self.host(vm) or full:
             return
         if vm.state == RUNNING and not live:
             vm.record(action=MIGRATED, user=user)
@@ -271,7 +298,7 @@ class Cloud:
             self._enter(vm, RESTORE if state == MOVE_SAVED else BOOT)
         elif state in (TERMINATE, EPILOG):
             self._enter(vm, EPILOG if state == TERMINATE else DONE)
-        elif state in (BOOT, BOOT_POWEROFF, RESTORE):
+        elif state in (BOOT, BOOT_POWEROFF, RESTORE, BOOT_UNDEPLOY):
             vm.record(action=0, user=NOBODY, run_ended=0)
             self._enter(vm, RUNNING)
         elif state in (MIGRATE, MOVE_UNKNOWN):
@@ -316,6 +343,7 @@ class Cloud:
             return vm.id in host.jobs
         if vm.state in STOPS:
             assert vm.deployed or vm.id not in host.domains, f"the stop of vm{vm.id} misses its QEMU"
+            assert not (vm.astray and vm.last.user == MANAGER and vm.id in host.domains), f"vm{vm.id} is stopped"
             hard = vm.last.action != POWERED_OFF
             if "libvirt" in host.faults:
                 # The driver mistakes an error of libvirt for a missing domain.
@@ -329,7 +357,7 @@ class Cloud:
         if vm.state in (PROLOG, EPILOG):
             assert vm.state == EPILOG or vm.id not in host.domains, f"the prolog of vm{vm.id} runs under its QEMU"
             return not host.reboots_at and not self.writers(vm)
-        if vm.state in (BOOT, BOOT_POWEROFF) and vm.id in host.domains and "libvirt" not in host.faults:
+        if vm.state in (BOOT, BOOT_POWEROFF, BOOT_UNDEPLOY) and vm.id in host.domains and "libvirt" not in host.faults:
             # The patch repeated_deploy.
             return True
         if vm.state == SAVE_MIGRATE:
@@ -343,6 +371,8 @@ class Cloud:
             if not source.reachable or vm.id not in source.domains or "libvirt" in source.faults:
                 return False
             source.end(vm.id, "migrated")
+        elif vm.astray and self.writers(vm):
+            return False
         else:
             assert not vm.stopped or vm.may_start, f"vm{vm.id} is started against its user's stop"
             vm.want(stopped=False)

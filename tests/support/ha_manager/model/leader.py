@@ -21,15 +21,18 @@ from .cloud import (
     BOOT_FAILURE,
     BOOT_POWEROFF,
     BUSY,
+    DONE,
     LONG,
     MANAGER,
     MIGRATE,
     OFF,
     ONEADMIN,
+    PENDING,
     RESTORE,
     RESTORE_FAILURE,
     RETRIES,
     TERMINATED,
+    UNDEPLOYED,
     Cloud,
     Host,
     Vm,
@@ -38,6 +41,8 @@ from .cloud import (
 # A node resets within WATCHDOG_S of its last renewal, and the leader waits for EXPIRY_S.
 WATCHDOG_S, EXPIRY_S = 40, 48
 BOOT_S = 40
+# OpenNebula's STATE for the states without a host.
+DETACHED = {PENDING: 1, DONE: 6, UNDEPLOYED: 9}
 STARTS = (BOOT, BOOT_POWEROFF, BOOT_FAILURE, RESTORE, RESTORE_FAILURE)
 
 
@@ -81,6 +86,7 @@ class Leader:
         self.last_reports.update(self.reports)
 
     def _describe(self, vm: Vm) -> Guest:
+        vm_state = {OFF: POWEROFF, **DETACHED}.get(vm.state, ACTIVE)
         phase = vm.state, vm.last.seq, vm.last.action, vm.last.user
         if vm.id not in self._phases or self._phases[vm.id][0] != phase:
             self._phases[vm.id] = phase, self.cloud.now, self._first
@@ -88,7 +94,7 @@ class Leader:
             vm.id,
             f"vm{vm.id}",
             vm.last.node,
-            vm.state,
+            max(vm.state, 0),
             1024,
             1,
             user_template={**vm.template, FAILOVER_ATTRIBUTE: "" if vm.protected else "NO"},
@@ -96,7 +102,7 @@ class Leader:
             since=vm.last.began,
             images=(f"one/{vm.id}",) if "ceph" in self.fencing else (),
             has_other_disks="ceph" not in self.fencing,
-            vm_state=POWEROFF if vm.state == OFF else ACTIVE,
+            vm_state=vm_state,
             history=tuple(vm.history[-20:]),
             priority=vm.priority,
             deploy_id=f"one-{vm.id}" if vm.deployed else "",
@@ -129,6 +135,8 @@ class Leader:
     def _read(self, paused: bool) -> ClusterState:
         cloud, now, hosts = self.cloud, self.cloud.now, self.cloud.hosts.values()
         guests = [self._describe(vm) for vm in cloud.placed]
+        running = {vm for report in self.reports.values() for vm in report.running}
+        detached = [self._describe(vm) for vm in cloud.vms if vm.state in DETACHED and vm.id in running]
         self._unresponsive = {host.name: self._unresponsive.get(host.name, now) for host in hosts if not host.reachable}
         self._back = {one.name for one in hosts if one.mark == ha.ON and (one.reachable or one.name in self._back)}
         self._withheld = {host.name: self._withheld.get(host.name, now) for host in hosts if host.revoked}
@@ -137,6 +145,7 @@ class Leader:
         return ClusterState(
             [Node(host.id, host.name, 0, not host.error, cloud.free(host) * 1024, 100) for host in hosts],
             guests,
+            detached=detached,
             marks={host.name: host.mark for host in hosts if host.mark},
             waiting={host.name: host.waiting for host in hosts if host.mark},
             shared=frozenset({0}),
@@ -181,7 +190,10 @@ class Leader:
         self._idle.pop(vm.id, None)
         if action in CLAIMS:
             self._stops.note_claim(vm.id, cloud.now)
-        if host.mark not in (ha.OFF, ha.BLOCKLISTED) and action in verified:
+        if step.corrects:
+            if not self._is_still_astray(step, vm):
+                return
+        elif host.mark not in (ha.OFF, ha.BLOCKLISTED) and action in verified:
             report = self._query(host)
             if report is None or vm.id in report.running:
                 return
@@ -195,13 +207,22 @@ class Leader:
             cloud.poweroff(vm, ONEADMIN)
             if host.mark in (ha.OFF, ha.BLOCKLISTED) and completes:
                 cloud.succeed(vm)
-        elif action is Action.RESUME:
+        elif action is Action.ADOPT and vm.state in DETACHED:
+            cloud.deploy(vm, cloud.hosts[step.node.id])
+        elif action in (Action.RESUME, Action.ADOPT):
             cloud.resume(vm, MANAGER)
-        elif step.target:
+        elif step.target and action not in (Action.FINISH, Action.FAIL):
             user = MANAGER if action in (Action.MOVE, Action.FOLLOW) else ONEADMIN
-            cloud.migrate(vm, cloud.hosts[step.target.id], user, live=action is Action.MIGRATE)
+            cloud.migrate(vm, cloud.hosts[step.target.id], user, action is Action.MIGRATE, enforce=not step.corrects)
         else:
             self._recover(step, vm, state, completes)
+
+    def _is_still_astray(self, step: Step, vm: Vm) -> bool:
+        own, copy = (self.cloud.hosts[node.id] for node in (step.node, step.target or step.node))
+        if step.action is Action.CLAIM and (vm.id in own.domains or not self._query(own)):
+            return False
+        asks_libvirt = step.action in (Action.ADOPT, Action.FOLLOW)
+        return bool(self._query(copy)) and vm.id in copy.domains and not (asks_libvirt and "libvirt" in copy.faults)
 
     def _recover(self, step: Step, vm: Vm, state: ClusterState, completes: bool) -> None:
         cloud, action, host = self.cloud, step.action, self.cloud.hosts[step.node.id]

@@ -13,8 +13,13 @@ from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.desired im
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.notes import plan_notes
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.protection import Setup, evaluate
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.rules import decide
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.state import Action, ClusterState, Policy
-from ansible_collections.nebula.ha.plugins.module_utils._health.vm_protection import DOWN
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.state import (
+    Action,
+    ClusterState,
+    Decision,
+    Policy,
+)
+from ansible_collections.nebula.ha.plugins.module_utils._health.vm_protection import DOWN, RECORD
 
 from .cloud import (
     BOOT_POWEROFF,
@@ -27,7 +32,10 @@ from .cloud import (
     OFF,
     RESUMED,
     RUNNING,
+    STOPS,
+    TERMINATED,
     TICK_S,
+    UNDEPLOYED,
     UP,
     USER,
     Cloud,
@@ -44,6 +52,9 @@ EVENTS = (*HOST_FAULTS, "disk", "reboot", "site", "nas", "pause", *["leader", "c
 EVENTS += ("resume", "resume", "resume", "migrate", "migrate", "backup", "backup")
 EVENTS += ("operation", "operation", "operation", "cold migration")
 EVENTS += ("create", "create", "create", "terminate", "terminate", "driver", "ssh")
+# The ways in which a VM and its record part, and an owner who resumes whatever is listed as off.
+SEPARATIONS = ("virsh", "unbegun", "recover", "undeploy")
+EVENTS += (*SEPARATIONS, "blind resume", "blind resume")
 MAX_VMS = 9
 # The time after which the status must name a VM that has stopped running.
 REPORT_S = 12
@@ -91,8 +102,13 @@ class Run:
         while healthy_ticks < 15:
             self._tick(False)
             missing = [vm for vm in cloud.placed if self._is_missing(vm, dead) or self._is_stuck(vm, dead)]
+            missing += [vm for vm in cloud.vms if self._is_misrecorded(vm)]
             healthy_ticks = 0 if missing else healthy_ticks + 1
             assert not missing or cloud.now < deadline, f"stays down ({self._down.get(missing[0].id)}): {missing[0]}"
+
+    def _is_misrecorded(self, vm: Vm) -> bool:
+        writers = self.cloud.writers(vm)
+        return vm.astray and bool(writers) and (writers != [self.cloud.host(vm)] or vm.state not in (*UP, *LONG))
 
     def _is_stuck(self, vm: Vm, dead: Host | None) -> bool:
         hosts = (self.cloud.site(vm), self.cloud.host(vm))
@@ -166,6 +182,13 @@ class Run:
         elif event == "resume" and vm.state == OFF and not writers:
             vm.want(stopped=False)
             cloud.resume(vm, USER)
+        elif event == "blind resume":
+            for one in (one for one in cloud.vms if one.astray and one.state in (OFF, UNDEPLOYED)):
+                cloud.resume(one, USER)
+        elif event in SEPARATIONS and vm.state == RUNNING and writers == [cloud.host(vm)] != [target]:
+            both = (target, *writers)
+            if cloud.free(target) > 0 and all(one.reachable and not one.faults and not one.mark for one in both):
+                cloud.separate(vm, target, event)
         elif event in ("backup", "operation") and vm.state in (OFF, RUNNING):
             # The manager stores the desired state only for a VM that it has seen waiting for a restart.
             vm.may_stay_off |= vm.state == OFF and vm.id not in self._waited
@@ -203,6 +226,9 @@ class Run:
         cloud.now += TICK_S
         for host in cloud.hosts.values():
             self._advance(host)
+        for vm in (vm for vm in cloud.vms if vm.astray):
+            # Neither the record nor the recorded node shows how such a VM ends.
+            vm.may_start = vm.may_stay_off = True
         if cloud.now >= self.elected:
             self.leader.collect_reports()
             cloud.schedule()
@@ -255,6 +281,21 @@ class Run:
             }
         assert not overdue, f"is down, but not reported: {[cloud.vms[vm] for vm in overdue]}"
 
+    def _check_astray(self, state: ClusterState, decision: Decision) -> None:
+        """Check that a VM that is seen on another node is neither started nor counted as protected."""
+        cloud = self.cloud
+        for vm in (vm for vm in cloud.vms if vm.astray):
+            seen = [one for one in cloud.writers(vm) if not one.mark and one.name in state.running.get(vm.id, ())]
+            if seen == [cloud.host(vm)] and vm.state == RUNNING and vm.id not in state.unverified:
+                vm.astray = False
+                vm.want(stopped=False)
+            elif seen and seen != [cloud.host(vm)] and vm.state not in (*MIGRATIONS, *TERMINATED):
+                actions = {step.action for step in decision.steps if step.guest and step.guest.id == vm.id}
+                assert not actions & {Action.RESUME, Action.MOVE, Action.DESTROY}, f"{actions} beside vm{vm.id}'s QEMU"
+                assert Action.RETRY not in actions or vm.state in STOPS, f"the start of vm{vm.id} is repeated"
+                found = evaluate(state, POLICY, Setup(frozenset(node.name for node in state.nodes))).vms
+                assert [one.cause for one in found if one.id == vm.id] == [RECORD], f"vm{vm.id} is not reported"
+
     def _is_observable(self, vm: Vm, state: ClusterState) -> bool:
         """Return whether the leader can know that a VM is down. Otherwise the status names the node's agent."""
         site = self.cloud.site(vm)
@@ -271,6 +312,7 @@ class Run:
         decision = decide(state, POLICY)
         self._down = {guest.id: why for guest, why in decision.down}
         self._check_reported(state)
+        self._check_astray(state, decision)
         self._waited = {vm.id for vm in cloud.vms if vm.state == OFF} - {s.guest.id for s in decision.steps if s.guest}
         for guest, value in plan_notes(state, POLICY, decision.steps):
             cloud.vms[guest.id].template[DESIRED_ATTRIBUTE] = value

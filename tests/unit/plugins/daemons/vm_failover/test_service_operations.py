@@ -121,14 +121,3 @@ def test_driver_leaves_stops_only_to_a_leading_manager_that_acts(site):
     site.config.leads.unlink()
     site.poll(1)
     assert not site.config.acts.exists()
-
-
-def test_new_leader_assigns_a_vm_that_is_shown_as_off_to_the_target_of_its_lost_migration(site):
-    site.cloud.history(7)[-1].update(ACTION=LIVE_MIGRATE, UID=ADA)
-    site.cloud.begin(7, RUNNING, 1, 0, -1)
-    site.cloud.begin(7, RUNNING, 0, 0, -1)
-    site.cloud.power_off(7)
-    site.cloud.history(7)[-1]["TM_MAD"] = "shared"
-    site.stale = {"node0": Report(), "node1": Report(running=frozenset({7}))}
-    site.poll()
-    assert site.cloud.guests[7][1] == 1

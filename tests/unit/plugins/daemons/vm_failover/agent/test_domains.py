@@ -234,3 +234,17 @@ def test_unwritable_state_file_does_not_stop_the_agents_reports(running, capsys)
     running.end(7, "SIGKILL")
     assert running.outcomes() == running.outcomes() == {7: "failed"}
     assert capsys.readouterr().err.count("Cannot store") == 1
+
+
+def test_vm_is_incoming_until_libvirt_has_ended_its_migration(running):
+    def incoming(job):
+        status = f"<domstatus state='running' pid='1'>\n  {job}\n  <domain type='kvm'/>\n</domstatus>\n"
+        (domains.STATUS_DIRECTORY / "one-7.xml").write_text(status)
+        os.utime(domains.STATUS_DIRECTORY, (next(ticks),) * 2)
+        running.outcomes()
+        return running.domains.describe().incoming
+
+    assert incoming("<job type='none' async='migration in' phase='prepare' flags='0x1'/>") == {7}
+    assert incoming("<job type='none' async='migration out' phase='perform3' flags='0x1'/>") == incoming("") == set()
+    running.start(8)
+    assert running.domains.describe().incoming == {8}

@@ -248,7 +248,7 @@ def test_interrupted_stop_ends_as_asked_and_stays_graceful(name: str, action: in
 
 def test_termination_deletes_no_disks_that_a_qemu_may_use() -> None:
     guest = vm(1, record(TERMINATE, USER), state=NUMBERS["SHUTDOWN"])
-    assert "runs on node2" in messages(orphan(cloud(guest, node2=RUNS)))
+    assert steps(orphan(cloud(guest, node2=RUNS))) == FAIL
     assert steps(fence(guest, BLOCKLISTED)) == FAIL
     for name in ("node1", "node2"):
         (step,) = decide(orphan(cloud(replace(guest, state=NUMBERS["EPILOG"]), **{name: RUNS})), ACT_POLICY).steps
@@ -278,21 +278,6 @@ def test_driver_that_outlasts_its_work_is_reported(name: str, seen: object, limi
 def test_operation_of_a_large_vm_may_take_a_day(name: str) -> None:
     state = replace(cloud(busy(name), node1=RUNS), unchanged={1: 86400.0})
     assert (messages(state), status(state).state) == ("", PROTECTED)
-
-
-def test_vm_follows_its_qemu_to_the_target_of_a_migration_whose_result_was_lost() -> None:
-    tried = record(LIVE_MIGRATE, USER), record(node=2, ran=0)
-    running, claimed = vm(1, *tried, record()), off(1, *tried, record(POWEROFF_HARD, MANAGER))
-    assert steps(cloud(running, node2=RUNS)) == [(Action.CLAIM, "vm1")]
-    assert steps(cloud(claimed, node2=RUNS)) == [(Action.FOLLOW, "vm1")]
-    assert steps(cloud(claimed, node2=RUNS), Policy()) == []
-    for state in (
-        cloud(claimed, node3=RUNS),
-        cloud(replace(claimed, copies_files=True), node2=RUNS),
-        cloud(off(1, *tried, record(POWEROFF, USER)), node2=RUNS),
-        replace(cloud(claimed, node2=RUNS), paused=True),
-    ):
-        assert steps(state) == []
 
 
 def test_vm_fails_over_if_its_node_failed_before_the_result_of_its_resume_arrived() -> None:

@@ -77,7 +77,7 @@ def test_failed_start_is_left_alone_in_doubt(guest: Guest) -> None:
         idle(guest, node1=report(shutting_down=True)),
         idle(guest, node1=report(disk_failed=5.0)),
         idle(guest, node1=None),
-        idle(guest, node2=report(running=[1])),
+        idle(guest, node2=report(running=[1], incoming=[1])),
         make_unresponsive(idle(guest), seconds=3.0),
         make_unresponsive(idle(guest), BLOCKLISTED),
     ):

@@ -3,7 +3,8 @@
 
 No VM runs twice, none starts against its user's stop, no healthy node is fenced, and no operation is ended while it
 progresses. A VM that should run and does not is always reported. Once the faults end, every protected VM that fits
-runs, and none stays in an operation. FAILOVER_RUNS sets the number of runs, and FAILOVER_SEED the first seed.
+runs, none stays in an operation, and each wrong record is corrected without a stop.
+FAILOVER_RUNS sets the number of runs, and FAILOVER_SEED the first seed.
 """
 
 from __future__ import annotations
@@ -31,5 +32,5 @@ def test_ha_manager_invariants_hold_under_random_faults() -> None:
             raise AssertionError(f"FAILOVER_SEED={seed} FAILOVER_RUNS=1: {error}\n{log}") from None
         actions += run.actions
     if RUNS >= DEFAULT_RUNS:
-        rare = {Action.UNPAUSE, Action.MIGRATE, Action.UNBLOCK, Action.RESET, Action.FOLLOW, Action.DESTROY}
+        rare = {Action.UNPAUSE, Action.MIGRATE, Action.UNBLOCK, Action.RESET, Action.RECOUNT, Action.DESTROY}
         assert set(Action) - set(actions) <= rare

@@ -21,7 +21,6 @@ from tests.support.ha_manager.states import (
     ACT_POLICY,
     LIVE_MIGRATE,
     MANAGER,
-    MIGRATE,
     NODES,
     POWEROFF_HARD,
     USER,
@@ -71,7 +70,7 @@ def test_fenced_node_is_not_powered_on_while_a_vm_is_migrating_from_it() -> None
 def test_vm_whose_migration_was_reverted_fails_over_only_if_it_does_not_run_on_the_target() -> None:
     guest = vm(1, *ATTEMPT, record(ran=10), state=UNKNOWN)
     assert steps(make_unresponsive(cloud(guest), OFF)) == [(Action.MOVE, "vm1")]
-    assert "copy that runs on node2" in why_down(make_unresponsive(cloud(guest, node2=report(running=[1])), OFF))
+    assert steps(make_unresponsive(cloud(guest, node2=report(running=[1])), OFF)) == [(Action.FOLLOW, "vm1")]
     assert "may be running on node2" in why_down(make_unresponsive(cloud(guest, node2=None), OFF))
     assert "may be running on node2" in why_down(cloud(guest, node1=report(failed=[1]), node2=None))
 
@@ -120,19 +119,6 @@ def test_vm_returns_to_the_source_of_a_migration_that_never_began(history) -> No
 
 def test_migration_that_is_about_to_begin_is_left_alone() -> None:
     assert steps(replace(cloud(vm(1, record(), UNBEGUN), **ON_SOURCE), unchanged={1: 10.0})) == []
-
-
-def test_vm_is_only_reported_while_oned_would_refuse_its_return() -> None:
-    state = cloud(vm(1, record(), UNBEGUN, arriving=True), **ON_SOURCE)
-    assert steps(state) == []
-    assert "copy that runs on node1" in why_down(state)
-
-
-def test_vm_is_not_assigned_to_a_copy_on_the_node_that_it_has_left() -> None:
-    moved = vm(1, record(MIGRATE, MANAGER), record(node=2, ran=10))
-    restarted = vm(1, record(), replace(UNBEGUN, action=POWEROFF_HARD, user=MANAGER), record(node=2, ran=10))
-    assert steps(cloud(moved, **ON_SOURCE)) == []
-    assert steps(cloud(restarted, **ON_SOURCE)) == []
 
 
 def test_vm_whose_migration_never_began_fails_over_only_if_it_does_not_run_on_the_source() -> None:

@@ -50,6 +50,8 @@ def report(change, scenario=None):
         (status(WEB.unprotected("zone", "cannot be restarted")), [], True),
         (status(DOWN), ["vm_down"], False),
         (status(replace(DOWN, managed=False)), ["vm_down"], True),
+        (status(replace(DOWN, cause="copies", reason="runs twice", managed=False)), ["vm_runs_twice"], False),
+        (status(replace(DOWN, state="unprotected", cause="record", managed=False)), ["vm_record_wrong"], False),
         (all_of(status(WEB), BAD_BMC), ["bmc_failed", "vm_unprotected"], True),
         (all_of(status(replace(WEB, fencing=["bmc", "ceph"])), BAD_BMC), ["bmc_failed"], True),
         (status(failed=[{"id": 7, "name": "db", "state": "EPILOG_FAILURE"}]), ["vm_failed"], True),

@@ -1,0 +1,163 @@
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Bring OpenNebula's record of a VM to the node on which the VM runs, without touching its QEMU. No I/O.
+
+Each step leads one state closer, so a new leader continues wherever the last one, or the VM's owner, has left the VM:
+
+    failed or interrupted -> RUNNING -> POWEROFF -> POWEROFF on the right node -> RUNNING
+    UNKNOWN, UNDEPLOYED or STOPPED -> RUNNING on the right node
+
+The poweroff goes to a node that lacks the VM, and oned moves a VM that is off without a call to libvirt. With the patch
+`repeated_deploy`, a start succeeds for a VM that already runs. Otherwise monitoring finds the VM within four minutes.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from ....module_utils._placement.lcm_states import Kind
+from ....module_utils._placement.scheduler import ACTIVE, POWEROFF, UNKNOWN, Guest, Node
+from .desired import MIGRATE, MOVE_FAILED, NO_ACTION, SHUTDOWN_POWEROFF, is_resumed, is_up
+from .networks import BOOT_FAILED, BOOTING
+from .operations import SHUTDOWN, SHUTDOWN_UNDEPLOY, find_remedy
+from .state import ON, Action, ClusterState, Decision, Policy, Step, notify, perform
+
+COMMAND = "sudo -u oneadmin nebula-vm-failover correct"
+# How long a busy oned may take between the writes of one operation.
+BEGIN_S = 30.0
+DONE = 6
+VM_STATES = {1: "PENDING", 2: "HOLD", 4: "STOPPED", 5: "SUSPENDED", DONE: "DONE", POWEROFF: "POWEROFF", 9: "UNDEPLOYED"}
+# The ACTION of a history record after which a deployment keeps the VM's disks: undeploy, undeploy --hard and stop.
+PARKED = (5, 6, 9)
+# The LCM states that end with a VM that is off: its moves, and the epilogs of a stop and an undeployment.
+PARKING = (43, 45, *MOVE_FAILED[:2], 10, 30, 41, 42)
+# How to leave a state in which no driver works, without starting another.
+EXITS = {
+    **dict.fromkeys((*BOOTING, *BOOT_FAILED, *PARKING, SHUTDOWN_POWEROFF), Action.FINISH),
+    **dict.fromkeys((SHUTDOWN, SHUTDOWN_UNDEPLOY), Action.FAIL),
+}
+
+
+def is_misrecorded(guest: Guest, state: ClusterState) -> bool:
+    """Return whether a VM runs twice, on another node than OpenNebula says, or although it is listed as off."""
+    nodes = {node.id for node in state.find_copies(guest)}
+    if guest.vm_state == ACTIVE and guest.lcm.kind is Kind.MIGRATING:
+        return not nodes <= {guest.node, guest.before}
+    is_off = guest.vm_state != ACTIVE or guest.lcm.kind is Kind.COLD or guest.state in PARKING
+    return bool(nodes if is_off else nodes - {guest.node})
+
+
+def list_misrecorded(state: ClusterState) -> list[Guest]:
+    """Return the VMs whose record is wrong."""
+    return [guest for guest in (*state.guests, *state.detached) if is_misrecorded(guest, state)]
+
+
+def is_stale(guest: Guest, node: Node, state: ClusterState) -> bool:
+    """Return whether a VM has failed over from a node whose fencing has not ended, so that a copy there is outdated."""
+    actions = [record.action for record in guest.history if record.node == node.id]
+    return node.name in state.marks and node.id != guest.node and actions[-1:] == [MIGRATE]
+
+
+def describe_record(guest: Guest, state: ClusterState) -> str:
+    """Return what is wrong with a VM's record, as a predicate."""
+    copies = state.find_copies(guest)
+    if len(copies) > 1:
+        return f"runs on {' and '.join(node.name for node in copies)} at the same time, which corrupts its disks"
+    name = guest.lcm.name if guest.vm_state == ACTIVE else VM_STATES.get(guest.vm_state, "off")
+    where = f" on {state.nodes_by_id[guest.node].name}" if guest.occupies and guest.node != copies[0].id else ""
+    return f"runs on {copies[0].name}, but OpenNebula lists it as {name}{where}"
+
+
+def find_manual_remedy(guest: Guest, state: ClusterState) -> str:
+    """Return what an operator must do for a misrecorded VM before its record can be corrected; empty if nothing."""
+    copy, *others = state.find_copies(guest)
+    if others:
+        return f"Choose the copy to keep, and run on the leader: {COMMAND} {guest.id} --keep NODE"
+    if guest.vm_state == DONE or guest.lcm.name.startswith("CLEANUP"):
+        return f"The VM was deleted. Run on {copy.name}: virsh destroy one-{guest.id}"
+    at_home = guest.occupies and guest.node == copy.id
+    if guest.occupies and not at_home and not _is_accounted_for(own := state.nodes_by_id[guest.node], state):
+        return f"Start nebula-vm-agent on {own.name}, or fence that node (nebula-vm-failover is-off)."
+    stuck = _is_stuck(guest, state) and guest.state not in EXITS
+    if stuck and guest.lcm.kind not in (Kind.STARTING, Kind.START_FAILED, Kind.UP):
+        return find_remedy(guest, state)
+    # The transfer driver would replace the directory of the running VM.
+    moves = guest.copies_files and not (at_home and guest.vm_state != ACTIVE)
+    # Any other deployment would create the VM's disks anew.
+    deploys = guest.occupies or (state.adopts and guest.history[-1].action in PARKED)
+    if stuck or moves or not deploys:
+        return (
+            f"Run `virsh shutdown one-{guest.id}` on {copy.name}. Copy the VM's directory from there if its next node "
+            "lacks it, and then start the VM."
+        )
+    return ""
+
+
+def _is_stuck(guest: Guest, state: ClusterState) -> bool:
+    return guest.has_failed or (guest.vm_state == ACTIVE and guest.id in state.orphaned)
+
+
+def _is_accounted_for(node: Node, state: ClusterState) -> bool:
+    """Return whether a node reports its VMs, or has none that could run."""
+    absent = state.marks.get(node.name) == ON and node.name in state.unresponsive and node.name not in state.back
+    return node.name in state.reports or state.is_fenced(node) or absent
+
+
+def _choose_action(guest: Guest, copy: Node, state: ClusterState) -> Action | None:
+    if not guest.occupies:
+        return Action.ADOPT
+    if guest.vm_state == ACTIVE and not is_up(guest):
+        return EXITS.get(guest.state) if _is_stuck(guest, state) else None
+    if guest.node == copy.id:
+        # Monitoring ignores a VM for 30 s after each start that has failed, so there is no second attempt.
+        return Action.ADOPT if guest.vm_state == POWEROFF and state.adopts and not is_resumed(guest) else None
+    if guest.vm_state != ACTIVE or (guest.state == UNKNOWN and state.adopts):
+        return None if guest.id in state.refused else Action.FOLLOW
+    return Action.CLAIM if state.nodes_by_id[guest.node].name in state.reports else None
+
+
+def plan_correction(guest: Guest, state: ClusterState) -> Step | None:
+    """Return the next step for a misrecorded VM, if one is possible now."""
+    if guest.id in state.unverified or find_manual_remedy(guest, state):
+        return None
+    (copy,) = state.find_copies(guest)
+    node = state.nodes_by_id[guest.node] if guest.occupies else copy
+    # The VM may be arriving on its node, and oned stores a migration's record before it begins the migration.
+    arrives = node != copy and node.name in state.reports and not state.reports[node.name].lacks(guest.id)
+    last = guest.history[-1]
+    begins = not last.began and last.action == NO_ACTION and state.unchanged.get(guest.id, BEGIN_S) < BEGIN_S
+    action = None if arrives or begins else _choose_action(guest, copy, state)
+    message = f"{guest} {describe_record(guest, state)}: correcting the record"
+    return Step(action, node, guest, copy, corrects=True, message=message) if action else None
+
+
+def correct_records(state: ClusterState, policy: Policy) -> Decision:
+    """Return the corrections that need no operator."""
+    guests = [] if policy.reports or state.paused else list_misrecorded(state)
+    current = (guest for guest in guests if not is_stale(guest, state.find_copies(guest)[0], state))
+    return perform(*(step for guest in current if (step := plan_correction(guest, state))))
+
+
+def list_misallocated(state: ClusterState) -> Iterator[Step]:
+    """Yield a step for each node that counts a VM which is not recorded there, or does not count one that is.
+
+    oned updates a VM and its hosts in separate writes, between which a leader can fail.
+    """
+    known = {guest.id: guest for guest in (*state.guests, *state.detached)}
+    for node in state.nodes:
+        for vm in sorted(node.vms ^ {guest.id for guest in state.guests_by_node[node.id]}):
+            guest = known.get(vm)
+            if guest and (guest.vm_state != ACTIVE or is_up(guest)) and state.unchanged.get(vm, BEGIN_S) >= BEGIN_S:
+                fault = "still counts" if vm in node.vms else "does not count"
+                message = f"{node.name} {fault} the CPU and memory of {guest}"
+                yield Step(Action.RECOUNT, node, guest, message=message)
+
+
+def correct_allocations(state: ClusterState, policy: Policy, found: Decision) -> Decision:
+    """Correct or report the allocations of the VMs without a step."""
+    handled = {step.guest for step in found.steps}
+    steps = [(step, step.guest.id) for step in list_misallocated(state) if step.guest and step.guest not in handled]
+    if policy.reports or state.paused:
+        return notify(*(f"{step.message}. Run on the leader: {COMMAND} {vm}" for step, vm in steps))
+    return perform(*(step for step, _vm in steps))
