@@ -89,7 +89,7 @@ class Domains:
         version, report = self._versions[1], self._report
         present = frozenset(list_vms(STATUS_DIRECTORY))
         settled = report.settled and version == _modified(STATUS_DIRECTORY) and present <= report.running
-        found = replace(report, running=report.running | present, incoming=report.incoming | (present - report.running))
+        found = replace(report, running=report.running | present, incoming=report.incoming | (present ^ report.running))
         return replace(found, settled=settled, shutting_down=self.shutting_down)
 
     def is_stored(self) -> bool:

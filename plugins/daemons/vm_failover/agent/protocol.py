@@ -53,7 +53,7 @@ class Report:
     running: frozenset[int] = frozenset()
     stopped: frozenset[int] = frozenset()
     failed: frozenset[int] = frozenset()
-    # Those of `running` that may still be arriving by live migration.
+    # Those of `running` that may still be arriving by live migration, or are just starting or ending.
     incoming: frozenset[int] = frozenset()
     # False while `stopped` and `failed` may lag behind `running`.
     settled: bool = True
