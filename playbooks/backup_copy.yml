@@ -1,5 +1,8 @@
 ---
 # Sets up the hosts of the group backup_copy_hosts, which pull a copy of the backups that nobody in the cloud can change.
+- name: Load the inventory
+  import_playbook: shared_steps/inventory.yml
+
 - name: Check the inventory
   hosts: "{{ 'localhost' | nebula.ha.hosts }}"
   gather_facts: false

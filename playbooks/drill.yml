@@ -1,6 +1,9 @@
 ---
 # Injects one fault at a time into a healthy cloud, after asking for confirmation (-e drill_confirm=true skips that), and writes the
 # measured outages to drill.html.
+- name: Load the inventory
+  import_playbook: shared_steps/inventory.yml
+
 - name: Run a drill
   hosts: "{{ 'cloud' | nebula.ha.hosts }}"
   become: true

@@ -1,6 +1,9 @@
 ---
 # Reports the cloud's health as a table, JSON (-e health_format=json) or HTML (-e health_report=cloud.html), and in the exit status. Changes
 # nothing.
+- name: Load the inventory
+  import_playbook: shared_steps/inventory.yml
+
 - name: Report the cloud's health
   hosts: "{{ 'cloud' | nebula.ha.hosts }}"
   become: true

@@ -1,5 +1,8 @@
 ---
 # Makes a VM from an OVA, a disk file or a Proxmox VE guest on a front-end (-e import_vm_source=PATH). --check shows the plan.
+- name: Load the inventory
+  import_playbook: shared_steps/inventory.yml
+
 - name: Import a VM
   hosts: "{{ 'frontends' | nebula.ha.hosts }}"
   become: true

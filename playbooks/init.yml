@@ -1,6 +1,9 @@
 ---
 # Reads the hosts of -i ADDRESS,ADDRESS,ADDRESS and writes an inventory with its vault, after asking for confirmation
 # (-e init_confirm=true skips that). Changes no host and overwrites nothing.
+- name: Load the inventory
+  import_playbook: shared_steps/inventory.yml
+
 - name: Check the command line
   hosts: "{{ 'localhost' | nebula.ha.hosts }}"
   connection: local

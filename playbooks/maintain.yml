@@ -2,7 +2,10 @@
 # Puts hosts into maintenance and returns them to service: -e maintain_host=node2, or -e maintain_host=nodes for a whole group. Their VMs
 # are live-migrated, and --check shows the targets. For a host whose link loses packets, add -e maintain_bad_link=true.
 #
-# The first play adds the hosts to the group `maintained`. --limit excludes localhost, so that play may run for any host.
+# The selection adds the hosts to the group `maintained`. --limit excludes localhost, so its play may run for any host.
+- name: Load the inventory
+  import_playbook: shared_steps/inventory.yml
+
 - name: Select the hosts to maintain
   hosts: "{{ 'localhost,all' | nebula.ha.hosts }}"
   connection: local

@@ -3,6 +3,9 @@
 # replaces the hosts' keys, Ceph's keys, the backups' password, the CA and the vault password. The next run completes an interrupted one.
 #
 # oneadmin comes first, because it can read the hosts' other secrets. The vault records how far passwords_all has come.
+- name: Load the inventory
+  import_playbook: shared_steps/inventory.yml
+
 - name: Check the request
   import_playbook: passwords_steps/checks.yml
 

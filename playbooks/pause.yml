@@ -1,5 +1,8 @@
 ---
 # Pauses VM high availability for the whole cloud, for example during work on the switches: -e pause_ha=true. -e pause_ha=false resumes it.
+- name: Load the inventory
+  import_playbook: shared_steps/inventory.yml
+
 - name: Pause or resume VM high availability
   hosts: "{{ 'frontends' | nebula.ha.hosts }}"
   become: true

@@ -1,5 +1,8 @@
 ---
 # Validates the inventory and the hosts, and reports all errors at once, each with a fix. Changes nothing; nebula.ha.site runs it first.
+- name: Load the inventory
+  import_playbook: shared_steps/inventory.yml
+
 - name: Check the inventory
   hosts: "{{ 'localhost' | nebula.ha.hosts }}"
   connection: local

@@ -1,7 +1,10 @@
 ---
 # Removes hosts from the cloud without downtime, after asking for confirmation: -e remove_host=cache2, or -e remove_host=fe4,fe5.
 #
-# The first play adds the hosts to the group `leaving`.
+# The confirmation adds the hosts to the group `leaving`.
+- name: Load the inventory
+  import_playbook: shared_steps/inventory.yml
+
 - name: Validate and confirm the removal
   hosts: "{{ 'localhost' | nebula.ha.hosts }}"
   connection: local

@@ -2,6 +2,9 @@
 # Restores one VM (-e restore_vm=ID_OR_NAME), the control plane under running VMs (-e restore_control_plane=true), or the whole cloud on
 # new hosts (-e restore_cloud=true). --check shows what would be lost. -e restore_confirm=true resumes HA afterwards.
 # With restore_vm, -e restore_list=PATH lists files, and -e restore_file=PATH -e restore_to=NEW_FILE fetches one.
+- name: Load the inventory
+  import_playbook: shared_steps/inventory.yml
+
 - name: Check the request
   hosts: "{{ 'frontends' | nebula.ha.hosts }}"
   gather_facts: false

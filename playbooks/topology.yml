@@ -1,5 +1,8 @@
 ---
 # Draws a diagram of the cloud, colored by health: -e topology_file=cloud.svg, or .html.
+- name: Load the inventory
+  import_playbook: shared_steps/inventory.yml
+
 - name: Draw the topology diagram
   hosts: "{{ 'cloud' | nebula.ha.hosts }}"
   become: true

@@ -1,7 +1,7 @@
 """Generate the files that are derived from the code, for `make docs`.
 
 These are each role's defaults/main.yml; the tables in each role's README (variables, ports), docs/health.md (codes),
-docs/upstream.md (workarounds), docs/allow-list.md and docs/reference.md (playbooks, roles, plugins, former names); a
+docs/upstream.md (workarounds), docs/allow-list.md and docs/reference.md (playbooks, roles, plugins); a
 diagram of each inventory in docs/layouts.md; and the list of codes that the module zone_health returns.
 """
 
@@ -27,11 +27,11 @@ from plugins.module_utils._health import checks, problems
 from plugins.module_utils._health.cloud_evaluation import evaluate_cloud
 from plugins.module_utils._health.model import PARTS, build_host, cloud_from
 from plugins.module_utils._health.reports.diagram import render_diagram
-from plugins.module_utils._inventory import former_names
 from plugins.module_utils._monitoring import settings as monitoring
 from plugins.module_utils._network import ports
 from plugins.module_utils._opennebula.series import NEWEST, SERIES, of_every
 from plugins.module_utils._opennebula.workarounds import DESIGN, TABLE
+from plugins.plugin_utils._health.parts import map_host_parts
 from plugins.plugin_utils._preflight.hosts import DISK_MB, MEMORY_MB
 from plugins.plugin_utils._settings.role_specs import load_entry_points
 from tools import allow_list_docs, role_defaults
@@ -58,10 +58,6 @@ LISTENS = {
 # A default that begins like this only passes on a cloud-wide variable or group.
 CLOUD_WIDE = "the cloud's "
 SEVERITIES = {"fatal": "Fatal", "warning": "Warnings", "advice": "Advice"}
-FORMER_NAMES = """\
-A former name works wherever the current one does, and preflight lists those that the inventory uses. If both names are
-set, preflight requires the same value. When you rename one, also rename it in your own expressions, and for a group in
-`group_vars/` and `--limit`. Health's JSON and the metrics call the web hosts `sunstones`."""
 
 
 def sentence(description: str | list[str]) -> str:
@@ -206,22 +202,13 @@ def plugin_names(folder: str) -> str:
     return ",\n".join(names)
 
 
-def former_table() -> str:
-    """List every former name with the current one."""
-    rows = [f"| Group `{old}` | `{new}` |" for old, new in former_names.GROUPS.items()]
-    rows += [f"| `{old}` | `{new}` |" for old, new in former_names.VARIABLES.items() if not old.endswith("_of")]
-    rows.append("| `ROLE_of` | `ROLE_stage`. The role's `defaults/main.yml` maps the former values |")
-    return "\n".join([FORMER_NAMES, "", "| Former name | Current name |", "|---|---|", *rows])
-
-
 def reference(text: str) -> str:
-    """Update docs/reference.md with every playbook, role, public plugin and former name."""
+    """Update docs/reference.md with every playbook, role and public plugin."""
     playbooks = ["| Playbook | Description |", "|---|---|", *playbook_rows()]
     text = replaced(text, "## Playbooks", "\n".join(playbooks))
     for heading, folder in (("Modules", "modules"), ("Filters", "filter"), ("Callbacks", "callback")):
         text = replaced(text, f"## {heading}", plugin_names(folder))
-    text = replaced(text, "## Roles", role_links())
-    return replaced(text, "## Former names", former_table())
+    return replaced(text, "## Roles", role_links())
 
 
 def upstream(text: str) -> str:
@@ -244,7 +231,7 @@ def layout(inventory: Path) -> str:
     groups = {name: [host.name for host in group.get_hosts()] for name, group in hosts.groups.items()}
     machines = [
         build_host(name, str(hosts.get_host(name).vars["ansible_host"]), parts, None)
-        for name, parts in ports.map_host_groups(groups, PARTS).items()
+        for name, parts in map_host_parts(groups).items()
     ]
     return render_diagram(evaluate_cloud(cloud, machines, None, now=0).as_dict())
 

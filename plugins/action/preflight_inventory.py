@@ -13,7 +13,6 @@ from ansible.errors import AnsibleError
 from ansible.module_utils.parsing.convert_bool import boolean
 from ansible.plugins.action import ActionBase
 from ansible_collections.nebula.ha.plugins.module_utils._api.connection import host_address
-from ansible_collections.nebula.ha.plugins.module_utils._inventory.former_names import CurrentNames
 from ansible_collections.nebula.ha.plugins.module_utils._network.ports import map_host_groups
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight import acme, bmc_settings, watchdog
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.findings import (
@@ -22,7 +21,6 @@ from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.findings impo
     Unrenderable,
     report,
 )
-from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.former_names import TypedNames
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.gateways import check_vrrp_ids
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.inventory import (
     build_cloud,
@@ -40,7 +38,6 @@ from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.typed_text im
 from ansible_collections.nebula.ha.plugins.plugin_utils._settings.cloud_variables import SETTINGS, read
 from ansible_collections.nebula.ha.plugins.plugin_utils._settings.role_options import (
     check_role_variables,
-    normalize_role_variable,
     options,
     role_numbers,
 )
@@ -71,9 +68,9 @@ class ActionModule(ActionBase):
             for name, hosts in variables["groups"].items()
             if name not in {"all", "ungrouped"}
         }
-        typed = TypedNames(groups, {name: variables["hostvars"][name] for name in map_host_groups(groups)})
-        variables = {**variables, "hostvars": {name: CurrentNames(own) for name, own in typed.hosts.items()}}
-        hosts = {name: self._values(name, variables) for name in typed.hosts}
+        # Each access to hostvars collects all variables of a host.
+        variables = {**variables, "hostvars": {name: variables["hostvars"][name] for name in map_host_groups(groups)}}
+        hosts = {name: self._values(name, variables) for name in variables["hostvars"]}
         findings = check_inventory(groups, hosts, self._files(hosts))
         text = open_typed_text(self._loader)
         for name in hosts:
@@ -103,7 +100,6 @@ class ActionModule(ActionBase):
             # remove.yml runs this check only on the remaining hosts.
             run = {*variables["ansible_play_hosts_all"], *groups.get("leaving", ())}
             findings += check_limit(map_host_groups(groups), run)
-        findings = [*map(typed.restore_in, findings), *typed.check_conflicts(self._normalize, AnsibleError)]
         secrets = [values.get(variable) for values in hosts.values() for variable in SECRETS]
         findings = [finding.redacted(secrets) for finding in findings]
         unknown_names = [
@@ -120,14 +116,11 @@ class ActionModule(ActionBase):
         result.update(
             changed=False,
             faults=[finding.as_dict() for finding in findings],
-            advice=[*map(typed.restore, advice), *([] if findings else typed.list_notices())],
+            advice=advice,
         )
         if findings:
             result.update(failed=True, msg=report(findings, "in the inventory"))
         return result
-
-    def _normalize(self, name: str, value: Any) -> Any:
-        return read(name, value) if name in SETTINGS else normalize_role_variable(name, value)
 
     def _read_bmc(self, node: str, variables: dict[str, Any]) -> object:
         """Render a node's BMC settings completely. Ansible's error is dropped because it may quote the password."""

@@ -14,7 +14,6 @@ from ansible.module_utils.parsing.convert_bool import boolean
 from ansible.plugins.action import ActionBase
 from ansible_collections.nebula.ha.plugins.module_utils._api.connection import inventory_address
 from ansible_collections.nebula.ha.plugins.module_utils._ceph.layout import CEPHFS_SOURCE
-from ansible_collections.nebula.ha.plugins.module_utils._inventory.former_names import CurrentNames
 from ansible_collections.nebula.ha.plugins.module_utils._inventory.redaction import redact
 from ansible_collections.nebula.ha.plugins.module_utils._monitoring.settings import EXPORTER_SWITCHES
 from ansible_collections.nebula.ha.plugins.module_utils._network.ports import ACME_SWITCHES, CEPH_HOSTS, map_host_groups
@@ -24,7 +23,6 @@ from ansible_collections.nebula.ha.plugins.plugin_utils._preflight import adopti
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.absence import Absence, Run, evaluate_absence
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.ceph import CephSettings, check_ceph_hosts
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.findings import Finding, InvalidSetting, report
-from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.former_names import TypedNames
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.host_settings import Settings
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.hosts import (
     DISK_MB,
@@ -49,6 +47,7 @@ from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.reserves impo
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.resources import check_networks
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.trusted_addresses import RIGHTS
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.vm_networks import check_vm_networks
+from ansible_collections.nebula.ha.plugins.plugin_utils._settings import former_names
 from ansible_collections.nebula.ha.plugins.plugin_utils._settings.cloud_variables import read
 
 
@@ -99,6 +98,12 @@ class ActionModule(ActionBase):
                 f"There is no result of preflight_facts for {', '.join(unknown)}: "
                 "run that module on every host first, and pass its results in the option found."
             )
+        former_names.refuse(
+            f"the key {former} of preflight_{option} to {current}"
+            for option in ("memory_mb", "disk_mb")
+            for former, current in former_names.GROUPS.items()
+            if former in args[option]
+        )
         limits = Limits(args["memory_mb"], args["disk_mb"], args["clock_tolerance"])
         settings = self._settings(variables)
         # All other errors would be its effects.
@@ -133,8 +138,6 @@ class ActionModule(ActionBase):
         zones = adoption.load_zones({name: one.get("survey", {}) for name, one in args["surveys"].items()})
         findings += adoption.check_federation(zones) + adoption.check_login_tokens(zones)
         local_data = adoption.warn_about_local_data(zones, list(frontends))
-        own = variables["inventory_hostname"]
-        typed = TypedNames(variables["groups"], {own: variables["hostvars"][own]})
         advice = (
             []
             if findings
@@ -154,11 +157,11 @@ class ActionModule(ActionBase):
             advice += [f"{name} is down or excluded, so the run leaves it out." for name in absence.absent]
             advice += [f"{one.host}: clock: {one.problem}; nebula.ha.site first synchronizes it." for one in skew]
         # Repository URLs and the errors of apt and Ansible can contain credentials.
-        findings = [typed.restore_in(finding).redacted(()) for finding in findings]
+        findings = [finding.redacted(()) for finding in findings]
         result.update(
             changed=False,
             faults=[finding.as_dict() for finding in findings],
-            advice=[redact(typed.restore(text)) for text in advice],
+            advice=[redact(text) for text in advice],
             outdated=choice.outdated,
             addresses=settings.addresses,
             absent=absence.absent,
@@ -255,8 +258,7 @@ class ActionModule(ActionBase):
         return Offer("the repository", problem=" ".join(str(response.get("msg", "")).split()) or "no response")
 
     def _value(self, variables: dict[str, Any], name: str, default: Any) -> Any:
-        own = CurrentNames(variables)
-        found = read(name, self._templar.template(own[name])) if name in own else default
+        found = read(name, self._templar.template(variables[name])) if name in variables else default
         return default if isinstance(found, InvalidSetting) else found
 
     def _settings(self, variables: dict[str, Any]) -> Settings:

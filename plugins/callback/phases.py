@@ -52,6 +52,11 @@ def identify_phase(play: Any) -> object:
     return play.vars.get(PHASE) or play._uuid
 
 
+def has_tasks(play: Any) -> bool:
+    """Return whether a play belongs in the output. The one that only loads the hosts' variables does not."""
+    return bool(play.get_tasks() or play.get_roles())
+
+
 def name_task(result: Any) -> str:
     """Return a task's name without its role, which ansible-core 2.22 adds to `task_name`."""
     return str(result.task.name or result.task_name)
@@ -213,11 +218,13 @@ class CallbackModule(CallbackBase):
     # Playbook events
 
     def v2_playbook_on_start(self, playbook: Any) -> None:
-        self._total += len(list(groupby(playbook.get_plays(), identify_phase)))
+        self._total += len(list(groupby(filter(has_tasks, playbook.get_plays()), identify_phase)))
         if self._check_mode and not self._number:
             self._print(["Check mode: nothing is changed. The output shows what a real run would change."])
 
     def v2_playbook_on_play_start(self, play: Any) -> None:
+        if not has_tasks(play):
+            return
         if play._uuid == self._play:
             return  # the next batch of a serial play
         self._play, identity = play._uuid, identify_phase(play)

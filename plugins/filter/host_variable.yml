@@ -4,7 +4,7 @@
 ---
 DOCUMENTATION:
   name: host_variable
-  short_description: Read a variable of another host under its current or former name
+  short_description: Read a variable of another host
   version_added: 0.6.0
   author:
     - Nebula HA contributors (@nebula-ha)
@@ -12,7 +12,7 @@ DOCUMENTATION:
     - nebula.ha.internal
   description:
     - Internal to this collection, and may change in any release.
-    - C(hostvars) lacks the role defaults that connect a renamed variable to its former name.
+    - Unlike the filter C(default), it fails on a value that refers to an undefined variable, or if the host has a former name.
   positional: hostvars, name, default
   options:
     _input:
@@ -24,11 +24,11 @@ DOCUMENTATION:
       type: dict
       required: true
     name:
-      description: The current name of the variable.
+      description: The name of the variable.
       type: str
       required: true
     default:
-      description: The result if the host has neither name.
+      description: The result if the host lacks the variable.
       type: raw
 
 EXAMPLES: |

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 from ansible_collections.nebula.ha.plugins.filter.collection import FilterModule
-from ansible_collections.nebula.ha.plugins.module_utils._inventory import former_names
+from ansible_collections.nebula.ha.plugins.plugin_utils._settings import former_names
 from ansible_collections.nebula.ha.plugins.plugin_utils._settings.role_specs import load_options
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -34,11 +34,6 @@ def test_every_plugin_is_listed_as_public_or_documented_as_internal(directory):
 def test_shared_python_packages_are_marked_private_by_a_leading_underscore(directory):
     public = {path.relative_to(PLUGINS / directory).parts[0] for path in (PLUGINS / directory).glob("[!_]*/**/*.py")}
     assert public | {path.name for path in (PLUGINS / directory).glob("[!_]*.py")} == set()
-
-
-def test_no_current_code_imports_the_compatibility_package():
-    files = [path for path in PLUGINS.rglob("*.py") if "_compat" not in path.parts]
-    assert [path.name for path in files if "_compat" in path.read_text(encoding="utf-8")] == []
 
 
 def read_released(kind):

@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 # The collection's inventory groups, from the user-facing tier down, with the display name of their hosts.
-# The group one_web_hosts has its former name, as in health's JSON, the metrics and the exporters' configuration.
+# Health's JSON, the metrics and the exporters' configuration call the group one_web_hosts `sunstones`.
 PARTS: dict[str, str] = {
     "balancers": "balancer",
     "sunstones": "web",

@@ -20,8 +20,6 @@ from .links import BOND, BRIDGE, VLAN
 
 MANAGEMENT = "management"
 NETWORKS = (MANAGEMENT, "storage", "migration")
-# The name in earlier releases.
-BOND_MODES = bonds.MODES
 MAX_VLAN_ID = 4094
 # IPv6 needs 1280 bytes.
 MIN_MTU, MAX_MTU = 1280, 65535

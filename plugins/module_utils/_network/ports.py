@@ -12,7 +12,6 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import AbstractSet, Any, Dict, Iterable, List, Mapping, Optional, Sequence, Tuple
 
-from .._inventory.former_names import list_members
 from .._monitoring import settings as monitoring
 
 # Listen addresses.
@@ -47,7 +46,7 @@ def map_host_groups(groups: Mapping[str, Iterable[str]], ours: Iterable[str] = G
     """Map each host of the cloud to the collection's inventory groups that it belongs to."""
     parts: Dict[str, List[str]] = {}
     for group in ours:
-        for name in list_members(groups, group):
+        for name in groups.get(group, ()):
             parts.setdefault(str(name), []).append(group)
     return parts
 

@@ -13,7 +13,6 @@ from xml.etree import ElementTree
 from .._api.model import root_of, serialize_template, template_value
 from .attributes import DATASTORE, GNAME, PERMISSIONS, UNAME, Attributes, Value, Vector, get_string, satisfies
 from .networks import VLAN_IDS
-from .reader import NAME, declared  # noqa: F401  # pylint: disable=unused-import  # released under this module
 from .secret_attributes import MASK, redact
 
 NO_CLUSTER = -1

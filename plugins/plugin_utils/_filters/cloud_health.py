@@ -13,8 +13,8 @@ from typing import Any
 from ansible.errors import AnsibleFilterError
 from ansible_collections.nebula.ha.plugins.module_utils._api.connection import host_address
 from ansible_collections.nebula.ha.plugins.module_utils._health.cloud_evaluation import best_zone, evaluate_cloud
-from ansible_collections.nebula.ha.plugins.module_utils._health.model import PARTS, build_host, cloud_from
-from ansible_collections.nebula.ha.plugins.module_utils._network.ports import map_host_groups
+from ansible_collections.nebula.ha.plugins.module_utils._health.model import build_host, cloud_from
+from ansible_collections.nebula.ha.plugins.plugin_utils._health.parts import map_host_parts
 
 
 def cloud_health(
@@ -32,7 +32,7 @@ def cloud_health(
             "cloud_health expects a dictionary, and an inventory with hosts in the group frontends"
         )
     hosts = []
-    for name, parts in map_host_groups(groups, PARTS).items():
+    for name, parts in map_host_parts(groups).items():
         if name not in leaving:
             own = hostvars[name]  # each access copies the host's facts
             hosts.append(build_host(name, host_address(name, own), parts, own.get(machine)))

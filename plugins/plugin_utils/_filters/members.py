@@ -7,8 +7,6 @@ from __future__ import annotations
 
 from typing import Collection, Dict, Iterable, List, Mapping, Optional, Union
 
-from ansible_collections.nebula.ha.plugins.module_utils._inventory.former_names import FORMER_GROUP, list_members
-
 
 def members(
     named: Union[str, Iterable[str]], groups: Mapping[str, Iterable[str]], scope: Optional[Collection[str]] = None
@@ -16,7 +14,6 @@ def members(
     """Expand names into hosts. A name that is both a host and a group means the host."""
     names = [str(name).strip() for name in (named.split(",") if isinstance(named, str) else named)]
     hosts = set(groups["all"])
-    groups = {**groups, **{new: list_members(groups, new) for new, old in FORMER_GROUP.items() if old in groups}}
     if scope is not None:
         groups = {**groups, "all": [host for host in groups["all"] if host in scope]}
     found: Dict[str, None] = {}

@@ -14,14 +14,14 @@ from ansible.errors import AnsibleFilterError
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 from ansible_collections.nebula.ha.plugins.module_utils._api.client import endpoint_url
 from ansible_collections.nebula.ha.plugins.module_utils._api.connection import host_address
-from ansible_collections.nebula.ha.plugins.module_utils._health.model import PARTS
 from ansible_collections.nebula.ha.plugins.module_utils._health.options import spec
 from ansible_collections.nebula.ha.plugins.module_utils._inventory.variables import nested
 from ansible_collections.nebula.ha.plugins.module_utils._monitoring import config
-from ansible_collections.nebula.ha.plugins.module_utils._network.ports import map_host_groups
+from ansible_collections.nebula.ha.plugins.module_utils._network.ports import GROUPS
 from ansible_collections.nebula.ha.plugins.plugin_utils._filters.proxy_for import read_proxy
 from ansible_collections.nebula.ha.plugins.plugin_utils._filters.setting import setting
 from ansible_collections.nebula.ha.plugins.plugin_utils._filters.staying import staying
+from ansible_collections.nebula.ha.plugins.plugin_utils._health.parts import map_host_parts
 from jinja2 import pass_context
 
 CERTIFICATE = re.compile(r"-----BEGIN CERTIFICATE-----.*?-----END CERTIFICATE-----\n?", re.DOTALL)
@@ -43,7 +43,7 @@ def complete_probes(given: Mapping[str, Any]) -> dict[str, Any]:
 def monitoring_config(context: Any, kind: str, probes: Mapping[str, Any] | None = None) -> str:
     """Return one file."""
     name, frontends = context["inventory_hostname"], staying(context, "frontends")
-    groups = map_host_groups({group: staying(context, group) for group in PARTS}, PARTS)
+    groups = map_host_parts({group: staying(context, group) for group in GROUPS})
     addresses = {host: host_address(host, context["hostvars"][host]) for host in groups}
     agent_port = setting(context, "one_health_port")
 

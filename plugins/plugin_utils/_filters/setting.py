@@ -5,16 +5,15 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
 from typing import Any
 
 from ansible.errors import AnsibleFilterError
 from ansible_collections.nebula.ha.plugins.module_utils._api.connection import host_address
 from ansible_collections.nebula.ha.plugins.module_utils._ceph.layout import IMPLIED
-from ansible_collections.nebula.ha.plugins.module_utils._inventory.former_names import FORMER_VARIABLE, VARIABLES
 from ansible_collections.nebula.ha.plugins.module_utils._monitoring.settings import SERVER_SWITCHES
 from ansible_collections.nebula.ha.plugins.module_utils._network.ports import CEPH_HOSTS
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.findings import InvalidSetting
+from ansible_collections.nebula.ha.plugins.plugin_utils._settings import former_names
 from ansible_collections.nebula.ha.plugins.plugin_utils._settings.cloud_variables import SETTINGS, read, read_implied
 from jinja2 import is_undefined, pass_context
 
@@ -22,6 +21,8 @@ from jinja2 import is_undefined, pass_context
 @pass_context
 def setting(context: Any, name: str) -> Any:
     """Return the normalized value of the named variable."""
+    # A user's own playbook can call a role without the check in the filter `hosts`.
+    former_names.refuse(former_names.find_former_variables([context]))
     if name == "one_monitoring":
         return any(_read_given(context, switch) for switch in SERVER_SWITCHES)
     hosts = context.get("groups", {}).get(CEPH_HOSTS) if name in IMPLIED else None
@@ -33,21 +34,18 @@ def setting(context: Any, name: str) -> Any:
         implied = read_implied(staying, hostvars, lambda other: _read_given(context, other))
         if name in implied:
             return implied[name]
-    return _read_given(context, VARIABLES.get(name, name))
+    return _read_given(context, name)
 
 
 def _read_given(context: Any, name: str) -> Any:
     if name not in SETTINGS:
         raise AnsibleFilterError(f"The role one has no variable {name}.")
-    value, former = context.resolve(name), FORMER_VARIABLE.get(name)
-    if former and is_undefined(value):
-        value = context.resolve(former)  # a play without the defaults of the role one
+    value = context.resolve(name)
     if is_undefined(value):
         return value
     found = read(name, value)
     if isinstance(found, InvalidSetting):
-        typed = former if former and context.get(former) == value else name
-        raise AnsibleFilterError(replace(found.fault, variable=typed).sentence)
+        raise AnsibleFilterError(found.fault.sentence)
     if name == "one_address":
         own = {"one_address": found, "ansible_host": context.get("ansible_host")}
         return host_address(context["inventory_hostname"], own)

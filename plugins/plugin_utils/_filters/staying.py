@@ -7,7 +7,6 @@ from __future__ import annotations
 
 from typing import Any, List
 
-from ansible_collections.nebula.ha.plugins.module_utils._inventory.former_names import list_members
 from ansible_collections.nebula.ha.plugins.plugin_utils._filters.setting import setting
 from jinja2 import pass_context
 
@@ -16,4 +15,4 @@ from jinja2 import pass_context
 def staying(context: Any, group: str) -> List[str]:
     """Return the hosts of a group that are not in one_leaving."""
     leaving = setting(context, "one_leaving")
-    return [name for name in list_members(context["groups"], group) if name not in leaving]
+    return [name for name in context["groups"].get(group, ()) if name not in leaving]

@@ -8,9 +8,6 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from ansible_collections.nebula.ha.plugins.module_utils._inventory.former_names import VARIABLES as RENAMED
-from ansible_collections.nebula.ha.plugins.module_utils._inventory.former_names import CurrentNames
-
 from .._preflight.findings import SECRETS, InvalidSetting
 from .._preflight.spelling import warn_about_variables
 from .._settings.cloud_variables import SETTINGS, read
@@ -49,7 +46,7 @@ _ONE_RUN_PREFIXES = (
 
 def select(names: Sequence[str]) -> list[str]:
     """Return the names of the variables to write. Raise ProposalError for a misspelled one, which would be lost."""
-    known = {*SETTINGS, *options(), *RENAMED}
+    known = {*SETTINGS, *options()}
     if misspelled := warn_about_variables([name for name in names if name not in known], tuple(SETTINGS)):
         raise ProposalError(*misspelled)
     return [
@@ -58,8 +55,8 @@ def select(names: Sequence[str]) -> list[str]:
 
 
 def normalize(values: Mapping[str, Any]) -> dict[str, Any]:
-    """Return the variables as preflight reads them, under their current names. Raise ProposalError if invalid."""
-    found = {name: read(name, value) for name, value in CurrentNames(values).items()}
+    """Return the variables as preflight reads them. Raise ProposalError if invalid."""
+    found = {name: read(name, value) for name, value in values.items()}
     findings = [value.fault for value in found.values() if isinstance(value, InvalidSetting)]
     findings += check_role_variables("", found)
     if findings:

@@ -13,7 +13,6 @@ import ipaddress
 from dataclasses import asdict, dataclass
 from typing import Any, Dict, Iterable, List, Mapping, Optional, Sequence, Set, Tuple, Union
 
-from ansible_collections.nebula.ha.plugins.module_utils._inventory.former_names import list_members
 from ansible_collections.nebula.ha.plugins.module_utils._network.ports import (
     GROUPS,
     SCRAPERS,
@@ -89,7 +88,7 @@ def rules(
     `addresses` maps every host to its address, and `dedicated` does so for each dedicated network. Hosts in `leaving`
     get no access.
     """
-    staying = {group: [host for host in list_members(groups, group) if host not in leaving] for group in GROUPS}
+    staying = {group: [host for host in groups.get(group, ()) if host not in leaving] for group in GROUPS}
     parts = set(map_host_groups(groups).get(name, ()))
     opened: List[Rule] = []
     closed: Dict[Tuple[str, str], Tuple[Port, List[str], List[str]]] = {}

@@ -9,7 +9,7 @@ import re
 from collections.abc import Iterator
 
 from ansible_collections.nebula.ha.plugins.module_utils._backup.location import S3, parse_location
-from ansible_collections.nebula.ha.plugins.module_utils._health.model import PARTS
+from ansible_collections.nebula.ha.plugins.module_utils._network.ports import GROUPS
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.series import series_of
 
 from .cloud import Cloud
@@ -36,7 +36,7 @@ def _check_repository(cloud: Cloud) -> Iterator[Finding]:
     if series is not None and not series.has_backups:
         yield Finding(REPOSITORY, given, None, f"backups are not supported with OpenNebula {series.name}", "remove it")
     own = {"localhost", "127.0.0.1", "::1", cloud.text("one_virtual_ip")}
-    for name in (name for group in PARTS for name in cloud.staying(group)):
+    for name in (name for group in GROUPS for name in cloud.staying(group)):
         variables = cloud.hosts.get(name, {})
         own |= {name.lower(), *(str(variables.get(key, "")).lower() for key in ("one_address", "ansible_host"))}
     if server in own:

@@ -11,8 +11,6 @@ from dataclasses import dataclass
 from typing import AbstractSet, Any, Dict, List, Mapping, Optional, Sequence, Tuple
 
 from ansible_collections.nebula.ha.plugins.module_utils._ceph.identity import AES256K_KEY
-from ansible_collections.nebula.ha.plugins.module_utils._inventory.former_names import GROUPS as RENAMED_GROUPS
-from ansible_collections.nebula.ha.plugins.module_utils._inventory.former_names import list_members
 from ansible_collections.nebula.ha.plugins.module_utils._network.ports import (
     CEPH_HOSTS,
     GROUPS,
@@ -58,7 +56,7 @@ class Cloud:
     def staying(self, group: str) -> List[str]:
         """Return the hosts of a group, except those being removed."""
         leaving = self.values.get("one_leaving", ())
-        return [name for name in list_members(self.groups, group) if name not in leaving]
+        return [name for name in self.groups.get(group, ()) if name not in leaving]
 
     def text(self, variable: str) -> str:
         """Return a shared variable if it is a string, otherwise an empty string."""
@@ -76,23 +74,20 @@ def check_group_names(groups: Mapping[str, Sequence[str]]) -> List[Finding]:
     findings = []
     for name, members in groups.items():
         intended = find_intended_group(name)
-        if any(new == intended and groups.get(old) for old, new in RENAMED_GROUPS.items()):
-            continue  # the inventory predates the name that this group resembles
-        stray = [host for host in members if host not in list_members(groups, intended)] if intended else []
+        stray = [host for host in members if host not in groups.get(intended, ())] if intended else []
         if stray:
             problem = f"the collection does not use this group, whose name resembles {intended}"
-            fix = f"rename it to {RENAMED_GROUPS.get(intended, intended)}, or to a less similar name if it is unrelated"
+            fix = f"rename it to {intended}, or to a less similar name if it is unrelated"
             findings.append(Finding(f"group {name}", ", ".join(stray), None, problem, fix))
     return findings
 
 
 def find_intended_group(name: str) -> str:
     """Return the known group that a name misspells, or an empty string if the name is correct or unrelated."""
-    known = (*GROUPS, *RENAMED_GROUPS)
-    if name in known:
+    if name in GROUPS:
         return ""
     plain = re.sub(r"[-_ ]", "", name.lower())
-    close = difflib.get_close_matches(plain, known, n=1, cutoff=TYPO_SIMILARITY)
+    close = difflib.get_close_matches(plain, GROUPS, n=1, cutoff=TYPO_SIMILARITY)
     return close[0] if close else ""
 
 

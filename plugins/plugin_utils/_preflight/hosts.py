@@ -11,7 +11,6 @@ from typing import Any, Dict, Iterable, List, Mapping, Optional, Sequence, Tuple
 
 from ansible_collections.nebula.ha.plugins.module_utils._api.model import ZoneServer, endpoint_key
 from ansible_collections.nebula.ha.plugins.module_utils._ceph.layout import CEPHFS_SOURCE
-from ansible_collections.nebula.ha.plugins.module_utils._inventory.former_names import GROUPS as RENAMED_GROUPS
 from ansible_collections.nebula.ha.plugins.module_utils._monitoring import settings as monitoring
 from ansible_collections.nebula.ha.plugins.module_utils._network.ports import PACKAGED
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.releases import Release, packaged, parse
@@ -61,9 +60,7 @@ class Limits:
     @staticmethod
     def needed(by_part: Mapping[str, int], parts: Iterable[str]) -> int:
         """Return the total requirement of the base system and the given groups."""
-        # A former name wins, because it may have been added to the default with `combine`.
-        sizes = {**by_part, **{new: by_part[old] for old, new in RENAMED_GROUPS.items() if old in by_part}}
-        return sizes.get("system", 0) + sum(sizes.get(part, 0) for part in parts)
+        return by_part.get("system", 0) + sum(by_part.get(part, 0) for part in parts)
 
 
 # Matches mount options that select NFS 3.

@@ -8,11 +8,9 @@ from __future__ import annotations
 from typing import List, Mapping, Sequence
 
 from ansible_collections.nebula.ha.plugins.module_utils._ceph.layout import REPLICAS
-from ansible_collections.nebula.ha.plugins.module_utils._inventory.former_names import list_members
 from ansible_collections.nebula.ha.plugins.module_utils._network.ports import CEPH_HOSTS, map_host_groups
 
 from .findings import Finding
-from .former_names import TypedNames
 
 VARIABLE = "remove_host"
 # The consequence of removing the last host of each group.
@@ -38,10 +36,10 @@ def check_removal(groups: Mapping[str, Sequence[str]], hosts: Sequence[str], las
         ]
     findings = []
     for group, consequence in CONSEQUENCES.items():
-        members = list_members(groups, group)
+        members = groups.get(group, ())
         leaving = [host for host in hosts if host in members]
         if leaving and len(leaving) == len(members) and not last:
-            problem = f"the group {TypedNames(groups).restore(group)} would be empty, and {consequence}"
+            problem = f"the group {group} would be empty, and {consequence}"
             fix = "add another host first, or pass -e remove_last=true"
             findings.append(Finding(VARIABLE, f"'{', '.join(leaving)}'", None, problem, fix))
     storing = groups.get(CEPH_HOSTS, ())

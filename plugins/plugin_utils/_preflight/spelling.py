@@ -9,8 +9,6 @@ import difflib
 import re
 from typing import Collection, Iterable, List, Mapping, Sequence
 
-from ansible_collections.nebula.ha.plugins.module_utils._inventory.former_names import VARIABLES as RENAMED
-from ansible_collections.nebula.ha.plugins.module_utils._inventory.former_names import list_members
 from ansible_collections.nebula.ha.plugins.module_utils._network.ports import GROUPS
 
 PREFIX = "one_"
@@ -67,8 +65,7 @@ def find_similar_key(key: str, known: Collection[str]) -> str:
 
 def warn_about_variables(names: Iterable[str], known: Iterable[str]) -> List[str]:
     """Return a warning for each unknown `one_*` variable."""
-    current = tuple(known)
-    valid = (*current, *(old for old, new in RENAMED.items() if new in current))
+    valid = tuple(known)
     # Compare the names without their common prefix.
     by_suffix = {one[len(PREFIX) :]: one for one in valid}
     found = []
@@ -81,8 +78,6 @@ def warn_about_variables(names: Iterable[str], known: Iterable[str]) -> List[str
         wanted = synonym if synonym in by_suffix else plain[len(PREFIX) :]
         near = difflib.get_close_matches(wanted, by_suffix, n=1, cutoff=0.6)
         meant = by_suffix[near[0]] if near else ""
-        if meant in RENAMED:
-            meant = f"{RENAMED[meant]} (formerly {meant})"
         hint = f"did you mean {meant}?" if meant else "see roles/one/README.md for the valid names."
         if re.fullmatch("backup_(keep|retention)_year(s|ly)?", wanted):
             hint = "write the years as months, such as one_backup_keep_months: 84 for 7 years."
@@ -101,7 +96,7 @@ def warn_about_groups(groups: Mapping[str, Sequence[str]]) -> List[str]:
             if (
                 name != ours
                 and members
-                and not list_members(groups, ours)
+                and not groups.get(ours)
                 and {plain, plain.rstrip("s")} & {*GROUP_SYNONYMS[ours]}
             ):
                 found.append(

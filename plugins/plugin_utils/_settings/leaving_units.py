@@ -14,7 +14,6 @@ from pathlib import Path
 from typing import Any
 
 from ansible.module_utils.common.yaml import yaml_load
-from ansible_collections.nebula.ha.plugins.module_utils._inventory.former_names import GROUPS as CURRENT_NAME
 from ansible_collections.nebula.ha.plugins.module_utils._network.ports import GROUPS
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.series import SERIES
 
@@ -31,7 +30,7 @@ def read_plays(playbook: str | Path) -> Iterator[dict[str, Any]]:
 
 def roles_of(groups: Collection[str]) -> Iterator[str]:
     """Yield the roles of a host in the given groups, in the order in which site.yml applies them."""
-    names = {CURRENT_NAME.get(group, group) for group in groups} & set(GROUPS)
+    names = set(groups) & set(GROUPS)
     if names:
         names.add("cloud")
     for play in read_plays("site.yml"):

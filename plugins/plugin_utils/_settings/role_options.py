@@ -54,12 +54,6 @@ def role_numbers(host: str, variables: Mapping[str, Any]) -> dict[str, Any]:
     return _read_variables(host, variables)[0]
 
 
-def normalize_role_variable(name: str, value: Any) -> Any:
-    """Convert a value to the type of its role variable. An invalid value is returned as is."""
-    option = {word: rule for word, rule in options()[name].items() if word in CHECKED}
-    return ArgumentSpecValidator({name: option}).validate({name: value}).validated_parameters[name]
-
-
 def _read_variables(host: str, variables: Mapping[str, Any]) -> tuple[dict[str, Any], list[Finding]]:
     findings = []
     numbers = {}

@@ -51,7 +51,7 @@ def run_play(
         ("hosts.yml", json.dumps(inventory)),
         ("results", json.dumps(results)),
         ("calls", ""),
-        ("play.yml", play),
+        ("play.yml", play.replace("shared_steps/", f"{ROOT}/playbooks/shared_steps/")),
     ):
         (directory / name).write_text(text)
     done = subprocess.run(

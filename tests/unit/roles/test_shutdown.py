@@ -39,7 +39,7 @@ def play(directory: Path, name: str, *options: str, status: int = 0, **variables
         (role / "tasks/stage.yml").write_text(json.dumps([stage]))
     assert not any("systemd-run" in path.read_text() for path in role.glob("tasks/*"))
     text = (ROOT / f"playbooks/{name}.yml").read_text().replace(f"name: nebula.ha.{name}", f"name: {role}")
-    (directory / "play.yml").write_text(text)
+    (directory / "play.yml").write_text(text.replace("shared_steps/", f"{ROOT}/playbooks/shared_steps/"))
     up = {"ansible_connection": "local", "ansible_python_interpreter": sys.executable, "one_address": "192.0.2.1"}
     down = {"ansible_ssh_executable": str(directory / "ssh")}
     (directory / "ssh").write_text("#!/bin/sh\nexit 255\n")

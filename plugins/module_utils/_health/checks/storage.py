@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Any
 
 from ..._ceph.layout import CEPHFS_SOURCE
-from ..._system.mounts import parse_mounts, read_mounts
+from ..._system.mounts import read_mounts
 from ..._system.shared_storage import WRITE_BEHIND_FIX, WRITE_BEHIND_RISK, acting_as, find_write_behind, read_sentinel
 from .. import probes
 from ..cloud_view import Checks, Problem, View
@@ -113,12 +113,6 @@ def probe_storage(options: probes.Options) -> probes.ProbeValues:
         except OSError as error:
             values.update(writable=False, reason=probes.reason(error))
     return values
-
-
-def mounted_at(text: str, path: str) -> tuple[str, str] | None:
-    """Return the type and source of the mount at a path, given the text of /proc/self/mountinfo."""
-    mount = parse_mounts(text).get(path)
-    return (mount.fstype, mount.source) if mount else None
 
 
 # Checks

@@ -33,8 +33,6 @@ LOOPBACK = "127.0.0.1"
 SUNSTONE, FIREEDGE = INTERFACES = ("sunstone", "fireedge")
 # The path of each server's login page, and a string that the page must contain.
 PAGES = {SUNSTONE: ("/", "login"), FIREEDGE: ("/fireedge/sunstone", "<title>sunstone by opennebula")}
-# Unused, but a released name.
-SHARED = r"7\.4\.0-"
 # Port of the local guacd, which FireEdge uses for VM consoles.
 GUACD_PORT = 4822
 # The value of ssl.VERIFY_X509_PARTIAL_CHAIN, which Python defines only from 3.10 on.

@@ -65,6 +65,11 @@ def test_progress_line_shows_the_phases_number_name_duration_and_changes() -> No
     assert re.fullmatch(r"\[2/6\] Database \.{20,} +12\.3 s  changed 9 on 3 hosts", line)
 
 
+def test_play_without_tasks_is_no_phase(tmp_path: Path) -> None:
+    status, output = run(tmp_path, [play("Load"), play("Database", {"ansible.builtin.debug": {"msg": "done"}})])
+    assert status == 0 and "[1/1] Database" in output and "Load" not in output
+
+
 def test_phase_result_shows_check_mode_changes_and_failed_hosts() -> None:
     assert phases.outcome_text(1, 2, {"ob1"}, set(), check_mode=True).endswith("would change 2 on 1 host")
     assert phases.outcome_text(1, 0, set(), {"ob3", "ob1"}).endswith("nothing changed, failed on ob1, ob3")

@@ -26,7 +26,7 @@ def test_unknown_report_format_is_refused() -> None:
 
 
 def test_cloud_health_filter_reads_registered_results() -> None:
-    groups = {"frontends": ["fe1"], "sunstones": ["fe1"], "caches": ["c1", "old"], "all": ["other"]}
+    groups = {"frontends": ["fe1"], "one_web_hosts": ["fe1"], "caches": ["c1", "old"], "all": ["other"]}
     hostvars = {
         "fe1": {
             "ansible_host": "10.0.0.1",

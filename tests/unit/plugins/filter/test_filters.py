@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 from __future__ import annotations
 
-import subprocess
-import sys
 from pathlib import Path
 from typing import Any
 
@@ -30,21 +28,6 @@ HOSTVARS = {"fe1": {"one_address": "10.0.0.1", "ansible_host": "x"}, "fe2": {"an
 def test_one_file_registers_every_documented_filter() -> None:
     assert [path.name for path in FILTERS.glob("*.py")] == ["collection.py"], "each further file slows every task"
     assert set(FilterModule().filters()) == {path.stem for path in FILTERS.glob("*.yml")}
-
-
-def test_released_module_of_each_filter_has_its_function_and_its_class() -> None:
-    redirects = yaml.safe_load((FILTERS.parents[1] / "meta" / "runtime.yml").read_text())["import_redirection"]
-    paths = [path for path in redirects if ".plugins.filter." in path]
-    assert len(paths) == 40
-    script = f"""
-import importlib, ansible.plugins.loader
-ansible.plugins.loader.init_plugin_loader([{str(FILTERS.parents[1] / ".cache" / "collections")!r}])
-for path in {paths!r}:
-    module, name = importlib.import_module(path), path.rpartition(".")[2]
-    assert module.FilterModule().filters() == {{name: getattr(module, name)}}
-"""
-    # Only Ansible's loader follows the redirects.
-    subprocess.run([sys.executable, "-c", script], check=True, stdin=subprocess.DEVNULL)
 
 
 def test_host_address_falls_back_to_ansible_host_and_name() -> None:

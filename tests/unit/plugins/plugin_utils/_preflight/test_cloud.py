@@ -42,7 +42,6 @@ def test_valid_cloud_layouts_pass_preflight(groups: dict[str, Any]) -> None:
         ("balancer", "balancers"),
         ("front_ends", "frontends"),
         ("front-end", "frontends"),
-        ("sunstone", "sunstones"),
         ("one-web-host", "one_web_hosts"),
         ("cache", "caches"),
         ("nodes", ""),

@@ -31,7 +31,7 @@ def test_whole_arguments_pass():
 
 def find_first_plays(path):
     """Yield each play that a playbook can begin with: the name of an imported playbook may be an expression."""
-    play = yaml.safe_load(path.read_text())[0]
+    play = next(one for one in yaml.safe_load(path.read_text()) if one["name"] != "Load the inventory")
     if not (target := play.get("import_playbook")):
         yield play
     elif not target.endswith(".yml"):

@@ -27,7 +27,6 @@ def test_removing_a_host_stops_the_units_of_every_role() -> None:
     listed = {unit for path in COLLECTION.glob("roles/*/meta/leaving.yml") for unit in yaml.safe_load(path.read_text())}
     assert set(leaving_units(["frontends", "one_web_hosts", "balancers", "caches", "nodes"])) == listed
     assert {"opennebula-fireedge", "opennebula-sunstone"} <= set(leaving_units(["one_web_hosts"]))
-    assert leaving_units(["sunstones"]) == leaving_units(["one_web_hosts"])
     assert leaving_units(["all"]) == []
 
 

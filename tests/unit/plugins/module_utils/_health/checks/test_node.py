@@ -7,7 +7,6 @@ from pathlib import Path
 
 import pytest
 from ansible_collections.nebula.ha.plugins.module_utils._api.model import ServerState
-from ansible_collections.nebula.ha.plugins.module_utils._compat import removed_health
 from ansible_collections.nebula.ha.plugins.module_utils._health import checks
 from ansible_collections.nebula.ha.plugins.module_utils._health.checks import node
 from ansible_collections.nebula.ha.plugins.module_utils._health.options import spec
@@ -217,7 +216,6 @@ def test_hosts_probe_resolves_only_names_outside_the_inventory(auth: str) -> Non
         frontend = {"address": LOOPBACK, "port": oned.port, "auth_file": auth}
         given = {**dict.fromkeys(spec()), "settings": {}, "timeout": 30, "frontend": frontend, "names": ["192.0.2.2"]}
         result = checks.probes(given)["hosts"][0]()
-        assert removed_health.hosts(**frontend, timeout=30)["hosts"] == result["hosts"]
     assert [(one["hostname"], list(one["addresses"])) for one in result["records"]] == [
         ("node1", ["192.0.2.1"]),
         ("", []),

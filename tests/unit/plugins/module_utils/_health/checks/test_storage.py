@@ -122,14 +122,6 @@ def test_cases_cover_every_health_problem_code_and_its_suggested_fixes() -> None
     assert_catalog_is_covered(CASES, storage.KINDS)
 
 
-def test_mount_is_found_in_mountinfo(fixtures: Path) -> None:
-    text = (fixtures / "cloud/mountinfo.txt").read_text()
-    assert storage.mounted_at(text, "/var/lib/one/datastores") == ("fuse.glusterfs", "10.213.92.51:/one")
-    assert storage.mounted_at(text, "/var/lib/one") is None
-    twice = text + text.replace("10.213.92.51:/one", "elsewhere:/two")
-    assert storage.mounted_at(twice, "/var/lib/one/datastores") == ("fuse.glusterfs", "elsewhere:/two")
-
-
 def test_plain_directory_is_reported_as_not_mounted(tmp_path: Path) -> None:
     result = run_probe(
         storage.probe_storage, path=str(tmp_path), sentinel=".sentinel", belongs_to="ours", owner=os.getuid()

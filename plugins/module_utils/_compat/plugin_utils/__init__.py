@@ -1,1 +1,0 @@
-../../../plugin_utils/__init__.py

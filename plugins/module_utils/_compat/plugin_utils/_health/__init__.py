@@ -1,1 +1,0 @@
-../../../../plugin_utils/_health/__init__.py

@@ -1,1 +1,0 @@
-../../../../plugin_utils/_health/next_steps.py

@@ -1,1 +1,0 @@
-../../../../plugin_utils/_ldap/__init__.py

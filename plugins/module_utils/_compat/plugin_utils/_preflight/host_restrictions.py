@@ -1,1 +1,0 @@
-../../../../plugin_utils/_preflight/host_restrictions.py

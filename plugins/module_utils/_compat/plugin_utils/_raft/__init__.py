@@ -1,1 +1,0 @@
-../../../../plugin_utils/_raft/__init__.py
