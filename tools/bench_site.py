@@ -16,6 +16,7 @@ from __future__ import annotations
 import json
 import os
 import re
+import shutil
 import subprocess
 import sys
 import time
@@ -31,7 +32,7 @@ from lab.molecule import earlier
 
 BASELINE_FORMAT = 7
 LAYOUTS = {
-    # Both commits accept this inventory. Those of later formats describe only the lab's hosts.
+    # Both commits accept this inventory once it is ported. Those of later formats describe only the lab's hosts.
     "hyperconverged": CHECKOUT / "molecule/takeover/format3/inventory",
     "scale": CHECKOUT / "molecule/scale/inventory",
 }
@@ -83,7 +84,8 @@ class Bench:
 
     @property
     def inventory(self) -> Path:
-        return LAYOUTS[self.layout]
+        """The ported copy of the layout's inventory."""
+        return LOGS / f"{self.layout}-inventory"
 
     def log(self, step: str) -> Path:
         return LOGS / f"{self.layout}-{step}.log"
@@ -119,6 +121,8 @@ class Bench:
 
     def create(self, baseline: Path) -> None:
         """Replace any lab of this name with fresh hosts."""
+        shutil.rmtree(self.inventory, ignore_errors=True)
+        earlier.port_inventory(shutil.copytree(LAYOUTS[self.layout], self.inventory))
         self.execute("destroy", CHECKOUT, "python", "-m", "lab.hosts", "destroy", "--abandoned")
         self.execute("secrets", baseline, "ansible-playbook", "playbooks/secrets.yml")
         self.execute("create", CHECKOUT, "python", "-m", "lab.hosts", "create")
@@ -129,7 +133,9 @@ class Bench:
     def deploy(self, step: str, checkout: Path) -> None:
         """Run site.yml, which may change the hosts. This also fills the bytecode caches for the timed run."""
         self.report(f"{step} started, see {self.log(step)}")
-        seconds = self.execute(step, checkout, "ansible-playbook", "playbooks/site.yml", earlier.HEALTH_ATTEMPTS)
+        seconds = self.execute(
+            step, checkout, "ansible-playbook", "playbooks/site.yml", "--extra-vars=health_attempts=12"
+        )
         self.report(f"{step} took {seconds:.0f} s")
 
     def time_site(self, step: str, checkout: Path) -> Timing:

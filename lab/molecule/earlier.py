@@ -6,6 +6,7 @@ versions.yml names a commit for each format of the files on hosts. NEBULA_FORMAT
 from __future__ import annotations
 
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -16,8 +17,9 @@ import yaml
 from lab.hosts.plan import LabError
 from lab.hosts.state import CHECKOUT
 from lab.up import playbook
+from plugins.plugin_utils._settings.former_names import GROUPS, VARIABLES
 
-# On a busy host, probes time out while the last services start. Earlier releases know only this name.
+# On a busy host, probes time out while the last services start. Formats 1 to 3 know only this name.
 HEALTH_ATTEMPTS = "--extra-vars=health_looks=12"
 
 
@@ -32,12 +34,13 @@ def selected_format() -> int:
 
 def checkout(number: int | None = None) -> Path:
     """Return a directory with an earlier commit, and with the Ansible and the collections that it locked."""
-    commit = str(read_formats()[number or selected_format()])
+    number = number or selected_format()
+    commit = str(read_formats()[number])
     folder = CHECKOUT / ".cache" / "releases" / commit
     if not folder.exists():
         extract(commit, folder)
     # The ansible-core of the releases up to format 7 does not support this checkout's Python.
-    environment = {**os.environ, "PYTHON": "/usr/bin/python3", "ANSIBLE_CORE": ""}
+    environment = {**os.environ, "PYTHON": "/usr/bin/python3" if number <= 7 else sys.executable, "ANSIBLE_CORE": ""}
     subprocess.run([folder / "tools/bootstrap", "run"], env=environment, check=True)
     return folder
 
@@ -53,6 +56,13 @@ def extract(commit: str, folder: Path) -> None:
     part.mkdir(parents=True)
     subprocess.run(["tar", "--extract", f"--directory={part}"], input=archive.stdout, check=True)
     part.rename(folder)
+
+
+def port_inventory(inventory: Path) -> None:
+    """Apply the porting guide's renames to an inventory's files."""
+    renames = GROUPS | VARIABLES
+    for path in inventory.rglob("*.yml"):
+        path.write_text(re.sub(r"\w+", lambda word: renames.get(word[0], word[0]), path.read_text()))
 
 
 def run(name: str, inventory: Path, *options: str) -> None:

@@ -30,15 +30,16 @@ def standin(lab: Lab) -> bool:
 
 @pytest.fixture(scope="session")
 def inventory(lab, machines, standin) -> Iterator[Path]:
-    """The inventory with which the earlier release is deployed."""
-    path = FORMAT / "inventory"
+    """The inventory with which the earlier release is deployed, and which is then ported."""
+    path = lab.folder / "inventory"
     if FROM_INIT:
         operator = Operator(lab, machines, earlier.checkout())
         once(lab, "init", lambda: operator.init_with_guest(one_virtual_ip=str(lab.floating)))
-        path = operator.inventory
         for name in ("operator.yml", "standin.yml" if standin else "tenant.yml"):
             shutil.copy(FORMAT / "vars" / name, path / "group_vars/all")
         once(lab, "backup-password", lambda: operator.run("secrets").must_succeed())
+    else:
+        once(lab, "copied", lambda: shutil.copytree(FORMAT / "inventory", path, dirs_exist_ok=True))
     with pytest.MonkeyPatch.context() as environment:
         environment.setenv("ANSIBLE_VAULT_PASSWORD_FILE", str(path / ".vault-password"))
         environment.setenv("ANSIBLE_TIMEOUT", "60")
@@ -56,13 +57,14 @@ def declared(lab: Lab) -> tuple[str, ...]:
 
 @pytest.fixture(scope="session", autouse=True)
 def deployed(lab: Lab, inventory: Path, declared: tuple[str, ...]) -> None:
-    """Run the earlier release's site.yml before any other fixture reads a host."""
+    """Run the earlier release's site.yml before any other fixture reads a host, and then port its inventory."""
 
     def deploy() -> None:
         provide(lab, shell.built() if SELF_SERVICE else None)
         earlier.run("site", inventory, *declared)
 
     once(lab, "deployed", deploy)
+    earlier.port_inventory(inventory)
 
 
 @pytest.fixture(scope="session")

@@ -3,12 +3,12 @@
 # write to it. versions.yml names the release; NEBULA_FORMAT selects another.
 ansible:
   env:
-    NEBULA_INVENTORY: molecule/takeover/format${NEBULA_FORMAT:-7}/inventory
-    ANSIBLE_VAULT_PASSWORD_FILE: ${MOLECULE_SCENARIO_DIRECTORY}/format${NEBULA_FORMAT:-7}/inventory/.vault-password
+    NEBULA_INVENTORY: molecule/takeover/format${NEBULA_FORMAT:-8}/inventory
+    ANSIBLE_VAULT_PASSWORD_FILE: ${MOLECULE_SCENARIO_DIRECTORY}/format${NEBULA_FORMAT:-8}/inventory/.vault-password
   executor:
     args:
       ansible_playbook:
-        - --inventory=${MOLECULE_SCENARIO_DIRECTORY}/format${NEBULA_FORMAT:-7}/inventory
+        - --inventory=${MOLECULE_SCENARIO_DIRECTORY}/format${NEBULA_FORMAT:-8}/inventory
 # Generate the inventory's vault with the earlier release.
 dependency:
-  command: python -m lab.molecule.earlier secrets molecule/takeover/format${NEBULA_FORMAT:-7}/inventory
+  command: python -m lab.molecule.earlier secrets molecule/takeover/format${NEBULA_FORMAT:-8}/inventory

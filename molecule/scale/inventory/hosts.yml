@@ -5,7 +5,7 @@ all:
     frontends:
       hosts:
         one[1:3]: {ansible_host: "{{ lab_subnet | ansible.utils.nthhost(10 + lab_number | int) }}"}
-    sunstones:  # the former name of one_web_hosts, for the baseline of `make bench ROUNDS=site`
+    one_web_hosts:
       children:
         frontends: {}
     balancers:

@@ -7,6 +7,3 @@ lab_number: "{{ inventory_hostname | regex_search('[0-9]+$') }}"
 
 # The tests connect directly to the hosts' ports, over the lab bridge.
 one_trusted_sources: ["{{ lab_subnet | ansible.utils.nthhost(1) }}"]
-# For the baseline of `make bench ROUNDS=site`, which did not install guacd and knows only the former names.
-one_floating_address: "{{ one_virtual_ip }}"
-fireedge_packages: [opennebula-fireedge, opennebula, opennebula-guacd]

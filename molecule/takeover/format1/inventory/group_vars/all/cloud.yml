@@ -1,5 +1,5 @@
 ---
-# User settings of the earlier release, with its variable names. Later releases must accept this file: do not adapt it to them.
+# User settings of the earlier release, with its variable names. Do not adapt this file: the scenario ports a copy.
 one_floating_address: "{{ lab_subnet | ansible.utils.nthhost(10) }}"
 one_service_name: cloud.example.org
 one_subnet: "{{ lab_subnet }}"
