@@ -28,6 +28,8 @@ from .findings import Finding, format_value
 TYPO_SIMILARITY = 0.82
 # Mount options that lose data, because oned and VMs get an I/O error when they should wait.
 SOFT_MOUNT_OPTIONS = ("soft", "softerr", "softreval")
+# Those of NFS (nfs(5)), CIFS, OCFS2 and GFS2. QEMU locks its disks with fcntl, which local_lock=flock leaves alone.
+LOCAL_LOCK_OPTIONS = ("nolock", "local_lock=posix", "local_lock=all", "nobrl", "localflocks")
 # Common names of file system types, mapped to the names that mount expects.
 FSTYPE_ALIASES = {"gluster": "glusterfs", "cephfs": "ceph", "nfsv3": "nfs", "nfs3": "nfs", "nfsv4": "nfs4"}
 # A space before a slash means that a whole line of fstab was pasted.
@@ -237,6 +239,10 @@ def _check_mount_options(options: Optional[Any]) -> List[Finding]:
     for wrong in (*SOFT_MOUNT_OPTIONS, "ro"):
         if wrong in named:
             problem = f"the option {wrong} can corrupt the disks of running VMs or make them unwritable"
+            return [Finding(variable, format_value("", options), None, problem, f"remove {wrong}")]
+    for wrong in LOCAL_LOCK_OPTIONS:
+        if wrong in options.split(","):
+            problem = f"the option {wrong} keeps file locks on each host, so two nodes could write to one disk"
             return [Finding(variable, format_value("", options), None, problem, f"remove {wrong}")]
     if "x-systemd.automount" in named:
         problem = "x-systemd.automount hides whether the shared storage is mounted"

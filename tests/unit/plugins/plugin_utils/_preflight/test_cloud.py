@@ -191,6 +191,17 @@ def test_invalid_shared_storage_settings_are_rejected(variables: dict[str, Any],
     assert [finding.variable for finding in check_cloud(full_groups(), **variables)] == [variable]
 
 
+@pytest.mark.parametrize("option", ["nolock", "local_lock=posix", "local_lock=all", "nobrl", "localflocks"])
+def test_mount_option_that_keeps_locks_on_one_host_is_rejected(option: str) -> None:
+    (finding,) = check_cloud(full_groups(), one_datastore_source="s:/one", one_datastore_options=f"vers=4.2,{option}")
+    assert "two nodes could write to one disk" in finding.problem and finding.fix == f"remove {option}"
+
+
+@pytest.mark.parametrize("option", ["lock", "local_lock=none", "local_lock=flock"])
+def test_mount_option_that_shares_locks_is_accepted(option: str) -> None:
+    assert check_cloud(full_groups(), one_datastore_source="s:/one", one_datastore_options=f"vers=4.2,{option}") == []
+
+
 @pytest.mark.parametrize(
     "variables",
     [
