@@ -178,6 +178,10 @@ facts:
     release:
       description: VERSION_ID of os-release.
       type: str
+    python:
+      description: The major and minor version of Python.
+      type: list
+      elements: int
     init:
       description: V(systemd) if the host was booted with systemd.
       type: str
@@ -324,6 +328,7 @@ import os
 import re
 import select
 import socket
+import sys
 import time
 from functools import partial
 from pathlib import Path
@@ -684,6 +689,7 @@ def main() -> None:
     facts = {
         "system": release.get("ID", ""),
         "release": release.get("VERSION_ID", ""),
+        "python": list(sys.version_info[:2]),
         "init": "systemd" if os.path.isdir(os.path.join(root, "run/systemd/system")) else "",
         "memory_mb": memory_mb(read("/proc/meminfo")),
         "free_mb": {path: free for path, free in free_space.items() if free is not None},

@@ -69,6 +69,7 @@ import base64
 import io
 import os
 import shutil
+import sys
 import time
 import zipfile
 from pathlib import Path
@@ -83,6 +84,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._runtime.cleanup import 
 from ansible_collections.nebula.ha.plugins.module_utils._runtime.layout import (
     CURRENT,
     ENTRIES,
+    MIN_PYTHON,
     ROOT,
     read_current,
     read_entry,
@@ -160,6 +162,9 @@ def main() -> None:
         },
         supports_check_mode=True,
     )
+    # Preflight does not check the host of a protected copy.
+    if sys.version_info < MIN_PYTHON:
+        module.fail_json(msg="The programs require Python %d.%d or later: upgrade this host's system." % MIN_PYTHON)
     root, version = Path(module.params["directory"]), module.params["version"]
     diff: List[Dict[str, str]] = []
     with reporting_errors(module, str(root)):

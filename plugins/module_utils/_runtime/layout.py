@@ -20,6 +20,7 @@ from pathlib import Path
 
 BASE = "/usr/local/lib/nebula-ha"
 ROOT = f"{BASE}/runtime"
+MIN_PYTHON = (3, 11)
 CURRENT = "current"
 ENTRIES = "entries"
 PACKAGE = "nebula_ha"

@@ -16,6 +16,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._network.ports import PA
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.releases import Release, packaged, parse
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.series import series_of
 from ansible_collections.nebula.ha.plugins.module_utils._raft.endpoints import find_moved_servers
+from ansible_collections.nebula.ha.plugins.module_utils._runtime.layout import MIN_PYTHON
 from ansible_collections.nebula.ha.plugins.module_utils._system.debian_record import INSTALLING
 
 from .addresses import parse_address
@@ -106,11 +107,10 @@ def _check_reachable(name: str, facts: Mapping[str, Any], settings: Settings) ->
         return [Finding("ssh", "", name, problem, f"restore SSH access, {alternative}")]
     if "failed" in facts:
         problem = f"they could not be gathered ({facts['failed']})"
-        return [
-            Finding(
-                "facts", "", name, problem, f"make sure that Ansible can run Python as root on the host, {alternative}"
-            )
-        ]
+        fix = (
+            f"make sure that Ansible can run {_describe_python(MIN_PYTHON)} or later as root on the host, {alternative}"
+        )
+        return [Finding("facts", "", name, problem, fix)]
     return []
 
 
@@ -122,12 +122,21 @@ def _check_system(name: str, facts: Mapping[str, Any], settings: Settings) -> Li
         if settings.series.untested:
             fix += f", or {_describe_systems(settings.series.untested)} (untested)"
         findings.append(Finding("system", _describe_system(facts), name, problem, fix))
+    # A deployed host may keep an unsupported system, but not if the programs could not start on it.
+    if (python := tuple(facts.get("python", MIN_PYTHON))) < MIN_PYTHON:
+        problem = f"the collection's programs require {_describe_python(MIN_PYTHON)} or later"
+        fix = f"install {_describe_systems(settings.series.tried)}"
+        findings.append(Finding("python", _describe_python(python), name, problem, fix))
     if facts.get("init") != "systemd":
         fix = "use a host or container that boots with systemd"
         findings.append(
             Finding("init", format_value("", facts.get("init") or "unknown"), name, "the services require systemd", fix)
         )
     return findings
+
+
+def _describe_python(version: Sequence[int]) -> str:
+    return f"Python {version[0]}.{version[1]}"
 
 
 def _describe_system(facts: Mapping[str, Any]) -> str:

@@ -6,6 +6,7 @@ import json
 import os
 import socket
 import subprocess
+import sys
 from pathlib import Path
 from typing import Any
 
@@ -44,6 +45,7 @@ def run_module(run: Run, root: Path, **arguments: Any) -> dict[str, Any]:
 def test_facts_describe_a_fresh_host(run: Run, root: Path) -> None:
     facts = run_module(run, root)
     assert (facts["system"], facts["release"], facts["init"]) == ("debian", "12", "")
+    assert facts["python"] == list(sys.version_info[:2])
     assert facts["database"] == {"names": [], "ours": False, "populated": False}
     assert facts["opennebula"]["oneadmin_password_fits"] is None
     assert facts["memory_mb"] > 100 and facts["free_mb"]["/var/lib"] > 0

@@ -7,13 +7,14 @@ import subprocess
 import sys
 from contextlib import contextmanager
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.nebula.ha.plugins.lookup.program import PRIVATE_LAUNCHER
 from ansible_collections.nebula.ha.plugins.module_utils._runtime import cleanup
 from ansible_collections.nebula.ha.plugins.module_utils._runtime.layout import render_launcher
-from ansible_collections.nebula.ha.plugins.modules import service
+from ansible_collections.nebula.ha.plugins.modules import runtime, service
 from ansible_collections.nebula.ha.plugins.plugin_utils._runtime.archive import Archive
 from ansible_collections.nebula.ha.plugins.plugin_utils._runtime.sources import Sources
 
@@ -100,6 +101,12 @@ def test_second_run_needs_no_archive_and_changes_nothing(host):
     assert list(host.root.rglob("*.pyc"))
     result = host.run("runtime", directory=str(host.root), version=version)
     assert (result["changed"], result["version"], "needs_archive" in result) == (False, version, False)
+
+
+def test_host_with_an_older_python_gets_no_tree(host, monkeypatch):
+    monkeypatch.setattr(runtime, "sys", SimpleNamespace(version_info=(3, 10, 12)))
+    result = host.run("runtime", directory=str(host.root), version="1")
+    assert result["failed"] and "require Python 3.11" in result["msg"] and not host.root.exists()
 
 
 def test_tree_is_readable_whatever_the_umask_and_the_parent_directory(host):
