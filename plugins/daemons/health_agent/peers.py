@@ -116,7 +116,7 @@ def parse_peer_status(
     silence: float,
     read: Callable[[str], AgentStatus] = parse_status,
 ) -> PeerStatus:
-    """Parse a peer's /status response. If it has no Raft status, keep the last known one."""
+    """Parse a peer's /status response. If it has no Raft status, keep the last one of the same oned process."""
     try:
         status = read(text.decode("utf-8"))
     except ValueError as error:
@@ -127,6 +127,9 @@ def parse_peer_status(
     oned_asked = asked - max(status.age, 0.0)
     if response.raft is not None:
         view = Observation(peer.name, peer.endpoint, response.raft, oned_asked, response.failure)
+    elif status.machine.start != before.start:
+        # Otherwise the new process would be fenced and killed as a leader that has been deposed.
+        view = replace(view, raft=None)
     since = responsive_since(before.since, before.heard, asked, silence)
     facts = status.machine
     return PeerStatus(view, response, facts, asked, since, facts.start, asked=oned_asked, overtaken=facts.overtaken)

@@ -24,7 +24,7 @@ from ...module_utils._api.client import CallError, Client
 from ...module_utils._api.model import FailureKind, ServerState, endpoint_key
 from ...module_utils._raft.leadership import leadership
 from ...module_utils._raft.log_tail import outlived
-from ..lib import files
+from ..lib import files, journal
 from .state import AgentState
 
 
@@ -46,12 +46,12 @@ class QuorumProbe:
         agent, now = self._agent, time.monotonic()
         own, limit, start = agent.own, agent.limits.outlived, agent.start
         if any(start in peer.machine.overtaken for peer in agent.peers if peer.machine is not None):
-            self._request_stop(True)
+            self._request_stop("the other servers have replaced it as the leader")
             return
         members = agent.members()
         if own.raft is None or own.raft.state is not ServerState.LEADER or own.gone or members.total <= members.quorum:
             self._last_confirmed = now
-            self._request_stop(False)
+            self._request_stop("")
             return
         self._last_confirmed = max(
             self._last_confirmed, leadership(own, agent.views, members, now, agent.limits).confirmed
@@ -61,7 +61,8 @@ class QuorumProbe:
             if self._quorum_follows(own.raft.term, limit / 2):
                 self._last_confirmed = now
         log = agent.log if agent.log_read > self._last_confirmed else None
-        self._request_stop(outlived(own, log, self._last_confirmed, time.monotonic(), limit))
+        is_due = outlived(own, log, self._last_confirmed, time.monotonic(), limit)
+        self._request_stop("it leads without a quorum and has uncommitted records" if is_due else "")
 
     def _quorum_follows(self, term: int, timeout: float) -> bool:
         """Query the peers' oned directly and return whether a quorum follows in `term`.
@@ -88,10 +89,11 @@ class QuorumProbe:
         with ThreadPoolExecutor(max(len(others), 1)) as pool:
             return 1 + sum(pool.map(follows, others.values())) >= agent.members().quorum
 
-    def _request_stop(self, stop: bool) -> None:
-        if stop != self._stop_requested:
-            if stop:
-                files.write_text(self._file, "oned is the leader but has lost its quorum")
+    def _request_stop(self, reason: str) -> None:
+        if bool(reason) != self._stop_requested:
+            if reason:
+                files.write_text(self._file, reason)
+                journal.log(f"Restarting oned, because {reason}.", journal.WARNING)
             else:
                 files.remove(self._file)
-            self._stop_requested = stop
+            self._stop_requested = bool(reason)

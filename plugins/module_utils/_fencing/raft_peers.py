@@ -83,8 +83,10 @@ class Snapshot:
         for peer in self.sights:
             fence = before.get(peer.name)
             if peer.refused:
-                continue
-            if fence is None:
+                # The agent is restarting, for example after a freeze. It must still be told to stop a deposed oned.
+                if fence is not None and fence.start:
+                    after.update(self._keep_while_needed(peer, fence, successor, before))
+            elif fence is None:
                 if self._unresponsive(peer) and (new := self._propose_fence(peer, reported)):
                     after[peer.name] = new
             elif self._unresponsive(peer):
@@ -93,10 +95,16 @@ class Snapshot:
                 if peer.start in reported:
                     after[peer.name] = Fence(peer.start, 0, self.now)
             elif peer.start == fence.start:
-                awake = self.now if fence.awake is None else fence.awake
-                if successor > fence.term or not self._all_polled_after(awake, before):
-                    after[peer.name] = replace(fence, awake=awake)
+                after.update(self._keep_while_needed(peer, fence, successor, before))
         return after
+
+    def _keep_while_needed(
+        self, peer: PeerState, fence: Fence, successor: int, held: Mapping[str, Fence]
+    ) -> dict[str, Fence]:
+        """Return the fence of a host that is awake again, unless it is certain that its oned has no successor."""
+        awake = self.now if fence.awake is None else fence.awake
+        is_needed = successor > fence.term or not self._all_polled_after(awake, held)
+        return {peer.name: replace(fence, awake=awake)} if is_needed else {}
 
     def overtaken(self, held: Mapping[str, Fence]) -> tuple[str, ...]:
         """Return the start IDs of fenced leaders that must stop because a successor is or may soon be elected."""

@@ -125,6 +125,15 @@ def test_last_raft_status_is_kept_when_peers_oned_fails() -> None:
     assert failed.answer.raft is None
 
 
+def test_dead_leaders_state_is_not_kept_for_its_new_process() -> None:
+    def on(start: str) -> dict[str, Any]:
+        return STATUS["machine"] | {"start": start}
+
+    leader = parse_status(raft=STATUS["raft"] | {"state": "leader"}, machine=on("old"))
+    starting = parse_status(leader, 101.0, raft=None, machine=on("new"))
+    assert (starting.start, starting.view.raft) == ("new", None)
+
+
 def test_peers_uptime_is_counted_anew_after_a_gap_in_its_responses() -> None:
     first = parse_status()
     second = parse_status(first, 101.0)

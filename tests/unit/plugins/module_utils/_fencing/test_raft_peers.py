@@ -111,7 +111,9 @@ def test_report_of_a_dead_leader_fences_no_unresponsive_follower(fences: dict[st
         # The old leader's oned restarted, or its host rebooted.
         (old_leader(9.9, NEW_FOLLOWER, "b"), NEW_LEADER, {}),
         (old_leader(9.9, None, ""), NEW_LEADER, {}),
-        (old_leader(2.0, refused=True), NEW_LEADER, {}),
+        # The old leader's agent restarts, and has yet to learn whether oned must stop.
+        (old_leader(2.0, refused=True), NEW_LEADER, RESUMED),
+        (old_leader(2.0, refused=True), OLD_FOLLOWER, {}),
     ],
 )
 def test_old_leader_is_unfenced_once_its_oned_restarts_or_if_no_successor_was_elected(
