@@ -93,7 +93,7 @@ import time
 from typing import Any, Dict, List, Optional
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.nebula.ha.plugins.module_utils._database.mariadb import NO_TLS, STOPPED, UNIT
+from ansible_collections.nebula.ha.plugins.module_utils._database.mariadb import DUMP_TRAILER, NO_TLS, STOPPED, UNIT
 from ansible_collections.nebula.ha.plugins.module_utils._database.peer import (
     PeerError,
     database_name,
@@ -104,7 +104,6 @@ from ansible_collections.nebula.ha.plugins.module_utils._database.peer import (
     tail_stderr,
 )
 
-DUMP_TRAILER = b"-- Dump completed"
 SCRATCH_PREFIX = "nebula-ha-clone-"
 
 
@@ -237,7 +236,7 @@ def replace_database(module: AnsibleModule, defaults: str, database: str) -> Dic
     client = [find_program("mariadb"), f"--socket={params['socket']}", *NO_TLS]
     subject = f"--add-drop-database --databases {shlex.quote(database)}"
     if params["only_zones"]:
-        subject = f"--no-create-info --replace {shlex.quote(database)} zone_pool"
+        subject = f"--no-create-info --skip-triggers --replace {shlex.quote(database)} zone_pool"
         client.append(f"--database={database}")
     elif not params["force"]:
         query = "SELECT log_index, term FROM logdb WHERE log_index > 0"

@@ -157,7 +157,7 @@ member:
           description: Highest record that was applied.
           type: int
         skipped:
-          description: Number of unapplied records before the last applied one.
+          description: Number of records that the server has skipped, or that only its database has refused.
           type: int
         waiting:
           description: Number of records after the last applied one.
@@ -188,6 +188,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._api.model import Docume
 from ansible_collections.nebula.ha.plugins.module_utils._database.divergence import pools, used_query
 from ansible_collections.nebula.ha.plugins.module_utils._database.log_table import ABOVE
 from ansible_collections.nebula.ha.plugins.module_utils._database.mariadb import OPTIONS, UNIT, text, validate_name
+from ansible_collections.nebula.ha.plugins.module_utils._database.triggers import NO_EFFECT
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.credentials import list_shared_files
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.oned_conf import ConfError, parse
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.overrides import FILES
@@ -294,15 +295,21 @@ def read_database(module: AnsibleModule) -> Dict[str, Any]:
             "zone_name": zone.name,
             "zone_endpoint": zone.endpoint,
             "servers": [{"id": s.id, "name": s.name, "endpoint": s.endpoint} for s in zone.servers],
-            **read_log(select),
+            **read_log(select, NO_EFFECT in tables),
         }
 
 
-def read_log(select: Callable[..., Sequence[Sequence[Any]]]) -> Dict[str, Any]:
+def read_log(select: Callable[..., Sequence[Sequence[Any]]], has_effects: bool) -> Dict[str, Any]:
     """Return the bounds of the Raft log and the numbers of unapplied records."""
     # Read the applied index first, because a running oned keeps applying records.
     applied = int(select(f"SELECT MAX(log_index) FROM logdb WHERE applied = 1 AND log_index < {ABOVE}")[0][0] or 0)
     (skipped,) = select("SELECT COUNT(*) FROM logdb WHERE applied = 0 AND log_index > 0 AND log_index < %s", applied)[0]
+    if has_effects:
+        skipped += select(
+            f"SELECT COUNT(*) FROM {NO_EFFECT} LEFT JOIN logdb USING (log_index) "
+            "WHERE gap = TRUE AND NOT (applied <=> 0 AND log_index < %s)",
+            applied,
+        )[0][0]
     index, term = select(f"SELECT MAX(log_index), MAX(term) FROM logdb WHERE log_index < {ABOVE}")[0]
     # Ignore record 0, which oned recreates at every start even after a purge.
     (oldest,) = select("SELECT MIN(log_index) FROM logdb WHERE log_index > 0")[0]

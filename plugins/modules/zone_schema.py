@@ -2,13 +2,13 @@
 # Copyright: Nebula HA contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Manage the collection's indexes and trigger in oned's database."""
+"""Manage the collection's indexes and triggers in oned's database."""
 
 from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: zone_schema
-short_description: Manage the collection's indexes and trigger in oned's database
+short_description: Manage the collection's indexes and triggers in oned's database
 version_added: 0.7.0
 author:
   - Nebula HA contributors (@nebula-ha)
@@ -32,10 +32,20 @@ options:
     description: Whether a trigger keeps a record marked as applied when the leader sends it again.
     type: bool
     default: true
+  keep_term:
+    description: Whether triggers keep oned from storing a restarted Raft term, and from writing in it.
+    type: bool
+    default: true
+    version_added: 0.10.0
+  watch_effects:
+    description: Whether triggers note the records without an effect, among which the health agent finds refused ones.
+    type: bool
+    default: true
+    version_added: 0.10.0
   user:
     description: >-
-      Database user of oned. Its account for localhost owns the trigger, so that C(onedb) can restore its own dumps.
-      Unless that account has the privilege TRIGGER on the database, the table gets no trigger.
+      Database user of oned. Its account for localhost owns the triggers, so that C(onedb) can restore its own dumps.
+      Unless that account has the privilege TRIGGER on the database, the tables get no triggers.
     type: str
     default: oneadmin
   wait:
@@ -45,7 +55,7 @@ options:
 """
 
 EXAMPLES = r"""
-- name: Add the indexes and the trigger
+- name: Add the indexes and the triggers
   nebula.ha.zone_schema:
 """
 
@@ -63,6 +73,7 @@ from collections.abc import Iterator, Mapping
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule, missing_required_lib
+from ansible_collections.nebula.ha.plugins.module_utils._database import triggers
 from ansible_collections.nebula.ha.plugins.module_utils._database.mariadb import OPTIONS
 
 try:
@@ -78,12 +89,6 @@ INDEXES = (
     ("scan_indexes", "vm_pool", "nebula_pending_idx", "resched, state, lcm_state"),
     ("scan_indexes", "vm_monitoring", "nebula_expiry_idx", "last_poll"),
     ("scan_indexes", "host_monitoring", "nebula_expiry_idx", "last_mon_time"),
-)
-TRIGGER = "nebula_keep_applied"
-# In Raft, records with the same index and term are the same record.
-APPLIED_COPY = "SELECT timestamp FROM logdb WHERE log_index = NEW.log_index AND term = NEW.term AND applied = 1"
-KEEP_APPLIED = (
-    f"SET NEW.applied = NEW.applied OR EXISTS ({APPLIED_COPY}), NEW.timestamp = IFNULL(({APPLIED_COPY}), NEW.timestamp)"
 )
 UNKNOWN_DATABASE = 1049
 LOCK_WAIT_TIMEOUT = 1205
@@ -115,20 +120,24 @@ def can_own_trigger(cursor: Any, user: str) -> bool:
 
 
 def list_trigger_changes(cursor: Any, params: Mapping[str, Any]) -> Iterator[str]:
-    """Yield the statement that creates, replaces or drops the trigger, if one is needed."""
-    if not cursor.execute("SHOW TABLES LIKE 'logdb'"):
+    """Yield the statements that create, replace or drop the triggers and their tables."""
+    tables = triggers.list_tables(cursor)
+    if "logdb" not in tables:
         return
-    cursor.execute(
-        "SELECT definer, action_statement FROM information_schema.triggers "
-        "WHERE trigger_schema = DATABASE() AND trigger_name = %s",
-        (TRIGGER,),
-    )
-    trigger = cursor.fetchone()
-    if not params["keep_applied"] or not can_own_trigger(cursor, params["user"]):
-        yield from [f"DROP TRIGGER {TRIGGER}"] if trigger else []
-    elif trigger is None or (trigger[0], trigger[1].strip()) != (f"{params['user']}@localhost", KEEP_APPLIED):
-        definer = cursor.mogrify("DEFINER = %s@localhost", (params["user"],))
-        yield f"CREATE OR REPLACE {definer} TRIGGER {TRIGGER} BEFORE INSERT ON logdb FOR EACH ROW {KEEP_APPLIED}"
+    wanted: dict[str, tuple[str, str, str]] = {}
+    if can_own_trigger(cursor, params["user"]):
+        wanted.update(triggers.KEEP_APPLIED if params["keep_applied"] else {})
+        wanted.update(triggers.KEEP_TERM if params["keep_term"] and "system_attributes" in tables else {})
+        wanted.update(triggers.watch_effects(tables) if params["watch_effects"] else {})
+    found = triggers.read_triggers(cursor)
+    # Without the others, the trigger MARKING would take every record for a refused one.
+    for name in sorted(found.keys() - wanted.keys(), key=lambda name: name != triggers.MARKING):
+        yield f"DROP TRIGGER `{name}`"
+    if triggers.MARKING not in wanted:
+        yield from [triggers.DROP_TABLES] if {triggers.EFFECTS, triggers.NO_EFFECT} & set(tables) else []
+    elif triggers.MARKING not in found:
+        yield from triggers.RESET_TABLES
+    yield from triggers.list_creations(cursor, wanted, params["user"])
 
 
 def execute(cursor: Any, statement: str, deadline: float) -> None:
@@ -152,6 +161,8 @@ def main() -> None:
             "purge_index": {"type": "bool", "default": True},
             "scan_indexes": {"type": "bool", "default": True},
             "keep_applied": {"type": "bool", "default": True},
+            "keep_term": {"type": "bool", "default": True},
+            "watch_effects": {"type": "bool", "default": True},
             "user": {"type": "str", "default": "oneadmin"},
             "wait": {"type": "float", "default": 600},
         },
@@ -166,7 +177,9 @@ def main() -> None:
     statements: list[str] = []
     deadline = time.monotonic() + params["wait"]
     try:
-        connection = pymysql.connect(unix_socket=params["socket"], user="root", database=params["database"])
+        connection = pymysql.connect(
+            unix_socket=params["socket"], user="root", database=params["database"], autocommit=True
+        )
         with connection, connection.cursor() as cursor:
             statements = [*list_trigger_changes(cursor, params), *list_index_changes(cursor, params)]
             for statement in () if module.check_mode else statements:

@@ -18,6 +18,7 @@ description:
   - Records that only the lost servers had are gone. If those servers return, they still have the old server list and
     form a quorum of it. They must not reach this oned's port before they have been stopped. Keep them powered off or
     firewalled until C(nebula.ha.site) adds them again.
+  - The next 1000 IDs of VMs and of images are skipped, because the lost servers may have issued some of them.
   - Fails if the local oned is running, except in check mode.
 extends_documentation_fragment:
   - nebula.ha.database
@@ -87,9 +88,11 @@ from typing import Any, Dict, NamedTuple, Optional
 from ansible.module_utils.basic import AnsibleModule, missing_required_lib
 from ansible_collections.nebula.ha.plugins.module_utils._api.model import DocumentError
 from ansible_collections.nebula.ha.plugins.module_utils._database.mariadb import OPTIONS, open_offline, text
+from ansible_collections.nebula.ha.plugins.module_utils._database.triggers import NO_EFFECT, list_tables
 from ansible_collections.nebula.ha.plugins.module_utils._raft.rejected_records import packed
 from ansible_collections.nebula.ha.plugins.module_utils._raft.survivor import (
     NOT_FEDERATED,
+    SKIP_IDS,
     RecoveryChanges,
     SurvivorError,
     reduce_zone,
@@ -138,16 +141,22 @@ def read_recovery(cursor: Any, zone_id: int, endpoint: str) -> tuple[RecoveryCha
 
 
 def write_recovery(connection: Any, zone_id: int, recovery: RecoveryChanges, log: LogPosition) -> None:
-    """Write the zone document, the Raft state and the new log record in one transaction."""
-    change = "UPDATE zone_pool SET body = %s WHERE oid = %s"
+    """Write the zone document, the Raft state and the new log records in one transaction."""
     with connection.cursor() as cursor:
-        cursor.execute(change, (recovery.zone, zone_id))
+        change = cursor.mogrify("UPDATE zone_pool SET body = %s WHERE oid = %s", (recovery.zone, zone_id))
+        cursor.execute(change)
+        # The survivor's data is now the zone's, so nothing is missing from it.
+        cursor.execute("UPDATE logdb SET applied = 1 WHERE applied = 0 AND log_index < %s", (log.applied,))
+        if NO_EFFECT in list_tables(cursor):
+            cursor.execute(f"DELETE FROM {NO_EFFECT} WHERE gap = TRUE")
         cursor.execute("UPDATE system_attributes SET body = %s WHERE name = 'RAFT_STATE'", (recovery.raft,))
         # The timestamp is 0 until oned applies the record.
-        cursor.execute(
-            "INSERT INTO logdb (log_index, term, sqlcmd, timestamp, fed_index, applied) VALUES (%s, %s, %s, 0, %s, 0)",
-            (log.index + 1, recovery.term, packed(cursor.mogrify(change, (recovery.zone, zone_id))), NOT_FEDERATED),
-        )
+        for index, sql in enumerate((change, SKIP_IDS), log.index + 1):
+            cursor.execute(
+                "INSERT INTO logdb (log_index, term, sqlcmd, timestamp, fed_index, applied) "
+                "VALUES (%s, %s, %s, 0, %s, 0)",
+                (index, recovery.term, packed(sql), NOT_FEDERATED),
+            )
     connection.commit()
 
 

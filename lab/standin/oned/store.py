@@ -57,6 +57,10 @@ class StoreError(Exception):
     """The database is unusable. The message says why and what to check."""
 
 
+class StatementError(StoreError):
+    """The database has responded with an error."""
+
+
 class RecordError(Exception):
     """The database refused the SQL of a record."""
 
@@ -118,7 +122,8 @@ class Store:
                     yield cursor
             except (pymysql.OperationalError, pymysql.InterfaceError, pymysql.InternalError) as error:
                 connection.close()
-                raise StoreError(f"the database failed: {error.args[-1]}") from error
+                is_lost = not isinstance(error.args[0], int) or not 0 < error.args[0] < CR.CR_ERROR_FIRST
+                raise (StoreError if is_lost else StatementError)(f"the database failed: {error.args[-1]}") from error
             except BaseException:
                 connection.close()
                 raise
@@ -240,7 +245,10 @@ class LogDisk:
             return
         state = body([("TERM", str(term)), ("VOTEDFOR", str(voted_for))])
         text = quote(f"<TEMPLATE>{state}</TEMPLATE>")
-        self._store.execute(f"REPLACE INTO system_attributes (name, body) VALUES ('RAFT_STATE', {text})")
+        if self._store.rows("SELECT name FROM system_attributes WHERE name = 'RAFT_STATE'"):
+            self._store.execute(f"UPDATE system_attributes SET body = {text} WHERE name = 'RAFT_STATE'")
+        else:
+            self._store.execute(f"INSERT INTO system_attributes (name, body) VALUES ('RAFT_STATE', {text})")
         self.term, self.voted_for = term, voted_for
 
     def last(self) -> tuple[int, int]:
@@ -288,7 +296,8 @@ class LogDisk:
             self._may_be_applied = True
             try:
                 self._store.execute(record.sql, done)
-            except RecordError as error:
+            except (RecordError, StatementError) as error:
+                # As in the real oned, only a lost connection makes it try the record again.
                 refused = str(error)
                 self._store.execute(done)
         self._may_be_applied = False

@@ -164,7 +164,9 @@ def fall_behind_the_log(zone: Members, _lab: Lab) -> None:
 
 
 def skip(zone: Members, frontend: Frontend) -> None:
-    """Make a server skip one Raft record, as happens when an isolated leader returns."""
+    """Make a server skip one Raft record, as happens when an isolated leader returns. It does not rebuild itself."""
+    frontend.run("sed -i /rebuild_directory/d /etc/nebula-ha/health-agent.json")
+    frontend.run("systemctl restart nebula-health-agent")
     api.ask(zone.leads(FIVE).endpoint, zone.session, "one.document.allocate", 'NAME = "skipped"', 4200)
     api.ask(zone.leads(FIVE).endpoint, zone.session, "one.document.allocate", 'NAME = "after it"', 4200)
     assert api.wait_for(lambda: database.documents(frontend.machine, "after it"), bool, 20)

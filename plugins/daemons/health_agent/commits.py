@@ -35,7 +35,8 @@ class CommitProbe:
             return
         applied = own.raft.commit if log is None else log.applied
         self._watch.update(own.raft, applied, self._find_wanted(own.raft, now), now)
-        if self._watch.needs_write:
+        # A follower that lacks a doubtful record gets it only with the next write.
+        if self._watch.needs_write or (agent.doubt and own.raft.state is ServerState.LEADER):
             symptom = self._write(now)
         else:
             symptom, self._write_result = f"record {applied + 1} is overdue", ""

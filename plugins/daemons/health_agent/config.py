@@ -101,6 +101,10 @@ class Config:
     limits: Limits
     # Whether the agent keeps oned from starting an election that a quorum does not want.
     pre_vote: bool = False
+    # Whether the start guard removes uncommitted records.
+    return_guard: bool = True
+    # The directory for the dumps of a rebuild (empty: a server with a gap is only reported).
+    rebuild_directory: str = ""
 
 
 class Allowed:
@@ -181,6 +185,8 @@ def parse(text: str, session_file: str) -> Config:
             timeouts=_parse_numbers(Timeouts, values.get("timeouts", {}), "timeouts"),
             limits=_parse_numbers(Limits, values.get("limits", {}), "limits"),
             pre_vote=bool(values.get("pre_vote")),
+            return_guard=bool(values.get("return_guard", True)),
+            rebuild_directory=str(values.get("rebuild_directory", "")),
         )
     except KeyError as error:
         raise ConfigError(f"{error} is missing") from None

@@ -21,10 +21,9 @@ from pymysql.constants import CR, ER
 from ...module_utils._api.model import DatabaseState, LogFacts
 from ...module_utils._raft.large_records import list_suspects
 from .config import Database
-from .state import AgentState, DatabaseStatus
+from .state import MAX_REPORTED, AgentState, DatabaseStatus
 
-# Maximum number of skipped record indexes to report (MAX_REPORTED) and to keep in memory (MAX_TRACKED).
-MAX_REPORTED = 20
+# Maximum number of skipped record indexes to keep in memory.
 MAX_TRACKED = 20_000
 # Number of records below the newest applied one that are always rescanned. A returning leader leaves its gaps there.
 TAIL = 5000

@@ -57,6 +57,7 @@ class Endpoints:
             "/leader": self._leader,
             "/server": self._server,
             "/status": self._status,
+            "/effects": lambda _now: _json(200, vars(agent.effects)),
             "/health": self._health,
             "/metrics": self._metrics,
         }
@@ -78,7 +79,17 @@ class Endpoints:
         database, disk = agent.database, agent.disk
         space = None if disk.free is None or disk.total is None else (disk.free, disk.total)
         refusal = write_refusal(leading, database.fault, database.written, space, disk.seen, now, agent.limits)
-        return refusal or catching_up(agent.own, now)
+        return refusal or catching_up(agent.own, now) or self._describe_gap(now) or self._describe_doubt()
+
+    def _describe_gap(self, now: float) -> str:
+        agent = self._agent
+        if (gap := agent.gap) and agent.list_complete(now):
+            return f"the database on {agent.own.name} lacks log record {gap}"
+        return ""
+
+    def _describe_doubt(self) -> str:
+        doubt = self._agent.doubt
+        return f"log record {doubt} had no effect here, and no peer has confirmed that yet" if doubt else ""
 
     def _check_response(self, refusal: str, now: float) -> Response:
         agent = self._agent
@@ -107,7 +118,7 @@ class Endpoints:
         refusal = read_refusal(agent.own, agent.reads.seen, agent.views, agent.members(), now, agent.limits)
         if not refusal and agent.stall and self.leading(now).role is Role.FOLLOWS:
             refusal = f"the data on {agent.own.name} is outdated: {agent.stall}"
-        return self._check_response(refusal, now)
+        return self._check_response(refusal or self._describe_gap(now), now)
 
     def own_response(self) -> ServerResponse:
         """Return the local oned's latest response. If the latest poll failed, no earlier state is reported."""
@@ -125,10 +136,11 @@ class Endpoints:
             database.detail,
             disk.free,
             disk.total,
-            agent.log,
+            agent.log_with_gaps,
             agent.credentials,
             agent.held,
-            agent.start,
+            # A Raft status goes with the start ID of the process that reported it.
+            agent.reporting_start if agent.own.raft and not agent.own.failure else agent.start,
             agent.overtaken,
             stall=agent.stall,
             large_record=agent.large_record,
@@ -228,7 +240,7 @@ class Endpoints:
             ("", agent.disk.free),
         )
         gauge("disk_size_bytes", "Size of the monitored disk that has the least free space.", ("", agent.disk.total))
-        log = agent.log
+        log = agent.log_with_gaps
         if log is not None:
             gauge("log_oldest_index", "Index of the first record in the Raft log table.", ("", log.oldest))
             gauge("log_applied_index", "Index of the last applied record in the Raft log table.", ("", log.applied))

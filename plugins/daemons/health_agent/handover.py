@@ -1,7 +1,7 @@
 # Copyright: Nebula HA contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Restart an oned that cannot serve, so that the other servers do (`_raft/handover.py`)."""
+"""Restart an oned that cannot serve, so that the other servers do (`_raft/handover.py`, `_raft/gaps.py`)."""
 
 from __future__ import annotations
 
@@ -9,6 +9,7 @@ import time
 from typing import Callable
 
 from ...module_utils._api.model import HostFacts
+from ...module_utils._raft.gaps import SETTLE_S
 from ...module_utils._raft.handover import HandoverRule
 from ..lib import files
 from ..lib.journal import WARNING, log
@@ -26,6 +27,7 @@ class Handover:
         self._rule = HandoverRule(agent.limits)
         # The start ID of the oned that is to be killed.
         self._stopping: str | None = None
+        self._no_rebuild_due = time.monotonic()
 
     def __call__(self) -> None:
         agent, now = self._agent, time.monotonic()
@@ -34,7 +36,18 @@ class Handover:
             self._stopping, agent.kill_deadline = None, float("inf")
         members = agent.members()
         peers = [(peer.view, peer.machine) for peer in agent.peers if members.has(peer.view)]
-        if fault := self._rule.update(agent.own, self._read_host(), peers, members.quorum, now):
+        fault = self._rule.update(agent.own, self._read_host(), peers, members.quorum, now)
+        if fault := fault or self._find_lasting_fault(members.quorum, now):
             self._stopping, agent.kill_deadline = agent.start, now + KILL_SECONDS
             files.write_text(agent.config.outlived_file, fault)
-            log(f"This server cannot serve, and a quorum of others can: restarting oned, because {fault}.", WARNING)
+            log(f"Restarting oned, because {fault}.", WARNING)
+
+    def _find_lasting_fault(self, quorum: int, now: float) -> str:
+        """Return a fault that only the start guard can repair."""
+        agent = self._agent
+        is_running = not agent.own.gone and self._stopping is None
+        if not (is_running and agent.gap and len(agent.list_complete(now)) >= quorum):
+            self._no_rebuild_due = now
+        if now - self._no_rebuild_due >= SETTLE_S:
+            return f"its database lacks log record {agent.gap}"
+        return "a failed authentication has ended its Raft terms" if is_running and agent.term_restarted else ""

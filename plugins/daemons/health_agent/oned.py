@@ -12,6 +12,7 @@ from typing import Callable
 
 from ...module_utils._api.client import CallError, Client
 from ...module_utils._api.model import FailureKind, RaftStatus, ServerState
+from ...module_utils._database.triggers import TERM_MARK
 from ...module_utils._raft.leadership import catching_up
 from . import draining, guard_status
 from .state import AgentState, ZoneReads
@@ -73,6 +74,7 @@ class OnedProbe:
         # Votes for a new term were cast after the last poll that showed the previous term.
         new_term = before.raft is not None and before.raft.term < raft.term
         entered = before.seen if new_term else before.entered
+        agent.reporting_start = self._last_reported[1]
         agent.own = replace(before, raft=raft, seen=polled, failure=None, entered=entered)
         agent.own_polled = polled
         agent.held = None
@@ -89,6 +91,7 @@ class OnedProbe:
         agent, own = self._agent, self._agent.own
         # Read the vote before calling oned, so that a vote cast in between is detected by the next poll.
         vote, start = self._votes.read(), agent.start
+        agent.term_restarted = vote is not None and TERM_MARK in vote.body
         agent.requests += 1
         known = self._find_unchanged(vote, start, polled)
         if known is None:

@@ -17,6 +17,7 @@ from .commits import CommitProbe
 from .config import Config, ConfigError, parse
 from .database import DatabaseProbe
 from .disk import DiskProbe
+from .effects import EffectsProbe
 from .endpoints import Endpoints
 from .fence import FenceProbe
 from .handover import Handover
@@ -29,6 +30,7 @@ from .pre_vote import PreVoteProbe
 from .quorum import QuorumProbe
 from .recheck import Recheck
 from .state import AgentState
+from .yielding import Yielding
 
 # TICK is the interval in seconds for updating the marker file and systemd. READY_SECONDS limits the wait for the first
 # probe results before the agent reports that it is ready.
@@ -64,10 +66,13 @@ class HealthAgent:
             for index, peer in enumerate(config.peers)
         ]
         database = Loop("database", DatabaseProbe(agent), lambda _now: every.database)
+        self._effects_loop = Loop("effects", EffectsProbe(agent), lambda _now: every.peers)
         self._loops = [
             self._own_loop,
             *self._peer_loops,
             database,
+            self._effects_loop,
+            Loop("yielding", Yielding(agent, session), lambda _now: every.peers),
             Loop("disk", DiskProbe(agent), lambda _now: every.disk),
             Loop("commits", CommitProbe(agent, session), lambda _now: every.database),
             Loop("handover", Handover(agent, self._endpoints.host_facts), lambda _now: every.database / 2),
@@ -86,7 +91,7 @@ class HealthAgent:
 
     def _changed(self) -> None:
         """Handle a change of the local Raft state: poll the peers immediately to confirm it."""
-        for loop in self._peer_loops:
+        for loop in (self._effects_loop, *self._peer_loops):
             loop.trigger()
         self._server.wake()
 

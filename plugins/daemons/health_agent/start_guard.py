@@ -3,11 +3,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The start guard, which opennebula.service runs as root before oned: `python3 -I -B <directory> guard CONFIG`
 
-It first waits until the database accepts writes.
+It first waits until the database accepts writes, and restores its triggers and Raft term (`_database/triggers.py`).
 
-If the Raft log is fully applied, oned starts immediately and no peer is contacted. Otherwise the unapplied records are
-compared with the peers' logs (`_raft/log_tail.py`), and uncommitted ones are removed while oned is stopped. If the
-guard itself fails, it logs the reason and oned starts anyway.
+If the Raft log is fully applied, oned starts immediately and no peer is contacted. A database with a gap is rebuilt
+(`_raft/gaps.py`). Unapplied records are compared with the peers' logs (`_raft/log_tail.py`), and uncommitted ones are
+removed. If the guard itself fails, it logs the reason and oned starts anyway, unless a rebuild is unfinished.
 """
 
 from __future__ import annotations
@@ -25,15 +25,21 @@ from pymysql.constants import CR, ER
 
 from ...module_utils._api.client import CallError, Client, CredentialsError, read_session
 from ...module_utils._api.model import (
+    Awaited,
     DocumentError,
     FailureKind,
+    HostFacts,
     LogFacts,
+    RaftStatus,
+    StartDelay,
     ZoneServer,
     endpoint_key,
     parse_status,
     parse_zone,
 )
+from ...module_utils._database import triggers
 from ...module_utils._opennebula.paths import ONE_AUTH
+from ...module_utils._raft import gaps
 from ...module_utils._raft.log_tail import Decision, Peer, Step, decide
 from ..lib import files
 from ..lib.journal import log
@@ -42,6 +48,7 @@ from . import guard_status, recheck
 from .config import Config, ConfigError, parse
 from .database import INDEX_LIMIT
 from .peers import AgentConnection, PeerError
+from .rebuild import Rebuild
 
 # Poll interval and request timeout in seconds.
 PAUSE = 0.5
@@ -52,6 +59,10 @@ FRESH = 2.0
 EXTENSION_US = 30_000_000
 # Seconds to wait for MariaDB to close the sessions of a killed oned, whose last statements it may not have read yet.
 SESSION_SECONDS = 5.0
+# Seconds without a quorum of complete servers after which oned starts with its gap, because the zone needs its vote.
+ALONE_SECONDS = 10.0
+# Seconds between two attempts to rebuild the database.
+RETRY_SECONDS = 30.0
 STARTUP_ERRORS = (CR.CR_CONNECTION_ERROR, CR.CR_CONN_HOST_ERROR)
 CONNECTION_KILLED = 1927
 RESTART_ERRORS = (*STARTUP_ERRORS, CR.CR_SERVER_GONE_ERROR, CR.CR_SERVER_LOST, ER.SERVER_SHUTDOWN, CONNECTION_KILLED)
@@ -59,6 +70,10 @@ RESTART_ERRORS = (*STARTUP_ERRORS, CR.CR_SERVER_GONE_ERROR, CR.CR_SERVER_LOST, E
 
 class GuardError(Exception):
     """The start guard cannot complete its check."""
+
+
+class QuorumLost(Exception):
+    """Too few other servers run without a gap."""
 
 
 class LocalLog:
@@ -71,26 +86,12 @@ class LocalLog:
 
     def facts(self) -> LogFacts | None:
         """Summarize the log from the last applied record onward. Return None before the first deployment."""
-        try:
-            rows = self._query(
-                f"SELECT log_index, term FROM {{zone}}.logdb WHERE log_index < {INDEX_LIMIT} AND applied = 1 "
-                "ORDER BY log_index DESC LIMIT 1"
-            )
-            if not rows:
-                return None
-            applied = int(rows[0][0])
-            rows = [
-                *rows,
-                *self._query(
-                    f"SELECT log_index, term FROM {{zone}}.logdb WHERE log_index > {applied} AND log_index < "
-                    f"{INDEX_LIMIT} "
-                    "ORDER BY log_index"
-                ),
-            ]
-        except pymysql.MySQLError as error:
-            if error.args[0] in (ER.BAD_DB_ERROR, ER.NO_SUCH_TABLE):
-                return None
-            raise
+        records = f"SELECT log_index, term FROM {{zone}}.logdb WHERE log_index < {INDEX_LIMIT}"
+        rows = self._query(f"{records} AND applied = 1 ORDER BY log_index DESC LIMIT 1")
+        if not rows:
+            return None
+        applied = int(rows[0][0])
+        rows = [*rows, *self._query(f"{records} AND log_index > {applied} ORDER BY log_index")]
         terms: list[tuple[int, int]] = []
         for index, term in rows:
             if not terms or terms[-1][1] != int(term):
@@ -107,8 +108,7 @@ class LocalLog:
         except pymysql.MySQLError as error:
             if error.args[0] == ER.LOCK_WAIT_TIMEOUT:
                 return "it is locked"
-            if error.args[0] not in (ER.BAD_DB_ERROR, ER.NO_SUCH_TABLE):
-                raise
+            raise
         for schema, user, sql in self._query("SELECT db, user, LEFT(info, 40) FROM information_schema.processlist"):
             if schema == self._config.zone_schema and ("INTO logdb" in str(sql) or (count_idle and user != "root")):
                 return "sessions of the previous oned may still write"
@@ -128,11 +128,45 @@ class LocalLog:
             f"DELETE FROM {{zone}}.logdb WHERE log_index > {last} AND log_index < {INDEX_LIMIT} AND applied = 0"
         )
 
+    def find_gap(self, applied: int) -> int:
+        """Return the first record that was skipped or refused, or 0."""
+        skipped = f"SELECT MIN(log_index) FROM {{zone}}.logdb WHERE applied = 0 AND log_index BETWEEN 1 AND {applied}"
+        refused = f"SELECT MIN(log_index) FROM {{zone}}.{triggers.NO_EFFECT} WHERE gap = TRUE"
+        return min((int(row[0]) for sql in (skipped, refused) for row in self._query(sql) if row[0]), default=0)
+
+    def read_size(self) -> int:
+        """Return the size of the tables in bytes."""
+        tables = f"information_schema.tables WHERE table_schema = '{self._config.zone_schema}'"
+        return int(self._query(f"SELECT SUM(data_length) FROM {tables}")[0][0] or 0)
+
+    def restore_triggers(self) -> None:
+        """Watch the tables that onedb has recreated. Otherwise each of their records would look refused."""
+        self._connection.select_db(self._config.zone_schema)
+        with self._connection.cursor() as cursor:
+            if marking := triggers.read_triggers(cursor).get(triggers.MARKING):
+                wanted = triggers.watch_effects(triggers.list_tables(cursor))
+                for statement in list(triggers.list_creations(cursor, wanted, marking[0].rpartition("@")[0])):
+                    cursor.execute(statement)
+
+    def restore_term(self, log_term: int) -> None:
+        """Let the next oned write again, in a term that is not below its log's."""
+        row = "{zone}.system_attributes"
+        for (stored,) in self._query(f"SELECT body FROM {row} WHERE name = 'RAFT_STATE'"):
+            if (body := triggers.restore_term(stored, log_term)) != stored:
+                log("Restoring the last real Raft term.")
+                self._query(f"UPDATE {row} SET body = {self._connection.escape(body)} WHERE name = 'RAFT_STATE'")
+
     def _query(self, sql: str) -> Sequence[Sequence[Any]]:
+        """Run a statement. A table that does not exist yet has no rows."""
         # MariaDB may have restarted since the last query.
         self._connection.ping(reconnect=True)
         with self._connection.cursor() as cursor:
-            cursor.execute(sql.replace("{zone}", f"`{self._config.zone_schema}`"))
+            try:
+                cursor.execute(sql.replace("{zone}", f"`{self._config.zone_schema}`"))
+            except pymysql.MySQLError as error:
+                if error.args[0] in (ER.BAD_DB_ERROR, ER.NO_SUCH_TABLE):
+                    return ()
+                raise
             rows: Sequence[Sequence[Any]] = cursor.fetchall()
             return rows
 
@@ -146,17 +180,22 @@ class PeerPoller:
         known = next((peer for peer in config.peers if endpoint_key(peer.endpoint) == key), None)
         # For a server that is not in the inventory, assume the same agent port as on this host.
         address = (key[1], config.port) if known is None else (known.address, known.port)
+        self.address = address[0]
         self._connection = AgentConnection(*address, TIMEOUT)
         self._oned = Client(server.endpoint, session, TIMEOUT)
 
     def __call__(self) -> Peer:
         """Return the peer's current state."""
+        raft, host = self.query_agent()
+        return self._query_oned() if host is None else Peer(self._name, True, raft, host.log)
+
+    def query_agent(self) -> tuple[RaftStatus | None, HostFacts | None]:
+        """Return what the peer's agent reports."""
         try:
             status = parse_status(self._connection.get("/status").decode("utf-8"))
         except (PeerError, ValueError):
-            return self._query_oned()
-        raft = status.answer.raft if status.age <= FRESH else None
-        return Peer(self._name, True, raft, status.machine.log)
+            return None, None
+        return status.answer.raft if status.age <= FRESH else None, status.machine
 
     def _query_oned(self) -> Peer:
         try:
@@ -188,6 +227,29 @@ def is_listening(endpoint: str) -> bool:
     return True
 
 
+class Sources:
+    """The peers from which a database with this log can be rebuilt."""
+
+    def __init__(self, others: Sequence[PeerPoller], own: LogFacts) -> None:
+        self._others, self._own = others, own
+        self._quorum = (len(others) + 1) // 2 + 1
+        self._seen = time.monotonic()
+
+    def find_address(self) -> str:
+        """Return the address of a leader whose database can be copied, or an empty string. Raise QuorumLost."""
+        with ThreadPoolExecutor(max(len(self._others), 1)) as pool:
+            polled = list(pool.map(PeerPoller.query_agent, self._others))
+        complete = gaps.list_complete(polled, self._own.applied)
+        if len(complete) >= self._quorum:
+            self._seen = time.monotonic()
+        elif len(self._others) < self._quorum or time.monotonic() - self._seen > ALONE_SECONDS:
+            raise QuorumLost
+        leader = gaps.find_source(complete, self._quorum, self._own.last_term)
+        return next(
+            (other.address for other, (raft, _host) in zip(self._others, polled) if leader and raft is leader), ""
+        )
+
+
 class Guard:
     """The log check that precedes one start of oned."""
 
@@ -195,6 +257,11 @@ class Guard:
         self._config = config
         self._systemd = Systemd()
         self._last_message = ""
+        # While the database is rebuilt: the current step, and the peers that must remain a quorum.
+        self._step = ""
+        self._sources: Sources | None = None
+        self._next_tick = 0.0
+        self._rebuild = Rebuild(config, self._tick)
 
     def run(self) -> None:
         """Return when oned may start. Restarting MariaDB, the remedy for a hung one, must not skip the check."""
@@ -212,20 +279,99 @@ class Guard:
 
     def _check(self, own: LocalLog) -> None:
         self._wait_until_writable(own)
-        facts = own.facts()
-        if facts is None or facts.newest <= facts.applied or solo(self._config.oned_conf):
+        is_solo = solo(self._config.oned_conf)
+        if self._config.rebuild_directory and self._rebuild.copy.exists():
+            # The zone's table is loaded last.
+            if is_solo or own.servers():
+                self._rebuild.copy.unlink()
+            else:
+                self._load_copy()
+        if is_solo or (facts := own.facts()) is None:
             return
+        if self._config.rebuild_directory and (gap := own.find_gap(facts.applied)):
+            self._close_gap(own, facts, gap)
+            facts = own.facts() or facts
+        own.restore_term(facts.last_term)
+        own.restore_triggers()
+        if self._config.return_guard and facts.newest > facts.applied:
+            self._check_tail(own, facts)
+
+    def _close_gap(self, own: LocalLog, facts: LogFacts, gap: int) -> None:
+        """Rebuild the database, or return with the gap if the other servers are no quorum."""
+        self._sources = sources = Sources(self._list_others(own), facts)
+        lacks = f"The database lacks log record {gap}."
+        try:
+            while not self._rebuild.copy.exists():
+                try:
+                    self._wait_for_source(sources, lacks)
+                    self._begin(f"{lacks} Saving a dump of it in {self._config.rebuild_directory}.")
+                    self._rebuild.dump_own(f"{facts.last_term}-{facts.applied}", own.read_size())
+                    address = self._wait_for_source(sources, lacks)
+                    self._begin(f"{lacks} Copying the database of the leader {address}.")
+                    self._rebuild.fetch(address)
+                except OSError as error:
+                    self._pause(f"{lacks} Cannot rebuild it: {error}.")
+        except QuorumLost:
+            self._report(f"{lacks} oned starts without it, because the other servers without a gap are no quorum.")
+            return
+        finally:
+            self._sources = None
+        self._load_copy()
+
+    def _wait_for_source(self, sources: Sources, lacks: str) -> str:
+        while not (address := sources.find_address()):
+            self._begin(f"{lacks} Waiting for a leader and a quorum without a gap.")
+            time.sleep(PAUSE)
+        return address
+
+    def _load_copy(self) -> None:
+        while self._rebuild.copy.exists():
+            try:
+                if is_listening(self._config.endpoint):
+                    raise OSError("an oned is running outside systemd")
+                self._begin("Loading the copy of the leader's database.")
+                self._rebuild.load()
+            except OSError as error:
+                self._pause(f"Cannot finish the rebuild of the database: {error}.")
+        self._report("The database is rebuilt.")
+
+    def _begin(self, step: str) -> None:
+        self._step = step
+        self._report(step)
+        self._tick()
+
+    def _pause(self, failure: str) -> None:
+        self._begin(failure)
+        for _poll in range(round(RETRY_SECONDS / PAUSE)):
+            time.sleep(PAUSE)
+            self._tick()
+
+    def _tick(self) -> None:
+        if time.monotonic() >= self._next_tick:
+            self._next_tick = time.monotonic() + PAUSE
+            self._hold(StartDelay(Awaited.REBUILD, self._step))
+            if self._sources:
+                self._sources.find_address()
+
+    def _hold(self, held: StartDelay) -> None:
+        guard_status.write(self._config.held_file, held)
+        self._systemd.notify(f"EXTEND_TIMEOUT_USEC={EXTENSION_US}")
+
+    def _list_others(self, own: LocalLog) -> list[PeerPoller]:
         try:
             session = read_session(self._config.session_file)
         except CredentialsError:
             # Querying the peers' agents needs no credentials.
             session = ""
         here = endpoint_key(self._config.endpoint)
-        others = [
+        return [
             PeerPoller(server, self._config, session)
             for server in own.servers()
             if endpoint_key(server.endpoint) != here
         ]
+
+    def _check_tail(self, own: LocalLog, facts: LogFacts | None) -> None:
+        others = self._list_others(own)
         began = time.monotonic()
         with ThreadPoolExecutor(max(len(others), 1)) as pool:
             while facts is not None:
@@ -252,8 +398,7 @@ class Guard:
                 )
             own.remove(decision.last)
         else:
-            guard_status.write(self._config.held_file, decision.held)
-            self._systemd.notify(f"EXTEND_TIMEOUT_USEC={EXTENSION_US}")
+            self._hold(decision.held)
             time.sleep(PAUSE)
 
     def _database(self) -> LocalLog:

@@ -11,7 +11,8 @@ from __future__ import annotations
 import os
 from dataclasses import dataclass
 
-from ...module_utils._api.model import DatabaseState, HostFacts, LogFacts, ServerResponse, StartDelay, Zone
+from ...module_utils._api.model import DatabaseState, HostFacts, LogFacts, RaftStatus, ServerResponse, StartDelay, Zone
+from ...module_utils._raft.gaps import Effects, add_gaps, find_doubt, list_complete
 from ...module_utils._raft.leadership import NEVER, Limits, Membership, Observation, leaderless, membership
 from .config import Config
 
@@ -19,6 +20,8 @@ from .config import Config
 # seconds.
 FAST_POLL_SECONDS = 60.0
 LEADER_SEEN = 1.0
+# Maximum number of skipped record indexes to report.
+MAX_REPORTED = 20
 
 
 @dataclass(frozen=True)
@@ -81,6 +84,10 @@ class AgentState:
         self.own = Observation(config.name, config.endpoint)
         # The send time of the latest completed poll of the local oned, successful or not.
         self.own_polled = now
+        # The start ID of the oned that reported the last Raft status.
+        self.reporting_start = ""
+        # Whether the database has refused to store oned's term.
+        self.term_restarted = False
         self.reads = ZoneReads()
         self.credentials: str | None = None
         self.database = DatabaseStatus()
@@ -88,6 +95,10 @@ class AgentState:
         # The time at which the bounds of the Raft log were last read.
         self.log_read = NEVER
         self.swept: int | None = None
+        # The local records without an effect, the index up to which a peer has judged them, and the gaps among them.
+        self.effects = Effects()
+        self.compared = 0
+        self.gaps: tuple[int, ...] = ()
         # The symptom of stalled commits, or an empty string.
         self.stall = ""
         # The index of a large record in the local log at which a server has stalled, or 0.
@@ -126,6 +137,30 @@ class AgentState:
     def views(self) -> list[Observation]:
         """The peers' Raft states, as reported by their agents."""
         return [peer.view for peer in self.peers]
+
+    @property
+    def log_with_gaps(self) -> LogFacts | None:
+        """The Raft log as it is reported, in which a refused record counts as skipped."""
+        return add_gaps(self.log, self.gaps, MAX_REPORTED)
+
+    @property
+    def gap(self) -> int:
+        """The first record that the database lacks for good. It is 0 without one, or if the workaround is off."""
+        log = self.log
+        skipped = [index for index in log.skipped if index < log.applied] if log else []
+        return min([*self.gaps, *skipped], default=0) if self.config.rebuild_directory else 0
+
+    @property
+    def doubt(self) -> int:
+        """A record of an earlier term that the database may have refused, or 0."""
+        raft = self.own.raft
+        return find_doubt(self.effects, self.compared, raft.term) if raft else 0
+
+    def list_complete(self, now: float) -> list[RaftStatus]:
+        """Return the Raft status of the zone's other servers that run without a gap."""
+        members, log = self.members(), self.log
+        peers = [peer for peer in self.peers if members.has(peer.view) and peer.view.within(now, self.limits.fresh)]
+        return list_complete(((peer.view.raft, peer.machine) for peer in peers), log.applied if log else 0)
 
     def members(self) -> Membership:
         """Return the zone's membership, cached until the zone document changes."""

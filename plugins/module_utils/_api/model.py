@@ -192,6 +192,7 @@ class Awaited(str, enum.Enum):
 
     MAJORITY = "majority"
     LEADER = "leader"
+    REBUILD = "rebuild"
 
 
 @dataclass(frozen=True)

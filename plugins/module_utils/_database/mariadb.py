@@ -22,6 +22,9 @@ OPTIONS: Dict[str, Dict[str, Any]] = {
 # it starts. If chrony then steps the clock back, they reject that certificate as not yet valid, even on the socket.
 # 10.11 needs the second option if an option file enables verification.
 NO_TLS = ("--skip-ssl", "--skip-ssl-verify-server-cert")
+# The options of a dump that replaces the database whose name follows, and the last line of a complete dump.
+DUMP = ("--single-transaction", "--quick", "--add-drop-database", "--databases")
+DUMP_TRAILER = b"-- Dump completed"
 
 
 def validate_name(name: str) -> str:

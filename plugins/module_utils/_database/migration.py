@@ -17,6 +17,7 @@ from pathlib import Path
 from typing import IO, Any
 
 from .._opennebula.paths import ONE_AUTH
+from .._system.atomic_file import sync_directory
 from .log_table import ABOVE
 from .mariadb import NO_TLS
 
@@ -106,14 +107,14 @@ class Database:
             draft.rename(path)
         finally:
             draft.unlink(missing_ok=True)
-        _sync_directory(path.parent)
+        sync_directory(path.parent)
 
     def restore(self, path: Path) -> None:
         """Load a dump, and delete it: once oned has run again, a second load would lose writes."""
         with path.open("rb") as file:
             self._load(file)
         path.unlink()
-        _sync_directory(path.parent)
+        sync_directory(path.parent)
 
     def drop_scratch(self) -> None:
         """Delete the rehearsal's copy."""
@@ -125,7 +126,8 @@ class Database:
         try:
             self.query(f"CREATE OR REPLACE DATABASE {SCRATCH} COLLATE {collation}")
             with tempfile.TemporaryFile(dir=directory) as file:
-                self._dump(file, self.name)
+                # The triggers' owner has no rights on the copy.
+                self._dump(file, "--skip-triggers", self.name)
                 file.seek(0)
                 self._load(file, f"--database={SCRATCH}")
             return replace(self, name=SCRATCH).migrate(directory, repair=True)
@@ -178,14 +180,6 @@ class Database:
                 check=False,
             )
         return done.returncode, done.stdout.decode(errors="replace")
-
-
-def _sync_directory(path: Path) -> None:
-    descriptor = os.open(path, os.O_RDONLY | os.O_DIRECTORY)
-    try:
-        os.fsync(descriptor)
-    finally:
-        os.close(descriptor)
 
 
 def _list_messages(output: str) -> list[str]:

@@ -162,10 +162,13 @@ KINDS: dict[str, Kind] = {
         WARNING,
         RUN,
         "A server skipped log records. Its index and term look correct, but its data differs from the leader's.",
-        "Rebuild {name} from a fresh dump of the leader.",
-        "Stop oned on {name}, so that a server with complete data is elected. "
-        "Then rebuild {name} from a fresh dump of the new leader.",
+        "Wait until {name} has rebuilt itself from the leader, or run nebula.ha.site. "
+        "On {name}: journalctl -fu opennebula",
+        "Too few complete servers run for an automatic rebuild. Start the others, or run nebula.ha.site, "
+        "which copies a complete server's database to {name}.",
         "Run nebula.ha.recover, which makes {name} resume applying its log.",
+        "No running server is complete. Start the others, or declare one complete with the mariadb command in "
+        "roles/health_agent/README.md, and then run nebula.ha.site.",
     ),
     "duplicate_server_id": row(
         WARNING,
@@ -215,6 +218,7 @@ KINDS: dict[str, Kind] = {
         "The start guard is delaying oned until it knows whether the server's unapplied log records were committed.",
         "Start the unresponsive front-ends or repair the network. oned on {name} then starts automatically.",
         "Wait for the election. oned on {name} starts automatically afterwards, or within a minute.",
+        "Repair the fault, if one is named: the rebuild continues by itself. On {name}: journalctl -fu opennebula",
     ),
     "credentials_refused": row(
         WARNING,
@@ -310,7 +314,6 @@ CODES: dict[str, Severity] = {code: kind.severity for code, kind in KINDS.items(
 LASTING = frozenset(
     {
         "record_refused",
-        "record_skipped",
         "duplicate_server_id",
         "wrong_server_id",
         "duplicate_entry",

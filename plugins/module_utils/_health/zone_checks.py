@@ -24,6 +24,7 @@ from .._api.model import (
     ZoneServer,
     endpoint_key,
 )
+from .._raft.gaps import is_complete
 from .problems import Problem, Severity, counted, listed, plural, problem
 from .zone_view import Key, Member, View
 
@@ -435,6 +436,7 @@ def _skipped(view: View, member: Member, log: LogFacts | None) -> Iterator[Probl
         message = f"The database on {name} rejects log record {member.refuses}, so no later record is applied there."
         yield view.problem("record_skipped", name, message, 2)
     else:
+        complete = sum(other.raft is not None and is_complete(other.machine) for other in view.distinct)
         named = [str(index) for index in log.skipped[:MAX_LISTED_RECORDS]]
         more = ", ..." if log.skipped_count > len(named) else ""
         yield view.problem(
@@ -442,7 +444,7 @@ def _skipped(view: View, member: Member, log: LogFacts | None) -> Iterator[Probl
             name,
             f"{name} skipped {counted(log.skipped_count, 'record')} of its log (index {', '.join(named)}{more}): "
             "its data differs from the zone's.",
-            1 if member is view.leader else 0,
+            0 if complete >= view.quorum else 1 if complete else 3,
         )
 
 
@@ -477,7 +479,7 @@ def find_host_problems(name: str, machine: HostFacts) -> list[Problem]:
 
 def describe_start_delay(name: str, held: StartDelay) -> Problem:
     message = f"The start guard on {name} is delaying oned. {held.sentence}"
-    return problem("held_back", name, message, 0 if held.awaited is Awaited.MAJORITY else 1)
+    return problem("held_back", name, message, list(Awaited).index(held.awaited))
 
 
 def _database(facts: HostFacts) -> str:

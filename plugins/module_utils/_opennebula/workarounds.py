@@ -228,10 +228,14 @@ TABLE = (
         80, "a VM that was killed in a migration cannot be powered off", "all", ("vm_failover",), "stale_domains"
     ),
     Workaround(81, "a running VM can be migrated to an older QEMU", "all", ("patches",), "migration_direction"),
-    Workaround(82, "a follower's database crash can lose writes", "all", ("patches",), "lost_database"),
+    Workaround(82, "a follower's database crash stops the leader", "all", ("patches",), "lost_database"),
     Workaround(83, "a VM can run twice, and destroy its disk", "all", ("kvm_node",)),
     Workaround(84, "a stop succeeds while libvirt is down", "all", ("patches",), "confirmed_stops"),
     Workaround(85, "the disks of a VM that is wrongly listed as off can be deleted", "all", ("patches",), "open_disks"),
     Workaround(86, "a new VM can boot from a forgotten VM's disk", "all", ("patches",), "fresh_clones"),
+    Workaround(
+        87, "a server serves without a write that it refused", "all", ("frontend", "health_agent"), "missed_writes"
+    ),
+    Workaround(88, "a failed authentication can lose writes", "all", ("frontend",), "restarted_terms"),
 )
 NAMES = tuple(sorted(workaround.name for workaround in TABLE if workaround.name))

@@ -21,6 +21,12 @@ from .leadership import LEAP
 
 # The federation index of a record that is not part of a federation's log.
 NOT_FEDERATED = 2**64 - 1
+# Disks and domains are named after these IDs, and those of forgotten VMs and images may still exist. It goes into the
+# log, because the pending records would overwrite the counters.
+SKIP_IDS = (
+    "INSERT INTO pool_control (tablename, last_oid) VALUES ('vm_pool', 999), ('image_pool', 999) "
+    "ON DUPLICATE KEY UPDATE last_oid = last_oid + 1000"
+)
 
 
 class SurvivorError(ValueError):

@@ -61,8 +61,13 @@ def write_atomically(
             os.unlink(draft, dir_fd=dir_fd)
         raise
     if sync is Sync.CONTENT_AND_NAME:
-        directory = os.open(os.path.dirname(path) or ".", os.O_RDONLY | os.O_DIRECTORY, dir_fd=dir_fd)
-        try:
-            os.fsync(directory)
-        finally:
-            os.close(directory)
+        sync_directory(os.path.dirname(path) or ".", dir_fd)
+
+
+def sync_directory(path: str | os.PathLike[str], dir_fd: int | None = None) -> None:
+    """Return once the names in a directory are on disk."""
+    directory = os.open(path, os.O_RDONLY | os.O_DIRECTORY, dir_fd=dir_fd)
+    try:
+        os.fsync(directory)
+    finally:
+        os.close(directory)

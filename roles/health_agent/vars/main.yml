@@ -12,6 +12,8 @@ __health_agent_oned_invocation: /run/systemd/units/invocation:opennebula.service
 # The agent lists the peers to fence in this file, and a unit running as root blocks them.
 __health_agent_fence: /run/nebula-health-agent/fence
 __health_agent_guard: /etc/systemd/system/opennebula.service.d/nebula-guard.conf
+# The dumps of a database that the start guard rebuilds.
+__health_agent_rebuild: /var/backups/nebula-ha/rebuild
 __health_agent_one_auth: /var/lib/one/.one/one_auth
 
 # Creates the agent's database and its read grants on OpenNebula's database at every start of MariaDB.

@@ -35,6 +35,7 @@ OFF: dict[str, Any] = {
 OFF["fe3"] += ["restricted_attributes", "disk_guard", "log_access", "fireedge_commands", "showback"]
 OFF["fe3"] += ["owner_backup", "purge_index", "scan_indexes", "keep_applied", "api_gate", "oned_start"]
 OFF["fe3"] += ["fireedge_consoles", "fireedge_workers", "fireedge_updates", "pre_vote", "kept_vlans"]
+OFF["fe3"] += ["missed_writes", "restarted_terms"]
 
 # test_patches.py tests the workarounds that are only rows in the table of patches.
 IN_PLAY = set(NAMES) - {row.name for row in TABLE if row.roles == ("patches",) or "backup" in row.roles}
@@ -91,13 +92,16 @@ class HostConfig:
     def enabled_workarounds(self) -> set[str]:
         """Return the workarounds that are enabled on the host."""
         guard, oned = self.text("nebula-guard.conf"), self.text("opennebula.service.d/nebula-ha.conf")
-        fence = json.loads(self.text("health-agent.json"))["fence_file"]
+        agent = json.loads(self.text("health-agent.json"))
+        fence = agent["fence_file"]
         routes = self.text("nebula_uploads.rb") + self.text("nebula_consoles.rb")
         found = {
             "reset_guard": ("nebula_ha_reset_guard" in self.tables, "nebula-reset-guard" not in self.stopped),
-            "return_guard": ("ExecStartPre=" in guard, "NotifyAccess=" in guard),
+            "return_guard": (agent["return_guard"],),
+            "missed_writes": (self.schema["watch_effects"], agent["rebuild_directory"] != "", "copy.sql.gz" in guard),
+            "restarted_terms": (self.schema["keep_term"],),
             "fence": ("nebula-fence.path" in self.running, "nebula-fence.path" not in self.stopped, fence != ""),
-            "pre_vote": (json.loads(self.text("health-agent.json"))["pre_vote"],),
+            "pre_vote": (agent["pre_vote"],),
             "oned_start": ("restart nebula-oned-start" in oned, "stop nebula-oned-start" in oned),
             "oned_stop": ("KillMode=mixed" in oned, "TimeoutStopSec=5" in self.text("flow.service.d/nebula-ha.conf")),
             "lost_uploads": ("ConditionPathExists=!/\n" not in self.text("nebula-lost-uploads.service"),),

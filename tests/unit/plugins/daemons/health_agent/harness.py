@@ -53,6 +53,7 @@ class FakeOned:
         # Whether a purge or a slow commit holds the log's mutex, for which only the Raft status waits.
         self.log_busy = False
         self.password = SESSION
+        self.heartbeats = 0
         self.calls: list[tuple[float, str]] = []
         # Connections whose caller is still waiting for a response.
         self.waiting: list[socket.socket] = []
@@ -117,6 +118,10 @@ class FakeOned:
     def respond(self, method: str, arguments: tuple[Any, ...]) -> list[Any]:
         if arguments[0] != self.password:
             return [False, "User couldn't be authenticated", 256]
+        if method == "one.zone.replicate":
+            self.heartbeats += 1
+            if arguments[3] > self.term:
+                self.state, self.term = "follower", arguments[3]
         if method == "one.zone.raftstatus":
             fields = {
                 "SERVER_ID": self.server_id if self.state != "solo" else -1,
@@ -333,7 +338,7 @@ class VoteWriter(threading.Thread):
     def run(self) -> None:
         connection, written = None, ""
         while not self.stopped.wait(0.005):
-            vote = f"{self._agent.oned.state} {self._agent.oned.term}"
+            vote = f"<TEMPLATE><TERM>{self._agent.oned.term}</TERM><{self._agent.oned.state}/></TEMPLATE>"
             if vote != written:
                 try:
                     connection = connection or self._agent.database.connect()
@@ -356,8 +361,13 @@ def zone(
     limits: dict[str, float] | None = None,
     disk: Path | None = None,
     production: bool = False,
+    schema: str = "",
 ) -> Iterator[list[Agent]]:
-    """Run the agents of a zone whose first server leads. The databases are assigned round-robin."""
+    """Run the agents of a zone whose first server leads. The databases are assigned round-robin.
+
+    With a MariaDB for each server, `schema` gives their databases the same name.
+    """
+    shared = schema
     names = [f"one{number + 1}" for number in range(size)]
     oneds = [FakeOned(name, number, free_port()) for number, name in enumerate(names)]
     ports = [free_port() for _name in names]
@@ -366,7 +376,7 @@ def zone(
     for number, oned in enumerate(oneds):
         oned.zone = oneds
         database = databases[number % len(databases)]
-        schema = f"{root.name.replace('-', '_')}_{oned.name}"
+        schema = shared or f"{root.name.replace('-', '_')}_{oned.name}"
         database.query(f"CREATE DATABASE `{schema}`")
         database.query(f"CREATE DATABASE `{schema}_zone`")
         database.query(
@@ -389,6 +399,7 @@ def zone(
             "start_link": str(agent.start_link),
             "fence_file": str(agent.fence),
             "oned_conf": str(root / f"{oned.name}.conf"),
+            "rebuild_directory": str(root / f"{oned.name}.rebuild"),
             "peers": [
                 {"name": other.name, "endpoint": other.endpoint, "address": "127.0.0.1", "port": relays[index].port}
                 for index, other in enumerate(oneds)

@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import json
+import os
 import resource
 import signal
 import socket
@@ -84,7 +85,7 @@ class Guard:
         self._notifications: list[str] = []
         self.process = subprocess.Popen(
             [sys.executable, "-I", "-B", str(AGENT), "guard", str(path)],
-            env={"NOTIFY_SOCKET": str(notify_path)},
+            env={"NOTIFY_SOCKET": str(notify_path), "PATH": os.environ["PATH"]},
             stderr=subprocess.PIPE,
             text=True,
         )
@@ -367,6 +368,28 @@ def test_frozen_leader_stays_fenced_until_its_oned_restarts(directory: Path, dat
         one.set_start_id("second")
         wait_for("the fence to be lifted", lambda: fenced(two) == fenced(three) == [])
         wait_for("the stop marker's removal", lambda: not one.outlived.exists())
+
+
+def test_deposed_leader_is_stopped_although_its_agent_restarts(directory: Path, databases: list[Database]) -> None:
+    """After a long freeze, systemd's watchdog kills the agent before it has heard its peers."""
+    with zone(directory, databases, limits={"outlived": 1.0}) as agents:
+        one, two, three = agents
+        # Unlike a relay, the agent's own port refuses connections.
+        for agent in (two, three):
+            agent.stop()
+            agent.config["peers"][0]["port"] = one.port
+            agent.start()
+            wait_for("the agent", lambda: agent.status_of("/server") == 200)  # noqa: B023
+        wait_until_leader_is_known(agents, "one1")
+        one.freeze()
+        wait_for("the fences", lambda: fenced(two) == fenced(three) == ["one1"])
+        two.oned.state, two.oned.term, three.oned.term = "leader", 6, 6
+        wait_for("the new leader", lambda: two.status_of("/leader") == 200)
+        one.stop()
+        one.oned.state, one.oned.term = "follower", 6
+        assert_holds(lambda: fenced(two) == fenced(three) == ["one1"], 2.0)
+        one.start()
+        wait_for("the stop marker", one.outlived.exists)
 
 
 def test_frozen_leader_is_unfenced_when_it_resumes_before_another_is_elected(

@@ -545,6 +545,27 @@ SITUATIONS: dict[str, tuple[list[ServerResponse], list[ExpectedServer], Health, 
         "fe1",
         {"record_skipped": ["fe1"]},
     ),
+    "skipped records on two servers": (
+        [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), up(2, FOLLOWER, Z3)],
+        [],
+        Health.DEGRADED,
+        "fe1",
+        {"record_skipped": ["fe2", "fe3"]},
+    ),
+    "skipped records on all servers": (
+        [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), up(2, FOLLOWER, Z3)],
+        [],
+        Health.DEGRADED,
+        "fe1",
+        {"record_skipped": ["fe1", "fe2", "fe3"]},
+    ),
+    "a rebuild": (
+        [up(0, LEADER, Z3), up(1, FOLLOWER, Z3), down(2)],
+        [],
+        Health.DEGRADED,
+        "fe1",
+        {"record_skipped": ["fe3"], "held_back": ["fe3"]},
+    ),
     "every database rejects a record": (
         [up(0, LEADER, Z3, version="6.10.0.1"), up(1, FOLLOWER, Z3), up(2, FOLLOWER, Z3, version="6.10.0.1")],
         [],
@@ -866,6 +887,13 @@ EXTRA_INPUTS: dict[str, dict[str, Any]] = {
     "a full disk": {"machines": host_facts(HEALTHY_HOST, FULL_DISK, HEALTHY_HOST)},
     "a skipped record on a follower": {"machines": host_facts(HEALTHY_HOST, HEALTHY_HOST, ONE_SKIPPED)},
     "many skipped records on the leader": {"machines": host_facts(MANY_SKIPPED, HEALTHY_HOST, HEALTHY_HOST)},
+    "skipped records on two servers": {"machines": host_facts(HEALTHY_HOST, ONE_SKIPPED, ONE_SKIPPED)},
+    "skipped records on all servers": {"machines": host_facts(ONE_SKIPPED, ONE_SKIPPED, ONE_SKIPPED)},
+    "a rebuild": {
+        "machines": host_facts(
+            HEALTHY_HOST, HEALTHY_HOST, replace(ONE_SKIPPED, held=StartDelay(Awaited.REBUILD, "Saving a dump."))
+        )
+    },
     "every database rejects a record": {
         "machines": host_facts(APPLY_BLOCKED, HEALTHY_HOST, APPLY_BLOCKED),
         "record": Record(96, "a change of virtual machine 12 'web\\t1'"),
@@ -955,8 +983,11 @@ PHRASES = {
     "the leader's database is dead": ["does not respond (Connection refused)", "so that another server is elected"],
     "a single Raft server with a dead database": ["does not accept writes", "no other server can take over"],
     "a full disk": ["3.0 MiB free"],
-    "a skipped record on a follower": ["Rebuild fe3 from a fresh dump"],
-    "many skipped records on the leader": ["skipped 31 records", "a server with complete data is elected"],
+    "a skipped record on a follower": ["fe3 has rebuilt itself"],
+    "skipped records on two servers": ["Too few complete servers"],
+    "skipped records on all servers": ["No running server is complete"],
+    "a rebuild": ["Saving a dump", "the rebuild continues by itself"],
+    "many skipped records on the leader": ["skipped 31 records", "fe1 has rebuilt itself"],
     "every database rejects a record": ["fe1 and fe3 rejects log record 96, a change of virtual machine 12"],
     "only a follower's database rejects a record": ["rejects log record 96", "resume applying its log"],
     "other credentials on one server": ["differ from those on fe1 and fe2"],
