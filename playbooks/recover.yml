@@ -1,6 +1,9 @@
 ---
 # Shows a repair plan for the problems that nebula.ha.health reports and applies it; --check shows only the plan. After a permanent loss of
 # quorum, recovers the zone from one front-end: -e recover_survivor=NAME.
+- name: Load the inventory
+  import_playbook: shared_steps/inventory.yml
+
 - name: Check for an unfinished upgrade
   hosts: "{{ 'frontends' | nebula.ha.hosts }}"
   become: true
