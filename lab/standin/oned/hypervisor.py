@@ -148,12 +148,7 @@ class Hypervisor:
         elif guest.state in BOOTS:
             contexts = [disks.write_context(context, guest.folder) for context in guest.all_of("CONTEXT")]
             start = " && ".join([*contexts, f"{LIBVIRT} create /dev/stdin"])
-            # As with the patch repeated_deploy, the start of a VM that already runs on the node succeeds.
-            shell(
-                f"{exists} || {{ {start}; }}",
-                last.name,
-                guest.libvirt(self._zone.emulates(last.host), self._zone.cpu_model()),
-            )
+            shell(start, last.name, guest.libvirt(self._zone.emulates(last.host), self._zone.cpu_model()))
         elif guest.state == MIGRATE:
             shell(f"{LIBVIRT} migrate --live {guest.domain} qemu+ssh://{last.name}/system", guest.history[-2].name)
         elif guest.state in (SHUTDOWN, SHUTDOWN_POWEROFF):
