@@ -76,8 +76,7 @@ class Image:
     def create(self, script: str, size: str, disk_format: str, ids: list[str]) -> None:
         """Have the driver's script make the disk as a sparse file on the node, and copy that into a new image."""
         mib = parse_size(size)
-        # An earlier attempt may have left an image.
-        self.remove()
+        self.make_room(script)
         directory = run_on(self.host, "mktemp", "--directory", "--tmpdir=/var/tmp", "nebula-volatile.XXXXXX").strip()
         file = f"{directory}/disk.{self.name.rpartition('-')[2]}"
         try:
@@ -93,6 +92,14 @@ class Image:
         finally:
             with suppress(TransferError):
                 run_on(self.host, "rm", "-rf", directory)
+
+    def make_room(self, script: str) -> None:
+        """Move an image of this name to the trash. It is an earlier attempt's, or that of a VM that oned has lost."""
+        rbd = " ".join(rbd_command(access_options(self.user, conf=self.conf)))
+        library = os.path.join(os.path.dirname(script), "../lib/nebula_clear_image.sh")
+        run("env", f"RBD={rbd}", "bash", "-c", '. "$0" && nebula_clear_image "$1"', library, self.name, accepted=(1,))
+        if not self.rbd("info", self.name, allowed=(ENOENT,)).returncode:
+            raise TransferError(f"{self.name} exists and is open. See: rbd status {self.name}")
 
     def resize(self, size: str, disk_format: str) -> None:
         """Enlarge the disk of a VM that does not run."""

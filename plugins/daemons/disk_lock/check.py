@@ -1,7 +1,7 @@
 # Copyright: Nebula HA contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Check that no QEMU has a VM's disks open: `check all|files VM_DIRECTORY`, with the VM on stdin."""
+"""Check that no QEMU has a VM's disks open: `check SCOPE VM_DIRECTORY`, with the VM on stdin."""
 
 from __future__ import annotations
 
@@ -52,11 +52,11 @@ def require_closed(vm: Element, directory: Path, with_images: bool) -> None:
 
 
 def main(arguments: list[str]) -> int:
-    """Check a VM. The error output reaches its owner."""
+    """Check a VM; with the scope `files`, only its disks outside Ceph. The error output reaches its owner."""
     waiting.limit_time(LIMIT_S)
     vm = fromstring(sys.stdin.buffer.read())
     try:
-        waiting.repeat_while_in_use(lambda: require_closed(vm, Path(arguments[1]), arguments[0] == "all"))
+        waiting.repeat_while_in_use(lambda: require_closed(vm, Path(arguments[1]), arguments[0] != "files"))
     except (InUseError, OSError) as error:
         print(error, file=sys.stderr)
         return IN_USE if isinstance(error, InUseError) else 1

@@ -18,7 +18,7 @@ from .rules import InUseError
 # libvirt lists no domain while a hook runs. The service repeats a release that has failed.
 LIMIT_S, RELEASE_LIMIT_S = 30, 5
 # The longest time between the hooks `migrate` and `prepare` of one incoming migration.
-INCOMING_S = 30.0
+INCOMING_S = 10.0
 
 
 def hook(name: str, operation: str, definition: str) -> None:

@@ -21,6 +21,8 @@ from .rules import Claim, Fences, InUseError, find_obstacle, select_writers
 # Its omap has a key IMAGE@NODE for each claim. An image's own metadata would be copied to its clones.
 OBJECT = "nebula-ha.disk-locks"
 PAGE = 1000
+# LIBRADOS_OPERATION_FULL_TRY in librados.h, which the Python module lacks.
+FULL_TRY = 64
 DEFAULT_CONF = "/etc/ceph/ceph.conf"
 
 
@@ -75,7 +77,7 @@ class Pool:
             if removed:
                 self._ioctx.remove_omap_keys(operation, _list_keys(removed))
             # A full pool must release claims, or no VM could be deleted to make room.
-            self._ioctx.operate_write_op(operation, OBJECT, flags=self._rados.LIBRADOS_OPERATION_FULL_TRY)
+            self._ioctx.operate_write_op(operation, OBJECT, flags=FULL_TRY)
 
     def end(self, claims: Iterable[Claim]) -> None:
         """Mark claims as ended."""

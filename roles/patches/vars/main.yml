@@ -235,6 +235,7 @@ __patches_table:
   - name: volatile_disks
     enabled: "{{ __one_cephfs and 'volatile_disks' | nebula.ha.works_around }}"
     since: "7.4"
+    files: [remotes/tm/lib/nebula_clear_image.sh]
     generated:
       remotes/tm/lib/nebula_volatile_disks.sh: "{{ lookup('nebula.ha.template', 'nebula_volatile_disks.sh.j2') if __one_cephfs else '' }}"
     edits:

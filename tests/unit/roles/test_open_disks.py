@@ -16,14 +16,16 @@ class TransferManagerDriver
 end
 require 'nebula_open_disks'
 commands, STATE, STATUSES = JSON.parse($stdin.read)
+ATTACHED = STATE == 17 ? '<DISK><ATTACH>YES</ATTACH></DISK>' : nil
 def NebulaApi.fetch(call)
     hosts = { 'a' => 2, 'b' => 2, 'c' => 3 }.map {|id, n| "<HOST><NAME>#{id}</NAME><STATE>#{n}</STATE></HOST>" }
-    vm = "<ID>7</ID><LCM_STATE>#{STATE}</LCM_STATE><TEMPLATE><DISK/><CONTEXT>secret</CONTEXT></TEMPLATE>"
+    vm = "<ID>7</ID><LCM_STATE>#{STATE}</LCM_STATE><TEMPLATE><DISK/>#{ATTACHED}<CONTEXT>secret</CONTEXT></TEMPLATE>"
+    vm += '<HISTORY_RECORDS><HISTORY><HOSTNAME>a</HOSTNAME></HISTORY></HISTORY_RECORDS>'
     REXML::Document.new("<ROOT>#{call[0] == 'vm.info' ? vm : hosts.join}</ROOT>").root
 end
 ASKED = []
 def Open3.capture3(*command, stdin_data:)
-    raise 'wrong input' unless stdin_data == '<VM><ID>7</ID><TEMPLATE><DISK/></TEMPLATE></VM>'
+    raise 'wrong input' unless stdin_data == "<VM><ID>7</ID><TEMPLATE>#{ATTACHED || '<DISK/>'}</TEMPLATE></VM>"
 
     host = command[0] == 'ssh' ? command[-2] : 'local'
     ASKED << [host, *command.join(' ').split.last(2)].join(' ')
@@ -33,6 +35,7 @@ end
 puts [commands.map {|one| TransferManagerDriver.new.do_transfer_action('7', one.split).last }, ASKED].to_json
 """
 DELETE, EPILOG = "DELETE ceph a:/ds//0/7/disk.0 7 1", 11
+LINK = "LN ceph frontend:one/one-3 a:/ds/0/7/disk.1 7 1"
 
 
 def run(*commands, state=EPILOG, **statuses):
@@ -64,6 +67,7 @@ def test_open_disk_is_not_changed(command, scope):
         ("MV ceph a:/ds/0/7/disk.0 b:/ds/0/7/disk.0 7 1", 43),
         ("MV ceph a:/ds/0/7 b:/ds/0/7 7 0", 60),
         ("CLONE ceph frontend:one/one-3 a:/ds/0/7/disk.0 7 1", 1),
+        (LINK, 1),
         ("CPDS ceph a:/ds/0/7/disk.0 one/one-4 -1 7 1", 27),
         ("SNAP_CREATE_LIVE ceph a:/ds/0/7/disk.0 0 7 1", 57),
         ("RESIZE ceph a:/ds/0/7/disk.0 9 7 1", 62),
@@ -86,3 +90,11 @@ def test_nothing_is_changed_without_an_answer():
     results, asked = run(DELETE, a=255, b=1, local=1)
     assert results == ["It is unknown whether the VM's disks are open: error on a"]
     assert [one.split()[0] for one in asked] == ["a", "b", "local"]
+
+
+def test_open_image_is_not_attached_to_a_running_vm():
+    assert run(LINK, state=17, a=3) == [["error on a"], ["a attached /ds/0/7"]]
+
+
+def test_node_answers_for_an_undeployed_vm():
+    assert run("DELETE ceph frontend:/ds/0/7/disk.0 7 1", frontend=3, local=3)[0] == ["ran"]

@@ -20,12 +20,14 @@ module NebulaOpenDisks
     MONITORED = '2'
     OTHER_NODES = 2
 
-    # Returns which disks a command endangers, or nil. A clone overwrites a file, but never an image in Ceph.
+    # Returns which disks a command endangers, or nil. A clone overwrites a file, but never an image in Ceph. A link
+    # attaches a persistent image, for which libvirt has no hook.
     def self.scope(command)
         action, driver, source, target = command
         case action.downcase[/\w+/]
         when *CHANGES then 'all'
         when 'clone' then 'files' unless driver == 'ceph'
+        when 'ln' then 'attached' if driver == 'ceph'
         when 'mv' then 'files' if moves?(driver, source, target)
         end
     end
@@ -44,12 +46,13 @@ module NebulaOpenDisks
     # Returns why a command must not run, or nil.
     def self.refusal(id, command, scope)
         vm = NebulaApi.fetch(['vm.info', id.to_i, false])
-        return if EXEMPT_STATES.include?(vm.text('LCM_STATE'))
+        disks = select_disks(vm, scope)
+        return if disks.empty?
 
-        host, directory = locate(command[command[0].downcase.start_with?('clone') ? 3 : 2])
-        disks = "<VM>#{vm.elements['ID']}<TEMPLATE>#{vm.get_elements('TEMPLATE/DISK').join}</TEMPLATE></VM>"
-        failures = candidates(host).map do |candidate|
-            _output, error, status = Open3.capture3(*build_command(candidate, scope, directory), :stdin_data => disks)
+        host, directory = locate(command[/\A(clone|ln)/i.match?(command[0]) ? 3 : 2])
+        record = "<VM>#{vm.elements['ID']}<TEMPLATE>#{disks.join}</TEMPLATE></VM>"
+        failures = candidates(vm, host).map do |candidate|
+            _output, error, status = Open3.capture3(*build_command(candidate, scope, directory), :stdin_data => record)
             return if status.success?
             return error.strip.lines.last if status.exitstatus == IN_USE
 
@@ -60,10 +63,17 @@ module NebulaOpenDisks
         "It is unknown whether the VM's disks are open: #{e.message}"
     end
 
-    # The VM's node may be down. Other nodes know whether it is fenced, unlike this front-end, which is nil.
-    def self.candidates(host)
+    def self.select_disks(vm, scope)
+        return vm.get_elements('TEMPLATE/DISK[ATTACH]') if scope == 'attached'
+
+        EXEMPT_STATES.include?(vm.text('LCM_STATE')) ? [] : vm.get_elements('TEMPLATE/DISK')
+    end
+
+    # The VM's node may be down, and an undeployed VM's host is this front-end, which is nil here. Only nodes know
+    # which of them are fenced.
+    def self.candidates(vm, host)
         Enumerator.new do |hosts|
-            hosts << host
+            hosts << host if vm.get_elements('HISTORY_RECORDS/HISTORY/HOSTNAME').map(&:text).include?(host)
             nodes = NebulaApi.fetch(['hostpool.info']).get_elements("HOST[STATE='#{MONITORED}']/NAME").map(&:text)
             [*(nodes - [host]).sample(OTHER_NODES), nil].each {|other| hosts << other }
         end
@@ -77,7 +87,7 @@ module NebulaOpenDisks
     # Each operation has a thread of its own, and one check serves all its commands.
     def do_transfer_action(id, command, *)
         scope = NebulaOpenDisks.scope(command)
-        return super if scope.nil? || [scope, 'all'].include?(Thread.current[:nebula_closed_disks])
+        return super if scope.nil? || scope == Thread.current[:nebula_closed_disks]
 
         if (refusal = NebulaOpenDisks.refusal(id, command, scope))
             log(id, refusal)

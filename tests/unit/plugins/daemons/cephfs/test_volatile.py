@@ -11,6 +11,8 @@ from pathlib import Path
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.cephfs import volatile
 
+from tests.unit.roles.simulated_hosts import ROOT
+
 DISK = "node1:/var/lib/one//datastores/0/7/disk.1"
 IN_RBD = {"TYPE": "fs", "DISK_TYPE": "RBD", "POOL_NAME": "one", "FORMAT": "raw", "DRIVER": "raw"}
 PROGRAMS = {
@@ -25,6 +27,10 @@ PROGRAMS = {
         for image; do :; done
         case "$1 $2" in
         create*) [ ! -e "$image" ] && truncate --size "${2#--size=}M" "$image" ;;
+        info*) [ -e "$image" ] || exit 2; echo 'format: 2' ;;
+        status*) [ -e "$image" ] && [ ! -e watched ] && echo 'Watchers: none' ;;
+        rename*) mv "$2" "$3" ;;
+        "trash move") mv "$image" trashed ;;
         ls*) ls "$image" ;;
         "snap ls") [ -e "$image" ] || exit 2; cat snapshots ;;
         rm*) if rm watched; then echo still has watchers >&2; exit 16; fi; rm "$image" ;;
@@ -35,8 +41,10 @@ IMAGE = Path("one/one-sys-7-1")
 
 @pytest.fixture(autouse=True)
 def frontend(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.chdir(tmp_path)
-    monkeypatch.setenv("PATH", f"{tmp_path}:{os.environ['PATH']}")
+    (tmp_path / "lib").symlink_to(ROOT / "roles/patches/files/remotes/tm/lib")
+    (tmp_path / "shared").mkdir()
+    monkeypatch.chdir(tmp_path / "shared")
+    monkeypatch.setenv("PATH", f"{tmp_path}/shared:{os.environ['PATH']}")
     monkeypatch.setattr(volatile, "POLL_S", 0)
     for name, script in PROGRAMS.items():
         Path(name).write_text(f"#!/bin/sh\n{script}\n")
@@ -74,6 +82,14 @@ def test_repeated_creation_replaces_the_image_with_what_the_driver_formats() -> 
     IMAGE.write_text("left by an earlier attempt")
     assert transfer("mkimage", "1", "swap", DISK, TYPE="SWAP") == 0
     assert IMAGE.read_bytes().rstrip(b"\0") == b"SWAPSPACE2"
+    assert Path("trashed").read_text() == "left by an earlier attempt"
+
+
+def test_creation_leaves_an_open_image_alone() -> None:
+    IMAGE.write_text("data")
+    Path("watched").touch()
+    assert transfer("mkimage", "1", "raw", DISK) == 1
+    assert IMAGE.read_text() == "data"
 
 
 def test_failed_creation_is_reported_and_leaves_nothing(capsys: pytest.CaptureFixture[str]) -> None:

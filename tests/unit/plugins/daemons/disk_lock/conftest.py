@@ -147,9 +147,7 @@ class Node:
 @pytest.fixture
 def ceph(monkeypatch, tmp_path):
     ceph = Ceph()
-    rados = SimpleNamespace(
-        Rados=ceph.connect, Error=CephError, ObjectNotFound=NotFoundError, LIBRADOS_OPERATION_FULL_TRY=64
-    )
+    rados = SimpleNamespace(Rados=ceph.connect, Error=CephError, ObjectNotFound=NotFoundError)
     rados.ReadOpCtx = rados.WriteOpCtx = lambda: contextlib.nullcontext({})
     rbd = SimpleNamespace(
         Image=ceph.open_image, Error=CephError, ImageNotFound=NotFoundError, RBD_FEATURE_EXCLUSIVE_LOCK=4
