@@ -196,6 +196,7 @@ REUSES = {
     ),
     "restore": ("everyday/tests/test_owner.py",),
     "database-crash": ("release/test_cloud.py::test_database_crash_of_a_follower_causes_no_election",),
+    "second-copy": ("random-faults/tests/test_1_second_copy.py",),
     "random-faults": ("random-faults/tests/test_2_seeds.py",),
     "bad-link": (f"random-faults/tests/test_4_gray_faults.py::{BROKEN_PATH}",),
     # Last, because a failure leaves two zones, on which no other step could run.

@@ -7,6 +7,7 @@ import dataclasses
 import os
 import re
 import time
+from collections.abc import Sequence
 from pathlib import Path
 
 from lab.hosts.cgroups import groups
@@ -24,6 +25,7 @@ class Process:
     pid: int
     # The process's start time, on the clock of time.monotonic().
     started: float = dataclasses.field(compare=False)
+    command: Sequence[str] = dataclasses.field(compare=False, repr=False)
 
     def is_frozen(self) -> bool:
         """The VM guard freezes QEMU with SIGSTOP, which libvirt does not notice."""
@@ -37,10 +39,12 @@ def list_processes(site: Site) -> dict[int, list[Process]]:
         for pid in groups().pids(node):
             with contextlib.suppress(OSError):  # the process has ended
                 name, _, fields = Path(f"/proc/{pid}/stat").read_text().rpartition(")")
-                if "(qemu" in name and (vm := re.search(r"guest=one-(\d+),", Path(f"/proc/{pid}/cmdline").read_text())):
+                command = Path(f"/proc/{pid}/cmdline").read_text() if "(qemu" in name else ""
+                if vm := re.search(r"guest=one-(\d+),", command):
                     since_boot = int(fields.split()[STARTTIME]) / os.sysconf("SC_CLK_TCK")
                     age = time.clock_gettime(time.CLOCK_BOOTTIME) - since_boot
-                    found.setdefault(int(vm[1]), []).append(Process(node.name, pid, time.monotonic() - age))
+                    process = Process(node.name, pid, time.monotonic() - age, command.split("\0"))
+                    found.setdefault(int(vm[1]), []).append(process)
     return found
 
 

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from typing import NamedTuple
 
 from tests.support.guests.client import Record, wrong
-from tests.support.random_faults.history import History, Snapshot
+from tests.support.random_faults.history import History, Sighting, Snapshot
 
 RUNNING, GONE = "RUNNING", "gone"
 DHCP = "nebula-dhcp@"
@@ -138,15 +138,13 @@ def check_guest_writes(history: History, vm: int, disk: Sequence[Record]) -> Ite
         yield Finding("ran twice" if "two instances" in text else "lost writes", f"VM {vm}: {text}", vm)
 
 
-def check_single_runs(history: History) -> Iterator[Finding]:
-    """A QEMU that is paused, frozen or fenced cannot write, and is no second run."""
+def check_single_writers(sightings: Iterable[Sighting]) -> Iterator[Finding]:
     twice = {
-        one.vm: hosts
-        for one in history.sightings
-        if len(hosts := [copy.host for copy in one.copies if copy.state == "running" and not copy.fenced]) > 1
+        one.disk: writers for one in sightings if len(writers := [copy for copy in one.copies if copy.can_write]) > 1
     }
-    for vm, hosts in twice.items():
-        yield Finding("ran twice", f"VM {vm} ran on {' and '.join(hosts)}", vm)
+    for disk, writers in twice.items():
+        names = " and ".join(f"VM {one.vm} on {one.host} ({one.state})" for one in writers)
+        yield Finding("ran twice", f"{names} could write to {disk}", writers[0].vm)
 
 
 def check_no_restarts(history: History) -> Iterator[Finding]:

@@ -9,6 +9,9 @@ from tests.support.client.calls import Outcome
 from tests.support.gray.load import Write
 from tests.support.guests.client import Answer
 
+# The states of a QEMU that libvirt has no name for. `migrating` is the paused side of a migration.
+FROZEN, MIGRATING, ENDED = "frozen", "migrating", "ended"
+
 
 @dataclass
 class Injection:
@@ -39,19 +42,25 @@ class Operation:
 
 @dataclass(frozen=True)
 class Copy:
-    """A VM's QEMU, with its state in libvirt or `frozen`. It is fenced if Ceph's blocklist has its host."""
+    """A QEMU, with its state in libvirt, `migrating` or `frozen`. It is fenced if Ceph's blocklist has its host."""
 
+    vm: int
     host: str
     state: str
     fenced: bool = False
 
+    @property
+    def can_write(self) -> bool:
+        """Any other pause ends without a check of the disk, and an unknown state excuses nothing."""
+        return self.state not in (FROZEN, MIGRATING, ENDED) and not self.fenced
+
 
 @dataclass(frozen=True)
 class Sighting:
-    """A moment at which a VM had several QEMUs."""
+    """A moment at which several QEMUs had a disk open for writing."""
 
     at: float
-    vm: int
+    disk: str
     copies: Sequence[Copy]
 
 

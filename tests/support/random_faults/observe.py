@@ -2,15 +2,11 @@
 
 from __future__ import annotations
 
-import contextlib
 import json
 import re
 import subprocess
-import time
 import xml.etree.ElementTree as ET
-from collections.abc import Collection
 
-from lab.hosts.cgroups import groups
 from lab.hosts.plan import Host, LabError
 from plugins.module_utils._ceph.backoff import RECORDS
 from plugins.module_utils._gray.published import RELIEF
@@ -19,7 +15,7 @@ from tests.support.faults.watch import inside
 from tests.support.gray.cloud import list_faults
 from tests.support.guests import qemu
 from tests.support.guests.cloud import ALL, ALL_OWNERS, Guest, Site
-from tests.support.random_faults.history import Copy, HostState, Sighting, Snapshot, Vm
+from tests.support.random_faults.history import HostState, Snapshot, Vm
 from tests.support.status import read_status
 from tests.support.units import list_units
 
@@ -95,40 +91,3 @@ def list_packages(site: Site, host: str) -> dict[str, str]:
     script = "apt list '?installed ?origin(^Debian$)' | sed -n 's,/.*,,p' | xargs dpkg-query --show"
     listing = site.shell(host, f"{script} --showformat='${{Package}} ${{source:Package}}\\n'")
     return dict(map(str.split, listing.splitlines()))
-
-
-def read_qemu_state(site: Site, vm: int, process: qemu.Process) -> str:
-    host = site.lab.host(process.node)
-    with contextlib.suppress(*ERRORS):
-        if groups().frozen(host) or process.is_frozen():
-            return "frozen"
-        return run_inside(host, f"virsh --readonly --connect qemu:///system domstate one-{vm}", 5).strip()
-    return "unknown"
-
-
-def list_fenced(site: Site, hosts: Collection[str]) -> Collection[str]:
-    """Return the hosts that cannot write to Ceph: those in its blocklist, or all if none of them reaches it."""
-    for name in hosts:
-        with contextlib.suppress(*ERRORS):
-            blocklist = run_inside(site.lab.host(name), "ceph osd blocklist ls", 5)
-            return [one for one in hosts if f"{site.lab.host(one).address}:0/0 " in blocklist]
-    return hosts
-
-
-def find_copies(site: Site) -> list[Sighting]:
-    """Describe each VM that has several QEMUs.
-
-    A state counts only if a second reading confirms it, or a live migration's source and target could both seem to run.
-    """
-    found = []
-    for vm, processes in qemu.list_processes(site).items():
-        if len(processes) > 1:
-            at, fenced = time.monotonic(), list[str]()
-            states = [read_qemu_state(site, vm, one) for one in processes]
-            if states.count("running") > 1:
-                fenced += list_fenced(site, [one.node for one in processes])
-                again = [read_qemu_state(site, vm, one) for one in processes]
-                states = [old if old == new else f"{old}, then {new}" for old, new in zip(states, again, strict=True)]
-            copies = [Copy(one.node, state, one.node in fenced) for one, state in zip(processes, states, strict=True)]
-            found.append(Sighting(at, vm, copies))
-    return found

@@ -19,7 +19,7 @@ from tests.support.drift.play import ROOT
 from tests.support.gray.cloud import forget_relapses
 from tests.support.guests import client
 from tests.support.guests.cloud import Site
-from tests.support.random_faults import checkers, observe
+from tests.support.random_faults import checkers, observe, writers
 from tests.support.random_faults.checkers import Finding
 from tests.support.random_faults.history import History
 from tests.support.random_faults.workload import PAUSE_S, Owner, repeating, start_guests
@@ -72,9 +72,7 @@ class Run:
             with contextlib.ExitStack() as load:
                 for owner in self.owners:
                     load.enter_context(owner.writing())
-                load.enter_context(
-                    repeating([lambda: self.history.sightings.extend(observe.find_copies(self.site))], 2)
-                )
+                load.enter_context(writers.watching(self.site, self.history.sightings, 2))
                 assert wait_for(lambda: list(checkers.check_progress(self.history, 0)), [].__eq__, 60) == []
                 yield
                 ended = max((fault.ended for fault in self.history.faults), default=0) or time.monotonic()
@@ -128,7 +126,7 @@ class Run:
             self.findings += wait_for(partial(attempt, partial(check_database, host)), [].__eq__, 10, 2)
         for owner in self.owners:
             self.findings += attempt(partial(check_disk, owner))
-        self.findings += checkers.check_single_runs(self.history)
+        self.findings += checkers.check_single_writers(self.history.sightings)
 
     def save(self) -> None:
         """Write the history with the journals' clock, each host's logs, and each finding with the lines about it."""

@@ -11,7 +11,7 @@ from tests.support.gray.load import Write
 from tests.support.guests.client import Answer, Record
 from tests.support.random_faults import checkers
 from tests.support.random_faults.generator import KINDS, OUTAGES, Fault, generate
-from tests.support.random_faults.history import Copy, History, HostState, Operation, Sighting, Snapshot, Vm
+from tests.support.random_faults.history import History, HostState, Operation, Snapshot, Vm
 
 HOSTS = ("one1", "one2", "one3")
 ADMITTED = "-A one-7-0-i -p tcp -j RETURN"
@@ -141,12 +141,3 @@ def test_guests_records_show_a_lost_write_and_a_second_run(acknowledged: str, di
         one.check for one in checkers.check_guest_writes(history, 7, [Record(*one) for one in enumerate(disk)])
     ] == failed
     assert [one.check for one in checkers.check_no_restarts(history)] == ["restarts"]
-
-
-@pytest.mark.parametrize(
-    ("state", "fenced", "twice"),
-    [("running", False, 1), ("running", True, 0), ("paused", False, 0), ("frozen", False, 0)],
-)
-def test_second_qemu_counts_only_if_it_can_write(state: str, fenced: bool, twice: int) -> None:
-    history = History(sightings=[Sighting(0, 7, [Copy("one1", "running"), Copy("one2", state, fenced)])])
-    assert len(list(checkers.check_single_runs(history))) == twice
