@@ -196,7 +196,8 @@ REUSES = {
     ),
     "restore": ("everyday/tests/test_owner.py",),
     "database-crash": ("release/test_cloud.py::test_database_crash_of_a_follower_causes_no_election",),
-    "second-copy": ("random-faults/tests/test_1_second_copy.py",),
+    "second-copy": tuple(f"random-faults/tests/test_1_{name}.py" for name in ("disk_lock", "second_copy")),
+    "refused-writes": ("random-faults/tests/test_1_writes.py",),
     "random-faults": ("random-faults/tests/test_2_seeds.py",),
     "bad-link": (f"random-faults/tests/test_4_gray_faults.py::{BROKEN_PATH}",),
     # Last, because a failure leaves two zones, on which no other step could run.

@@ -3,7 +3,8 @@
 import pytest
 
 from tests.support.guests.cloud import Site
-from tests.support.random_faults.run import QUERY, Run
+from tests.support.random_faults.observe import QUERY
+from tests.support.random_faults.run import Run
 from tests.support.zone.api import wait_for
 
 pytestmark = pytest.mark.usefixtures("real_opennebula", "backup_server")

@@ -22,7 +22,7 @@ def test_cloud_heals_itself_after_random_faults(site: Site, figures: list[str], 
     run, schedule = Run(site, f"seed-{seed}"), generate(seed, list(site.endpoints), SECONDS)
     (run.folder / "schedule.txt").write_text("".join(f"{fault}\n" for fault in schedule))
     with run.checked(), run.operating():
-        nemesis.carry_out(site, schedule, run.history)
+        nemesis.carry_out(site, schedule, run.history, run.owners)
     run.require_no_findings(figures)
     missed = [fault for fault in run.history.faults if fault.error]
     assert 2 * len(missed) < len(schedule), missed

@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 from tests.support.guests.client import Record, wrong
 from tests.support.random_faults.history import History, Sighting, Snapshot
+from tests.support.zone.database import differing
 
 RUNNING, GONE = "RUNNING", "gone"
 DHCP = "nebula-dhcp@"
@@ -131,6 +132,18 @@ def check_api_writes(history: History, host: str, templates: Collection[str]) ->
     acknowledged = {write.mark for writes in history.api_writes.values() for write in writes if not write.error}
     if lost := sorted(acknowledged.difference(templates)):
         yield Finding("lost writes", f"the database of {host} lacks {len(lost)} templates, such as {lost[0]}")
+
+
+def check_databases(readings: Sequence[Mapping[str, Mapping[str, str]]]) -> Iterator[Finding]:
+    """Each table is equal on all front-ends in at least one reading, which has the digests by host and table.
+
+    A write may arrive within a reading. The logs are left out, because each server purges its own.
+    """
+    for table in sorted(set.intersection(*(set(differing(one)) for one in readings)) - {"logdb"}):
+        hosts: dict[str | None, list[str]] = {}
+        for host, digests in readings[-1].items():
+            hosts.setdefault(digests.get(table), []).append(host)
+        yield Finding("databases", f"{table} differs: {' against '.join(map(', '.join, hosts.values()))}")
 
 
 def check_guest_writes(history: History, vm: int, disk: Sequence[Record]) -> Iterator[Finding]:

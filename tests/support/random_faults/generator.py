@@ -14,8 +14,15 @@ KINDS = (*OUTAGES, "loss", "reinstall", *UNIT_FAULTS * 2)
 LENGTH_S, GAP_S = (10, 60), (0, 45)
 # The share of outages during which a second host goes down.
 DOUBLE = 0.25
-# Seconds of a run for each congestion, and its length, which exceeds the time that a diagnosis takes.
-CONGESTION_EVERY_S, CONGESTION_S = 200, (40, 90)
+# Further kinds, each with the seconds of a run for one such fault, and its length.
+FITTED = {
+    "congestion": (200, (40, 90)),  # longer than a diagnosis takes
+    "libvirt": (300, (20, 40)),
+    "refusal": (300, (5, 10)),  # longer than the pause between a tenant's writes
+    # These two hit the leader, whichever host has the time for them.
+    "interrupt": (200, (10, 10)),
+    "interrupt-migration": (300, (15, 15)),
+}
 
 
 @dataclass(frozen=True)
@@ -61,19 +68,24 @@ def generate(seed: int, hosts: Sequence[str], seconds: int) -> list[Fault]:
             at += rng.randrange(LENGTH_S[0])
             add(rng.choice(OUTAGES))
         at += rng.randint(*GAP_S)
-    return add_congestion(random.Random(f"congestion {seed}"), faults, hosts, seconds)
+    for kind in FITTED:
+        faults = fit(random.Random(f"{kind} {seed}"), kind, faults, hosts, seconds)
+    return faults
 
 
-def add_congestion(rng: random.Random, others: Sequence[Fault], hosts: Sequence[str], seconds: int) -> list[Fault]:
-    """Fit congestion between a host's other faults, which therefore stay as recorded seeds had them."""
-    faults = list(others)
-    for _ in range(seconds // CONGESTION_EVERY_S):
-        length = rng.randint(*CONGESTION_S)
+def fit(rng: random.Random, kind: str, others: Sequence[Fault], hosts: Sequence[str], seconds: int) -> list[Fault]:
+    """Fit a kind between a host's other faults, which therefore stay as recorded seeds had them."""
+    faults, (every_s, length_s) = list(others), FITTED[kind]
+    # Two servers with gaps in their databases leave no intact quorum, and rightly wait for an operator.
+    candidates = [rng.choice(hosts)] if kind == "refusal" else hosts
+    for _ in range(max(1, seconds // every_s)):
+        length = rng.randint(*length_s)
         free = [
-            Fault(at, length, host, "congestion", 0)
-            for host in hosts
+            (at, host)
+            for host in candidates
             for at in range(0, seconds - length, 5)
             if not any(one.host == host and at - one.seconds < one.at < at + length for one in faults)
         ]
-        faults += rng.sample(free, min(1, len(free)))
+        for at, host in rng.sample(free, min(1, len(free))):
+            faults.append(Fault(at, length, host, kind, random.Random(f"{at} {length}").getrandbits(32)))
     return sorted(faults, key=lambda fault: fault.at)

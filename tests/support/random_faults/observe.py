@@ -6,6 +6,9 @@ import json
 import re
 import subprocess
 import xml.etree.ElementTree as ET
+from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
+from typing import TypeVar
 
 from lab.hosts.plan import Host, LabError
 from plugins.module_utils._ceph.backoff import RECORDS
@@ -19,8 +22,10 @@ from tests.support.random_faults.history import HostState, Snapshot, Vm
 from tests.support.status import read_status
 from tests.support.units import list_units
 
+T = TypeVar("T")
 # What a request to a failed host or service raises.
 ERRORS = (AssertionError, LabError, OSError, subprocess.SubprocessError)
+QUERY = "mariadb --batch --skip-column-names opennebula --execute"
 VM_STATES = {1: "PENDING", 2: "HOLD", 4: "STOPPED", 5: "SUSPENDED", 8: "POWEROFF", 9: "UNDEPLOYED"}
 HOST_STATE = f"""
 virsh --readonly --connect qemu:///system list --all; echo ===
@@ -43,6 +48,13 @@ def run_inside(host: Host, script: str, timeout: float = 30) -> str:
     )
     assert done.returncode == 0, f"{host.name}: `{script}` exited with {done.returncode}: {done.stderr.strip()}"
     return done.stdout
+
+
+def ask_hosts(site: Site, ask: Callable[[str], T]) -> dict[str, T]:
+    """Ask all hosts at once, and return the results by name."""
+    names = [host.name for host in site.lab.hosts]
+    with ThreadPoolExecutor(len(names)) as pool:
+        return dict(zip(names, pool.map(ask, names), strict=True))
 
 
 def list_vms(site: Site) -> list[Vm]:
@@ -80,7 +92,7 @@ def take_snapshot(site: Site) -> Snapshot:
     status = read_status(site.lab, first)
     problems = [f"{one['code']}: {one['sentence']}" for one in list_faults(status)]
     assert status["healthy"] or problems, status
-    hosts, vms = {host.name: read_host(site, host.name) for host in site.lab.hosts}, list_vms(site)
+    hosts, vms = ask_hosts(site, lambda name: read_host(site, name)), list_vms(site)
     listing = json.loads(site.shell(first, "timeout 30 rbd ls --long --format=json one"))
     volumes = [f"{one['image']}@{one['snapshot']}" if "snapshot" in one else one["image"] for one in listing]
     return Snapshot(problems, hosts, vms, volumes)

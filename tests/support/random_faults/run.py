@@ -14,6 +14,7 @@ from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 
 from lab.hosts import machines
+from lab.hosts.plan import Host
 from plugins.module_utils._ceph.backoff import MAX_DELAY_S, RECORDS
 from tests.support.drift.play import ROOT
 from tests.support.gray.cloud import forget_relapses
@@ -22,15 +23,17 @@ from tests.support.guests.cloud import Site
 from tests.support.random_faults import checkers, observe, writers
 from tests.support.random_faults.checkers import Finding
 from tests.support.random_faults.history import History
+from tests.support.random_faults.observe import QUERY, ask_hosts
 from tests.support.random_faults.workload import PAUSE_S, Owner, repeating, start_guests
 from tests.support.status import read_status
+from tests.support.zone import database
 from tests.support.zone.api import wait_for
 from tests.support.zone.database import SKIPPED, TERM_FALLS
 
-RECOVERY_S = 300
+RECOVERY_S, RESUME_PAUSE_S = 300, 4
 VM_LOGS = "find /var/log/one /var/log/libvirt -regex '.*[/-]{vm}[.]log' -exec cat {{}} +"
-QUERY = "mariadb --batch --skip-column-names opennebula --execute"
 TEMPLATES = f"{QUERY} 'SELECT name FROM template_pool'"
+DUMP = "mariadb-dump --single-transaction --skip-extended-insert --order-by-primary opennebula"
 
 
 def attempt(check: Callable[[], Iterable[Finding]]) -> list[Finding]:
@@ -58,8 +61,13 @@ class Run:
         self.before = wait_for(partial(observe.take_snapshot, site), lambda cloud: not cloud.problems, RECOVERY_S, 5)
         assert checkers.check_convergence(self.history, self.before, self.before) == [], "before any fault"
 
-    def operating(self) -> contextlib.AbstractContextManager[None]:
-        return repeating([owner.operate for owner in self.owners], PAUSE_S)
+    def resuming(self, everything: bool) -> contextlib.AbstractContextManager[None]:
+        return repeating([partial(owner.resume, everything) for owner in self.owners], RESUME_PAUSE_S)
+
+    @contextlib.contextmanager
+    def operating(self) -> Iterator[None]:
+        with repeating([owner.operate for owner in self.owners], PAUSE_S), self.resuming(everything=True):
+            yield
 
     @contextlib.contextmanager
     def checked(self, recovery_s: float = RECOVERY_S, outages: bool = True) -> Iterator[None]:
@@ -75,6 +83,8 @@ class Run:
                 load.enter_context(writers.watching(self.site, self.history.sightings, 2))
                 assert wait_for(lambda: list(checkers.check_progress(self.history, 0)), [].__eq__, 60) == []
                 yield
+                # The cloud has to restart all other VMs by itself.
+                load.enter_context(self.resuming(everything=False))
                 ended = max((fault.ended for fault in self.history.faults), default=0) or time.monotonic()
                 self.findings += self.converge(ended + recovery_s - time.monotonic(), MAX_DELAY_S if outages else 0)
                 self.recovery_s = time.monotonic() - ended
@@ -97,7 +107,7 @@ class Run:
 
         while True:
             polled = time.monotonic()
-            time.sleep(5)
+            time.sleep(3)
             found = [*attempt(check), *checkers.check_progress(self.history, since)]
             if not found or time.monotonic() > since + seconds + waived:
                 self.backoff_s += waived
@@ -122,11 +132,29 @@ class Run:
             assert disk, f"the guest of VM {owner.guest.number} does not return its records"
             return checkers.check_guest_writes(self.history, owner.guest.number, client.parse_disk(disk))
 
-        for host in self.site.endpoints:  # a follower applies the last write only with the next heartbeat
-            self.findings += wait_for(partial(attempt, partial(check_database, host)), [].__eq__, 10, 2)
+        def await_database(host: str) -> list[Finding]:
+            """A follower applies the last write only with the next heartbeat."""
+            return wait_for(partial(attempt, partial(check_database, host)), [].__eq__, 10, 2)
+
+        for found in ask_hosts(self.site, await_database).values():
+            self.findings += found
+        self.findings += attempt(self.compare_databases)
         for owner in self.owners:
             self.findings += attempt(partial(check_disk, owner))
         self.findings += checkers.check_single_writers(self.history.sightings)
+
+    def compare_databases(self) -> list[Finding]:
+        """Compare the front-ends' tables, and keep their dumps if they differ."""
+        readings = []
+
+        def compare() -> list[Finding]:
+            readings.append(ask_hosts(self.site, lambda host: database.contents(self.site.machines[host])))
+            return list(checkers.check_databases(readings))
+
+        if found := wait_for(compare, [].__eq__, 30, 2):
+            for host, dump in ask_hosts(self.site, lambda host: self.site.shell(host, DUMP)).items():
+                (self.folder / f"{host}.sql").write_text(dump)
+        return found
 
     def save(self) -> None:
         """Write the history with the journals' clock, each host's logs, and each finding with the lines about it."""
@@ -142,13 +170,16 @@ class Run:
             "oned": "tail --lines=50000 /var/log/one/oned.log",
             **{f"vm-{vm}": VM_LOGS.format(vm=vm) for vm in vms},
         }
-        for host in self.site.lab.hosts:
+
+        def collect(host: Host) -> None:
             for name, script in scripts.items():
                 with contextlib.suppress(*observe.ERRORS):
                     (self.folder / f"{host.name}-{name}.log").write_text(observe.run_inside(host, script, 60))
             with contextlib.suppress(*observe.ERRORS):
                 status = read_status(self.site.lab, host.name)
                 (self.folder / f"{host.name}-status.json").write_text(json.dumps(status, indent=1))
+
+        machines.each(collect, self.site.lab.hosts)
         journals = [path.read_text().splitlines() for path in sorted(self.folder.glob("*-journal.log"))]
         with (self.folder / "findings.txt").open("w") as report:
             print(self.summarize(), file=report)

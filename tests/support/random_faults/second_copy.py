@@ -8,14 +8,13 @@ import re
 import time
 import xml.etree.ElementTree as ET
 from collections import Counter
-from collections.abc import Callable, Iterator
-from concurrent.futures import ThreadPoolExecutor
+from collections.abc import Callable
 
 from tests.support.client.rpc import call
 from tests.support.everyday.tenant import DONE, RECOVER_DELETE, UNDEPLOYED
 from tests.support.guests import client, qemu
 from tests.support.guests.cloud import CALL_S, POWEROFF, RUNNING, Guest, Site
-from tests.support.random_faults import writers
+from tests.support.random_faults import nemesis, writers
 from tests.support.random_faults.checkers import check_single_writers
 from tests.support.random_faults.history import Sighting
 from tests.support.random_faults.observe import ERRORS
@@ -23,7 +22,6 @@ from tests.support.status import read_status
 from tests.support.zone.api import wait_for
 
 VIRSH = "virsh --connect qemu:///system"
-LIBVIRT = "libvirtd.service libvirtd.socket libvirtd-ro.socket libvirtd-admin.socket"
 MIGRATE, RECOVER_SUCCESS = (3, 4), 1
 # Seconds for which a record may be wrong before status says so, and before the operator follows its remedy.
 NOTICED_S, CORRECTED_S = 30, 150
@@ -63,46 +61,23 @@ class Attempt:
         return bool(nodes) and record.state != MIGRATE and (record.state[0] != RUNNING[0] or record.node not in nodes)
 
 
-@contextlib.contextmanager
-def stopped_libvirt(run: Callable[[str], object]) -> Iterator[None]:
-    """Stop libvirtd so that no socket starts it. `run` runs a script on the node."""
-    try:
-        run(f"systemctl mask --runtime {LIBVIRT}; systemctl stop {LIBVIRT}")
-        yield
-    finally:
-        run(f"systemctl unmask --runtime {LIBVIRT}; systemctl start {LIBVIRT}")
-
-
 def undeploy_without_libvirt(attempt: Attempt) -> None:
     site, number = attempt.site, attempt.guest.number
     # The scheduler could otherwise choose the same node again.
     site.call("one.vm.update", number, f'SCHED_REQUIREMENTS="NAME != \\"{attempt.source}\\""', 1)
-    with stopped_libvirt(lambda script: site.shell(attempt.source, script)):
+    with nemesis.stopped_libvirt(site.lab.host(attempt.source)):
         attempt.owner.call("one.vm.action", "undeploy-hard", number)
         attempt.undeployed = True
         time.sleep(30)
 
 
 def kill_leader_after_it_records_a_migration(attempt: Attempt) -> None:
-    """oned stores the VM's new node, and then waits for the hosts' table before it starts the migration."""
-    site, leader = attempt.site, attempt.site.leader().name
-    arguments = (site.session, attempt.guest.number, site.hosts()[attempt.target][0], True, False, -1, 0)
-    query = "mariadb --batch --skip-column-names opennebula --execute"
-
-    def await_row(statement: str) -> None:
-        assert wait_for(lambda: site.shell(leader, f'{query} "{statement}"'), bool, 15, 0.2), statement
-
-    sleeps = "FROM information_schema.processlist WHERE info = 'DO SLEEP(30)'"
-    with ThreadPoolExecutor() as pool:
-        pool.submit(site.shell, leader, f"{query} 'LOCK TABLES host_pool READ; DO SLEEP(30)'")
-        await_row(f"SELECT id {sleeps}")
-        pool.submit(call, site.api, "one.vm.migrate", arguments, CALL_S, site.ca)
-        await_row(f"SELECT seq FROM history WHERE vid = {attempt.guest.number} AND seq = {attempt.guest.records}")
-        time.sleep(3)
-        site.shell(leader, "systemctl kill --kill-whom=main --signal=KILL opennebula")
-        site.shell(leader, f'for id in $({query} "SELECT id {sleeps}"); do {query} "KILL $id"; done')
+    site, guest, leader = attempt.site, attempt.guest, attempt.site.leader()
+    arguments = (site.session, guest.number, site.hosts()[attempt.target][0], True, False, -1, 0)
+    with nemesis.locked_hosts(leader):
+        nemesis.kill_during(leader, lambda: call(site.api, "one.vm.migrate", arguments, CALL_S, site.ca), 3)
     site.wait_for_api()
-    assert attempt.read().records > attempt.guest.records, "the migration was not recorded"
+    assert attempt.read().records > guest.records, "the migration was not recorded"
 
 
 def declare_a_hanging_migration_successful(attempt: Attempt) -> None:

@@ -10,7 +10,7 @@ import pytest
 from tests.support.gray.load import Write
 from tests.support.guests.client import Answer, Record
 from tests.support.random_faults import checkers
-from tests.support.random_faults.generator import KINDS, OUTAGES, Fault, generate
+from tests.support.random_faults.generator import FITTED, KINDS, OUTAGES, Fault, generate
 from tests.support.random_faults.history import History, HostState, Operation, Snapshot, Vm
 
 HOSTS = ("one1", "one2", "one3")
@@ -35,8 +35,8 @@ def test_seed_replays_its_faults() -> None:
     assert generate(1, HOSTS, 600) == generate(1, HOSTS, 600) != generate(2, HOSTS, 600)
 
 
-def test_recorded_seed_keeps_the_faults_that_it_had_without_congestion() -> None:
-    faults = [fault for fault in generate(643218, HOSTS, 600) if fault.kind != "congestion"]
+def test_recorded_seed_keeps_the_faults_that_it_had_without_the_fitted_kinds() -> None:
+    faults = [fault for fault in generate(643218, HOSTS, 600) if fault.kind not in FITTED]
     assert (len(faults), faults[-1]) == (27, Fault(586, 14, "one1", "restart-unit", 2595814952))
 
 
@@ -44,7 +44,8 @@ def test_schedules_have_every_kind_and_mostly_two_hosts_down_but_never_three() -
     most_down = []
     for seed in range(100):
         faults = generate(seed, HOSTS, 600)
-        assert {fault.kind for fault in faults} == {*KINDS, "congestion"}
+        assert {fault.kind for fault in faults} == {*KINDS, *FITTED}
+        assert len({fault.host for fault in faults if fault.kind == "refusal"}) == 1
         assert max(fault.at + fault.seconds for fault in faults) <= 600
         moments = [[one for one in faults if one.at <= fault.at < one.at + one.seconds] for fault in faults]
         assert all(len({one.host for one in current}) == len(current) for current in moments)
@@ -129,6 +130,17 @@ def test_acknowledged_api_write_must_be_stored() -> None:
     assert list(checkers.check_api_writes(history, "one1", ["a"])) == []
     assert [one.check for one in checkers.check_api_writes(history, "one1", ["b"])] == ["lost writes"]
     assert [len(list(checkers.check_progress(history, since))) for since in (0, 2)] == [0, 1]
+
+
+def test_databases_differ_only_if_a_table_is_equal_in_no_reading() -> None:
+    def check(*changes: dict[str, str]) -> list[str]:
+        tables = {"vm_pool": "a", "host_pool": "a", "logdb": "a"}
+        readings = [{"one1": tables, "one2": tables | changed, "one3": tables} for changed in changes]
+        return [one.text for one in checkers.check_databases(readings)]
+
+    assert check({}) == check({"logdb": "b"}) == check({"vm_pool": "b"}, {"host_pool": "b"}) == []
+    assert check({"vm_pool": "b", "host_pool": "b"}, {"vm_pool": "c"}) == ["vm_pool differs: one1, one3 against one2"]
+    assert check({"extra": "a"}) == ["extra differs: one1, one3 against one2"]
 
 
 @pytest.mark.parametrize(
