@@ -164,3 +164,58 @@ def test_driver_and_service_stage_whole_disks_without_changed_blocks(tmp_path, m
         print TransferManager::Ceph::Disk.new.backup_cmds('7', datastore, true)[:export]
     """)
     assert ("backup_rbd.rb" not in script) == vm_backups.read_support({}).changed_blocks == enabled
+
+
+@pytest.mark.parametrize(
+    ("bridge", "failing", "scripts"),
+    [
+        ("", "", ["", "pause,hold,create,protect,staged,copy_held"]),
+        ("", "create", ["", "pause,hold,create,release,rm"]),
+        ("<LAST_BRIDGE>other</LAST_BRIDGE>", "", ["hold,create,protect", "staged,copy_held"]),
+    ],
+)
+def test_ceph_backup_works_in_the_two_phases_of_7_4_1(tmp_path, bridge, failing, scripts):
+    """That release keeps the record as an element, sets its trap after the freeze, and stages after the snapshots."""
+    phases = ruby(f"""
+        require 'rexml/document'
+        module TransferManager
+            class Action; end
+            class VM
+                def fsfreeze(_domain, _mode) = ['', '']
+                def backup_disks_sh(options)
+                    all = @disks.map {{ _1.backup_cmds(options[:backup_dir], options[:ds], true, nil) }}
+                    take, export, undo = %i[snapshot export snapshot_abort].map {{|key| all.map {{ _1[key] }}.join }}
+                    freeze, thaw = fsfreeze('one-7', nil)
+                    trap = 'trap snapshot_cleanup EXIT'
+                    snapshot = ['snapshot_cleanup() {{', thaw, undo, '}}', freeze, trap, take, thaw, "trap - EXIT\\n"]
+                    {{ :snapshot => snapshot.join("\\n"), :export => "echo staged\\n#{{export}}" }}
+                end
+            end
+            module Ceph
+                class Disk; end
+                class VM < TransferManager::VM
+                    def initialize(*values) = (@xml, @vm_dir, @disks = values)
+                end
+            end
+        end
+        UNDO = 'echo rm'
+        Rbd = Struct.new(:id) do
+            def backup_cmds(*) = {{ :snapshot => "rbd snap create 0\\nrbd snap protect\\n", :snapshot_abort => UNDO }}
+        end
+        require 'nebula_ceph_script'
+        require 'nebula_ceph_freeze'
+        NebulaCephFreeze::PROGRAM = 'node'
+        datastore = Object.new
+        def datastore.cmd_confinement(command, _directory) = command
+        record = REXML::Document.new('<VM><BACKUPS><BACKUP_CONFIG>{bridge}</BACKUP_CONFIG></BACKUPS></VM>').root
+        options = {{ :disks => %w[0 1], :backup_dir => '{tmp_path}/7/backup', :ds => datastore, :live => true }}
+        vm = TransferManager::Ceph::VM.new(record, '{tmp_path}/7', [Rbd.new(0)])
+        print vm.backup_disks_sh(options).values_at(:snapshot, :export).join('====')
+    """)
+    programs = {
+        "rbd": f'echo $2; [ $2 != "{failing}" ]',
+        "ruby": "test -s $5/vm.xml && echo $2",
+        "node": "echo $1; shift 2; for command; do $command || exit; done",
+    }
+    outputs = [run_script(tmp_path, script, **programs).stdout for script in phases.split("====")]
+    assert [",".join(output.split()) for output in outputs] == scripts
