@@ -7,6 +7,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
+from tests.support.client.rpc import call
 from tests.support.everyday.settings import GROUP
 from tests.support.everyday.tenant import DONE, temporary_tenant
 from tests.support.guests import qemu
@@ -123,7 +124,9 @@ def test_disk_of_a_vm_that_is_wrongly_listed_as_off_is_not_resized(site, vm):
         site.shell(source, migrate.format(target))
         site.call("one.vm.action", "poweroff-hard", vm.id)
         vm.wait_for_state(POWEROFF)
-        site.call("one.vm.diskresize", vm.id, 0, str(int(size) + 8))
+        # The API gate refuses this too, so the request goes to oned itself, like a scheduled action.
+        arguments = (site.session, vm.id, 0, str(int(size) + 8))
+        call(site.endpoints[site.leader().name], "one.vm.diskresize", arguments, 60)
         log = wait_for(lambda: site.read_log(vm.guest), lambda text: "The disk is open" in text, 60)
         assert f"The disk is open on {target}" in log
         assert vm.wait_for_state(POWEROFF).findtext("TEMPLATE/DISK/SIZE") == size
