@@ -23,7 +23,16 @@ from .act.vm_steps import MAX_REJECTIONS, VmSteps
 from .config import Config
 from .decide.desired import MIGRATING, is_up
 from .decide.networks import NetworkJob, last_record
-from .decide.records import describe_record, find_manual_remedy, is_misrecorded, list_misallocated, plan_correction
+from .decide.records import (
+    RECOUNT_OFFLINE,
+    can_recount,
+    describe_record,
+    find_manual_remedy,
+    is_misrecorded,
+    is_stale,
+    list_misallocated,
+    plan_correction,
+)
 from .decide.shutdown_plan import may_run
 from .decide.state import ClusterState
 from .observe import leader, vms
@@ -66,13 +75,15 @@ def correct(config: Config, oned: Client, vm: int, keep: str | None) -> int:
         copies, wrong = [node.name for node in state.find_copies(guest)], is_misrecorded(guest, state)
         if keep and keep not in copies:
             return _fail(f"{guest} does not run on {keep}, or that node is fenced or its agent does not respond.")
-        if wrong and keep and len(copies) > 1:
+        if wrong and keep and len(copies) > 1 and not is_stale(guest, state.nodes_by_name[keep], state):
             if error := _destroy(guest, [name for name in copies if name != keep]):
                 return _fail(error)
         elif wrong and (remedy := find_manual_remedy(guest, state)):
             return _fail(f"{guest} {describe_record(guest, state)}. {remedy}")
         counts = (step for step in list_misallocated(state) if step.guest == guest)
         step = plan_correction(guest, state) if wrong else next(counts, None)
+        if step and not wrong and not can_recount(guest):
+            return _fail(f"{step.message}. {RECOUNT_OFFLINE}")
         if not wrong and step is None and guest.is_in_operation:
             problem = f"It is in the state {guest.lcm.name}"
         elif wrong or step:

@@ -5,8 +5,9 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Collection, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from xml.etree import ElementTree
 
 from ...module_utils._api.client import Client
@@ -21,7 +22,7 @@ LEASE_ATTRIBUTE = "NEBULA_HA_WATCHDOG"
 REVOKED = "revoked"
 # The IDs of the VMs whose network is unfinished on the node.
 NETWORK_ATTRIBUTE = "NEBULA_HA_UNFINISHED"
-# Set on a node that was off at its release, until it responds.
+# The Unix time at which a node that was off was released, until it responds.
 ABSENT_ATTRIBUTE = "NEBULA_HA_ABSENT"
 
 
@@ -46,15 +47,15 @@ class HostPool:
     # Each node's RESERVED_CPU, and the former one of each closed node.
     reserved: Mapping[str, str]
     closed: Mapping[str, str]
-    absent: frozenset[str] = frozenset()
+    absent: Mapping[str, int] = field(default_factory=dict)
 
     @classmethod
     def read(cls, oned: Client, clusters: str = "", monitoring: str = "") -> HostPool:
         """Fetch and parse the host pool. Placement requirements may refer to the two other documents."""
         document = oned.call("one.hostpool.info")
         states, marks, leases, unfinished, reserved, closed = {}, {}, {}, {}, {}, {}
-        items = ElementTree.fromstring(document).findall("HOST")
-        for item in items:
+        absent = {}
+        for item in ElementTree.fromstring(document).findall("HOST"):
             name = item.findtext("NAME", "")
             states[name] = HostState(int(item.findtext("STATE", "")))
             if words := (item.findtext(f"TEMPLATE/{FENCE_ATTRIBUTE}") or "").split():
@@ -64,6 +65,8 @@ class HostPool:
                 leases[name] = Lease(words[0], int(words[1]), REVOKED in words)
             if words := (item.findtext(f"TEMPLATE/{NETWORK_ATTRIBUTE}") or "").split():
                 unfinished[name] = frozenset(int(word) for word in words if word.isdecimal())
+            if (released := item.findtext(f"TEMPLATE/{ABSENT_ATTRIBUTE}", "")).isdecimal():
+                absent[name] = int(released)
             reserved[name] = item.findtext(f"TEMPLATE/{RESERVED_CPU}", "")
             if saved := item.findtext(f"TEMPLATE/{CLOSED_ATTRIBUTE}"):
                 closed[name] = saved.partition("=")[2]
@@ -78,7 +81,7 @@ class HostPool:
             unfinished,
             reserved,
             closed,
-            frozenset(item.findtext("NAME", "") for item in items if item.findtext(f"TEMPLATE/{ABSENT_ATTRIBUTE}")),
+            absent,
         )
 
 
@@ -97,7 +100,8 @@ def mark_off(oned: Client, node: Node, pool: HostPool) -> None:
 
 def begin_absence(oned: Client, node: Node, waiting: Sequence[int]) -> None:
     """Mark a node ON, and record that it is still off."""
-    oned.update_host(node.id, {FENCE_ATTRIBUTE: " ".join([ON, *map(str, waiting)]), ABSENT_ATTRIBUTE: "YES"})
+    value = " ".join([ON, *map(str, waiting)])
+    oned.update_host(node.id, {FENCE_ATTRIBUTE: value, ABSENT_ATTRIBUTE: str(int(time.time()))})
 
 
 def end_absence(oned: Client, node: Node) -> None:

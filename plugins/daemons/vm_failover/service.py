@@ -161,7 +161,6 @@ class HaManager:
             self._publish([])
             stalls.write(self._config.stalls, ())
             self._announce(acts=False)
-            self._config.running.unlink(missing_ok=True)
         if not term:
             return
         try:
@@ -258,8 +257,10 @@ class HaManager:
 
     def _publish_running(self, seen: Observation) -> None:
         """Tell the API gate where the VMs run. The file's age shows whether that is current."""
-        path = self._config.running
-        text = json.dumps(locate_vms(seen.reports, self._observer.pool.marks), sort_keys=True).encode()
+        path, marks = self._config.running, self._observer.pool.marks
+        # The VMs of a node whose agent is silent may run until it is fenced.
+        reports = {name: one for name, one in seen.last_reports.items() if name in seen.reports or name not in marks}
+        text = json.dumps(locate_vms(reports, marks), sort_keys=True).encode()
         with suppress(OSError):
             if path.exists() and path.read_bytes() == text:
                 path.touch()

@@ -255,6 +255,7 @@ def _finish_recovery(node: Node, state: ClusterState, policy: Policy) -> Decisio
     )
     # The mark keeps a copy that has survived the fencing from being taken for its VM.
     stale = report and any(one.id in report.running and is_stale(one, node, state) for one in state.guests)
-    if not left and not stale:
+    unknown = report is None and node.name in state.last_reports
+    if not left and not stale and not unknown:
         return perform(Step(Action.DELETE_MARK, node))
     return perform(Step(Action.UPDATE_MARK, node, waiting=left)) if set(left) != set(waiting) else Decision()

@@ -17,17 +17,26 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from ....module_utils._placement.lcm_states import Kind
-from ....module_utils._placement.scheduler import ACTIVE, POWEROFF, UNKNOWN, Guest, Node
-from .desired import MIGRATE, MOVE_FAILED, NO_ACTION, SHUTDOWN_POWEROFF, is_resumed, is_up
+from ....module_utils._placement.scheduler import ACTIVE, POWEROFF, SUSPENDED, UNKNOWN, Guest, Node
+from .desired import MIGRATE, MONITOR, MOVE_FAILED, NO_ACTION, SHUTDOWN_POWEROFF, is_resumed, is_up
 from .networks import BOOT_FAILED, BOOTING
 from .operations import SHUTDOWN, SHUTDOWN_UNDEPLOY, find_remedy
 from .state import ON, Action, ClusterState, Decision, Policy, Step, notify, perform
 
 COMMAND = "sudo -u oneadmin nebula-vm-failover correct"
+RECOUNT_OFFLINE = "Pause HA, stop oned on all front-ends, and run `onedb fsck` as docs/tenants.md describes."
 # How long a busy oned may take between the writes of one operation.
 BEGIN_S = 30.0
 DONE = 6
-VM_STATES = {1: "PENDING", 2: "HOLD", 4: "STOPPED", 5: "SUSPENDED", DONE: "DONE", POWEROFF: "POWEROFF", 9: "UNDEPLOYED"}
+VM_STATES = {
+    1: "PENDING",
+    2: "HOLD",
+    4: "STOPPED",
+    SUSPENDED: "SUSPENDED",
+    DONE: "DONE",
+    POWEROFF: "POWEROFF",
+    9: "UNDEPLOYED",
+}
 # The ACTION of a history record after which a deployment keeps the VM's disks: undeploy, undeploy --hard and stop.
 PARKED = (5, 6, 9)
 # The LCM states that end with a VM that is off: its moves, and the epilogs of a stop and an undeployment.
@@ -44,8 +53,10 @@ def is_misrecorded(guest: Guest, state: ClusterState) -> bool:
     nodes = {node.id for node in state.find_copies(guest)}
     if guest.vm_state == ACTIVE and guest.lcm.kind is Kind.MIGRATING:
         return not nodes <= {guest.node, guest.before}
+    # A guest that has suspended itself keeps its QEMU.
+    sleeps = guest.vm_state == SUSPENDED and guest.history[-1].action == MONITOR
     is_off = guest.vm_state != ACTIVE or guest.lcm.kind is Kind.COLD or guest.state in PARKING
-    return bool(nodes if is_off else nodes - {guest.node})
+    return bool(nodes if is_off and not sleeps else nodes - {guest.node})
 
 
 def list_misrecorded(state: ClusterState) -> list[Guest]:
@@ -55,8 +66,10 @@ def list_misrecorded(state: ClusterState) -> list[Guest]:
 
 def is_stale(guest: Guest, node: Node, state: ClusterState) -> bool:
     """Return whether a VM has failed over from a node whose fencing has not ended, so that a copy there is outdated."""
-    actions = [record.action for record in guest.history if record.node == node.id]
-    return node.name in state.marks and node.id != guest.node and actions[-1:] == [MIGRATE]
+    stays = [index for index, record in enumerate(guest.history) if record.node == node.id]
+    # The move shows in the old record for a VM that was UNKNOWN, and in the new one for a VM that was off.
+    moved = bool(stays) and any(record.action == MIGRATE for record in guest.history[stays[-1] :][:2])
+    return node.name in state.marks and node.id != guest.node and moved
 
 
 def describe_record(guest: Guest, state: ClusterState) -> str:
@@ -72,13 +85,17 @@ def describe_record(guest: Guest, state: ClusterState) -> str:
 def find_manual_remedy(guest: Guest, state: ClusterState) -> str:
     """Return what an operator must do for a misrecorded VM before its record can be corrected; empty if nothing."""
     copy, *others = state.find_copies(guest)
+    if stale := [node.name for node in (copy, *others) if is_stale(guest, node, state)]:
+        return f"The copy on {stale[0]} has survived that node's fencing. Run there: virsh destroy one-{guest.id}"
     if others:
         return f"Choose the copy to keep, and run on the leader: {COMMAND} {guest.id} --keep NODE"
     if guest.vm_state == DONE or guest.lcm.name.startswith("CLEANUP"):
         return f"The VM was deleted. Run on {copy.name}: virsh destroy one-{guest.id}"
     at_home = guest.occupies and guest.node == copy.id
     if guest.occupies and not at_home and not _is_accounted_for(own := state.nodes_by_id[guest.node], state):
-        return f"Start nebula-vm-agent on {own.name}, or fence that node (nebula-vm-failover is-off)."
+        if own.name in state.unresponsive:
+            return f"Bring {own.name} back, or fence it (nebula-vm-failover is-off)."
+        return f"Start nebula-vm-agent on {own.name}. If that is another name of {copy.name}, see node_duplicate."
     stuck = _is_stuck(guest, state) and guest.state not in EXITS
     if stuck and guest.lcm.kind not in (Kind.STARTING, Kind.START_FAILED, Kind.UP):
         return find_remedy(guest, state)
@@ -135,8 +152,7 @@ def plan_correction(guest: Guest, state: ClusterState) -> Step | None:
 def correct_records(state: ClusterState, policy: Policy) -> Decision:
     """Return the corrections that need no operator."""
     guests = [] if policy.reports or state.paused else list_misrecorded(state)
-    current = (guest for guest in guests if not is_stale(guest, state.find_copies(guest)[0], state))
-    return perform(*(step for guest in current if (step := plan_correction(guest, state))))
+    return perform(*(step for guest in guests if (step := plan_correction(guest, state))))
 
 
 def list_misallocated(state: ClusterState) -> Iterator[Step]:
@@ -154,10 +170,21 @@ def list_misallocated(state: ClusterState) -> Iterator[Step]:
                 yield Step(Action.RECOUNT, node, guest, message=message)
 
 
+def can_recount(guest: Guest) -> bool:
+    """Return whether a VM has no pinned CPUs, huge pages or PCI devices, which only oned can allocate."""
+    return not guest.needs_numa and not guest.bound
+
+
 def correct_allocations(state: ClusterState, policy: Policy, found: Decision) -> Decision:
     """Correct or report the allocations of the VMs without a step."""
-    handled = {step.guest for step in found.steps}
-    steps = [(step, step.guest.id) for step in list_misallocated(state) if step.guest and step.guest not in handled]
-    if policy.reports or state.paused:
-        return notify(*(f"{step.message}. Run on the leader: {COMMAND} {vm}" for step, vm in steps))
-    return perform(*(step for step, _vm in steps))
+    handled, decision = {step.guest for step in found.steps}, Decision()
+    for step in list_misallocated(state):
+        if step.guest is None or step.guest in handled:
+            continue
+        if not can_recount(step.guest):
+            decision += notify(f"{step.message}. {RECOUNT_OFFLINE}")
+        elif policy.reports or state.paused:
+            decision += notify(f"{step.message}. Run on the leader: {COMMAND} {step.guest.id}")
+        else:
+            decision += perform(step)
+    return decision

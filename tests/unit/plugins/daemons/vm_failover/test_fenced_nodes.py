@@ -69,9 +69,10 @@ def test_released_node_that_has_responded_is_not_listed_when_it_fails_again(site
     assert (site.cloud.marks, listed(site)) == ({0: "on"}, set())
 
 
-def test_new_leader_does_not_list_a_node_that_may_have_started_a_vm_unobserved(site):
+@pytest.mark.parametrize("state", [RUNNING, UNKNOWN])
+def test_new_leader_does_not_list_a_node_that_may_have_started_a_vm_unobserved(site, state):
     fail_over(site)
-    site.cloud.begin(7, RUNNING, 0, 0, -1)
+    site.cloud.begin(7, state, 0, 0, -1)
     site.restart()
     site.poll(2)
     assert (site.cloud.absent, listed(site)) == ({0: ""}, set())
@@ -81,6 +82,9 @@ def test_vm_that_stays_on_the_node_does_not_end_the_listing(site):
     site.cloud.templates[7] = {"NEBULA_HA_FAILOVER": "NO"}
     fail_over(site)
     assert (site.cloud.guests[7], listed(site)) == ((UNKNOWN, 0), {"node0"})
+    site.restart()
+    site.poll(1)
+    assert listed(site) == {"node0"}
 
 
 def test_list_is_withdrawn_when_the_manager_stops_reading_the_zone(site):
@@ -103,6 +107,12 @@ def test_running_vms_are_published_without_the_copies_on_fenced_nodes(site):
     site.cloud.marks[0] = "off"
     site.poll(1)
     assert json.loads(path.read_text()) == {"8": ["node1"]}
-    site.config.leads.unlink()
+
+
+def test_vms_of_a_silent_node_stay_published_until_it_is_fenced(site):
     site.poll(1)
-    assert not path.exists()
+    site.without_agent = {"node0"}
+    site.poll(2)
+    assert json.loads(site.config.running.read_text())["7"] == ["node0"]
+    fail_over(site)
+    assert json.loads(site.config.running.read_text())["7"] == ["node1"]

@@ -175,9 +175,21 @@ def test_copy_on_a_blocklisted_node_is_destroyed_and_not_adopted():
     assert steps(replace(astray(off(1, *FAILED_OVER)), marks={"node2": BLOCKLISTED})) == [(Action.CLEAR, "node2")]
 
 
-def test_copy_that_has_survived_its_fencing_keeps_the_node_marked_and_is_not_adopted():
-    state = replace(astray(off(1, *FAILED_OVER)), marks={"node2": ON})
-    assert (steps(state), status(state).cause) == ([], "record")
+@pytest.mark.parametrize("action", [MIGRATE, POWEROFF_HARD])
+def test_copy_that_has_survived_its_fencing_keeps_the_node_marked_and_is_not_adopted(action):
+    state = replace(astray(off(1, record(action, node=2), record(MIGRATE, ran=0))), marks={"node2": ON})
+    assert (steps(state), status(state).remedy.endswith("Run there: virsh destroy one-1")) == ([], True)
+    assert steps(replace(state, reports={"node1": report(), "node3": report()})) == []
+
+
+def test_vm_follows_a_live_migration_to_a_node_that_has_just_returned():
+    guest = vm(1, record(LIVE_MIGRATE), record(node=2, ran=0), record())
+    assert (Action.CLAIM, "vm1") in steps(replace(astray(guest), marks={"node2": ON}))
+
+
+def test_guest_that_has_suspended_itself_has_a_true_record():
+    state = cloud(replace(off(1, record(MONITOR)), vm_state=SUSPENDED), node1=RUNS)
+    assert (steps(state), evaluate(state, ACT_POLICY, Setup(NAMES)).vms) == ([], [])
 
 
 def test_vm_that_is_recorded_on_a_fenced_node_follows_its_copy():
@@ -206,3 +218,8 @@ def test_allocations_follow_the_record_of_a_vm_at_rest(state, names):
     assert [step.node.name for step in correct_allocations(state, ACT_POLICY, Decision()).steps] == names
     found = correct_allocations(state, Policy(), Decision())
     assert (found.steps, [one.endswith("correct 1") for one in found.messages]) == ((), [True] * len(names))
+
+
+def test_allocation_of_a_vm_with_huge_pages_is_only_reported():
+    found = correct_allocations(counted(replace(detached(DONE), page_size=2048), 2), ACT_POLICY, Decision())
+    assert (found.steps, "onedb fsck" in found.messages[0]) == ((), True)
