@@ -30,3 +30,12 @@ def test_mail_chat_and_proxy_settings_reach_alertmanager(tmp_path):
     assert (mail["smarthost"], mail["hello"]) == ("mail.example.org:465", "[10.0.0.1]")
     assert slack["http_config"] == {"proxy_url": "http://proxy.example.org:3128"}
     assert slack["text"].startswith("{{ $s")
+
+
+def test_exporter_calls_the_web_hosts_sunstones(tmp_path):
+    (tmp_path / "web.ini").write_text("[one_web_hosts]\nfe1\n")
+    play, hosts = PLAY.replace("alertmanager", "exporter"), {"fe1": {"one_address": "10.0.0.1"}}
+    calls = run_play(
+        tmp_path, play, hosts, {"all": {}}, f"--inventory={tmp_path}/web.ini", one_alert_webhook="https://example.org/"
+    )
+    assert json.loads(calls[-1][2]["data"][1:])["hosts"]["fe1"]["groups"] == ["sunstones", "frontends"]

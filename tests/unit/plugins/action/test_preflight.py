@@ -211,6 +211,13 @@ def test_preflight_passes_valid_hosts_and_fails_for_a_host_without_facts(play: P
     assert "faults" not in found["fe1"], text
 
 
+def test_size_under_the_former_name_of_a_group_is_refused(play: Play) -> None:
+    play.inventory(three_frontends())
+    check = {"nebula.ha.preflight_machines": {"found": {}, "memory_mb": {"sunstones": 1}}, "run_once": True}
+    code, text, _found = play.run("frontends", check)
+    assert code and "the key sunstones of preflight_memory_mb to one_web_hosts" in text
+
+
 def test_errors_of_all_hosts_are_reported(play: Play) -> None:
     hosts = create_hosts(play.directory, fe2="10")
     (play.directory / "fe3/run/systemd/system").rmdir()
