@@ -7,6 +7,9 @@ security_fixes:
     templates, the ``SSH_PRIVATE_KEY`` and ``SSH_PASSPHRASE`` of users whose accounts others can see, the credentials in hosts and clusters, and
     attributes that your own ``*_ENCRYPTED_ATTR`` settings name. If the cloud ran 0.8.0 or earlier, also replace the datastores' passwords
     (``SECURITY.md``). A user who kept the key can still decrypt the new values in objects that are shared with that user.
+  - >-
+    API gate - a user whose right had been revoked kept it on the read port, and in the web interface during an election, until each follower
+    had restarted. The leader now serves all users but oneadmin, so **their reads wait for an election** as writes do.
 bugfixes:
   - >-
     API gate - a change of oneadmin's password or authentication driver left the zone without a leader, and could lose writes.

@@ -96,6 +96,25 @@ def test_oneadmins_login_cannot_be_changed(site, port):
     assert "Cannot enable/disable oneadmin" in refuse("enable", 0, True)
 
 
+def test_each_gate_applies_a_right_and_its_revocation_at_once(site, tenant):
+    template = site.call("one.template.allocate", f"NAME={tenant.name}")
+
+    def count_reads():
+        urls = [url.replace(":2633", ":2651") for url in site.endpoints.values()]
+        return sum(
+            call(url, "one.template.info", (tenant.api.session, template), 60).payload is not None for url in urls
+        )
+
+    # USE of that template, for that user.
+    rule = site.call("one.acl.addrule", f"{1 << 32 | tenant.id:x}", f"{1 << 41 | 1 << 32 | template:x}", "1")
+    try:
+        granted = count_reads()
+        site.call("one.acl.delrule", rule)
+        assert (granted, count_reads()) == (len(site.endpoints), 0)
+    finally:
+        site.call("one.template.delete", template)
+
+
 def test_text_is_stored_as_typed(tenant):
     quoted = TEXT.replace('"', '\\"')
     for number in (

@@ -115,9 +115,11 @@ class Admission:
         is_enforced: bool,
         running_vms: RunningVms,
         keeps_vlans: bool = True,
+        leader: Upstream | None = None,
     ) -> None:
         self._allow_list, self._is_enforced, self._unlisted = allow_list, is_enforced, 0
         self._oned, self._auth_file, self._keeps_vlans = oned, auth_file, keeps_vlans
+        self._leader = leader or oned
         self._schema, self._objects_per_user, self._locks = SchemaFile(oned_conf), objects_per_user, Locks()
         self._declared = {
             name: [ipaddress.ip_network(source, strict=False) for source in declared[name]] for name in declared
@@ -147,10 +149,16 @@ class Admission:
             )
         return Caller(name if colon else "", session)
 
+    def choose_oned(self, caller: Caller) -> Upstream:
+        """Return the server that judges a caller. No ACL rule applies to the cloud's own accounts."""
+        return self._oned if caller.user in ("oneadmin", SERVICE_ACCOUNT) else self._leader
+
     @contextlib.asynccontextmanager
     async def admit_call(self, client: Client, caller: Caller, call: Call) -> AsyncIterator[Admitted]:
         """Yield the call to forward, or raise Refusal."""
-        lookups = Lookups(self._oned, self._auth_file, caller.session, caller.group, client.via == "onegate")
+        lookups = Lookups(
+            self.choose_oned(caller), self._auth_file, caller.session, caller.group, client.via == "onegate"
+        )
         schema, screening = self._schema.read(), Screening(self._allow_list, self._is_enforced, lookups)
         call = await self._apply_rules(caller, call, lookups)
         await screening.check_method(call, client.is_oneflow)
@@ -184,7 +192,7 @@ class Admission:
             # oned looks for a token first, and would refuse the password once that has expired.
             raise Refusal("A login token cannot be oneadmin's password, which only nebula.ha.passwords changes.")
         if call.method in rules.BACKUP_JOB_TEMPLATES and not await lookups.is_administrator():
-            pool = await self._oned.read("one.vmpool.info", caller.session, OWN, ALL, ALL, ALL)
+            pool = await self._leader.read("one.vmpool.info", caller.session, OWN, ALL, ALL, ALL)
             own = {vm.findtext("ID", "") for vm in ElementTree.fromstring(without_namespaces(pool))}
             return rules.check_backup_job(call, own)
         return call

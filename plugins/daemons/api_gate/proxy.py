@@ -48,7 +48,6 @@ class Exchange:
 class Proxy:
     """The handlers of one port."""
 
-    oned: Upstream
     flow: Upstream
     admission: Admission
     log: AuditLog
@@ -159,7 +158,9 @@ class Proxy:
 
     async def _forward_call(self, exchange: Exchange, caller: Caller, admitted: Admitted) -> web.StreamResponse:
         body = calls.encode(admitted.call)
-        async with self.oned.send("POST", "/RPC2", {"Content-Type": "text/xml"}, body) as response:
+        async with self.admission.choose_oned(caller).send(
+            "POST", "/RPC2", {"Content-Type": "text/xml"}, body
+        ) as response:
             start = await _read_start(response)
             if not (retry := await admitted.find_retry(start)):
                 masker = await admitted.finish(start, response.content.at_eof())

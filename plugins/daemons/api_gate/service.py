@@ -20,6 +20,7 @@ from .admission import Admission
 from .arrivals import Arrivals
 from .audit import AuditLog
 from .changes import Changes
+from .leader import Leader
 from .proxy import Proxy
 from .running import RunningVms
 from .turns import Turns
@@ -28,6 +29,7 @@ from .upstream import Upstream
 # systemd passes the sockets in the order of the socket unit.
 PUBLIC_FD, SERVICE_FD = 3, 4
 BACKLOG = 1024
+LEADS = "/run/nebula-health-agent/leads"
 RUNNING_VMS = "/run/nebula-vm-failover/running.json"
 WATCHDOG_INTERVAL_S = 2.0
 LONG_CALLS_S, LAST_CALLS_S, LAST_ARRIVALS_S, POLL_S = 45.0, 15.0, 2.0, 0.05
@@ -40,9 +42,10 @@ async def serve(config: dict[str, Any], public: socket.socket, services: socket.
     allow_list, is_enforced = AllowList(config.get("allow_list_extra")), config.get("allow_list") == ENFORCE
     accounts, objects_per_user = config["server_accounts"], int(config["objects_per_user"])
     keeps_vlans = bool(config.get("keeps_vlans", True))
+    leader = Leader(config["oned"], Path(config.get("leads", LEADS)), config.get("servers", {}))
     vms = RunningVms(Path(config.get("running_vms", RUNNING_VMS)), config.get("peers", ()))
     admission = Admission(
-        oned, auth_file, accounts, oned_conf, objects_per_user, allow_list, is_enforced, vms, keeps_vlans
+        oned, auth_file, accounts, oned_conf, objects_per_user, allow_list, is_enforced, vms, keeps_vlans, leader
     )
     log = AuditLog(Path(config["log_directory"]))
     running: set[asyncio.Task[web.StreamResponse]] = set()
@@ -51,7 +54,7 @@ async def serve(config: dict[str, Any], public: socket.socket, services: socket.
     turns, arrivals = Turns(Path(config["auth_file"]), int(config["connections"])), Arrivals()
     loop, hosts, runners = asyncio.get_running_loop(), frozenset(config["hosts"]), []
     for listener in (public, services):
-        proxy = Proxy(oned, flow, admission, log, hosts, running, listener is services, changes, turns, arrivals)
+        proxy = Proxy(flow, admission, log, hosts, running, listener is services, changes, turns, arrivals)
         runners.append(web.AppRunner(proxy.build(), access_log=None, auto_decompress=False))
         await runners[-1].setup()
         await loop.create_server(arrivals.watch(runners[-1]), sock=listener, backlog=BACKLOG)
@@ -77,6 +80,7 @@ async def serve(config: dict[str, Any], public: socket.socket, services: socket.
     if following:
         following.cancel()
     await oned.close()
+    await leader.close()
     await flow.close()
 
 

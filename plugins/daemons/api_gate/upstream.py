@@ -50,14 +50,14 @@ class Upstream:
 
     @asynccontextmanager
     async def send(
-        self, method: str, path: str, headers: dict[str, str], body: bytes
+        self, method: str, path: str, headers: dict[str, str], body: bytes, url: str = ""
     ) -> AsyncIterator[aiohttp.ClientResponse]:
         """Send a request, and yield its response before the body is read."""
         if self.is_draining:
             raise NotForwarded("the API gate is restarting")
         try:
             response = await self._session.request(
-                method, self._url + path, headers=headers, data=body, allow_redirects=False
+                method, (url or self._url) + path, headers=headers, data=body, allow_redirects=False
             )
         except aiohttp.ClientConnectorError:
             raise NotForwarded(f"{self.name} accepts no connections") from None

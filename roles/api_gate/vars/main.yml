@@ -7,14 +7,17 @@ __api_gate_code: "{{ lookup('nebula.ha.program', 'api_gate', directory=__api_gat
 __api_gate_hosts: >-
   {{ ('frontends' | nebula.ha.staying + 'one_web_hosts' | nebula.ha.staying + 'balancers' | nebula.ha.staying) | unique
   | map('nebula.ha.host_address', hostvars) | union([api_gate_address]) | sort }}
+__api_gate_frontends: >-
+  {{ 'frontends' | nebula.ha.staying | map('nebula.ha.host_address', hostvars) | sort | map('regex_replace', '^', 'http://') | list }}
 __api_gate_config:
   oned: http://{{ api_gate_address }}:{{ api_gate_rpc_port }}
   oneflow: http://{{ api_gate_address }}:{{ api_gate_flow_port }}
   events: tcp://127.0.0.1:2101
   hosts: "{{ __api_gate_hosts }}"
-  peers: >-
-    {{ 'frontends' | nebula.ha.staying | map('nebula.ha.host_address', hostvars) | reject('eq', api_gate_address) | sort
-    | map('regex_replace', '^', 'http://') | map('regex_replace', '$', ':2652') | list }}
+  peers: "{{ __api_gate_frontends | map('regex_replace', '$', ':2652') | reject('eq', 'http://' ~ api_gate_address ~ ':2652') | list }}"
+  servers: >-
+    {{ dict(__api_gate_frontends | map('regex_replace', '$', ':' ~ 'one_health_port' | nebula.ha.setting)
+    | zip(__api_gate_frontends | map('regex_replace', '$', ':' ~ api_gate_rpc_port))) }}
   server_accounts: "{{ 'one_server_accounts' | nebula.ha.setting }}"
   allow_list: "{{ 'one_allow_list' | nebula.ha.setting }}"
   allow_list_extra: "{{ 'one_allow_list_extra' | nebula.ha.setting }}"
