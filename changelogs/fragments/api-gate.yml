@@ -10,6 +10,9 @@ security_fixes:
   - >-
     API gate - a user whose right had been revoked kept it on the read port, and in the web interface during an election, until each follower
     had restarted. The leader now serves all users but oneadmin, so **their reads wait for an election** as writes do.
+  - >-
+    API gate - a password with a line break that was stored before 0.10.0 could still forge requests to the authentication driver. **Such an
+    account can no longer log in** until an administrator runs ``oneuser passwd`` for it.
 bugfixes:
   - >-
     API gate - a change of oneadmin's password or authentication driver left the zone without a leader, and could lose writes.

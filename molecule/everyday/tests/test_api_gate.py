@@ -115,6 +115,19 @@ def test_each_gate_applies_a_right_and_its_revocation_at_once(site, tenant):
         site.call("one.template.delete", template)
 
 
+def test_account_with_a_stored_line_break_cannot_log_in(site, tenant):
+    name, leader = f"multiline-{secrets.token_hex(2)}", site.leader().name
+    # Past the gate, as before it refused such passwords.
+    number = call(site.endpoints[leader], "one.user.allocate", (site.session, name, "a\nb", "ldap", []), 60).payload
+    try:
+        site.shell(leader, "systemctl restart nebula-api-gate")
+        assert "line break" in call_by("api", tenant, "one.user.info", -1, session=f"{name}:any").reason
+        site.call("one.user.chauth", number, "core", "other")
+        assert wait_for(lambda: logs_in("api", tenant, f"{name}:other"), bool, 30)
+    finally:
+        site.call("one.user.delete", number)
+
+
 def test_text_is_stored_as_typed(tenant):
     quoted = TEXT.replace('"', '\\"')
     for number in (

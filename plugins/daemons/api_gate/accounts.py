@@ -55,25 +55,37 @@ class Directory:
 
     ordinary: frozenset[str] = frozenset()
     servers: frozenset[str] = frozenset()
+    # The accounts whose stored password has a line break. oned would pass it to its driver as a second request.
+    multiline: frozenset[str] = frozenset()
 
     @classmethod
     def parse(cls, pool: str) -> Directory:
         """Read the user pool, one user at a time."""
         names: dict[bool, set[str]] = {False: set(), True: set()}
-        depth = 0
+        multiline, depth = set(), 0
         for event, element in ElementTree.iterparse(io.BytesIO(without_namespaces(pool).encode()), ("start", "end")):
             depth += 1 if event == "start" else -1
             if event == "end" and depth == 1:
                 if element.tag == "USER":
                     names[is_server_driver(element.findtext("AUTH_DRIVER", ""))].add(element.findtext("NAME", ""))
+                    if re.search(r"[\r\n]", element.findtext("PASSWORD", "")):
+                        multiline.add(element.findtext("NAME", ""))
                 element.clear()
-        return cls(frozenset(names[False]), frozenset(names[True]))
+        return cls(frozenset(names[False]), frozenset(names[True]), frozenset(multiline))
 
     def may_be_server(self, name: str) -> bool:
-        """Return whether oned could find a server account by a name. Its database may ignore case and accents."""
-        if name in self.ordinary and name not in self.servers:
+        """Return whether oned could find a server account by a name."""
+        return self._may_be_among(self.servers, name)
+
+    def may_be_multiline(self, name: str) -> bool:
+        """Return whether oned could find an account whose password has a line break by a name."""
+        return bool(self.multiline) and self._may_be_among(self.multiline, name)
+
+    def _may_be_among(self, accounts: frozenset[str], name: str) -> bool:
+        """oned's database may ignore case and accents."""
+        if name not in accounts and (name in self.ordinary or name in self.servers):
             return False
-        return not _are_plain([name, *self.servers]) or name.lower() in map(str.lower, self.servers)
+        return not _are_plain([name, *accounts]) or name.lower() in map(str.lower, accounts)
 
 
 def _are_plain(names: Iterable[str]) -> bool:

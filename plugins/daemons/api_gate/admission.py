@@ -135,6 +135,8 @@ class Admission:
     async def admit_session(self, client: Client, session: str) -> Caller:
         """Return the session to forward, or raise Refusal."""
         name, colon, secret = session.partition(":")
+        if colon and name != "oneadmin":
+            await self._check_stored_password(name)
         # oned accepts a server account only with a second colon, but a password may have one too.
         if ":" in secret and self._may_use(client, name):
             is_ours = client.is_service and name == SERVICE_ACCOUNT
@@ -228,6 +230,14 @@ class Admission:
         if server.group is not None and server.group in await self._read_groups(server.without_group()):
             return Caller(server.user, session, server.group)
         return Caller(server.user, server.without_group())
+
+    async def _check_stored_password(self, name: str) -> None:
+        """No request can store a line break any more, so the accounts are read only once, and before a refusal."""
+        if self._read_at == -math.inf or self._directory.may_be_multiline(name):
+            await self._read_directory(ADMISSION_AGE_S)
+        if self._directory.may_be_multiline(name):
+            message = "The account's stored password has a line break. An administrator must set another one."
+            raise Refusal(message, AUTHENTICATION)
 
     async def _wait_for_turn(self, client: Client, name: str, secret: str) -> None:
         delay = self._throttle.reserve(client.address, name, secret, time.monotonic())

@@ -21,6 +21,16 @@ CALL = xmlrpc.client.dumps(("alice:right", 3), "one.image.delete")
 SERVER_CALL = xmlrpc.client.dumps(("serveradmin:alice:token", 3), "one.image.delete")
 
 
+class GateWithoutAccounts(Gate):
+    """The fake oned has no user pool, which a gate reads before its first user's request."""
+
+    prelude = """
+import asyncio
+from plugins.daemons.api_gate.admission import Admission
+Admission._check_stored_password = lambda *arguments: asyncio.sleep(0)
+"""
+
+
 @pytest.fixture
 def cloud(tmp_path):
     ports = (free_port(), free_port())
@@ -30,7 +40,7 @@ def cloud(tmp_path):
         gates = {}
         for server in balancer.zone:
             urls = (f"http://{server.address}:{server.ports[name]}" for name in ("oned", "flow"))
-            gate = Gate(tmp_path / server.name, *urls, server.address, ports)
+            gate = GateWithoutAccounts(tmp_path / server.name, *urls, server.address, ports)
             gates[server.name] = stack.enter_context(closing(gate))
         web = Web(tmp_path / "fe1", "fe1", balancer.zone, gate_port=ports[1])
         stack.enter_context(web.proxy.running())

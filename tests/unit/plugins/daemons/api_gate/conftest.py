@@ -28,10 +28,10 @@ USERS = {
 STORED_IDS = (1, 3, 7)
 
 
-def describe_user(name, driver, groups):
+def describe_user(name, driver, groups, stored="-"):
     token = "<LOGIN_TOKEN><TOKEN>scoped</TOKEN><EGID>100</EGID></LOGIN_TOKEN>"
     ids = "".join(f"<ID>{group}</ID>" for group in groups)
-    identity = f"<ID>{len(name)}</ID><GROUPS>{ids}</GROUPS><NAME>{name}</NAME>"
+    identity = f"<ID>{len(name)}</ID><GROUPS>{ids}</GROUPS><NAME>{name}</NAME><PASSWORD>{stored}</PASSWORD>"
     return f"<USER>{identity}<AUTH_DRIVER>{driver}</AUTH_DRIVER>{token}</USER>"
 
 

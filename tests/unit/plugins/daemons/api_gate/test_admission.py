@@ -6,10 +6,12 @@ from __future__ import annotations
 import re
 import time
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing
 
 import pytest
 
 from tests.support.zone.api import wait_for
+from tests.unit.plugins.daemons.api_gate.conftest import GateClient
 
 TYPED = {"service": True, "headers": {"X-Nebula-Typed": "1"}}
 SERVER_NAMES = ["serveradmin", "ServerAdmin", "sérveradmin", "serveradmin\x7f", "billing", "forgotten", "FORGOTTEN"]
@@ -148,6 +150,21 @@ def test_oneadmins_login_cannot_be_changed(gate, oned, way):
 )
 def test_other_changes_of_logins_are_left_to_oned(gate, oned, session, method, arguments):
     assert gate.call(method, session, *arguments)[0]
+
+
+def test_account_with_a_stored_line_break_is_refused_until_it_has_another_password(oned, tmp_path):
+    class QuickGate(GateClient):
+        prelude = "from plugins.daemons.api_gate import admission\nadmission.ADMISSION_AGE_S = 0\n"
+
+    oned.users["old"], url = ("ldap", [100], "a\nb"), f"http://127.0.0.1:{oned.server_port}"
+    with closing(QuickGate(tmp_path, url, url)) as gate:
+        for name in ("old", "OLD", "öld", "old "):
+            assert "line break" in gate.call("one.acl.info", f"{name}:any")[1]
+        assert "line break" in gate.call("one.acl.info", "old:any", **TYPED)[1]
+        assert (gate.flow("GET", "/service", "old:any")[0], oned.received) == (401, [])
+        assert all(gate.call("one.acl.info", f"{name}:any")[0] for name in ("alice", "zoé", "first-login"))
+        oned.users["old"] = ("ldap", [100])
+        assert gate.call("one.acl.info", "old:any")[0]
 
 
 def test_unstorable_text_is_refused_by_every_way(gate, oned):
