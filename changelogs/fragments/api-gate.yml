@@ -21,3 +21,5 @@ bugfixes:
     API gate - a VM that ran although it was recorded as off, as failed or on another node could be terminated, or lose a disk or NIC, and the
     next VM then shared its persistent image or address. Such requests are now refused, and so are ``recover --delete-db`` and the forced
     removal of an address range for any running VM.
+  - >-
+    API gate - OpenNebula 7.4.0 reported success for the restore of a backup that is missing, locked or not the user's. That is now an error.

@@ -36,6 +36,6 @@ def test_tenant_cannot_see_or_restore_the_others_backup(
     for call in (("one.image.info", backup), ("one.vm.restore", site.guests()[others_vm].number, backup, -1, -1)):
         with pytest.raises(AssertionError, match="Not authorized"):
             other.call(*call)
-    # 7.4.0 returns this refusal as a success (ImageAPI::restore).
-    assert "Not authorized" in other.call("one.image.restore", backup, list_ids(site, "datastore")["default"], "")
+    with pytest.raises(AssertionError, match="Not authorized"):
+        other.call("one.image.restore", backup, list_ids(site, "datastore")["default"], "")
     assert list_ids(site, "image") == images

@@ -8,6 +8,7 @@ It authorizes no network for a NIC in the mode auto or a router's in the mode du
 It copies a security group's rules into a VM, but authorizes only the groups of ordinary NICs and their networks.
 It copies any network's ranges into a rule, any marketplace app into an image, and any image into any marketplace.
 It runs scheduled actions and backup jobs as oneadmin, with any datastore.
+It reports success when it refuses to restore a backup, which 7.4.1 has fixed.
 """
 
 from __future__ import annotations
@@ -18,8 +19,8 @@ from xml.etree.ElementTree import Element
 
 from ...module_utils._allow_list.checker import trim
 from ..lib.user_input import copies, templates
-from ..lib.user_input.calls import AUTHORIZATION, Call, Refusal
-from . import sizes
+from ..lib.user_input.calls import AUTHORIZATION, NOT_FOUND, Call, Refusal
+from . import origins, sizes
 from .accounts import ADMIN_GROUP
 from .lookups import Lookups
 from .sizes import Write
@@ -44,6 +45,8 @@ async def check(call: Call, write: Write, lookups: Lookups) -> None:
     if call.method == "one.image.allocate":
         await _check_upload(write, lookups)
         await _require(_name("marketapp", templates.read_number(write.template, "FROM_APP")), lookups)
+    elif call.method == "one.image.restore":
+        await _check_backup(call.number(1) or 0, lookups)
     elif call.method == "one.marketapp.allocate":
         await _require(_name("market", call.number(2)) | _list_origin(write.template), lookups)
     elif call.method in _ADDS_TO_VMS:
@@ -75,6 +78,13 @@ async def _check_modes(call: Call, template: Element, lookups: Lookups) -> None:
             problem = f"Not authorized to perform USE NET [{number}]."
         if problem and not await lookups.is_administrator():
             raise Refusal(problem, AUTHORIZATION)
+
+
+async def _check_backup(number: int, lookups: Lookups) -> None:
+    if not len((await lookups.read_object("image", number)).document):
+        raise Refusal(f"Error getting image [{number}].", NOT_FOUND)
+    if not len(await origins.read_usable(lookups, "image", number)):
+        await _refuse({("image", number)}, lookups)
 
 
 async def _check_upload(write: Write, lookups: Lookups) -> None:

@@ -193,3 +193,14 @@ def test_upload_is_open_to_its_user_and_to_administrators(oned):
     oned.call(*call, user="oneadmin")
     # Sunstone's uploads have no owner.
     oned.call("image.allocate", f'NAME=a PATH="{UPLOAD}"', 1, user="bob")
+
+
+def test_restore_of_a_backup_that_the_user_cannot_use_is_an_error(oned):
+    oned.put("image", 4, rest="<LOCK><LOCKED>1</LOCKED></LOCK>")
+    oned.put("image", 5, rest="<LOCK><LOCKED>2</LOCKED></LOCK>")
+    for image in (PRIVATE, 4):
+        oned.refuses(REFUSED.format(image), "image.restore", image, 1, "")
+        oned.call("image.restore", image, 1, "", user="oneadmin")
+    oned.refuses("Error getting image", "image.restore", MISSING, 1, "", user="oneadmin")
+    for image in (SHARED, 5):
+        oned.call("image.restore", image, 1, "")
