@@ -13,6 +13,8 @@ security_fixes:
   - >-
     API gate - a password with a line break that was stored before 0.10.0 could still forge requests to the authentication driver. **Such an
     account can no longer log in** until an administrator runs ``oneuser passwd`` for it.
+  - >-
+    fireedge - any user could flush a host, which disables it and moves its VMs. That now needs the group oneadmin.
 bugfixes:
   - >-
     API gate - a change of oneadmin's password or authentication driver left the zone without a leader, and could lose writes.

@@ -128,6 +128,14 @@ def test_account_with_a_stored_line_break_cannot_log_in(site, tenant):
         site.call("one.user.delete", number)
 
 
+def test_only_an_administrator_flushes_a_host(site, tenant):
+    administrator = FireEdgeUser(site.web, site.ca, timeout=60)
+    assert administrator.login(site.session) == 200
+    # No such host exists, so nothing is moved.
+    assert b"Error getting host" in administrator.send("POST", "host/flush/9999", {}).body
+    assert tenant.web.send("POST", "host/flush/9999", {}).status == 403
+
+
 def test_text_is_stored_as_typed(tenant):
     quoted = TEXT.replace('"', '\\"')
     for number in (

@@ -11,7 +11,7 @@ const http = require('node:http')
 const os = require('node:os')
 const path = require('node:path')
 const { promisify } = require('node:util')
-const { current } = require('./common.js')
+const { current, readObject } = require('./common.js')
 
 // The options that FireEdge passes. Any other comes from a user's text.
 const OPTIONS = new Map([
@@ -20,6 +20,8 @@ const OPTIONS = new Map([
 ])
 const DOWNLOAD = /^DRV_ACTION=[\w+/=]*; (\S+) ((?:https?|s3):\/\/[\w.~:/?#@&=+,%[\]-]+) -$/
 const TUNNEL = /^ssh -N -L \d+:[\w.]+:\d+ \w[\w.:-]* & echo \$!$/
+// Express ignores the case, and can take a backslash for a slash.
+const FLUSH = /[\\/]host[\\/]+flush/i
 
 const { execFile, spawn, spawnSync } = childProcess
 
@@ -92,4 +94,22 @@ childProcess.spawn = (command, words, ...rest) => {
   if (command === 'bash' && !TUNNEL.test(words[1])) throw new Error("The console's address or port is invalid.")
 
   return spawn(command, words, ...rest)
+}
+
+// FireEdge flushes a host with its own account, for anyone who is logged in.
+const isAdministrator = async (request) => {
+  const { data } = await readObject(request, 'user', -1, request.headers)
+
+  return [data?.USER?.GROUPS?.ID].flat().map(String).includes('0')
+}
+
+const { emit } = http.Server.prototype
+http.Server.prototype.emit = function (event, ...values) {
+  const [request, response] = values
+  if (event !== 'request' || !FLUSH.test(request.url.split('?')[0])) return emit.call(this, event, ...values)
+
+  const forbid = () => response.writeHead(403, { 'Content-Type': 'application/json' }).end(JSON.stringify({ id: 403, message: 'Forbidden' }))
+  isAdministrator(request).then((may) => (may ? emit.call(this, event, ...values) : forbid()), forbid)
+
+  return true
 }

@@ -89,3 +89,31 @@ def answers(tmp_path_factory):
 @pytest.mark.parametrize("name", CASES)
 def test_command_runs_as_the_user_and_takes_text_as_text(answers, name):
     assert answers[name] == CASES[name][1]
+
+
+FLUSH_SERVER = """
+const http = require('http')
+const server = http.createServer(({ url, headers }, response) => {
+  response.end(JSON.stringify({ data: { USER: { GROUPS: { ID: JSON.parse(headers.cookie) } } } }))
+}).listen(0, '127.0.0.1', async () => {
+  for (const [path, cookie] of JSON.parse(process.argv[1])) {
+    const options = { host: '127.0.0.1', port: server.address().port, method: 'POST', path, headers: { cookie } }
+    const answer = await new Promise((resolve) => http.request({ ...options, agent: false }, resolve).end())
+    console.log(answer.resume().statusCode)
+  }
+  server.close()
+})
+"""
+
+
+def test_only_an_administrator_flushes_a_host():
+    expected = {
+        ("/fireedge/api/host/flush/1", '"0"'): "200",
+        ("/fireedge/api/host/flush/1", '["100", "0"]'): "200",
+        ("/fireedge/api/host/flush/1", '"100"'): "403",
+        ("/fireedge/api/HOST/Flush/1?zone=0", '["1", "100"]'): "403",
+        ("/fireedge/api/host/rename/1", '"100"'): "200",
+    }
+    preload = ROOT / "roles/fireedge/files/user_commands.js"
+    command = ["node", f"--require={preload}", "-e", FLUSH_SERVER, json.dumps(list(expected))]
+    assert subprocess.run(command, capture_output=True, text=True, check=True).stdout.split() == [*expected.values()]
