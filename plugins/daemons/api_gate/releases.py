@@ -16,7 +16,8 @@ from ...module_utils._placement import lcm_states
 from ...module_utils._placement.lcm_states import Kind
 from ..lib.user_input.calls import Call, Refusal
 
-ACTIVE = "3"
+ACTIVE, SUSPENDED = "3", "5"
+LAST_NODE = "HISTORY_RECORDS/HISTORY[last()]/HOSTNAME"
 FAILURE, SUCCESS, RETRY, DELETE, RECREATE, DELETE_DB = range(6)
 _DEVICES = ("detach", "detachnic", "detachpci")
 _DISKS = ("diskresize", "disksnapshotcreate", "disksnapshotdelete", "disksnapshotrevert", "snapshotrevert", "restore")
@@ -55,6 +56,9 @@ def judge(call: Call, vm: Element, nodes: Collection[str]) -> Refusal | None:
     if recovery in _RELEASING and state.name not in _RELEASING[recovery]:
         return None
     name, expected = f"VM {vm.findtext('ID')}", _list_expected_nodes(vm, state)
+    if vm.findtext("STATE") == SUSPENDED and list(nodes) == [vm.findtext(LAST_NODE)]:
+        # oned lists a guest that has suspended itself so, and that record needs no correction.
+        return Refusal(f"{name} is suspended, but still has a QEMU on {vm.findtext(LAST_NODE)}. Resume it first.")
     if strays := [node for node in nodes if node not in expected]:
         recorded = f"it is recorded on {expected[-1]}" if expected else "it is not recorded as running"
         return Refusal(

@@ -89,7 +89,7 @@ async def _judge(call: Call, subject: tuple[str, int], listing: Listing, lookups
 
 async def _rename(nodes: list[str], vm: Element, lookups: Lookups) -> list[str]:
     """Give the VM's node the name in its record. An adopted node may be registered under two."""
-    recorded = vm.findtext("HISTORY_RECORDS/HISTORY[last()]/HOSTNAME", "")
+    recorded = vm.findtext(releases.LAST_NODE, "")
     if recorded in ("", *nodes):
         return nodes
     records = host_names.parse_records(documents.write(await lookups.read_as_oneadmin("one.hostpool.info")))

@@ -51,7 +51,8 @@ def judge(request, vm, nodes):
 @pytest.mark.parametrize("request_", REQUESTS)
 def test_request_is_refused_only_if_oned_would_miss_the_qemu(request_):
     for state in (*OFF, *FAILED):
-        assert "runs on b, although it is not recorded as running" in judge(request_, describe(state), ["b"])
+        assert "runs on a, although it is not recorded as running" in judge(request_, describe(state), ["a"])
+        assert ("Resume it" if state == "SUSPENDED" else "runs on b") in judge(request_, describe(state), ["b"])
     for nodes in (["a"], ["a", "b"]):
         assert "runs on a, although it is recorded on b" in judge(request_, describe("RUNNING"), nodes)
     assert judge(request_, describe("BOOT", deploy_id=""), ["b"])
