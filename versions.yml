@@ -33,7 +33,7 @@ collections_wheel:
     - community.library_inventory_filtering_v1  # community.general asks for it
 
 # The last commit of each format of what the collection installs on hosts. For each, the scenario `takeover` deploys that commit with the
-# inventory in molecule/takeover/formatN, ports that inventory and runs the current site.yml. Formats with equal inventories share a directory.
+# inventory in molecule/takeover/formatN, ports it and runs the current site.yml. Formats with equal inventories share a directory.
 formats:
   1: 7bb42d9666ad
   2: ff3f832475c8
