@@ -265,12 +265,16 @@ __patches_table:
   # Deploying a VM that already runs on the node succeeds. The HA manager looks for this line.
   - name: repeated_deploy
     enabled: "{{ 'repeated_deploy' | nebula.ha.works_around }}"
-    files: [remotes/vmm/kvm/nebula_repeated_deploy.sh]
+    files: [remotes/vmm/kvm/nebula_repeated_deploy.sh, lib/ruby/nebula_repeated_deploy.rb]
     edits:
+      - paths: [lib/mads/one_vmm_exec.rb]
+        line: require 'nebula_repeated_deploy'
+        before: ^exec_driver =
       - paths: [remotes/vmm/kvm/deploy]
         line: . "$(dirname "$0")/nebula_repeated_deploy.sh"
         after: ^cat > \$DEP_FILE$
     needs:
+      lib/mads/one_vmm_exec.rb: [VmmAction#run, '@main_action =', '@ssh_src =', ':fail_actions']
       remotes/vmm/kvm/deploy: ['^DEP_FILE_LOCATION=', '\$LIBVIRT_URI', '^ *echo \$UUID']
 
   # A termination or an undeployment that a fault has interrupted is left to the HA manager.
