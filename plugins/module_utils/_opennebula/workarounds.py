@@ -149,7 +149,7 @@ TABLE = (
         39, "users cannot save or restore a VM with restricted attributes", "all", ("patches",), "saved_templates"
     ),
     Workaround(40, "any user can read any VM's log", "7.4.0", ("fireedge",), "log_access"),
-    Workaround(41, "a follower applies outdated rights", "7.4.0", ("fireedge",)),
+    Workaround(41, "a follower applies outdated rights", "all", ("api_gate", "fireedge")),
     Workaround(42, "a VM's attributes can run commands as oneadmin", "all", ("patches",), "shell_guard"),
     Workaround(43, "purging a full Raft log stalls the zone every minute", "all", ("frontend",), "purge_index"),
     Workaround(44, "a follower appears to have skipped a record after a stall", "all", ("frontend",), "keep_applied"),
