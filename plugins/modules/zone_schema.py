@@ -134,7 +134,7 @@ def list_trigger_changes(cursor: Any, params: Mapping[str, Any]) -> Iterator[str
     for name in sorted(found.keys() - wanted.keys(), key=lambda name: name != triggers.MARKING):
         yield f"DROP TRIGGER `{name}`"
     if triggers.MARKING not in wanted:
-        yield from [triggers.DROP_TABLES] if {triggers.EFFECTS, triggers.NO_EFFECT} & set(tables) else []
+        yield from [triggers.DROP_TABLES] if {triggers.WATCH, triggers.NO_EFFECT} & set(tables) else []
     elif triggers.MARKING not in found:
         yield from triggers.RESET_TABLES
     yield from triggers.list_creations(cursor, wanted, params["user"])

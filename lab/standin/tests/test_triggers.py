@@ -38,7 +38,7 @@ def test_refused_record_is_passed_over_and_has_no_effect(maria: Database, watche
     assert leader.call("one.template.allocate", 'NAME = "refused"')[0]
     last = [(leader.raft()["LOG_INDEX"],)]
     for server in watched:
-        wait_for("the record", lambda: maria.query("SELECT last_index FROM nebula_effects", server.name) == last)  # noqa: B023
+        wait_for("the record", lambda: maria.query("SELECT last_index FROM nebula_watch", server.name) == last)  # noqa: B023
     assert [len(maria.query("SELECT * FROM nebula_no_effect", server.name)) for server in watched] == [0, 1, 0]
 
 

@@ -12,7 +12,7 @@ import pymysql
 from pymysql.constants import ER
 
 from ...module_utils._api.model import FailureKind, LogFacts
-from ...module_utils._database.triggers import EFFECTS, KEPT_RECORDS, NO_EFFECT
+from ...module_utils._database.triggers import KEPT_RECORDS, NO_EFFECT, WATCH
 from ...module_utils._raft.gaps import Effects, find_refused
 from ..lib.journal import WARNING, log
 from .database import Connection
@@ -40,7 +40,7 @@ class EffectsProbe:
         config = agent.config
         self._agent = agent
         self._database = Connection(config.database, config.timeouts.database)
-        self._effects, self._no_effect = (f"`{config.database.zone_schema}`.{name}" for name in (EFFECTS, NO_EFFECT))
+        self._watch, self._no_effect = (f"`{config.database.zone_schema}`.{name}" for name in (WATCH, NO_EFFECT))
         self._peers = [AgentConnection(peer.address, peer.port, config.timeouts.peers) for peer in config.peers]
         # The index up to which the effects were compared with each peer's.
         self._compared = [0] * len(self._peers)
@@ -81,7 +81,7 @@ class EffectsProbe:
         query, table = self._database.query, self._no_effect
         rows = query(
             f"SELECT first_index, last_index, (SELECT MAX(log_index) FROM {table}), "
-            f"(SELECT COUNT(*) FROM {table} WHERE gap = TRUE) FROM {self._effects}"
+            f"(SELECT COUNT(*) FROM {table} WHERE gap = TRUE) FROM {self._watch}"
         )
         if not rows:
             return Effects()

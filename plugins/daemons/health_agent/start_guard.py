@@ -291,10 +291,10 @@ class Guard:
         if self._config.rebuild_directory and (gap := own.find_gap(facts.applied)):
             self._close_gap(own, facts, gap)
             facts = own.facts() or facts
-        own.restore_term(facts.last_term)
-        own.restore_triggers()
         if self._config.return_guard and facts.newest > facts.applied:
             self._check_tail(own, facts)
+        own.restore_term(facts.last_term)
+        own.restore_triggers()
 
     def _close_gap(self, own: LocalLog, facts: LogFacts, gap: int) -> None:
         """Rebuild the database, or return with the gap if the other servers are no quorum."""

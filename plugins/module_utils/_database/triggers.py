@@ -21,13 +21,14 @@ import re
 from collections.abc import Iterator, Mapping
 from typing import Any
 
-# One row: the flag, and the range of records for which NO_EFFECT is complete.
-EFFECTS = "nebula_effects"
+# One row: the flag, and the range of records for which NO_EFFECT is complete. The name makes a dump load it after
+# that table, or a half-loaded database would tell the peers that every record has had an effect.
+WATCH = "nebula_watch"
 NO_EFFECT = "nebula_no_effect"
 # Number of records after which a row of NO_EFFECT is deleted, unless it is a gap.
 KEPT_RECORDS = 100_000
 # Tables that differ between the servers. oned and monitord write to no other without Raft (exec_local_wr in 7.4.1).
-LOCAL_TABLES = ("logdb", "host_monitoring", "vm_monitoring", EFFECTS, NO_EFFECT)
+LOCAL_TABLES = ("logdb", "host_monitoring", "vm_monitoring", WATCH, NO_EFFECT)
 # An XML comment, which the readers of RAFT_STATE ignore.
 TERM_MARK = "<!--restarted-->"
 MAX_TERM = 2**31 - 1
@@ -79,7 +80,7 @@ _WATCH_LOG: Triggers = {
         "AFTER INSERT",
         "logdb",
         (
-            f"INSERT INTO {NO_EFFECT} SELECT NEW.log_index, NEW.term, TRUE FROM {EFFECTS} "
+            f"INSERT INTO {NO_EFFECT} SELECT NEW.log_index, NEW.term, TRUE FROM {WATCH} "
             "WHERE NOT NEW.applied AND NEW.log_index <= last_index ON DUPLICATE KEY UPDATE gap = TRUE"
         ),
     ),
@@ -89,10 +90,10 @@ _WATCH_LOG: Triggers = {
         "logdb",
         (
             "IF NEW.applied AND NOT OLD.applied THEN "
-            f"INSERT INTO {NO_EFFECT} SELECT NEW.log_index, NEW.term, FALSE FROM {EFFECTS} "
+            f"INSERT INTO {NO_EFFECT} SELECT NEW.log_index, NEW.term, FALSE FROM {WATCH} "
             f"WHERE NOT changed AND {_IS_NEXT} ON DUPLICATE KEY UPDATE gap = gap; "
             f"DELETE FROM {NO_EFFECT} WHERE NOT gap AND log_index < CAST(NEW.log_index AS SIGNED) - {KEPT_RECORDS}; "
-            f"UPDATE {EFFECTS} SET first_index = IF({_IS_NEXT}, first_index, NEW.log_index + 1), "
+            f"UPDATE {WATCH} SET first_index = IF({_IS_NEXT}, first_index, NEW.log_index + 1), "
             "last_index = NEW.log_index, changed = FALSE; END IF"
         ),
     ),
@@ -105,13 +106,13 @@ RESET_TABLES = (
         "gap BOOLEAN NOT NULL, INDEX (gap)) ENGINE = InnoDB"
     ),
     (
-        f"CREATE TABLE IF NOT EXISTS {EFFECTS} (id TINYINT PRIMARY KEY, changed BOOLEAN NOT NULL, first_index BIGINT, "
+        f"CREATE TABLE IF NOT EXISTS {WATCH} (id TINYINT PRIMARY KEY, changed BOOLEAN NOT NULL, first_index BIGINT, "
         "last_index BIGINT) ENGINE = InnoDB"
     ),
+    f"REPLACE INTO {WATCH} VALUES (1, FALSE, NULL, NULL)",
     f"DELETE FROM {NO_EFFECT}",
-    f"REPLACE INTO {EFFECTS} VALUES (1, FALSE, NULL, NULL)",
 )
-DROP_TABLES = f"DROP TABLE IF EXISTS {EFFECTS}, {NO_EFFECT}"
+DROP_TABLES = f"DROP TABLE IF EXISTS {WATCH}, {NO_EFFECT}"
 
 
 def restore_term(state: str, log_term: int) -> str:
@@ -144,7 +145,7 @@ def watch_effects(tables: list[str]) -> Triggers:
     for table in (table for table in tables if table not in LOCAL_TABLES):
         for event, row in (("insert", "NEW"), ("update", "NEW"), ("delete", "OLD")):
             replicated = f" AND {row}.name <> 'RAFT_STATE'" if table == "system_attributes" else ""
-            body = f"IF {_ONED}{replicated} THEN UPDATE {EFFECTS} SET changed = TRUE; END IF"
+            body = f"IF {_ONED}{replicated} THEN UPDATE {WATCH} SET changed = TRUE; END IF"
             triggers[f"nebula_{event}_{table}"] = (f"BEFORE {event.upper()}", table, body)
     return {**triggers, **_WATCH_LOG}
 

@@ -14,7 +14,7 @@ from tests.support.zone.api import wait_for
 OWN = {
     "logdb": "timestamps, purging and the applied flag differ per server; the query LOG compares the records",
     "system_attributes": "RAFT_STATE holds the server's own vote and term",
-    "nebula_effects": "each server notes from which record on it has watched their effects",
+    "nebula_watch": "each server notes from which record on it has watched their effects",
     "nebula_no_effect": "the same",
     "host_monitoring": "the leader writes node metrics without replicating them",
     "vm_monitoring": "the leader writes VM metrics without replicating them",

@@ -158,7 +158,7 @@ def test_only_records_that_reach_no_row_are_noted(oned, server):
     assert list_no_effect(server) == []
     oned.apply("DELETE FROM zone_pool", "INSERT INTO zone_pool VALUES (0, 'a'), (1, 'far too long')", "nonsense")
     assert list_no_effect(server) == ["507", "508", "509"]
-    assert server.sql("SELECT first_index, last_index FROM zone.nebula_effects") == "502\t509"
+    assert server.sql("SELECT first_index, last_index FROM zone.nebula_watch") == "502\t509"
 
 
 def test_write_outside_raft_does_not_hide_a_refused_record(oned, server):
