@@ -251,7 +251,7 @@ def replace_database(module: AnsibleModule, defaults: str, database: str) -> Dic
         size = os.path.getsize(path)
         # Check again, because the dump may have taken minutes.
         require_oned_stopped(module)
-        load_dump(client, path, params["timeout"])
+        load_dump([*client, "--binary-mode"], path, params["timeout"])
     finally:
         os.unlink(path)
     index = read_last_index(module, client, database)

@@ -35,8 +35,9 @@ class CommitProbe:
             return
         applied = own.raft.commit if log is None else log.applied
         self._watch.update(own.raft, applied, self._find_wanted(own.raft, now), now)
-        # A follower that lacks a doubtful record gets it only with the next write.
-        if self._watch.needs_write or (agent.doubt and own.raft.state is ServerState.LEADER):
+        # A follower needs the last records to judge a doubt or to take over, and gets them only with the next write.
+        is_refusing = agent.doubt or (agent.gap and agent.list_complete(now))
+        if self._watch.needs_write or (is_refusing and own.raft.state is ServerState.LEADER):
             symptom = self._write(now)
         else:
             symptom, self._write_result = f"record {applied + 1} is overdue", ""

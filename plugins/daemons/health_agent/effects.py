@@ -69,6 +69,7 @@ class EffectsProbe:
             if peer.machine and peer.machine.log and members.has(peer.view):
                 self._compare(own, number, peer.machine.log)
         self._unstored &= {index for index, _term in own.without} - self._stored
+        agent.gaps_stored = not self._unstored
         agent.gaps = tuple(sorted(self._stored | self._unstored))
         # After the gaps, so that a record always counts as either doubtful or judged.
         agent.compared = max(self._compared, default=0) if members.total > 1 else own.last
@@ -102,18 +103,15 @@ class EffectsProbe:
         reach = min(own.last, peer_log.applied)
         if not any(self._compared[number] < index <= reach for index, _term in own.without):
             return
-        # A peer with a gap has other data, and so other effects.
-        if not peer_log.skipped_count:
-            try:
-                theirs = parse_effects(self._peers[number].get("/effects"))
-            except (PeerError, ValueError) as error:
-                if isinstance(error, PeerError) and error.kind is not FailureKind.HTTP:
-                    return
-                theirs = Effects()
-            if found := set(find_refused(own, theirs, peer_log)) - self._stored - self._unstored:
-                name = self._agent.peers[number].view.name
-                log(f"The database has refused log record {min(found)}, which {name} has applied.", WARNING)
-                self._unstored |= found
-            # A peer that reports no effects can never tell.
-            reach = min(reach, theirs.last or reach)
-        self._compared[number] = reach
+        try:
+            theirs = parse_effects(self._peers[number].get("/effects"))
+        except (PeerError, ValueError) as error:
+            if isinstance(error, PeerError) and error.kind is not FailureKind.HTTP:
+                return
+            theirs = Effects()
+        if found := set(find_refused(own, theirs, peer_log)) - self._stored - self._unstored:
+            name = self._agent.peers[number].view.name
+            log(f"The database has refused log record {min(found)}, which {name} has applied.", WARNING)
+            self._unstored |= found
+        # A peer that reports no effects can never tell.
+        self._compared[number] = min(reach, theirs.last or reach)

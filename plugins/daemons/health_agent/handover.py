@@ -9,7 +9,7 @@ import time
 from typing import Callable
 
 from ...module_utils._api.model import HostFacts
-from ...module_utils._raft.gaps import SETTLE_S
+from ...module_utils._raft.gaps import SETTLE_S, find_source
 from ...module_utils._raft.handover import HandoverRule
 from ..lib import files
 from ..lib.journal import WARNING, log
@@ -46,7 +46,8 @@ class Handover:
         """Return a fault that only the start guard can repair."""
         agent = self._agent
         is_running = not agent.own.gone and self._stopping is None
-        if not (is_running and agent.gap and len(agent.list_complete(now)) >= quorum):
+        is_due = is_running and agent.gap and agent.gaps_stored
+        if not (is_due and agent.own.raft and find_source(agent.list_complete(now), quorum, agent.own.raft.term)):
             self._no_rebuild_due = now
         if now - self._no_rebuild_due >= SETTLE_S:
             return f"its database lacks log record {agent.gap}"

@@ -54,7 +54,7 @@ class Rebuild:
         for dump in older[KEPT_DUMPS - 1 :]:
             dump.unlink()
         # The compressed dump and copy together are usually smaller than the tables.
-        self._require_space(size)
+        require_space(self._directory, size - (path.stat().st_size if path.exists() else 0))
         if not path.exists():
             self._save(["mariadb-dump", *self._client, *DUMP, self._config.database.zone_schema], "", path)
         return path
@@ -79,19 +79,25 @@ class Rebuild:
         self.copy.unlink()
 
     def _load(self) -> None:
+        # In binary mode, the client obeys no shell command in the copy.
+        command = ["mariadb", *self._client, "--binary-mode"]
         with (
             gzip.open(self.copy) as source,
-            subprocess.Popen(["mariadb", *self._client], stdin=subprocess.PIPE, stderr=subprocess.PIPE) as client,
+            # In memory, because the failure may be a full disk.
+            tempfile.TemporaryFile(dir=os.path.dirname(self._config.held_file)) as errors,
+            subprocess.Popen(command, stdin=subprocess.PIPE, stderr=errors) as client,
         ):
             # The client's exit status reports why it has stopped reading.
-            with suppress(BrokenPipeError):
-                while chunk := source.read(CHUNK):
-                    cast("IO[bytes]", client.stdin).write(chunk)
-            errors = client.communicate()[1].splitlines()
-        if client.returncode:
-            # The other lines quote the statement, which may contain secrets.
-            cause = next((line for line in errors if line.startswith(b"ERROR")), b"no error output")
-            raise OSError(f"MariaDB cannot load the copy: {cause.decode(errors='replace').split(' near ')[0]}")
+            with suppress(BrokenPipeError), cast("IO[bytes]", client.stdin) as pipe:
+                # DROP DATABASE is not atomic, and this table shows the next start guard that the load is complete.
+                pipe.write(f"DROP TABLE IF EXISTS `{self._config.database.zone_schema}`.zone_pool;\n".encode())
+                shutil.copyfileobj(source, pipe, CHUNK)
+            if client.wait():
+                errors.seek(0)
+                # The other lines quote the statement, which may contain secrets.
+                cause = next((line for line in errors if line.startswith(b"ERROR")), b"no error output")
+                text = cause.decode(errors="replace").split(" near ")[0].strip()
+                raise OSError(f"MariaDB cannot load the copy: {text}")
 
     def _save(self, command: Sequence[str], stdin: str, path: Path) -> None:
         """Compress a dump into a private file, which gets its name only when it is complete and on disk."""
@@ -131,13 +137,14 @@ class Rebuild:
             if select.select([source], [], [], 1)[0]:
                 if not (chunk := source.read(CHUNK)):
                     return end
-                self._require_space(len(chunk))
+                require_space(self._directory, len(chunk))
                 write(chunk)
                 end, progressed = (end + chunk)[-200:], time.monotonic()
         raise OSError(f"the dump has stalled for {STALL_S:g} s")
 
-    def _require_space(self, size: int) -> None:
-        """Leave so much space that health does not call the disk full, because Ceph and MariaDB may share it."""
-        total, _used, free = shutil.disk_usage(self._directory)
-        if HostFacts(disk_free=free - size, disk_total=total).disk_full:
-            raise OSError(f"the disk of {self._directory} has too little space for the dumps")
+
+def require_space(directory: str | Path, size: int = 0) -> None:
+    """Leave so much space that health does not call the disk full, because Ceph and MariaDB may share it."""
+    total, _used, free = shutil.disk_usage(directory)
+    if HostFacts(disk_free=free - size, disk_total=total).disk_full:
+        raise OSError(f"the disk of {directory} has too little space")

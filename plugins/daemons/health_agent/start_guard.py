@@ -40,6 +40,7 @@ from ...module_utils._api.model import (
 from ...module_utils._database import triggers
 from ...module_utils._opennebula.paths import ONE_AUTH
 from ...module_utils._raft import gaps
+from ...module_utils._raft.leadership import MAX_READ_LAG
 from ...module_utils._raft.log_tail import Decision, Peer, Step, decide
 from ..lib import files
 from ..lib.journal import log
@@ -48,7 +49,7 @@ from . import guard_status, recheck
 from .config import Config, ConfigError, parse
 from .database import INDEX_LIMIT
 from .peers import AgentConnection, PeerError
-from .rebuild import Rebuild
+from .rebuild import Rebuild, require_space
 
 # Poll interval and request timeout in seconds.
 PAUSE = 0.5
@@ -59,8 +60,8 @@ FRESH = 2.0
 EXTENSION_US = 30_000_000
 # Seconds to wait for MariaDB to close the sessions of a killed oned, whose last statements it may not have read yet.
 SESSION_SECONDS = 5.0
-# Seconds without a quorum of complete servers after which oned starts with its gap, because the zone needs its vote.
-ALONE_SECONDS = 10.0
+# Seconds without a complete quorum and a leader after which oned starts with its gap, because the zone needs its vote.
+ALONE_SECONDS = 20.0
 # Seconds between two attempts to rebuild the database.
 RETRY_SECONDS = 30.0
 STARTUP_ERRORS = (CR.CR_CONNECTION_ERROR, CR.CR_CONN_HOST_ERROR)
@@ -139,8 +140,20 @@ class LocalLog:
         tables = f"information_schema.tables WHERE table_schema = '{self._config.zone_schema}'"
         return int(self._query(f"SELECT SUM(data_length) FROM {tables}")[0][0] or 0)
 
-    def restore_triggers(self) -> None:
-        """Watch the tables that onedb has recreated. Otherwise each of their records would look refused."""
+    def read_directory(self) -> str:
+        """Return the directory of MariaDB's data."""
+        return str(self._query("SELECT @@datadir")[0][0])
+
+    def read_term(self) -> int:
+        """Return the term in which oned may have voted last."""
+        term = "ExtractValue(body, '/TEMPLATE/TERM')"
+        rows = self._query(f"SELECT {term} FROM {{zone}}.system_attributes WHERE name = 'RAFT_STATE'")
+        return int(rows[0][0] or 0) if rows else 0
+
+    def restore_triggers(self, is_applied: bool) -> None:
+        """Undo what onedb has done to the triggers: its recreated tables lack them, and its writes set their flag."""
+        if is_applied:
+            self._query(f"UPDATE {{zone}}.{triggers.WATCH} SET changed = FALSE")
         self._connection.select_db(self._config.zone_schema)
         with self._connection.cursor() as cursor:
             if marking := triggers.read_triggers(cursor).get(triggers.MARKING):
@@ -197,6 +210,13 @@ class PeerPoller:
             return None, None
         return status.answer.raft if status.age <= FRESH else None, status.machine
 
+    def reset_replication(self, zone_id: int, server_id: int) -> None:
+        """Have this leader continue a server's replication at the end of its log. Raise OSError."""
+        try:
+            self._oned.reset_server(zone_id, server_id)
+        except CallError as error:
+            raise OSError(f"{self._name} cannot reset the replication: {error}") from None
+
     def _query_oned(self) -> Peer:
         try:
             return Peer(self._name, True, self._oned.raft_status())
@@ -230,24 +250,21 @@ def is_listening(endpoint: str) -> bool:
 class Sources:
     """The peers from which a database with this log can be rebuilt."""
 
-    def __init__(self, others: Sequence[PeerPoller], own: LogFacts) -> None:
-        self._others, self._own = others, own
+    def __init__(self, others: Sequence[PeerPoller], own: LogFacts, term: int) -> None:
+        self._others, self._own, self._term = others, own, term
         self._quorum = (len(others) + 1) // 2 + 1
         self._seen = time.monotonic()
 
-    def find_address(self) -> str:
-        """Return the address of a leader whose database can be copied, or an empty string. Raise QuorumLost."""
+    def find_leader(self) -> tuple[PeerPoller, RaftStatus] | None:
+        """Return a leader whose database can be copied, if there is one now. Raise QuorumLost."""
         with ThreadPoolExecutor(max(len(self._others), 1)) as pool:
             polled = list(pool.map(PeerPoller.query_agent, self._others))
-        complete = gaps.list_complete(polled, self._own.applied)
-        if len(complete) >= self._quorum:
+        if leader := gaps.find_source(gaps.list_complete(polled, self._own.applied), self._quorum, self._term):
             self._seen = time.monotonic()
-        elif len(self._others) < self._quorum or time.monotonic() - self._seen > ALONE_SECONDS:
+            return self._others[[raft for raft, _host in polled].index(leader)], leader
+        if len(self._others) < self._quorum or time.monotonic() - self._seen > ALONE_SECONDS:
             raise QuorumLost
-        leader = gaps.find_source(complete, self._quorum, self._own.last_term)
-        return next(
-            (other.address for other, (raft, _host) in zip(self._others, polled) if leader and raft is leader), ""
-        )
+        return None
 
 
 class Guard:
@@ -294,11 +311,11 @@ class Guard:
         if self._config.return_guard and facts.newest > facts.applied:
             self._check_tail(own, facts)
         own.restore_term(facts.last_term)
-        own.restore_triggers()
+        own.restore_triggers(facts.newest == facts.applied)
 
     def _close_gap(self, own: LocalLog, facts: LogFacts, gap: int) -> None:
         """Rebuild the database, or return with the gap if the other servers are no quorum."""
-        self._sources = sources = Sources(self._list_others(own), facts)
+        self._sources = sources = Sources(self._list_others(own), facts, max(facts.last_term, own.read_term()))
         lacks = f"The database lacks log record {gap}."
         try:
             while not self._rebuild.copy.exists():
@@ -306,9 +323,14 @@ class Guard:
                     self._wait_for_source(sources, lacks)
                     self._begin(f"{lacks} Saving a dump of it in {self._config.rebuild_directory}.")
                     self._rebuild.dump_own(f"{facts.last_term}-{facts.applied}", own.read_size())
-                    address = self._wait_for_source(sources, lacks)
-                    self._begin(f"{lacks} Copying the database of the leader {address}.")
-                    self._rebuild.fetch(address)
+                    require_space(own.read_directory())
+                    leader, raft = self._wait_for_source(sources, lacks)
+                    self._begin(f"{lacks} Copying the database of the leader {leader.address}.")
+                    # The leader would never get past a record that it has purged while this server was held.
+                    if raft.log_index - facts.newest > MAX_READ_LAG:
+                        for server in filter(self._is_local, own.servers()):
+                            leader.reset_replication(self._config.zone_id, server.id)
+                    self._rebuild.fetch(leader.address)
                 except OSError as error:
                     self._pause(f"{lacks} Cannot rebuild it: {error}.")
         except QuorumLost:
@@ -318,11 +340,11 @@ class Guard:
             self._sources = None
         self._load_copy()
 
-    def _wait_for_source(self, sources: Sources, lacks: str) -> str:
-        while not (address := sources.find_address()):
+    def _wait_for_source(self, sources: Sources, lacks: str) -> tuple[PeerPoller, RaftStatus]:
+        while not (found := sources.find_leader()):
             self._begin(f"{lacks} Waiting for a leader and a quorum without a gap.")
             time.sleep(PAUSE)
-        return address
+        return found
 
     def _load_copy(self) -> None:
         while self._rebuild.copy.exists():
@@ -351,7 +373,7 @@ class Guard:
             self._next_tick = time.monotonic() + PAUSE
             self._hold(StartDelay(Awaited.REBUILD, self._step))
             if self._sources:
-                self._sources.find_address()
+                self._sources.find_leader()
 
     def _hold(self, held: StartDelay) -> None:
         guard_status.write(self._config.held_file, held)
@@ -363,12 +385,10 @@ class Guard:
         except CredentialsError:
             # Querying the peers' agents needs no credentials.
             session = ""
-        here = endpoint_key(self._config.endpoint)
-        return [
-            PeerPoller(server, self._config, session)
-            for server in own.servers()
-            if endpoint_key(server.endpoint) != here
-        ]
+        return [PeerPoller(server, self._config, session) for server in own.servers() if not self._is_local(server)]
+
+    def _is_local(self, server: ZoneServer) -> bool:
+        return endpoint_key(server.endpoint) == endpoint_key(self._config.endpoint)
 
     def _check_tail(self, own: LocalLog, facts: LogFacts | None) -> None:
         others = self._list_others(own)

@@ -99,6 +99,8 @@ class AgentState:
         self.effects = Effects()
         self.compared = 0
         self.gaps: tuple[int, ...] = ()
+        # Whether the start guard would find them.
+        self.gaps_stored = True
         # The symptom of stalled commits, or an empty string.
         self.stall = ""
         # The index of a large record in the local log at which a server has stalled, or 0.

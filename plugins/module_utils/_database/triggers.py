@@ -60,8 +60,11 @@ KEEP_TERM: Triggers = {
         "system_attributes",
         (
             f"IF NEW.name = 'RAFT_STATE' AND {_ONED} AND LOCATE('<TERM>', OLD.body) THEN "
-            f"IF {_NEW_TERM} NOT BETWEEN {_OLD_TERM} + (LOCATE('{TERM_MARK}', OLD.body) > 0) AND {MAX_TERM} THEN "
-            f"SET NEW.body = CONCAT(REPLACE(OLD.body, '{TERM_MARK}', ''), '{TERM_MARK}'); END IF; END IF"
+            f"IF {_NEW_TERM} > {MAX_TERM} OR {_NEW_TERM} = 0 AND {_OLD_TERM} > 0 THEN "
+            f"SET NEW.body = CONCAT(REPLACE(OLD.body, '{TERM_MARK}', ''), '{TERM_MARK}'); "
+            # Without the mark, two threads have only stored their terms out of order.
+            f"ELSEIF {_NEW_TERM} < {_OLD_TERM} + (LOCATE('{TERM_MARK}', OLD.body) > 0) THEN "
+            "SET NEW.body = OLD.body; END IF; END IF"
         ),
     ),
     "nebula_require_term": (

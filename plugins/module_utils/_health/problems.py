@@ -164,8 +164,8 @@ KINDS: dict[str, Kind] = {
         "A server skipped log records. Its index and term look correct, but its data differs from the leader's.",
         "Wait until {name} has rebuilt itself from the leader, or run nebula.ha.site. "
         "On {name}: journalctl -fu opennebula",
-        "Too few complete servers run for an automatic rebuild. Start the others, or run nebula.ha.site, "
-        "which copies a complete server's database to {name}.",
+        "Too few complete servers run for an automatic rebuild. Start the others. Unless someone has edited a "
+        "complete server's database by hand, you can also run nebula.ha.site, which copies that to {name}.",
         "Run nebula.ha.recover, which makes {name} resume applying its log.",
         "No running server is complete. Start the others, or declare one complete with the mariadb command in "
         "roles/health_agent/README.md, and then run nebula.ha.site.",

@@ -8,7 +8,7 @@ A gap is a record that the server has skipped, or that had an effect on another 
 
 | Running servers without a gap | The server with the gap |
 |---|---|
-| A quorum | is killed, and its start guard copies the leader's database |
+| A quorum with a leader | is killed, and its start guard copies the leader's database |
 | Fewer | keeps running, but gets no requests, and leaves the leadership to one of them |
 | None | keeps serving |
 """
@@ -37,11 +37,10 @@ class Effects:
 def find_refused(own: Effects, peer: Effects, peer_log: LogFacts) -> list[int]:
     """Return the records that had an effect on a peer, but none here.
 
-    After the first record that had an effect only here, the peer's data differs, and its effects prove nothing.
+    That includes a peer with a gap of its own, which may have the only copy of another write.
     """
     first, last = max(own.first, peer.first), min(own.last, peer.last)
-    ours, theirs = ({index for index, _term in effects.without} for effects in (own, peer))
-    last = min((index for index in theirs - ours if first <= index <= last), default=last)
+    theirs = {index for index, _term in peer.without}
     return [
         index
         for index, term in own.without
@@ -66,8 +65,8 @@ def add_gaps(log: LogFacts | None, gaps: Iterable[int], limit: int) -> LogFacts 
 
 
 def is_complete(host: HostFacts | None) -> bool:
-    """Return whether a server is known to have no gap, and a working database."""
-    return host is not None and host.writable and host.log is not None and not host.log.skipped_count
+    """Return whether a server is known to have no gap, and applies new records."""
+    return bool(host and host.writable and not host.stall and host.log and not host.log.skipped_count)
 
 
 def list_complete(peers: Iterable[tuple[RaftStatus | None, HostFacts | None]], applied: int) -> list[RaftStatus]:
@@ -82,10 +81,13 @@ def list_complete(peers: Iterable[tuple[RaftStatus | None, HostFacts | None]], a
     ]
 
 
-def find_source(complete: Sequence[RaftStatus], quorum: int, last_term: int) -> RaftStatus | None:
-    """Return the leader that a quorum without gaps follows. It has every committed record of the local log."""
+def find_source(complete: Sequence[RaftStatus], quorum: int, term: int) -> RaftStatus | None:
+    """Return the leader that a quorum without gaps follows. `term` is the local server's.
+
+    Its log has every committed local record, and its database no older term than one in which this server has voted.
+    """
     for leader in complete:
-        if leader.state is ServerState.LEADER and leader.term >= last_term:
+        if leader.state is ServerState.LEADER and leader.term >= term:
             followers = [one for one in complete if (one.state, one.term) == (ServerState.FOLLOWER, leader.term)]
             if 1 + len(followers) >= quorum:
                 return leader

@@ -209,7 +209,7 @@ def test_lock_of_a_slow_start_holds_up_no_other_table(oned, server):
     assert list_no_effect(server) == ["502"]
 
 
-@pytest.mark.parametrize("terms", [[2**32 - 1], [2**32 - 1, 0, 1], [4], [0, 5]])
+@pytest.mark.parametrize("terms", [[2**32 - 1], [2**32 - 1, 0, 1], [0, 5]])
 def test_no_record_is_accepted_in_a_restarted_term(oned, server, terms):
     for term in terms:
         oned.store_term(term)
@@ -219,6 +219,13 @@ def test_no_record_is_accepted_in_a_restarted_term(oned, server, terms):
         oned.apply("DO 0", term=terms[-1] % 2**31)
     oned.store_term(6)
     oned.apply("DO 0", term=6)
+
+
+def test_terms_that_are_stored_out_of_order_stop_no_write(oned, server):
+    oned.store_term(7)
+    oned.store_term(6)
+    oned.apply("DO 0", term=7)
+    assert server.sql("SELECT body FROM zone.system_attributes") == "<TEMPLATE><TERM><![CDATA[7]]></TERM></TEMPLATE>"
 
 
 def test_votes_and_a_log_that_wrapped_earlier_are_left_alone(oned, server):

@@ -141,7 +141,7 @@ class FakeOned:
             )
             zone = "<ZONE><ID>0</ID><NAME>OpenNebula</NAME><STATE>0</STATE><TEMPLATE><ENDPOINT>-</ENDPOINT></TEMPLATE>"
             return [True, f"{zone}<SERVER_POOL>{servers}</SERVER_POOL></ZONE>", 0]
-        return [True, "6.10.5", 0]
+        return [True, 0 if method == "one.zone.resetserver" else "6.10.5", 0]
 
 
 def _closed(connection: socket.socket) -> bool:

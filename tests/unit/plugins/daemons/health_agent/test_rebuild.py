@@ -175,6 +175,42 @@ def test_servers_keep_serving_if_each_has_a_gap(agents: list[Agent]) -> None:
     assert_holds(lambda: not any(agent.outlived.exists() for agent in agents), SETTLE_S + 1)
 
 
+def test_server_with_the_only_copy_of_another_write_is_not_overwritten(agents: list[Agent]) -> None:
+    one, two, three = agents
+    three.stop()
+    refuse(agents, [three])
+    sql(three, "DROP TRIGGER refuse")
+    for agent in (one, two):
+        sql(agent, REFUSE)
+    apply(agents, 4, "INSERT INTO template_pool VALUES (2)")
+    three.start()
+    wait_for("the gaps", lambda: [log_of(agent)["skipped"] for agent in (one, two)] == [[4], [4]])
+    assert_holds(lambda: not any(agent.outlived.exists() for agent in agents), SETTLE_S + 1)
+
+
+def test_leader_resets_the_replication_of_a_server_that_was_held_for_long(agents: list[Agent]) -> None:
+    three = make_gap(agents)
+    assert "The database is rebuilt" in Guard(three).wait_for_output()
+    assert not any(method == "one.zone.resetserver" for _time, method in agents[0].oned.calls)
+    sql(three, "UPDATE logdb SET applied = 0 WHERE log_index = 2")
+    agents[0].oned.index = agents[1].oned.index = 60_000
+    wait_for("the index", lambda: agents[0].get("/status").value["raft"]["index"] == 60_000)
+    assert "The database is rebuilt" in Guard(three).wait_for_output()
+    assert any(method == "one.zone.resetserver" for _time, method in agents[0].oned.calls)
+
+
+def test_failed_load_is_reported_without_its_data_and_keeps_the_copy(agents: list[Agent], directory: Path) -> None:
+    rebuild = Rebuild(parse(json.dumps(agents[2].config), ""), lambda: None)
+    rebuild.copy.parent.mkdir()
+    statement = f"\\! touch {directory}/shell\nINSERT INTO missing VALUES ('{'secret' * 100_000}');\n"
+    rebuild.copy.write_bytes(gzip.compress(statement.encode() * 10))
+    with pytest.raises(OSError, match="cannot load the copy: ERROR") as caught:
+        rebuild.load()
+    assert "secret" not in str(caught.value)
+    assert (rebuild.copy.exists(), (directory / "shell").exists()) == (True, False)
+    assert sql(agents[2], "SHOW TABLES LIKE 'zone_pool'") == []
+
+
 def test_skipped_record_is_rebuilt_and_only_two_dumps_are_kept(agents: list[Agent]) -> None:
     three = agents[2]
     three.oned.stop()
@@ -229,12 +265,14 @@ def test_oned_with_a_restarted_term_is_stopped_and_starts_in_its_last_term(agent
     wait_for("the stop marker's removal", lambda: not three.outlived.exists())
 
 
-def test_table_that_onedb_has_recreated_is_watched_again(agents: list[Agent]) -> None:
+def test_onedb_neither_hides_nor_feigns_a_refusal(agents: list[Agent]) -> None:
     three = agents[2]
     sql(three, "CREATE OR REPLACE TABLE template_pool (oid INTEGER PRIMARY KEY)")
+    as_oned(three, "UPDATE zone_pool SET oid = 0")
     Guard(three).wait_for_output()
-    apply([three], 3, WRITE)
-    assert sql(three, "SELECT * FROM nebula_no_effect") == []
+    apply([three], 3, "DO 0")
+    apply([three], 4, WRITE)
+    assert sql(three, "SELECT log_index FROM nebula_no_effect") == [(3,)]
 
 
 def test_damaged_effects_are_parsed_or_rejected() -> None:

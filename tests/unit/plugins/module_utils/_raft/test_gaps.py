@@ -32,8 +32,7 @@ def raft(state: ServerState, term: int = 5, index: int = 100) -> RaftStatus:
         pytest.param(effects(10), effects(first=11), [], id="not watched there"),
         pytest.param(effects(10), gaps.Effects(), [], id="no triggers there"),
         pytest.param(effects(10, term=4), effects(), [], id="another record there"),
-        pytest.param(effects(10, 30), effects(20), [10], id="after the peer's own gap"),
-        pytest.param(effects(30, first=25), effects(20), [30], id="the peer's record was not watched here"),
+        pytest.param(effects(10, 30), effects(20), [10, 30], id="the peer has a gap too"),
     ],
 )
 def test_record_is_refused_only_if_it_had_an_effect_on_the_peer(own, peer, refused) -> None:
@@ -55,6 +54,7 @@ def test_gap_that_was_also_skipped_counts_once() -> None:
         (None, HostFacts(log=LOG)),
         (raft(FOLLOWER), None),
         (raft(FOLLOWER), HostFacts()),
+        (raft(FOLLOWER), HostFacts(log=LOG, stall="record 101 is overdue")),
         (raft(ServerState.SOLO), HostFacts(log=LOG)),
         (raft(FOLLOWER, index=99), HostFacts(log=LOG)),
         (raft(FOLLOWER), HostFacts(DatabaseState.REFUSES_WRITES, log=LOG)),
