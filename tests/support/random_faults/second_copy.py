@@ -25,8 +25,8 @@ VIRSH = "virsh --connect qemu:///system"
 MIGRATE, RECOVER_SUCCESS = (3, 4), 1
 # Seconds for which a record may be wrong before status says so, and before the operator follows its remedy.
 NOTICED_S, CORRECTED_S = 30, 150
-# Seconds for which the true record must last, between the owner's requests, and for the whole attempt.
-STABLE_S, RETRY_S, LIMIT_S = 10, 15, 360
+# Seconds for which the true record must last, and for the whole attempt.
+STABLE_S, LIMIT_S = 10, 360
 COMMAND = re.compile(r"(?:sudo -u oneadmin )?(?:onevm|nebula-vm-failover) [a-z-]+(?: --?[a-z-]+| \S*\d)+")
 
 
@@ -122,7 +122,7 @@ def follow(attempt: Attempt, sightings: list[Sighting], paused: bool) -> tuple[l
     """
     site, found = attempt.site, set[str]()
     began = right_at = unsettled_at = asked_at = time.monotonic()
-    remedied, resumed = False, dict[float, list[str]]()
+    resumed = remedied = had_ended = False
     while not list(check_single_writers(sightings)):
         time.sleep(1)
         now, record, nodes = time.monotonic(), attempt.read(), attempt.list_nodes()
@@ -135,8 +135,8 @@ def follow(attempt: Attempt, sightings: list[Sighting], paused: bool) -> tuple[l
             break
         if not attempt.is_misplaced():
             right_at = now
-        if record.state in (POWEROFF, UNDEPLOYED) and (not resumed or (now > max(resumed) + RETRY_S and not paused)):
-            resumed[now], owner = nodes, attempt.owner
+        if record.state in (POWEROFF, UNDEPLOYED) and not resumed:
+            resumed, had_ended, owner = True, not nodes, attempt.owner
             answer = call(owner.api, "one.vm.action", (owner.session, "resume", record.number), CALL_S, owner.ca)
             print(f"{now - began:.0f} s: the owner resumes the VM: {answer.outcome} {answer.reason}", flush=True)
         elif now > right_at + NOTICED_S and now > asked_at + 10:
@@ -149,7 +149,7 @@ def follow(attempt: Attempt, sightings: list[Sighting], paused: bool) -> tuple[l
                     print(f"{now - began:.0f} s: the operator runs {commands}", flush=True)
                     site.shell(site.leader().name, "\n".join(commands), 180)
     print(f"{time.monotonic() - began:.0f} s: the VM runs on {attempt.list_nodes()}", flush=True)
-    return sorted(found), bool(resumed) and not resumed[min(resumed)]
+    return sorted(found), had_ended
 
 
 def remove(attempt: Attempt) -> None:
