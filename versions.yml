@@ -11,7 +11,7 @@ minio: "2025.01.20.14.49.07"
 debian: bookworm
 # The checkout needs the Python of .python-version. The collection also runs on these: under the oldest ansible-core, and on hosts.
 python_controller: "3.11"
-python_target: "3.9"
+python_target: "3.11"
 
 ansible_core: ">=2.19.0"
 ansible_core_tested: 2.22.1

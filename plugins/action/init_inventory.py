@@ -70,7 +70,7 @@ class ActionModule(ActionBase):
             return {
                 "hosts": {
                     name: {"address": str(host.address.ip), "interface": host.interface}
-                    for name, host in zip(hostvars, hosts)
+                    for name, host in zip(hostvars, hosts, strict=False)
                 },
                 "bridge": subnet.name_bridge(hosts, values),
                 "probes": addresses.list_probes(hosts, values, vm_range),

@@ -30,8 +30,9 @@ author:
 import shutil
 import sys
 import time
+from collections.abc import Callable, Collection, Iterable, Mapping
 from itertools import groupby
-from typing import Any, Callable, Collection, Iterable, Mapping
+from typing import Any
 
 from ansible import constants as C
 from ansible import context

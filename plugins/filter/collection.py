@@ -17,7 +17,8 @@ from ansible_collections.nebula.ha.plugins.plugin_utils import _filters
 
 FILTERS = {
     # pylint: disable-next=disallowed-name
-    name: getattr(import_module(f"{_filters.__name__}.{name}"), name) for _, name, _ in iter_modules(_filters.__path__)
+    name: getattr(import_module(f"{_filters.__name__}.{name}"), name)
+    for _, name, _ in iter_modules(_filters.__path__)
 }
 
 

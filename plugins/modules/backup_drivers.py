@@ -101,7 +101,8 @@ written:
 
 import os
 import re
-from typing import Any, Dict, List, Mapping, Sequence
+from collections.abc import Mapping, Sequence
+from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.nebula.ha.plugins.module_utils._system.declared_files import Entry
@@ -170,7 +171,7 @@ def correct_copy(module: Any, root: str, edits: Sequence[Mapping[str, Any]], cha
         path = os.path.join(root, params["directory"], name)
         with reporting_errors(module, path):
             update_file(module, path, TextFile(content, access), changes)
-    by_file: Dict[str, List[Mapping[str, Any]]] = {}
+    by_file: dict[str, list[Mapping[str, Any]]] = {}
     for edit in edits:
         for name in edit["files"]:
             by_file.setdefault(resolve_driver(module, root, name), []).append(edit)

@@ -90,9 +90,9 @@ import json
 import os
 import stat
 import traceback
-from datetime import datetime, timedelta, timezone
+from collections.abc import Iterable
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
-from typing import Iterable, Optional, Set
 
 from ansible.module_utils.basic import AnsibleModule, missing_required_lib
 
@@ -102,7 +102,7 @@ try:
     from cryptography.hazmat.primitives import serialization
     from cryptography.hazmat.primitives.asymmetric import ec
 
-    CRYPTOGRAPHY_ERROR: Optional[str] = None
+    CRYPTOGRAPHY_ERROR: str | None = None
 except ImportError:
     CRYPTOGRAPHY_ERROR = traceback.format_exc()
 
@@ -128,7 +128,7 @@ def is_exposed(path: Path) -> bool:
     return (stat.S_IMODE(status.st_mode), status.st_uid, status.st_gid) != (0o600, os.geteuid(), os.getegid())
 
 
-def load_key(path: Path) -> Optional[ec.EllipticCurvePrivateKey]:
+def load_key(path: Path) -> ec.EllipticCurvePrivateKey | None:
     """Return the private key, or None if it is missing, damaged, encrypted or not a P-256 key."""
     try:
         key = serialization.load_pem_private_key(path.read_bytes(), password=None)
@@ -137,12 +137,12 @@ def load_key(path: Path) -> Optional[ec.EllipticCurvePrivateKey]:
     return key if isinstance(key, ec.EllipticCurvePrivateKey) and isinstance(key.curve, ec.SECP256R1) else None
 
 
-def normalize_names(names: Iterable[str]) -> Set[str]:
+def normalize_names(names: Iterable[str]) -> set[str]:
     """Return the names with IP addresses in their canonical form."""
     return {f"IP:{ipaddress.ip_address(name[3:])}" if name.startswith("IP:") else name for name in names}
 
 
-def read_names(certificate: x509.Certificate) -> Set[str]:
+def read_names(certificate: x509.Certificate) -> set[str]:
     """Return a certificate's subject alternative names."""
     names = certificate.extensions.get_extension_for_class(x509.SubjectAlternativeName).value
     return {f"{'IP' if isinstance(name, x509.IPAddress) else 'DNS'}:{name.value}" for name in names}
@@ -166,7 +166,7 @@ def is_valid_at(certificate: x509.Certificate, moment: datetime) -> bool:
     return certificate.not_valid_before <= moment.replace(tzinfo=None) <= certificate.not_valid_after
 
 
-def is_current(path: Path, key: ec.EllipticCurvePrivateKey, ca: x509.Certificate, names: Set[str], days: int) -> bool:
+def is_current(path: Path, key: ec.EllipticCurvePrivateKey, ca: x509.Certificate, names: set[str], days: int) -> bool:
     """Return whether the certificate can stay. A missing or damaged one cannot."""
     with contextlib.suppress(FileNotFoundError, ValueError, UnsupportedAlgorithm, x509.ExtensionNotFound):
         certificate = x509.load_pem_x509_certificate(path.read_bytes())
@@ -176,7 +176,7 @@ def is_current(path: Path, key: ec.EllipticCurvePrivateKey, ca: x509.Certificate
             and public_key.public_numbers() == key.public_key().public_numbers()
             and is_issued_by(certificate, ca)
             and read_names(certificate) == names
-            and is_valid_at(certificate, datetime.now(timezone.utc) + timedelta(days=days))
+            and is_valid_at(certificate, datetime.now(UTC) + timedelta(days=days))
         )
     return False
 

@@ -92,7 +92,8 @@ messages:
 
 import contextlib
 import re
-from typing import Any, Dict, List, Optional, Sequence, Tuple
+from collections.abc import Sequence
+from typing import Any
 from xml.etree import ElementTree
 
 from ansible.module_utils.basic import AnsibleModule
@@ -116,7 +117,7 @@ DEFAULT_CLUSTER_ID = 0
 # As an ID range and a state filter, -1 selects all VMs that are not DONE.
 ALL = -1
 
-Survey = List[Tuple[Resource, Cluster, List[Node]]]
+Survey = list[tuple[Resource, Cluster, list[Node]]]
 
 
 def has_driver_default() -> bool:
@@ -134,7 +135,7 @@ def has_vms(client: Client, cluster: Resource, members: Sequence[Host]) -> bool:
     return any(item.text == str(cluster.id) for item in pool.findall("VM/HISTORY_RECORDS/HISTORY/CID"))
 
 
-def survey(client: Client, entries: Sequence[Dict[str, Any]]) -> Survey:
+def survey(client: Client, entries: Sequence[dict[str, Any]]) -> Survey:
     """Read the clusters that the nodes belong in. The module `host` reports a cluster that does not exist."""
     hosts, clusters = client.hosts(), read_clusters(client)
     default = next(name for name, cluster in clusters.items() if cluster.id == DEFAULT_CLUSTER_ID)
@@ -173,9 +174,9 @@ def reconcile(module: AnsibleModule, client: Client) -> None:
     """Update every cluster that differs from its plan, and exit."""
     wait = module.params["wait"]
     entries = [entry for entry in module.params["nodes"] if not (module.check_mode and entry["error"])]
-    errors: Dict[str, str] = {}
+    errors: dict[str, str] = {}
     messages, diff = [], []
-    found: Optional[Survey] = retry_read(module, lambda: survey(client, entries), wait)
+    found: Survey | None = retry_read(module, lambda: survey(client, entries), wait)
     for resource, cluster, nodes in found or ():
         plan = plan_cluster(cluster, nodes)
         errors.update(plan.errors)

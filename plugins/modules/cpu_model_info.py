@@ -59,7 +59,6 @@ cpu:
 """
 
 import os
-from typing import List, Tuple
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.nebula.ha.plugins.module_utils._system.libvirt_cpu import (
@@ -86,7 +85,7 @@ def main() -> None:
     if virt_type == "auto":
         virt_type = "kvm" if os.path.exists(KVM_DEVICE) else "qemu"
 
-    def virsh(arguments: List[str], data: str) -> Tuple[int, str, str]:
+    def virsh(arguments: list[str], data: str) -> tuple[int, str, str]:
         command = ["timeout", str(TIMEOUT_S), "virsh", "--connect", "qemu:///system", *arguments]
         status, output, error = module.run_command(command, data=data or None)
         if status == TIMED_OUT:

@@ -90,7 +90,7 @@ import shlex
 import subprocess
 import tempfile
 import time
-from typing import Any, Dict, List, Optional
+from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.nebula.ha.plugins.module_utils._database.mariadb import DUMP_TRAILER, NO_TLS, STOPPED, UNIT
@@ -120,7 +120,7 @@ def require_oned_stopped(module: AnsibleModule) -> None:
 
 
 def require_log_not_ahead(
-    module: AnsibleModule, client: List[str], log_command: List[str], defaults: str, database: str
+    module: AnsibleModule, client: list[str], log_command: list[str], defaults: str, database: str
 ) -> None:
     """Raise PeerError if the last record applied locally is missing from the peer's log."""
     query = f"SELECT log_index, term FROM `{database}`.logdb WHERE applied = 1 ORDER BY log_index DESC LIMIT 1"
@@ -146,7 +146,7 @@ def require_log_not_ahead(
         )
 
 
-def fetch_dump(command: List[str], defaults: str, path: str, source: str, timeout: float) -> None:
+def fetch_dump(command: list[str], defaults: str, path: str, source: str, timeout: float) -> None:
     """Stream the peer's dump into a file and verify that it is complete."""
     with open(path, "wb") as target:
         try:
@@ -178,7 +178,7 @@ def fetch_dump(command: List[str], defaults: str, path: str, source: str, timeou
         )
 
 
-def load_dump(client: List[str], path: str, timeout: float) -> None:
+def load_dump(client: list[str], path: str, timeout: float) -> None:
     """Load the dump into the local MariaDB."""
     with open(path, "rb") as source:
         try:
@@ -196,7 +196,7 @@ def load_dump(client: List[str], path: str, timeout: float) -> None:
         )
 
 
-def read_last_index(module: AnsibleModule, client: List[str], database: str) -> Optional[int]:
+def read_last_index(module: AnsibleModule, client: list[str], database: str) -> int | None:
     """Return the last log index of the copy. Raise PeerError if the copy contains no zone."""
     query = f"SELECT (SELECT COUNT(*) FROM `{database}`.zone_pool), (SELECT MAX(log_index) FROM `{database}`.logdb)"
     code, out, err = module.run_command([*client, "--batch", "--skip-column-names", "--execute", query])
@@ -209,7 +209,7 @@ def read_last_index(module: AnsibleModule, client: List[str], database: str) -> 
     return None if fields[1] == "NULL" else int(fields[1])
 
 
-def clone(module: AnsibleModule) -> Dict[str, Any]:
+def clone(module: AnsibleModule) -> dict[str, Any]:
     """Check the preconditions and clone the database under a lock. Raise PeerError on failure."""
     params = module.params
     values = database_values(params["config"])
@@ -223,7 +223,7 @@ def clone(module: AnsibleModule) -> Dict[str, Any]:
         return replace_database(module, defaults_file(values), database)
 
 
-def replace_database(module: AnsibleModule, defaults: str, database: str) -> Dict[str, Any]:
+def replace_database(module: AnsibleModule, defaults: str, database: str) -> dict[str, Any]:
     """Dump, load and verify the database. The caller must hold the clone lock."""
     params = module.params
 

@@ -63,7 +63,8 @@ acted:
 """
 
 import shlex
-from typing import Any, Dict, Iterable, Iterator, Tuple
+from collections.abc import Iterable, Iterator
+from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.nebula.ha.plugins.module_utils._database.divergence import (
@@ -95,14 +96,14 @@ def parse_rows(found: Iterable[bytes]) -> Iterator[Row]:
         yield table, number, digest
 
 
-def parse_records(found: Iterable[bytes]) -> Iterator[Tuple[int, bytes]]:
+def parse_records(found: Iterable[bytes]) -> Iterator[tuple[int, bytes]]:
     """Parse the MariaDB client's output into (index, statement) log records."""
     for line in found:
         index, _tab, command = line.rstrip(b"\n").partition(b"\t")
         yield int(index), unescape(command)
 
 
-def compare(module: AnsibleModule) -> Dict[str, Any]:
+def compare(module: AnsibleModule) -> dict[str, Any]:
     """Compare the local database with the peer's. Raise PeerError if either cannot be read."""
     params = module.params
     values = database_values(params["config"])

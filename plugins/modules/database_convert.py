@@ -68,7 +68,7 @@ import glob
 import os
 import shutil
 import traceback
-from typing import Any, Dict, List, Optional, Tuple
+from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule, missing_required_lib
 from ansible_collections.nebula.ha.plugins.module_utils._database.backends import (
@@ -90,7 +90,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._system.text_file import
 try:
     import pymysql
 
-    PYMYSQL_ERROR: Optional[str] = None
+    PYMYSQL_ERROR: str | None = None
 except ImportError:
     PYMYSQL_ERROR = traceback.format_exc()
 
@@ -101,7 +101,7 @@ SPACE_FACTOR = 3
 MIB = 2**20
 
 
-def require_space(directories: List[str], size: int) -> None:
+def require_space(directories: list[str], size: int) -> None:
     """Raise ConversionError if space is short. On a full disk, MariaDB would hang while oned is stopped."""
     for directory in directories:
         free = shutil.disk_usage(directory).free
@@ -111,7 +111,7 @@ def require_space(directories: List[str], size: int) -> None:
             )
 
 
-def read_signature(path: str) -> List[Tuple[int, int, int]]:
+def read_signature(path: str) -> list[tuple[int, int, int]]:
     """Return what changes with each write to the database. Raise ConversionError if a process has it open."""
     real_path = os.path.realpath(path)
     for descriptor in glob.glob("/proc/[0-9]*/fd/*"):
@@ -138,7 +138,7 @@ def build_config(module: AnsibleModule) -> str:
     return edit(read_text(module, params["config"]), {"DB": section})
 
 
-def copy_stopped(module: AnsibleModule, connection: Any) -> Dict[str, int]:
+def copy_stopped(module: AnsibleModule, connection: Any) -> dict[str, int]:
     """Copy the database of the stopped oned. Raise ConversionError if anything could have written to it meanwhile."""
     path, scratch = os.path.realpath(module.params["path"]), module.params["scratch"]
     before = read_signature(path)
@@ -158,7 +158,7 @@ def copy_stopped(module: AnsibleModule, connection: Any) -> Dict[str, int]:
     return rows
 
 
-def convert(module: AnsibleModule, connection: Any, size: int) -> Dict[str, int]:
+def convert(module: AnsibleModule, connection: Any, size: int) -> dict[str, int]:
     """Stop oned, copy its database and switch oned.conf. On an error, fail the module with oned as it was."""
     params = module.params
     was_running = unit_state(module, UNIT).get("ActiveState") not in STOPPED

@@ -82,7 +82,7 @@ datastore:
   sample: {id: 1, name: default, template: {TM_MAD: shared, DS_MAD: fs, CLONE_TARGET: SYSTEM}}
 """
 
-from typing import Any, Dict, List, Optional
+from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.nebula.ha.plugins.module_utils._api.client import ALL_OWNERS, Client
@@ -103,14 +103,14 @@ ALL = -1
 class DatastoreTask:
     """Bring a datastore's attributes to the requested values."""
 
-    def __init__(self, module: AnsibleModule, client: Client, number: Optional[int] = None) -> None:
+    def __init__(self, module: AnsibleModule, client: Client, number: int | None = None) -> None:
         self.module = module
-        self.params: Dict[str, Any] = module.params
+        self.params: dict[str, Any] = module.params
         self.client = client
         self.number = self.params["id"] if number is None else number
         self.wanted = {name.upper(): str(value) for name, value in module.params["template"].items()}
 
-    def run(self) -> Dict[str, Any]:
+    def run(self) -> dict[str, Any]:
         """Read the datastore, update the attributes that differ, and return the result."""
         before = retry_read(self.module, self.find, self.params["wait"])
         if before is None:
@@ -134,10 +134,10 @@ class DatastoreTask:
             f"The zone has no datastore {selector} (available: {available}). Create it, or specify an existing one."
         )
 
-    def update(self, before: Datastore, differing: Dict[str, str]) -> Datastore:
+    def update(self, before: Datastore, differing: dict[str, str]) -> Datastore:
         """Update the attributes and return the datastore once the change is visible."""
 
-        def poll() -> Optional[Datastore]:
+        def poll() -> Datastore | None:
             now = self.find()
             return now if all(now.attributes.get(name) == value for name, value in differing.items()) else None
 
@@ -150,7 +150,7 @@ class DatastoreTask:
             self.params["wait"],
         )
 
-    def describe(self, before: Dict[str, str], datastore: Optional[Datastore]) -> Dict[str, Any]:
+    def describe(self, before: dict[str, str], datastore: Datastore | None) -> dict[str, Any]:
         """Return the result and diff."""
         return {
             "changed": before != self.wanted,
@@ -164,7 +164,7 @@ class DatastoreTask:
         }
 
 
-def select_unused(client: Client, ids: List[int]) -> List[int]:
+def select_unused(client: Client, ids: list[int]) -> list[int]:
     """Return the datastores whose driver may change. Raise ChangeError if another has a harmful one."""
     vms = client.info(str, "one.vmpool.info", ALL_OWNERS, ALL, ALL, ALL)
     usage = client.info(lambda text: parse_usage(text, vms), "one.datastorepool.info")

@@ -122,9 +122,10 @@ conflicts:
 """
 
 import time
+from collections.abc import Mapping
 from contextlib import suppress
 from dataclasses import asdict, dataclass, field, replace
-from typing import Any, Dict, List, Mapping, Optional, Tuple
+from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.nebula.ha.plugins.module_utils._api.client import ALL_OWNERS, DISABLE, ENABLE, Client
@@ -187,11 +188,11 @@ class Journal:
     """What a task has done so far. It passes from one module call to the next, and so has only JSON's types."""
 
     was_enabled: bool
-    moved: Dict[str, str] = field(default_factory=dict)
-    failed: Dict[str, str] = field(default_factory=dict)
-    conflicts: List[str] = field(default_factory=list)
+    moved: dict[str, str] = field(default_factory=dict)
+    failed: dict[str, str] = field(default_factory=dict)
+    conflicts: list[str] = field(default_factory=list)
     # The arguments of `await_vm` for the VM that is being awaited.
-    awaited: Dict[str, Any] = field(default_factory=dict)
+    awaited: dict[str, Any] = field(default_factory=dict)
 
 
 class EvacuationTask:
@@ -309,7 +310,7 @@ class EvacuationTask:
             raise ChangeError(f"The zone has no node {self.name} (it has: {', '.join(sorted(hosts)) or 'none'}).")
         return hosts[self.name]
 
-    def read(self, host: Host) -> Tuple[List[Node], List[Guest], Tuple[VmGroup, ...]]:
+    def read(self, host: Host) -> tuple[list[Node], list[Guest], tuple[VmGroup, ...]]:
         """Read the hosts, VMs and VM groups, after the migrations from and to the node have ended."""
         guests = self.guests()
         # A killed run leaves its migration in progress, and the pool already lists that VM on its target.
@@ -326,11 +327,11 @@ class EvacuationTask:
         nodes = parse_nodes(pool, self.client.call("one.clusterpool.info"), monitoring)
         return nodes, guests, parse_groups(self.client.call("one.vmgrouppool.info", ALL_OWNERS, ALL, ALL))
 
-    def guests(self) -> List[Guest]:
+    def guests(self) -> list[Guest]:
         """List the VMs that have a host."""
         return parse_guests(self.client.call("one.vmpool.infoextended", ALL_OWNERS, ALL, ALL, ALL), stopped=True)
 
-    def plan(self, host: Host) -> Tuple[Plan, List[str]]:
+    def plan(self, host: Host) -> tuple[Plan, list[str]]:
         """Plan the migrations from the zone's current state, and list the rules and limits that they break."""
         nodes, guests, groups = self.read(host)
         found = evacuate(self.name, nodes, guests, groups)
@@ -342,11 +343,11 @@ class EvacuationTask:
             *(f"{name} runs out of memory if its guests use all of theirs (docs/sizing.md)" for name in cramped),
         ]
 
-    def departures(self, host: Host) -> Dict[int, Departure]:
+    def departures(self, host: Host) -> dict[int, Departure]:
         """Read the record of the VMs that are to return to the node."""
         return parse_departures(self.client.call("one.hostpool.info"), host.id)
 
-    def record(self, host: Host, departures: Dict[int, Departure]) -> None:
+    def record(self, host: Host, departures: dict[int, Departure]) -> None:
         """Replace the record of the VMs that are to return to the node."""
         change(
             f"updating {RETURN_ATTRIBUTE} of {self.name}",
@@ -375,7 +376,7 @@ class EvacuationTask:
             START_TIMEOUT,
         )
 
-    def find(self, vm: int) -> Optional[Guest]:
+    def find(self, vm: int) -> Guest | None:
         """Return a VM's current state, or None if it is no longer active."""
         found = retry_read(self.module, lambda: parse_guests(read_vm(self.client.call, vm)), READ_S)
         return found[0] if found else None
@@ -397,8 +398,8 @@ class EvacuationTask:
         self.await_vm(guest.id, str(guest), target.name)
 
     def await_vm(
-        self, vm: int, name: str = "", target: str = "", progress: Optional[Mapping[str, Any]] = None
-    ) -> Optional[Guest]:
+        self, vm: int, name: str = "", target: str = "", progress: Mapping[str, Any] | None = None
+    ) -> Guest | None:
         """Wait until a VM runs, and return its state. With `name` and `target`, record the result of its migration."""
         now = time.monotonic()
         self.journal.awaited = {"vm": vm, "name": name, "target": target}
@@ -430,9 +431,9 @@ class EvacuationTask:
             )
         return guest
 
-    def follow(self, vm: int, progress: Progress) -> Tuple[Optional[Guest], str]:
+    def follow(self, vm: int, progress: Progress) -> tuple[Guest | None, str]:
         """Poll a VM until it runs or the time is up. Return its state, and the reason for a timeout."""
-        job: Optional[Job] = None
+        job: Job | None = None
         detail, probed = "", progress.heard
         while (guest := self.find(vm)) and not guest.runs:
             now = time.monotonic()
@@ -462,7 +463,7 @@ class EvacuationTask:
         stall = progress.find_stall(self.limits.stall, time.monotonic() + PROBE_S)
         return guest, stall if progress.observed else ""
 
-    def abort(self, guest: Guest) -> Optional[Guest]:
+    def abort(self, guest: Guest) -> Guest | None:
         """Abort a live migration, also one whose transfer is yet to begin. Return the VM's state afterwards."""
         source, deadline, probed = self.names[guest.before], time.monotonic() + ABORT_S, -PROBE_S
         while (now := self.find(guest.id)) and not now.runs and time.monotonic() < deadline:

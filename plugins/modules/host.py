@@ -158,9 +158,10 @@ errors:
 """
 
 import time
+from collections.abc import Callable
 from dataclasses import replace
 from functools import partial
-from typing import Any, Callable, Dict, List, Optional, Tuple
+from typing import Any
 from xml.etree import ElementTree
 
 from ansible.module_utils.basic import AnsibleModule
@@ -193,7 +194,7 @@ DEFAULT_CLUSTER = "default"
 STATES = ["present", "enabled", "disabled", "absent"]
 
 
-def format_host(host: Optional[Host]) -> str:
+def format_host(host: Host | None) -> str:
     """Format the managed properties of a host for a diff."""
     if host is None:
         return ""
@@ -204,14 +205,14 @@ def format_host(host: Optional[Host]) -> str:
 class HostTask:
     """Bring one host to the requested state."""
 
-    def __init__(self, module: AnsibleModule, client: Client, params: Dict[str, Any], before: Optional[Host]) -> None:
+    def __init__(self, module: AnsibleModule, client: Client, params: dict[str, Any], before: Host | None) -> None:
         self.module = module
         self.params = params
         self.name: str = params["name"]
         self.client = client
         self.before = self.host = before
         # The old and new values of the changed reservations.
-        self.reserved: Dict[str, Tuple[str, str]] = {}
+        self.reserved: dict[str, tuple[str, str]] = {}
         self.probed = False
         self.deadline = 0.0
         # Seconds to wait for a change to become visible.
@@ -229,7 +230,7 @@ class HostTask:
             self.module.warn(f"{self.name} is {self.host.state.name}: no VMs are scheduled on it until it is enabled.")
 
     @property
-    def diff(self) -> Tuple[str, str]:
+    def diff(self) -> tuple[str, str]:
         """The host's managed properties before and after the task."""
         old, new = ("".join(f"{key} {pair[side]}\n" for key, pair in self.reserved.items()) for side in (0, 1))
         return format_host(self.before) + old, format_host(self.host) + new
@@ -240,7 +241,7 @@ class HostTask:
         memory, services = self.params["reserved_memory_mb"], self.params["services"]
         return Request(memory, Services(**services) if services else None, self.params["cpu_ratio"] or 0)
 
-    def find(self) -> Optional[Host]:
+    def find(self) -> Host | None:
         """Look up the host by name in the host pool."""
         return next((host for host in self.client.hosts() if host.name == self.name), None)
 
@@ -251,7 +252,7 @@ class HostTask:
         if self.module.check_mode:
             return predicted
 
-        def poll() -> Optional[Host]:
+        def poll() -> Host | None:
             host = self.find()
             return host if host is not None and is_visible(host) else None
 
@@ -268,7 +269,7 @@ class HostTask:
             )
         return clusters[name]
 
-    def ensure_present(self, before: Optional[Host]) -> Host:
+    def ensure_present(self, before: Host | None) -> Host:
         """Register the host if needed, and set its drivers, cluster and enabled state."""
         host = self.register() if before is None else before
         im_mad, vm_mad, cluster = self.params["im_mad"], self.params["vm_mad"], self.params["cluster"]
@@ -301,7 +302,7 @@ class HostTask:
             )
         return host
 
-    def reserve(self, changes: Dict[str, Tuple[str, str]]) -> None:
+    def reserve(self, changes: dict[str, tuple[str, str]]) -> None:
         """Change the attributes of the host's reservations, given with their old and new values."""
         host, wanted = self.host, {key: new for key, (_old, new) in changes.items()}
         if host is None or not wanted:
@@ -385,7 +386,7 @@ class HostTask:
             )
 
 
-def plan(client: Client, tasks: List[HostTask]) -> Reservations:
+def plan(client: Client, tasks: list[HostTask]) -> Reservations:
     """Plan the hosts' reservations from the zone's current state."""
 
     def read_load() -> Load:
@@ -397,11 +398,11 @@ def plan(client: Client, tasks: List[HostTask]) -> Reservations:
     return plan_reservations(client.call("one.hostpool.info"), client.call("one.clusterpool.info"), requests, read_load)
 
 
-def converge(tasks: List[HostTask], read_pool: Callable[[], Dict[str, Host]]) -> Dict[str, str]:
+def converge(tasks: list[HostTask], read_pool: Callable[[], dict[str, Host]]) -> dict[str, str]:
     """Change the hosts one by one, then wait for all of them together. Return the errors by host name."""
-    errors: Dict[str, str] = {}
+    errors: dict[str, str] = {}
 
-    def attempt(task: HostTask, step: Callable[[], Optional[bool]]) -> bool:
+    def attempt(task: HostTask, step: Callable[[], bool | None]) -> bool:
         started = time.monotonic()
         try:
             return bool(step())
@@ -413,7 +414,7 @@ def converge(tasks: List[HostTask], read_pool: Callable[[], Dict[str, Host]]) ->
                     other.timeout = MIN_VISIBLE_TIMEOUT_S
             return True
 
-    def reserve() -> Dict[str, str]:
+    def reserve() -> dict[str, str]:
         own = [task for task in tasks if task.host and task.name not in errors and task.request != Request()]
         found = retry_read(own[0].module, partial(plan, own[0].client, own), own[0].timeout) if own else None
         if found is None:
@@ -450,7 +451,7 @@ def run(module: AnsibleModule, client: Client) -> None:
     ]
     timeout = max([MIN_VISIBLE_TIMEOUT_S, *(entry["wait"] for entry in entries)])
 
-    def read_pool() -> Dict[str, Host]:
+    def read_pool() -> dict[str, Host]:
         return {host.name: host for host in retry_read(module, client.hosts, timeout) or ()}
 
     pool = read_pool()

@@ -79,7 +79,7 @@ errors:
   type: dict
 """
 
-from typing import Dict, List, Mapping
+from collections.abc import Mapping
 from xml.etree import ElementTree
 
 from ansible.module_utils.basic import AnsibleModule
@@ -106,12 +106,12 @@ from ansible_collections.nebula.ha.plugins.module_utils._opennebula.host_names i
 ALL = -1
 
 
-def read_records(client: Client) -> List[Record]:
+def read_records(client: Client) -> list[Record]:
     """Read the KVM hosts."""
     return client.info(parse_records, "one.hostpool.info")
 
 
-def read_requirements(client: Client) -> Dict[str, str]:
+def read_requirements(client: Client) -> dict[str, str]:
     """Read the SCHED_REQUIREMENTS of all VMs and templates."""
     vms = client.info(ElementTree.fromstring, "one.vmpool.infoextended", ALL_OWNERS, ALL, ALL, ALL)
     return parse_requirements(vms, client.pool(ElementTree.fromstring, "one.templatepool.info"))

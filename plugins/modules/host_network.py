@@ -98,9 +98,10 @@ import re
 import shlex
 import shutil
 import time
+from collections.abc import Mapping, Sequence
 from dataclasses import asdict
 from pathlib import Path
-from typing import Any, Dict, List, Mapping, Sequence, Tuple
+from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.nebula.ha.plugins.module_utils._host_network import dhcp, ifupdown, networkd, sysctl
@@ -146,18 +147,18 @@ def is_active(module: AnsibleModule, unit: str) -> bool:
     return module.run_command(["systemctl", "is-active", unit])[1].strip() not in ("inactive", "failed", "")
 
 
-def query_ip(module: AnsibleModule, *arguments: str) -> List[Dict[str, Any]]:
+def query_ip(module: AnsibleModule, *arguments: str) -> list[dict[str, Any]]:
     """Run ip, and return its JSON output."""
     return list(json.loads(module.run_command(["ip", "-json", *arguments], check_rc=True)[1] or "[]"))
 
 
-def read_routes(module: AnsibleModule) -> List[Tuple[str, str, str]]:
+def read_routes(module: AnsibleModule) -> list[tuple[str, str, str]]:
     """Return the IPv4 routes over a gateway."""
     routes = query_ip(module, "-4", "route", "show")
     return [(route["dst"], route["gateway"], route["dev"]) for route in routes if "gateway" in route]
 
 
-def read_interfaces_files(path: str, files: Dict[str, str]) -> Dict[str, str]:
+def read_interfaces_files(path: str, files: dict[str, str]) -> dict[str, str]:
     """Add one of ifupdown's files, and those that it includes."""
     path = path if path == ifupdown.MAIN else os.path.normpath(path)
     if path not in files and os.path.isfile(path):
@@ -169,7 +170,7 @@ def read_interfaces_files(path: str, files: Dict[str, str]) -> Dict[str, str]:
     return files
 
 
-def find_networkd_files(pattern: str) -> List[str]:
+def find_networkd_files(pattern: str) -> list[str]:
     """Return networkd's files in the order in which it reads them. One in /etc hides those of the same name."""
     found = (path for directory in NETWORKD_DIRECTORIES for path in glob.glob(f"{directory}/{pattern}"))
     paths = {os.path.basename(path): path for path in found}
@@ -181,16 +182,16 @@ def read_with_drop_ins(path: str) -> str:
     return "\n".join(map(read, [path, *find_networkd_files(f"{os.path.basename(path)}.d/*.conf")]))
 
 
-def read_netdevs() -> Dict[str, Tuple[str, str]]:
+def read_netdevs() -> dict[str, tuple[str, str]]:
     """Return the path of the .netdev file in effect for each interface, and its content with all drop-ins."""
-    netdevs: Dict[str, Tuple[str, str]] = {}
+    netdevs: dict[str, tuple[str, str]] = {}
     for path in filter(read, find_networkd_files("*.netdev")):
         content = read_with_drop_ins(path)
         netdevs.setdefault(networkd.find_netdev_name(content), (path, content))
     return netdevs
 
 
-def read_networks(document: Sequence[Mapping[str, Any]]) -> Dict[str, Tuple[str, str]]:
+def read_networks(document: Sequence[Mapping[str, Any]]) -> dict[str, tuple[str, str]]:
     """Return the path of the .network file in effect for each interface, and its content with all drop-ins."""
     networks = {}
     for item in document:
@@ -200,13 +201,13 @@ def read_networks(document: Sequence[Mapping[str, Any]]) -> Dict[str, Tuple[str,
     return networks
 
 
-def read_iaids(document: Sequence[Mapping[str, Any]]) -> Dict[str, int]:
+def read_iaids(document: Sequence[Mapping[str, Any]]) -> dict[str, int]:
     """Return the IAID of each interface that has a DHCP lease from networkd."""
     found = {item["ifname"]: dhcp.find_iaid(read(f"/run/systemd/netif/leases/{item['ifindex']}")) for item in document}
     return {name: iaid for name, iaid in found.items() if iaid is not None}
 
 
-def read_name_servers() -> List[str]:
+def read_name_servers() -> list[str]:
     """Return the host's IPv4 name servers."""
     return dhcp.list_name_servers(map(read, RESOLVERS))
 
@@ -218,7 +219,7 @@ def observe(module: AnsibleModule) -> Host:
     paths += [networkd.MTU_UNIT, networkd.MTU_DROP_IN]
     paths += glob.glob(f"{networkd.PREFIX}*") + sorted(glob.glob(sysctl.FILES))
     files = {path: read(path) for path in paths if os.path.isfile(path)}
-    backends: List[Backend] = []
+    backends: list[Backend] = []
     if is_active(module, "systemd-networkd.service"):
         backends.append(networkd.Networkd(read_networks(document), dict(files), read_netdevs(), read_iaids(document)))
     if module.get_bin_path("ifup") and not os.path.isdir("/usr/share/ifupdown2"):
@@ -319,12 +320,12 @@ def confirm(module: AnsibleModule) -> bool:
     return CONFIRMED.exists()
 
 
-def list_mtus(links: Mapping[str, Link]) -> Dict[str, int]:
+def list_mtus(links: Mapping[str, Link]) -> dict[str, int]:
     """Return the MTU at each address."""
     return {strip_prefix(address): link.mtu for link in links.values() for address in link.addresses + link.leased}
 
 
-def describe(host: Host, plan: Plan) -> List[Dict[str, str]]:
+def describe(host: Host, plan: Plan) -> list[dict[str, str]]:
     """Return the plan as Ansible's diffs."""
     diffs = [
         {"before_header": path, "after_header": path, "before": host.files.get(path, ""), "after": content or ""}
@@ -360,7 +361,7 @@ def main() -> None:
         await_end(module)
     host = observe(module)
     plan = make_plan(params["bridge"], params["interfaces"], params["addresses"], host)
-    result: Dict[str, Any] = {"mtus": list_mtus(host.links)}
+    result: dict[str, Any] = {"mtus": list_mtus(host.links)}
     if state == "inspected":
         result["problems"] = [asdict(problem) for problem in plan.problems]
         result["interfaces"] = {

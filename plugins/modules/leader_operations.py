@@ -56,7 +56,7 @@ waited:
 import os
 import subprocess
 import time
-from typing import Dict, List, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from xml.etree import ElementTree
 
 from ansible.module_utils.basic import AnsibleModule
@@ -93,7 +93,7 @@ def leads(module: AnsibleModule, client: Client) -> bool:
         return False
 
 
-def list_operations(client: Client) -> List[str]:
+def list_operations(client: Client) -> list[str]:
     """Describe the VMs and images on which a driver works."""
     guests = parse_guests(client.call("one.vmpool.infoextended", ALL_OWNERS, ALL, ALL, ALL))
     images = ElementTree.fromstring(client.call("one.imagepool.info", ALL_OWNERS, ALL, ALL))
@@ -104,7 +104,7 @@ def list_operations(client: Client) -> List[str]:
     ]
 
 
-def list_processes() -> List[Process]:
+def list_processes() -> list[Process]:
     """Return oneadmin's processes on this host, or none if the query fails."""
     try:
         done = subprocess.run(COMMAND.split(), capture_output=True, check=True, timeout=READ_S)
@@ -113,7 +113,7 @@ def list_processes() -> List[Process]:
     return parse_processes(done.stdout.decode(errors="replace"))
 
 
-def count_idle_polls(before: Mapping[str, int], operations: Sequence[str], idle: bool) -> Dict[str, int]:
+def count_idle_polls(before: Mapping[str, int], operations: Sequence[str], idle: bool) -> dict[str, int]:
     """Count the polls in a row in which each operation had no working driver. One that is stuck stays so."""
     counts = {name: before.get(name, 0) for name in operations}
     return {name: count if count >= STUCK_POLLS else count + 1 if idle else 0 for name, count in counts.items()}

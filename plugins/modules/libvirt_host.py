@@ -97,8 +97,8 @@ units:
 import grp
 import os
 import pwd
+from collections.abc import Collection
 from functools import partial
-from typing import Collection, List
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.nebula.ha.plugins.module_utils._system.declared_files import (
@@ -190,7 +190,7 @@ def own_directory(module: AnsibleModule, path: str, user: str) -> bool:
     return changed
 
 
-def manage_units(module: AnsibleModule, predicted: Collection[str]) -> List[str]:
+def manage_units(module: AnsibleModule, predicted: Collection[str]) -> list[str]:
     """Bring libvirt's units into the right state, and return those that changed."""
     units = unit_states(module, [DAEMON, GUESTS, POLKIT, *LOCAL_SOCKETS, *NETWORK_SOCKETS])
     active = {name for name, unit in units.items() if unit.get("ActiveState") == "active"}

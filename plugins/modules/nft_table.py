@@ -76,7 +76,8 @@ ready:
 
 import os
 import tempfile
-from typing import Any, Dict, Iterable
+from collections.abc import Iterable
+from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.nebula.ha.plugins.module_utils._system.systemd import (
@@ -140,7 +141,7 @@ def main() -> None:
     # In check mode, nftables may not be installed yet.
     nft = module.get_bin_path("nft", required=not module.check_mode)
     loaded = nft is not None and is_table_current(module, nft, name, rules)
-    files: Dict[str, str] = {module.params["path"]: rules, **module.params["unit_files"]}
+    files: dict[str, str] = {module.params["path"]: rules, **module.params["unit_files"]}
     result = write_files(module, files)
     unit_ready = is_unit_ready(module, unit, module.params["unit_files"])
     load = module.params["load"] and not (loaded and unit_ready)

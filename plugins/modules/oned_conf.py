@@ -187,7 +187,8 @@ backup_file:
 """
 
 import os
-from typing import Any, Dict, Iterator, List, Mapping, Tuple
+from collections.abc import Iterator, Mapping
+from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula import (
@@ -217,7 +218,7 @@ def secret_values(params: Mapping[str, Any]) -> Iterator[str]:
 
 def file_secrets(options: Mapping[str, Any]) -> Iterator[str]:
     """Yield the secret values in the settings and sections of one file."""
-    settings: List[Mapping[str, Any]] = [options.get("settings") or {}]
+    settings: list[Mapping[str, Any]] = [options.get("settings") or {}]
     settings += [section.get("values") or {} for section in options.get("sections") or [] if isinstance(section, dict)]
     if isinstance(options.get("overrides"), dict):
         # Ansible masks a value wherever it occurs, so RANDOM_PASSWD and MAX_TOKEN_TIME would garble the diff.
@@ -252,7 +253,7 @@ def replace_packaged(text: str, packaged: Mapping[str, Any], overridden: Mapping
     return text
 
 
-def apply_edits(params: Mapping[str, Any], before: str) -> Tuple[str, List[str]]:
+def apply_edits(params: Mapping[str, Any], before: str) -> tuple[str, list[str]]:
     """Return the edited text and the list of changes. Raise ConfError if the file or an edit is invalid."""
     if params.get("variables"):
         after = oned_conf.set_variables(before, params["variables"])
@@ -287,7 +288,7 @@ def apply_edits(params: Mapping[str, Any], before: str) -> Tuple[str, List[str]]
         raise ConfError(f"{params['path']}: {error}") from None
 
 
-def prepare_file(module: AnsibleModule, options: Mapping[str, Any]) -> Dict[str, Any]:
+def prepare_file(module: AnsibleModule, options: Mapping[str, Any]) -> dict[str, Any]:
     """Compute one file's new contents and module result without writing it."""
     path = os.path.realpath(options["path"])
     edited = any(options.get(name) for name in ("settings", "sections", "rebalancing", "variables", "overrides"))
@@ -299,7 +300,7 @@ def prepare_file(module: AnsibleModule, options: Mapping[str, Any]) -> Dict[str,
         after, changes = apply_edits(options, before)
     except ConfError as error:
         module.fail_json(msg=f"{error}.")
-    result: Dict[str, Any] = {"changed": after != before, "path": path, "changes": changes}
+    result: dict[str, Any] = {"changed": after != before, "path": path, "changes": changes}
     if after != before and options.get("variables"):
         result["diff"] = make_diff(path, before, after)
     elif after != before:

@@ -67,7 +67,7 @@ settings:
 
 import os
 import time
-from typing import Callable, Dict, List
+from collections.abc import Callable
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.nebula.ha.plugins.module_utils._inventory.redaction import redact
@@ -118,13 +118,13 @@ def start(module: AnsibleModule) -> str:
     return ""
 
 
-def read_log_errors(module: AnsibleModule) -> Dict[str, List[str]]:
+def read_log_errors(module: AnsibleModule) -> dict[str, list[str]]:
     """Return the errors at the end of oned's and monitord's logs, by path."""
     paths = [os.path.join(module.params["log_directory"], name) for name in LOGS]
     return {path: [line for line in read_tail(path).splitlines() if "[E]" in line] for path in paths}
 
 
-def describe_errors(module: AnsibleModule, since: float, known: Dict[str, List[str]]) -> str:
+def describe_errors(module: AnsibleModule, since: float, known: dict[str, list[str]]) -> str:
     """Quote the journal from a given time on, and the logged errors that are not yet known."""
     journalctl = module.get_bin_path("journalctl", required=True)
     # Without systemd's own lines, which --unit would add.

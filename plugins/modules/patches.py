@@ -137,7 +137,8 @@ written:
   elements: str
 """
 
-from typing import Any, Dict, Mapping
+from collections.abc import Mapping
+from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula import patch_installer as installer
@@ -182,7 +183,7 @@ ROW = {
 }
 
 
-def read_row(module: Any, row: Dict[str, Any], sources: Mapping[str, str]) -> Patch:
+def read_row(module: Any, row: dict[str, Any], sources: Mapping[str, str]) -> Patch:
     """Return a row of the table with the contents of its files."""
     files = {**{path: sources[path] if row["enabled"] else "" for path in row["files"]}, **row.pop("generated")}
     patch = Patch.from_dict({**row, "files": files})

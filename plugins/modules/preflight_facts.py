@@ -332,7 +332,7 @@ import sys
 import time
 from functools import partial
 from pathlib import Path
-from typing import Any, Dict, List, Optional
+from typing import Any
 from xml.etree.ElementTree import ParseError
 
 from ansible.module_utils.basic import AnsibleModule
@@ -395,7 +395,7 @@ ARP_OTHERS_SECONDS = 0.1
 PROXMOX_PACKAGES = ("proxmox-ve", "pve-manager")
 
 
-def os_release(text: str) -> Dict[str, str]:
+def os_release(text: str) -> dict[str, str]:
     """Parse the variables of os-release."""
     values = {}
     for line in text.splitlines():
@@ -405,7 +405,7 @@ def os_release(text: str) -> Dict[str, str]:
     return values
 
 
-def memory_mb(meminfo: str) -> Optional[int]:
+def memory_mb(meminfo: str) -> int | None:
     """Return MemTotal in MiB."""
     for line in meminfo.splitlines():
         words = line.split()
@@ -414,7 +414,7 @@ def memory_mb(meminfo: str) -> Optional[int]:
     return None
 
 
-def free_mb(path: str) -> Optional[int]:
+def free_mb(path: str) -> int | None:
     """Return the disk space available to unprivileged users, in MiB."""
     try:
         status = os.statvfs(path)
@@ -423,7 +423,7 @@ def free_mb(path: str) -> Optional[int]:
     return status.f_bavail * status.f_frsize // (1024 * 1024)
 
 
-def links(module: AnsibleModule) -> Optional[List[Dict[str, Any]]]:
+def links(module: AnsibleModule) -> list[dict[str, Any]] | None:
     """Return all network interfaces with their addresses."""
     try:
         found = json.loads(run_tool(module, "ip", "-json", "address", "show"))
@@ -432,12 +432,12 @@ def links(module: AnsibleModule) -> Optional[List[Dict[str, Any]]]:
     return found if isinstance(found, list) else None
 
 
-def addresses(link: Dict[str, Any]) -> List[str]:
+def addresses(link: dict[str, Any]) -> list[str]:
     """Return the IP addresses of an interface."""
     return [info["local"] for info in link.get("addr_info", []) if "local" in info]
 
 
-def probe_arp(interface: str, address: str) -> Optional[List[str]]:
+def probe_arp(interface: str, address: str) -> list[str] | None:
     """Return the MAC addresses of other hosts that claim an address. The RFC 5227 probe updates no ARP cache."""
     try:
         target = socket.inet_aton(address)
@@ -469,7 +469,7 @@ def run_tool(module: AnsibleModule, name: str, *arguments: str) -> str:
     return str(out) if code == 0 else ""
 
 
-def inspect_running_system(module: AnsibleModule, in_service: bool) -> Dict[str, Any]:
+def inspect_running_system(module: AnsibleModule, in_service: bool) -> dict[str, Any]:
     """Return the facts that come from the system's own tools. apt takes seconds, so only a new host asks it."""
     run = partial(run_tool, module)
     saved = [run("iptables-save"), run("ip6tables-save")]
@@ -496,7 +496,7 @@ def is_mounted(path: str, mountinfo: str) -> bool:
     return any(line.split()[4:5] == [path] for line in mountinfo.splitlines())
 
 
-def gather_storage_facts(path: str) -> Optional[Dict[str, Any]]:
+def gather_storage_facts(path: str) -> dict[str, Any] | None:
     """Check, without writing, whether the shared storage is mounted and writable by oneadmin."""
     if not path:
         return None
@@ -504,28 +504,28 @@ def gather_storage_facts(path: str) -> Optional[Dict[str, Any]]:
     return {"mounted": mounted, "writable": writable(path) if mounted else None}
 
 
-def writable(path: str) -> Optional[bool]:
+def writable(path: str) -> bool | None:
     """Return whether oneadmin can write to a directory, or None if the check times out."""
     return can_write(path, ONEADMIN, STORAGE_TIMEOUT_S)
 
 
-def package_rows(module: AnsibleModule) -> List[List[str]]:
+def package_rows(module: AnsibleModule) -> list[list[str]]:
     """Return the state, name and version of every package in dpkg's database."""
     out = run_tool(module, "dpkg-query", "--show", "--showformat=${db:Status-Abbrev} ${Package} ${Version}\\n")
     return [line.split() for line in out.splitlines()]
 
 
-def installed_packages(rows: List[List[str]]) -> Dict[str, List[Dict[str, str]]]:
+def installed_packages(rows: list[list[str]]) -> dict[str, list[dict[str, str]]]:
     """Return installed and held packages in the format of the much slower package_facts module."""
     return {row[1]: [{"name": row[1], "version": row[2]}] for row in rows if len(row) == 3 and installed(row[0])}
 
 
-def half_installed(rows: List[List[str]], root: str) -> bool:
+def half_installed(rows: list[list[str]], root: str) -> bool:
     """Return whether dpkg was interrupted, leaving a partly installed package or an open journal."""
     return was_interrupted(root) or any(is_unfinished(row[0]) for row in rows if row)
 
 
-def own_units(root: str) -> List[str]:
+def own_units(root: str) -> list[str]:
     """Return the names of the collection's service units that are installed."""
     return sorted(map(os.path.basename, glob.glob(os.path.join(root, "etc/systemd/system/nebula-*.service"))))
 
@@ -546,19 +546,19 @@ def own_timezone(root: str) -> str:
     return name if link == f"/usr/share/zoneinfo/{name}" else ""
 
 
-def loopback_names(root: str) -> List[str]:
+def loopback_names(root: str) -> list[str]:
     """Return the names of 127.0.1.1 in /etc/hosts, in lower case."""
     rows = (line.partition("#")[0].lower().split() for line in read(os.path.join(root, "etc/hosts")).splitlines())
     return [name for row in rows if row[:1] == ["127.0.1.1"] for name in row[1:]]
 
 
-def ntp_servers(root: str) -> Optional[List[str]]:
+def ntp_servers(root: str) -> list[str] | None:
     """Return the servers that the role common has given to chrony, or None if it has not configured chrony."""
     text = read(os.path.join(root, CHRONY_SOURCES))
     return re.findall(r"(?m)^server (\S+)", text) if text else None
 
 
-def database_facts(root: str, name: str) -> Dict[str, Any]:
+def database_facts(root: str, name: str) -> dict[str, Any]:
     """Inspect MariaDB's data directory directly, because the server may not be running."""
     directory = os.path.join(root, "var/lib/mysql")
     try:
@@ -573,12 +573,12 @@ def database_facts(root: str, name: str) -> Dict[str, Any]:
     }
 
 
-def compare_passwords(wanted: Optional[str], used: Optional[str]) -> Optional[bool]:
+def compare_passwords(wanted: str | None, used: str | None) -> bool | None:
     """Return whether two passwords are equal, or None if either is unknown."""
     return None if not wanted or used is None else wanted == used
 
 
-def query_database(module: AnsibleModule, statement: str) -> Optional[str]:
+def query_database(module: AnsibleModule, statement: str) -> str | None:
     """Return the output of a query to the local MariaDB, or None if it fails."""
     program = module.get_bin_path("mariadb")
     if program is None:
@@ -588,7 +588,7 @@ def query_database(module: AnsibleModule, statement: str) -> Optional[str]:
     return out if code == 0 else None
 
 
-def zone_servers(module: AnsibleModule) -> Optional[List[Dict[str, str]]]:
+def zone_servers(module: AnsibleModule) -> list[dict[str, str]] | None:
     """Return the zone's servers, or None if they cannot be read."""
     out = query_database(module, "SELECT body FROM zone_pool WHERE oid = 0")
     try:
@@ -597,7 +597,7 @@ def zone_servers(module: AnsibleModule) -> Optional[List[Dict[str, str]]]:
         return None
 
 
-def zone_networks(module: AnsibleModule) -> Optional[List[Dict[str, Any]]]:
+def zone_networks(module: AnsibleModule) -> list[dict[str, Any]] | None:
     """Return the zone's virtual networks, or None if they cannot be read."""
     out = query_database(module, "SELECT body FROM network_pool")
     try:
@@ -607,12 +607,12 @@ def zone_networks(module: AnsibleModule) -> Optional[List[Dict[str, Any]]]:
         return None
 
 
-def zone_clusters(module: AnsibleModule) -> List[Dict[str, str]]:
+def zone_clusters(module: AnsibleModule) -> list[dict[str, str]]:
     """Return the zone's clusters with their hosts, as far as they can be read."""
     statement = "SELECT c.oid, c.name, IFNULL(h.name, '') FROM cluster_pool c LEFT JOIN host_pool h ON h.cid = c.oid"
     keys, lines = ("id", "name", "host"), (query_database(module, statement) or "").splitlines()
     rows = (line.split("\t") for line in lines)
-    return [dict(zip(keys, row)) for row in rows if len(row) == len(keys)]
+    return [dict(zip(keys, row, strict=False)) for row in rows if len(row) == len(keys)]
 
 
 def is_standin(source: str) -> bool:

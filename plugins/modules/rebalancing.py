@@ -55,7 +55,6 @@ updated:
   elements: str
 """
 
-from typing import Dict, Set, Tuple
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.nebula.ha.plugins.module_utils._api.client import Client
@@ -80,7 +79,7 @@ def reconcile(module: AnsibleModule, client: Client) -> None:
     """Update every cluster that differs, and exit."""
     policy, wait = module.params["policy"], module.params["wait"]
 
-    def read() -> Tuple[Dict[str, Resource], Set[str]]:
+    def read() -> tuple[dict[str, Resource], set[str]]:
         hosts = () if policy == OFF else client.hosts()
         return read_clusters(client), {host.cluster for host in hosts if host.name in module.params["hosts"]}
 

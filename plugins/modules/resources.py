@@ -123,7 +123,8 @@ failures:
   elements: str
 """
 
-from typing import Any, Callable, Dict, Optional, Type
+from collections.abc import Callable
+from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.nebula.ha.plugins.module_utils._api.client import Client
@@ -165,14 +166,14 @@ class UnloggedModule(AnsibleModule):
     Secrets are nested in free-form options. With no_log, Ansible would mask every name and number in the result too.
     """
 
-    def log(self, msg: str, log_args: Optional[Dict[str, Any]] = None) -> None:
+    def log(self, msg: str, log_args: dict[str, Any] | None = None) -> None:
         """Discard the message."""
 
 
 class GroupReconciler(Reconciler):
     """Bring VM groups to their declared state. Roles have their own calls."""
 
-    def run(self, resources: Dict[str, Attributes]) -> None:
+    def run(self, resources: dict[str, Attributes]) -> None:
         """Resolve host names, then reconcile. In check mode, new nodes have not been registered."""
         hosts = {host.name: host.id for host in retry_read(self.module, self.client.hosts, self.timeout) or ()}
         resolved = {}
@@ -210,16 +211,16 @@ class GroupReconciler(Reconciler):
 
 
 # The kinds that need more than `declared` and `Reconciler`.
-READERS: Dict[str, Callable[[Any], Dict[str, Attributes]]] = {
+READERS: dict[str, Callable[[Any], dict[str, Attributes]]] = {
     "groups": declared_user_groups,
     "users": declared_users,
     "security_groups": declared_security_groups,
     "vm_groups": declared_groups,
 }
-RECONCILERS: Dict[str, Type[Reconciler]] = {"vm_groups": GroupReconciler}
+RECONCILERS: dict[str, type[Reconciler]] = {"vm_groups": GroupReconciler}
 
 
-def reconcile(module: AnsibleModule, client: Client, wanted: Dict[str, Dict[str, Attributes]]) -> None:
+def reconcile(module: AnsibleModule, client: Client, wanted: dict[str, dict[str, Attributes]]) -> None:
     """Reconcile all kinds in dependency order, and exit."""
     report = Report()
     accounts = AccountReconciler(module, client, report)

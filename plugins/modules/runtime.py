@@ -72,8 +72,9 @@ import shutil
 import sys
 import time
 import zipfile
+from collections.abc import Iterable
 from pathlib import Path
-from typing import Any, Dict, Iterable, List
+from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.nebula.ha.plugins.module_utils._runtime.cleanup import (
@@ -95,7 +96,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._system.safe_paths impor
 from ansible_collections.nebula.ha.plugins.module_utils._system.text_file import make_diff, reporting_errors
 
 
-def unpack(archive: str) -> Dict[str, bytes]:
+def unpack(archive: str) -> dict[str, bytes]:
     """Return the files of an archive."""
     with zipfile.ZipFile(io.BytesIO(base64.b64decode(archive))) as files:
         return {name: files.read(name) for name in files.namelist()}
@@ -107,7 +108,7 @@ def touch(launchers: Iterable[Path]) -> None:
         os.utime(path, ns=(time.time_ns(),) * 2)
 
 
-def write_tree(module: Any, tree: Tree) -> List[Dict[str, str]]:
+def write_tree(module: Any, tree: Tree) -> list[dict[str, str]]:
     """Install or repair a tree, and return the diff."""
     wanted = unpack(module.params["archive"])
     if ENTRIES in tree.files:
@@ -127,7 +128,7 @@ def write_tree(module: Any, tree: Tree) -> List[Dict[str, str]]:
     return diff
 
 
-def describe(tree: Tree, name: str, wanted: Dict[str, bytes]) -> Dict[str, str]:
+def describe(tree: Tree, name: str, wanted: dict[str, bytes]) -> dict[str, str]:
     """Return the diff of one path."""
     before, after = (files.get(name, b"").decode(errors="replace") for files in (tree.files, wanted))
     note = "(wrong type, owner or mode)\n" if name in tree.irregular else ""
@@ -166,7 +167,7 @@ def main() -> None:
     if sys.version_info < MIN_PYTHON:
         module.fail_json(msg="The programs require Python %d.%d or later: upgrade this host's system." % MIN_PYTHON)
     root, version = Path(module.params["directory"]), module.params["version"]
-    diff: List[Dict[str, str]] = []
+    diff: list[dict[str, str]] = []
     with reporting_errors(module, str(root)):
         tree, before = Tree(root / version), read_current(root)
         if not tree.is_intact():

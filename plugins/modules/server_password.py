@@ -58,7 +58,6 @@ status:
 import hashlib
 import os
 import re
-from typing import Dict, List
 from xml.etree.ElementTree import fromstring
 
 from ansible.module_utils.basic import AnsibleModule
@@ -87,14 +86,14 @@ READERS = {
 }
 
 
-def read_passwords(module: AnsibleModule) -> Dict[str, bytes]:
+def read_passwords(module: AnsibleModule) -> dict[str, bytes]:
     """Return the password in each file, by path. A file that names another account is the operator's."""
     paths = (os.path.join(os.path.dirname(module.params["auth_file"]), name) for name in READERS)
     contents = {path: found[0] for path in paths if (found := read_file(path))}
     return {path: text[len(PREFIX) :].strip() for path, text in contents.items() if text.startswith(PREFIX)}
 
 
-def restart_readers(module: AnsibleModule, paths: List[str]) -> bool:
+def restart_readers(module: AnsibleModule, paths: list[str]) -> bool:
     """Restart the running services that are older than their files. Return whether there were any."""
     files = {unit: path for path in paths for unit in READERS[os.path.basename(path)]}
     units = [
@@ -105,7 +104,7 @@ def restart_readers(module: AnsibleModule, paths: List[str]) -> bool:
     return bool(units)
 
 
-def read_status(module: AnsibleModule, client: Client, passwords: List[bytes]) -> str:
+def read_status(module: AnsibleModule, client: Client, passwords: list[bytes]) -> str:
     """Compare the passwords with the zone's. The digest is the services' key, so it must not leave the module."""
     if not passwords:
         return "unknown"

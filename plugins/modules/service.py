@@ -155,8 +155,9 @@ import os
 import pwd
 import re
 import shutil
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from pathlib import Path
-from typing import Any, Collection, Dict, Iterable, List, Mapping, Sequence, Tuple
+from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.service_conf import write_settings
@@ -190,7 +191,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._system.systemd import (
 WAIT_S = 120
 # (test, apply) commands by directory, which make boot-time configuration take effect immediately. A file is applied if
 # its test fails, or on every run if there is no test.
-APPLY_COMMANDS: Dict[str, Tuple[List[str], List[str]]] = {
+APPLY_COMMANDS: dict[str, tuple[list[str], list[str]]] = {
     "/etc/sysctl.d/": ([], ["sysctl", "--quiet", "--load", "%s"]),
     "/etc/tmpfiles.d/": ([], ["systemd-tmpfiles", "--create", "%s"]),
     "/usr/local/share/ca-certificates/": (["openssl", "verify", "%s"], ["update-ca-certificates", "--fresh"]),
@@ -198,7 +199,7 @@ APPLY_COMMANDS: Dict[str, Tuple[List[str], List[str]]] = {
 USERADD = ["useradd", "--system", "--no-create-home", "--home-dir", "/nonexistent", "--shell", "/usr/sbin/nologin"]
 
 
-def find_missing_packages(module: Any, packages: Sequence[str]) -> List[str]:
+def find_missing_packages(module: Any, packages: Sequence[str]) -> list[str]:
     """Return the packages that are not installed. Names with a version or other qualifier are left to apt."""
     if not packages:
         return []
@@ -211,7 +212,7 @@ def find_missing_packages(module: Any, packages: Sequence[str]) -> List[str]:
     return [name for name in packages if plain[name] not in present or (plain[name] != name and not module.check_mode)]
 
 
-def add_users(module: Any, users: Sequence[str]) -> List[str]:
+def add_users(module: Any, users: Sequence[str]) -> list[str]:
     """Create the missing system users and return their names."""
     known = {entry.pw_name for entry in pwd.getpwall()}
     added = [name for name in users if name not in known]
@@ -221,7 +222,7 @@ def add_users(module: Any, users: Sequence[str]) -> List[str]:
     return added
 
 
-def remove_obsolete(module: Any, patterns: Iterable[str], files: Collection[str]) -> List[str]:
+def remove_obsolete(module: Any, patterns: Iterable[str], files: Collection[str]) -> list[str]:
     """Remove the directories that match a pattern and hold none of the files, and return them."""
     matches = sorted(path for pattern in patterns for path in glob.glob(pattern)) if files else []
     removed = [path for path in matches if not any(name.startswith(f"{path}/") for name in files)]
@@ -231,7 +232,7 @@ def remove_obsolete(module: Any, patterns: Iterable[str], files: Collection[str]
     return removed
 
 
-def apply_files(module: Any, paths: Iterable[str]) -> List[str]:
+def apply_files(module: Any, paths: Iterable[str]) -> list[str]:
     """Apply files that an interrupted run may have written but not applied. Return those whose test failed."""
     found = []
     for path in paths:
@@ -247,14 +248,14 @@ def apply_files(module: Any, paths: Iterable[str]) -> List[str]:
     return found
 
 
-def find_affected_units(paths: Iterable[str], known: Sequence[str]) -> List[str]:
+def find_affected_units(paths: Iterable[str], known: Sequence[str]) -> list[str]:
     """Return the units, other than `known` and templates, that have unit files or drop-ins among the paths."""
     names = dict.fromkeys(path[len(UNITS) :].split(".d/")[0] for path in paths if path.startswith(UNITS))
     named = {*known, *(f"{name}.service" for name in known)}
     return [name for name in names if name not in named and "@." not in name]
 
 
-def load_unit_files(module: Any, states: Sequence[Mapping[str, str]], files: Collection[str]) -> List[str]:
+def load_unit_files(module: Any, states: Sequence[Mapping[str, str]], files: Collection[str]) -> list[str]:
     """Reload systemd if a unit needs it, and return those of `files` that are drop-ins it had not loaded.
 
     A service that started in the meantime runs without such a drop-in. A new modification time marks the service as
@@ -269,7 +270,7 @@ def load_unit_files(module: Any, states: Sequence[Mapping[str, str]], files: Col
     return unloaded
 
 
-def ensure_started(module: Any, name: str, unit: Dict[str, str], wanted: Mapping[str, Any]) -> bool:
+def ensure_started(module: Any, name: str, unit: dict[str, str], wanted: Mapping[str, Any]) -> bool:
     """Enable and start a unit as requested. Return whether that is a change."""
     enabled = enable_unit(module, name, unit, wanted=wanted.get("enabled", True))
     wait = WAIT_S if wanted.get("wait", True) else None

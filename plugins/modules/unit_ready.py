@@ -70,8 +70,9 @@ seconds:
 
 import socket
 import time
+from collections.abc import Mapping
 from http.client import HTTPException
-from typing import Any, Mapping
+from typing import Any
 from urllib.error import HTTPError
 from urllib.request import ProxyHandler, build_opener
 

@@ -49,9 +49,9 @@ relays:
 
 import json
 import time
+from collections.abc import Sequence
 from fnmatch import fnmatchcase
 from pathlib import Path
-from typing import List, Sequence
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.nebula.ha.plugins.module_utils._gray.published import read_published
@@ -65,7 +65,7 @@ RELIEF_S = 90.0
 POLL_S = 0.2
 
 
-def list_units(module: AnsibleModule, names: Sequence[str], states: str) -> List[str]:
+def list_units(module: AnsibleModule, names: Sequence[str], states: str) -> list[str]:
     """Return the matching units that are in one of some states or substates."""
     command = ["systemctl", "list-units", "--plain", "--no-legend", "--full", f"--state={states}", "--", *names]
     return [line.split()[0] for line in module.run_command(command, check_rc=True)[1].splitlines()]

@@ -86,14 +86,14 @@ import os
 import pwd
 import stat
 import tempfile
-from typing import Any, Dict
+from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.credentials import DIRECTORIES, list_shared_files
 from ansible_collections.nebula.ha.plugins.module_utils._system.hidden_options import HiddenOptions
 
 
-def read_files(home: str) -> Dict[str, Any]:
+def read_files(home: str) -> dict[str, Any]:
     """Read the local credential files with their modes."""
     files = {}
     for relative in list_shared_files(home):

@@ -50,7 +50,7 @@ moved:
 """
 
 import traceback
-from typing import Any, Dict, Optional
+from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule, missing_required_lib
 from ansible_collections.nebula.ha.plugins.module_utils._api.model import DocumentError, parse_zone
@@ -60,12 +60,12 @@ from ansible_collections.nebula.ha.plugins.module_utils._raft.endpoints import w
 try:
     import pymysql
 
-    PYMYSQL_ERROR: Optional[str] = None
+    PYMYSQL_ERROR: str | None = None
 except ImportError:
     PYMYSQL_ERROR = traceback.format_exc()
 
 
-def update_endpoints(module: AnsibleModule) -> Dict[str, Any]:
+def update_endpoints(module: AnsibleModule) -> dict[str, Any]:
     """Update the endpoints in the stored zone document and return the module result."""
     params = module.params
     with open_offline(module, pymysql) as connection, connection.cursor() as cursor:
@@ -75,7 +75,7 @@ def update_endpoints(module: AnsibleModule) -> Dict[str, Any]:
             module.fail_json(msg=f"The database {params['database']} has no zone with ID {params['zone_id']}.")
         before = text(row[0])
         after = with_endpoints(before, params["endpoints"])
-        pairs = list(zip(parse_zone(before).servers, parse_zone(after).servers))
+        pairs = list(zip(parse_zone(before).servers, parse_zone(after).servers, strict=False))
         moved = [old.name for old, new in pairs if old != new]
         if moved and not module.check_mode:
             cursor.execute("UPDATE zone_pool SET body = %s WHERE oid = %s", (after, params["zone_id"]))

@@ -247,8 +247,9 @@ history:
 """
 
 import time
+from collections.abc import Callable, Sequence
 from functools import partial
-from typing import Any, Callable, Dict, List, Optional, Sequence, Tuple
+from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.nebula.ha.plugins.module_utils._api.client import (
@@ -293,7 +294,7 @@ def watch(
     clock: Callable[[], float] = time.monotonic,
     pause: Callable[[float], None] = time.sleep,
     backlog: Callable[[ZoneHealth], int] = lambda _health: 0,
-) -> Tuple[ZoneHealth, float, List[str]]:
+) -> tuple[ZoneHealth, float, list[str]]:
     """Poll until `enough` holds, the timeout expires, or `hopeless` has held for PERSIST_SECONDS seconds.
 
     The timeout starts again for as long as `backlog` shrinks.
@@ -301,7 +302,7 @@ def watch(
     Return the last result, the elapsed time and the history of status changes.
     """
     start = hopeful = clock()
-    history: List[str] = []
+    history: list[str] = []
     last = None
     deadline = ProgressDeadline(start, seconds)
     while True:
@@ -320,7 +321,7 @@ def watch(
         pause(min(PAUSE, max(left, 0.01)))
 
 
-def first_unapplied(socket: str, database: str) -> Optional[Record]:
+def first_unapplied(socket: str, database: str) -> Record | None:
     """Describe the first unapplied record in the local log. Return None if the log cannot be read."""
     if pymysql is None:
         return None
@@ -362,7 +363,7 @@ def main() -> None:
         },
         supports_check_mode=True,
     )
-    params: Dict[str, Any] = module.params
+    params: dict[str, Any] = module.params
     finding = validate_connection(params)
     if not 0 <= params["agent_port"] < 65536:
         finding = f"agent_port is {params['agent_port']}: use a port from 1 to 65535, or 0 to skip the health agents."
@@ -380,7 +381,7 @@ def main() -> None:
         module.warn(f"{error}.")
         module.exit_json(changed=False, waited=0.0, history=[], **evaluate_zone([], servers).as_dict())
 
-    polls: List[Poll] = []
+    polls: list[Poll] = []
     poll_all = partial(poll_zone, endpoints, session, params["timeout"], params["zone_id"], params["agent_port"])
 
     def evaluate(found: Poll, earlier: Sequence[ServerResponse]) -> ZoneHealth:

@@ -67,7 +67,7 @@ import contextlib
 import time
 import traceback
 from dataclasses import asdict
-from typing import Any, List, Optional
+from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule, missing_required_lib
 from ansible_collections.nebula.ha.plugins.module_utils._api.client import (
@@ -89,17 +89,17 @@ from ansible_collections.nebula.ha.plugins.module_utils._raft.rejected_records i
 try:
     import pymysql
 
-    PYMYSQL_ERROR: Optional[str] = None
+    PYMYSQL_ERROR: str | None = None
 except ImportError:
     PYMYSQL_ERROR = traceback.format_exc()
 
 PAUSE = 0.5
 
 
-def skip_rejected_records(client: Client, log: LogTable, wait: float, check_mode: bool) -> List[Record]:
+def skip_rejected_records(client: Client, log: LogTable, wait: float, check_mode: bool) -> list[Record]:
     """Replace rejected records with no-ops, wait until oned has applied them, and return them."""
     deadline = time.monotonic() + wait
-    skipped: List[Record] = []
+    skipped: list[Record] = []
     while True:
         raft = client.raft_status()
         rejected = log.refused(raft.commit)
@@ -136,7 +136,7 @@ def main() -> None:
     error_message = validate_name(params["database"]) or validate_connection(params)
     if error_message:
         module.fail_json(msg=error_message)
-    records: List[Record] = []
+    records: list[Record] = []
     try:
         client = Client(first_endpoint(params), read_session(params["auth_file"]), params["timeout"])
         if affected(client.version()):

@@ -171,7 +171,8 @@ import glob
 import hashlib
 import os
 import traceback
-from typing import Any, Callable, Dict, Optional, Sequence
+from collections.abc import Callable, Sequence
+from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule, missing_required_lib
 from ansible_collections.nebula.ha.plugins.module_utils._api.client import (
@@ -200,7 +201,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._system.text_file import
 try:
     import pymysql
 
-    PYMYSQL_ERROR: Optional[str] = None
+    PYMYSQL_ERROR: str | None = None
 except ImportError:
     PYMYSQL_ERROR = traceback.format_exc()
 
@@ -215,7 +216,7 @@ LOGIN_GUARD = "/usr/local/lib/nebula-ha/login-guard/login_guard"
 PATCHED = ("/usr/lib/one/ruby/nebula_*.rb", "/usr/lib/one/mads/*.rb")
 
 
-def read_server_id(module: AnsibleModule, path: str) -> Optional[int]:
+def read_server_id(module: AnsibleModule, path: str) -> int | None:
     """Return FEDERATION/SERVER_ID from oned.conf, oned's default if it is unset, or None without the file."""
     try:
         with open(path, encoding="utf-8", errors="surrogateescape") as handle:
@@ -226,7 +227,7 @@ def read_server_id(module: AnsibleModule, path: str) -> Optional[int]:
         module.fail_json(msg=f"{path} cannot be read: {error}.")
     for entry in entries:
         if entry.name.upper() == "FEDERATION" and entry.is_vector:
-            value: Optional[str] = entry.get("SERVER_ID")
+            value: str | None = entry.get("SERVER_ID")
             if value is not None:
                 try:
                     return int(value)
@@ -247,7 +248,7 @@ def has_staged_settings(module: AnsibleModule) -> bool:
     return False
 
 
-def read_database(module: AnsibleModule) -> Dict[str, Any]:
+def read_database(module: AnsibleModule) -> dict[str, Any]:
     """Summarize the zone and the Raft log in the local database."""
     name, socket = module.params["database"], module.params["socket"]
     if not os.path.exists(socket):
@@ -299,7 +300,7 @@ def read_database(module: AnsibleModule) -> Dict[str, Any]:
         }
 
 
-def read_log(select: Callable[..., Sequence[Sequence[Any]]], has_effects: bool) -> Dict[str, Any]:
+def read_log(select: Callable[..., Sequence[Sequence[Any]]], has_effects: bool) -> dict[str, Any]:
     """Return the bounds of the Raft log and the numbers of unapplied records."""
     # Read the applied index first, because a running oned keeps applying records.
     applied = int(select(f"SELECT MAX(log_index) FROM logdb WHERE applied = 1 AND log_index < {ABOVE}")[0][0] or 0)
@@ -354,7 +355,7 @@ def main() -> None:
         module.fail_json(msg=error_message)
     home = module.params["home"]
     unit = unit_state(module, UNIT)
-    running: Optional[Dict[str, Any]] = None
+    running: dict[str, Any] | None = None
     failure = ""
     if unit.get("ActiveState") in ("active", "activating", "reloading", "deactivating"):
         try:

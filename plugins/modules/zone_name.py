@@ -56,7 +56,8 @@ enabled:
   type: bool
 """
 
-from typing import Any, Callable, List, Optional
+from collections.abc import Callable
+from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.nebula.ha.plugins.module_utils._api.client import (
@@ -72,7 +73,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._api.connection import (
 )
 
 
-def format_settings(name: str, endpoint: Optional[str], enabled: bool) -> str:
+def format_settings(name: str, endpoint: str | None, enabled: bool) -> str:
     """Format a zone's settings for the diff."""
     return ", ".join([name, *([endpoint] if endpoint else []), *([] if enabled else ["disabled"])]) + "\n"
 
@@ -97,7 +98,7 @@ def main() -> None:
         zone = client.zone(params["zone_id"])
         enabled = zone.enabled if params["enabled"] is None else params["enabled"]
         endpoint = params["endpoint"] or zone.endpoint
-        changes: List[Callable[[], Any]] = []
+        changes: list[Callable[[], Any]] = []
         if zone.name != params["name"]:
             changes.append(lambda: client.call("one.zone.rename", zone.id, params["name"]))
         if zone.endpoint != endpoint:

@@ -61,7 +61,7 @@ servers:
 """
 
 import hashlib
-from typing import Callable, Dict, List, Optional
+from collections.abc import Callable
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.nebula.ha.plugins.module_utils._api.client import CallError, Client
@@ -101,16 +101,16 @@ def run(module: AnsibleModule, client: Client) -> None:
     def stores_password(endpoint: str) -> bool:
         return Client(endpoint, client.session, client.timeout).password_digest(ONEADMIN) == digest
 
-    calls: Dict[str, Callable[[], None]] = {
+    calls: dict[str, Callable[[], None]] = {
         "known": lambda: client.add_login_token(user, password),
         "only": lambda: client.set_password(ONEADMIN, password),
     }
     is_updated = {"known": accepts_password, "only": stores_password}[params["state"]]
 
-    def find_outdated() -> List[str]:
+    def find_outdated() -> list[str]:
         return [name for name, endpoint in endpoints.items() if not is_updated(endpoint)]
 
-    def poll() -> Optional[bool]:
+    def poll() -> bool | None:
         return None if find_outdated() else True
 
     before = find_outdated()

@@ -48,7 +48,6 @@ servers:
   elements: str
 """
 
-from typing import Optional
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.nebula.ha.plugins.module_utils._api.client import Client, poll_servers
@@ -67,7 +66,7 @@ def run(module: AnsibleModule, client: Client) -> None:
     def write() -> None:
         client.call("one.system.sql", relist_statement(zone_id, servers, endpoints), False)
 
-    def poll() -> Optional[bool]:
+    def poll() -> bool | None:
         responses = poll_servers([client.endpoint], client.session, client.timeout, zone_id)
         zones = [response.zone for response in responses if response.zone is not None]
         return True if zones and not any(find_named_servers(found.servers, endpoints) for found in zones) else None

@@ -104,7 +104,8 @@ zone_id:
   type: int
 """
 
-from typing import Any, Callable, Dict, List, NoReturn, Optional, Sequence, Tuple
+from collections.abc import Callable, Sequence
+from typing import Any, NoReturn
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.nebula.ha.plugins.module_utils._api.client import Client, poll_servers
@@ -121,7 +122,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._api.writer import chang
 from ansible_collections.nebula.ha.plugins.module_utils._health.zone_evaluation import authority
 
 
-def entry_dict(server: ZoneServer) -> Dict[str, Any]:
+def entry_dict(server: ZoneServer) -> dict[str, Any]:
     """Convert a zone server entry to a dict."""
     return {"id": server.id, "name": server.name, "endpoint": server.endpoint}
 
@@ -136,7 +137,7 @@ class ServerTask:
 
     def __init__(self, module: AnsibleModule, client: Client) -> None:
         self.module = module
-        self.params: Dict[str, Any] = module.params
+        self.params: dict[str, Any] = module.params
         self.client = client
 
     def fail(self, message: str) -> NoReturn:
@@ -170,7 +171,7 @@ class ServerTask:
         )
         raise AssertionError("exit_json does not return")
 
-    def poll_zone(self, local: Zone) -> Tuple[Zone, List[ServerResponse]]:
+    def poll_zone(self, local: Zone) -> tuple[Zone, list[ServerResponse]]:
         """Poll all servers. Return the authoritative zone document and all responses."""
         responses = poll_servers(
             [self.client.endpoint], self.client.session, self.client.timeout, self.params["zone_id"]
@@ -218,7 +219,7 @@ class ServerTask:
         )
         self.finish(True, after.find(name, endpoint)[0], zone, after)
 
-    def find_matching(self, zone: Zone) -> Tuple[ZoneServer, ...]:
+    def find_matching(self, zone: Zone) -> tuple[ZoneServer, ...]:
         """Return the entries that match the `name`, `endpoint` and `id` options."""
         found = zone.find(self.params["name"], self.params["endpoint"])
         wanted = self.params["id"]
@@ -291,7 +292,7 @@ class ServerTask:
         follower = Client(server.endpoint, self.client.session, self.client.timeout)
         missing = 0
 
-        def poll() -> Optional[bool]:
+        def poll() -> bool | None:
             nonlocal missing
             missing = index - follower.raft_status().log_index
             return missing <= 0 or None
@@ -310,13 +311,13 @@ class ServerTask:
     ) -> Zone:
         """Make a call and return the zone once the change is visible."""
 
-        def poll() -> Optional[Zone]:
+        def poll() -> Zone | None:
             zone = self.client.zone(self.params["zone_id"])
             return zone if is_visible(zone) else None
 
         return change(description, call, poll, timeout_message, self.params["wait"])
 
-    def finish(self, changed: bool, server: Optional[ZoneServer], before: Zone, after: Zone) -> NoReturn:
+    def finish(self, changed: bool, server: ZoneServer | None, before: Zone, after: Zone) -> NoReturn:
         """Exit the module with its result and diff."""
         self.module.exit_json(
             changed=changed,

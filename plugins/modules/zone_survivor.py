@@ -83,7 +83,7 @@ lost:
 import time
 import traceback
 from dataclasses import asdict
-from typing import Any, Dict, NamedTuple, Optional
+from typing import Any, NamedTuple
 
 from ansible.module_utils.basic import AnsibleModule, missing_required_lib
 from ansible_collections.nebula.ha.plugins.module_utils._api.model import DocumentError
@@ -101,7 +101,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._raft.survivor import (
 try:
     import pymysql
 
-    PYMYSQL_ERROR: Optional[str] = None
+    PYMYSQL_ERROR: str | None = None
 except ImportError:
     PYMYSQL_ERROR = traceback.format_exc()
 
@@ -160,7 +160,7 @@ def write_recovery(connection: Any, zone_id: int, recovery: RecoveryChanges, log
     connection.commit()
 
 
-def recover(module: AnsibleModule) -> Dict[str, Any]:
+def recover(module: AnsibleModule) -> dict[str, Any]:
     """Reduce the zone to this server if it lists others, and return the module result."""
     params = module.params
     with open_offline(module, pymysql) as connection:

@@ -28,7 +28,7 @@ def computers(lab):
     """Two computers on the cloud's wire, each in a subnet of its own."""
     with ExitStack() as stack:
         machines = Machine(stack), Machine(stack)
-        for machine, address in zip(machines, (SERVER, CLIENT)):
+        for machine, address in zip(machines, (SERVER, CLIENT), strict=False):
             pair = f"p{machine.pid} up master {lab.bridge} type veth peer name eth0 netns {machine.pid}"
             subprocess.run(["ip", "link", "add", *pair.split()], check=True)
             machine.run(f"ip link set eth0 up; ip address add {address}/24 dev eth0")

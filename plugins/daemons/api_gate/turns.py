@@ -52,7 +52,7 @@ class Lane:
             if waits := not started.is_set():
                 try:
                     await asyncio.wait_for(started.wait(), MAX_WAIT_S)
-                except asyncio.TimeoutError:
+                except TimeoutError:
                     raise Overload(f"Earlier requests have not finished within {MAX_WAIT_S:g} s.") from None
             yield waits
         finally:

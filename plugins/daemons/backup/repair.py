@@ -37,7 +37,7 @@ def parse_incomplete(output: str) -> set[str]:
     """Return the snapshots that `restic repair snapshots --dry-run` would change."""
     sections = re.split(r"^snapshot ([0-9a-f]{8}) of ", output, flags=re.MULTILINE)
     changed = re.compile(r"^would (save new|delete empty) snapshot$", re.MULTILINE)
-    return {snapshot for snapshot, text in zip(sections[1::2], sections[2::2]) if changed.search(text)}
+    return {snapshot for snapshot, text in zip(sections[1::2], sections[2::2], strict=False) if changed.search(text)}
 
 
 def _run(repository: Repository, *arguments: str, statuses: tuple[int, ...] = (0,)) -> str:

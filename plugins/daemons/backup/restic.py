@@ -63,7 +63,7 @@ def parse_snapshots(items: Iterable[Mapping[str, Any]] | None) -> list[Snapshot]
     """Convert the output of `restic snapshots --json`, oldest first."""
 
     def read_time(text: str) -> float:
-        return datetime.fromisoformat(re.sub(r"\.\d+", "", text).replace("Z", "+00:00")).timestamp()
+        return datetime.fromisoformat(re.sub(r"\.\d+", "", text)).timestamp()
 
     def parse(item: Mapping[str, Any]) -> Snapshot:
         tags, paths = tuple(item.get("tags") or ()), tuple(item["paths"])

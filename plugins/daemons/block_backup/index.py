@@ -118,7 +118,9 @@ def find_doubt(source: Source, base: Index) -> str:
 
 def select_sample(index: Index, chance: random.Random) -> list[int]:
     """Return some segments that count as unchanged, and at most as many that count as holes."""
-    unchanged = array("q", (one for one, checksum in zip(index.segments, index.checksums) if checksum != UNREAD))
+    unchanged = array(
+        "q", (one for one, checksum in zip(index.segments, index.checksums, strict=False) if checksum != UNREAD)
+    )
     sample = [chance.choice(unchanged) for _draw in range(0, len(unchanged), SAMPLE_RATE)]
     anywhere = [chance.randrange(index.size) // SEGMENT for _draw in sample]
     return [*sample, *(one for one in anywhere if index.find(one) is None)]
@@ -131,7 +133,7 @@ def plan(source: Source, base: Index | None, now_ns: int, chance: random.Random)
         return index, "no earlier backup is known"
     if doubt := find_doubt(source, base):
         return index, doubt
-    for segment, mtime, checksum in zip(base.segments, base.mtimes, base.checksums):
+    for segment, mtime, checksum in zip(base.segments, base.mtimes, base.checksums, strict=False):
         if (position := index.find(segment)) is not None and base.length(segment) == index.length(segment):
             index.mtimes[position], index.checksums[position] = mtime, checksum
     for segment in source.list_changed(base.snapshot, index.list_runs()):

@@ -32,7 +32,7 @@ def build_disk(index: Index, read: Callable[[int], bytes], now_ns: int) -> Direc
         first, end = (bisect.bisect_left(index.segments, one * SEGMENTS_PER_DIRECTORY) for one in (group, group + 1))
         return {
             str(segment): File.buffered(index.length(segment), mtime, partial(read, segment))
-            for segment, mtime in zip(index.segments[first:end], index.mtimes[first:end])
+            for segment, mtime in zip(index.segments[first:end], index.mtimes[first:end], strict=False)
         }
 
     ranges = [(run.start * SEGMENT, min(run.stop * SEGMENT, index.size)) for run in index.list_runs()]

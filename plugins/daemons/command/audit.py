@@ -137,8 +137,8 @@ def _format_time(moment: float) -> str:
 def format_entries(entries: Sequence[Entry]) -> list[str]:
     """Return a table, in local time."""
     rows = [TITLES, *map(_format_cells, entries)]
-    widths = [min(max(map(len, column)), COLUMN_WIDTH) for column in zip(*rows)]
-    return ["  ".join(cell.ljust(width) for cell, width in zip(row, widths)).rstrip() for row in rows]
+    widths = [min(max(map(len, column)), COLUMN_WIDTH) for column in zip(*rows, strict=False)]
+    return ["  ".join(cell.ljust(width) for cell, width in zip(row, widths, strict=False)).rstrip() for row in rows]
 
 
 def _format_cells(entry: Entry) -> tuple[str, ...]:

@@ -75,7 +75,7 @@ def ask_each(
         return ask(source, config.hosts[name]["address"], requests[name], timeout, connect_s)
 
     with ThreadPoolExecutor(PARALLEL) as pool:
-        return dict(zip(requests, pool.map(ask_host, requests)))
+        return dict(zip(requests, pool.map(ask_host, requests), strict=False))
 
 
 def ask_all(config: Config, request: Mapping[str, Any], timeout: float, connect_s: float = CONNECT_S) -> Responses:

@@ -23,8 +23,6 @@ from ..lib.cloud.system import CloudError
 INTERVAL_S, CALL_TIMEOUT_S = 0.2, 2.0
 # The cloud has recovered after this many consecutive writes.
 STEADY = 15
-# The value of ssl.VERIFY_X509_PARTIAL_CHAIN, which Python defines only from 3.10 on.
-PARTIAL_CHAIN = 0x80000
 # A fault code of xmlrpc-c.
 NO_SUCH_METHOD = -506
 
@@ -45,7 +43,7 @@ class Api:
     def connect(self, timeout: float) -> http.client.HTTPConnection:
         """Open a connection with TLS."""
         context = ssl.create_default_context(cadata=self.ca.encode("ascii", "ignore").decode() or None)
-        context.verify_flags |= PARTIAL_CHAIN
+        context.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN
         connection = http.client.HTTPConnection(self.name, self.port, timeout)
         plain = socket.create_connection((self.address, self.port), timeout)
         connection.sock = context.wrap_socket(plain, server_hostname=self.name)

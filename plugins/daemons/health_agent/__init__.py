@@ -3,6 +3,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The health agent of a front-end.
 
-It polls the local oned, database and disks and the peers' agents, and serves the results from memory. It needs Python
-3.9 and pymysql.
+It polls the local oned, database and disks and the peers' agents, and serves the results from memory. It needs pymysql.
 """

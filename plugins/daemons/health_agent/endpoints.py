@@ -7,8 +7,8 @@ from __future__ import annotations
 
 import json
 import time
-from collections.abc import Mapping
-from typing import Any, Callable
+from collections.abc import Callable, Mapping
+from typing import Any
 
 from ...module_utils._api.model import AgentStatus, ExpectedServer, HostFacts, ServerResponse, ServerState, status_dict
 from ...module_utils._health.problems import CODES

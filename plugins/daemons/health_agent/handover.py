@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import time
-from typing import Callable
+from collections.abc import Callable
 
 from ...module_utils._api.model import HostFacts
 from ...module_utils._raft.gaps import SETTLE_S, find_source

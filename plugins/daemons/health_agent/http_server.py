@@ -21,11 +21,12 @@ import select
 import socket
 import threading
 import time
+from collections.abc import Callable
 from contextlib import suppress
 from http import HTTPStatus
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from socketserver import TCPServer
-from typing import Any, Callable, NamedTuple
+from typing import Any, NamedTuple
 from urllib.parse import parse_qs
 
 from ...module_utils._raft.leadership import NEVER
@@ -128,7 +129,7 @@ class _RequestReader(io.BufferedIOBase):
     def _receive(self) -> None:
         left = self._deadline - time.monotonic()
         if left <= 0:
-            raise socket.timeout
+            raise TimeoutError
         self._connection.settimeout(left)
         data = self._connection.recv(MAX_REQUEST_BYTES)
         if not data:

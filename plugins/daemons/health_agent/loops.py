@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import threading
 import time
-from typing import Callable
+from collections.abc import Callable
 
 # Minimum pause in seconds between two runs of a probe, however long the last run took.
 MIN_PAUSE = 0.02

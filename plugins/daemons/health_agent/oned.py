@@ -7,8 +7,8 @@ from __future__ import annotations
 
 import hashlib
 import time
+from collections.abc import Callable
 from dataclasses import replace
-from typing import Callable
 
 from ...module_utils._api.client import CallError, Client
 from ...module_utils._api.model import FailureKind, RaftStatus, ServerState

@@ -7,8 +7,8 @@ from __future__ import annotations
 
 import socket
 import time
+from collections.abc import Callable
 from dataclasses import replace
-from typing import Callable
 
 from ...module_utils._api.http_response import read_response, receive_chunk
 from ...module_utils._api.model import AgentStatus, Failure, FailureKind, ServerResponse, StatusReader, parse_status
@@ -55,7 +55,7 @@ class AgentConnection:
                 if not reused:
                     raise
                 return self._exchange(path, deadline)
-        except socket.timeout:
+        except TimeoutError:
             self.close()
             raise PeerError(
                 FailureKind.TIMEOUT, f"its health agent did not respond within {self._timeout:g} s"
@@ -104,7 +104,7 @@ class AgentConnection:
 def _time_left(deadline: float) -> float:
     left = deadline - time.monotonic()
     if left <= 0:
-        raise socket.timeout
+        raise TimeoutError
     return left
 
 

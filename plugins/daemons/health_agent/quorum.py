@@ -17,8 +17,8 @@ no quorum for as long as the second server takes to join.
 from __future__ import annotations
 
 import time
+from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
-from typing import Callable
 
 from ...module_utils._api.client import CallError, Client
 from ...module_utils._api.model import FailureKind, ServerState, endpoint_key

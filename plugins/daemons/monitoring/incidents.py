@@ -220,7 +220,7 @@ class Tracker:
                 for name, one in stored["incidents"].items()
             },
             [Finding(**one) for one in stored["findings"]],
-            dict(zip(events.parse(stored["events"]), (one["reported"] for one in stored["events"]))),
+            dict(zip(events.parse(stored["events"]), (one["reported"] for one in stored["events"]), strict=False)),
             dict(stored["vms"]),
         )
 

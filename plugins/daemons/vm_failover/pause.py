@@ -63,7 +63,7 @@ def read_boots(frontends: Collection[str]) -> dict[str, str]:
         results = list(pool.map(lambda name: ssh.run(f"oneadmin@{name}", BOOT_COMMAND), frontends))
     # A login script may print before the result.
     boots = ("".join(done.stdout.split()[-1:]) if done and not done.returncode else "" for done in results)
-    return dict(zip(frontends, boots))
+    return dict(zip(frontends, boots, strict=False))
 
 
 def has_returned(before: Mapping[str, str], now: Iterable[str]) -> bool:

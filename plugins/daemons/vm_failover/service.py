@@ -343,7 +343,7 @@ class HaManager:
                 self._progress.report()
             calls = [future.result for future in futures]
         outage = None
-        for step, call in zip(batch, calls):
+        for step, call in zip(batch, calls, strict=False):
             self._progress.report()
             try:
                 if call() and step.guest:

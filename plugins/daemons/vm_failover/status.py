@@ -138,7 +138,7 @@ def list_failed(state: ClusterState, oned: Client) -> list[dict[str, object]]:
     """Return the VMs in a failure state, whether or not they should run."""
     failed = [(vm.id, vm.name, vm.lcm.name, find_remedy(vm, state, "ID")) for vm in state.guests if vm.has_failed]
     failed += [(number, name, "CLONING_FAILURE", REPAIR_IMAGE) for number, name in read_uncloned(oned)]
-    return [dict(zip(("id", "name", "state", "remedy"), row)) for row in sorted(failed)]
+    return [dict(zip(("id", "name", "state", "remedy"), row, strict=False)) for row in sorted(failed)]
 
 
 def observe(config: Config, agents: Agents) -> Observation:

@@ -62,7 +62,7 @@ def replace(old: Collection[str], new: Mapping[str, Sequence[Element]]) -> None:
 
 
 def _render_chains(tap: str, rules: Sequence[Element], version: int) -> Iterator[str]:
-    for direction, chain, peer in zip(DIRECTIONS, (f"early-{tap}-i", f"early-{tap}-o"), ("src", "dst")):
+    for direction, chain, peer in zip(DIRECTIONS, (f"early-{tap}-i", f"early-{tap}-o"), ("src", "dst"), strict=False):
         matches = [*_ALWAYS, *_NEIGHBOR_DISCOVERY[version]]
         for rule in rules:
             if rule.findtext("RULE_TYPE", "").upper() == direction:

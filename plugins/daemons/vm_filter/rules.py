@@ -70,7 +70,10 @@ def render(config: Config, nics: Mapping[str, Nic], leases: Iterable[Lease] = ()
         _define_chain("to_vms", _TO_VMS, "postrouting"),
     ]
     inet = [cloud, trusted, _define_chain("routed", _ROUTED, "prerouting"), _define_chain("tunnels", _TUNNELS, "input")]
-    tables = (f"table {family} {TABLE} {{\n{''.join(parts)}}}\n" for family, parts in zip(FAMILIES, (bridge, inet)))
+    tables = (
+        f"table {family} {TABLE} {{\n{''.join(parts)}}}\n"
+        for family, parts in zip(FAMILIES, (bridge, inet), strict=False)
+    )
     return render_deletion() + "".join(tables)
 
 

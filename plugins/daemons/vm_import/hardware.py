@@ -107,7 +107,7 @@ def _compare(old: Guest, new: Guest) -> Iterator[str]:
     if old.cpus == new.cpus and old.cores_per_socket != new.cores_per_socket:
         yield f"The number of cores per socket is {new.cores_per_socket} instead of {old.cores_per_socket}."
     moves: dict[str, list[str]] = {}
-    for before, disk in zip(old.disks, new.disks):
+    for before, disk in zip(old.disks, new.disks, strict=False):
         if (controller := before.original or CONTROLLERS[before.bus]) != CONTROLLERS[disk.bus]:
             moves.setdefault(f"{CONTROLLERS[disk.bus]} instead of {controller}", []).append(disk.label)
         if before.serial != disk.serial:

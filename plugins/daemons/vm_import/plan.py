@@ -326,7 +326,7 @@ def build_template(plan: Plan, images: Sequence[int], mark: str) -> str:
         ("GRAPHICS", {"TYPE": "VNC", "LISTEN": "0.0.0.0"}),  # noqa: S104 - the web hosts connect to the console
         ("FEATURES", hardware.select_features(guest)),
     ]
-    for disk, image in zip(guest.disks, images):
+    for disk, image in zip(guest.disks, images, strict=False):
         drive = {"IMAGE_ID": str(image), "DEV_PREFIX": hardware.select_prefix(guest, disk), "SERIAL": disk.serial}
         attributes.append(("DISK", {key: value for key, value in drive.items() if value}))
     for index, link in enumerate(plan.links):

@@ -110,7 +110,7 @@ class VmImport:
 
     def _describe(self, planned: plan.Plan) -> Iterator[str]:
         yield from planned.describe()
-        for index, (disk, volume) in enumerate(zip(self.guest.disks, self._source.volumes)):
+        for index, (disk, volume) in enumerate(zip(self.guest.disks, self._source.volumes, strict=False)):
             data = format_size(disks.count_bytes(self._batches[index]))
             image = f"{plan.name_image(self.guest, index)} in the datastore {planned.datastore.findtext('NAME')}"
             size = f"{format_size(volume.size)} with {data} of data"

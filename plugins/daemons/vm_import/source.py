@@ -57,7 +57,7 @@ class Source:
     def unpack(self, request: Request, cleanup: ExitStack, report: Callable[[File, int], None]) -> Source:
         """Return the source with all disks readable. `cleanup` deletes the temporary files."""
         volumes = list(self.volumes)
-        for index, (disk, volume) in enumerate(zip(self.guest.disks, self.volumes)):
+        for index, (disk, volume) in enumerate(zip(self.guest.disks, self.volumes, strict=False)):
             if volume.packed:
                 file = cleanup.enter_context(unpack.unpack(volume.files, request.scratch_dir, report))
                 volumes[index] = open_image(file, disk, request.format)
@@ -135,7 +135,7 @@ def _open_disks(directory: Directory, description: File, guest: Guest, request: 
             "Move the source into a directory of its own"
         )
     places = [(file.path, file.offset) for file in files]
-    if shared := [file for file, place in zip(files, places) if places.count(place) > 1]:
+    if shared := [file for file, place in zip(files, places, strict=False) if places.count(place) > 1]:
         raise InputError(
             f"Two disks would be read from {shared[0].name}. If Proxmox VE has that name on two storages, put each "
             "volume into a directory that is named after its storage"

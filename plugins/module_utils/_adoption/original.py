@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import posixpath
 from dataclasses import dataclass
-from typing import List, Tuple
 
 from .._network.destinations import is_address
 from .._opennebula.oned_conf import parse
@@ -25,8 +24,8 @@ class Original:
     mariadb: bool
     db_password: str
     solo: bool
-    hooks: Tuple[str, ...]  # the programs of the Raft hooks
-    addresses: Tuple[str, ...]  # the addresses that those programs move to the leader
+    hooks: tuple[str, ...]  # the programs of the Raft hooks
+    addresses: tuple[str, ...]  # the addresses that those programs move to the leader
 
 
 def read_original(conf: str) -> Original:
@@ -47,7 +46,7 @@ def read_original(conf: str) -> Original:
     )
 
 
-def describe_plan(original: Original, frontends: int, virtual_ip: str, db_password: str) -> List[str]:
+def describe_plan(original: Original, frontends: int, virtual_ip: str, db_password: str) -> list[str]:
     """Return what the adoption does to the front-ends, with every pause of the API."""
     lines = []
     if not original.mariadb:

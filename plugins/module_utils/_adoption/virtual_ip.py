@@ -12,7 +12,8 @@ from __future__ import annotations
 import contextlib
 import json
 import os
-from typing import Any, List, Sequence, Tuple
+from collections.abc import Sequence
+from typing import Any
 
 from .._network.packet_filter import OWN_TABLE_PREFIX
 from .._system.atomic_file import write_atomically
@@ -48,7 +49,7 @@ def restore_hook(path: str) -> None:
         os.unlink(path + ORIGINAL)
 
 
-def find_assignments(module: Any, address: str) -> List[Tuple[str, str]]:
+def find_assignments(module: Any, address: str) -> list[tuple[str, str]]:
     """Return the interfaces that have the address from a hook, each with the address and its prefix length."""
     if unit_state(module, "keepalived.service").get("ActiveState") == "active":
         return []

@@ -212,7 +212,7 @@ class Client:
             reply = _reply(response.body)
         except xmlrpc.client.Fault as error:
             raise self._error(method, FailureKind.FAULT, f"fault {error.faultCode}: {error.faultString}") from None
-        except socket.timeout:
+        except TimeoutError:
             raise self._error(method, FailureKind.TIMEOUT, f"no response within {limit:.3g} s") from None
         except ConnectionRefusedError:
             raise self._error(method, FailureKind.REFUSED, "connection refused") from None

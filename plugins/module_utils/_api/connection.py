@@ -5,14 +5,15 @@
 
 from __future__ import annotations
 
-from typing import Any, Callable, Dict, List, Mapping
+from collections.abc import Callable, Mapping
+from typing import Any
 
 from .client import CallError, Client, CredentialsError, endpoint_url, read_session
 from .model import ExpectedServer
 from .writer import ChangeError, Module
 
 
-def connection_spec() -> Dict[str, Any]:
+def connection_spec() -> dict[str, Any]:
     """Return the argument spec of the connection options."""
     return {
         "host": {"type": "str", "default": "localhost"},
@@ -23,7 +24,7 @@ def connection_spec() -> Dict[str, Any]:
     }
 
 
-def expected_spec() -> Dict[str, Any]:
+def expected_spec() -> dict[str, Any]:
     """Return the argument spec of the option that lists the inventory's servers."""
     return {
         "type": "list",
@@ -36,7 +37,7 @@ def expected_spec() -> Dict[str, Any]:
     }
 
 
-def expected_from(params: Mapping[str, Any]) -> List[ExpectedServer]:
+def expected_from(params: Mapping[str, Any]) -> list[ExpectedServer]:
     """Convert the `servers` option to the servers that the inventory expects."""
     return [ExpectedServer(item["name"], item["endpoint"]) for item in params["servers"]]
 

@@ -11,7 +11,7 @@ server. If the term has risen meanwhile, oned rejects it.
 from __future__ import annotations
 
 import xmlrpc.client
-from typing import Callable
+from collections.abc import Callable
 
 from .client import Client
 

@@ -7,11 +7,12 @@ from __future__ import annotations
 
 import os
 import time
+from collections.abc import Mapping
 from contextlib import suppress
-from typing import Any, Dict, Mapping
+from typing import Any
 
 
-def long_wait_spec() -> Dict[str, Any]:
+def long_wait_spec() -> dict[str, Any]:
     """Return the argument spec of doc_fragments/long_wait.py."""
     return {
         "notice": {"type": "str", "default": ""},

@@ -61,7 +61,7 @@ def parse_times(words: Sequence[str], text: str) -> list[str]:
     if match := _HOUR_LIST.fullmatch(text):
         return [parse_time(f"{hour}:{match['minute']}") for hour in match["hours"].split(",")]
     times = [parse_time(word) for word in words]
-    for word, following, time in zip(words, words[1:], times[1:]):
+    for word, following, time in zip(words, words[1:], times[1:], strict=False):
         # A bare number may share the minute or the pm of the next time, or be a minute of the previous one.
         shares = _is_bare(word) and not _is_bare(following) and (time[3:] != "00" or following.lower().endswith("pm"))
         if shares or (":" in word and _is_bare(following)):
@@ -114,7 +114,7 @@ def longest_open_interval(times: Sequence[str], window: str) -> int:
     opens, length = _count_seconds(window.partition("-")[0]), open_seconds(window)
     starts = sorted((_count_seconds(time) - opens) % DAY_S for time in times)
     passed = [min(start, length) for start in starts]
-    return max(later - earlier for earlier, later in zip(passed, [*passed[1:], passed[0] + length]))
+    return max(later - earlier for earlier, later in zip(passed, [*passed[1:], passed[0] + length], strict=False))
 
 
 def _count_seconds(time: str) -> int:
@@ -133,4 +133,4 @@ def last_start(times: Sequence[str], now: float) -> float:
 def longest_interval(times: Sequence[str]) -> int:
     """Return the longest time between two scheduled starts, in seconds."""
     starts = sorted(set(map(_count_seconds, times)))
-    return max(later - earlier for earlier, later in zip(starts, [*starts[1:], starts[0] + DAY_S]))
+    return max(later - earlier for earlier, later in zip(starts, [*starts[1:], starts[0] + DAY_S], strict=False))

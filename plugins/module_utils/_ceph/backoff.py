@@ -5,8 +5,9 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection, Mapping
 from pathlib import Path
-from typing import Any, Collection, Mapping
+from typing import Any
 
 # One file for each OSD that systemd has restarted, named after its ID.
 RECORDS = Path("/run/nebula-ceph-restarts")

@@ -34,7 +34,7 @@ def read_required() -> int:
 
 def read_releases() -> Releases:
     """Ask the monitors for the cluster's releases."""
-    return Releases.parse(dict(zip(QUERIES, query_all(*QUERIES))))
+    return Releases.parse(dict(zip(QUERIES, query_all(*QUERIES), strict=False)))
 
 
 def describe_hold(kind: str, name: str = "") -> str:

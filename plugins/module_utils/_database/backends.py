@@ -6,14 +6,15 @@
 from __future__ import annotations
 
 import os
-from typing import Any, Dict, Mapping
+from collections.abc import Mapping
+from typing import Any
 
 from .._opennebula.oned_conf import ConfError, parse
 from .mariadb import OPTIONS, validate_name
 from .sqlite import MARKER, identifier, read_usage
 
 # The options of the modules that read both databases.
-BACKEND_OPTIONS: Dict[str, Dict[str, Any]] = {
+BACKEND_OPTIONS: dict[str, dict[str, Any]] = {
     **OPTIONS,
     "config": {"type": "path", "default": "/etc/one/oned.conf"},
     "path": {"type": "path", "default": "/var/lib/one/one.db"},
@@ -48,7 +49,7 @@ def _read_mariadb(params: Mapping[str, Any], driver: Any) -> str:
         return "zone" if "zone_pool" in tables and cursor.execute(query) else "empty"
 
 
-def read_backends(module: Any, driver: Any) -> Dict[str, Any]:
+def read_backends(module: Any, driver: Any) -> dict[str, Any]:
     """Return the state that the module database_backend_info documents. `driver` is PyMySQL, or None."""
     params = module.params
     if error_message := validate_name(params["database"]):

@@ -6,7 +6,8 @@
 from __future__ import annotations
 
 import contextlib
-from typing import Any, Iterator, List, Optional, Sequence, Tuple, Type
+from collections.abc import Iterator, Sequence
+from typing import Any
 
 from .._raft.large_records import LARGE, is_large
 from .._raft.rejected_records import DUPLICATE, NOTHING, OWN_ERRORS, TRIABLE, Record, described, packed, unpacked
@@ -32,7 +33,7 @@ class LogTable:
     `connection` is a root connection to OpenNebula's database, and `fault` is the driver's exception class.
     """
 
-    def __init__(self, connection: Any, fault: Type[Exception]) -> None:
+    def __init__(self, connection: Any, fault: type[Exception]) -> None:
         self._connection = connection
         self._fault = fault
 
@@ -40,14 +41,14 @@ class LogTable:
         """Return the index of the last applied record."""
         return int(self._rows(f"SELECT MAX(log_index) FROM logdb WHERE applied = 1 AND log_index < {ABOVE}")[0][0] or 0)
 
-    def next_change(self) -> Optional[Record]:
+    def next_change(self) -> Record | None:
         """Describe the first unapplied record, if there is one."""
         rows = self._waiting(ABOVE, 1)
         return Record(int(rows[0][0]), described(_text(unpacked(rows[0][1])))) if rows else None
 
-    def refused(self, last: int) -> List[Record]:
+    def refused(self, last: int) -> list[Record]:
         """Return the records up to index `last` that the database rejects, by running them and rolling back."""
-        found: List[Record] = []
+        found: list[Record] = []
         self._connection.begin()
         try:
             for index, kept in self._waiting(last, TRIED):
@@ -90,7 +91,7 @@ class LogTable:
             yield from (Unreadable(row[0], row[1], bool(row[2])) for row in rows if not is_readable(row[3]))
             below = rows[-1][0]
 
-    def find_large_records(self, applied: int) -> List[int]:
+    def find_large_records(self, applied: int) -> list[int]:
         """Return the large records from index `applied` on, unless the log ends there.
 
         A leader that has missed a follower's answer keeps sending a record that the follower has applied.
@@ -107,7 +108,7 @@ class LogTable:
             if any(is_large(row[0]) for row in self._rows(f"SELECT sqlcmd FROM logdb WHERE log_index = {index}"))
         ]
 
-    def find_large_objects(self) -> List[Tuple[int, str, int]]:
+    def find_large_objects(self) -> list[tuple[int, str, int]]:
         """Return the size, table and ID of the objects whose every change is a large record, largest first."""
         tables = self._rows(
             "SELECT table_name FROM information_schema.columns WHERE table_schema = DATABASE() "

@@ -7,14 +7,15 @@ from __future__ import annotations
 
 import contextlib
 import re
-from typing import Any, Dict, Iterator
+from collections.abc import Iterator
+from typing import Any
 
 from .._system.systemd import unit_state
 
 UNIT = "opennebula.service"
 STOPPED = ("inactive", "failed")
 # Database options, documented in the fragment nebula.ha.database.
-OPTIONS: Dict[str, Dict[str, Any]] = {
+OPTIONS: dict[str, dict[str, Any]] = {
     "database": {"type": "str", "default": "opennebula"},
     "socket": {"type": "path", "default": "/run/mysqld/mysqld.sock"},
 }

@@ -95,7 +95,7 @@ class Database:
         if "vm_pool" in sources:
             sources["VMs that are not terminated"] = f"vm_pool WHERE state <> {DONE}"
         counts = self.query("; ".join(f"SELECT COUNT(*) FROM {source}" for source in sources.values()))
-        return dict(zip(sources, map(int, counts)))
+        return dict(zip(sources, map(int, counts), strict=False))
 
     def save(self, path: Path) -> None:
         """Write a dump, which exists only when it is complete. It contains passwords."""

@@ -15,7 +15,8 @@ import re
 import subprocess
 import tempfile
 import threading
-from typing import Any, Dict, Iterator, List, Mapping
+from collections.abc import Iterator, Mapping
+from typing import Any
 
 from .._opennebula.oned_conf import ConfError, parse
 from .._system.ssh_command import ssh_command as build_ssh
@@ -26,7 +27,7 @@ class PeerError(Exception):
     """The peer's database cannot be read."""
 
 
-def peer_spec() -> Dict[str, Any]:
+def peer_spec() -> dict[str, Any]:
     """Return the argument spec of the options that select the peer and its database."""
     return {
         "source": {"type": "str", "required": True},
@@ -48,7 +49,7 @@ def defaults_file(values: Mapping[str, str]) -> str:
     return "\n".join([*lines, ""])
 
 
-def database_values(path: str) -> Dict[str, str]:
+def database_values(path: str) -> dict[str, str]:
     """Return the DB section of oned.conf. Raise PeerError if it is incomplete or unusable."""
     try:
         with open(path, encoding="utf-8", errors="surrogateescape") as handle:
@@ -80,7 +81,7 @@ def database_name(params: Mapping[str, Any], values: Mapping[str, str]) -> str:
     return name
 
 
-def ssh_command(params: Mapping[str, Any], program: str, find: Any) -> List[str]:
+def ssh_command(params: Mapping[str, Any], program: str, find: Any) -> list[str]:
     """Build a non-interactive SSH command, with strict host key checking, that runs a MariaDB tool on the peer.
 
     The tool reads `defaults_file` from /dev/stdin. It is piped through cat, because sshd may provide stdin as a socket,
@@ -99,7 +100,7 @@ def tail_stderr(stderr: bytes) -> str:
     return "; ".join(lines[-3:]) or "no error output"
 
 
-def stream_lines(command: List[str], input_text: str, seconds: float, where: str) -> Iterator[bytes]:
+def stream_lines(command: list[str], input_text: str, seconds: float, where: str) -> Iterator[bytes]:
     """Stream a command's output lines; the caller may stop early. Raise PeerError if the command fails."""
     with tempfile.TemporaryFile() as stderr:
         process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=stderr)

@@ -14,7 +14,8 @@ import hashlib
 import json
 import os
 import sqlite3
-from typing import Any, Dict, Iterator, List, NamedTuple, Optional, Sequence, Tuple
+from collections.abc import Iterator, Sequence
+from typing import Any, NamedTuple
 from urllib.parse import quote
 
 from .divergence import FIRST_ID, pools
@@ -30,7 +31,7 @@ SEPARATOR, NULL = b"\x1f", b"\x00"
 # The hexadecimal digits of each row's hash that are added up. 15 fit into MariaDB's BIGINT.
 DIGITS = 15
 
-Row = Tuple[Any, ...]
+Row = tuple[Any, ...]
 
 
 class ConversionError(Exception):
@@ -49,7 +50,7 @@ def identifier(name: str) -> str:
     return "`" + name.replace("`", "``") + "`"
 
 
-def read_usage(path: str) -> Optional[bool]:
+def read_usage(path: str) -> bool | None:
     """Return whether an SQLite zone has objects that oned does not create by itself, or None if there is no zone.
 
     Each query is short, because a reader blocks the writes of a running oned.
@@ -97,10 +98,10 @@ def read_checksum(cursor: Any, table: str, columns: Sequence[str]) -> Checksum:
     return Checksum(int(rows), int(total or 0))
 
 
-def _read_batches(source: sqlite3.Connection, table: str, types: Sequence[bytes]) -> Iterator[Tuple[List[Row], int]]:
+def _read_batches(source: sqlite3.Connection, table: str, types: Sequence[bytes]) -> Iterator[tuple[list[Row], int]]:
     """Yield a table's rows in batches, each with the sum of its rows' hashes."""
     is_json = [kind.upper() == b"JSON" for kind in types]
-    batch: List[Row] = []
+    batch: list[Row] = []
     size = total = 0
     for stored in source.execute(f"SELECT * FROM {identifier(table)}"):
         row = tuple(map(normalize, stored, is_json))
@@ -167,7 +168,7 @@ def _reset_database(cursor: Any, database: str) -> None:
             cursor.execute(f"DROP TABLE {identifier(table)}")
 
 
-def copy_database(path: str, target: Any, database: str) -> Dict[str, int]:
+def copy_database(path: str, target: Any, database: str) -> dict[str, int]:
     """Replace a MariaDB database with the contents of an SQLite file, which is opened for writing to recover it.
 
     `target` is a PyMySQL connection. Return the number of rows by table. The caller drops MARKER.

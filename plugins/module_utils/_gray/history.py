@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import itertools
 from collections import deque
 from dataclasses import dataclass, replace
 from statistics import median
@@ -206,7 +207,9 @@ class DiskHistory:
     def summarize(self, disk: Disk) -> Disk:
         """Add the figures to a disk's identity. Medians ignore a single stall, and the pauses between bursts."""
         readings = list(self._readings)
-        steps = [Counters(*(new - old for old, new in zip(*pair))) for pair in zip(readings, readings[1:])]
+        steps = [
+            Counters(*(new - old for old, new in zip(*pair, strict=False))) for pair in itertools.pairwise(readings)
+        ]
         busy = [step for step in steps if step.commits and step.time]
         if not busy:
             return disk

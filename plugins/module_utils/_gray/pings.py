@@ -45,7 +45,7 @@ def find_route(routes: str, address: str) -> tuple[str, bool]:
     """Return the interface of the route to an address, and whether it has a gateway, from /proc/net/route."""
     target = int.from_bytes(socket.inet_aton(address), sys.byteorder)
     rows = [row for row in map(str.split, routes.splitlines()[1:]) if target & int(row[7], 16) == int(row[1], 16)]
-    best = max(rows, key=lambda row: bin(int(row[7], 16)).count("1"), default=None)
+    best = max(rows, key=lambda row: int(row[7], 16).bit_count(), default=None)
     return (best[0], bool(int(best[2], 16))) if best else ("", False)
 
 

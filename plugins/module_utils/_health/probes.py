@@ -22,15 +22,15 @@ import signal
 import socket
 import subprocess
 import time
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from fnmatch import fnmatch
-from typing import Any, Callable, Optional
+from typing import Any
 
 ProbeValues = dict[str, Any]
 Options = Mapping[str, Any]
 # Each probe's function and time limit in seconds, by name.
-Probes = dict[str, tuple[Callable[[], Optional[ProbeValues]], float]]
+Probes = dict[str, tuple[Callable[[], ProbeValues | None], float]]
 
 # Seconds to wait for the next chunk of a partly received result.
 CHUNK_TIMEOUT = 0.5

@@ -8,9 +8,11 @@ from __future__ import annotations
 import difflib
 import ipaddress
 import re
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Set as AbstractSet
 from dataclasses import dataclass
 from functools import partial
-from typing import AbstractSet, Any, Callable, Dict, Iterator, List, Mapping, Sequence, Tuple
+from typing import Any
 
 from .._inventory.errors import InvalidValueError
 from .._inventory.redaction import describe
@@ -24,7 +26,7 @@ MAX_VLAN_ID = 4094
 # IPv6 needs 1280 bytes.
 MIN_MTU, MAX_MTU = 1280, 65535
 # The keys that only some types have.
-_OWN_KEYS: Mapping[str, Tuple[str, ...]] = {
+_OWN_KEYS: Mapping[str, tuple[str, ...]] = {
     "ports": (BOND, BRIDGE),
     **dict.fromkeys(("mode", *bonds.OPTIONS), (BOND,)),
     **dict.fromkeys(("parent", "id"), (VLAN,)),
@@ -50,18 +52,18 @@ class Interface:
     """An entry of one_interfaces. Without a type, it is a NIC or another interface that the host already has."""
 
     type: str = ""
-    ports: Tuple[str, ...] = ()
+    ports: tuple[str, ...] = ()
     mode: str = ""
     parent: str = ""
     id: int = 0
     mtu: int = 0
-    addresses: Tuple[str, ...] = ()
-    networks: Tuple[str, ...] = ()
+    addresses: tuple[str, ...] = ()
+    networks: tuple[str, ...] = ()
     lacp_rate: str = ""
     xmit_hash_policy: str = ""
 
     @property
-    def lower(self) -> Tuple[str, ...]:
+    def lower(self) -> tuple[str, ...]:
         """The interfaces directly below this one."""
         return (self.parent,) if self.parent else self.ports
 
@@ -117,7 +119,7 @@ def _read_address(value: str) -> str:
     raise InvalidValueError(f"{value} is not an address with a prefix length", "write it like 198.51.100.11/24")
 
 
-def _each(read: Callable[[str], str]) -> Callable[[Any], Tuple[str, ...]]:
+def _each(read: Callable[[str], str]) -> Callable[[Any], tuple[str, ...]]:
     return lambda value: tuple(dict.fromkeys(map(read, texts(value))))
 
 
@@ -134,14 +136,14 @@ _READERS: Mapping[str, Callable[[Any], Any]] = {
 }
 
 
-def parse(value: Any) -> Tuple[Dict[str, Interface], List[Problem]]:
+def parse(value: Any) -> tuple[dict[str, Interface], list[Problem]]:
     """Return the valid entries of one_interfaces, and all errors."""
     if empty(value):
         return {}, []
     if not isinstance(value, Mapping):
         return {}, [Problem("it is not a mapping", "write each interface's name as a key, with its settings below it")]
-    interfaces: Dict[str, Interface] = {}
-    problems: List[Problem] = []
+    interfaces: dict[str, Interface] = {}
+    problems: list[Problem] = []
     for key, settings in value.items():
         try:
             name = interface_name(key)
@@ -155,7 +157,7 @@ def parse(value: Any) -> Tuple[Dict[str, Interface], List[Problem]]:
     return interfaces, problems + check_structure(interfaces)
 
 
-def _parse_entry(name: str, settings: Any) -> Tuple[Interface, List[Problem]]:
+def _parse_entry(name: str, settings: Any) -> tuple[Interface, list[Problem]]:
     if not isinstance(settings, Mapping):
         return Interface(), [Problem(f"{name} is not a mapping", "write it like {type: bridge, ports: [eno1]}")]
     given = {str(key).strip().lower().replace("-", "_"): value for key, value in settings.items() if not empty(value)}
@@ -201,7 +203,7 @@ def check_bond_options(name: str, interface: Interface, mode: str) -> Iterator[P
             yield Problem(problem, f"set mode to {' or '.join(modes)}, or remove {option}")
 
 
-def find_masters(interfaces: Interfaces) -> Dict[str, str]:
+def find_masters(interfaces: Interfaces) -> dict[str, str]:
     """Map each port to its bond or bridge."""
     return {port: name for name, interface in interfaces.items() for port in interface.ports}
 
@@ -219,12 +221,12 @@ def find_declared_mtu(name: str, interfaces: Interfaces) -> int:
     return interfaces.get(name, Interface()).mtu or (find_declared_mtu(master, interfaces) if master else 0)
 
 
-def check_structure(interfaces: Interfaces) -> List[Problem]:
+def check_structure(interfaces: Interfaces) -> list[Problem]:
     """Return the errors in how the interfaces relate to each other."""
     looped = [name for name in interfaces if _is_in_loop(name, interfaces)]
     if looped:
         return [Problem(f"there is a loop through {', '.join(looped)}", "correct their ports and parents")]
-    claims: Dict[str, List[str]] = {}
+    claims: dict[str, list[str]] = {}
     for name, interface in interfaces.items():
         for claim in (
             *(f"the port {port}" for port in interface.ports),
@@ -257,7 +259,7 @@ def _check_neighbors(name: str, interfaces: Interfaces) -> Iterator[Problem]:
             yield Problem(f"{name} has mtu {mtu}, but {lower} below it has {limit}", f"set mtu: {mtu} for {lower}")
 
 
-def check_networks(interfaces: Interfaces, known: AbstractSet[str]) -> List[Problem]:
+def check_networks(interfaces: Interfaces, known: AbstractSet[str]) -> list[Problem]:
     """Report the interfaces that should carry a network that has no subnet."""
     return [
         Problem(f"{name} carries the network {network}, which has no subnet of its own", f"set one_{network}_subnet")

@@ -15,7 +15,7 @@ DUID and an IAID (RFC 4361):
 from __future__ import annotations
 
 import re
-from typing import Iterable, List, Optional
+from collections.abc import Iterable
 
 _COPY_LEASES = (
     'for old in /var/lib/dhcp/dhclient."$1".leases /var/lib/dhcp/dhclient6."$1".leases; do [ ! -e "$old" ] || '
@@ -28,12 +28,12 @@ def _name_scope(name: str) -> str:
     return f"nebula-dhcp-{re.sub(r'[^A-Za-z0-9.-]', '_', name)}.scope"
 
 
-def detach(name: str, command: List[str]) -> List[str]:
+def detach(name: str, command: list[str]) -> list[str]:
     """Return an ifup command whose DHCP client outlives the unit that changes the network."""
     return ["systemd-run", "--quiet", "--collect", "--scope", f"--unit={_name_scope(name)}", *command]
 
 
-def stop_clients(name: str) -> List[List[str]]:
+def stop_clients(name: str) -> list[list[str]]:
     """Return the commands that stop ifupdown's DHCP client without releasing its lease."""
     stop = ["start-stop-daemon", "--stop", "--quiet", "--oknodo", "--retry=5", "--remove-pidfile", "--name=dhclient"]
     return [
@@ -44,17 +44,17 @@ def stop_clients(name: str) -> List[List[str]]:
     ]
 
 
-def copy_leases(old: str, new: str) -> List[str]:
+def copy_leases(old: str, new: str) -> list[str]:
     """Return the command that gives an interface the DUID and the lease that ifupdown's client has for another."""
     return ["sh", "-c", _COPY_LEASES, "-", old, new]
 
 
-def find_iaid(lease: str) -> Optional[int]:
+def find_iaid(lease: str) -> int | None:
     """Return the IAID in a lease file of systemd-networkd, if its client identifier has one."""
     match = re.search(r"(?m)^CLIENTID=ff([0-9a-f]{8})", lease)
     return int(match[1], 16) if match else None
 
 
-def list_name_servers(files: Iterable[str]) -> List[str]:
+def list_name_servers(files: Iterable[str]) -> list[str]:
     """Return the IPv4 name servers in the texts of resolv.conf files."""
     return sorted({server for text in files for server in re.findall(r"(?m)^nameserver[ \t]+([0-9.]+)\s*$", text)})

@@ -8,8 +8,9 @@ from __future__ import annotations
 import ipaddress
 import posixpath
 import re
+from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Set as AbstractSet
 from dataclasses import replace
-from typing import AbstractSet, Dict, Iterator, List, Mapping, Optional, Sequence, Set, Tuple
 
 from . import bonds, dhcp
 from .declaration import Problem
@@ -49,10 +50,10 @@ _ADDRESS_OPTIONS = ("address", "netmask", "broadcast", "gateway")
 __all__ = ["BEGIN", "CLOUD_INIT", "DISABLED", "END", "MAIN", "Ifupdown", "Stanza", "disable", "list_includes", "parse"]
 
 # The address family and method of an iface stanza, and its options.
-_Draft = Tuple[Tuple[str, ...], List[str]]
+_Draft = tuple[tuple[str, ...], list[str]]
 
 
-def list_includes(path: str, content: str) -> Iterator[Tuple[str, bool]]:
+def list_includes(path: str, content: str) -> Iterator[tuple[str, bool]]:
     """Yield the glob pattern of each source line, and whether it names directories."""
     for stanza in parse(content):
         if stanza.words[0].startswith("source"):
@@ -60,11 +61,11 @@ def list_includes(path: str, content: str) -> Iterator[Tuple[str, bool]]:
                 yield posixpath.join(posixpath.dirname(path), pattern), stanza.words[0] != "source"
 
 
-def _list_values(options: Sequence[str], key: str) -> List[str]:
+def _list_values(options: Sequence[str], key: str) -> list[str]:
     return [value for option in options if get_key(option) == key for value in split_words(option)[1:2]]
 
 
-def _list_addresses(options: Sequence[str]) -> List[str]:
+def _list_addresses(options: Sequence[str]) -> list[str]:
     return [_normalize_address(value) for value in _list_values(options, "address")]
 
 
@@ -75,7 +76,7 @@ def _normalize_address(address: str) -> str:
         return address
 
 
-def _canonicalize(stanzas: Sequence[Stanza]) -> List[Tuple[Tuple[str, ...], List[str]]]:
+def _canonicalize(stanzas: Sequence[Stanza]) -> list[tuple[tuple[str, ...], list[str]]]:
     """Return a form for comparison, in which only the order of the operator's commands and of repeated keys counts."""
 
     def rank(option: str) -> str:
@@ -114,7 +115,7 @@ def _suits_mode(key: str, mode: str) -> bool:
     return not key.startswith("bond-") or mode in bonds.list_modes(key[len("bond-") :].replace("-", "_"))
 
 
-def _apply_addresses(method: Tuple[str, ...], options: List[str], target: Target, declared: AbstractSet[str]) -> _Draft:
+def _apply_addresses(method: tuple[str, ...], options: list[str], target: Target, declared: AbstractSet[str]) -> _Draft:
     """Remove a stanza's address if the inventory withdraws it, and update the prefix length of one that it has set."""
     if list_foreign(target, declared).intersection(_list_addresses(options)):
         return (method[0], "manual"), [option for option in options if get_key(option) not in _ADDRESS_OPTIONS]
@@ -139,16 +140,16 @@ class Ifupdown:
             stanza.words[1] for stanza in self._stanzas if stanza.is_alias and not self._list_classes(stanza.words[1])
         }
 
-    def _list_classes(self, name: str) -> Set[str]:
+    def _list_classes(self, name: str) -> set[str]:
         """Return which of auto and hotplug an interface or alias belongs to."""
         keywords = [stanza.words[0] for stanza in self._stanzas if is_class(stanza.words[0]) and name in stanza.words]
         keywords += [keyword for stanza in self._stanzas if name in stanza.words[1:2] for keyword in stanza.classes]
         return {keyword.replace("allow-", "") for keyword in keywords} & {"auto", "hotplug"}
 
-    def _select(self, name: str) -> List[Stanza]:
+    def _select(self, name: str) -> list[Stanza]:
         return [stanza for stanza in self._stanzas if stanza.interface == name and stanza.words[1] not in self._dormant]
 
-    def _list_options(self, name: str) -> List[str]:
+    def _list_options(self, name: str) -> list[str]:
         return [option for stanza in self._select(name) for option in stanza.options]
 
     def _uses_dhcp(self, name: str) -> bool:
@@ -219,7 +220,7 @@ class Ifupdown:
 
     def render(
         self, targets: Mapping[str, Target], links: Links, removed: AbstractSet[str], declared: AbstractSet[str]
-    ) -> Tuple[Dict[str, Optional[str]], Set[str]]:
+    ) -> tuple[dict[str, str | None], set[str]]:
         """Return the new files, and the interfaces whose configuration changes.
 
         `links` is the planned state. `declared` has the addresses that the inventory sets, or did set.
@@ -249,9 +250,9 @@ class Ifupdown:
             files[CLOUD_INIT] = "# Written by nebula.ha.host_network.\nnetwork: {config: disabled}\n"
         return dict(files), changed
 
-    def _build_stanzas(self, name: str, target: Target, successor: str, declared: AbstractSet[str]) -> List[Stanza]:
-        found: List[_Draft] = []
-        staying: List[str] = []
+    def _build_stanzas(self, name: str, target: Target, successor: str, declared: AbstractSet[str]) -> list[Stanza]:
+        found: list[_Draft] = []
+        staying: list[str] = []
         for source in target.sources:
             receives = bool(found)
             for stanza in self._select(source):
@@ -280,7 +281,7 @@ class Ifupdown:
         found[0] = (found[0][0], sorted(first, key=lambda option: not option.startswith(ADD_VLAN)))
         return [Stanza(("iface", name, *method), tuple(options)) for method, options in found]
 
-    def _build_device_options(self, name: str, target: Target) -> List[str]:
+    def _build_device_options(self, name: str, target: Target) -> list[str]:
         link = target.link
         current = list(filter(is_device_setting, self._list_options(name)))
         # bridge-utils would apply the option mtu to the ports too, where VLANs may need a larger one.
@@ -313,18 +314,18 @@ class Ifupdown:
         kept += [option for option in defaults if get_key(option) not in map(get_key, kept)]
         return own + kept + ([f"hwaddress {target.mac}"] if target.mac else [])
 
-    def _find_primary(self, bond: str, ports: Sequence[str]) -> List[str]:
+    def _find_primary(self, bond: str, ports: Sequence[str]) -> list[str]:
         """Return the bond-primary line, if any, of the ports that add themselves to a bond with bond-master."""
         members = (
             options for options in map(self._list_options, ports) if bond in _list_values(options, "bond-master")
         )
         return [option for options in members for option in options if get_key(option) == "bond-primary"][:1]
 
-    def after(self, files: Mapping[str, Optional[str]]) -> Ifupdown:
+    def after(self, files: Mapping[str, str | None]) -> Ifupdown:
         """Return the configuration with these files in place."""
         return Ifupdown({path: files.get(path) or "" for path in self._files})
 
-    def stop(self, names: Sequence[str]) -> List[List[str]]:
+    def stop(self, names: Sequence[str]) -> list[list[str]]:
         """Return the commands that stop DHCP and run the operator's down hooks. Other scripts would delete bridges."""
         return [command for name in filter(self._uses_dhcp, names) for command in dhcp.stop_clients(name)] + [
             ["ifdown", "--no-scripts", "--ignore-errors", name]
@@ -332,23 +333,23 @@ class Ifupdown:
             if any(get_key(option) in HOOKS[3:] for option in self._list_options(name))
         ]
 
-    def move_leases(self, moves: Mapping[str, str]) -> List[List[str]]:
+    def move_leases(self, moves: Mapping[str, str]) -> list[list[str]]:
         """Return the commands that let each interface continue the DHCP lease of its predecessor."""
         return [dhcp.copy_leases(old, new) for old, new in moves.items() if self._uses_dhcp(old)]
 
-    def await_start(self, name: str) -> List[List[str]]:
+    def await_start(self, name: str) -> list[list[str]]:
         """Return no commands: ifup returns when it is done."""
         return []
 
-    def render_boot_wait(self, carrier: str) -> Dict[str, str]:
+    def render_boot_wait(self, carrier: str) -> dict[str, str]:
         """Return no files: the boot waits for ifup."""
         return {}
 
-    def keep_masters(self, links: Links) -> List[List[str]]:
+    def keep_masters(self, links: Links) -> list[list[str]]:
         """Return no commands: ifup changes only the interfaces that it is given."""
         return []
 
-    def start(self, names: Sequence[str], existing: AbstractSet[str], tolerant: bool) -> List[List[str]]:
+    def start(self, names: Sequence[str], existing: AbstractSet[str], tolerant: bool) -> list[list[str]]:
         """Return the commands that apply the configuration to these interfaces."""
         ifup, commands = ["ifup", *(["--ignore-errors"] if tolerant else [])], []
         for name in filter(self._select, names):

@@ -5,8 +5,9 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator, Mapping
+from collections.abc import Set as AbstractSet
 from fnmatch import fnmatchcase
-from typing import AbstractSet, Iterator, Mapping, Optional
 
 from .declaration import Problem
 from .ifupdown_options import Place, get_key, list_staying, locate, uses_addresses_of
@@ -34,7 +35,7 @@ def check_move(stanza: Stanza, successor: str) -> Iterator[Problem]:
             yield Problem(problem, f"write {hook} instead of {get_key(option)}, or {later}")
 
 
-def check_takeover(stanza: Stanza) -> Optional[Problem]:
+def check_takeover(stanza: Stanza) -> Problem | None:
     """Return why a stanza cannot be copied into the block."""
     for option in stanza.options:
         if get_key(option).startswith("ovs-"):

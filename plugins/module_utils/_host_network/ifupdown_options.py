@@ -8,8 +8,8 @@ from __future__ import annotations
 import posixpath
 import re
 import shlex
+from collections.abc import Sequence
 from enum import Enum
-from typing import List, Optional, Sequence
 
 from . import sysctl
 
@@ -55,7 +55,7 @@ class _Effect(Enum):
     UNKNOWN = "unknown"
 
 
-def split_words(line: str) -> List[str]:
+def split_words(line: str) -> list[str]:
     """Split a line as ifupdown does, for which a no-break space is a letter."""
     return re.findall(r"\S+", line, re.ASCII)
 
@@ -98,7 +98,7 @@ def locate(option: str, old: str, new: str) -> Place:
     return Place.TOO_EARLY if outside and named and effects & needy else Place.ADDRESS
 
 
-def list_staying(iface: Sequence[str], options: Sequence[str], successor: str) -> List[str]:
+def list_staying(iface: Sequence[str], options: Sequence[str], successor: str) -> list[str]:
     """Return the lines besides device settings that stay on an interface which gives up its IP settings.
 
     `iface` has the words of the stanza's first line. A stanza without an address and a successor keeps all commands.
@@ -117,13 +117,13 @@ def uses_addresses_of(option: str, name: str) -> bool:
     return any(_find_effect(words) in (_Effect.IP, _Effect.RULE, _Effect.SYSCTL) for words in naming)
 
 
-def _split_commands(option: str) -> Optional[List[List[str]]]:
+def _split_commands(option: str) -> list[list[str]] | None:
     """Return the words of each simple command in a hook, or None if it has unbalanced quotes or a substitution."""
     # ifup ignores the exit status of a command that begins with a hyphen.
     script = option[len(get_key(option)) :].strip().lstrip("-")
     lexer = shlex.shlex(re.sub(r"[12&]?>>?\s*(/dev/null|&[12])", " ", script), posix=True, punctuation_chars=True)
     lexer.whitespace_split = True
-    commands: List[List[str]] = [[]]
+    commands: list[list[str]] = [[]]
     try:
         for word in lexer:
             if word in (";", "&&", "||", "|", "&"):

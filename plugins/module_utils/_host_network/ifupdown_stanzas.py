@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import re
 from dataclasses import dataclass, replace
-from typing import List, Tuple
 
 from .ifupdown_options import split_words
 from .quoting import quote
@@ -22,11 +21,11 @@ _BLANKS = " \t\r\v\f"
 class Stanza:
     """The words of a stanza's first line, its options, and the numbers of all these lines."""
 
-    words: Tuple[str, ...]
-    options: Tuple[str, ...] = ()
-    lines: Tuple[int, ...] = ()
+    words: tuple[str, ...]
+    options: tuple[str, ...] = ()
+    lines: tuple[int, ...] = ()
     # The keywords auto and allow-* that stand alone among the options, and so apply to the stanza's interface.
-    classes: Tuple[str, ...] = ()
+    classes: tuple[str, ...] = ()
     path: str = ""
 
     @property
@@ -49,11 +48,11 @@ def is_class(keyword: str) -> bool:
     return keyword == "auto" or keyword.startswith("allow-")
 
 
-def parse(content: str) -> List[Stanza]:
+def parse(content: str) -> list[Stanza]:
     """Split a file into stanzas, as ifupdown 0.8 does. An option outside any stanza becomes a stanza of its own."""
-    stanzas: List[Stanza] = []
+    stanzas: list[Stanza] = []
     joined = ""
-    numbers: Tuple[int, ...] = ()
+    numbers: tuple[int, ...] = ()
     closed = True
     for index, line in enumerate([*content.split("\n"), ""]):
         if not numbers and line.lstrip(_BLANKS)[:1] in ("", "#"):

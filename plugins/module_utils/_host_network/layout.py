@@ -5,8 +5,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from typing import Callable, Dict, Iterator, List, Mapping, Sequence, Tuple
 
 from . import bonds
 from .declaration import MANAGEMENT, Interface, Interfaces, Problem, check_bond_options, find_declared_mtu, find_masters
@@ -44,11 +44,11 @@ def _refuse_ovs(name: str, setting: str) -> Problem:
 
 def add_bridge(
     bridge: str, interfaces: Interfaces, carrier: str, links: Links, record: Record
-) -> Tuple[Dict[str, Interface], List[Problem]]:
+) -> tuple[dict[str, Interface], list[Problem]]:
     """Add one_bridge to the declaration, on top of the interface that would otherwise have the host's address."""
     found = dict(interfaces)
 
-    def refuse(problem: str, fix: str) -> Tuple[Dict[str, Interface], List[Problem]]:
+    def refuse(problem: str, fix: str) -> tuple[dict[str, Interface], list[Problem]]:
         return found, [Problem(problem, fix, "one_bridge")]
 
     chosen = next((name for name, interface in found.items() if MANAGEMENT in interface.networks), "")
@@ -119,7 +119,7 @@ class Layout:
         self.declared_addresses = {*record.addresses, *(address for own in self._added.values() for address in own)}
         self._owners = {strip_prefix(address): name for name, own in self._added.items() for address in own}
 
-    def check(self) -> List[Problem]:
+    def check(self) -> list[Problem]:
         """Return all reasons why the host cannot get this layout."""
         missing = sorted(name for name in self._named - self._defined if name not in self._links.keys() - self.removed)
         present = ", ".join(name for name, link in self._links.items() if name != "lo" and link.kind != TAP)
@@ -214,7 +214,7 @@ class Layout:
         ]
         return name if name in receivers else next(filter(None, receivers), own)
 
-    def _list_sources(self, name: str) -> Tuple[str, ...]:
+    def _list_sources(self, name: str) -> tuple[str, ...]:
         candidates = dict.fromkeys((self.source, name, *sorted(self.managed | self.removed)))
         return tuple(other for other in candidates if self._find_successor(other) == name)
 
@@ -265,7 +265,7 @@ class Layout:
         mtu = self._find_mtu(master if bonded else name)
         return replace(link, master=master, mtu=mtu, up=True, addresses=tuple(addresses), leased=tuple(leased))
 
-    def build_links(self) -> Dict[str, Link]:
+    def build_links(self) -> dict[str, Link]:
         """Return all interfaces of the host after the change."""
         links = {name: _clear_bond_options(link) for name, link in self._links.items() if name not in self.removed}
         links.update({name: self._build_link(name) for name in sorted(self.managed)})
@@ -275,7 +275,7 @@ class Layout:
                 links[port] = replace(links[port], mtu=links[name].mtu)
         return links
 
-    def build_targets(self) -> Dict[str, Target]:
+    def build_targets(self) -> dict[str, Target]:
         """Return the settings of the managed interfaces, in start order."""
         links = self.build_links()
         # On other NICs, the MAC address would exist twice in the network.

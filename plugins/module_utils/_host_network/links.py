@@ -6,8 +6,9 @@
 from __future__ import annotations
 
 import ipaddress
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
-from typing import Any, Dict, Iterable, Iterator, List, Mapping, Set, Tuple
+from typing import Any
 
 from .bonds import LACP, OPTIONS
 
@@ -28,19 +29,19 @@ class Link:
     mac: str = ""
     up: bool = True
     # Permanent addresses with their prefix lengths, and IPv4 addresses that expire.
-    addresses: Tuple[str, ...] = ()
-    leased: Tuple[str, ...] = ()
+    addresses: tuple[str, ...] = ()
+    leased: tuple[str, ...] = ()
     # In a planned bond, an empty option is left to the host's configuration.
     lacp_rate: str = ""
     xmit_hash_policy: str = ""
 
     @property
-    def bond_options(self) -> Dict[str, str]:
+    def bond_options(self) -> dict[str, str]:
         """The bond options that have a value, by the kernel's name."""
         return {option: getattr(self, option) for option in OPTIONS if getattr(self, option)}
 
     @property
-    def identity(self) -> Tuple[str, str, int]:
+    def identity(self) -> tuple[str, str, int]:
         """The properties that cannot change without deleting the interface."""
         return self.kind, self.parent, self.id
 
@@ -56,10 +57,10 @@ class Target:
     # Whether the inventory defines the device, and which device it is a port of. Otherwise these settings are kept.
     defined: bool = False
     rewired: bool = False
-    ports: Tuple[str, ...] = ()
+    ports: tuple[str, ...] = ()
     # The interfaces whose current IP settings this one gets, and the addresses that the inventory adds.
-    sources: Tuple[str, ...] = ()
-    added: Tuple[str, ...] = ()
+    sources: tuple[str, ...] = ()
+    added: tuple[str, ...] = ()
     # Empty keeps the current setting.
     mac: str = ""
 
@@ -69,17 +70,17 @@ def strip_prefix(address: str) -> str:
     return address.partition("/")[0]
 
 
-def map_moves(targets: Mapping[str, Target]) -> Dict[str, str]:
+def map_moves(targets: Mapping[str, Target]) -> dict[str, str]:
     """Map each interface whose IP settings move to the interface that gets them."""
     return {source: name for name, target in targets.items() for source in target.sources if source != name}
 
 
-def list_foreign(target: Target, declared: Iterable[str]) -> Set[str]:
+def list_foreign(target: Target, declared: Iterable[str]) -> set[str]:
     """Return the declared addresses, without prefix lengths, that are withdrawn or belong to another interface."""
     return set(map(strip_prefix, declared)) - set(map(strip_prefix, target.added))
 
 
-def parse_links(document: Iterable[Mapping[str, Any]]) -> Dict[str, Link]:
+def parse_links(document: Iterable[Mapping[str, Any]]) -> dict[str, Link]:
     """Convert the output of `ip -json -details address show`."""
     links = {}
     for item in document:
@@ -118,20 +119,20 @@ def is_on_link(address: str, link: Link) -> bool:
     return any(ipaddress.ip_address(address) in subnet for subnet in subnets)
 
 
-def list_lower(name: str, links: Links) -> List[str]:
+def list_lower(name: str, links: Links) -> list[str]:
     """Return the interfaces directly below an interface."""
     return [other for other, link in links.items() if link.master == name or other == links[name].parent]
 
 
-def list_stack(name: str, links: Links) -> Set[str]:
+def list_stack(name: str, links: Links) -> set[str]:
     """Return an interface and everything below it."""
     return {name}.union(*(list_stack(lower, links) for lower in list_lower(name, links)))
 
 
-def sort_for_start(names: Iterable[str], links: Links) -> List[str]:
+def sort_for_start(names: Iterable[str], links: Links) -> list[str]:
     """Sort interfaces from the bottom up, except that a bond precedes its ports, which may add themselves to it."""
 
-    def rank(name: str) -> Tuple[int, bool, str]:
+    def rank(name: str) -> tuple[int, bool, str]:
         bonded = links.get(links[name].master, Link()).kind == BOND
         return measure_height(links[name].master if bonded else name), bonded, name
 

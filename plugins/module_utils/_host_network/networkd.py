@@ -8,7 +8,8 @@ from __future__ import annotations
 import posixpath
 import re
 import shlex
-from typing import AbstractSet, Dict, Iterator, List, Mapping, Optional, Sequence, Set, Tuple
+from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Set as AbstractSet
 
 from . import bonds
 from .declaration import Problem, choose_interim_mtu
@@ -57,13 +58,13 @@ _MASTER_KEYS = ("Bond", "Bridge", "VRF", "BatmanAdvanced", "KeepMaster")
 _WRITE_KEEP_MASTER = r'mkdir -p "$1" && printf "[Network]\nKeepMaster=yes\n" >"$1/nebula-ha.conf"'
 _NO_IP = (("LinkLocalAddressing", "no"), ("IPv6AcceptRA", "no"))
 
-Entry = Tuple[str, str]
-Section = Tuple[str, List[Entry]]
+Entry = tuple[str, str]
+Section = tuple[str, list[Entry]]
 
 
-def parse(content: str) -> List[Section]:
+def parse(content: str) -> list[Section]:
     """Split a file into sections, which may repeat."""
-    sections: List[Section] = []
+    sections: list[Section] = []
     lines = (line.strip() for line in content.split("\n"))
     for line in "\n".join(line for line in lines if not line.startswith(("#", ";"))).replace("\\\n", " ").split("\n"):
         key, equals, value = line.partition("=")
@@ -81,11 +82,11 @@ def format_sections(sections: Sequence[Section]) -> str:
     )
 
 
-def _select(sections: Sequence[Section], name: str) -> List[Entry]:
+def _select(sections: Sequence[Section], name: str) -> list[Entry]:
     return [entry for section, entries in sections if section == name for entry in entries]
 
 
-def _list_effective(content: str) -> List[Section]:
+def _list_effective(content: str) -> list[Section]:
     """Parse a file without what [NetDev] repeats of the .network file, for which no interface needs a restart."""
     return [
         (name, [entry for entry in entries if name != "NetDev" or entry[0] not in _SHARED_KEYS])
@@ -93,18 +94,18 @@ def _list_effective(content: str) -> List[Section]:
     ]
 
 
-def pin_mtu(bridge: str, mtu: int) -> List[List[str]]:
+def pin_mtu(bridge: str, mtu: int) -> list[list[str]]:
     """Return the commands that keep a bridge from following the smallest MTU of its ports, such as a VM's."""
     return [["ip", "link", "set", "dev", bridge, "mtu", str(value)] for value in (choose_interim_mtu(mtu), mtu)]
 
 
-def pin_new_mtu(bridge: str, mtu: int) -> List[List[str]]:
+def pin_new_mtu(bridge: str, mtu: int) -> list[list[str]]:
     """Return the commands that pin the MTU of a bridge that networkd is creating, even if it gets no carrier."""
     wait = f"until test -d {shlex.quote(f'/sys/class/net/{bridge}')}; do sleep 0.1; done"
     return [["timeout", "15", "sh", "-c", wait], *pin_mtu(bridge, mtu)]
 
 
-def _render_mtu_unit(bridges: Mapping[str, int]) -> Dict[str, Optional[str]]:
+def _render_mtu_unit(bridges: Mapping[str, int]) -> dict[str, str | None]:
     """Return the unit that pins the bridges' MTUs at boot, which networkd's own files cannot do."""
     if not bridges:
         return dict.fromkeys((MTU_UNIT, MTU_DROP_IN))
@@ -116,7 +117,7 @@ def _render_mtu_unit(bridges: Mapping[str, int]) -> Dict[str, Optional[str]]:
     return {MTU_UNIT: "\n".join([*lines, ""]), MTU_DROP_IN: f"{header}\n[Unit]\nWants={name}\n"}
 
 
-def _rename(sections: Sequence[Section], old: str, new: str) -> List[Section]:
+def _rename(sections: Sequence[Section], old: str, new: str) -> list[Section]:
     pattern = re.compile(rf"(?<![\w.-]){re.escape(old)}(?![\w.-])")
     return [
         (name, [(key, pattern.sub(new, value) if key in _NAMING_KEYS else value) for key, value in entries])
@@ -151,17 +152,17 @@ class Networkd:
 
     def __init__(
         self,
-        networks: Mapping[str, Tuple[str, str]],
+        networks: Mapping[str, tuple[str, str]],
         files: Mapping[str, str],
-        netdevs: Optional[Mapping[str, Tuple[str, str]]] = None,
-        iaids: Optional[Mapping[str, int]] = None,
+        netdevs: Mapping[str, tuple[str, str]] | None = None,
+        iaids: Mapping[str, int] | None = None,
     ) -> None:
         self._networks, self._files, self._netdevs, self._iaids = networks, files, netdevs or {}, iaids or {}
 
-    def _read(self, name: str) -> List[Section]:
+    def _read(self, name: str) -> list[Section]:
         return parse(self._files.get(f"{PREFIX}{name}.network") or self._networks.get(name, ("", ""))[1])
 
-    def _read_netdev(self, name: str) -> List[Section]:
+    def _read_netdev(self, name: str) -> list[Section]:
         return parse(self._files.get(f"{PREFIX}{name}.netdev") or self._netdevs.get(name, ("", ""))[1])
 
     def find_bond_mode(self, name: str) -> str:
@@ -196,9 +197,9 @@ class Networkd:
 
     def render(
         self, targets: Mapping[str, Target], links: Links, removed: AbstractSet[str], declared: AbstractSet[str]
-    ) -> Tuple[Dict[str, Optional[str]], Set[str]]:
+    ) -> tuple[dict[str, str | None], set[str]]:
         """Return the new files, with None for those to delete, and the interfaces whose configuration changes."""
-        files: Dict[str, Optional[str]] = {
+        files: dict[str, str | None] = {
             f"{PREFIX}{name}.{suffix}": None for name in sorted(removed) for suffix in ("netdev", "network")
         }
         changed = set()
@@ -216,7 +217,7 @@ class Networkd:
 
     def _build_network(
         self, name: str, targets: Mapping[str, Target], removed: AbstractSet[str], declared: AbstractSet[str]
-    ) -> List[Section]:
+    ) -> list[Section]:
         target, current = targets[name], self._read(name)
         replaced = {"MTUBytes", "KeepMaster", *(["Bond", "Bridge"] if target.rewired else [])}
         link = [(key, value) for key, value in _select(current, "Link") if key not in replaced]
@@ -245,10 +246,10 @@ class Networkd:
 
     def _collect_ip_settings(
         self, name: str, target: Target, declared: AbstractSet[str]
-    ) -> Tuple[List[Entry], List[Section]]:
+    ) -> tuple[list[Entry], list[Section]]:
         """Return the IP settings in [Network], and the sections with all others."""
-        network: List[Entry] = []
-        sections: List[Section] = []
+        network: list[Entry] = []
+        sections: list[Section] = []
         for source in target.sources:
             found = _rename(self._read(source), source, name)
             entries = [entry for entry in _select(found, "Network") if entry[0] not in _DEVICE_KEYS]
@@ -266,30 +267,30 @@ class Networkd:
         added = [("Address", address) for address in target.added if strip_prefix(address) not in present]
         return (network or list(_NO_IP)) + added, sections
 
-    def after(self, files: Mapping[str, Optional[str]]) -> Networkd:
+    def after(self, files: Mapping[str, str | None]) -> Networkd:
         """Return the configuration with these files in place."""
         return Networkd(self._networks, {path: content for path, content in files.items() if content}, self._netdevs)
 
-    def stop(self, names: Sequence[str]) -> List[List[str]]:
+    def stop(self, names: Sequence[str]) -> list[list[str]]:
         """Return no commands: networkd has no hooks."""
         return []
 
-    def move_leases(self, moves: Mapping[str, str]) -> List[List[str]]:
+    def move_leases(self, moves: Mapping[str, str]) -> list[list[str]]:
         """Return no commands: the files have the client identifier."""
         return []
 
-    def await_start(self, name: str) -> List[List[str]]:
+    def await_start(self, name: str) -> list[list[str]]:
         """Return the command that waits until networkd has configured an interface."""
         return [[_WAIT_ONLINE, f"--interface={name}:off", "--timeout=15"]]
 
-    def render_boot_wait(self, carrier: str) -> Dict[str, str]:
+    def render_boot_wait(self, carrier: str) -> dict[str, str]:
         """Return the drop-in that replaces netplan's wait for interfaces that may no longer have an address."""
         if not self._files.keys() & {NETPLAN_WAIT, OWN_WAIT}:
             return {}
         command = f"{_WAIT_ONLINE} --interface={carrier}:routable"
         return {OWN_WAIT: f"# Written by nebula.ha.host_network.\n[Service]\nExecStart=\nExecStart={command}\n"}
 
-    def keep_masters(self, links: Links) -> List[List[str]]:
+    def keep_masters(self, links: Links) -> list[list[str]]:
         """Return the commands that keep interfaces in OpenNebula's bridges when networkd reloads.
 
         A reload reconfigures all of netplan's interfaces, because each daemon-reload rewrites their files. The drop-ins
@@ -303,12 +304,12 @@ class Networkd:
                 names.add(posixpath.basename(path))
         return [["sh", "-c", _WRITE_KEEP_MASTER, "-", f"/run/systemd/network/{name}.d"] for name in sorted(names)]
 
-    def start(self, names: Sequence[str], existing: AbstractSet[str], tolerant: bool) -> List[List[str]]:
+    def start(self, names: Sequence[str], existing: AbstractSet[str], tolerant: bool) -> list[list[str]]:
         """Return the commands that apply the configuration. A restart of networkd would affect all interfaces."""
         return [["networkctl", "reload"], *(["networkctl", "reconfigure", name] for name in names if name in existing)]
 
 
-def _build_bond(link: Link, current: Sequence[Entry]) -> List[Entry]:
+def _build_bond(link: Link, current: Sequence[Entry]) -> list[Entry]:
     declared = {_BOND_KEYS[option]: value for option, value in link.bond_options.items()}
     dropped = {"Mode"}
     if dict(current).get("Mode", "balance-rr") != link.mode:
@@ -320,7 +321,7 @@ def _build_bond(link: Link, current: Sequence[Entry]) -> List[Entry]:
     return entries if monitored else [*entries, ("MIIMonitorSec", "100ms")]
 
 
-def _build_netdev(name: str, link: Link, current: Sequence[Section], network: Sequence[Section]) -> List[Section]:
+def _build_netdev(name: str, link: Link, current: Sequence[Section], network: Sequence[Section]) -> list[Section]:
     """Merge the declaration into the current .netdev file, which the new one shadows.
 
     From systemd 257 on, a restart of networkd applies this file to the existing interface, and not the .network file

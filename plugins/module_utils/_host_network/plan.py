@@ -7,9 +7,11 @@ from __future__ import annotations
 
 import json
 import re
+from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Set as AbstractSet
 from dataclasses import asdict, dataclass, field, replace
 from fnmatch import fnmatch
-from typing import AbstractSet, Any, Dict, Iterator, List, Mapping, Optional, Sequence, Set, Tuple, Union
+from typing import Any
 
 from . import sysctl
 from .declaration import MANAGEMENT, Problem, check_networks, check_structure, parse
@@ -37,8 +39,8 @@ KEEPALIVED = "/etc/keepalived/keepalived.conf"
 _VRRP_INTERFACE = re.compile(r"(?m)^(\s*interface )(\S+)$")
 _ADD_MISSING_ADDRESS = 'ip -4 -oneline address show dev "$2" | grep -qF " $1 " || ip address add "$1" dev "$2"'
 
-Backend = Union[Ifupdown, Networkd]
-Command = List[str]
+Backend = Ifupdown | Networkd
+Command = list[str]
 
 
 @dataclass(frozen=True)
@@ -51,7 +53,7 @@ class Host:
     # The contents of all files that a plan may read or change, by path.
     files: Mapping[str, str] = field(default_factory=dict)
     # IPv4 routes over a gateway, as destination, gateway and interface.
-    routes: Sequence[Tuple[str, str, str]] = ()
+    routes: Sequence[tuple[str, str, str]] = ()
 
 
 @dataclass(frozen=True)
@@ -59,7 +61,7 @@ class Transition:
     """The commands to run before and after the files are written. A file without content is deleted."""
 
     before: Sequence[Command] = ()
-    files: Mapping[str, Optional[str]] = field(default_factory=dict)
+    files: Mapping[str, str | None] = field(default_factory=dict)
     after: Sequence[Command] = ()
 
 
@@ -75,7 +77,7 @@ class Plan:
     back: Transition = field(default_factory=Transition)
     # Whether the change interrupts keepalived's interface, and the routes that must survive it.
     stops_keepalived: bool = False
-    routes: Sequence[Tuple[str, str]] = ()
+    routes: Sequence[tuple[str, str]] = ()
 
     @property
     def changed(self) -> bool:
@@ -130,7 +132,7 @@ def _check_lines(layout: Layout, backend: Backend, host: Host, record: Record) -
     yield from sysctl.check_files(settings, map_moves(targets))
 
 
-def _check_routes(routes: Sequence[Tuple[str, str, str]], old: Links, new: Links) -> Iterator[Problem]:
+def _check_routes(routes: Sequence[tuple[str, str, str]], old: Links, new: Links) -> Iterator[Problem]:
     for to, gateway, name in routes:
         if is_on_link(gateway, old.get(name, Link())) and not any(is_on_link(gateway, link) for link in new.values()):
             fix = "keep an address in the gateway's subnet, or first remove the route from the host and its files"
@@ -191,7 +193,7 @@ def _restore_unconfigured(names: AbstractSet[str], host: Host, backend: Backend)
             ]
 
 
-def _widen(changed: AbstractSet[str], old: Links, new: Links, *backends: Backend) -> Set[str]:
+def _widen(changed: AbstractSet[str], old: Links, new: Links, *backends: Backend) -> set[str]:
     """Add the configured interfaces above the changed ones, and the ports of their bonds."""
     found = set(changed)
     pairs = [(name, link, links) for links in (old, new) for name, link in links.items() if link.kind != TAP]
@@ -208,9 +210,9 @@ def _widen(changed: AbstractSet[str], old: Links, new: Links, *backends: Backend
 
 def _build_transition(
     names: AbstractSet[str],
-    files: Mapping[str, Optional[str]],
-    origin: Tuple[Links, Backend],
-    goal: Tuple[Links, Backend],
+    files: Mapping[str, str | None],
+    origin: tuple[Links, Backend],
+    goal: tuple[Links, Backend],
     tolerant: bool,
 ) -> Transition:
     """Undo what the system's tools would not, then let them apply the files.
@@ -266,7 +268,7 @@ def _set(name: str, *settings: str) -> Command:
 
 def choose_probes(
     plan: Plan, addresses: Mapping[str, str], peers: Sequence[Mapping[str, Any]], old: Links
-) -> Tuple[Dict[str, int], Set[str]]:
+) -> tuple[dict[str, int], set[str]]:
     """Return the packet size with which to ping each gateway and peer, and those that must respond in any case.
 
     The others must respond only if they did before the change. A peer has an `address`, a `network`, and its current
@@ -291,7 +293,7 @@ def choose_probes(
 
 
 def list_defects(
-    wanted: Links, routes: Sequence[Sequence[str]], links: Links, present: Sequence[Tuple[str, str, str]]
+    wanted: Links, routes: Sequence[Sequence[str]], links: Links, present: Sequence[tuple[str, str, str]]
 ) -> Iterator[str]:
     """Describe how the host's interfaces and routes differ from the planned ones."""
     for name, link in wanted.items():

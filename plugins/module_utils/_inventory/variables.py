@@ -17,9 +17,10 @@ import math
 import re
 import unicodedata
 import zoneinfo
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Any, Callable, List, Mapping, Tuple
+from typing import Any
 from urllib.parse import quote, unquote_to_bytes, urlsplit
 
 from .._allow_list.extra import read_extra
@@ -149,7 +150,7 @@ def word(value: Any) -> str:
     return text(value).lower()
 
 
-def texts(value: Any) -> List[str]:
+def texts(value: Any) -> list[str]:
     """Read a list of strings. A string is split at commas, semicolons and whitespace."""
     if isinstance(value, str):
         return [text(part) for part in re.split(r"[\s,;]+", trim(value).strip("[]")) if trim(part)]
@@ -158,7 +159,7 @@ def texts(value: Any) -> List[str]:
     return [found for element in value if not empty(element) for found in texts(text(element))]
 
 
-def names(value: Any) -> List[str]:
+def names(value: Any) -> list[str]:
     """Read names that may have spaces, if they are the items of a list."""
     if isinstance(value, (list, tuple)):
         return [trim(name) for item in value if not empty(item) for name in re.split("[,;]", text(item)) if trim(name)]
@@ -208,7 +209,7 @@ def _to_idna(name: str) -> str:
     return found
 
 
-def servers(value: Any) -> List[str]:
+def servers(value: Any) -> list[str]:
     """Read NTP servers. A list item may include chrony options after the name."""
     found = []
     for element in value if isinstance(value, (list, tuple)) else texts(value):
@@ -222,7 +223,7 @@ def servers(value: Any) -> List[str]:
     return found
 
 
-def monitors(value: Any) -> List[str]:
+def monitors(value: Any) -> list[str]:
     """Read Ceph monitors as host or host:port. The mon_host line of ceph.conf is accepted, too."""
     if isinstance(value, str):
         value = re.sub(r"^mon[ _]host\s*=", "", trim(value))
@@ -251,7 +252,7 @@ def ceph_user(value: Any) -> str:
     return re.sub(r"^client\.(?=.)", "", text(value).strip("[]"))
 
 
-def disks(value: Any) -> List[str]:
+def disks(value: Any) -> list[str]:
     """Read device paths. A name as lsblk prints it, such as sdb, is completed."""
     found = [name if "/" in name else f"/dev/{name}" for name in texts(value)]
     for name in found:
@@ -260,7 +261,7 @@ def disks(value: Any) -> List[str]:
     return list(dict.fromkeys(found))
 
 
-def host_disks(value: Any) -> List[str]:
+def host_disks(value: Any) -> list[str]:
     """Read entries of the form HOST:DISK."""
     entries = [] if isinstance(value, bool) else [entry.partition(":") for entry in texts(value)]
     if isinstance(value, bool) or not all(host and "/" not in host and texts(disk) for host, _sep, disk in entries):
@@ -273,7 +274,7 @@ def mount_source(value: Any) -> str:
     return re.sub(r"\\(040| )", " ", text(value))
 
 
-def workarounds(value: Any) -> List[str]:
+def workarounds(value: Any) -> list[str]:
     """Read workaround names. Hyphens, as in the unit names, are accepted for underscores."""
     found = [name.lower().replace("-", "_") for name in texts(value)]
     unknown = [name for name in found if name not in NAMES]
@@ -337,7 +338,7 @@ def interface_name(value: Any) -> str:
     return name
 
 
-def mail_addresses(value: Any) -> List[str]:
+def mail_addresses(value: Any) -> list[str]:
     """Read mail addresses, also as mail programs copy them: Name <address> or mailto:address."""
     items = value if isinstance(value, (list, tuple)) else [value]
     joined = ",".join(text(item) for item in items if not empty(item))
@@ -396,7 +397,7 @@ def proxy_url(value: Any) -> str:
     return f"{scheme}://{login}@{server}" if login else f"{scheme}://{server}"
 
 
-def proxy_exceptions(value: Any) -> List[str]:
+def proxy_exceptions(value: Any) -> list[str]:
     """Read domains, addresses and networks, as in no_proxy. A domain may begin with a dot or with *."""
     found = []
     for entry in texts(value):
@@ -411,7 +412,7 @@ def proxy_exceptions(value: Any) -> List[str]:
     return list(dict.fromkeys(found))
 
 
-def mirrors(value: Any) -> List[str]:
+def mirrors(value: Any) -> list[str]:
     """Read servers and networks. A URL stands for its host and port."""
     found = []
     for entry in texts(value):
@@ -423,7 +424,7 @@ def mirrors(value: Any) -> List[str]:
     return list(dict.fromkeys(found))
 
 
-def server_accounts(value: Any) -> Mapping[str, List[str]]:
+def server_accounts(value: Any) -> Mapping[str, list[str]]:
     """Read the networks from which each account may act for other users."""
     # The error quotes no value, which may be the account's password.
     error = InvalidValueError("it does not map accounts to IP addresses", "write it like {billing: [192.0.2.201]}")
@@ -443,7 +444,7 @@ def server_accounts(value: Any) -> Mapping[str, List[str]]:
     return found
 
 
-def find_widened(sources: List[str]) -> Mapping[str, str]:
+def find_widened(sources: list[str]) -> Mapping[str, str]:
     """Map each host address with a prefix length, as `ip address` prints it, to the network that it stands for."""
     networks = {source: ipaddress.ip_network(source, strict=False) for source in sources}
     return {
@@ -453,7 +454,7 @@ def find_widened(sources: List[str]) -> Mapping[str, str]:
     }
 
 
-def ip_networks(value: Any) -> List[str]:
+def ip_networks(value: Any) -> list[str]:
     """Read IP addresses and networks."""
     found = texts(value)
     for entry in found:
@@ -469,7 +470,7 @@ def backup_repository(value: Any) -> str:
     return str(parse_location(text(value)))
 
 
-def times_of_day(value: Any) -> List[str]:
+def times_of_day(value: Any) -> list[str]:
     """Read times of day as HH:MM."""
     found = []
     for item in value if isinstance(value, (list, tuple)) else [value]:
@@ -593,7 +594,7 @@ class Setting:
     name: str
     reader: Reader
     default: Any = None
-    choices: Tuple[str, ...] = ()
+    choices: tuple[str, ...] = ()
 
     @classmethod
     def of(cls, name: str, option: Mapping[str, Any]) -> Setting:

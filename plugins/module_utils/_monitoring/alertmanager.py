@@ -47,7 +47,7 @@ def find_undelivered(log: str) -> dict[str, str]:
     found = {}
     for error in _GIVEN_UP.findall(log.rpartition(_LOADED)[2]):
         parts = _PART.split(error)[1:]
-        for receiver, integration, cause in zip(parts[::3], parts[1::3], parts[2::3]):
+        for receiver, integration, cause in zip(parts[::3], parts[1::3], parts[2::3], strict=False):
             # The body of an HTTP response may quote the secret path.
             short = re.sub(r".*?(unexpected status code \d+).*", r"\1", _hide_paths(cause))
             found[receiver if receiver == "heartbeat" else integration] = short[:300]

@@ -14,8 +14,6 @@ from typing import Any
 
 from .config import IMPLICIT_TLS_PORT
 
-# ssl.VERIFY_X509_PARTIAL_CHAIN, which Python defines only from 3.10 on.
-PARTIAL_CHAIN = 0x80000
 FIRST_ERROR_CODE, FIRST_PERMANENT_CODE, CHALLENGE_CODE = 400, 500, 334
 
 
@@ -37,7 +35,7 @@ def verify_mail(mail: Mapping[str, Any], timeout: float) -> None:
     host, _colon, port = mail["smarthost"].rpartition(":")
     # Alertmanager trusts any certificate in the system's store, without the strict checks of Python's default context.
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-    context.verify_flags |= PARTIAL_CHAIN
+    context.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN
     context.load_default_certs()
     try:
         with contextlib.closing(_connect(host, int(port), mail["hello"], timeout, context)) as client:

@@ -13,13 +13,14 @@ from __future__ import annotations
 import ipaddress
 import json
 import shlex
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from fnmatch import fnmatchcase
-from typing import Any, Dict, Iterator, List, Mapping, Optional, Sequence, Tuple
+from typing import Any
 
 # A rule has conditions as (key, negated, values) under "if", an action under "do" and a target chain under "to".
-Rule = Dict[str, Any]
-Chains = Dict[str, List[Rule]]
+Rule = dict[str, Any]
+Chains = dict[str, list[Rule]]
 
 OWN_TABLE_PREFIX = "nebula_ha_"
 # OpenNebula's chains for security groups, which can have thousands of rules.
@@ -51,17 +52,17 @@ class Packet:
     """The first packet of a connection. A `source` of None means any client."""
 
     version: int
-    source: Optional[str]
+    source: str | None
     protocol: str
-    port: Optional[int]
+    port: int | None
     # The bridge that the packet crosses. None means any interface but the loopback.
-    bridge: Optional[str] = None
+    bridge: str | None = None
 
 
-def foreign_filters(saved: Sequence[str], ruleset: str, hooks: Sequence[str] = ("input",)) -> List[Dict[str, Any]]:
+def foreign_filters(saved: Sequence[str], ruleset: str, hooks: Sequence[str] = ("input",)) -> list[dict[str, Any]]:
     """Return the filters that can drop packets, from iptables-save, ip6tables-save and `nft --json list ruleset`."""
-    found: List[Dict[str, Any]] = []
-    for family, text in zip(("ip", "ip6"), saved):
+    found: list[dict[str, Any]] = []
+    for family, text in zip(("ip", "ip6"), saved, strict=False):
         found += _parse_iptables_filters(family, text)
     # Rules of iptables-nft appear in both outputs, but nft cannot decode their conditions.
     known = {(item["family"], item["table"]) for item in found if item.pop("shared")}
@@ -85,7 +86,7 @@ def _reachable(chains: Chains, start: str) -> Chains:
     return found
 
 
-def _parse_iptables_filters(family: str, text: str) -> Iterator[Dict[str, Any]]:
+def _parse_iptables_filters(family: str, text: str) -> Iterator[dict[str, Any]]:
     """Yield a filter for each chain on one of HOOKS in the output of iptables-save."""
     shared = "(nf_tables)" in text.split("\n", 1)[0]
     table, policies, chains = "", {}, {}  # type: str, Dict[str, str], Chains
@@ -112,8 +113,8 @@ def _parse_iptables_filters(family: str, text: str) -> Iterator[Dict[str, Any]]:
                 }
 
 
-def _parse_iptables_rule(words: List[str]) -> Rule:
-    conditions: List[Any] = []
+def _parse_iptables_rule(words: list[str]) -> Rule:
+    conditions: list[Any] = []
     negated = False
     while words:
         option = words.pop(0)
@@ -138,14 +139,14 @@ def _parse_iptables_rule(words: List[str]) -> Rule:
     return {"if": conditions, "do": "nothing", "to": ""}
 
 
-def _nft_filters(ruleset: str) -> Iterator[Dict[str, Any]]:
+def _nft_filters(ruleset: str) -> Iterator[dict[str, Any]]:
     """Yield a filter for each nftables chain on one of HOOKS, except this collection's own."""
     try:
         items = json.loads(ruleset)["nftables"]
     except (ValueError, KeyError, TypeError):
         return
-    tables: Dict[Tuple[str, str], Chains] = {}
-    sets: Dict[Tuple[str, str, str], Any] = {}
+    tables: dict[tuple[str, str], Chains] = {}
+    sets: dict[tuple[str, str, str], Any] = {}
     for item in items:
         for kind in ("set", "map"):
             if kind in item:
@@ -176,7 +177,7 @@ def _nft_filters(ruleset: str) -> Iterator[Dict[str, Any]]:
 
 def _nft_rules(statements: Sequence[Mapping[str, Any]], sets: Mapping[str, Any]) -> Iterator[Rule]:
     """Convert an nftables rule. A verdict map yields one rule per element."""
-    conditions: List[Any] = []
+    conditions: list[Any] = []
     for kind, argument in (item for statement in statements for item in statement.items()):
         if kind == "match":
             conditions += _nft_conditions(argument["left"], argument["op"], argument["right"], sets)
@@ -198,12 +199,12 @@ def _nft_verdict(verdict: Mapping[str, Any]) -> Rule:
     return {"do": _VERDICTS.get(kind, kind), "to": argument["target"] if kind in ("jump", "goto") else ""}
 
 
-def _nft_conditions(left: Any, operator: str, right: Any, sets: Mapping[str, Any]) -> List[Any]:
+def _nft_conditions(left: Any, operator: str, right: Any, sets: Mapping[str, Any]) -> list[Any]:
     """Convert a match to conditions, including the protocol that its header field implies."""
     values = _nft_values(right, sets)
     key = _nft_key(left)
     known = bool(key) and values is not None and operator in ("==", "!=", "in")
-    found: List[Any] = [[key, operator == "!=", values] if known else UNKNOWN]
+    found: list[Any] = [[key, operator == "!=", values] if known else UNKNOWN]
     protocol = left.get("payload", {}).get("protocol") if isinstance(left, dict) else None
     if protocol in FAMILIES:
         found.append(["family", False, [f"ipv{FAMILIES[protocol][0]}"]])
@@ -229,7 +230,7 @@ def _nft_key(left: Any) -> str:
     return {"l4proto": "protocol", "nfproto": "family"}.get(meta, "")
 
 
-def _nft_values(right: Any, sets: Mapping[str, Any]) -> Optional[List[str]]:
+def _nft_values(right: Any, sets: Mapping[str, Any]) -> list[str] | None:
     """Convert the right-hand side of a match to strings. Return None if it is unsupported."""
     if isinstance(right, str) and right.startswith("@"):
         right = sets.get(right)
@@ -240,7 +241,7 @@ def _nft_values(right: Any, sets: Mapping[str, Any]) -> Optional[List[str]]:
     return known if len(known) == len(values) else None
 
 
-def _nft_value(value: Any) -> Optional[str]:
+def _nft_value(value: Any) -> str | None:
     if isinstance(value, dict) and "elem" in value:
         return _nft_value(value["elem"]["val"])
     if isinstance(value, dict) and "prefix" in value:
@@ -279,13 +280,13 @@ def _evaluate_chain(chains: Mapping[str, Sequence[Rule]], name: str, packet: Pac
     return ""
 
 
-def _evaluate_condition(key: str, negated: bool, values: Sequence[str], packet: Packet) -> Optional[bool]:
+def _evaluate_condition(key: str, negated: bool, values: Sequence[str], packet: Packet) -> bool | None:
     """Evaluate a condition for a packet. Return None if the result is unknown."""
     found = _match_condition(key, values, packet)
     return None if found is None else found != negated
 
 
-def _match_condition(key: str, values: Sequence[str], packet: Packet) -> Optional[bool]:
+def _match_condition(key: str, values: Sequence[str], packet: Packet) -> bool | None:
     if key == "source":
         return None if packet.source is None else any(_contains_address(value, packet.source) for value in values)
     if key == "protocol":
@@ -305,7 +306,7 @@ def _match_condition(key: str, values: Sequence[str], packet: Packet) -> Optiona
     return None
 
 
-def _match_interface(values: Sequence[str], bridge: Optional[str]) -> Optional[bool]:
+def _match_interface(values: Sequence[str], bridge: str | None) -> bool | None:
     if bridge is None:
         return False if list(values) == ["lo"] else None
     # iptables writes the wildcard as +.

@@ -9,8 +9,10 @@ both. Preflight uses the table to detect port conflicts, and the role READMEs ar
 
 from __future__ import annotations
 
+from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Set as AbstractSet
 from dataclasses import dataclass
-from typing import AbstractSet, Any, Dict, Iterable, List, Mapping, Optional, Sequence, Tuple
+from typing import Any
 
 from .._monitoring import settings as monitoring
 
@@ -42,9 +44,9 @@ SYSTEM = ("sshd",)
 ACME_SWITCHES = ("one_acme_directory",)
 
 
-def map_host_groups(groups: Mapping[str, Iterable[str]], ours: Iterable[str] = GROUPS) -> Dict[str, List[str]]:
+def map_host_groups(groups: Mapping[str, Iterable[str]], ours: Iterable[str] = GROUPS) -> dict[str, list[str]]:
     """Map each host of the cloud to the collection's inventory groups that it belongs to."""
-    parts: Dict[str, List[str]] = {}
+    parts: dict[str, list[str]] = {}
     for group in ours:
         for name in groups.get(group, ()):
             parts.setdefault(str(name), []).append(group)
@@ -57,22 +59,22 @@ class Port:
 
     role: str
     service: str
-    number: Optional[int]
-    protocols: Tuple[str, ...]
+    number: int | None
+    protocols: tuple[str, ...]
     listens: str
-    sources: Tuple[str, ...]
+    sources: tuple[str, ...]
     purpose: str
-    groups: Tuple[str, ...]
+    groups: tuple[str, ...]
     variable: str = ""
     beside: str = ""
     # The end of a port range. Its ports are allocated as VMs need them.
-    last: Optional[int] = None
+    last: int | None = None
     # False if the cloud itself never connects to the port, so that another firewall may close it.
     required: bool = True
     # The optional dedicated network that carries the traffic: storage or migration.
     network: str = ""
     # If given, the port is used only if one of these variables is set.
-    switches: Tuple[str, ...] = ()
+    switches: tuple[str, ...] = ()
 
     def is_enabled(self, values: Mapping[str, Any]) -> bool:
         """Return whether the cloud uses the port, given its variables."""
@@ -81,7 +83,7 @@ class Port:
 
 _TCP = ("tcp",)
 
-PORTS: Tuple[Port, ...] = (
+PORTS: tuple[Port, ...] = (
     Port("common", "sshd", 22, _TCP, ALL, (CONTROLLER,), "Ansible", GROUPS),
     Port("common", "time servers", 123, ("udp",), OUTSIDE, (ITSELF,), "NTP, except in containers", GROUPS),
     Port(
@@ -310,7 +312,7 @@ class Claim:
 
     port: Port
     number: int
-    address: Optional[str]
+    address: str | None
 
     def meets(self, other: Claim) -> bool:
         """Return whether two bindings conflict."""
@@ -326,7 +328,7 @@ def listening(port: Port, groups: AbstractSet[str]) -> bool:
     return port.listens != OUTSIDE and bool(set(port.groups) & groups) and (not port.beside or port.beside in groups)
 
 
-def number_of(port: Port, values: Mapping[str, Any]) -> Optional[int]:
+def number_of(port: Port, values: Mapping[str, Any]) -> int | None:
     """Return the configured port number, or None if there is none or its variable is not a number."""
     value = values.get(port.variable, port.number)
     if isinstance(value, bool) or not str(value).strip().isdigit():
@@ -336,9 +338,9 @@ def number_of(port: Port, values: Mapping[str, Any]) -> Optional[int]:
 
 def claims(
     table: Sequence[Port], groups: AbstractSet[str], address: str, floating: str, values: Mapping[str, Any]
-) -> List[Claim]:
+) -> list[Claim]:
     """Return the ports that a host in the given groups binds, except ranges, which are used on demand."""
-    places: Dict[str, Optional[str]] = {
+    places: dict[str, str | None] = {
         ALL: None,
         OWN: address,
         VIRTUAL_IP: floating or address,
@@ -362,7 +364,7 @@ def reserve_console_ports(table: Sequence[Port], values: Mapping[str, Any]) -> s
     return ",".join([*(f"{low}:{high}" if high > low else str(low) for low, high in taken), f"{last + 1}:65536"])
 
 
-def collisions(all_claims: List[Claim]) -> List[Tuple[Claim, Claim]]:
+def collisions(all_claims: list[Claim]) -> list[tuple[Claim, Claim]]:
     """Return the pairs of conflicting bindings."""
     return [
         (one, other)

@@ -272,8 +272,8 @@ def _check_privacy(group: Collection[_Member], common: str) -> Iterator[tuple[in
         else one.network
         for one in group
     ]
-    kinds, networks = dict(zip(keys, group)), {one.network: one for one in group}
-    for key, own in zip(keys, group):
+    kinds, networks = dict(zip(keys, group, strict=False)), {one.network: one for one in group}
+    for key, own in zip(keys, group, strict=False):
         strangers = (one for kind, one in kinds.items() if kind != key and one.network != own.network)
         conflict = overlapping.get(own.network) or next(strangers, None)
         other = conflict or next((one for one in networks.values() if one.network != own.network), None)

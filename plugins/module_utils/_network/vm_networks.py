@@ -192,7 +192,7 @@ def _parse_network(item: Element) -> Network:
         # Pairs of an index in the range and its owner (AddressRange::allocated_to_attr).
         numbers = [int(word) for word in one.get("ALLOCATED", "").split() if word.isdecimal()]
         first = read_span(one).start
-        for index, owner in zip(numbers[::2], numbers[1::2]):
+        for index, owner in zip(numbers[::2], numbers[1::2], strict=False):
             address = str(IPv4Address((first + index) % 2**32))
             # An address on hold belongs to the VM -1.
             if not owner & _VM or owner & _ID_MASK == _ID_MASK:

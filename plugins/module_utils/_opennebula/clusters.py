@@ -5,8 +5,6 @@
 
 from __future__ import annotations
 
-from typing import Dict, Optional
-
 from .._api.client import MERGE, Client
 from .._api.writer import change
 from .._resources.attributes import Vector, get_vectors
@@ -15,7 +13,7 @@ from .._resources.comparison import Kind, Resource, parse, template
 CLUSTERS = Kind("cluster", "cluster", "CLUSTER", owned=False)
 
 
-def read_clusters(client: Client) -> Dict[str, Resource]:
+def read_clusters(client: Client) -> dict[str, Resource]:
     """Fetch all clusters by name."""
     pool = client.pool(lambda text: parse(CLUSTERS, text), "one.clusterpool.info", CLUSTERS.owned)
     return {cluster.name: cluster for cluster in pool}
@@ -26,7 +24,7 @@ def get_vector(cluster: Resource, name: str) -> Vector:
     return next(iter(get_vectors(cluster.attributes, name)), {})
 
 
-def diff_vector(cluster: Resource, name: str, wanted: Vector) -> Dict[str, str]:
+def diff_vector(cluster: Resource, name: str, wanted: Vector) -> dict[str, str]:
     """Describe the update of a vector as an Ansible diff."""
     before, after = (template({name: [value] if value else []}) for value in (get_vector(cluster, name), wanted))
     return {"before_header": cluster.name, "after_header": cluster.name, "before": before, "after": after}
@@ -38,7 +36,7 @@ def update_vector(client: Client, cluster: Resource, name: str, wanted: Vector, 
     def call() -> None:
         client.call("one.cluster.update", cluster.id, template({name: [wanted]}), MERGE)
 
-    def poll() -> Optional[bool]:
+    def poll() -> bool | None:
         return get_vector(read_clusters(client)[cluster.name], name) == wanted or None
 
     what = f"{name} of the cluster {cluster.name}"

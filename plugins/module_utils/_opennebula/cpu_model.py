@@ -5,8 +5,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import dataclass, field
-from typing import Dict, List, Optional, Sequence, Tuple
 
 from .._resources.attributes import Vector
 
@@ -52,13 +52,13 @@ class Node:
 
     name: str
     setting: str
-    models: Tuple[str, ...]
+    models: tuple[str, ...]
     vendor: str = ""
     # Why `models` is unknown.
     error: str = ""
     joining: bool = False
     # The CPU features that VMs can use.
-    features: Tuple[str, ...] = ()
+    features: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True)
@@ -73,7 +73,7 @@ class Cluster:
     # Whether vmm_exec_kvm.conf has a CPU_MODEL, which the cluster's would override.
     driver_default: bool = False
     # Hosts of the cluster that this run does not cover.
-    others: Tuple[str, ...] = ()
+    others: tuple[str, ...] = ()
 
 
 @dataclass
@@ -81,8 +81,8 @@ class Plan:
     """The cluster's new CPU_MODEL, the errors of nodes that must not be registered, and messages for the operator."""
 
     cpu_model: Vector
-    errors: Dict[str, str] = field(default_factory=dict)
-    messages: List[str] = field(default_factory=list)
+    errors: dict[str, str] = field(default_factory=dict)
+    messages: list[str] = field(default_factory=list)
 
 
 def select_best(nodes: Sequence[Node]) -> str:
@@ -105,7 +105,7 @@ def plan_cluster(cluster: Cluster, nodes: Sequence[Node]) -> Plan:
     settings = {_normalize(node.setting, nodes) for node in nodes}
     named = sorted(settings - {AUTO, NONE})
     probed = [node for node in nodes if not node.error]
-    wanted: Optional[str] = None
+    wanted: str | None = None
     if len(named) > 1:
         error = f"{VARIABLE} differs within the cluster {cluster.name} ({', '.join(named)}). Set one value per cluster."
         plan.errors = {node.name: error for node in nodes if _normalize(node.setting, nodes) in named}
@@ -137,13 +137,13 @@ def _normalize(setting: str, nodes: Sequence[Node]) -> str:
     return {**spellings, **KEYWORDS}.get(setting.strip().lower(), setting.strip())
 
 
-def _own_features(cpu_model: Vector) -> List[str]:
+def _own_features(cpu_model: Vector) -> list[str]:
     """Return the FEATURES, unless an operator has set or edited them."""
     features = cpu_model.get("FEATURES", "")
     return features.split(",") if features and features == cpu_model.get(FEATURES_MARKER) else []
 
 
-def _list_missing(cpu_model: Vector, node: Node) -> List[str]:
+def _list_missing(cpu_model: Vector, node: Node) -> list[str]:
     return [name for name in _own_features(cpu_model) if name not in node.features]
 
 
@@ -152,7 +152,7 @@ def _without_ours(cpu_model: Vector) -> Vector:
     return {key: value for key, value in cpu_model.items() if key not in ours}
 
 
-def _advise_immune(cluster: Cluster, best: str) -> List[str]:
+def _advise_immune(cluster: Cluster, best: str) -> list[str]:
     """Recommend a better model than an earlier release has selected. Only the operator changes a cluster's model."""
     current = cluster.cpu_model.get("MODEL", "")
     if cluster.cpu_model.get(MARKER) != current or "FEATURES" in cluster.cpu_model or current not in X86_64_V3:
@@ -166,7 +166,7 @@ def _advise_immune(cluster: Cluster, best: str) -> List[str]:
     return [message]
 
 
-def _lacking(nodes: Sequence[Node], model: str) -> List[Node]:
+def _lacking(nodes: Sequence[Node], model: str) -> list[Node]:
     return [node for node in nodes if model not in node.models]
 
 

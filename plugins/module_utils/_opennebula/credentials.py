@@ -7,13 +7,12 @@ from __future__ import annotations
 
 import os
 import stat
-from typing import List
 
 # .ssh is excluded: each host has its own key pair, and the private key never leaves the host (role oneadmin_ssh).
 DIRECTORIES = (".one",)
 
 
-def list_shared_files(home: str) -> List[str]:
+def list_shared_files(home: str) -> list[str]:
     """List the regular files to share, relative to oneadmin's home directory."""
     found = []
     for directory in DIRECTORIES:

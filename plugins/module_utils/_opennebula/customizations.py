@@ -18,7 +18,8 @@ import os
 import pwd
 import re
 import stat
-from typing import Any, Dict, Iterator, Mapping, Optional, Set, Tuple
+from collections.abc import Iterator, Mapping
+from typing import Any
 
 from .._system import safe_paths
 from .oned_conf import edit, parse
@@ -30,7 +31,7 @@ TREES = ("/etc/one", "/var/lib/one/remotes")
 PATTERNS = ("/var/lib/one/.ssh/config", "/var/lib/one/*.yaml")
 
 # By path: None for a removed file. Otherwise owner, group and mode, with `content`, `link`, or neither for a directory.
-Files = Dict[str, Optional[Dict[str, Any]]]
+Files = dict[str, dict[str, Any] | None]
 
 
 def _read_lines(path: str) -> Iterator[str]:
@@ -38,7 +39,7 @@ def _read_lines(path: str) -> Iterator[str]:
         yield from (line.rstrip("\n") for line in handle)
 
 
-def _read_packages(root: str) -> Tuple[Set[str], Dict[str, str]]:
+def _read_packages(root: str) -> tuple[set[str], dict[str, str]]:
     """Return the paths of OpenNebula's packages, and dpkg's MD5 sums of those that are regular files."""
     info = f"{glob.escape(root)}/var/lib/dpkg/info/opennebula*"
     paths = {line for path in glob.glob(f"{info}.list") for line in _read_lines(path)}
@@ -58,7 +59,7 @@ def _list_paths(root: str) -> Iterator[str]:
         yield from (path[len(root) :] for path in glob.glob(glob.escape(root) + pattern))
 
 
-def _describe(status: os.stat_result, **more: str) -> Dict[str, Any]:
+def _describe(status: os.stat_result, **more: str) -> dict[str, Any]:
     owner = group = "root"
     with contextlib.suppress(KeyError):
         owner = pwd.getpwuid(status.st_uid).pw_name
@@ -100,7 +101,7 @@ def localize(path: str, content: bytes, address: str) -> bytes:
     return text.encode("utf-8", "surrogateescape")
 
 
-def _is_specific(address: Optional[str]) -> bool:
+def _is_specific(address: str | None) -> bool:
     try:
         return not ipaddress.ip_address(address or "::").is_unspecified
     except ValueError:
@@ -117,7 +118,7 @@ def _resolve_access(entry: Mapping[str, Any]) -> safe_paths.Access:
     return safe_paths.Access(uid, gid, entry["mode"] & 0o777)
 
 
-def apply(root: str, path: str, entry: Optional[Mapping[str, Any]], address: str, check_mode: bool) -> bool:
+def apply(root: str, path: str, entry: Mapping[str, Any] | None, address: str, check_mode: bool) -> bool:
     """Give one path the state that it has on the source. Return whether that is a change."""
     target = root + path
     if entry is None:

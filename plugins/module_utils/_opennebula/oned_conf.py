@@ -10,11 +10,11 @@ is preserved byte for byte: comments (also inside vectors), order, formatting an
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import lru_cache, reduce
 from itertools import groupby
-from typing import Any, Callable
+from typing import Any
 
 from .._inventory.redaction import redact
 

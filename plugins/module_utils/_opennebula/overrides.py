@@ -13,7 +13,7 @@ import json
 import os
 import re
 from collections.abc import Iterator, Mapping
-from typing import Any, Dict, NamedTuple, Optional
+from typing import Any, NamedTuple
 
 from .._inventory.errors import InvalidValueError
 from .._resources.values import WORD_FIXES
@@ -21,7 +21,7 @@ from . import rebalancing
 from .oned_conf import RECORD_PREFIX
 
 # Values by path. None removes a setting.
-Values = Dict[str, Optional[str]]
+Values = dict[str, str | None]
 
 _PATH = re.compile(r"(\w+)(?:\[([^\]\n]+)\])?(?:/(\w+))?", re.ASCII)
 QUOTA_ATTRIBUTE = "QUOTA_VM_ATTRIBUTE"
@@ -82,7 +82,7 @@ class Address(NamedTuple):
 
     def overlaps(self, other: Address) -> bool:
         """Return whether both address the same setting, or one contains the other."""
-        return all(not mine or not theirs or mine == theirs for mine, theirs in zip(self, other))
+        return all(not mine or not theirs or mine == theirs for mine, theirs in zip(self, other, strict=False))
 
 
 def read_settings(given: Any) -> Values:
@@ -102,7 +102,7 @@ def read_settings(given: Any) -> Values:
     return values
 
 
-def _expand(address: Address, value: Any) -> Iterator[tuple[Address, Optional[str]]]:
+def _expand(address: Address, value: Any) -> Iterator[tuple[Address, str | None]]:
     name = address.name
     if address.path == QUOTA_ATTRIBUTE and value is None:
         yield address, None
@@ -127,7 +127,7 @@ def _expand(address: Address, value: Any) -> Iterator[tuple[Address, Optional[st
         yield address, None if value is None else _read_value(address, value)
 
 
-def _expand_repeated(address: Address, value: Any) -> Iterator[tuple[Address, Optional[str]]]:
+def _expand_repeated(address: Address, value: Any) -> Iterator[tuple[Address, str | None]]:
     if address.key or (value is None and not address.selector):
         raise InvalidValueError(f"{address.name} can occur several times", "write a list of the values to add")
     if address.selector:

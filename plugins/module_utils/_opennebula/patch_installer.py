@@ -130,7 +130,9 @@ class _Draft:
                 if not (file := self.read(path)):
                     raise PatchError(f"{path} is missing")
                 try:
-                    found.update(zip((f"{need} in {name}" for need in needs), find_needed(file.text, *needs)))
+                    found.update(
+                        zip((f"{need} in {name}" for need in needs), find_needed(file.text, *needs), strict=False)
+                    )
                 except PatchError as error:
                     raise PatchError(f"{path} {error}") from None
         return found

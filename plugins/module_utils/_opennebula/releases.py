@@ -6,8 +6,9 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import Any, Dict, FrozenSet, Iterable, List, Mapping, Optional, Sequence, Tuple
+from typing import Any
 
 from .series import NEWEST, of_every
 
@@ -16,7 +17,7 @@ from .series import NEWEST, of_every
 class Release:
     """X.Y.Z, or X.Y.Z.P for a patch of the Community Edition; X.Y is a series. Releases compare by number."""
 
-    numbers: Tuple[int, ...]
+    numbers: tuple[int, ...]
 
     def __str__(self) -> str:
         return ".".join(str(number) for number in self.numbers)
@@ -32,14 +33,14 @@ class Release:
         return len(self.numbers) == 2
 
 
-def parse(text: str) -> Optional[Release]:
+def parse(text: str) -> Release | None:
     """Parse a series or release. Return None for any other string."""
     if not re.fullmatch(r"\d{1,4}(\.\d{1,4}){1,3}", text, re.ASCII):
         return None
     return Release(tuple(int(part) for part in text.split(".")))
 
 
-def packaged(version: str) -> Optional[Release]:
+def packaged(version: str) -> Release | None:
     """The release in a package's version, such as 6.10.5 in 6.10.5-1+standin1."""
     found = parse(re.split("[-+~]", version.rpartition(":")[2])[0])
     return None if found is None or found.is_series else found
@@ -55,17 +56,17 @@ def is_standin(version: str) -> bool:
     return "standin" in version
 
 
-def declared(value: Any) -> Optional[Release]:
+def declared(value: Any) -> Release | None:
     """Parse one_version. Return None if it is empty or invalid."""
     return parse(str("" if value is None else value).strip())
 
 
-def own_packages(packages: Iterable[str]) -> List[str]:
+def own_packages(packages: Iterable[str]) -> list[str]:
     """Select OpenNebula's packages from a list of package names."""
     return sorted(name for name in packages if name.startswith("opennebula"))
 
 
-def outdated(packages: Mapping[str, str], release: Optional[Release]) -> List[str]:
+def outdated(packages: Mapping[str, str], release: Release | None) -> list[str]:
     """Return the installed OpenNebula packages that are not of the given release."""
     return [] if release is None else [name for name in own_packages(packages) if packaged(packages[name]) != release]
 
@@ -83,13 +84,13 @@ class PackageHost:
     held: Sequence[str] = ()
 
     @property
-    def release(self) -> Optional[Release]:
+    def release(self) -> Release | None:
         """The newest installed release. An interrupted upgrade can leave packages of two."""
         found = (packaged(self.packages[name]) for name in own_packages(self.packages))
         return max((release for release in found if release is not None), default=None)
 
 
-def running(machines: Iterable[PackageHost]) -> Optional[Release]:
+def running(machines: Iterable[PackageHost]) -> Release | None:
     """Return the cloud's release: the newest on a front-end that has the zone, or else on any front-end.
 
     An interrupted upgrade leaves two releases, and a database opened by the newer one cannot be downgraded.
@@ -99,7 +100,7 @@ def running(machines: Iterable[PackageHost]) -> Optional[Release]:
     return max((host.release for host in zone or frontends if host.release), default=None)
 
 
-def list_directories(wanted: Optional[Release], current: Optional[Release] = None) -> List[str]:
+def list_directories(wanted: Release | None, current: Release | None = None) -> list[str]:
     """Return the upstream repository directories to query, starting with the one to install from.
 
     A series directory may have only its latest release. A three-part release also has its own directory, without the
@@ -111,7 +112,7 @@ def list_directories(wanted: Optional[Release], current: Optional[Release] = Non
     return [str(release), release.series] if wanted else [release.series, str(release)]
 
 
-def select_hosts_to_query(wanted: Optional[Release], machines: Mapping[str, PackageHost]) -> FrozenSet[str]:
+def select_hosts_to_query(wanted: Release | None, machines: Mapping[str, PackageHost]) -> frozenset[str]:
     """Return the hosts that must query their repository, because they lack packages or may be upgraded.
 
     If the inventory tracks a series, all hosts query on every run, because that is the only way to find new patches.
@@ -127,8 +128,8 @@ def select_hosts_to_query(wanted: Optional[Release], machines: Mapping[str, Pack
 
 
 def choose(
-    wanted: Optional[Release], machines: Mapping[str, PackageHost], offers: Mapping[str, Sequence[Release]]
-) -> Optional[Release]:
+    wanted: Release | None, machines: Mapping[str, PackageHost], offers: Mapping[str, Sequence[Release]]
+) -> Release | None:
     """Select one release for all hosts. Return None if their repositories share no suitable release.
 
     `offers` has the results of the successful repository queries. An explicit release is used as given. With no version
@@ -149,14 +150,14 @@ def choose(
     return max((release for release in (newest, current) if release is not None), default=None)
 
 
-def _common(offers: Iterable[Sequence[Release]]) -> FrozenSet[Release]:
+def _common(offers: Iterable[Sequence[Release]]) -> frozenset[Release]:
     """Return the releases that all repositories offer."""
     sets = [frozenset(releases) for releases in offers]
     return frozenset.intersection(*sets) if sets else frozenset()
 
 
 # Patterns that classify apt's error messages. The first match wins.
-_REASONS: Dict[str, str] = {
+_REASONS: dict[str, str] = {
     "proxy": r"\b407\b|proxy auth|invalid response from proxy",
     "login": r"\b40[13]\b|unauthori[sz]ed|forbidden",
     "absent": r"\b404\b|not have a release file|file not found|no such file",

@@ -9,13 +9,14 @@ Roles read it with the of_series filter. Every field is in use, and every series
 from __future__ import annotations
 
 import re
+from collections.abc import Mapping
 from dataclasses import dataclass, replace
-from typing import Any, Dict, Mapping, Optional, Tuple
+from typing import Any
 
 from .._network.ports import ITSELF, LOOPBACK, OWN, PORTS, YIELDING, Port
 
 # Operating system releases, oldest first, by the ID in os-release.
-Systems = Mapping[str, Tuple[str, ...]]
+Systems = Mapping[str, tuple[str, ...]]
 # The directory of the nodes' drivers up to 7.4, and so of every cloud that has no record of it yet.
 FIRST_NODE_SCRIPTS = "/var/tmp/one"  # noqa: S108
 
@@ -43,20 +44,20 @@ class Series:
     # Systems that preflight accepts with a warning: distributions.py has their values, which are untested.
     untested: Systems
     # The packages that the roles install. Each list starts with OpenNebula's own package.
-    frontend_packages: Tuple[str, ...]
-    node_packages: Tuple[str, ...]
-    web_packages: Tuple[str, ...]
-    leader_packages: Tuple[str, ...]
-    ssh_packages: Tuple[str, ...]
-    leader_services: Tuple[Service, ...]
+    frontend_packages: tuple[str, ...]
+    node_packages: tuple[str, ...]
+    web_packages: tuple[str, ...]
+    leader_packages: tuple[str, ...]
+    ssh_packages: tuple[str, ...]
+    leader_services: tuple[Service, ...]
     # The name of OneGate's listen address setting.
     gate_address: str
     # The protocols of oned's API.
-    api_protocols: Tuple[str, ...]
+    api_protocols: tuple[str, ...]
     # The role that installs the web interface.
     web: str
     # Ports in addition to those common to all series (_network/ports.py).
-    own_ports: Tuple[Port, ...]
+    own_ports: tuple[Port, ...]
     # Whether oned has the optimizer OneDRS.
     has_drs: bool = False
     # Whether the role backup supports the series.
@@ -68,7 +69,7 @@ class Series:
     # The machine type of a VM that names none.
     machine_type: str = "pc"
     # The releases that this collection has been tested with, oldest first.
-    tested_releases: Tuple[str, ...] = ()
+    tested_releases: tuple[str, ...] = ()
     # Where the leader copies the drivers on a node. Programs on the hosts get it from node_scripts.py.
     node_scripts: str = FIRST_NODE_SCRIPTS
     # Where a node's monitoring probes keep their data.
@@ -80,7 +81,7 @@ class Series:
         return bool(self.tested_releases)
 
     @property
-    def ports(self) -> Tuple[Port, ...]:
+    def ports(self) -> tuple[Port, ...]:
         """All ports of a cloud of this series."""
         return (*PORTS, *self.own_ports)
 
@@ -199,23 +200,23 @@ _TABLE = (
         ),
     ),
 )
-SERIES: Dict[str, Series] = {series.name: series for series in _TABLE}
+SERIES: dict[str, Series] = {series.name: series for series in _TABLE}
 NEWEST = _TABLE[-1]
 EVERY_NODE_SCRIPTS = tuple(dict.fromkeys(series.node_scripts for series in _TABLE))
 
 
-def of_every(field: str) -> Tuple[Any, ...]:
+def of_every(field: str) -> tuple[Any, ...]:
     """Return the distinct items of a field across all series."""
     return tuple(dict.fromkeys(item for series in SERIES.values() for item in getattr(series, field)))
 
 
-def series_of(*releases: str) -> Optional[Series]:
+def series_of(*releases: str) -> Series | None:
     """Return the series of the first argument that belongs to a known one. Each is a release, a series or empty."""
     names = (".".join(release.split(".")[:2]) for release in releases)
     return next((SERIES[name] for name in names if name in SERIES), None)
 
 
-def inherit(release: str) -> Optional[Series]:
+def inherit(release: str) -> Series | None:
     """Return the newest row for the untested series of a release. Return None unless that series is later than all."""
     found = re.match(r"(\d{1,4})\.(\d{1,4})(\.|$)", release, re.ASCII)
     if not found or [int(found[1]), int(found[2])] <= [int(number) for number in NEWEST.name.split(".")]:
@@ -223,7 +224,7 @@ def inherit(release: str) -> Optional[Series]:
     return replace(NEWEST, name=f"{found[1]}.{found[2]}", tested_releases=())
 
 
-def accepted_series(release: str, consent: str) -> Optional[Series]:
+def accepted_series(release: str, consent: str) -> Series | None:
     """Return the series of a release, if the table has it or if it is the untested one that `consent` names."""
     untested = inherit(release)
     return series_of(release) or (untested if untested and untested.name == consent else None)

@@ -14,12 +14,13 @@ from __future__ import annotations
 
 import os
 import re
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
-from typing import Any, Dict, List, Mapping, Optional, Sequence, Tuple, Union
+from typing import Any
 
 from .._system.text_file import make_diff, read_text, replace_text
 
-Scalar = Union[str, int, bool]
+Scalar = str | int | bool
 
 _ENTRY = re.compile(r"(?P<colon>:?)(?P<name>[A-Za-z_][A-Za-z0-9_]*):(?=\s|$)[ \t]*")
 _NAME = re.compile(r"[A-Za-z_][A-Za-z0-9_]*(\.[A-Za-z_][A-Za-z0-9_]*)?")
@@ -46,7 +47,7 @@ class Entry:
     start: int
     end: int
     source_text: str
-    value: Optional[Scalar]
+    value: Scalar | None
     simple: bool
 
 
@@ -56,9 +57,9 @@ def _detect_key_prefix(text: str) -> str:
     return first["colon"] if first else ":"
 
 
-def parse(text: str) -> List[Entry]:
+def parse(text: str) -> list[Entry]:
     """Parse the top-level entries. Indented lines and list items belong to the preceding entry."""
-    entries: List[Entry] = []
+    entries: list[Entry] = []
     colon = _detect_key_prefix(text)
     position = 0
     for number, line in enumerate(text.splitlines(keepends=True), 1):
@@ -86,7 +87,7 @@ def _entry(name: str, line: int, start: int, rest: str) -> Entry:
     return Entry(name, line, start, start + len(source_text), source_text, _parse_scalar(source_text), simple)
 
 
-def _parse_scalar(source_text: str) -> Optional[Scalar]:
+def _parse_scalar(source_text: str) -> Scalar | None:
     """Parse a plain scalar as Ruby would. Return None if unsure, which causes the value to be rewritten."""
     if _NUMBER.fullmatch(source_text):
         return int(source_text)
@@ -123,7 +124,7 @@ def edit(text: str, settings: Mapping[str, Any]) -> str:
     return text
 
 
-def _find(text: str, name: str) -> Optional[Entry]:
+def _find(text: str, name: str) -> Entry | None:
     found = [entry for entry in parse(text) if entry.name == name]
     if len(found) > 1:
         lines = ", ".join(str(entry.line) for entry in found)
@@ -149,12 +150,12 @@ def _set(text: str, name: str, value: Any) -> str:
     return text[: entry.start] + before + source_text + behind + text[entry.end :]
 
 
-def _find_blocks(text: str) -> Dict[str, Tuple[int, int, str]]:
+def _find_blocks(text: str) -> dict[str, tuple[int, int, str]]:
     """Locate the nested blocks. Return (first line, line after the last, indent) by top-level key."""
     lines, found = text.splitlines(), {}
     entries = parse(text)
     ends = [entry.line - 1 for entry in entries[1:]] + [len(lines)]
-    for entry, end in zip(entries, ends):
+    for entry, end in zip(entries, ends, strict=False):
         inner = [
             (number, match[1])
             for number, line in enumerate(lines[entry.line : end], entry.line)
@@ -166,7 +167,7 @@ def _find_blocks(text: str) -> Dict[str, Tuple[int, int, str]]:
     return found
 
 
-def _extract_block(text: str, span: Tuple[int, int, str]) -> str:
+def _extract_block(text: str, span: tuple[int, int, str]) -> str:
     """Return the text of a nested block without its indentation."""
     first, end, indent = span
     lines = text.splitlines(keepends=True)[first:end]
@@ -193,7 +194,7 @@ def _set_in_block(text: str, name: str, inner: str, value: Any) -> str:
     return "".join(lines[:first] + after + lines[end:])
 
 
-def add_items(text: str, name: str, items: Sequence[str]) -> Tuple[str, List[str]]:
+def add_items(text: str, name: str, items: Sequence[str]) -> tuple[str, list[str]]:
     """Append missing items to the list `name`. Return the new text and the items added."""
     try:
         entry = _find(text, name)
@@ -220,7 +221,7 @@ def add_items(text: str, name: str, items: Sequence[str]) -> Tuple[str, List[str
     return "".join(lines), missing
 
 
-def changes(before: str, after: str) -> List[str]:
+def changes(before: str, after: str) -> list[str]:
     """List the differences between two configurations, one line per setting."""
     old, new = _collect_source_texts(before), _collect_source_texts(after)
     return [
@@ -230,7 +231,7 @@ def changes(before: str, after: str) -> List[str]:
     ]
 
 
-def _collect_source_texts(text: str) -> Dict[str, str]:
+def _collect_source_texts(text: str) -> dict[str, str]:
     """Return the source text of every setting, with nested ones named `outer.inner`."""
     found = {entry.name: entry.source_text for entry in parse(text)}
     for name, span in _find_blocks(text).items():
@@ -243,11 +244,11 @@ def _collect_source_texts(text: str) -> Dict[str, str]:
 
 def write_settings(
     module: Any, path: str, settings: Mapping[str, Any], items: Mapping[str, Sequence[str]]
-) -> Tuple[List[str], Dict[str, str]]:
+) -> tuple[list[str], dict[str, str]]:
     """Apply settings and list items to a file. Return the list of changes and the diff."""
     path = os.path.realpath(path)
     before = after = read_text(module, path)
-    lines: List[str] = []
+    lines: list[str] = []
     try:
         after = edit(before, settings)
         lines = changes(before, after)

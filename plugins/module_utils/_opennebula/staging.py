@@ -16,7 +16,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Mapping, Sequence
-from typing import Any, Optional
+from typing import Any
 
 from . import oned_conf
 from .oned_conf import RECORD, RECORD_PREFIX, ConfError, Entry
@@ -49,7 +49,7 @@ def _select(body: str, address: Address) -> list[Entry]:
     ]
 
 
-def _find_span(body: str, address: Address) -> Optional[slice]:
+def _find_span(body: str, address: Address) -> slice | None:
     """Locate the source text of a value."""
     entries = _select(body, address)
     if not entries:
@@ -65,16 +65,16 @@ def _find_span(body: str, address: Address) -> Optional[slice]:
     return next((slice(item.value_start, item.end) for item in entry.find(address.key)), None)
 
 
-def _read_source(body: str, path: str) -> Optional[str]:
+def _read_source(body: str, path: str) -> str | None:
     span = _find_span(body, Address.parse(path))
     return body[span] if span else None
 
 
-def _decode(source: Optional[str]) -> Optional[str]:
+def _decode(source: str | None) -> str | None:
     return source[1:-1].replace('\\"', '"') if source and source[0] == '"' else source
 
 
-def _write_source(body: str, address: Address, source: Optional[str]) -> str:
+def _write_source(body: str, address: Address, source: str | None) -> str:
     span = _find_span(body, address)
     if source is not None and span:
         return body[: span.start] + source + body[span.stop :]

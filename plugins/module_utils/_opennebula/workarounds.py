@@ -9,7 +9,6 @@ docs/upstream.md includes this table, and roles/patches/DEFECTS.md describes eac
 from __future__ import annotations
 
 from dataclasses import dataclass
-from typing import Tuple
 
 DESIGN = "cannot be turned off"
 
@@ -21,7 +20,7 @@ class Workaround:
     number: int
     notice: str
     releases: str
-    roles: Tuple[str, ...]
+    roles: tuple[str, ...]
     name: str = ""
     switch: str = DESIGN
 

@@ -185,8 +185,4 @@ def _matches(pattern: str, value: str) -> bool:
             return f"[{found[1]}]" if found[1] in "*?[" else found[1]
         return CHARACTER_CLASSES.get(found[2], found[0]) if found[2] else "[!"
 
-    try:
-        return fnmatch.fnmatchcase(value, re.sub(r"\\(.)|\[:(\w+):\]|\[\^", translate, pattern))
-    except re.error:
-        # Python 3.9 rejects a reversed range such as [z-a], which matches nothing.
-        return False
+    return fnmatch.fnmatchcase(value, re.sub(r"\\(.)|\[:(\w+):\]|\[\^", translate, pattern))

@@ -8,7 +8,6 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
-from typing import Tuple
 from xml.etree import ElementTree
 
 from .._network.vm_security_groups import find_ineffective
@@ -73,7 +72,7 @@ class Pinning:
     whole_cores: bool
     threads: int
     # The number of CPUs and the memory in KiB of each of the VM's NUMA nodes.
-    cells: Tuple[Tuple[int, int], ...]
+    cells: tuple[tuple[int, int], ...]
 
 
 @dataclass(frozen=True)
@@ -96,15 +95,15 @@ class Guest:
     before: int = field(default=-1, compare=False)
     since: int = field(default=0, compare=False)
     # The RBD image names of the VM's Ceph disks, and whether it also has other disks.
-    images: Tuple[str, ...] = field(default=(), compare=False)
+    images: tuple[str, ...] = field(default=(), compare=False)
     has_other_disks: bool = field(default=False, compare=False)
     lock: Lock | None = None
     # The Ceph images that only this VM may have open.
-    own_images: Tuple[str, ...] = field(default=(), compare=False)
+    own_images: tuple[str, ...] = field(default=(), compare=False)
     # The VM's STATE; `state` is its LCM_STATE.
     vm_state: int = ACTIVE
     # The latest history records, oldest first. A pool reports only the last.
-    history: Tuple[HistoryRecord, ...] = field(default=(), compare=False)
+    history: tuple[HistoryRecord, ...] = field(default=(), compare=False)
     priority: int = 0
     # Whether its other disks are all volatile ones in its directory.
     has_only_volatile_files: bool = field(default=False, compare=False)
@@ -123,8 +122,8 @@ class Guest:
     # The datastores and networks that the VM uses, such as "datastore 100" and "network 3".
     resources: frozenset[str] = field(default=frozenset(), compare=False)
     # The ID and the network driver (VN_MAD) of each NIC, and all drivers including those of aliases and PCI devices.
-    nics: Tuple[Tuple[str, str], ...] = field(default=(), compare=False)
-    network_drivers: Tuple[str, ...] = field(default=(), compare=False)
+    nics: tuple[tuple[str, str], ...] = field(default=(), compare=False)
+    network_drivers: tuple[str, ...] = field(default=(), compare=False)
     # Whether the move from the previous history record copies the VM's directory, and then deletes the original.
     copies_files: bool = field(default=False, compare=False)
     # The target of the disk, or the MAC address of the NIC, that is being attached or detached.
@@ -134,7 +133,7 @@ class Guest:
     cpu_model: str | None = field(default=None, compare=False)
     cpu_features: str | None = field(default=None, compare=False)
     # The ID of each NIC whose security groups have no effect, with the cause.
-    ineffective_groups: Tuple[Tuple[str, str], ...] = field(default=(), compare=False)
+    ineffective_groups: tuple[tuple[str, str], ...] = field(default=(), compare=False)
     # The name by which OpenNebula's drivers address the VM's QEMU. It is empty until they have reported a start.
     deploy_id: str = field(default="", compare=False)
     # The VM's own OS/MACHINE and OS/FIRMWARE. An alias such as q35 means the newest type of the node that boots it.
@@ -281,7 +280,7 @@ def _parse_guest(item: ElementTree.Element, history: list[ElementTree.Element]) 
     )
 
 
-def parse_network_drivers(item: ElementTree.Element) -> Tuple[str, ...]:
+def parse_network_drivers(item: ElementTree.Element) -> tuple[str, ...]:
     """Return a VM's network drivers, in the order in which OpenNebula runs them."""
     devices = (one for tag in ("NIC", "NIC_ALIAS", "PCI") for one in _child(item, "TEMPLATE").findall(tag))
     return tuple(dict.fromkeys(filter(None, (device.findtext("VN_MAD") for device in devices))))
@@ -330,18 +329,18 @@ def parse_lock(item: ElementTree.Element) -> Lock | None:
     return Lock(level, int(item.findtext("LOCK/OWNER", ""))) if level else None
 
 
-def parse_own_images(item: ElementTree.Element) -> Tuple[str, ...]:
+def parse_own_images(item: ElementTree.Element) -> tuple[str, ...]:
     """Return a VM's Ceph images except those that it reads in place, such as an ISO, which other VMs use too."""
     return _drop_read_only(item, _parse_disks(item)[0])
 
 
-def _drop_read_only(item: ElementTree.Element, images: Tuple[str, ...]) -> Tuple[str, ...]:
+def _drop_read_only(item: ElementTree.Element, images: tuple[str, ...]) -> tuple[str, ...]:
     disks = item.findall("TEMPLATE/DISK") if images else []
     read_only = {disk.findtext("SOURCE") for disk in disks if (disk.findtext("READONLY") or "").upper() == "YES"}
     return tuple(image for image in images if image not in read_only)
 
 
-def _parse_disks(item: ElementTree.Element) -> Tuple[Tuple[str, ...], bool]:
+def _parse_disks(item: ElementTree.Element) -> tuple[tuple[str, ...], bool]:
     """Return the RBD image names of a VM's own Ceph disks, and whether it has shareable or non-Ceph disks."""
     number, found, has_other_disks = item.findtext("ID", ""), [], False
     for disk in item.findall("TEMPLATE/DISK"):

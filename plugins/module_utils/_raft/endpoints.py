@@ -12,7 +12,7 @@ A server that the zone lists by host name has not moved. Its entry gets the addr
 from __future__ import annotations
 
 import re
-from typing import Dict, List, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from xml.etree import ElementTree
 
 from .._api.model import ZoneServer, endpoint_key
@@ -22,7 +22,7 @@ from .._network.destinations import is_address
 PLAIN_ENDPOINT = re.compile(r"https?://[\w.:/\[\]-]+", re.ASCII)
 
 
-def find_moved_servers(servers: Sequence[ZoneServer], endpoints: Mapping[str, str]) -> List[str]:
+def find_moved_servers(servers: Sequence[ZoneServer], endpoints: Mapping[str, str]) -> list[str]:
     """Return the servers that have moved, but only if the rest are no quorum.
 
     `endpoints` maps server names to their current endpoints.
@@ -35,7 +35,7 @@ def find_moved_servers(servers: Sequence[ZoneServer], endpoints: Mapping[str, st
     return found if 2 * (len(servers) - len(found)) <= len(servers) else []
 
 
-def find_named_servers(servers: Sequence[ZoneServer], endpoints: Mapping[str, str]) -> Dict[str, str]:
+def find_named_servers(servers: Sequence[ZoneServer], endpoints: Mapping[str, str]) -> dict[str, str]:
     """Return the new endpoints, by server name, of the entries that only have a host name in place of the address."""
     found = {}
     for server in servers:

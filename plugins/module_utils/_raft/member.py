@@ -5,8 +5,9 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from dataclasses import dataclass
-from typing import Any, Mapping, Optional
+from typing import Any
 
 from .._api.model import ZoneServer
 
@@ -40,9 +41,9 @@ class Member:
     name: str
     endpoint: str
     installed: bool
-    server_id: Optional[int]  # as configured; None: no oned.conf yet
+    server_id: int | None  # as configured; None: no oned.conf yet
     unit: str
-    running: Optional[Running]
+    running: Running | None
     populated: bool  # its database holds a zone
     formed: bool  # its log holds a record of an elected leader
     used: bool  # the database holds objects that oned does not create by itself
@@ -55,7 +56,7 @@ class Member:
     zone_name: str
     zone_endpoint: str
     servers: tuple[ZoneServer, ...]
-    own: Optional[tuple[LocalRows, ...]]  # None: the database was not compared with the zone's
+    own: tuple[LocalRows, ...] | None  # None: the database was not compared with the zone's
     apart: bool  # it applied records that the zone's log does not have
     acted: bool  # those records include more than the zone's own bookkeeping
     stale: bool  # its oned runs with an older configuration than the one on disk

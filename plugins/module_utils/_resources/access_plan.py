@@ -10,7 +10,7 @@ tells it from the rules of operators and VDCs, which are never removed.
 
 from __future__ import annotations
 
-from typing import Dict, List, Mapping, Optional
+from collections.abc import Mapping
 
 from .account_plan import Catalog, Plan, Problem, Step, describe_missing, plan_attributes, plan_quotas
 from .account_pools import Account, Accounts, Rule
@@ -45,7 +45,7 @@ _VIEWS = {
 }
 
 
-def complete_groups(groups: Mapping[str, Attributes], zone: Accounts) -> Dict[str, Attributes]:
+def complete_groups(groups: Mapping[str, Attributes], zone: Accounts) -> dict[str, Attributes]:
     """Decide which groups leave the default VDC: those that have no members yet, so that nobody loses access.
 
     That includes `users` once there is a tenant, because any later account would start there with all networks.
@@ -61,7 +61,7 @@ def complete_groups(groups: Mapping[str, Attributes], zone: Accounts) -> Dict[st
     }
 
 
-def list_unconfined(groups: Mapping[str, Attributes], zone: Accounts) -> List[str]:
+def list_unconfined(groups: Mapping[str, Attributes], zone: Accounts) -> list[str]:
     """Name the groups that can use the tenants' networks, unless the inventory asks for that."""
     if not set(groups) - {ADMIN_GROUP, USERS_GROUP}:
         return []
@@ -113,7 +113,7 @@ def _plan_creation(group: Account, zone: Accounts) -> Plan:
         yield Step("acl.delrule", "CREATE backup jobs", (zone.rules[former],), {"CREATE": ["backup jobs"]}, {})
 
 
-def _plan_use(group: Account, key: str, names: List[str], resources: Mapping[str, Resource], zone: Accounts) -> Plan:
+def _plan_use(group: Account, key: str, names: list[str], resources: Mapping[str, Resource], zone: Accounts) -> Plan:
     """Revoke and grant the use of one kind of resource. A name that is not found may stand for any existing rule."""
     is_complete = all(name in resources for name in names)
     wanted = {_use_rule(group, key, resources[name].id): name for name in names if name in resources}
@@ -126,7 +126,7 @@ def _plan_use(group: Account, key: str, names: List[str], resources: Mapping[str
     yield from (_add_rule(rule, key, name) for rule, name in wanted.items() if rule not in zone.rules)
 
 
-def _list_default_datastores(datastores: Mapping[str, Resource], listed: Optional[List[str]]) -> List[str]:
+def _list_default_datastores(datastores: Mapping[str, Resource], listed: list[str] | None) -> list[str]:
     """Name the datastores that no tenant owns, except for backups. A list that lacks a system datastore gets those."""
     types = {name: get_string(item.attributes, "TYPE").upper() for name, item in datastores.items()}
     shared = [name for name, item in datastores.items() if item.properties.get(GNAME) == ADMIN_GROUP]

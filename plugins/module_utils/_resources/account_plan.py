@@ -7,8 +7,9 @@ from __future__ import annotations
 
 import hashlib
 import math
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import Any, Collection, Iterator, Mapping, Sequence, Tuple, Union
+from typing import Any
 
 from .._api.client import MERGE
 from .account_pools import CORE_DRIVER, Account, Accounts
@@ -29,7 +30,7 @@ class Step:
 
     method: str
     subject: str
-    arguments: Tuple[Any, ...] = field(compare=False, repr=False)
+    arguments: tuple[Any, ...] = field(compare=False, repr=False)
     before: Attributes = field(compare=False, repr=False)
     after: Attributes = field(compare=False, repr=False)
 
@@ -42,7 +43,7 @@ class Problem:
     fatal: bool = False
 
 
-Plan = Iterator[Union[Step, Problem]]
+Plan = Iterator[Step | Problem]
 
 
 def plan_attributes(word: str, found: Account, wanted: Attributes, own_keys: Collection[str]) -> Plan:

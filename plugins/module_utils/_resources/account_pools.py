@@ -5,8 +5,9 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from dataclasses import dataclass, field
-from typing import Dict, FrozenSet, Iterable, NamedTuple, Tuple
+from typing import NamedTuple
 from xml.etree import ElementTree
 
 from .._api.model import root_of
@@ -34,12 +35,12 @@ class Account:
     name: str
     attributes: Attributes = field(default_factory=dict)
     # Limits by the quota's type and the ID of its datastore or network. The VM quota has an empty ID.
-    quotas: Dict[Tuple[str, str], Vector] = field(default_factory=dict)
+    quotas: dict[tuple[str, str], Vector] = field(default_factory=dict)
     # Of a group: the IDs of its members and administrators.
-    members: FrozenSet[int] = frozenset()
-    admins: FrozenSet[int] = frozenset()
+    members: frozenset[int] = frozenset()
+    admins: frozenset[int] = frozenset()
     # Of a user: the IDs of its groups, with the primary group first.
-    groups: Tuple[int, ...] = ()
+    groups: tuple[int, ...] = ()
     driver: str = CORE_DRIVER
     password_hash: str = field(default="", repr=False)
     enabled: bool = True
@@ -49,15 +50,15 @@ class Account:
 class Accounts:
     """The accounts of a zone by name, and their rights."""
 
-    groups: Dict[str, Account]
-    users: Dict[str, Account]
+    groups: dict[str, Account]
+    users: dict[str, Account]
     # The groups of each VDC.
-    vdcs: Dict[int, FrozenSet[int]]
+    vdcs: dict[int, frozenset[int]]
     # The ID of each rule.
-    rules: Dict[Rule, int]
+    rules: dict[Rule, int]
 
 
-def parse_accounts(tag: str, text: str) -> Dict[str, Account]:
+def parse_accounts(tag: str, text: str) -> dict[str, Account]:
     """Parse the pool of a GROUP or USER, which lists the quotas beside the accounts."""
     root = root_of(text, f"{tag}_POOL")
     quotas = {item.findtext("ID"): item.findall("*/*") for item in root.findall("QUOTAS")}
@@ -65,13 +66,13 @@ def parse_accounts(tag: str, text: str) -> Dict[str, Account]:
     return {account.name: account for account in accounts}
 
 
-def parse_vdcs(text: str) -> Dict[int, FrozenSet[int]]:
+def parse_vdcs(text: str) -> dict[int, frozenset[int]]:
     """Return the groups of each VDC."""
     vdcs = root_of(text, "VDC_POOL").findall("VDC")
     return {int(vdc.findtext("ID", "-1")): frozenset(_read_ids(vdc, "GROUPS/ID")) for vdc in vdcs}
 
 
-def parse_rules(text: str) -> Dict[Rule, int]:
+def parse_rules(text: str) -> dict[Rule, int]:
     """Return the ID of each ACL rule."""
     return {
         Rule(*(int(item.findtext(name.upper(), "0"), 16) for name in Rule._fields)): int(item.findtext("ID", "-1"))
@@ -79,7 +80,7 @@ def parse_rules(text: str) -> Dict[Rule, int]:
     }
 
 
-def _read_ids(item: ElementTree.Element, path: str) -> Tuple[int, ...]:
+def _read_ids(item: ElementTree.Element, path: str) -> tuple[int, ...]:
     return tuple(int(child.text or -1) for child in item.findall(path))
 
 

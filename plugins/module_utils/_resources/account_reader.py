@@ -7,7 +7,8 @@ from __future__ import annotations
 
 import difflib
 import re
-from typing import Any, Callable, Collection, Dict, List, Mapping
+from collections.abc import Callable, Collection, Mapping
+from typing import Any
 
 from .._inventory.errors import InvalidValueError
 from .attributes import Attributes, Value, Vector
@@ -49,12 +50,12 @@ _MISPLACED = {
 }
 
 
-def declared_user_groups(value: Any) -> Dict[str, Attributes]:
+def declared_user_groups(value: Any) -> dict[str, Attributes]:
     """Return each group's attributes by name, as `declared` does for resources."""
     return _read_accounts(value, GROUP_KEYS, _check_group)
 
 
-def declared_users(value: Any) -> Dict[str, Attributes]:
+def declared_users(value: Any) -> dict[str, Attributes]:
     """Return each user's attributes by name, as `declared` does for resources."""
     return _read_accounts(value, USER_KEYS, _check_user)
 
@@ -73,11 +74,11 @@ def _check_user(name: str, user: Attributes) -> None:
 
 def _read_accounts(
     value: Any, own_keys: Collection[str], check: Callable[[str, Attributes], None]
-) -> Dict[str, Attributes]:
+) -> dict[str, Attributes]:
     if not isinstance(value, Mapping):
         return declared(value)
-    accounts: Dict[str, Attributes] = {}
-    errors: List[InvalidValueError] = []
+    accounts: dict[str, Attributes] = {}
+    errors: list[InvalidValueError] = []
     for key, given in value.items():
         name = str(key).strip()
         try:
@@ -90,7 +91,7 @@ def _read_accounts(
     return accounts
 
 
-def _read_account(name: str, given: Any, own_keys: Collection[str], errors: List[InvalidValueError]) -> Attributes:
+def _read_account(name: str, given: Any, own_keys: Collection[str], errors: list[InvalidValueError]) -> Attributes:
     """Return an account's attributes, and add the errors of single keys to `errors`."""
     if re.search(r"\s", name):
         raise InvalidValueError(f"oned does not accept the name {name!r}", "write it without spaces")
@@ -125,7 +126,7 @@ def _check_template_key(key: str, own_keys: Collection[str]) -> None:
         raise InvalidValueError("has no effect here", _MISPLACED[key])
 
 
-def _read_own(key: str, given: Any) -> List[Value]:
+def _read_own(key: str, given: Any) -> list[Value]:
     if key in QUOTAS:
         return list(_read_quota(key, given))
     if key not in (PASSWORD, ENABLED, DEFAULT_VDC):
@@ -146,7 +147,7 @@ def _read_password(given: Any) -> str:
     return password
 
 
-def _read_quota(key: str, given: Any) -> List[Vector]:
+def _read_quota(key: str, given: Any) -> list[Vector]:
     """Return a vector of limits, or one with a NAME for each datastore or network."""
     if key != VM_QUOTA and isinstance(given, Mapping):
         given = [{**item, "NAME": name} if isinstance(item, Mapping) else item for name, item in given.items()]

@@ -6,9 +6,9 @@
 from __future__ import annotations
 
 import itertools
+from collections.abc import Callable, Mapping
 from dataclasses import replace
 from functools import partial
-from typing import Callable, Dict, Mapping, Set, Tuple
 
 from .._api.client import MERGE, Client
 from .._api.token_passwords import new_token_password
@@ -34,12 +34,12 @@ class AccountReconciler:
         self.client = client
         self.report = report
         self.zone = Accounts({}, {}, {}, {})
-        self.groups: Dict[str, Attributes] = {}
-        self.users: Dict[str, Attributes] = {}
+        self.groups: dict[str, Attributes] = {}
+        self.users: dict[str, Attributes] = {}
         self._responds = False
         self._unused_ids = itertools.count(_FIRST_UNUSED_ID)
         # Check mode plans some steps twice.
-        self._reported: Set[Tuple[str, Step]] = set()
+        self._reported: set[tuple[str, Step]] = set()
 
     def create(self, groups: Mapping[str, Attributes], users: Mapping[str, Attributes]) -> None:
         """Create and update the groups, then the users."""
@@ -128,7 +128,7 @@ class AccountReconciler:
         )
         return self.zone
 
-    def _read_catalog(self, name: str, declared: Mapping[str, Attributes]) -> Dict[str, Resource]:
+    def _read_catalog(self, name: str, declared: Mapping[str, Attributes]) -> dict[str, Resource]:
         """Fetch the resources of one kind that a declaration can name. Check mode predicts the declared ones."""
         kind = KINDS[name]
         read = partial(self.client.pool, partial(parse, kind), f"one.{kind.calls}pool.info", kind.owned)

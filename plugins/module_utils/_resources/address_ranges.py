@@ -7,8 +7,8 @@ from __future__ import annotations
 
 import ipaddress
 import itertools
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
-from typing import Dict, Iterator, List, Optional, Sequence, Tuple
 
 from .._inventory.errors import InvalidValueError
 from .attributes import Attributes, Vector, get_vectors, satisfies
@@ -16,7 +16,7 @@ from .attributes import Attributes, Vector, get_vectors, satisfies
 _PREFIXES = ("GLOBAL_PREFIX", "ULA_PREFIX")
 _STATIC = ("IP6", "PREFIX_LENGTH")
 # Required and optional keys by type. oned discards address keys that belong to another type.
-_TYPES: Dict[str, Tuple[Tuple[str, ...], Tuple[str, ...]]] = {
+_TYPES: dict[str, tuple[tuple[str, ...], tuple[str, ...]]] = {
     "IP4": (("IP", "SIZE"), ()),
     "ETHER": (("SIZE",), ()),
     "IP6": (("SIZE",), _PREFIXES),
@@ -38,9 +38,9 @@ _IMPORTED = "NEBULA_HA_IMPORT"
 class RangePlan:
     """Ranges to add, ranges to replace (before and after), and differences that are left to the operator."""
 
-    add: List[Vector] = field(default_factory=list)
-    update: List[Tuple[Vector, Vector]] = field(default_factory=list)
-    warnings: List[str] = field(default_factory=list)
+    add: list[Vector] = field(default_factory=list)
+    update: list[tuple[Vector, Vector]] = field(default_factory=list)
+    warnings: list[str] = field(default_factory=list)
 
 
 def check_ranges(name: str, network: Attributes) -> Iterator[InvalidValueError]:
@@ -93,7 +93,7 @@ def plan_ranges(network_id: int, network: Attributes, stored: Sequence[Vector]) 
     return plan
 
 
-def _select_changes(network_id: int, wanted: Vector, found: Vector, warnings: List[str]) -> Vector:
+def _select_changes(network_id: int, wanted: Vector, found: Vector, warnings: list[str]) -> Vector:
     changes = {}
     for key in _differing(wanted, found):
         difference = f"address range {found['AR_ID']} has {key} {found.get(key, 'unset')} instead of {wanted[key]}"
@@ -107,7 +107,7 @@ def _select_changes(network_id: int, wanted: Vector, found: Vector, warnings: Li
     return changes
 
 
-def _pair(network: Attributes, stored: Sequence[Vector]) -> List[Tuple[Vector, Optional[Vector]]]:
+def _pair(network: Attributes, stored: Sequence[Vector]) -> list[tuple[Vector, Vector | None]]:
     """Assign each stored range to at most one declared range: by first address, then by content, then by order."""
 
     def same_start(wanted: Vector, found: Vector) -> bool:
@@ -127,7 +127,7 @@ def _pair(network: Attributes, stored: Sequence[Vector]) -> List[Tuple[Vector, O
 
     ranges = [_settable(item) for item in get_vectors(network, "AR")]
     most_specific_first = sorted(range(len(ranges)), key=lambda index: -len(ranges[index]))
-    pairs: Dict[int, Vector] = {}
+    pairs: dict[int, Vector] = {}
     rules = (same_place, same_start, same_content, same_type)
     candidates = [item for item in stored if _IMPORTED not in item]
     for matches, index, item in itertools.product(rules, most_specific_first, candidates):
@@ -150,7 +150,7 @@ def _settable(item: Vector) -> Vector:
     return {key: value for key, value in item.items() if value and key not in ignored and not key.endswith("_END")}
 
 
-def _differing(wanted: Vector, found: Vector) -> List[str]:
+def _differing(wanted: Vector, found: Vector) -> list[str]:
     def same(key: str) -> bool:
         stored = found.get(key, "")
         if key in (*_STARTS, *_PREFIXES):
@@ -160,7 +160,7 @@ def _differing(wanted: Vector, found: Vector) -> List[str]:
     return [key for key in wanted if not same(key)]
 
 
-def _to_number(key: str, address: str) -> Optional[int]:
+def _to_number(key: str, address: str) -> int | None:
     try:
         return int(address.replace(":", ""), 16) if key == "MAC" else int(ipaddress.ip_address(address))
     except ValueError:

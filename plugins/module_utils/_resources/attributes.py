@@ -5,13 +5,11 @@
 
 from __future__ import annotations
 
-from typing import Dict, List, Union
-
 # A vector attribute, such as NIC = [ NETWORK = "lan" ].
-Vector = Dict[str, str]
-Value = Union[str, Vector]
+Vector = dict[str, str]
+Value = str | Vector
 # An attribute can occur more than once in a template.
-Attributes = Dict[str, List[Value]]
+Attributes = dict[str, list[Value]]
 
 # Declared like attributes, but passed to oned as arguments of a call.
 PERMISSIONS, DATASTORE = "PERMISSIONS", "DATASTORE"
@@ -25,12 +23,12 @@ def get_string(attributes: Attributes, name: str) -> str:
     return next((value.strip(WHITESPACE) for value in attributes.get(name, ()) if isinstance(value, str)), "")
 
 
-def get_strings(attributes: Attributes, name: str) -> List[str]:
+def get_strings(attributes: Attributes, name: str) -> list[str]:
     """Return all strings of an attribute."""
     return [value for value in attributes.get(name, ()) if isinstance(value, str)]
 
 
-def get_vectors(attributes: Attributes, name: str) -> List[Vector]:
+def get_vectors(attributes: Attributes, name: str) -> list[Vector]:
     """Return all vectors of an attribute."""
     return [value for value in attributes.get(name, ()) if isinstance(value, dict)]
 

@@ -6,8 +6,8 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Mapping
 from dataclasses import dataclass, field
-from typing import List, Mapping, Tuple
 from xml.etree import ElementTree
 
 from .._api.model import root_of, serialize_template, template_value
@@ -37,17 +37,17 @@ class Kind:
     calls: str
     tag: str
     # Attributes that a template update cannot set.
-    once: Tuple[str, ...] = ()
+    once: tuple[str, ...] = ()
     # Arguments of the allocate call after the template.
-    place: Tuple[int, ...] = ()
+    place: tuple[int, ...] = ()
     # Whether oned copies a file into a datastore first.
     copied: bool = False
     # Whether the pool call takes an owner filter.
     owned: bool = True
     # States in which a driver is still creating the resource.
-    pending: Tuple[int, ...] = ()
+    pending: tuple[int, ...] = ()
     # Arguments of the info call that make oned decrypt secrets. Pool calls never do.
-    decrypt: Tuple[bool, ...] = (True,)
+    decrypt: tuple[bool, ...] = (True,)
 
 
 # In dependency order.
@@ -89,8 +89,8 @@ class Resource:
     attributes: Attributes = field(default_factory=dict)
     # Values outside the template, such as VLAN_ID_AUTOMATIC.
     properties: Vector = field(default_factory=dict)
-    ranges: Tuple[Vector, ...] = ()
-    roles: Tuple[Vector, ...] = ()
+    ranges: tuple[Vector, ...] = ()
+    roles: tuple[Vector, ...] = ()
 
 
 def template(attributes: Attributes) -> str:
@@ -114,11 +114,11 @@ def select_updates(kind: Kind, wanted: Attributes, found: Attributes) -> Attribu
     }
 
 
-def _matches(name: str, found: List[Value], wanted: List[Value]) -> bool:
-    return len(found) == len(wanted) and all(satisfies(name, *pair) for pair in zip(found, wanted))
+def _matches(name: str, found: list[Value], wanted: list[Value]) -> bool:
+    return len(found) == len(wanted) and all(satisfies(name, *pair) for pair in zip(found, wanted, strict=False))
 
 
-def find_image_drift(wanted: Attributes, image: Resource) -> List[str]:
+def find_image_drift(wanted: Attributes, image: Resource) -> list[str]:
     """Name the creation-time attributes that differ. SIZE and FORMAT are left out because oned measures them."""
     expected = {name: get_string(wanted, name) for name in (DATASTORE, "PATH", "TYPE", "PERSISTENT") if name in wanted}
     if expected.get("TYPE", "").upper() in IMAGE_TYPES:
@@ -140,7 +140,7 @@ def is_failed_creation(kind: Kind, found: Resource) -> bool:
     return not found.ranges and found.properties.get("USED_LEASES") == "0"
 
 
-def list_dependencies(kind: Kind, wanted: Attributes, default_datastore: str) -> List[str]:
+def list_dependencies(kind: Kind, wanted: Attributes, default_datastore: str) -> list[str]:
     """Return the resources that a declaration refers to by name, such as `image debian`."""
     if kind.copied:
         return [f"{KINDS['datastores'].word} {get_string(wanted, DATASTORE) or default_datastore}"]
@@ -155,7 +155,7 @@ def list_dependencies(kind: Kind, wanted: Attributes, default_datastore: str) ->
     return list(dict.fromkeys(found))
 
 
-def parse(kind: Kind, text: str) -> Tuple[Resource, ...]:
+def parse(kind: Kind, text: str) -> tuple[Resource, ...]:
     """Parse the document of a pool."""
     return tuple(_resource(item) for item in root_of(text, f"{kind.tag}_POOL").findall(kind.tag))
 
@@ -196,6 +196,6 @@ def _resource(item: ElementTree.Element) -> Resource:
     )
 
 
-def bits(permissions: str) -> Tuple[int, ...]:
+def bits(permissions: str) -> tuple[int, ...]:
     """Convert a mode to the nine arguments of a chmod call."""
     return tuple(int(bit) for bit in f"{int(permissions, 8):09b}")

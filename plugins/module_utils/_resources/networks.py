@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from typing import Iterator, Mapping
+from collections.abc import Iterator, Mapping
 
 from .._inventory.errors import InvalidValueError
 from .attributes import Attributes, get_string, is_enabled

@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import re
-from typing import Dict, Iterable, Mapping, Tuple
+from collections.abc import Iterable, Mapping
 
 from .._api.client import Client
 from .._api.writer import ChangeError
@@ -21,14 +21,14 @@ DECLARED_OWNER = "NEBULA_HA_OWNER"
 _FILE = re.compile(r'(\$FILE\[\s*IMAGE\s*=\s*"?([^",\]]+?)"?)\s*\]')
 
 
-def read_accounts(client: Client, word: str) -> Dict[str, Account]:
+def read_accounts(client: Client, word: str) -> dict[str, Account]:
     """Fetch the pool of a `group` or `user`."""
     return client.info(lambda text: parse_accounts(word.upper(), text), f"one.{word}pool.info")
 
 
-def select_declared(pool: Iterable[Resource], declared: Mapping[str, Attributes]) -> Dict[str, Resource]:
+def select_declared(pool: Iterable[Resource], declared: Mapping[str, Attributes]) -> dict[str, Resource]:
     """Select oneadmin's resources by name, but prefer that of a declared owner. Other users' resources are ignored."""
-    found: Dict[str, Resource] = {}
+    found: dict[str, Resource] = {}
     for item in pool:
         if item.properties.get(UNAME) == get_string(declared.get(item.name, {}), UNAME):
             found[item.name] = item
@@ -47,7 +47,7 @@ def has_declared_owner(found: Resource) -> bool:
     return found.attributes.get(DECLARED_OWNER) == [found.properties.get(UNAME)]
 
 
-def find_owner(wanted: Attributes, users: Mapping[str, Account], groups: Mapping[str, Account]) -> Tuple[int, int]:
+def find_owner(wanted: Attributes, users: Mapping[str, Account], groups: Mapping[str, Account]) -> tuple[int, int]:
     """Return the arguments of a chown call, in which -1 keeps an ID. The group defaults to the user's."""
     user, group = get_string(wanted, UNAME), get_string(wanted, GNAME)
     for key, name, known in ((UNAME, user, users), (GNAME, group, groups)):

@@ -6,7 +6,8 @@
 from __future__ import annotations
 
 import re
-from typing import Any, Dict, Iterator, List, Mapping, Optional, Set, Tuple
+from collections.abc import Iterator, Mapping
+from typing import Any
 
 from .._inventory.errors import InvalidValueError
 from .._punctuation import end_sentence
@@ -26,7 +27,7 @@ _VECTORS = (
 )
 
 
-def declared(value: Any) -> Dict[str, Attributes]:
+def declared(value: Any) -> dict[str, Attributes]:
     """Return each resource's attributes by name, or raise one InvalidValueError with all errors and no secrets.
 
     Reading the result again gives the same result: the role's filter and the module both call this.
@@ -35,8 +36,8 @@ def declared(value: Any) -> Dict[str, Attributes]:
         raise InvalidValueError(
             "it is not a mapping", "write it in a YAML file, each name with its attributes below it"
         )
-    resources: Dict[str, Attributes] = {}
-    errors: List[InvalidValueError] = []
+    resources: dict[str, Attributes] = {}
+    errors: list[InvalidValueError] = []
     for name, given in value.items():
         reader = _ResourceReader(str(name).strip())
         attributes = reader.read(given or {})
@@ -48,7 +49,7 @@ def declared(value: Any) -> Dict[str, Attributes]:
     return resources
 
 
-def combine_errors(errors: List[InvalidValueError]) -> InvalidValueError:
+def combine_errors(errors: list[InvalidValueError]) -> InvalidValueError:
     """Join errors into one, each on its own line."""
     lines = [end_sentence(str(error)) for error in errors[:-1]]
     return InvalidValueError("\n   ".join([*lines, errors[-1].problem]), errors[-1].fix)
@@ -59,9 +60,9 @@ class _ResourceReader:
 
     def __init__(self, name: str) -> None:
         self.name = name
-        self.errors: List[InvalidValueError] = []
+        self.errors: list[InvalidValueError] = []
 
-    def read(self, given: Any) -> Optional[Attributes]:
+    def read(self, given: Any) -> Attributes | None:
         """Return the attributes, or None for a resource that is not to be managed."""
         given = self._parse_text(given)
         if not isinstance(given, Mapping):
@@ -104,8 +105,8 @@ class _ResourceReader:
         if str(attribute).strip() != name:
             self._report(f"NAME of {name} differs from its key", "remove NAME, because the key is the name")
 
-    def _items(self, given: Mapping[Any, Any]) -> Iterator[Tuple[str, Any]]:
-        seen: Set[str] = set()
+    def _items(self, given: Mapping[Any, Any]) -> Iterator[tuple[str, Any]]:
+        seen: set[str] = set()
         for key, value in given.items():
             name = str(key).strip().upper()
             if not NAME.fullmatch(name):
@@ -123,7 +124,7 @@ class _ResourceReader:
                 seen.add(name)
                 yield name, value
 
-    def _read_attribute(self, name: str, given: Any) -> List[Value]:
+    def _read_attribute(self, name: str, given: Any) -> list[Value]:
         repeated = isinstance(given, (list, tuple)) and name not in SEPARATORS
         items = [item for item in given if not _is_empty(item)] if repeated else [given]
         if name in _VECTORS and any(isinstance(item, str) and looks_like_template(item) for item in items):
@@ -135,7 +136,7 @@ class _ResourceReader:
         single = takes_one_value(name)
         if single and len(items) > 1:
             self._report(f"{name} of {self.name} has {len(items)} values, but oned reads only one", "keep one")
-        values: List[Value] = [
+        values: list[Value] = [
             {key: self._read_string(f"{name}/{key}", value) for key, value in self._items(item)}
             if isinstance(item, Mapping) and not single
             else self._read_string(name, item)

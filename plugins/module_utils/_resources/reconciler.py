@@ -6,8 +6,9 @@
 from __future__ import annotations
 
 import time
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
-from typing import Any, Callable, Dict, Iterator, List, Optional, Sequence, Tuple
+from typing import Any
 from xml.etree import ElementTree
 
 from .._api.client import MERGE, Client
@@ -42,11 +43,11 @@ class Report:
     """The changes and failures of one run."""
 
     def __init__(self) -> None:
-        self.made: List[str] = []
-        self.updated: List[str] = []
-        self.diff: List[Dict[str, str]] = []
+        self.made: list[str] = []
+        self.updated: list[str] = []
+        self.diff: list[dict[str, str]] = []
         # Messages by resource, such as "image debian".
-        self.failures: Dict[str, str] = {}
+        self.failures: dict[str, str] = {}
 
     def add_diff(self, title: str, before: Attributes, after: Attributes) -> None:
         """Record a diff. The two masks differ, so that a change to a secret alone is visible."""
@@ -68,7 +69,7 @@ def apply_change(
         client.call(method, *arguments)
         accepted = True
 
-    def poll() -> Optional[bool]:
+    def poll() -> bool | None:
         nonlocal mismatch
         mismatch = ""  # Stays empty if oned stops responding.
         mismatch = verify()
@@ -91,11 +92,11 @@ class Reconciler:
         self.kind = kind
         self.report = report
         self.timeout: float = module.params["wait"]
-        self.declared: Dict[str, Attributes] = {}
+        self.declared: dict[str, Attributes] = {}
         # The resources that a run has given to a user, by name.
-        self.given_away: Dict[str, Resource] = {}
+        self.given_away: dict[str, Resource] = {}
 
-    def run(self, resources: Dict[str, Attributes]) -> None:
+    def run(self, resources: dict[str, Attributes]) -> None:
         """Create what is missing, then update everything, because oned alters some attributes at creation."""
         self.declared = resources = {name: mark_owner(wanted) for name, wanted in resources.items()}
         pool = retry_read(self.module, self.read_pool, self.timeout) or {}
@@ -154,7 +155,7 @@ class Reconciler:
         self.write(found.name, "delete", [found.id], lambda: "still lists it" if found.name in self.read_pool() else "")
         return True
 
-    def read_pool(self) -> Dict[str, Resource]:
+    def read_pool(self) -> dict[str, Resource]:
         """Fetch the resources of oneadmin and of the declared owners by name."""
         kind = self.kind
         found = self.client.pool(lambda text: parse(kind, text), f"one.{kind.calls}pool.info", kind.owned)
@@ -183,7 +184,7 @@ class Reconciler:
         place = self.find_datastore(name, wanted) if self.kind.copied else self.kind.place
         self.write(name, "allocate", [text, *place], lambda: "" if name in self.read_pool() else "does not list it")
 
-    def find_datastore(self, image_name: str, image: Attributes) -> Tuple[int, bool]:
+    def find_datastore(self, image_name: str, image: Attributes) -> tuple[int, bool]:
         """Return the ID of an image's datastore, and whether to skip oned's check of its capacity.
 
         A new zone takes its datastores for full until their first probe, five minutes after its start.
@@ -242,7 +243,7 @@ class Reconciler:
 
         if owner.items() <= found.properties.items():
             return
-        ids: Tuple[int, ...] = ()
+        ids: tuple[int, ...] = ()
         if not self.module.check_mode:
             try:
                 ids = find_owner(wanted, read_accounts(self.client, "user"), read_accounts(self.client, "group"))
@@ -305,12 +306,12 @@ class Reconciler:
             if part + title not in self.report.updated:
                 self.report.updated.append(part + title)
 
-    def write(self, name: str, verb: str, arguments: List[Any], verify: Callable[[], str]) -> None:
+    def write(self, name: str, verb: str, arguments: list[Any], verify: Callable[[], str]) -> None:
         """Make one call for a resource, and wait for its effect."""
         method, title = f"one.{self.kind.calls}.{verb}", f"{self.kind.word} {name}"
         apply_change(self.module, self.client, method, title, arguments, verify)
 
-    def wait_until_ready(self, names: List[str]) -> Dict[str, Resource]:
+    def wait_until_ready(self, names: list[str]) -> dict[str, Resource]:
         """Return the pool once the drivers have finished. A network has no address ranges until then."""
         kind, started = self.kind, time.monotonic()
         timeout = self.module.params["image_wait"] if kind.copied else self.timeout

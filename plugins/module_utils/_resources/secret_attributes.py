@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import re
-from typing import Iterable, Iterator, Tuple
+from collections.abc import Iterable, Iterator
 
 from .attributes import Attributes, Value
 
@@ -49,7 +49,7 @@ def _redact_urls(text: str) -> str:
     return _URL_QUERY.sub(rf"\1{MASK}", _URL_USER.sub(MASK, text))
 
 
-def _strings(attributes: Attributes) -> Iterator[Tuple[str, str]]:
+def _strings(attributes: Attributes) -> Iterator[tuple[str, str]]:
     for name, values in attributes.items():
         for value in values:
             yield from [(name, value)] if isinstance(value, str) else value.items()

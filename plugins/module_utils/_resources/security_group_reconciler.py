@@ -5,8 +5,6 @@
 
 from __future__ import annotations
 
-from typing import Dict
-
 from .._api.client import MERGE
 from .._api.writer import retry_read
 from .attributes import Attributes
@@ -29,7 +27,7 @@ class SecurityGroupReconciler(Reconciler):
             self.write(found.name, "update", [found.id, template({RULE: wanted[RULE]}), MERGE], verify)
         super().update_attributes(found, {key: values for key, values in wanted.items() if key != RULE})
 
-    def resolve_names(self, user: Reconciler, resources: Dict[str, Attributes]) -> Dict[str, Attributes]:
+    def resolve_names(self, user: Reconciler, resources: dict[str, Attributes]) -> dict[str, Attributes]:
         """Return another kind's resources with IDs for the groups' names. Fail those that would miss a group."""
         if not any(map(list_group_names, resources.values())):
             return resources

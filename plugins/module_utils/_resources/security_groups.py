@@ -6,8 +6,9 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Iterable, Mapping
 from ipaddress import ip_address, ip_network
-from typing import Any, Dict, Iterable, List, Mapping
+from typing import Any
 
 from .._inventory.errors import InvalidValueError
 from .attributes import Attributes, Value, Vector, get_vectors
@@ -28,7 +29,7 @@ _LAST_ICMP_TYPE = 255
 _MAX_SIZE = 2**32 - 1
 
 
-def declared_security_groups(value: Any) -> Dict[str, Attributes]:
+def declared_security_groups(value: Any) -> dict[str, Attributes]:
     """Return each group's attributes with its rules as oned takes them, or raise one error for all."""
     groups, errors = declared(value), []
     for name, group in groups.items():
@@ -36,7 +37,7 @@ def declared_security_groups(value: Any) -> Dict[str, Attributes]:
             errors.append(InvalidValueError(f"{name} looks like an ID or a list", "choose another name"))
         if "RULES" in group:
             errors.append(InvalidValueError(f"{name} has RULES, which oned ignores", "write RULE"))
-        rules: List[Value] = []
+        rules: list[Value] = []
         for number, rule in enumerate(group.get(RULE, ()), 1):
             try:
                 rules += _read_rule(rule)
@@ -50,7 +51,7 @@ def declared_security_groups(value: Any) -> Dict[str, Attributes]:
     return groups
 
 
-def _read_rule(given: Value) -> List[Vector]:
+def _read_rule(given: Value) -> list[Vector]:
     if isinstance(given, str):
         raise InvalidValueError("is not a mapping", "write {PROTOCOL: TCP, RULE_TYPE: inbound, RANGE: 22}")
     # oned ignores an unknown key, which would leave the rule wider than intended.
@@ -87,7 +88,7 @@ def _read_ports(text: str) -> str:
     return ",".join(":".join(str(int(port)) for port in item) for item in items)
 
 
-def _read_addresses(rule: Vector) -> List[Vector]:
+def _read_addresses(rule: Vector) -> list[Vector]:
     text, fix = rule.get("IP", ""), "write a network such as 192.0.2.0/24, or its first address and a SIZE"
     try:
         network = ip_network(text)
@@ -113,7 +114,7 @@ def has_rules(stored: Iterable[Value], wanted: Iterable[Value]) -> bool:
     return all(rule in expected for rule in found) and all(rule in found for rule in expected)
 
 
-def list_group_names(resource: Attributes) -> List[str]:
+def list_group_names(resource: Attributes) -> list[str]:
     """Return the security groups that a resource, its address ranges or its NICs name other than by ID."""
     texts = [text for text in resource.get(SECURITY_GROUPS, ()) if isinstance(text, str)]
     texts += [one.get(SECURITY_GROUPS, "") for name in _VECTORS for one in get_vectors(resource, name)]

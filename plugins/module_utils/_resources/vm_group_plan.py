@@ -5,8 +5,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field
-from typing import Collection, List, Mapping, Tuple
 
 from .._inventory.errors import InvalidValueError
 from .attributes import Attributes, Value, Vector, get_vectors, satisfies
@@ -14,17 +14,17 @@ from .comparison import KINDS, Resource, select_updates
 from .vm_group_reader import ANTI_AFFINED, HOST_RULES, ROLE, split_list
 
 # A role as oned stores it, or empty if it is missing, and the role as declared.
-RoleChange = Tuple[Vector, Vector]
+RoleChange = tuple[Vector, Vector]
 
 
 @dataclass
 class GroupPlan:
     """Role changes before and after the template update, because oned checks the rules after every call."""
 
-    before: List[RoleChange] = field(default_factory=list)
+    before: list[RoleChange] = field(default_factory=list)
     update_template: bool = False
-    after: List[RoleChange] = field(default_factory=list)
-    warnings: List[str] = field(default_factory=list)
+    after: list[RoleChange] = field(default_factory=list)
+    warnings: list[str] = field(default_factory=list)
 
 
 def resolve_hosts(group: Attributes, hosts: Mapping[str, int], strict: bool = True) -> Attributes:
@@ -46,7 +46,7 @@ def resolve_hosts(group: Attributes, hosts: Mapping[str, int], strict: bool = Tr
 
 def add_group_owner(template: Attributes, groups: Collection[str], owner: int) -> Attributes:
     """Add the owner to a reference to a declared group. Otherwise oned searches the groups of the VM's owner."""
-    references: List[Value] = [
+    references: list[Value] = [
         {"VMGROUP_UID": str(owner), **item} if isinstance(item, dict) and item.get("VMGROUP_NAME") in groups else item
         for item in template.get("VMGROUP", ())
     ]

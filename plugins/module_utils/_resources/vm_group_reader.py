@@ -6,8 +6,9 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Iterator, Mapping
 from itertools import product
-from typing import Any, Dict, Iterator, List, Mapping
+from typing import Any
 
 from .._inventory.errors import InvalidValueError
 from .attributes import Attributes, Value, Vector, get_vectors
@@ -21,7 +22,7 @@ _ROLE_KEYS = ("NAME", "POLICY", *HOST_RULES)
 _MAX_ROLES = 32
 
 
-def declared_groups(value: Any) -> Dict[str, Attributes]:
+def declared_groups(value: Any) -> dict[str, Attributes]:
     """Return each VM group's attributes by name, or raise one InvalidValueError. The result can be read again."""
     if isinstance(value, Mapping):
         value = {name: _expand(given) if isinstance(given, Mapping) else given for name, given in value.items()}
@@ -34,13 +35,13 @@ def declared_groups(value: Any) -> Dict[str, Attributes]:
     return groups
 
 
-def split_list(value: Value) -> List[str]:
+def split_list(value: Value) -> list[str]:
     """Split a comma-separated value into its distinct items."""
     items = value.split(",") if isinstance(value, str) else ()
     return list(dict.fromkeys(filter(None, map(str.strip, items))))
 
 
-def _expand(group: Mapping[Any, Any]) -> Dict[Any, Any]:
+def _expand(group: Mapping[Any, Any]) -> dict[Any, Any]:
     """Rewrite the forms that only VM groups have to those that all resources have."""
     expanded = dict(group)
     for key, value in group.items():

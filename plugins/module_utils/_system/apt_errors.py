@@ -6,7 +6,8 @@
 from __future__ import annotations
 
 import re
-from typing import Any, Mapping
+from collections.abc import Mapping
+from typing import Any
 
 # The lock errors of apt, python3-apt (which does not name the holder) and dpkg.
 _LOCK_PATTERNS = (

@@ -10,9 +10,9 @@ import re
 import shutil
 import subprocess
 import tempfile
+from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
-from typing import Dict, Iterator, List, Sequence, Set, Tuple
 
 from .._network.proxy import Proxy
 from .proxy_clients import format_apt_conf, read_apt_sources
@@ -48,7 +48,7 @@ Suites: {suite}
 """
 NO_PROXY = Proxy()
 # Documented in the fragment nebula.ha.repository.
-SOURCE_OPTIONS: Dict[str, Dict[str, object]] = {
+SOURCE_OPTIONS: dict[str, dict[str, object]] = {
     "suite": {"type": "str", "default": "stable"},
     "components": {"type": "str", "default": "opennebula"},
     "key": {"type": "str", "required": True, "no_log": False},
@@ -80,8 +80,8 @@ class Source:
 class QueryResult:
     """The versions of a package by repository URL, and apt's error for each URL that offered none."""
 
-    versions: Dict[str, List[str]]
-    problems: Dict[str, str]
+    versions: dict[str, list[str]]
+    problems: dict[str, str]
     # The repository's signing key, or the reason why it is unavailable.
     key: str = ""
     key_problem: str = ""
@@ -93,7 +93,7 @@ def format_auth_line(token: str, address: str) -> str:
     return f"machine {address} login {user} password {password}\n"
 
 
-def find_url_credentials(*values: object) -> Set[str]:
+def find_url_credentials(*values: object) -> set[str]:
     """Return the credentials of all URLs in the values, for a module's no_log_values.
 
     Each includes its colon or @, because masking a short password by itself could corrupt a key or a version.
@@ -124,7 +124,7 @@ def unpack_packages(source: Source, names: Sequence[str], prefix: str, proxy: Pr
         yield query.unpack(names, version)
 
 
-def fetch_key(location: str, token: str = "", token_for: str = "", proxy: Proxy = NO_PROXY) -> Tuple[str, str]:
+def fetch_key(location: str, token: str = "", token_for: str = "", proxy: Proxy = NO_PROXY) -> tuple[str, str]:
     """Fetch a signing key from a URL or path. Return (key, error), one of which is empty."""
     with open_query(proxy, [location]) as query:
         query.log_in(token, token_for)
@@ -168,7 +168,7 @@ class Query:
         with open(self.configuration, "a", encoding="utf-8") as handle:
             handle.write(f'{name} "{value}";\n')
 
-    def apt(self, program: str, *arguments: str) -> Tuple[int, str]:
+    def apt(self, program: str, *arguments: str) -> tuple[int, str]:
         """Run an apt tool with the isolated configuration, and return its exit status and output."""
         command = (program, f"--config-file={self.configuration}", *arguments)
         code, output = self._run(*command)
@@ -198,7 +198,7 @@ class Query:
         if texts:
             self._set("Acquire::https::CAInfo", self.write("ca.crt", "".join(texts)))
 
-    def _run(self, *command: str) -> Tuple[int, str]:
+    def _run(self, *command: str) -> tuple[int, str]:
         """Run a command in the C locale, and return its exit status and combined stdout and stderr."""
         environment = {**os.environ, "LC_ALL": "C", "APT_CONFIG": ""}
         done = subprocess.run(
@@ -257,7 +257,7 @@ class Query:
                     raise DownloadError(" ".join(output.splitlines()[:1]))
         return os.path.join(self.directory, "unpacked")
 
-    def fetch_key(self, location: str) -> Tuple[str, str]:
+    def fetch_key(self, location: str) -> tuple[str, str]:
         """Fetch the signing key. Return (key, error), one of which is empty."""
         path = location
         if not location.startswith("/"):
@@ -279,9 +279,9 @@ def _normalize_url(address: str) -> str:
     return re.sub(r"^file://", "file:", _USER_INFO.sub("", address)).rstrip("/")
 
 
-def parse_madison(table: str, addresses: Sequence[str]) -> Dict[str, List[str]]:
+def parse_madison(table: str, addresses: Sequence[str]) -> dict[str, list[str]]:
     """Parse the output of apt-cache madison into package versions by repository URL."""
-    found: Dict[str, List[str]] = {address: [] for address in addresses}
+    found: dict[str, list[str]] = {address: [] for address in addresses}
     for line in table.splitlines():
         columns = [column.strip() for column in line.split("|")]
         if len(columns) != 3 or not columns[2]:
@@ -292,11 +292,11 @@ def parse_madison(table: str, addresses: Sequence[str]) -> Dict[str, List[str]]:
     return found
 
 
-def problems(output: str) -> Dict[str, str]:
+def problems(output: str) -> dict[str, str]:
     """Parse errors by URL from the output of apt-get update, where the reason follows each `Err:` line."""
-    found: Dict[str, str] = {}
+    found: dict[str, str] = {}
     lines = output.splitlines()
-    for line, following in zip(lines, [*lines[1:], ""]):
+    for line, following in zip(lines, [*lines[1:], ""], strict=False):
         match = re.match(r"Err:\d+ (\S+)", line)
         if match:
             reason = following.strip() if following.startswith(" ") else "no response"

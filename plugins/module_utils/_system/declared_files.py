@@ -10,7 +10,8 @@ import os
 import pwd
 import re
 import stat
-from typing import Any, Collection, Dict, List, Mapping, NamedTuple, Optional
+from collections.abc import Collection, Mapping
+from typing import Any, NamedTuple
 
 from . import safe_paths
 from .safe_paths import DIRECTORY_MODE, Access
@@ -19,7 +20,7 @@ from .text_file import Changes, TextFile, choose_mode, make_diff, reporting_erro
 SECRET_MODE = 0o600
 # `files` is not secret, but a program's source would add hundreds of kilobytes to the host's journal in every run.
 CONTENT_OPTIONS = ("files", "secret_files")
-ARGUMENT_SPEC: Dict[str, Dict[str, Any]] = {
+ARGUMENT_SPEC: dict[str, dict[str, Any]] = {
     "files": {"type": "dict", "default": {}},
     "secret_files": {"type": "dict", "default": {}, "no_log": False},
     "directories": {"type": "dict", "default": {}},
@@ -29,13 +30,13 @@ ARGUMENT_SPEC: Dict[str, Dict[str, Any]] = {
 class Entry(NamedTuple):
     """A declared file or directory. An owner or group of None stands for that of the current user."""
 
-    owner: Optional[str]
-    group: Optional[str]
+    owner: str | None
+    group: str | None
     mode: int
     content: str = ""
     secret: bool = False
 
-    def find_access(self) -> Optional[Access]:
+    def find_access(self) -> Access | None:
         """Return the numeric owner, group and mode, or None if the user or group does not exist."""
         try:
             uid = os.geteuid() if self.owner is None else pwd.getpwnam(self.owner).pw_uid
@@ -48,11 +49,11 @@ class Entry(NamedTuple):
 class Declaration(NamedTuple):
     """What a task declares, by path."""
 
-    directories: Dict[str, Entry]
-    files: Dict[str, Entry]
-    links: Dict[str, str]
+    directories: dict[str, Entry]
+    files: dict[str, Entry]
+    links: dict[str, str]
 
-    def find_unowned(self) -> List[str]:
+    def find_unowned(self) -> list[str]:
         """Return the paths whose owner or group does not exist, and the files and directories below them."""
         entries = {**self.directories, **self.files}
         unknown = [path for path, entry in entries.items() if entry.find_access() is None]
@@ -107,7 +108,7 @@ def read_declaration(module: Any) -> Declaration:
     return declared
 
 
-def _update_directory(module: Any, path: str, access: Optional[Access], changes: Changes) -> None:
+def _update_directory(module: Any, path: str, access: Access | None, changes: Changes) -> None:
     before = safe_paths.read_directory_access(path)
     if access is None or access != before:
         after = access.describe() if access else "an owner or group that does not exist yet\n"
@@ -126,7 +127,7 @@ def _update_link(module: Any, path: str, target: str, changes: Changes) -> None:
             safe_paths.replace_link(path, target)
 
 
-def apply_declaration(module: Any, declared: Declaration, validate: Optional[Mapping[str, str]] = None) -> Changes:
+def apply_declaration(module: Any, declared: Declaration, validate: Mapping[str, str] | None = None) -> Changes:
     """Correct the directories, then the files and links.
 
     Files that have a command in `validate` are written last, because the command may read the others.

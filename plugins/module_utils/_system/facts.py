@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import os
 import subprocess
-from typing import Any, Dict, Optional
+from typing import Any
 
 KEY_KINDS = ("rsa", "ecdsa", "ed25519")
 # The container types that the roles recognize. systemd distinguishes more.
@@ -25,7 +25,7 @@ def read(path: str) -> str:
         return ""
 
 
-def host_keys(root: str) -> Dict[str, str]:
+def host_keys(root: str) -> dict[str, str]:
     """Return the public SSH host keys as facts."""
     found = {}
     for kind in KEY_KINDS:
@@ -35,7 +35,7 @@ def host_keys(root: str) -> Dict[str, str]:
     return found
 
 
-def virtualization(detect: str) -> Dict[str, str]:
+def virtualization(detect: str) -> dict[str, str]:
     """Detect whether the host is a container. `detect` is the systemd-detect-virt command."""
     try:
         kind = subprocess.run([detect, "--container"], stdout=subprocess.PIPE, text=True, check=False).stdout.strip()
@@ -72,7 +72,7 @@ def ssh_port(processes: str = "/proc") -> int:
     return 0
 
 
-def can_write(path: str, uid: int, timeout: float) -> Optional[bool]:
+def can_write(path: str, uid: int, timeout: float) -> bool | None:
     """Return whether a user can write to a directory, or None if the check times out."""
     check = subprocess.Popen(
         ["test", "-w", path],
@@ -92,7 +92,7 @@ def can_write(path: str, uid: int, timeout: float) -> Optional[bool]:
         return None
 
 
-def collect_facts(root: str) -> Dict[str, Any]:
+def collect_facts(root: str) -> dict[str, Any]:
     """Return the host key, virtualization and SSH port facts."""
     return {
         **host_keys(root),

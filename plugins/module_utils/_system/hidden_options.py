@@ -10,7 +10,8 @@ the module's result, and 2.22 in all further output of the run.
 from __future__ import annotations
 
 import sys
-from typing import Any, Dict, Iterable, Tuple
+from collections.abc import Iterable
+from typing import Any
 
 
 def mask(module: Any, secrets: Iterable[str]) -> None:
@@ -26,10 +27,10 @@ def mask(module: Any, secrets: Iterable[str]) -> None:
 class HiddenOptions:
     """A mixin for AnsibleModule that omits the options in `hidden` from the host's journal and from its result."""
 
-    hidden: Tuple[str, ...] = ()
-    params: Dict[str, Any]
+    hidden: tuple[str, ...] = ()
+    params: dict[str, Any]
 
-    def _list_visible(self) -> Dict[str, Any]:
+    def _list_visible(self) -> dict[str, Any]:
         return {name: value for name, value in self.params.items() if name not in self.hidden}
 
     def _log_invocation(self) -> None:
@@ -37,5 +38,5 @@ class HiddenOptions:
         super()._log_invocation()  # type: ignore[misc]
         self.params = given
 
-    def _return_formatted(self, kwargs: Dict[str, Any]) -> None:
+    def _return_formatted(self, kwargs: dict[str, Any]) -> None:
         super()._return_formatted({**kwargs, "invocation": {"module_args": self._list_visible()}})  # type: ignore[misc]

@@ -11,8 +11,8 @@ import grp
 import os
 import pwd
 import re
-from collections.abc import Sequence
-from typing import Any, Callable
+from collections.abc import Callable, Sequence
+from typing import Any
 
 from .facts import read
 from .prerequisites import ACCOUNTS, DIRECTORIES, ONEADMIN, SUPERSEDED, Account

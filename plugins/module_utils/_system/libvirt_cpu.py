@@ -6,20 +6,20 @@
 from __future__ import annotations
 
 import re
-from typing import Callable, List, Tuple
+from collections.abc import Callable
 from xml.etree import ElementTree
 from xml.sax.saxutils import escape
 
 PASSTHROUGH = "host-passthrough"
 # Runs virsh with arguments and standard input. Returns the exit status, output and error output.
-Virsh = Callable[[List[str], str], Tuple[int, str, str]]
+Virsh = Callable[[list[str], str], tuple[int, str, str]]
 
 
 class LibvirtError(Exception):
     """libvirt did not report its capabilities."""
 
 
-def parse_capabilities(text: str) -> Tuple[str, List[str]]:
+def parse_capabilities(text: str) -> tuple[str, list[str]]:
     """Return the CPU vendor and the usable models in the output of `virsh domcapabilities`."""
     try:
         root = ElementTree.fromstring(text)
@@ -42,7 +42,7 @@ def passes_start_check(virsh: Virsh, model: str) -> bool:
     return any(virsh([*command, "--file", "/dev/stdin"], cpu)[0] == 0 for command in commands)
 
 
-def probe_models(virsh: Virsh, virt_type: str) -> Tuple[str, List[str]]:
+def probe_models(virsh: Virsh, virt_type: str) -> tuple[str, list[str]]:
     """Return the CPU vendor, which is empty under emulation, and the models that VMs can start with."""
     status, output, error = virsh(["domcapabilities", "--virttype", virt_type, "--arch", "x86_64"], "")
     if status != 0:
@@ -58,7 +58,7 @@ def probe_models(virsh: Virsh, virt_type: str) -> Tuple[str, List[str]]:
     ]
 
 
-def probe_features(virsh: Virsh, virt_type: str) -> List[str]:
+def probe_features(virsh: Virsh, virt_type: str) -> list[str]:
     """Return the CPU features that VMs can use and migrate with, or none if libvirt cannot tell.
 
     `virsh domcapabilities` lists only those that differ from some model, so libvirt has to expand that.

@@ -6,7 +6,8 @@
 from __future__ import annotations
 
 import os
-from typing import Any, Callable, Mapping
+from collections.abc import Callable, Mapping
+from typing import Any
 
 from .safe_paths import Access
 from .text_file import Changes, TextFile, read_or_empty, replace_block, reporting_errors, update_file

@@ -12,8 +12,9 @@ import errno
 import os
 import stat
 import time
+from collections.abc import Iterator
 from contextlib import contextmanager, suppress
-from typing import Iterator, NamedTuple, Optional, Tuple
+from typing import NamedTuple
 
 from .atomic_file import write_atomically
 
@@ -39,7 +40,7 @@ class Access(NamedTuple):
         return f"owner {self.uid}, group {self.gid}, mode {self.mode:04o}\n"
 
 
-def _open_child(parent: int, name: str, create: Optional[int], links: int) -> int:
+def _open_child(parent: int, name: str, create: int | None, links: int) -> int:
     if create is not None:
         umask = os.umask(0)
         try:
@@ -65,7 +66,7 @@ def _open_child(parent: int, name: str, create: Optional[int], links: int) -> in
     return target
 
 
-def _open_directory(path: str, create: Optional[int], start: Optional[int] = None, links: int = 0) -> int:
+def _open_directory(path: str, create: int | None, start: int | None = None, links: int = 0) -> int:
     current = os.open("/" if os.path.isabs(path) else ".", os.O_PATH, dir_fd=start)
     names = [name for name in path.split("/") if name]
     for number, name in enumerate(names, 1):
@@ -79,7 +80,7 @@ def _open_directory(path: str, create: Optional[int], start: Optional[int] = Non
 
 
 @contextmanager
-def open_directory(path: str, create: Optional[int] = None) -> Iterator[int]:
+def open_directory(path: str, create: int | None = None) -> Iterator[int]:
     """Provide a descriptor of a directory. With `create`, a missing one gets that mode, and its parents 0755.
 
     A symbolic link is followed only if it belongs to root, to the current user or to the owner of its target.
@@ -95,14 +96,14 @@ def _name_draft() -> str:
     return f".nebula-ha-{os.urandom(8).hex()}"
 
 
-def read_status(path: str) -> Optional[os.stat_result]:
+def read_status(path: str) -> os.stat_result | None:
     """Return lstat() of a path, or None if it does not exist."""
     with suppress(FileNotFoundError), open_directory(os.path.dirname(path)) as directory:
         return os.lstat(os.path.basename(path), dir_fd=directory)
     return None
 
 
-def read_file(path: str) -> Optional[Tuple[bytes, os.stat_result]]:
+def read_file(path: str) -> tuple[bytes, os.stat_result] | None:
     """Return the contents and status of a regular file, or None for anything else, including a link to one."""
     with suppress(FileNotFoundError), open_directory(os.path.dirname(path)) as directory:
         name = os.path.basename(path)
@@ -126,7 +127,7 @@ def read_linked_file(path: str) -> bytes:
     return b""
 
 
-def replace_file(path: str, data: bytes, access: Access, modified_ns: Optional[int] = None) -> None:
+def replace_file(path: str, data: bytes, access: Access, modified_ns: int | None = None) -> None:
     """Replace a file atomically. Nobody else can open the new one before it has its final owner and mode."""
     with open_directory(os.path.dirname(path), DIRECTORY_MODE) as directory:
         write_atomically(
@@ -160,7 +161,7 @@ def remove_file(path: str) -> None:
         os.unlink(os.path.basename(path), dir_fd=directory)
 
 
-def read_directory_access(path: str) -> Optional[Access]:
+def read_directory_access(path: str) -> Access | None:
     """Return the owner, group and mode of a directory, or None if it does not exist."""
     with suppress(FileNotFoundError), open_directory(path) as directory:
         return Access.from_status(os.fstat(directory))

@@ -9,9 +9,10 @@ import glob
 import os
 import re
 import time
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path
-from typing import Any, Collection, Dict, Iterable, List, Mapping, Optional, Protocol, Sequence, Tuple
+from typing import Any, Protocol
 
 from .journal import excerpt, read_tail
 
@@ -52,12 +53,12 @@ class Module(Protocol):
 
     def get_bin_path(self, arg: str, required: bool) -> str: ...
 
-    def run_command(self, args: List[str]) -> Tuple[int, str, str]: ...
+    def run_command(self, args: list[str]) -> tuple[int, str, str]: ...
 
     def fail_json(self, msg: str) -> Any: ...
 
 
-def unit_states(module: Module, units: Sequence[str]) -> Dict[str, Dict[str, str]]:
+def unit_states(module: Module, units: Sequence[str]) -> dict[str, dict[str, str]]:
     """Return the properties of each unit, using a single systemctl call."""
     if not units:
         return {}
@@ -71,15 +72,15 @@ def unit_states(module: Module, units: Sequence[str]) -> Dict[str, Dict[str, str
             msg=f"Cannot read the state of {', '.join(units)} from systemd: {err.strip()}; see 'systemctl status' on "
             "this host."
         )
-    return dict(zip(units, properties))
+    return dict(zip(units, properties, strict=False))
 
 
-def unit_state(module: Module, unit: str) -> Dict[str, str]:
+def unit_state(module: Module, unit: str) -> dict[str, str]:
     """Return the properties of one unit."""
     return unit_states(module, [unit])[unit]
 
 
-def unloaded_drop_ins(unit: Mapping[str, str]) -> List[str]:
+def unloaded_drop_ins(unit: Mapping[str, str]) -> list[str]:
     """List the drop-ins of a loaded unit that are on disk and unknown to systemd."""
     if unit.get("LoadState") != "loaded":
         return []
@@ -118,7 +119,7 @@ def apply_oom_score(unit: Mapping[str, str], files: Mapping[str, str]) -> None:
                 score.write_text(scores[-1])
 
 
-def expand_patterns(module: Module, names: Sequence[str]) -> List[str]:
+def expand_patterns(module: Module, names: Sequence[str]) -> list[str]:
     """Expand glob patterns to the matching loaded units, and keep plain names unchanged."""
     found = [name for name in names if "*" not in name]
     patterns = [name for name in names if "*" in name]
@@ -186,7 +187,7 @@ def enable_unit(module: Module, name: str, unit: Mapping[str, str], wanted: bool
 
 
 def start_unit(
-    module: Module, name: str, unit: Mapping[str, str], wait: Optional[float], fail_on_crash_loop: bool = False
+    module: Module, name: str, unit: Mapping[str, str], wait: float | None, fail_on_crash_loop: bool = False
 ) -> bool:
     """Start a unit and wait until it is active, or fail with its status. Return whether that is a change.
 

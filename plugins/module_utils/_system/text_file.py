@@ -8,8 +8,9 @@ from __future__ import annotations
 import os
 import shlex
 import tempfile
+from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
-from typing import Any, Dict, Iterator, List, Mapping, NamedTuple, Optional
+from typing import Any, NamedTuple
 
 from .safe_paths import DIRECTORY_MODE, Access, read_file, replace_file
 
@@ -21,19 +22,19 @@ class TextFile(NamedTuple):
     """The desired state of a file. `access` is None in check mode if its owner or group does not exist yet."""
 
     text: str
-    access: Optional[Access]
+    access: Access | None
     secret: bool = False
-    validate: Optional[str] = None
+    validate: str | None = None
 
 
 class Changes(NamedTuple):
     """The paths that changed, those among them whose contents changed, and the diff."""
 
-    written: List[str]
-    modified: List[str]
-    diff: List[Dict[str, str]]
+    written: list[str]
+    modified: list[str]
+    diff: list[dict[str, str]]
 
-    def add(self, path: str, diff: Optional[Dict[str, str]], modified: bool = True) -> None:
+    def add(self, path: str, diff: dict[str, str] | None, modified: bool = True) -> None:
         """Record a change."""
         self.written.append(path)
         if modified:
@@ -80,7 +81,7 @@ def printable(text: str) -> str:
     return text.encode("utf-8", "surrogateescape").decode("utf-8", "replace")
 
 
-def make_diff(path: str, before: str, after: str) -> Dict[str, str]:
+def make_diff(path: str, before: str, after: str) -> dict[str, str]:
     """Return the `diff` result of a module for one file."""
     return {
         "before": printable(before),
@@ -122,7 +123,7 @@ def update_file(module: Any, path: str, wanted: TextFile, changes: Changes) -> N
 
 def write_files(
     module: Any, files: Mapping[str, str], validate: Mapping[str, str] | None = None
-) -> Dict[str, List[Any]]:
+) -> dict[str, list[Any]]:
     """Write world-readable files that only the current user can modify. Return the changed paths and the diff.
 
     Files that have a command in `validate` are validated and written last, because the command may read the others.

@@ -5,7 +5,8 @@
 
 from __future__ import annotations
 
-from typing import Any, Dict, List, Mapping, Optional, Sequence
+from collections.abc import Mapping, Sequence
+from typing import Any
 
 from ansible_collections.nebula.ha.plugins.module_utils._network.ports import map_host_groups
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight import releases
@@ -15,8 +16,8 @@ def asked_folders(
     found: Mapping[str, Mapping[str, Any]],
     version: Any,
     groups: Mapping[str, Sequence[str]],
-    elsewhere: Optional[Mapping[str, str]] = None,
-) -> Dict[str, List[str]]:
+    elsewhere: Mapping[str, str] | None = None,
+) -> dict[str, list[str]]:
     """Return the repository directories by host. Hosts without facts are left out."""
     facts = {name: result["facts"] for name, result in found.items() if "facts" in (result or {})}
     packaged_hosts = releases.select_package_hosts(facts, map_host_groups(groups), elsewhere)

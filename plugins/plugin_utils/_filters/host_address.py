@@ -5,7 +5,8 @@
 
 from __future__ import annotations
 
-from typing import Any, Mapping
+from collections.abc import Mapping
+from typing import Any
 
 from ansible_collections.nebula.ha.plugins.module_utils._api import connection
 from ansible_collections.nebula.ha.plugins.plugin_utils._network.dedicated import address_on

@@ -5,18 +5,18 @@
 
 from __future__ import annotations
 
-from typing import Collection, Dict, Iterable, List, Mapping, Optional, Union
+from collections.abc import Collection, Iterable, Mapping
 
 
 def members(
-    named: Union[str, Iterable[str]], groups: Mapping[str, Iterable[str]], scope: Optional[Collection[str]] = None
-) -> List[str]:
+    named: str | Iterable[str], groups: Mapping[str, Iterable[str]], scope: Collection[str] | None = None
+) -> list[str]:
     """Expand names into hosts. A name that is both a host and a group means the host."""
     names = [str(name).strip() for name in (named.split(",") if isinstance(named, str) else named)]
     hosts = set(groups["all"])
     if scope is not None:
         groups = {**groups, "all": [host for host in groups["all"] if host in scope]}
-    found: Dict[str, None] = {}
+    found: dict[str, None] = {}
     for name in filter(None, names):
         found.update(dict.fromkeys([name] if name in hosts else groups.get(name, [name])))
     return list(found)

@@ -5,13 +5,14 @@
 
 from __future__ import annotations
 
-from typing import Any, Dict, Mapping, Optional
+from collections.abc import Mapping
+from typing import Any
 
 from ansible.errors import AnsibleFilterError
 from ansible_collections.nebula.ha.plugins.plugin_utils._raft.timing import timers
 
 
-def raft_timers(profile: Any, rank: Any = 0, own: Optional[Mapping[str, Any]] = None) -> Dict[str, int]:
+def raft_timers(profile: Any, rank: Any = 0, own: Mapping[str, Any] | None = None) -> dict[str, int]:
     """Return the timers for the server of the given rank."""
     try:
         return dict(timers(str(profile), int(rank), own))

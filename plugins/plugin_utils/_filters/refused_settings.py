@@ -5,11 +5,12 @@
 
 from __future__ import annotations
 
-from typing import Any, List, Mapping, Sequence
+from collections.abc import Mapping, Sequence
+from typing import Any
 
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.overrides import find_refused
 
 
-def refused_settings(files: Sequence[Mapping[str, Any]]) -> List[str]:
+def refused_settings(files: Sequence[Mapping[str, Any]]) -> list[str]:
     """Return a message for each refused setting."""
     return [message for edits in files for message in find_refused(edits)]

@@ -5,7 +5,8 @@
 
 from __future__ import annotations
 
-from typing import Any, Dict, Mapping, Optional
+from collections.abc import Mapping
+from typing import Any
 
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.releases import (
     declared,
@@ -17,8 +18,8 @@ from ansible_collections.nebula.ha.plugins.module_utils._opennebula.series impor
 
 
 def release_source(
-    version: Any, chosen: str = "", offer: Optional[Mapping[str, Any]] = None, configured: str = ""
-) -> Dict[str, str]:
+    version: Any, chosen: str = "", offer: Mapping[str, Any] | None = None, configured: str = ""
+) -> dict[str, str]:
     """Return the release name, version prefix and directory for the repository role."""
     wanted, found = declared(version), parse(chosen)
     release = wanted if wanted is not None and not wanted.is_series else None

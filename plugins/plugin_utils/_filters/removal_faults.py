@@ -5,11 +5,11 @@
 
 from __future__ import annotations
 
-from typing import List, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.removal import check_removal
 
 
-def removal_faults(groups: Mapping[str, Sequence[str]], hosts: Sequence[str], last: bool = False) -> List[str]:
+def removal_faults(groups: Mapping[str, Sequence[str]], hosts: Sequence[str], last: bool = False) -> list[str]:
     """Return one message for each reason that prevents the removal."""
     return [finding.sentence for finding in check_removal(groups, hosts, last)]

@@ -5,7 +5,8 @@
 
 from __future__ import annotations
 
-from typing import Any, Dict, Iterable, Mapping
+from collections.abc import Iterable, Mapping
+from typing import Any
 
 from ansible_collections.nebula.ha.plugins.module_utils._api.connection import host_address
 
@@ -26,7 +27,7 @@ def _format_authorized_key(name: str, variables: Mapping[str, Any]) -> str:
     return " ".join([*(words or ["(a new key)"]), f"oneadmin@{name}"])
 
 
-def ssh_blocks(names: Iterable[str], file: str, hostvars: Mapping[str, Mapping[str, Any]]) -> Dict[str, str]:
+def ssh_blocks(names: Iterable[str], file: str, hostvars: Mapping[str, Mapping[str, Any]]) -> dict[str, str]:
     """Return the known_hosts or authorized_keys block of each host."""
     block = {"known_hosts": _format_known_hosts, "authorized_keys": _format_authorized_key}[file]
     return {name: block(name, hostvars[name]) for name in names}

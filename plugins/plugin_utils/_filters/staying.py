@@ -5,14 +5,14 @@
 
 from __future__ import annotations
 
-from typing import Any, List
+from typing import Any
 
 from ansible_collections.nebula.ha.plugins.plugin_utils._filters.setting import setting
 from jinja2 import pass_context
 
 
 @pass_context
-def staying(context: Any, group: str) -> List[str]:
+def staying(context: Any, group: str) -> list[str]:
     """Return the hosts of a group that are not in one_leaving."""
     leaving = setting(context, "one_leaving")
     return [name for name in context["groups"].get(group, ()) if name not in leaving]

@@ -5,13 +5,13 @@
 
 from __future__ import annotations
 
-from typing import Any, List
+from typing import Any
 
 from jinja2 import pass_context
 
 
 @pass_context
-def step_tags(context: Any, tags: str) -> List[str]:
+def step_tags(context: Any, tags: str) -> list[str]:
     """Return the tags that this run does not skip."""
     skipped = context.get("ansible_skip_tags", ())
     return [tag for tag in tags.split() if tag not in skipped]

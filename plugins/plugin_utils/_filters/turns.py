@@ -5,7 +5,8 @@
 
 from __future__ import annotations
 
-from typing import Any, Dict, Iterable, List, Optional
+from collections.abc import Iterable
+from typing import Any
 
 from jinja2 import pass_context
 
@@ -13,7 +14,7 @@ KEYS = ("started", "restart", "reload")
 
 
 @pass_context
-def turns(context: Any, variable: str, hosts: Optional[Iterable[str]] = None) -> List[Dict[str, Any]]:
+def turns(context: Any, variable: str, hosts: Iterable[str] | None = None) -> list[dict[str, Any]]:
     """Return an entry for each host that has units to restart, reload or wait for."""
     play_hosts = list(context["ansible_play_hosts"])
     found = []

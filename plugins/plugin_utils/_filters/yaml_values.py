@@ -6,13 +6,13 @@
 from __future__ import annotations
 
 import json
-from typing import List, Mapping, Optional, Tuple
+from collections.abc import Mapping
 
 import yaml
 from ansible.errors import AnsibleFilterError
 
 
-def yaml_values(text: str, values: Mapping[str, Optional[str]]) -> str:
+def yaml_values(text: str, values: Mapping[str, str | None]) -> str:
     """Set or remove top-level variables in a YAML document."""
     text = str(text)
     try:
@@ -25,7 +25,7 @@ def yaml_values(text: str, values: Mapping[str, Optional[str]]) -> str:
     if root is not None and (not isinstance(root, yaml.MappingNode) or root.flow_style):
         raise AnsibleFilterError("yaml_values expects a block mapping, with one 'name: value' per line")
     existing = {} if root is None else {key.value: (key, value) for key, value in root.value}
-    edits: List[Tuple[int, int, str]] = []
+    edits: list[tuple[int, int, str]] = []
     added = ""
     for name, value in values.items():
         if name not in existing:

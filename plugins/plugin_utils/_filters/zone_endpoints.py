@@ -5,7 +5,8 @@
 
 from __future__ import annotations
 
-from typing import Any, Dict, Iterable, List, Mapping
+from collections.abc import Iterable, Mapping
+from typing import Any
 
 from ansible_collections.nebula.ha.plugins.module_utils._api.client import endpoint_url
 from ansible_collections.nebula.ha.plugins.module_utils._api.connection import host_address
@@ -13,7 +14,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._api.connection import h
 
 def zone_endpoints(
     names: Iterable[str], hostvars: Mapping[str, Mapping[str, Any]], port: Any = 2633
-) -> List[Dict[str, str]]:
+) -> list[dict[str, str]]:
     """Return the name and endpoint of each front-end."""
     return [
         {"name": str(name), "endpoint": endpoint_url(host_address(name, hostvars[name]), int(port))} for name in names

@@ -5,13 +5,14 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable, Mapping
 from dataclasses import asdict
-from typing import Any, Dict, Iterable, Mapping, Tuple
+from typing import Any
 
 from ansible_collections.nebula.ha.plugins.plugin_utils._raft.origin import Backends, find_origin
 
 
-def zone_origin(found: Iterable[Tuple[str, Mapping[str, Any]]]) -> Dict[str, Any]:
+def zone_origin(found: Iterable[tuple[str, Mapping[str, Any]]]) -> dict[str, Any]:
     """Return the origin of the zone as a dict."""
     hosts = {name: Backends(host["backend"], host["mariadb"], host["sqlite"], host["bytes"]) for name, host in found}
     return asdict(find_origin(hosts))

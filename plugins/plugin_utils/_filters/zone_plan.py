@@ -5,19 +5,20 @@
 
 from __future__ import annotations
 
-from typing import Any, Dict, Iterable, List, Mapping, Optional, Sequence, Union
+from collections.abc import Iterable, Mapping, Sequence
+from typing import Any
 
 from ansible.errors import AnsibleFilterError
 from ansible_collections.nebula.ha.plugins.module_utils._inventory.variables import empty, texts
 from ansible_collections.nebula.ha.plugins.plugin_utils._raft.planner import member_from, plan_zone
 
 # A list of names, or a string that stands for one.
-Names = Union[str, Sequence[str], None]
+Names = str | Sequence[str] | None
 # The public names of the `join` kinds, which users' playbooks depend on.
 KINDS = {"join": "new", "rejoin": "anew", "refresh": "again"}
 
 
-def _to_list(value: Names) -> List[str]:
+def _to_list(value: Names) -> list[str]:
     """Convert to a list, because `in` on a string would also match part of a longer name."""
     return [] if empty(value) else texts(value)
 
@@ -28,10 +29,10 @@ def zone_plan(
     forget: Names = (),
     missing: Names = (),
     zone_name: str = "",
-    zone_endpoint: Optional[str] = "",
+    zone_endpoint: str | None = "",
     only: Sequence[str] = (),
     check_mode: bool = False,
-) -> Dict[str, Any]:
+) -> dict[str, Any]:
     """Return the zone plan as a dict."""
     try:
         members = [member_from(item) for item in found]
@@ -41,7 +42,7 @@ def zone_plan(
         ) from error
     if not members:
         raise AnsibleFilterError("zone_plan needs at least one front-end, but the group frontends is empty")
-    plan: Dict[str, Any] = plan_zone(
+    plan: dict[str, Any] = plan_zone(
         members,
         _to_list(replace),
         _to_list(forget),

@@ -5,7 +5,8 @@
 
 from __future__ import annotations
 
-from typing import Any, Dict, Mapping, Sequence
+from collections.abc import Mapping, Sequence
+from typing import Any
 
 from ansible_collections.nebula.ha.plugins.plugin_utils._raft.recovery import plan_recovery
 
@@ -16,7 +17,7 @@ def zone_recovery(
     survivor: str = "",
     missing: Sequence[str] = (),
     check_mode: bool = False,
-) -> Dict[str, Any]:
+) -> dict[str, Any]:
     """Return the recovery plan as a dict."""
-    recovery: Dict[str, Any] = plan_recovery(plan, looks, survivor, missing, check_mode).to_dict()
+    recovery: dict[str, Any] = plan_recovery(plan, looks, survivor, missing, check_mode).to_dict()
     return recovery

@@ -38,7 +38,10 @@ def propose_adoption(hosts: Sequence[Host], given: Mapping[str, Any]) -> Proposa
     zone = views[existing[0].target]
     servers = _name_servers(existing, views)
     others = [host for host in hosts if host.target not in servers]
-    names = {**servers, **dict(zip((host.target for host in others), name_hosts(others, servers.values())))}
+    names = {
+        **servers,
+        **dict(zip((host.target for host in others), name_hosts(others, servers.values()), strict=False)),
+    }
     if not servers:
         # A single front-end that has never been part of a Raft zone has no server name.
         servers = {existing[0].target: names[existing[0].target]}

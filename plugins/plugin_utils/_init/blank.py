@@ -30,7 +30,7 @@ def propose_blank(hosts: Sequence[Host], given: Mapping[str, Any]) -> Proposal:
     """Return the hosts' groups and storage. Raise ProposalError if no layout fits."""
     if len(hosts) < FRONTENDS:
         raise ProposalError(f"A cloud needs {FRONTENDS} hosts for its quorum, and -i lists {len(hosts)}: add more.")
-    named = dict(zip(name_hosts(hosts), hosts))
+    named = dict(zip(name_hosts(hosts), hosts, strict=False))
     proposal = Proposal(members={name: Member(host) for name, host in named.items()})
     if given.get("one_ceph_disks") or not any(map(given.get, _OTHER_STORAGE)):
         disks = select_disks(named, given.get("one_ceph_disks", ()))

@@ -89,7 +89,7 @@ def render_files(directories: Sequence[Directory]) -> dict[str, dict[str, str]]:
         files[mapping_file] = HEADER + "".join(f"{to_yaml(name)}: {to_yaml(tokens[name])}\n" for name in tokens)
         # The driver takes a nested list as replicas, of which the first one that responds decides.
         order.append([f"{server} ({number})" for server in directory.servers])
-        for name, server in zip(order[-1], directory.servers):
+        for name, server in zip(order[-1], directory.servers, strict=False):
             conf += f"{to_yaml(name)}:\n{_render_server(directory, server, ca_file, mapping_file)}"
     stored = json.dumps([_to_stored(directory) for directory in directories], indent=2)
     return {"files": files, "secret_files": {SETTINGS: f"{stored}\n", DRIVER_CONF: f"{conf}:order: {to_yaml(order)}\n"}}

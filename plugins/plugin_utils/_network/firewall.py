@@ -10,8 +10,9 @@ address. Single ports come next, and then ranges, which may contain them. Ports 
 from __future__ import annotations
 
 import ipaddress
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import asdict, dataclass
-from typing import Any, Dict, Iterable, List, Mapping, Optional, Sequence, Set, Tuple, Union
+from typing import Any
 
 from ansible_collections.nebula.ha.plugins.module_utils._network.ports import (
     GROUPS,
@@ -25,7 +26,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._network.ports import (
     number_of,
 )
 
-Network = Union[ipaddress.IPv4Network, ipaddress.IPv6Network]
+Network = ipaddress.IPv4Network | ipaddress.IPv6Network
 
 
 @dataclass(frozen=True)
@@ -41,14 +42,14 @@ class Rule:
     to: str = ""
     to_family: str = ""
     # The allowed sources of a restricted rule.
-    ip: Tuple[str, ...] = ()
-    ip6: Tuple[str, ...] = ()
+    ip: tuple[str, ...] = ()
+    ip6: tuple[str, ...] = ()
 
 
-def networks(sources: Iterable[str]) -> Tuple[Tuple[str, ...], Tuple[str, ...]]:
+def networks(sources: Iterable[str]) -> tuple[tuple[str, ...], tuple[str, ...]]:
     """Return sorted IPv4 and IPv6 networks without nested ones, because nftables rejects overlaps in a set."""
-    ipv4: Set[ipaddress.IPv4Network] = set()
-    ipv6: Set[ipaddress.IPv6Network] = set()
+    ipv4: set[ipaddress.IPv4Network] = set()
+    ipv6: set[ipaddress.IPv6Network] = set()
     for source in sources:
         network = ipaddress.ip_network(str(source).strip(), strict=False)
         if isinstance(network, ipaddress.IPv4Network):
@@ -81,8 +82,8 @@ def rules(
     values: Mapping[str, Any],
     floating: str = "",
     leaving: Sequence[str] = (),
-    dedicated: Optional[Mapping[str, Mapping[str, str]]] = None,
-) -> List[Dict[str, Any]]:
+    dedicated: Mapping[str, Mapping[str, str]] | None = None,
+) -> list[dict[str, Any]]:
     """Return a host's rules as dicts, in evaluation order.
 
     `addresses` maps every host to its address, and `dedicated` does so for each dedicated network. Hosts in `leaving`
@@ -90,8 +91,8 @@ def rules(
     """
     staying = {group: [host for host in groups.get(group, ()) if host not in leaving] for group in GROUPS}
     parts = set(map_host_groups(groups).get(name, ()))
-    opened: List[Rule] = []
-    closed: Dict[Tuple[str, str], Tuple[Port, List[str], List[str]]] = {}
+    opened: list[Rule] = []
+    closed: dict[tuple[str, str], tuple[Port, list[str], list[str]]] = {}
     for port in table:
         if not listening(port, parts) or port.service in SYSTEM or not port.is_enabled(values):
             continue
@@ -118,7 +119,7 @@ def rules(
 
 
 def _format_ports(port: Port, values: Mapping[str, Any]) -> str:
-    number: Optional[int] = number_of(port, values)
+    number: int | None = number_of(port, values)
     if number is None:
         if port.number is None:
             return ""

@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from typing import Iterator, List
+from collections.abc import Iterator
 
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.overrides import QUOTA_ATTRIBUTE
 from ansible_collections.nebula.ha.plugins.module_utils._resources.account_reader import (
@@ -33,7 +33,7 @@ from .findings import Finding
 VARIABLE = "one_groups"
 
 
-def check_accounts(cloud: Cloud) -> List[Finding]:
+def check_accounts(cloud: Cloud) -> list[Finding]:
     """Return the errors that involve more than one variable."""
     return [*_check_admins(cloud), *([] if "one_oned_settings" in cloud.unresolved else _check_limits(cloud))]
 
@@ -53,7 +53,7 @@ def _check_limits(cloud: Cloud) -> Iterator[Finding]:
                 yield Finding(variable, "", None, f"{VM_QUOTA} of {name} has the unknown limit {limit}", fix)
 
 
-def _check_admins(cloud: Cloud) -> List[Finding]:
+def _check_admins(cloud: Cloud) -> list[Finding]:
     """Find administrators who are not members of their group, which oned refuses."""
     users = cloud.values.get("one_users", {})
     return [
@@ -66,7 +66,7 @@ def _check_admins(cloud: Cloud) -> List[Finding]:
     ]
 
 
-def warn_about_accounts(cloud: Cloud) -> List[str]:
+def warn_about_accounts(cloud: Cloud) -> list[str]:
     """Warn about declarations that work, but probably not as intended."""
     return [*_warn_about_dependencies(cloud), *_warn_about_shared_users(cloud)]
 
@@ -82,7 +82,7 @@ def _warn_about_shared_users(cloud: Cloud) -> Iterator[str]:
             )
 
 
-def _warn_about_dependencies(cloud: Cloud) -> List[str]:
+def _warn_about_dependencies(cloud: Cloud) -> list[str]:
     """Find templates and networks that a group lists without what they need."""
     return [
         f"The group {name} may use the {KINDS[listed].word} {resource}, but not its {KINDS[kind].word} {missing}: "

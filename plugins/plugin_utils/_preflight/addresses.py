@@ -5,7 +5,8 @@
 
 from __future__ import annotations
 
-from typing import Any, Dict, List, Sequence
+from collections.abc import Sequence
+from typing import Any
 
 try:
     import netaddr  # type: ignore[import-untyped]
@@ -21,12 +22,12 @@ from .findings import Finding, Unrenderable, format_value
 MIN_TRUSTED_PREFIX = {4: 8, 6: 16}
 
 
-def check_addresses(cloud: Cloud, names: Sequence[str]) -> List[Finding]:
+def check_addresses(cloud: Cloud, names: Sequence[str]) -> list[Finding]:
     """Return all errors in the addresses of the given hosts and in the cloud's network settings."""
     if not HAS_NETADDR:
         fix = "install it in Ansible's Python environment: pip install netaddr"
         return [Finding("netaddr", "", None, "the controller needs this library to validate addresses", fix)]
-    findings: List[Finding] = []
+    findings: list[Finding] = []
     network = None
     subnet = cloud.values.get("one_subnet")
     if not subnet:
@@ -44,7 +45,7 @@ def check_addresses(cloud: Cloud, names: Sequence[str]) -> List[Finding]:
         elif network.ip != network.cidr.ip:
             fix = f"write {network.cidr}"
             findings.append(Finding("one_subnet", format_value("", subnet), None, "it has host bits set", fix))
-    seen: Dict[Any, str] = {}
+    seen: dict[Any, str] = {}
     for name in names:
         value = cloud.hosts[name].get("one_address")
         if isinstance(value, Unrenderable):
@@ -68,7 +69,7 @@ def check_addresses(cloud: Cloud, names: Sequence[str]) -> List[Finding]:
     return findings + _check_virtual_ip(cloud, network, seen) + _check_trusted_sources(cloud)
 
 
-def _check_virtual_ip(cloud: Cloud, network: Any, taken: Dict[Any, str]) -> List[Finding]:
+def _check_virtual_ip(cloud: Cloud, network: Any, taken: dict[Any, str]) -> list[Finding]:
     value = cloud.values.get("one_virtual_ip")
     if not value:
         return []
@@ -83,7 +84,7 @@ def _check_virtual_ip(cloud: Cloud, network: Any, taken: Dict[Any, str]) -> List
     return _check_host_address(variable, None, address, network)
 
 
-def _check_trusted_sources(cloud: Cloud) -> List[Finding]:
+def _check_trusted_sources(cloud: Cloud) -> list[Finding]:
     """Check that each trusted source is a valid address or a reasonably small network."""
     variable = "one_trusted_sources"
     findings = []
@@ -111,7 +112,7 @@ def _parse_source(source: Any) -> Any:
     return _parse_network(source) if address is None else netaddr.IPNetwork(address)
 
 
-def _check_host_address(variable: str, name: Any, address: Any, network: Any) -> List[Finding]:
+def _check_host_address(variable: str, name: Any, address: Any, network: Any) -> list[Finding]:
     value = format_value("", str(address))
     if address.is_loopback() or address.is_multicast() or int(address) == 0:
         fix = "use a routable unicast address"

@@ -5,8 +5,9 @@
 
 from __future__ import annotations
 
-from datetime import datetime, timezone
-from typing import Any, List, Mapping, Optional, Union
+from collections.abc import Mapping
+from datetime import UTC, datetime
+from typing import Any
 
 try:
     # Ansible Vault also needs cryptography, so every controller has it.
@@ -25,18 +26,18 @@ from .findings import Finding, format_value
 from .pem import diagnose, load_with_openssl
 
 # File contents (bytes) or an error message (str), by path.
-Files = Mapping[str, Union[bytes, str]]
+Files = Mapping[str, bytes | str]
 RERUN_SECRETS = "run nebula.ha.secrets again, which adds only the missing secrets"
 
 
-def check_certificate(cloud: Cloud, files: Files, now: Optional[datetime] = None) -> List[Finding]:
+def check_certificate(cloud: Cloud, files: Files, now: datetime | None = None) -> list[Finding]:
     """Return all errors in the certificate or CA. A cloud without load balancers needs neither."""
     if not cloud.staying("balancers"):
         return []
     if not HAS_CRYPTOGRAPHY:
         fix = "install it in Ansible's Python environment: pip install cryptography"
         return [Finding("cryptography", "", None, "the controller needs it to validate certificates", fix)]
-    moment = now or datetime.now(timezone.utc)
+    moment = now or datetime.now(UTC)
     given = [cloud.values.get(variable) for variable in ("one_certificate", "one_certificate_key")]
     if {"one_certificate", "one_certificate_key"} & cloud.unresolved:
         return []
@@ -49,7 +50,7 @@ def check_certificate(cloud: Cloud, files: Files, now: Optional[datetime] = None
     return _check_files(cloud, files, moment)
 
 
-def _check_ca(cloud: Cloud, now: datetime) -> List[Finding]:
+def _check_ca(cloud: Cloud, now: datetime) -> list[Finding]:
     variables = ("one_ca_certificate", "one_ca_key")
     if set(variables) & cloud.unresolved:
         return []
@@ -62,7 +63,7 @@ def _check_ca(cloud: Cloud, now: datetime) -> List[Finding]:
     return [Finding("one_ca_certificate", "", None, problem, fix)] if problem else []
 
 
-def _check_files(cloud: Cloud, files: Files, now: datetime) -> List[Finding]:
+def _check_files(cloud: Cloud, files: Files, now: datetime) -> list[Finding]:
     findings = []
     contents = []
     for variable in ("one_certificate", "one_certificate_key"):
@@ -76,7 +77,7 @@ def _check_files(cloud: Cloud, files: Files, now: datetime) -> List[Finding]:
     if findings:
         return findings
     rejected = load_with_openssl(contents[0], contents[1])
-    for variable, content in zip(("one_certificate", "one_certificate_key"), contents):
+    for variable, content in zip(("one_certificate", "one_certificate_key"), contents, strict=False):
         if rejected and (error := diagnose(content)):
             findings.append(Finding(variable, format_value("", str(cloud.values[variable])), None, *error))
     if findings:
@@ -95,7 +96,7 @@ def _check_files(cloud: Cloud, files: Files, now: datetime) -> List[Finding]:
     return []
 
 
-def _check_contents(certificate: bytes, key: bytes, rejected: str, now: datetime) -> Optional[tuple[str, str]]:
+def _check_contents(certificate: bytes, key: bytes, rejected: str, now: datetime) -> tuple[str, str] | None:
     """Return the problem of two well-formed files and its fix. `rejected` is OpenSSL's error, if any."""
     if position := _find_own_certificate(certificate, key):
         problem = f"the certificate that matches the key is number {position + 1} in the file"
@@ -110,7 +111,7 @@ def _check_contents(certificate: bytes, key: bytes, rejected: str, now: datetime
     return None
 
 
-def _find_own_certificate(chain: bytes, key: bytes) -> Optional[int]:
+def _find_own_certificate(chain: bytes, key: bytes) -> int | None:
     """Return the index of the certificate that matches the key."""
     try:
         keys = [certificate.public_key() for certificate in x509.load_pem_x509_certificates(chain)]
@@ -142,7 +143,7 @@ def validate_key_pair(certificate: bytes, key: bytes, now: datetime) -> str:
     return ""
 
 
-def get_subject_names(certificate: bytes) -> List[str]:
+def get_subject_names(certificate: bytes) -> list[str]:
     """Return the DNS names and IP addresses among a certificate's subject alternative names."""
     try:
         found: Any = x509.load_pem_x509_certificate(certificate).extensions.get_extension_for_class(

@@ -7,8 +7,10 @@ from __future__ import annotations
 
 import difflib
 import re
+from collections.abc import Mapping, Sequence
+from collections.abc import Set as AbstractSet
 from dataclasses import dataclass
-from typing import AbstractSet, Any, Dict, List, Mapping, Optional, Sequence, Tuple
+from typing import Any
 
 from ansible_collections.nebula.ha.plugins.module_utils._ceph.identity import AES256K_KEY
 from ansible_collections.nebula.ha.plugins.module_utils._network.ports import (
@@ -55,7 +57,7 @@ class Cloud:
     values: Mapping[str, Any]
     unresolved: AbstractSet[str] = frozenset()
 
-    def staying(self, group: str) -> List[str]:
+    def staying(self, group: str) -> list[str]:
         """Return the hosts of a group, except those being removed."""
         leaving = self.values.get("one_leaving", ())
         return [name for name in self.groups.get(group, ()) if name not in leaving]
@@ -71,7 +73,7 @@ class Cloud:
         return bool(self.text("one_datastore_source") or self.staying(CEPH_HOSTS))
 
 
-def check_group_names(groups: Mapping[str, Sequence[str]]) -> List[Finding]:
+def check_group_names(groups: Mapping[str, Sequence[str]]) -> list[Finding]:
     """Report probably misspelled group names whose hosts are missing from the intended group."""
     findings = []
     for name, members in groups.items():
@@ -93,7 +95,7 @@ def find_intended_group(name: str) -> str:
     return close[0] if close else ""
 
 
-def check_topology(cloud: Cloud) -> List[Finding]:
+def check_topology(cloud: Cloud) -> list[Finding]:
     """Return all errors in the cloud's topology."""
     return [
         *_check_leaving(cloud),
@@ -105,7 +107,7 @@ def check_topology(cloud: Cloud) -> List[Finding]:
     ]
 
 
-def _check_leaving(cloud: Cloud) -> List[Finding]:
+def _check_leaving(cloud: Cloud) -> list[Finding]:
     known = {name for members in cloud.groups.values() for name in members}
     unknown = [name for name in cloud.values.get("one_leaving", ()) if name not in known]
     if not unknown:
@@ -114,7 +116,7 @@ def _check_leaving(cloud: Cloud) -> List[Finding]:
     return [Finding("one_leaving", ", ".join(unknown), None, "the inventory has no such host", fix)]
 
 
-def _check_balancers(cloud: Cloud) -> List[Finding]:
+def _check_balancers(cloud: Cloud) -> list[Finding]:
     findings = []
     names = cloud.staying("balancers")
     floating = cloud.values.get("one_virtual_ip")
@@ -139,7 +141,7 @@ def _check_balancers(cloud: Cloud) -> List[Finding]:
     return findings
 
 
-def _check_caches(cloud: Cloud) -> List[Finding]:
+def _check_caches(cloud: Cloud) -> list[Finding]:
     if not cloud.staying("one_web_hosts") or cloud.staying("caches"):
         return []
     problem = f"the web interface on {', '.join(cloud.staying('one_web_hosts'))} needs a cache for its sessions"
@@ -147,9 +149,9 @@ def _check_caches(cloud: Cloud) -> List[Finding]:
     return [Finding("group caches", "empty", None, problem, fix)]
 
 
-def _check_ports(cloud: Cloud) -> List[Finding]:
+def _check_ports(cloud: Cloud) -> list[Finding]:
     """Report each port conflict between two services once, with all affected hosts."""
-    conflicts: Dict[Tuple[str, str, int], Tuple[Claim, Claim, List[str]]] = {}
+    conflicts: dict[tuple[str, str, int], tuple[Claim, Claim, list[str]]] = {}
     table = (series_of(cloud.text("one_version")) or NEWEST).ports
     for name, parts in map_host_groups({group: cloud.staying(group) for group in GROUPS}).items():
         address = str(cloud.hosts[name].get("one_address", name))
@@ -178,7 +180,7 @@ def _describe_conflict(one: Claim, other: Claim, names: Sequence[str], cloud: Cl
     return Finding(f"port {one.number}", "", ", ".join(names), problem, ", or ".join(fixes))
 
 
-def _check_shared_storage(cloud: Cloud) -> List[Finding]:
+def _check_shared_storage(cloud: Cloud) -> list[Finding]:
     source = cloud.values.get("one_datastore_source")
     if not source:
         return []
@@ -205,7 +207,7 @@ def _check_shared_storage(cloud: Cloud) -> List[Finding]:
     return findings + _check_mount_options(cloud.values.get("one_datastore_options"))
 
 
-def _check_ceph(cloud: Cloud) -> List[Finding]:
+def _check_ceph(cloud: Cloud) -> list[Finding]:
     if not cloud.values.get("one_ceph_monitors") and not cloud.staying(CEPH_HOSTS):
         return []
     findings = []
@@ -228,7 +230,7 @@ def _check_ceph(cloud: Cloud) -> List[Finding]:
     return findings
 
 
-def _check_mount_options(options: Optional[Any]) -> List[Finding]:
+def _check_mount_options(options: Any | None) -> list[Finding]:
     variable = "one_datastore_options"
     if not options:
         return []
@@ -251,7 +253,7 @@ def _check_mount_options(options: Optional[Any]) -> List[Finding]:
     return []
 
 
-def warn_about_topology(cloud: Cloud) -> List[str]:
+def warn_about_topology(cloud: Cloud) -> list[str]:
     """Return warnings about configurations that work but are less safe or less available."""
     found = []
     if cloud.staying("nodes") and not cloud.has_shared_storage:

@@ -5,8 +5,9 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import dataclass, replace
-from typing import Any, Dict, Optional, Sequence
+from typing import Any
 
 from ansible_collections.nebula.ha.plugins.module_utils._inventory.redaction import describe, is_sensitive, redact
 from ansible_collections.nebula.ha.plugins.module_utils._punctuation import end_sentence
@@ -44,7 +45,7 @@ class Finding:
 
     variable: str
     value: str
-    host: Optional[str]
+    host: str | None
     problem: str
     fix: str
 
@@ -60,7 +61,7 @@ class Finding:
         value, problem, fix = (redact(text, secrets) for text in (self.value, self.problem, self.fix))
         return replace(self, value=value, problem=problem, fix=fix)
 
-    def as_dict(self) -> Dict[str, Any]:
+    def as_dict(self) -> dict[str, Any]:
         """Return the error as a JSON-serializable dict."""
         return {**vars(self), "sentence": self.sentence}
 

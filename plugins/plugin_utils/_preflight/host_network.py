@@ -5,7 +5,8 @@
 
 from __future__ import annotations
 
-from typing import Any, Dict, Iterable, Iterator, List, Mapping, Sequence, Tuple
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from typing import Any
 
 from ansible_collections.nebula.ha.plugins.module_utils._host_network.declaration import (
     MANAGEMENT,
@@ -23,9 +24,9 @@ from .findings import Finding, InvalidSetting, Unrenderable, format_value
 VARIABLES = ("one_bridge", "one_interfaces")
 
 
-def check_declarations(cloud: Cloud) -> List[Finding]:
+def check_declarations(cloud: Cloud) -> list[Finding]:
     """Return the errors that show without contacting the hosts, each once with all the hosts that have it."""
-    hosts: Dict[Tuple[str, Problem], List[str]] = {}
+    hosts: dict[tuple[str, Problem], list[str]] = {}
     for name in map_host_groups(cloud.groups):
         for error in _check_host(cloud, cloud.hosts.get(name, {})):
             hosts.setdefault(error, []).append(name)
@@ -38,7 +39,7 @@ def check_declarations(cloud: Cloud) -> List[Finding]:
     ]
 
 
-def _check_host(cloud: Cloud, values: Mapping[str, Any]) -> Iterator[Tuple[str, Problem]]:
+def _check_host(cloud: Cloud, values: Mapping[str, Any]) -> Iterator[tuple[str, Problem]]:
     for variable in VARIABLES:
         value = values.get(variable)
         if isinstance(value, InvalidSetting):
@@ -53,7 +54,7 @@ def _check_host(cloud: Cloud, values: Mapping[str, Any]) -> Iterator[Tuple[str, 
 
 
 def _check_duplicates(cloud: Cloud) -> Iterator[Finding]:
-    owners: Dict[str, List[str]] = {}
+    owners: dict[str, list[str]] = {}
     for name, values in cloud.hosts.items():
         for interface in parse(values.get("one_interfaces"))[0].values():
             for address in interface.addresses:
@@ -64,7 +65,7 @@ def _check_duplicates(cloud: Cloud) -> Iterator[Finding]:
             yield Finding("one_interfaces", "", ", ".join(names), f"these hosts would all get {address}", fix)
 
 
-def check_plans(plans: Mapping[str, Mapping[str, Any]]) -> List[Finding]:
+def check_plans(plans: Mapping[str, Mapping[str, Any]]) -> list[Finding]:
     """Return the errors that the module host_network found on each host."""
     findings = []
     for name, plan in plans.items():
@@ -75,7 +76,7 @@ def check_plans(plans: Mapping[str, Mapping[str, Any]]) -> List[Finding]:
     return findings
 
 
-def warn_about_leases(found: Mapping[str, Mapping[str, Any]], addresses: Mapping[str, str]) -> List[str]:
+def warn_about_leases(found: Mapping[str, Mapping[str, Any]], addresses: Mapping[str, str]) -> list[str]:
     """Warn about the hosts whose one_address comes from DHCP."""
     leased = [f"{name} ({own})" for name, own in addresses.items() if own in found.get(name, {}).get("leased", ())]
     message = (
@@ -85,11 +86,11 @@ def warn_about_leases(found: Mapping[str, Mapping[str, Any]], addresses: Mapping
     return [message] if leased else []
 
 
-def warn_about_mtus(found: Mapping[str, Mapping[str, Any]], subnets: Iterable[Mapping[str, str]]) -> List[str]:
+def warn_about_mtus(found: Mapping[str, Mapping[str, Any]], subnets: Iterable[Mapping[str, str]]) -> list[str]:
     """Warn about each subnet in which the hosts' MTUs differ. A subnet is given as each host's address in it."""
     warnings = []
     for addresses in subnets:
-        places: Dict[int, List[str]] = {}
+        places: dict[int, list[str]] = {}
         for name, address in addresses.items():
             for device, interface in (found.get(name, {}).get("interfaces") or {}).items():
                 if address in interface["addresses"] and interface.get("mtu"):
@@ -106,7 +107,7 @@ def warn_about_mtus(found: Mapping[str, Mapping[str, Any]], subnets: Iterable[Ma
 
 def foresee(
     found: Mapping[str, Mapping[str, Any]], plans: Mapping[str, Mapping[str, Any]]
-) -> Dict[str, Mapping[str, Any]]:
+) -> dict[str, Mapping[str, Any]]:
     """Return the hosts' facts with the planned interfaces, or with none if the plan has errors."""
     future = dict(found)
     for name, plan in plans.items():
@@ -119,7 +120,7 @@ def check_dedicated_addresses(
     found: Mapping[str, Mapping[str, Any]],
     dedicated: Mapping[str, Mapping[str, str]],
     parts: Mapping[str, Sequence[str]],
-) -> List[Finding]:
+) -> list[Finding]:
     """Report hosts that will lack their address on a dedicated network. `dedicated` is by network, then by host."""
     findings = []
     for network, addresses in dedicated.items():

@@ -6,8 +6,9 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import Any, Dict, Iterable, List, Mapping, Optional, Sequence, Tuple
+from typing import Any
 
 from ansible_collections.nebula.ha.plugins.module_utils._api.model import ZoneServer, endpoint_key
 from ansible_collections.nebula.ha.plugins.module_utils._ceph.layout import CEPHFS_SOURCE
@@ -68,7 +69,7 @@ class Limits:
 NFS3 = re.compile(r"(^|,)(v|vers=|nfsvers=)3(,|$)")
 
 
-def check_hosts(found: Mapping[str, Mapping[str, Any]], settings: Settings, limits: Limits = Limits()) -> List[Finding]:
+def check_hosts(found: Mapping[str, Mapping[str, Any]], settings: Settings, limits: Limits = Limits()) -> list[Finding]:
     """Return the errors of all hosts. `found` has each host's facts, or a reason under `unreachable` or `failed`."""
     findings = [finding for name, facts in found.items() for finding in _check_reachable(name, facts, settings)]
     found = {name: facts for name, facts in found.items() if not {"unreachable", "failed"} & set(facts)}
@@ -97,7 +98,7 @@ def check_hosts(found: Mapping[str, Mapping[str, Any]], settings: Settings, limi
     return findings
 
 
-def _check_reachable(name: str, facts: Mapping[str, Any], settings: Settings) -> List[Finding]:
+def _check_reachable(name: str, facts: Mapping[str, Any], settings: Settings) -> list[Finding]:
     """Report a host from which no facts could be gathered."""
     alternative = f"or exclude it from this run with --limit '!{name}'"
     if settings.in_group(name, "frontends"):
@@ -114,7 +115,7 @@ def _check_reachable(name: str, facts: Mapping[str, Any], settings: Settings) ->
     return []
 
 
-def _check_system(name: str, facts: Mapping[str, Any], settings: Settings) -> List[Finding]:
+def _check_system(name: str, facts: Mapping[str, Any], settings: Settings) -> list[Finding]:
     findings = []
     problem = "" if facts.get("deployed") else _validate_system(facts, settings, name)
     if problem:
@@ -160,13 +161,13 @@ def _validate_system(facts: Mapping[str, Any], settings: Settings, name: str) ->
 
 def collect_host_warnings(
     found: Mapping[str, Mapping[str, Any]], settings: Settings, limits: Limits = Limits()
-) -> List[str]:
+) -> list[str]:
     """Return warnings about hosts that work but could be improved.
 
     On a deployed cloud, an unsupported operating system or a blocking firewall is only a warning, because the cloud is
     in service, though perhaps without one of its hosts.
     """
-    systems: Dict[Tuple[str, str], List[str]] = {}
+    systems: dict[tuple[str, str], list[str]] = {}
     for name, facts in found.items():
         problem = _validate_system(facts, settings, name) if facts.get("deployed") else ""
         if problem:
@@ -206,15 +207,15 @@ def _is_untested(facts: Mapping[str, Any], settings: Settings) -> bool:
     return str(facts.get("release", "")) in settings.series.untested.get(str(facts.get("system", "")), ())
 
 
-def _hosts_by_system(found: Mapping[str, Mapping[str, Any]], names: Iterable[str]) -> Dict[str, List[str]]:
-    systems: Dict[str, List[str]] = {}
+def _hosts_by_system(found: Mapping[str, Mapping[str, Any]], names: Iterable[str]) -> dict[str, list[str]]:
+    systems: dict[str, list[str]] = {}
     for name in names:
         if found[name].get("system"):
             systems.setdefault(_describe_system(found[name]), []).append(name)
     return systems
 
 
-def _warn_about_untested(found: Mapping[str, Mapping[str, Any]], settings: Settings) -> List[str]:
+def _warn_about_untested(found: Mapping[str, Mapping[str, Any]], settings: Settings) -> list[str]:
     """Warn once for each system that is accepted but untested."""
     untested = (name for name, facts in found.items() if _is_untested(facts, settings))
     return [
@@ -230,7 +231,7 @@ def _describe_mix(found: Mapping[str, Mapping[str, Any]], settings: Settings, gr
     return "; ".join(f"{', '.join(names)}: {system}" for system, names in systems.items()) if len(systems) > 1 else ""
 
 
-def _warn_about_mixed_nodes(found: Mapping[str, Mapping[str, Any]], settings: Settings) -> List[str]:
+def _warn_about_mixed_nodes(found: Mapping[str, Mapping[str, Any]], settings: Settings) -> list[str]:
     """Warn that VMs cannot move freely between nodes with different systems."""
     mix = _describe_mix(found, settings, "nodes")
     message = (
@@ -241,7 +242,7 @@ def _warn_about_mixed_nodes(found: Mapping[str, Mapping[str, Any]], settings: Se
     return [message] if mix else []
 
 
-def _warn_about_mixed_frontends(found: Mapping[str, Mapping[str, Any]], settings: Settings) -> List[str]:
+def _warn_about_mixed_frontends(found: Mapping[str, Mapping[str, Any]], settings: Settings) -> list[str]:
     """Warn if the front-ends run different operating systems, as they do during a rolling replacement."""
     summary = _describe_mix(found, settings, "frontends")
     if not summary:
@@ -253,11 +254,11 @@ def _warn_about_mixed_frontends(found: Mapping[str, Mapping[str, Any]], settings
     return [message]
 
 
-def _warn_about_moved_frontends(found: Mapping[str, Mapping[str, Any]], settings: Settings) -> List[str]:
+def _warn_about_moved_frontends(found: Mapping[str, Mapping[str, Any]], settings: Settings) -> list[str]:
     """Warn if the zone has outdated server addresses, which keep the servers apart until site.yml has run."""
     port = settings.ports.get("one_rpc_port", 2633)
     endpoints = {name: f"http://{address}:{port}/RPC2" for name, address in settings.addresses.items()}
-    moved: Dict[str, str] = {}
+    moved: dict[str, str] = {}
     for facts in found.values():
         listed = enumerate(facts.get("opennebula", {}).get("servers") or ())
         servers = [ZoneServer(number, server["name"], server["endpoint"]) for number, server in listed]
@@ -279,7 +280,7 @@ def _runs_monitoring(name: str, settings: Settings) -> bool:
     return settings.in_group(name, "frontends") and monitoring.runs_servers(settings.ports)
 
 
-def _check_memory(name: str, facts: Mapping[str, Any], settings: Settings, limits: Limits) -> List[Finding]:
+def _check_memory(name: str, facts: Mapping[str, Any], settings: Settings, limits: Limits) -> list[Finding]:
     parts, monitors = settings.parts.get(name, ()), _runs_monitoring(name, settings)
     memory, needed = facts.get("memory_mb"), limits.needed(limits.memory_mb, parts) + monitors * monitoring.MEMORY_MB
     if memory is None or memory >= needed:
@@ -294,8 +295,8 @@ def _is_installed(facts: Mapping[str, Any]) -> bool:
 
 
 def _check_disk_space(
-    name: str, facts: Mapping[str, Any], settings: Settings, limits: Limits, below_mb: Optional[int] = None
-) -> List[Finding]:
+    name: str, facts: Mapping[str, Any], settings: Settings, limits: Limits, below_mb: int | None = None
+) -> list[Finding]:
     parts = settings.parts.get(name, ())
     needs = divide_space(
         limits.needed(limits.disk_mb, parts),
@@ -306,7 +307,7 @@ def _check_disk_space(
     return list(check_space(name, facts, needs, below_mb))
 
 
-def _check_host_address(name: str, facts: Mapping[str, Any], address: Any) -> List[Finding]:
+def _check_host_address(name: str, facts: Mapping[str, Any], address: Any) -> list[Finding]:
     addresses = facts.get("addresses")
     if not address or not addresses or address in addresses:
         return []
@@ -315,9 +316,7 @@ def _check_host_address(name: str, facts: Mapping[str, Any], address: Any) -> Li
     return [Finding("one_address", format_value("", address), name, "no interface of the host has this address", fix)]
 
 
-def _check_version(
-    name: str, installed: Optional[Release], wanted: Optional[Release], upgrading: bool
-) -> List[Finding]:
+def _check_version(name: str, installed: Release | None, wanted: Release | None, upgrading: bool) -> list[Finding]:
     if installed is None or wanted is None or (upgrading and installed < wanted):
         return []
     if installed.series == wanted.series and (wanted.is_series or installed <= wanted):
@@ -331,7 +330,7 @@ def _check_version(
     return [Finding("OpenNebula", str(installed), name, problem, fix)]
 
 
-def check_unfinished_upgrade(found: Mapping[str, Mapping[str, Any]], settings: Settings) -> List[Finding]:
+def check_unfinished_upgrade(found: Mapping[str, Mapping[str, Any]], settings: Settings) -> list[Finding]:
     """Refuse all other playbooks while a front-end has the record of an upgrade, or a host is between two releases.
 
     At other times, Debian's upgrade must allow the replacement of a host.
@@ -347,7 +346,7 @@ def check_unfinished_upgrade(found: Mapping[str, Mapping[str, Any]], settings: S
     return [Finding("OpenNebula", "", ", ".join(names), problem, "run nebula.ha.upgrade, which finishes or undoes it")]
 
 
-def _check_test_double(name: str, facts: Mapping[str, Any], settings: Settings) -> List[Finding]:
+def _check_test_double(name: str, facts: Mapping[str, Any], settings: Settings) -> list[Finding]:
     if settings.allow_standin:
         return []
     findings = []
@@ -368,14 +367,14 @@ def _has_hung_cephfs(facts: Mapping[str, Any], settings: Settings) -> bool:
     return settings.share == CEPHFS_SOURCE and bool(share.get("mounted")) and share.get("writable") is None
 
 
-def _warn_about_hung_cephfs(found: Mapping[str, Mapping[str, Any]], settings: Settings) -> List[str]:
+def _warn_about_hung_cephfs(found: Mapping[str, Mapping[str, Any]], settings: Settings) -> list[str]:
     names = ", ".join(name for name, facts in found.items() if _has_hung_cephfs(facts, settings))
     if not names:
         return []
     return [f"{names}: CephFS is unresponsive. nebula.ha.site tries to repair Ceph, and stops if that does not help."]
 
 
-def _warn_about_sunstone_sessions(settings: Settings) -> List[str]:
+def _warn_about_sunstone_sessions(settings: Settings) -> list[str]:
     """Check the load balancers' addresses. The inventory alone does not show whether a cloud has Ruby Sunstone."""
     if settings.series.web != "sunstone" or not any("one_web_hosts" in groups for groups in settings.parts.values()):
         return []
@@ -390,7 +389,7 @@ def _warn_about_sunstone_sessions(settings: Settings) -> List[str]:
     return [f"{problem}: all users must log in again when the virtual IP fails over."]
 
 
-def _check_mounted_storage(name: str, facts: Mapping[str, Any], settings: Settings) -> List[Finding]:
+def _check_mounted_storage(name: str, facts: Mapping[str, Any], settings: Settings) -> list[Finding]:
     """Check shared storage that is already mounted. Otherwise the datastore role checks it after mounting."""
     share = facts.get("share") or {}
     if not settings.share or not share.get("mounted") or share.get("writable") or _has_hung_cephfs(facts, settings):
@@ -399,7 +398,7 @@ def _check_mounted_storage(name: str, facts: Mapping[str, Any], settings: Settin
     return [Finding("one_datastore_source", format_value("", settings.share), name, *problem)]
 
 
-def _check_image_storage(found: Mapping[str, Mapping[str, Any]], settings: Settings) -> List[Finding]:
+def _check_image_storage(found: Mapping[str, Mapping[str, Any]], settings: Settings) -> list[Finding]:
     """Reject storage with which a new cloud would not survive a host failure. Running clouds only get advice."""
     frontends = [facts for name, facts in found.items() if settings.in_group(name, "frontends")]
     new = frontends and not any(map(has_zone, frontends))
@@ -420,7 +419,7 @@ def _check_image_storage(found: Mapping[str, Mapping[str, Any]], settings: Setti
     return [Finding("one_datastore_source", "", None, problem, fix)]
 
 
-def describe_storage_error(writable: Optional[bool]) -> Tuple[str, str]:
+def describe_storage_error(writable: bool | None) -> tuple[str, str]:
     """Return the problem and fix for unusable mounted storage. `writable` is None if it did not respond."""
     if writable is None:
         return "it is mounted but unresponsive", "check the storage server and the network path to it"
@@ -430,7 +429,7 @@ def describe_storage_error(writable: Optional[bool]) -> Tuple[str, str]:
     )
 
 
-def _check_virtual_ip(found: Mapping[str, Mapping[str, Any]], settings: Settings) -> List[Finding]:
+def _check_virtual_ip(found: Mapping[str, Mapping[str, Any]], settings: Settings) -> list[Finding]:
     """Report a virtual IP that is in use by a host that is not one of the cloud's load balancers."""
     variable, value = "one_virtual_ip", format_value("", settings.floating)
     fix = "remove the address from that host, or choose an unused address"
@@ -450,7 +449,7 @@ def _check_virtual_ip(found: Mapping[str, Mapping[str, Any]], settings: Settings
     return findings
 
 
-def _warn_about_time_servers(found: Mapping[str, Mapping[str, Any]], settings: Settings) -> List[str]:
+def _warn_about_time_servers(found: Mapping[str, Mapping[str, Any]], settings: Settings) -> list[str]:
     """Warn before chrony, with the distribution's pool, replaces a service that has the site's own servers."""
     clocks = {name: facts["clock"] for name, facts in found.items() if facts.get("clock", {}).get("replaced")}
     losing = {name: clock["replaced"] for name, clock in clocks.items() if clock["settable"]}
@@ -470,13 +469,13 @@ def awaits_time_sync(found: Mapping[str, Mapping[str, Any]], settings: Settings)
     return any(clock["settable"] and clock["servers"] != list(settings.ntp_servers) for clock in clocks)
 
 
-def check_clocks(found: Mapping[str, Mapping[str, Any]], tolerance: float, awaits_sync: bool = False) -> List[Finding]:
+def check_clocks(found: Mapping[str, Mapping[str, Any]], tolerance: float, awaits_sync: bool = False) -> list[Finding]:
     """Report hosts whose clock skew is certain to exceed the tolerance, unless the awaited sync can correct it.
 
     Each host's time was read between two readings of the controller's clock, so its offset is known only as an
     interval. Only a gap between two intervals proves skew.
     """
-    intervals: Dict[str, Tuple[float, float]] = {}
+    intervals: dict[str, tuple[float, float]] = {}
     for name, facts in found.items():
         epoch, readings = facts.get("epoch"), facts.get("controller")
         if epoch is not None and readings:

@@ -6,9 +6,10 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from datetime import datetime
-from typing import Any, Dict, List, Mapping, Optional, Sequence, Tuple
+from typing import Any
 
 from ansible_collections.nebula.ha.plugins.module_utils._api.model import DEFAULT_PORT
 from ansible_collections.nebula.ha.plugins.module_utils._inventory.redaction import is_sensitive
@@ -48,14 +49,14 @@ _LABEL = re.compile(r"(?!-)[A-Za-z0-9-]{1,63}(?<!-)")
 
 def build_cloud(
     groups: Mapping[str, Sequence[str]], hosts: Mapping[str, Mapping[str, Any]]
-) -> Tuple[Cloud, List[Finding]]:
+) -> tuple[Cloud, list[Finding]]:
     """Build a Cloud from the inventory, and return it with the errors in shared variables.
 
     A missing key means that the variable is not set.
     """
     names = [name for name in map_host_groups(groups) if name in hosts]
-    findings: List[Finding] = []
-    values: Dict[str, Any] = {}
+    findings: list[Finding] = []
+    values: dict[str, Any] = {}
     unresolved = set()
     for variable in dict.fromkeys(variable for name in names for variable in hosts[name]):
         if variable in (*PER_HOST_VARIABLES, *NETWORK_VARIABLES, *BALANCER_VARIABLES):
@@ -72,9 +73,9 @@ def build_cloud(
 def check_inventory(
     groups: Mapping[str, Sequence[str]],
     hosts: Mapping[str, Mapping[str, Any]],
-    files: Optional[Files] = None,
-    now: Optional[datetime] = None,
-) -> List[Finding]:
+    files: Files | None = None,
+    now: datetime | None = None,
+) -> list[Finding]:
     """Return all errors in the inventory's groups and variables, and in the files that they refer to."""
     findings = check_group_names(groups)
     names = list(groups.get(GROUP, ()))
@@ -114,7 +115,7 @@ def check_inventory(
 
 def collect_inventory_warnings(
     groups: Mapping[str, Sequence[str]], hosts: Mapping[str, Mapping[str, Any]]
-) -> List[str]:
+) -> list[str]:
     """Return warnings about an inventory that works but could be improved."""
     cloud = build_cloud(groups, hosts)[0]
     return [
@@ -130,9 +131,9 @@ def collect_inventory_warnings(
 
 def _read_shared_value(
     variable: str, names: Sequence[str], hosts: Mapping[str, Mapping[str, Any]]
-) -> Tuple[Any, List[Finding]]:
+) -> tuple[Any, list[Finding]]:
     """Return the value of a variable shared by all hosts, or an error if it is invalid or differs."""
-    seen: Dict[str, Tuple[str, Any]] = {}
+    seen: dict[str, tuple[str, Any]] = {}
     findings = []
     for name in names:
         value = hosts[name].get(variable)
@@ -163,7 +164,7 @@ def _read_shared_value(
     return next(iter(seen.values()))[1], []
 
 
-def _check_frontend_count(names: Sequence[str]) -> List[Finding]:
+def _check_frontend_count(names: Sequence[str]) -> list[Finding]:
     count = len(names)
     if count < 3:
         return [
@@ -188,9 +189,9 @@ def _check_frontend_count(names: Sequence[str]) -> List[Finding]:
     return []
 
 
-def _check_host_names(names: Sequence[str]) -> List[Finding]:
+def _check_host_names(names: Sequence[str]) -> list[Finding]:
     findings = []
-    seen: Dict[str, str] = {}
+    seen: dict[str, str] = {}
     for name in names:
         finding = validate_host_name(name)
         if finding:
@@ -225,7 +226,7 @@ def validate_host_name(name: str) -> str:
     return ""
 
 
-def _check_passwords(cloud: Cloud) -> List[Finding]:
+def _check_passwords(cloud: Cloud) -> list[Finding]:
     findings = []
     for variable in PASSWORDS:
         if variable not in cloud.values:
@@ -256,7 +257,7 @@ def _check_passwords(cloud: Cloud) -> List[Finding]:
     return findings
 
 
-def _check_rpc_port(values: Mapping[str, Any]) -> List[Finding]:
+def _check_rpc_port(values: Mapping[str, Any]) -> list[Finding]:
     """Reject a non-default oned port, because some OpenNebula programs cannot be configured to use one."""
     port = values.get("one_rpc_port", DEFAULT_PORT)
     if port == DEFAULT_PORT:
@@ -273,7 +274,7 @@ def _check_rpc_port(values: Mapping[str, Any]) -> List[Finding]:
     ]
 
 
-def _check_oned_conf_strings(values: Mapping[str, Any]) -> List[Finding]:
+def _check_oned_conf_strings(values: Mapping[str, Any]) -> list[Finding]:
     findings = []
     for variable in ONED_CONF_STRINGS:
         if variable not in values:

@@ -5,12 +5,12 @@
 
 from __future__ import annotations
 
-from typing import Collection, List, Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 
 from .findings import Finding
 
 
-def check_limit(parts: Mapping[str, Sequence[str]], run: Collection[str]) -> List[Finding]:
+def check_limit(parts: Mapping[str, Sequence[str]], run: Collection[str]) -> list[Finding]:
     """Report required hosts that --limit excludes.
 
     `parts` maps every inventory host to its groups, and `run` lists the hosts of this run. Caches, load balancers and

@@ -6,8 +6,9 @@
 from __future__ import annotations
 
 import ipaddress
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import Any, Dict, Iterator, List, Mapping, Optional, Sequence, Tuple
+from typing import Any
 
 from ansible_collections.nebula.ha.plugins.module_utils._network.packet_filter import Packet, drops
 from ansible_collections.nebula.ha.plugins.module_utils._network.ports import GROUPS, SYSTEM, Port, listening
@@ -45,12 +46,12 @@ class Network:
         return self.subnet if address in self.addresses.values() else next(found, self.subnet)
 
     @property
-    def groups(self) -> Dict[str, List[str]]:
+    def groups(self) -> dict[str, list[str]]:
         """The hosts of each group."""
         return {group: [name for name, parts in self.parts.items() if group in parts] for group in GROUPS}
 
 
-def check_firewalls(name: str, filters: Sequence[Mapping[str, Any]], network: Network) -> List[Finding]:
+def check_firewalls(name: str, filters: Sequence[Mapping[str, Any]], network: Network) -> list[Finding]:
     """Return an error for each firewall found by preflight_facts that drops required traffic."""
     filters = _select(filters, "input")
     needed = list(_list_required_connections(name, network)) if filters else []
@@ -79,7 +80,7 @@ def check_firewalls(name: str, filters: Sequence[Mapping[str, Any]], network: Ne
     return findings
 
 
-def _select(filters: Sequence[Mapping[str, Any]], hook: str) -> List[Mapping[str, Any]]:
+def _select(filters: Sequence[Mapping[str, Any]], hook: str) -> list[Mapping[str, Any]]:
     return [item for item in filters if item.get("hook", "input") == hook]
 
 
@@ -87,7 +88,7 @@ def _locate(item: Mapping[str, Any]) -> str:
     return f"{item['family']} {item['table']} {item['entry']}"
 
 
-def check_outbound(name: str, filters: Sequence[Mapping[str, Any]], network: Network) -> List[Finding]:
+def check_outbound(name: str, filters: Sequence[Mapping[str, Any]], network: Network) -> list[Finding]:
     """Return an error for each firewall that drops the host's connections to the other hosts."""
     filters = _select(filters, "output")
     # One peer stands for all with the same groups.
@@ -112,10 +113,10 @@ def check_outbound(name: str, filters: Sequence[Mapping[str, Any]], network: Net
     return findings
 
 
-def check_forwarding(name: str, filters: Sequence[Mapping[str, Any]], networks: Mapping[str, Any]) -> List[Finding]:
+def check_forwarding(name: str, filters: Sequence[Mapping[str, Any]], networks: Mapping[str, Any]) -> list[Finding]:
     """Return an error for each firewall that drops VMs' traffic, which br_netfilter sends through the forward hook."""
     drivers = {one: get_string(given, "VN_MAD") for one, given in networks.items()}
-    bridges: Dict[str, Optional[str]] = {
+    bridges: dict[str, str | None] = {
         one: get_string(given, "BRIDGE") or "onebr0"
         for one, given in networks.items()
         if drivers[one] not in SWITCHED_DRIVERS
@@ -165,7 +166,7 @@ def _suggest_forwarding(item: Mapping[str, Any], unfiltered: Sequence[str], by_r
     return ", or ".join(fixes)
 
 
-def _list_required_connections(name: str, network: Network) -> Iterator[Tuple[str, str, Packet]]:
+def _list_required_connections(name: str, network: Network) -> Iterator[tuple[str, str, Packet]]:
     """Yield a host's required connections: port label, source address (empty for users) and a sample packet."""
     own = ipaddress.ip_address(network.addresses[name]).version
     groups = network.groups

@@ -5,8 +5,6 @@
 
 from __future__ import annotations
 
-from typing import List
-
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.rebalancing import OFF
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.series import series_of
 
@@ -15,7 +13,7 @@ from .findings import Finding, format_value
 VARIABLE = "one_rebalance"
 
 
-def check_rebalancing_series(policy: str, release: str) -> List[Finding]:
+def check_rebalancing_series(policy: str, release: str) -> list[Finding]:
     """Refuse rebalancing for a release without OneDRS. An unknown release passes."""
     series = series_of(release)
     if policy in ("", OFF) or series is None or series.has_drs:
@@ -24,7 +22,7 @@ def check_rebalancing_series(policy: str, release: str) -> List[Finding]:
     return [Finding(VARIABLE, format_value(VARIABLE, policy), None, problem, "set it to off")]
 
 
-def check_rebalancing_storage(policy: str, shared_storage: bool) -> List[Finding]:
+def check_rebalancing_storage(policy: str, shared_storage: bool) -> list[Finding]:
     """Refuse rebalancing without shared storage."""
     if policy in ("", OFF) or shared_storage:
         return []

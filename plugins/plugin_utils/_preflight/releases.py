@@ -6,8 +6,9 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from typing import Any, Dict, List, Mapping, Optional, Sequence
+from typing import Any
 
 from ansible_collections.nebula.ha.plugins.module_utils._network.ports import PACKAGED
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.releases import (
@@ -41,7 +42,7 @@ UNTESTED = "one_untested_series"
 CEPH_URLS = ("one_ceph_repository", "one_ceph_repository_key")
 
 
-def warn_about_source(values: Mapping[str, Any]) -> List[str]:
+def warn_about_source(values: Mapping[str, Any]) -> list[str]:
     """Warn about a password in a repository URL, which every local user can read in apt's sources."""
     fixes = {
         **dict.fromkeys((SOURCE, KEY), f"store user:password in the vault as {TOKEN}"),
@@ -54,7 +55,7 @@ def warn_about_source(values: Mapping[str, Any]) -> List[str]:
     ]
 
 
-def check_release_settings(values: Mapping[str, Any]) -> List[Finding]:
+def check_release_settings(values: Mapping[str, Any]) -> list[Finding]:
     """Return the errors in one_version and the package source settings."""
     consent = str(values.get(UNTESTED) or "")
     findings = _check_version(values.get(VERSION), consent) + _check_consent(consent)
@@ -69,7 +70,7 @@ def check_release_settings(values: Mapping[str, Any]) -> List[Finding]:
     return findings + _check_token(values.get(TOKEN), source)
 
 
-def _check_consent(consent: str) -> List[Finding]:
+def _check_consent(consent: str) -> list[Finding]:
     # The setting may stay after an update of the collection has added its series.
     series = accepted_series(consent, consent)
     if not consent or (series and series.name == consent):
@@ -87,7 +88,7 @@ def _offer_consent(release: Release) -> str:
     )
 
 
-def _check_version(version: Any, consent: str) -> List[Finding]:
+def _check_version(version: Any, consent: str) -> list[Finding]:
     text = "" if version is None else str(version).strip()
     release = parse(text)
     if not text or (release is not None and accepted_series(text, consent)):
@@ -114,7 +115,7 @@ def _is_source(source: Any) -> bool:
     )
 
 
-def _check_token(token: Any, source: Any) -> List[Finding]:
+def _check_token(token: Any, source: Any) -> list[Finding]:
     if not token:
         return []
     if not isinstance(token, str) or not re.fullmatch(r"[^:\s]+:\S+", token):
@@ -143,12 +144,12 @@ class Offer:
         """Whether the query failed, so that the repository's contents are unknown."""
         return bool(self.key_problem or (self.problem and reason_kind(self.problem) != "absent"))
 
-    def releases(self, allow_standin: bool) -> List[Release]:
+    def releases(self, allow_standin: bool) -> list[Release]:
         """Return the releases that may be installed from the repository."""
         return _releases(self.versions, allow_standin)
 
 
-def _releases(versions: Sequence[str], allow_standin: bool) -> List[Release]:
+def _releases(versions: Sequence[str], allow_standin: bool) -> list[Release]:
     found = {packaged(version) for version in versions if allow_standin or not is_standin(version)}
     return sorted(release for release in found if release is not None)
 
@@ -167,7 +168,7 @@ class PackageSettings:
     upgrading: bool = False
 
     @property
-    def release(self) -> Optional[Release]:
+    def release(self) -> Release | None:
         """The series or release, if one is declared."""
         return declared(self.version)
 
@@ -181,20 +182,20 @@ class PackageSettings:
 class Choice:
     """The release selected for all hosts, with the resulting errors, warnings and upgrades."""
 
-    release: Optional[Release] = None
+    release: Release | None = None
     faults: Sequence[Finding] = ()
     advice: Sequence[str] = ()
     # The packages of a different release, by host.
-    outdated: Mapping[str, List[str]] = field(default_factory=dict)
+    outdated: Mapping[str, list[str]] = field(default_factory=dict)
     # The release whose installation waits for an absent front-end.
-    postponed: Optional[Release] = None
+    postponed: Release | None = None
 
 
 def select_package_hosts(
     found: Mapping[str, Mapping[str, Any]],
     parts: Mapping[str, Sequence[str]],
-    elsewhere: Optional[Mapping[str, str]] = None,
-) -> Dict[str, PackageHost]:
+    elsewhere: Mapping[str, str] | None = None,
+) -> dict[str, PackageHost]:
     """Return the hosts that need OpenNebula packages, from the results of preflight_facts.
 
     `elsewhere` has the versions on front-ends outside this run, which determine the cloud's current release.
@@ -215,7 +216,7 @@ def select_package_hosts(
 
 def plan_queries(
     version: Any, machines: Mapping[str, PackageHost], found: Mapping[str, Mapping[str, Any]]
-) -> Dict[str, List[str]]:
+) -> dict[str, list[str]]:
     """Return the repository directories to query by host, skipping hosts whose system has no packages."""
     wanted, current = declared(version), running(machines.values())
     systems = (series_of(str(wanted or current or "")) or NEWEST).systems
@@ -286,7 +287,7 @@ def select_release(
     )
 
 
-def _advise_on(chosen: Release, newest: Optional[Release]) -> List[str]:
+def _advise_on(chosen: Release, newest: Release | None) -> list[str]:
     """Say that the release to be installed is untested, or that a newer one was passed over."""
     if not is_tested(chosen):
         tested = " and ".join((series_of(chosen.series) or NEWEST).tested_releases)
@@ -315,7 +316,7 @@ def keep_release(
     return Choice(current, kept.faults, postponed=choice.release)
 
 
-def check_running_series(current: Release, consent: str = "") -> Optional[Finding]:
+def check_running_series(current: Release, consent: str = "") -> Finding | None:
     """Return the error for a cloud that runs a series which the collection does not support."""
     if accepted_series(str(current), consent):
         return None
@@ -337,7 +338,7 @@ def _describe_series_change(wanted: PackageSettings, current: Release) -> Findin
     return Finding(VERSION, wanted.version_text, None, problem, fix)
 
 
-def _describe_hold(held: Sequence[str], chosen: Optional[Release], current: Optional[Release]) -> Finding:
+def _describe_hold(held: Sequence[str], chosen: Release | None, current: Release | None) -> Finding:
     """Build the error for held packages, on which apt would fail after the host's services have been stopped."""
     names = " ".join(held)
     fix = f"run `sudo apt-mark unhold {names}` on the host (this collection already pins the release)"
@@ -376,7 +377,7 @@ def _describe_query_failure(offer: Offer, wanted: PackageSettings) -> Finding:
 
 
 def _describe_missing_release(
-    offer: Offer, wanted: PackageSettings, chosen: Optional[Release], current: Optional[Release]
+    offer: Offer, wanted: PackageSettings, chosen: Release | None, current: Release | None
 ) -> Finding:
     """Build the error for a release that the repository does not offer, listing the alternatives."""
     versions = [*offer.versions, *offer.others]
@@ -420,9 +421,9 @@ def _describe_missing_release(
     return Finding(VERSION, wanted.version_text, None, problem, fix)
 
 
-def _merge_hosts(findings: Sequence[Finding]) -> List[Finding]:
+def _merge_hosts(findings: Sequence[Finding]) -> list[Finding]:
     """Merge identical errors of several hosts into one."""
-    hosts: Dict[Finding, List[str]] = {}
+    hosts: dict[Finding, list[str]] = {}
     for finding in findings:
         hosts.setdefault(replace(finding, host=None), []).append(finding.host or "")
     return [replace(finding, host=", ".join(names)) for finding, names in hosts.items()]

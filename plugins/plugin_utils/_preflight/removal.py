@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from typing import List, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 
 from ansible_collections.nebula.ha.plugins.module_utils._ceph.layout import REPLICAS
 from ansible_collections.nebula.ha.plugins.module_utils._network.ports import CEPH_HOSTS, map_host_groups
@@ -23,7 +23,7 @@ CONSEQUENCES = {
 MIN_FRONTENDS = 3
 
 
-def check_removal(groups: Mapping[str, Sequence[str]], hosts: Sequence[str], last: bool = False) -> List[Finding]:
+def check_removal(groups: Mapping[str, Sequence[str]], hosts: Sequence[str], last: bool = False) -> list[Finding]:
     """Return the reasons why hosts cannot be removed. `last` allows removing the last host of a group."""
     if not hosts:
         return [Finding(VARIABLE, "", None, "it is not set", "specify the host, as in -e remove_host=cache2")]
@@ -50,7 +50,7 @@ def check_removal(groups: Mapping[str, Sequence[str]], hosts: Sequence[str], las
     return findings + _check_remaining_frontends(groups.get("frontends", ()), hosts)
 
 
-def _check_remaining_frontends(frontends: Sequence[str], hosts: Sequence[str]) -> List[Finding]:
+def _check_remaining_frontends(frontends: Sequence[str], hosts: Sequence[str]) -> list[Finding]:
     """Check that an odd number of at least three front-ends remains."""
     leaving = [host for host in hosts if host in frontends]
     left = len(frontends) - len(leaving)

@@ -5,7 +5,8 @@
 
 from __future__ import annotations
 
-from typing import Any, Iterator, List, Mapping, Optional, Sequence
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Any
 
 from ansible_collections.nebula.ha.plugins.module_utils._network.vm_networks import Interfaces, find_carriers
 from ansible_collections.nebula.ha.plugins.module_utils._resources.attributes import Attributes, get_string, get_vectors
@@ -24,8 +25,8 @@ def check_networks(
     found: Mapping[str, Mapping[str, Any]],
     addresses: Mapping[str, str],
     groups: Mapping[str, Sequence[str]],
-    dedicated: Optional[Mapping[str, Mapping[str, str]]] = None,
-) -> List[Finding]:
+    dedicated: Mapping[str, Mapping[str, str]] | None = None,
+) -> list[Finding]:
     """Find networks that cannot be created or would disconnect a node.
 
     `found`, `addresses` and `groups` are keyed by host. `dedicated` has the addresses by network, then by host.

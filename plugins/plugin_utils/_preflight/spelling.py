@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import difflib
 import re
-from typing import Collection, Iterable, List, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 
 from ansible_collections.nebula.ha.plugins.module_utils._network.ports import GROUPS
 
@@ -63,7 +63,7 @@ def find_similar_key(key: str, known: Collection[str]) -> str:
     return next(iter(shuffled or difflib.get_close_matches(key, known, n=1, cutoff=0.83)), "")
 
 
-def warn_about_variables(names: Iterable[str], known: Iterable[str]) -> List[str]:
+def warn_about_variables(names: Iterable[str], known: Iterable[str]) -> list[str]:
     """Return a warning for each unknown `one_*` variable."""
     valid = tuple(known)
     # Compare the names without their common prefix.
@@ -87,7 +87,7 @@ def warn_about_variables(names: Iterable[str], known: Iterable[str]) -> List[str
     return found
 
 
-def warn_about_groups(groups: Mapping[str, Sequence[str]]) -> List[str]:
+def warn_about_groups(groups: Mapping[str, Sequence[str]]) -> list[str]:
     """Return a warning for each group whose name is a synonym of one of the collection's groups that is empty."""
     found = []
     for name, members in groups.items():

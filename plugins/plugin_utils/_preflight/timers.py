@@ -5,8 +5,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from dataclasses import replace
-from typing import Dict, List, Mapping, Optional
 
 from .._raft.timing import DEFAULT, HEARTBEATS, OWN, PROFILES, UPSTREAM, VOTE_MS, WHOLE_MS
 from .cloud import Cloud
@@ -18,21 +18,21 @@ ELECTION, STEP, BROADCAST, CALL = VARIABLES = tuple(f"one_{name}" for name in OW
 HOST_ELECTION, HOST_RANK, HOST_STEP_DOWN = "frontend_election_timeout_ms", "frontend_rank", "health_agent_self_fence_ms"
 
 
-def check_timers(cloud: Cloud) -> List[Finding]:
+def check_timers(cloud: Cloud) -> list[Finding]:
     """Return all errors in the timer overrides. A profile without overrides is always accepted."""
     own = _get_overrides(cloud)
     if not own:
         return []
     profile = PROFILES[cloud.values.get(VARIABLE, DEFAULT)]
-    values: Dict[str, Optional[int]] = {}
-    for key, variable in zip(OWN, VARIABLES):
+    values: dict[str, int | None] = {}
+    for key, variable in zip(OWN, VARIABLES, strict=False):
         # Values that could not be determined are left out of the comparisons.
         unresolved = {variable, VARIABLE} & cloud.unresolved
         values[variable] = own.get(variable, None if unresolved else getattr(profile, key))
     return [*_check_whole_seconds(values, own), *_check_step(values, own), *_check_heartbeats(values, own)]
 
 
-def check_host_timers(cloud: Cloud, numbers: Mapping[str, Mapping[str, int]]) -> List[Finding]:
+def check_host_timers(cloud: Cloud, numbers: Mapping[str, Mapping[str, int]]) -> list[Finding]:
     """Compare the front-ends' effective timers. `numbers` has the role variables that the inventory sets, by host."""
     if {VARIABLE, *VARIABLES} & cloud.unresolved:
         return []
@@ -62,7 +62,7 @@ def check_host_timers(cloud: Cloud, numbers: Mapping[str, Mapping[str, int]]) ->
     return findings
 
 
-def warn_about_timers(cloud: Cloud) -> List[str]:
+def warn_about_timers(cloud: Cloud) -> list[str]:
     """Warn that the upstream profile is prone to split votes."""
     if cloud.values.get(VARIABLE) != UPSTREAM or _get_overrides(cloud):
         return []
@@ -73,11 +73,11 @@ def warn_about_timers(cloud: Cloud) -> List[str]:
     return [message]
 
 
-def _get_overrides(cloud: Cloud) -> Dict[str, int]:
+def _get_overrides(cloud: Cloud) -> dict[str, int]:
     return {variable: cloud.values[variable] for variable in VARIABLES if cloud.values.get(variable)}
 
 
-def _check_whole_seconds(values: Mapping[str, Optional[int]], own: Mapping[str, int]) -> List[Finding]:
+def _check_whole_seconds(values: Mapping[str, int | None], own: Mapping[str, int]) -> list[Finding]:
     findings = []
     for variable in (ELECTION, STEP):
         number = values[variable]
@@ -87,7 +87,7 @@ def _check_whole_seconds(values: Mapping[str, Optional[int]], own: Mapping[str, 
     return findings
 
 
-def _check_step(values: Mapping[str, Optional[int]], own: Mapping[str, int]) -> List[Finding]:
+def _check_step(values: Mapping[str, int | None], own: Mapping[str, int]) -> list[Finding]:
     step, call = values[STEP], values[CALL]
     if step is None or call is None or step >= call + VOTE_MS:
         return []
@@ -103,7 +103,7 @@ def _check_step(values: Mapping[str, Optional[int]], own: Mapping[str, int]) -> 
     return [Finding(CALL, str(call), None, f"{problem}, and the profile's are {step} ms apart", fix)]
 
 
-def _check_heartbeats(values: Mapping[str, Optional[int]], own: Mapping[str, int]) -> List[Finding]:
+def _check_heartbeats(values: Mapping[str, int | None], own: Mapping[str, int]) -> list[Finding]:
     election, broadcast = values[ELECTION], values[BROADCAST]
     if election is None or broadcast is None or election >= HEARTBEATS * broadcast:
         return []

@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from typing import Iterator, List, Mapping
+from collections.abc import Iterator, Mapping
 
 from ansible_collections.nebula.ha.plugins.module_utils._resources.attributes import Attributes, Value, get_vectors
 from ansible_collections.nebula.ha.plugins.module_utils._resources.vm_group_reader import HOST_RULES, ROLE, split_list
@@ -16,7 +16,7 @@ from .findings import Finding
 GROUPS, TEMPLATES = "one_vm_groups", "one_templates"
 
 
-def check_vm_groups(cloud: Cloud) -> List[Finding]:
+def check_vm_groups(cloud: Cloud) -> list[Finding]:
     """Find unknown nodes in the groups, and references from templates that no VM could use."""
     groups = cloud.values.get(GROUPS, {})
     findings = [finding for name, group in groups.items() for finding in _check_hosts(name, group, cloud)]
@@ -29,7 +29,7 @@ def check_vm_groups(cloud: Cloud) -> List[Finding]:
     return findings
 
 
-def warn_about_vm_groups(cloud: Cloud) -> List[str]:
+def warn_about_vm_groups(cloud: Cloud) -> list[str]:
     """Warn about references to undeclared groups, which work only if somebody has created the group."""
     return [
         f"The template {name} refers to the VM group {reference['VMGROUP_NAME']}, which is not in {GROUPS}: "

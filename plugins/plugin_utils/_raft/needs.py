@@ -14,10 +14,10 @@ its host.
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import asdict, dataclass, field
 from dataclasses import replace as replace_fields
-from typing import Any, Mapping, Optional, Sequence
+from typing import Any
 
 from ansible_collections.nebula.ha.plugins.module_utils._api.model import ZoneServer, endpoint_key
 from ansible_collections.nebula.ha.plugins.module_utils._raft.endpoints import find_moved_servers, find_named_servers
@@ -158,7 +158,7 @@ def _can_restart_first(plan: Plan, servers: int) -> bool:
     return bool(plan.restart) and only_new and not plan.gone and servers - len(plan.forget) > 2
 
 
-def _select_authority(members: Sequence[Member]) -> Optional[Member]:
+def _select_authority(members: Sequence[Member]) -> Member | None:
     """Select the member with the authoritative zone document.
 
     Prefer the database that most members share, because a joining host may bring another zone with its own leader and a
@@ -196,14 +196,14 @@ def _is_formed(members: Sequence[Member], authority: Member) -> bool:
     )
 
 
-def _find_entry(member: Member, servers: Sequence[ZoneServer]) -> Optional[ZoneServer]:
+def _find_entry(member: Member, servers: Sequence[ZoneServer]) -> ZoneServer | None:
     """Return a host's zone entry. Among duplicates, prefer the one that matches its running or configured ID."""
     found = [server for server in servers if endpoint_key(server.endpoint) == endpoint_key(member.endpoint)]
     ids = (member.running.server_id if member.running else None, member.server_id)
     return next((server for wanted in ids for server in found if server.id == wanted), found[0] if found else None)
 
 
-def _bootstrap(members: Sequence[Member], authority: Optional[Member], replace: Collection[str]) -> Plan:
+def _bootstrap(members: Sequence[Member], authority: Member | None, replace: Collection[str]) -> Plan:
     plan = Plan(bootstrap=True)
     # After an interruption, keep the database that was created first, even if the inventory order has changed.
     solo = [m for m in members if authority and m.populated and m.server_id == SOLO and m.born == authority.born]
@@ -306,7 +306,7 @@ class _ZonePlanner:
             elif member.stale or member.staged or member.database_stale:
                 self.plan.restart.append(member.name)
 
-    def _find_copy_reason(self, member: Member, entry: Optional[ZoneServer]) -> str:
+    def _find_copy_reason(self, member: Member, entry: ZoneServer | None) -> str:
         """Return why a front-end needs a new database copy, or an empty string if it does not."""
         if entry is None:
             return "is not a server of the zone yet"
@@ -336,7 +336,7 @@ class _ZonePlanner:
             return f"has a log that ends at record {member.index}, while the leader's begins at {self.oldest}"
         return ""
 
-    def _protect_local_data(self, member: Member, entry: Optional[ZoneServer], wrong: str) -> None:
+    def _protect_local_data(self, member: Member, entry: ZoneServer | None, wrong: str) -> None:
         """Plan a comparison, a dump or a refusal if the copy could overwrite rows that no other server has.
 
         Only a server that ran in solo mode or in another zone has such rows. Writes in solo mode are not logged.
@@ -355,7 +355,7 @@ class _ZonePlanner:
 
     def _evaluate_entries(self, found: Sequence[Member], members: Sequence[Member], forget: Collection[str]) -> None:
         hosts = {endpoint_key(member.endpoint): member for member in found}
-        leaving: list[tuple[Optional[Member], dict[str, Any]]] = []
+        leaving: list[tuple[Member | None, dict[str, Any]]] = []
         for server in self.authority.servers:
             entry = {"id": server.id, "name": server.name, "endpoint": server.endpoint}
             host = hosts.get(endpoint_key(server.endpoint))
@@ -427,7 +427,7 @@ def _has_moved(member: Member, server: ZoneServer, authority: Member) -> bool:
     )
 
 
-def _find_name_conflicts(members: Sequence[Member], authority: Optional[Member]) -> list[str]:
+def _find_name_conflicts(members: Sequence[Member], authority: Member | None) -> list[str]:
     """Return an error for each front-end whose name the zone lists at another address.
 
     Adding such a front-end would create two entries for one host.

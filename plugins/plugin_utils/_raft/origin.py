@@ -9,8 +9,8 @@ oned.conf says where a front-end's data is. As long as it names SQLite, an unfin
 from __future__ import annotations
 
 import math
+from collections.abc import Mapping
 from dataclasses import dataclass, field
-from typing import Mapping
 
 MIB = 2**20
 # An allowance for oned to stop, to add itself to its zone, and to elect itself.

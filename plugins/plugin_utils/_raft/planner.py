@@ -10,8 +10,8 @@ hosts' observed state, never on what an earlier run did, so the next run complet
 
 from __future__ import annotations
 
-from collections.abc import Collection
-from typing import Any, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from typing import Any
 from urllib.parse import urlsplit
 
 from ansible_collections.nebula.ha.plugins.module_utils._raft.member import RUNS, Member, member_from

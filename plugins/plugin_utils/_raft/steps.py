@@ -8,8 +8,9 @@ A task file may use only the fields of its class, as `step.FIELD`, and the role'
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import asdict, dataclass, field, replace
-from typing import Any, Optional, Sequence
+from typing import Any
 
 
 @dataclass(frozen=True)
@@ -23,7 +24,7 @@ class Step:
     def to_dict(self) -> dict[str, Any]:
         return {"do": type(self).__name__.lower(), **asdict(self)}
 
-    def for_check_mode(self) -> Optional[Step]:
+    def for_check_mode(self) -> Step | None:
         """Return the part of the step whose modules can predict their changes in check mode, if any."""
         return None
 
@@ -77,7 +78,7 @@ class Repair(Step):
     ids: dict[str, int]  # SERVER_ID
     enable: list[str]  # front-ends whose oned is not enabled at boot
 
-    def for_check_mode(self) -> Optional[Step]:
+    def for_check_mode(self) -> Step | None:
         return self
 
 
@@ -90,7 +91,7 @@ class Start(Step):
     missing: list[str]  # endpoints that the health gates do not wait for
     reset: list[str]  # endpoints whose database may have been replaced since the leader last saw them
 
-    def for_check_mode(self) -> Optional[Step]:
+    def for_check_mode(self) -> Step | None:
         return replace(self, outdated=[], databases=[], reset=[])
 
 

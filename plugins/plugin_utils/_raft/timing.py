@@ -14,8 +14,9 @@ The values of a profile depend on each other:
 from __future__ import annotations
 
 import re
+from collections.abc import Mapping
 from dataclasses import asdict, dataclass, replace
-from typing import Any, Dict, Mapping, Optional
+from typing import Any
 
 # The election timeouts that were measured without split votes were distinct whole seconds.
 WHOLE_MS = 1000
@@ -62,7 +63,7 @@ PROFILES: Mapping[str, Profile] = {
 OWN = ("election_timeout_ms", "election_timeout_step_ms", "broadcast_timeout_ms", "xmlrpc_timeout_ms")
 
 
-def parse_integer(value: Any) -> Optional[int]:
+def parse_integer(value: Any) -> int | None:
     """Parse an integer given as a number or a string. Return None for anything else."""
     if isinstance(value, bool):
         return None
@@ -82,7 +83,7 @@ def profile_with(name: str, own: Mapping[str, Any]) -> Profile:
     """Return the named profile with the inventory's overrides applied."""
     if name not in PROFILES:
         raise ValueError(f"there is no timing profile '{name}': choose one of {', '.join(PROFILES)}")
-    values: Dict[str, int] = {}
+    values: dict[str, int] = {}
     for key in OWN:
         if is_set(own.get(key)):
             number = parse_integer(own[key])
@@ -92,7 +93,7 @@ def profile_with(name: str, own: Mapping[str, Any]) -> Profile:
     return replace(PROFILES[name], **values)
 
 
-def timers(name: str, rank: int = 0, own: Optional[Mapping[str, Any]] = None) -> Dict[str, int]:
+def timers(name: str, rank: int = 0, own: Mapping[str, Any] | None = None) -> dict[str, int]:
     """Return the timers of the server with the given rank."""
     profile = profile_with(name, own or {})
     return {**asdict(profile), "election_timeout_ms": profile.election(rank), "outlived_ms": profile.outlived_ms}

@@ -5,7 +5,8 @@
 
 from __future__ import annotations
 
-from typing import Any, Callable, Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
+from typing import Any
 
 from ansible_collections.nebula.ha.plugins.module_utils._ceph.layout import INPUTS, imply_settings, select_monitors
 from ansible_collections.nebula.ha.plugins.module_utils._inventory.errors import InvalidValueError

@@ -9,8 +9,8 @@ _opennebula/series.py lists the systems that each OpenNebula series is accepted 
 
 from __future__ import annotations
 
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import Mapping, Optional, Sequence, Tuple
 
 
 @dataclass(frozen=True)
@@ -40,11 +40,11 @@ class System:
     # Firmware paths that OpenNebula uses and the ovmf package lacks, each with the file that replaces it.
     firmware_links: Mapping[str, str]
     # The packages that provide the fence agents.
-    fence_packages: Tuple[str, ...]
+    fence_packages: tuple[str, ...]
     # Parts of QEMU that OpenNebula's VMs can use and that qemu-system-x86 only recommends.
-    qemu_packages: Tuple[str, ...] = ("qemu-system-modules-spice",)
+    qemu_packages: tuple[str, ...] = ("qemu-system-modules-spice",)
     # The release of prometheus-alertmanager.
-    alertmanager: Tuple[int, int] = (0, 25)
+    alertmanager: tuple[int, int] = (0, 25)
     # Whether ceph-volume is a package of its own, as from Ceph 17.
     ceph_volume_packaged: bool = True
     # Whether the system's bcrypt keeps the modules of Ceph's manager from loading.
@@ -54,7 +54,7 @@ class System:
     # The major release of the distribution's Ceph.
     ceph_release: int = 18
     # How a host gets here from the release before. Without it, nebula.ha.upgrade refuses the release.
-    upgrade: Optional[Upgrade] = None
+    upgrade: Upgrade | None = None
 
 
 # edk2 2023.11-2 dropped the 2 MB images. OpenNebula 7.4.0 still copies OVMF_VARS.fd for every VM that names a firmware

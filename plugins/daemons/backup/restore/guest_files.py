@@ -130,7 +130,7 @@ def _find_missing(guest: Any, path: PurePosixPath) -> Iterator[str]:
         except (RuntimeError, UnicodeError) as error:
             yield f"{path / directory}: possibly some data, which could not be checked ({error})"
             continue
-        for name, target in zip(names, targets):
+        for name, target in zip(names, targets, strict=False):
             if target.startswith(UNREADABLE):
                 yield f"{path / directory / name}: its data, which is {FILTERED}"
 
@@ -152,7 +152,7 @@ def _list(guest: Any, path: str) -> Iterator[str]:
         names = _read_names(guest.ls0, path)
     else:
         path, names = str(PurePosixPath(path).parent), [PurePosixPath(path).name]
-    for name, status in zip(names, guest.lstatnslist(path, names)):
+    for name, status in zip(names, guest.lstatnslist(path, names), strict=False):
         if status["st_ino"] == -1:
             yield f"{'?':<58} {name}"
             continue

@@ -68,7 +68,9 @@ class Layer:
         count = self._cluster // 8
         for index, table in enumerate(self._tables):
             entries = self._read_table(table & OFFSET_MASK, count) if table & OFFSET_MASK else ()
-            for start, entry in zip(range(index * count * self._cluster, self.size, self._cluster), entries):
+            for start, entry in zip(
+                range(index * count * self._cluster, self.size, self._cluster), entries, strict=False
+            ):
                 if entry & COMPRESSED:
                     raise OSError(f"{self._name} is compressed. Use oneimage restore")
                 if entry & (OFFSET_MASK | ZERO_FLAG):

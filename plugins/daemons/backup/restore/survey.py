@@ -115,7 +115,7 @@ def take_survey(nodes: Sequence[str], datastores: Mapping[int, Element]) -> Surv
 
     survey = Survey()
     with ThreadPoolExecutor(PARALLEL) as pool:
-        for node, output in zip(nodes, pool.map(query, nodes)):
+        for node, output in zip(nodes, pool.map(query, nodes), strict=False):
             survey.add_node(node, output)
     for datastore in filter(is_in_ceph, datastores.values()):
         survey.add_rbd(list_rbd(datastore))

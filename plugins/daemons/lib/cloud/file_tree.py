@@ -7,10 +7,9 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
-from typing import Union
 
 # Returns the data at an offset, up to a length.
-Reader = Callable[[int, int], Union[bytes, memoryview]]
+Reader = Callable[[int, int], bytes | memoryview]
 
 
 @dataclass(frozen=True)
@@ -46,4 +45,4 @@ class Directory:
     entries: Callable[[], Mapping[str, Node]]
 
 
-Node = Union[File, Link, Directory]
+Node = File | Link | Directory

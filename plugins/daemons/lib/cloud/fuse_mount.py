@@ -57,7 +57,7 @@ class _Operations(pyfuse3.Operations):  # type: ignore[misc]
             self._directories.append(inode)
         entries = cast("Directory", self._find(inode)).entries()
         nodes = dict(enumerate(entries.values(), self._numbers[inode] << POSITION_BITS))
-        return dict(zip(map(os.fsencode, entries), nodes)), nodes
+        return dict(zip(map(os.fsencode, entries), nodes, strict=False)), nodes
 
     def _find(self, inode: int) -> Node:
         if inode == pyfuse3.ROOT_INODE:

@@ -133,7 +133,7 @@ def start(pipeline: Sequence[Command], given: bytes = b"") -> Iterator[Pipeline]
         source.seek(0)
         stream: IO[bytes] | None = source
         stages = []
-        for command, log in zip(pipeline, logs):
+        for command, log in zip(pipeline, logs, strict=False):
             process = stack.enter_context(_start(command, stream, output if log is logs[-1] else subprocess.PIPE, log))
             stack.callback(process.kill)
             # Otherwise a producer would not notice that its consumer has ended.

@@ -58,7 +58,7 @@ def collect(config: Config) -> dict[str, dict[str, Any]]:
     """Fetch the results of all hosts at once."""
     with ThreadPoolExecutor(min(len(config.hosts), PARALLEL)) as pool:
         found = pool.map(lambda host: fetch(host["address"], config.port), config.hosts.values())
-        return dict(zip(config.hosts, found))
+        return dict(zip(config.hosts, found, strict=False))
 
 
 def evaluate(config: Config, results: Mapping[str, Mapping[str, Any]], now: float) -> Snapshot:

@@ -60,7 +60,7 @@ def find(template: Element, schema: Schema) -> list[tuple[str, str]]:
 def pair(stored: Element, decrypted: Element, schema: Schema) -> Plain:
     """Return the plain text of an object's encrypted values, from its two documents."""
     before, after = (templates.list_sections(document) for document in (stored, decrypted))
-    pairs = zip(templates.list_values(before), templates.list_values(after))
+    pairs = zip(templates.list_values(before), templates.list_values(after), strict=False)
     texts = {(path, (old.text or "").strip()): new.text or "" for (path, old), (_path, new) in pairs}
     return {value: texts[value] for value in find(before, schema) if value in texts}
 

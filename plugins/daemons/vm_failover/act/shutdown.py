@@ -126,7 +126,7 @@ class Shutdown:
 
         due = [node for node in nodes if time.monotonic() - self._dead.get(node, -DEAD_S) >= DEAD_S]
         with ThreadPoolExecutor(32) as pool:
-            return {node: report for node, report in zip(due, pool.map(query, due)) if report}
+            return {node: report for node, report in zip(due, pool.map(query, due), strict=False) if report}
 
     def _extend_driver_timeout(self, nodes: set[str]) -> None:
         """Keep the nodes' drivers from destroying a guest before the time limit."""
@@ -134,7 +134,7 @@ class Shutdown:
         self._extended.update(due)
         command = build_shutdown_command(int(self._timeout + HARD_S))
         with ThreadPoolExecutor(32) as pool:
-            for node, done in zip(due, pool.map(lambda node: ssh.succeeds(node, command), due)):
+            for node, done in zip(due, pool.map(lambda node: ssh.succeeds(node, command), due), strict=False):
                 if not done:
                     self._report_once(f"SSH to {node} failed, so its VMs get only the SHUTDOWN_TIMEOUT of kvmrc.")
 

@@ -44,7 +44,7 @@ def probe_port(address: str, port: int) -> Reply:
         connection.settimeout(RESPONSE_TIMEOUT_S)
         try:
             connection.recv(256)
-        except socket.timeout:
+        except TimeoutError:
             return Reply.SILENT
         except OSError:
             return Reply.REFUSED

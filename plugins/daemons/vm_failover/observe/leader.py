@@ -36,7 +36,9 @@ def _read_statuses(endpoints: Mapping[str, str], session: str, timeout: float) -
             return None
 
     with ThreadPoolExecutor(max(len(endpoints), 1)) as pool:
-        return {name: status for name, status in zip(endpoints, pool.map(read, endpoints.values())) if status}
+        return {
+            name: status for name, status in zip(endpoints, pool.map(read, endpoints.values()), strict=False) if status
+        }
 
 
 def read_peers(config: Config, oned: Client, timeout: float = PEER_TIMEOUT_S) -> dict[str, RaftStatus]:

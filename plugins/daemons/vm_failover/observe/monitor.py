@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import socket
 import threading
 import time
 from collections.abc import Callable, Mapping
@@ -188,7 +187,7 @@ class Monitor:
             # A refusal may come from a firewall, so only sshd can show that a node with filtered pings is alive.
             if name in self._unpinged and time.monotonic() - link.greeted > GREETING_S / 2:
                 self._probe_sshd(name, link)
-        except socket.timeout:
+        except TimeoutError:
             if accepted or link.silent:
                 self._check_sshd(name, link)
         except OSError:

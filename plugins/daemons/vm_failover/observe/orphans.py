@@ -114,7 +114,7 @@ def _find_idle(suspects: Sequence[_Suspect], frontends: Sequence[str]) -> dict[i
 def _ask_hosts(suspects: Sequence[_Suspect], frontends: Sequence[str]) -> dict[int, bool]:
     hosts = [*frontends, *{one.node for one in suspects}]
     with ThreadPoolExecutor(WORKERS) as pool:
-        answers = dict(zip(hosts, pool.map(lambda host: ssh.run(host, COMMAND), hosts)))
+        answers = dict(zip(hosts, pool.map(lambda host: ssh.run(host, COMMAND), hosts), strict=False))
     # A connection to a dead host fails before the timeout. A front-end that is too busy to answer may run a driver.
     if any(answers[host] is None for host in frontends):
         return {}

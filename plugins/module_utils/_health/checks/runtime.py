@@ -66,7 +66,9 @@ def _list_abandoned() -> list[str]:
         text = probes.output("systemctl", "show", "--property=ActiveState,Job", *units) if units else ""
         states = [dict(line.split("=", 1) for line in block.splitlines()) for block in text.strip().split("\n\n")]
     return [
-        unit for unit, one in zip(units, states) if one["ActiveState"] in ("inactive", "failed") and not one.get("Job")
+        unit
+        for unit, one in zip(units, states, strict=False)
+        if one["ActiveState"] in ("inactive", "failed") and not one.get("Job")
     ]
 
 

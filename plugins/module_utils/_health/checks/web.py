@@ -17,9 +17,8 @@ import re
 import socket
 import ssl
 import time
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import suppress
-from typing import Callable
 
 from ..._api.client import CredentialsError, read_session
 from ..._opennebula.series import series_of
@@ -35,8 +34,6 @@ SUNSTONE, FIREEDGE = INTERFACES = ("sunstone", "fireedge")
 PAGES = {SUNSTONE: ("/", "login"), FIREEDGE: ("/fireedge/sunstone", "<title>sunstone by opennebula")}
 # Port of the local guacd, which FireEdge uses for VM consoles.
 GUACD_PORT = 4822
-# The value of ssl.VERIFY_X509_PARTIAL_CHAIN, which Python defines only from 3.10 on.
-PARTIAL_CHAIN = 0x80000
 # The load balancers' cookie, whose value selects a web host.
 STICKY = re.compile(r"(?<=nebula-web=)[^;]+")
 JSON = {"Content-Type": "application/json"}
@@ -211,7 +208,7 @@ def log_in(
         raise probes.ProbeError(str(error), step="login", interface=_infer_interface()) from None
     # A certificate file may contain non-ASCII comments, and may not include the root CA.
     context = ssl.create_default_context(cadata=ca.encode("ascii", "ignore").decode() or None)
-    context.verify_flags |= PARTIAL_CHAIN
+    context.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN
     if ca:
         context.load_default_certs()
 

@@ -5,7 +5,8 @@
 
 from __future__ import annotations
 
-from typing import Any, Mapping, Sequence
+from collections.abc import Mapping, Sequence
+from typing import Any
 
 from ..model import PARTS
 from .grouping import group_problems
@@ -96,7 +97,7 @@ def format_table(rows: list[dict[str, str]]) -> list[str]:
     names = list(rows[0])
     widths = {name: max(len(name), *(len(row[name]) for row in rows)) for name in names}
     lines = [""]
-    for row in [dict(zip(names, names)), *rows]:
+    for row in [dict(zip(names, names, strict=False)), *rows]:
         cells = [row[name].rjust(widths[name]) if name in NUMERIC else row[name].ljust(widths[name]) for name in names]
         lines.append("  ".join(["", *cells]).rstrip())
     return lines
