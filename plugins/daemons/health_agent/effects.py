@@ -55,9 +55,9 @@ class EffectsProbe:
         try:
             own = self._read()
         except (pymysql.MySQLError, OSError) as error:
-            self._database.close()
             self._version = None
             if error.args[0] not in (ER.NO_SUCH_TABLE, ER.TABLEACCESS_DENIED_ERROR):
+                self._database.close()
                 return
             # The workaround is off, or the database is being replaced.
             own, self._stored = Effects(), set()

@@ -136,7 +136,9 @@ def test_same_refusal_on_all_servers_is_left_alone(agents: list[Agent]) -> None:
         agent.oned.term = 6
     wait_for("the record", lambda: all(agent.get("/effects").value["without"] == [[3, 5]] for agent in agents))
     wait_for("writes", lambda: agents[0].status_of("/leader") == 200)
-    assert_holds(lambda: not any(log_of(agent)["skipped"] or agent.outlived.exists() for agent in agents), SETTLE_S + 1)
+    assert_holds(
+        lambda: not any(log_of(agent).get("skipped") or agent.outlived.exists() for agent in agents), SETTLE_S + 1
+    )
 
 
 def test_new_leader_serves_only_once_a_peer_has_confirmed_a_record_without_effect(agents: list[Agent]) -> None:
@@ -184,7 +186,7 @@ def test_server_with_the_only_copy_of_another_write_is_not_overwritten(agents: l
         sql(agent, REFUSE)
     apply(agents, 4, "INSERT INTO template_pool VALUES (2)")
     three.start()
-    wait_for("the gaps", lambda: [log_of(agent)["skipped"] for agent in (one, two)] == [[4], [4]])
+    wait_for("the gaps", lambda: [log_of(agent).get("skipped") for agent in (one, two)] == [[4], [4]])
     assert_holds(lambda: not any(agent.outlived.exists() for agent in agents), SETTLE_S + 1)
 
 
