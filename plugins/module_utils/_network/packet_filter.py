@@ -89,7 +89,7 @@ def _reachable(chains: Chains, start: str) -> Chains:
 def _parse_iptables_filters(family: str, text: str) -> Iterator[dict[str, Any]]:
     """Yield a filter for each chain on one of HOOKS in the output of iptables-save."""
     shared = "(nf_tables)" in text.split("\n", 1)[0]
-    table, policies, chains = "", {}, {}  # type: str, Dict[str, str], Chains
+    table, policies, chains = "", {}, {}  # type: str, dict[str, str], Chains
     for line in text.splitlines():
         if line.startswith("*"):
             table, policies, chains = line[1:].strip(), {}, {}
