@@ -31,6 +31,11 @@ def sql(site: Site, host: str, statement: str) -> str:
     return site.shell(host, f'mariadb --batch --skip-column-names opennebula --execute "{statement}"').strip()
 
 
+def attempt(site: Site, host: str, command: str) -> str:
+    """Return the output of a command that may fail, for example while a rebuild has dropped the database."""
+    return site.machines[host].run(command).stdout
+
+
 def read_start(site: Site, host: str) -> str:
     return site.shell(host, "systemctl show --value --property=InvocationID opennebula").strip()
 
@@ -43,12 +48,12 @@ def list_templates(site: Site) -> dict[str, int]:
 def create(site: Site) -> str:
     """Create a template as soon as the API accepts one, and return its name."""
 
-    def attempt() -> str:
+    def allocate() -> str:
         name = PREFIX + secrets.token_hex(4)
         answer = call(site.api, "one.template.allocate", (site.session, f'NAME = "{name}"'), 20, site.ca)
         return name if answer.outcome == "acknowledged" else ""
 
-    name = wait_for(attempt, bool, RECOVERY_S, 2)
+    name = wait_for(allocate, bool, RECOVERY_S, 2)
     assert name, "the API accepts no writes"
     return name
 
@@ -66,15 +71,14 @@ def refusing(site: Site, hosts: list[str]) -> Iterator[None]:
             sql(site, host, REFUSE)
         yield
     finally:
-        # A rebuild may have dropped the database.
         for host in hosts:
-            site.shell(host, "mariadb --execute 'DROP TRIGGER IF EXISTS opennebula.lab_refuse' || true")
+            attempt(site, host, "mariadb --execute 'DROP TRIGGER IF EXISTS opennebula.lab_refuse'")
 
 
 def list_problems(site: Site) -> list[str]:
     """Return the problems of the servers, and those that the first server's health agent reports."""
     name, endpoint = next(iter(site.endpoints.items()))
-    health = site.shell(name, f"curl --silent {endpoint.rpartition(':')[0]}:2640/health || true")
+    health = attempt(site, name, f"curl --silent {endpoint.rpartition(':')[0]}:2640/health")
     return site.wrong(0) + ([] if '"problems": []' in health else [health])
 
 
@@ -101,10 +105,10 @@ def test_follower_that_refused_a_write_without_its_agent_is_rebuilt(site: Site, 
     with refusing(site, [follower]):
         name = create(site)
         wait_until_applied(site, leader, [follower])
-    has_it = f"mariadb -BN opennebula --execute \"SELECT name FROM template_pool WHERE name = '{name}'\" || true"
+    has_it = f"mariadb -BN opennebula --execute \"SELECT name FROM template_pool WHERE name = '{name}'\""
     assert not site.shell(follower, has_it)
     site.shell(follower, "systemctl start nebula-health-agent")
-    assert wait_for(lambda: site.shell(follower, has_it), bool, RECOVERY_S, 2)
+    assert wait_for(lambda: attempt(site, follower, has_it), bool, RECOVERY_S, 2)
     assert wait_for(lambda: list_problems(site), [].__eq__, RECOVERY_S, 2) == []
     assert set(site.shell(follower, "stat --format=%a /var/backups/nebula-ha/rebuild/*").split()) == {"600"}
     assert [read_start(site, name) for name in (leader, other)] == starts
@@ -116,7 +120,7 @@ def test_follower_that_refused_a_write_does_not_succeed_a_dead_leader(site: Site
     successor, other = sorted(followers, key=lambda name: int(site.shell(name, timeout)))
     with refusing(site, [successor]):
         name = create(site)
-        site.shell(leader, "systemctl stop --no-block opennebula; systemctl kill --signal=KILL opennebula || true")
+        site.shell(leader, "systemctl kill --kill-whom=main --signal=KILL opennebula; systemctl stop opennebula")
         wait_until_applied(site, leader, [successor])
     create(site)
     assert name in list_templates(site)
@@ -150,7 +154,7 @@ def test_frozen_leader_is_restarted_although_the_watchdog_kills_its_agent(site: 
         name = create(site)
     finally:
         groups().freeze(leader, thaw=True)
-        site.shell(leader.name, f"kill -KILL {agent} || true")
+        attempt(site, leader.name, f"kill -KILL {agent}")
     assert wait_for(lambda: read_start(site, leader.name), lambda found: found not in ("", start), 120, 2) != start
     assert "replaced it as the leader" in site.shell(leader.name, "journalctl -u nebula-health-agent --since=-3min")
     assert name in list_templates(site)
@@ -169,7 +173,7 @@ def test_failed_authentication_restarts_no_term_and_loses_no_write(site: Site, n
     create(site)
     term = int(sql(site, leader, "SELECT term FROM logdb ORDER BY log_index DESC LIMIT 1"))
     changed = dataclasses.replace(site, session=f"oneadmin:{secrets.token_hex(12)}")
-    kills = "journalctl -u nebula-health-agent --since=@{} | grep -c 'ended its Raft terms' || true"
+    kills = "journalctl -u nebula-health-agent --since=@{} | grep 'ended its Raft terms'"
     kills = kills.format(site.shell(leader, "date +%s").strip())
 
     def set_password(old: Site, new: Site) -> None:
@@ -190,7 +194,7 @@ def test_failed_authentication_restarts_no_term_and_loses_no_write(site: Site, n
             wait_until_applied(site, leader, names)
             site.shell(absent, "systemctl stop opennebula", 200)
             site.shell(follower, "systemctl restart --no-block opennebula")
-            assert wait_for(lambda: int(site.shell(leader, kills)), bool, RECOVERY_S, 2)
+            assert wait_for(lambda: attempt(site, leader, kills), bool, RECOVERY_S, 2)
         finally:
             write_session(site, changed.session)
         written = {wait_for(write_directly, bool, RECOVERY_S, 2) for _template in range(5)}
