@@ -89,7 +89,7 @@ def ssh_command(params: Mapping[str, Any], program: str, find: Any) -> list[str]
     """
     name, arguments = program.split(" ", 1)
     command = f"cat | {name} --defaults-extra-file=/dev/stdin {' '.join(NO_TLS)} {arguments}"
-    ssh = list(build_ssh(connect_s=10, alive_s=5, strict=True, program=find("ssh")))
+    ssh = list(build_ssh(connect_s=10, alive_s=5, strict=True, shared=False, program=find("ssh")))
     ssh += ["-l", params["user"], "--", params["source"], command]
     return [find("runuser"), "-u", params["user"], "--", *ssh] if os.geteuid() == 0 else ssh
 
