@@ -73,6 +73,8 @@ NOTES_S = 1.0
 MAX_MOVES = 8
 # A message is logged again only after it was absent for this long.
 REPEAT_S = 60.0
+# For this long, the API gate still learns of the VMs of an unfenced node whose agent is silent.
+SILENT_S = 30.0
 # Reading more VMs than this for the status socket could delay the loop.
 STATUS_VMS = 200
 
@@ -258,8 +260,9 @@ class HaManager:
     def _publish_running(self, seen: Observation) -> None:
         """Tell the API gate where the VMs run. The file's age shows whether that is current."""
         path, marks = self._config.running, self._observer.pool.marks
-        # The VMs of a node whose agent is silent may run until it is fenced.
-        reports = {name: one for name, one in seen.last_reports.items() if name in seen.reports or name not in marks}
+        samples = {name: link.sample for name, link in self._monitor.links.items() if link.sample and name not in marks}
+        recent = {name: one.report for name, one in samples.items() if time.monotonic() - one.received < SILENT_S}
+        reports = {**recent, **seen.reports}
         text = json.dumps(locate_vms(reports, marks), sort_keys=True).encode()
         with suppress(OSError):
             if path.exists() and path.read_bytes() == text:

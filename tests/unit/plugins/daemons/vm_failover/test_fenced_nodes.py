@@ -109,10 +109,10 @@ def test_running_vms_are_published_without_the_copies_on_fenced_nodes(site):
     assert json.loads(path.read_text()) == {"8": ["node1"]}
 
 
-def test_vms_of_a_silent_node_stay_published_until_it_is_fenced(site):
+def test_vms_of_a_silent_node_stay_published_for_30_s(site):
     site.poll(1)
     site.without_agent = {"node0"}
     site.poll(2)
     assert json.loads(site.config.running.read_text())["7"] == ["node0"]
-    fail_over(site)
-    assert json.loads(site.config.running.read_text())["7"] == ["node1"]
+    site.poll(1)
+    assert "7" not in json.loads(site.config.running.read_text())
