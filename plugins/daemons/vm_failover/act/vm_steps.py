@@ -55,7 +55,6 @@ LEFT_S = 600.0
 # A live migration that fails may have slowed its guest for minutes, so the time until the next grows to this.
 MIGRATION_BACKOFF_S = 24 * 3600.0
 STATE_TIMEOUT_S = 5.0
-LIBVIRT_TIMEOUT_S = 5.0
 # From HostShare::test_compute, which names only the CPU if memory is short too.
 CPU_SHORTAGE = "Not enough CPU"
 POWEROFFS = (Action.CLAIM, Action.ABANDON, Action.RECORD_STOP, Action.STOP)
@@ -186,8 +185,9 @@ class VmSteps:
             return report is not None and report.lacks(guest.id)
         if step.action in (Action.ADOPT, Action.FOLLOW):
             # A start that cannot ask libvirt fails, and removes the running VM's network.
-            done = ssh.run(name, f"LC_ALL=C {ssh.VIRSH} domstate one-{guest.id}", LIBVIRT_TIMEOUT_S)
+            done = ssh.run(name, f"LC_ALL=C {ssh.VIRSH} domstate one-{guest.id}")
             if done is None or done.stdout.split()[-1:] not in (["running"], ["paused"]):
+                log(f"The record of {guest} is not corrected yet: libvirt on {name} does not show it running", WARNING)
                 self._next[_key(step, guest)] = time.monotonic() + REJECTED_S
                 return False
         return True

@@ -81,14 +81,14 @@ class _Reconciler:
     def _find_doubt(self, guest: Guest, node: Node) -> str:
         """Return why a VM that is gone from its node must not be started; empty if it may."""
         state = self.state
+        if copy := find_copy(guest, state):
+            return f"is missing on {node.name}, but {copy}"
         if not may_restart(guest, state, self.policy):
             return "is not restarted, because " + (
                 "vm_failover_mode is report" if failover_enabled(guest, self.policy) else "its failover is disabled"
             )
         if state.paused:
             return "is not restarted, because HA is paused"
-        if copy := find_copy(guest, state):
-            return f"is missing on {node.name}, but {copy}"
         explained = guest.id in state.reports[node.name].failed or is_waiting(guest, state)
         if is_up(guest) and not explained and state.unaccounted:
             return f"is missing on {node.name}, and may be running on {', '.join(state.unaccounted)}"
