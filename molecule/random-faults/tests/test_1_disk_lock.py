@@ -2,7 +2,6 @@
 
 import json
 import shlex
-import xml.etree.ElementTree as ET
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
@@ -14,9 +13,12 @@ from tests.support.guests import qemu
 from tests.support.guests.cloud import IMAGE, POWEROFF, RUNNING, Guest
 from tests.support.zone.api import wait_for
 
-pytestmark = pytest.mark.usefixtures("real_opennebula", "backup_server")
+pytestmark = pytest.mark.usefixtures("real_opennebula")
 
-VIRSH, RBD = "virsh --connect qemu:///system", "rbd --id one --pool one"
+CONF = "/etc/ceph/nebula-ha.conf"
+ACCESS = f"--conf {CONF} --id one --pool one"
+VIRSH, RBD = "virsh --connect qemu:///system", f"rbd {ACCESS}"
+NODES = ("one1", "one2", "one3")
 IMAGE_NAME, FILE = "disk-lock-test", "/var/lib/one/datastores/disk-lock-test"
 
 
@@ -32,16 +34,18 @@ def vm(tenant):
 
 
 @pytest.fixture
-def disks(site, vm):
+def disks(site):
     """An RBD image and a file in CephFS that belong to no VM, as libvirt's elements."""
-    node = vm.guest.node
-    disk = ET.fromstring(site.shell(node, f"{VIRSH} dumpxml one-{vm.id}")).find("devices/disk[@type='network']")
-    disk.find("source").set("name", f"one/{IMAGE_NAME}")
-    disk.remove(disk.find("address"))
+    node = "one1"
+    secret = site.shell(node, f"{VIRSH} --quiet secret-list").split()[0]
+    image = (
+        f"<disk type='network'><driver name='qemu' type='raw'/><source protocol='rbd' name='one/{IMAGE_NAME}'/>"
+        f"<auth username='one'><secret type='ceph' uuid='{secret}'/></auth><target dev='vda'/></disk>"
+    )
     site.shell(node, f"{RBD} create --size 8 {IMAGE_NAME}; runuser --user oneadmin -- truncate --size 8M {FILE}")
     file = f"<disk type='file'><driver name='qemu' type='raw'/><source file='{FILE}'/><target dev='vda'/></disk>"
-    yield {"rbd": ET.tostring(disk, "unicode"), "file": file}
-    for host in site.hosts():
+    yield {"rbd": image, "file": file}
+    for host in NODES:
         site.shell(host, f"if {VIRSH} domstate by-hand 2>&1; then {VIRSH} destroy by-hand; fi")
     assert wait_for(lambda: site.shell(node, f"{RBD} rm {IMAGE_NAME} || echo open"), "".__eq__, 60) == ""
     site.shell(node, f"rm {FILE}")
@@ -66,9 +70,7 @@ def test_second_node_starts_only_after_the_first_has_stopped(site, disks, kind, 
 def test_at_most_one_of_three_simultaneous_starts_passes(site, disks, kind):
     for _round in range(3):
         with ThreadPoolExecutor(3) as pool:
-            refusals = dict(
-                zip(site.hosts(), pool.map(lambda one: create(site, one, disks[kind]), site.hosts()), strict=True)
-            )
+            refusals = dict(zip(NODES, pool.map(lambda one: create(site, one, disks[kind]), NODES), strict=True))
         started = [node for node, refusal in refusals.items() if not refusal]
         assert len(started) <= 1
         assert all(" lock" in refusal or "is open on" in refusal for refusal in filter(None, refusals.values()))
@@ -84,7 +86,7 @@ def test_read_only_or_shareable_image_opens_on_two_nodes(site, disks, mark):
 
 @pytest.mark.parametrize(("options", "request_", "starts"), [("-r", "read 0 4k", True), ("", "write 0 4k", False)])
 def test_program_outside_libvirt_prevents_a_start_only_if_it_writes(site, disks, options, request_, starts):
-    program = f"qemu-io {options} -f raw -c '{request_}' -c 'sleep 60000' rbd:one/{IMAGE_NAME}:id=one"
+    program = f"qemu-io {options} -f raw -c '{request_}' -c 'sleep 60000' rbd:one/{IMAGE_NAME}:id=one:conf={CONF}"
     site.shell("one1", f"systemd-run --collect --unit disk-lock-test {program}")
     try:
         evidence = f"{RBD} status {IMAGE_NAME}" if starts else f"{RBD} lock ls {IMAGE_NAME}"
@@ -104,9 +106,9 @@ def test_killed_qemu_starts_on_another_node_at_once(site, disks):
 
 def test_claims_follow_an_attached_and_a_detached_disk(site, tenant, vm):
     def has_claim():
-        read = f"rados --id one --pool one listomapkeys nebula-ha.disk-locks | grep -F -e -{vm.id}-2@ | cat"
+        read = f"rados {ACCESS} listomapkeys nebula-ha.disk-locks | grep -F -e -{vm.id}-2@ | cat"
         key = site.shell("one1", read).strip()
-        value = f"rados --id one --pool one getomapval nebula-ha.disk-locks {key} /dev/stdout 2>/dev/null"
+        value = f"rados {ACCESS} getomapval nebula-ha.disk-locks {key} /dev/stdout 2>/dev/null"
         return bool(key) and '"ended": 0.0' in site.shell("one1", value)
 
     vm.change("PUT", "attach", template=f"DISK=[IMAGE_ID={tenant.find('image', IMAGE)}]")
@@ -140,7 +142,7 @@ def test_new_vm_does_not_get_a_forgotten_disk(site, tenant):
     vm = tenant.create("new", hold=True)
     source = vm.read().findtext("TEMPLATE/DISK/SOURCE").removeprefix("one/")
     disk = f"{source}-{vm.id}-0"
-    write = f"qemu-io -f raw -c 'write -P 65 1020k 4k' rbd:one/{disk}:id=one"
+    write = f"qemu-io -f raw -c 'write -P 65 1020k 4k' rbd:one/{disk}:id=one:conf={CONF}"
     site.shell("one1", f"{RBD} clone {source}@snap one/{disk}; {write}")
     site.call("one.vm.action", "release", vm.id)
     vm.wait_for_state(RUNNING)
