@@ -2,7 +2,8 @@
 breaking_changes:
   - >-
     kvm_node - a VM on Ceph no longer starts while an unfenced node may still run it. If your own hook fences nodes and
-    restarts their VMs, have it run ``nebula-disk-lock forget NODE`` on a working node after the fencing.
+    restarts their VMs, have it run ``nebula-disk-lock forget NODE`` on a working node after the fencing. Before you move a
+    dead node's VMs with ``onevm migrate``, run ``nebula-vm-failover is-off NODE``.
 bugfixes:
   - >-
     kvm_node - a VM that OpenNebula wrongly listed as off could be started a second time, and both copies wrote to its
