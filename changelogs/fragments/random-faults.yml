@@ -1,3 +1,5 @@
 ---
 trivial:
-  - The scenario random-faults tries four ways to a second copy of a VM, watches each disk's writers, and compares the front-ends' databases.
+  - >-
+    The scenario random-faults tries four ways to a second copy of a VM, watches each disk's writers, and compares the
+    front-ends' databases.
