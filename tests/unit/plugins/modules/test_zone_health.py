@@ -335,16 +335,23 @@ def test_watch_waits_for_a_follower_only_while_it_catches_up(rate: int, seconds:
 
 def test_wait_ends_early_on_a_problem_that_needs_repair(run: Run, auth: str, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(zone_health, "PERSIST_SECONDS", 0.5)
+    with ThreeServerZone() as cluster:
+        cluster.servers[2].server_id = 7
+        result = run_module(run, auth, cluster.servers[0].port, wait=TIMEOUT_S)
+        assert result["failed"]
+        assert "[wrong_server_id]" in result["msg"]
+        assert result["waited"] < TIMEOUT_S / 2
+        assert not run_module(run, auth, cluster.servers[0].port, wait=TIMEOUT_S, until="leader")["failed"]
+
+
+def test_wait_lasts_for_the_rebuild_of_a_server_that_skipped_a_record(run, auth, monkeypatch):
+    monkeypatch.setattr(zone_health, "PERSIST_SECONDS", 0.5)
     port = free_port()
     lost = HostFacts(log=LogFacts(1, 50, 50, (44,), 1))
     with ThreeServerZone() as cluster, agent("127.0.0.1", port, status(lost)):
-        result = run_module(run, auth, cluster.servers[0].port, agent_port=port, wait=TIMEOUT_S)
-        assert result["failed"]
+        result = run_module(run, auth, cluster.servers[0].port, agent_port=port, wait=3)
         assert "[record_skipped]" in result["msg"]
-        assert result["waited"] < TIMEOUT_S / 2
-        assert not run_module(run, auth, cluster.servers[0].port, agent_port=port, wait=TIMEOUT_S, until="leader")[
-            "failed"
-        ]
+        assert result["waited"] >= 3
 
 
 @pytest.mark.parametrize("caller", ["module", "prober"])

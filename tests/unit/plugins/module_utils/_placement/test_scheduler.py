@@ -209,7 +209,7 @@ def test_parse_large_pool_of_stopped_vms(fixtures: Path) -> None:
     assert {(guest.vm_state, guest.uefi, guest.tpm, guest.system_driver) for guest in guests} == {
         (8, True, True, "ssh")
     }
-    assert guests[-1].history == (HistoryRecord(0, 5, 0, -1, 1795277539, 1795277541, 0),)
+    assert guests[-1].history == (HistoryRecord(0, 5, 0, -1, 1795277539, 1795277541, 0, is_open=True),)
 
 
 @pytest.mark.parametrize(

@@ -24,7 +24,14 @@ QUICK = settings(max_examples=40)
 KEY = b"key-of-the-test"
 seconds, vms = st.floats(-1e9, 1e9), st.frozensets(st.integers(0, 2**31), max_size=5)
 reports = st.builds(
-    Report, seconds, vms, vms, vms, st.booleans(), storage=st.dictionaries(st.sampled_from(["share", "ceph"]), seconds)
+    Report,
+    seconds,
+    vms,
+    vms,
+    vms,
+    vms,
+    st.booleans(),
+    storage=st.dictionaries(st.sampled_from(["share", "ceph"]), seconds),
 )
 orders = st.builds(Order, seconds, st.text('ab \n"é'), seconds, st.booleans())
 

@@ -16,7 +16,7 @@ from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.state impo
 
 from tests.support.ha_manager.model.run import Run
 
-DEFAULT_RUNS = 300
+DEFAULT_RUNS = 320
 RUNS = int(os.environ.get("FAILOVER_RUNS", DEFAULT_RUNS))
 FIRST = int(os.environ.get("FAILOVER_SEED", "0"))
 
