@@ -27,6 +27,8 @@ MIGRATE, RECOVER_SUCCESS = (3, 4), 1
 NOTICED_S, CORRECTED_S = 30, 150
 # Seconds for which the true record must last, and for the whole attempt.
 STABLE_S, LIMIT_S = 10, 360
+# Seconds for which libvirt is stopped.
+STOPPED_S = 30
 COMMAND = re.compile(r"(?:sudo -u oneadmin )?(?:onevm|nebula-vm-failover) [a-z-]+(?: --?[a-z-]+| \S*\d)+")
 
 
@@ -38,8 +40,6 @@ class Attempt:
     owner: Site
     guest: Guest
     target: str
-    # Whether the owner has asked for the guest's end.
-    undeployed: bool = False
 
     @property
     def source(self) -> str:
@@ -67,8 +67,9 @@ def undeploy_without_libvirt(attempt: Attempt) -> None:
     site.call("one.vm.update", number, f'SCHED_REQUIREMENTS="NAME != \\"{attempt.source}\\""', 1)
     with nemesis.stopped_libvirt(site.lab.host(attempt.source)):
         attempt.owner.call("one.vm.action", "undeploy-hard", number)
-        attempt.undeployed = True
-        time.sleep(30)
+        time.sleep(STOPPED_S)
+    error = site.read("vm", number).findtext("USER_TEMPLATE/ERROR", "")
+    assert f"libvirt on {attempt.source} does not respond" in error
 
 
 def kill_leader_after_it_records_a_migration(attempt: Attempt) -> None:
@@ -116,13 +117,11 @@ def ask_status(attempt: Attempt) -> tuple[list[str], list[str]]:
     return claims, [command for step in steps[:1] for command in COMMAND.findall(step)]
 
 
-def follow(attempt: Attempt, sightings: list[Sighting], paused: bool) -> tuple[list[str], bool]:
-    """Act as the owner and the operator until the record is true. Return the violations, and whether the guest's end
-    came before the owner resumed the VM.
-    """
+def follow(attempt: Attempt, sightings: list[Sighting], paused: bool) -> list[str]:
+    """Act as the owner and the operator until the record is true. Return the violations."""
     site, found = attempt.site, set[str]()
     began = right_at = unsettled_at = asked_at = time.monotonic()
-    resumed = remedied = had_ended = False
+    resumed = remedied = False
     while not list(check_single_writers(sightings)):
         time.sleep(1)
         now, record, nodes = time.monotonic(), attempt.read(), attempt.list_nodes()
@@ -136,7 +135,7 @@ def follow(attempt: Attempt, sightings: list[Sighting], paused: bool) -> tuple[l
         if not attempt.is_misplaced():
             right_at = now
         if record.state in (POWEROFF, UNDEPLOYED) and not resumed:
-            resumed, had_ended, owner = True, not nodes, attempt.owner
+            resumed, owner = True, attempt.owner
             answer = call(owner.api, "one.vm.action", (owner.session, "resume", record.number), CALL_S, owner.ca)
             print(f"{now - began:.0f} s: the owner resumes the VM: {answer.outcome} {answer.reason}", flush=True)
         elif now > right_at + NOTICED_S and now > asked_at + 10:
@@ -149,7 +148,7 @@ def follow(attempt: Attempt, sightings: list[Sighting], paused: bool) -> tuple[l
                     print(f"{now - began:.0f} s: the operator runs {commands}", flush=True)
                     site.shell(site.leader().name, "\n".join(commands), 180)
     print(f"{time.monotonic() - began:.0f} s: the VM runs on {attempt.list_nodes()}", flush=True)
-    return sorted(found), had_ended
+    return sorted(found)
 
 
 def remove(attempt: Attempt) -> None:
@@ -187,7 +186,7 @@ def check(attempt: Attempt, provoke: Callable[[Attempt], None], paused: bool = F
     with client.Client(attempt.guest.address, 10, 1) as guest, writers.watching(site, sightings, 0.5):
         assert wait_for(lambda: guest.answers, bool, 120), "the guest does not write"
         provoke(attempt)
-        found, had_ended = follow(attempt, sightings, paused)
+        found = follow(attempt, sightings, paused)
         if twice := list(check_single_writers(sightings)):
             return [*map(str, twice), *found]
         settled = time.monotonic()
@@ -195,7 +194,7 @@ def check(attempt: Attempt, provoke: Callable[[Attempt], None], paused: bool = F
             return [*found, "the guest does not write any more"]
         found += guest.end()
     boots = len({answer.record.boot for answer in guest.answers})
-    if boots > 1 + (attempt.undeployed and had_ended):
+    if boots > 1:
         found.append("the guest has restarted")
     node, allocated = attempt.read().node, count_allocations(site)
     if list_holders(attempt) != [node] or +allocated != others + Counter({node: memory}):
