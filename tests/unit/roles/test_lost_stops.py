@@ -43,7 +43,7 @@ VmmAction.new(*ARGV).run([])
         ("shutdown", "12", "Timeout reached", NODES, "FAILURE"),
         ("cancel", "29", UNREACHABLE, NODES, ""),
         ("cancel", "29", "clean: iptables failed", NODES, ""),
-        ("cancel", "29", "The VM may still run", NODES, "FAILURE"),
+        ("cancel", "29", "libvirt on node1 does not respond", NODES, "FAILURE"),
         ("cancel", "18", "Could not destroy one-7", NODES, "FAILURE"),
         ("cancel", "18", UNREACHABLE, NODES, "FAILURE"),
         ("deploy", "12", UNREACHABLE, NODES, "FAILURE"),
