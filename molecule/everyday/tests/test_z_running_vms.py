@@ -52,7 +52,8 @@ def test_request_right_after_a_migration_or_a_poweroff_passes(site, vm, figures)
     def follow(state, node, *request):
         def read():
             guest = Guest.read(ET.fromstring(site.call("one.vm.info", vm.id)))
-            return guest.state, guest.node
+            # oned shows a migration's target while the VM is still RUNNING on its source.
+            return guest.state, guest.node if guest.came else ""
 
         assert wait_for(read, (state, node).__eq__, 120, 0.05) == (state, node)
         started = time.monotonic()

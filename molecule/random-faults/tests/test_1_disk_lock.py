@@ -9,7 +9,7 @@ import pytest
 from tests.support.client.rpc import call
 from tests.support.everyday.settings import GROUP
 from tests.support.everyday.tenant import DONE, temporary_tenant
-from tests.support.guests import qemu
+from tests.support.guests import qemu, trial
 from tests.support.guests.cloud import IMAGE, POWEROFF, RUNNING, Guest
 from tests.support.zone.api import wait_for
 
@@ -102,6 +102,24 @@ def test_killed_qemu_starts_on_another_node_at_once(site, disks):
     site.shell("one1", f"{write}; kill -s KILL $(cat /run/libvirt/qemu/by-hand.pid)")
     assert "client." in site.shell("one1", f"{RBD} lock ls {IMAGE_NAME}")
     assert create(site, "one2", disks["rbd"]) == ""
+
+
+def test_dead_node_keeps_its_disks_until_it_is_marked_as_off(site, disks):
+    """The pause keeps the node off the blocklist, so this is also how fencing by a BMC or a watchdog frees a disk."""
+    leader = site.leader().name
+    dead, other = (name for name in NODES if name != leader)
+    assert create(site, dead, disks["rbd"]) == ""
+    site.shell(leader, "nebula-vm-failover pause")
+    try:
+        trial.off(site.lab.host(dead))
+        refusal = wait_for(lambda: create(site, other, disks["rbd"]), lambda text: "responded" not in text, 90)
+        assert f"The disk is open on {dead}" in refusal
+        site.shell(leader, f"nebula-vm-failover is-off {dead}")
+        assert wait_for(lambda: create(site, other, disks["rbd"]), "".__eq__, 60) == ""
+        assert ":0/0 " not in site.shell(leader, "ceph osd blocklist ls")
+    finally:
+        site.shell(leader, "nebula-vm-failover resume")
+        trial.heal(site)
 
 
 def test_claims_follow_an_attached_and_a_detached_disk(site, tenant, vm):
