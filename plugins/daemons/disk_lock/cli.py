@@ -13,6 +13,7 @@ from xml.etree.ElementTree import fromstring
 
 from ..lib.files import read_text, write_text
 from . import domains, node, waiting
+from .pool import Access
 from .rules import InUseError
 
 # libvirt lists no domain while a hook runs. The service repeats a release that has failed.
@@ -53,6 +54,8 @@ def main(arguments: list[str]) -> int:
         help="release the disks of a node on which no QEMU from before is left; otherwise a VM may run twice",
     )
     parser.add_argument("node", help="the node's name in OpenNebula")
+    # The cloud's pool, user and configuration file, which `site` writes after it has started the service.
+    parser.add_argument("--pool", nargs=3, action="append", default=[], help=argparse.SUPPRESS)
     options = parser.parse_args(arguments)
     waiting.limit_time(RELEASE_LIMIT_S if options.command == "release" else LIMIT_S)
     try:
@@ -61,7 +64,7 @@ def main(arguments: list[str]) -> int:
         if options.command == "forget":
             forget(options.node)
         elif options.command in ("release", "sync"):
-            node.Node(options.node).sync()
+            node.Node(options.node).sync(Access(*one) for one in options.pool if os.path.exists(one[2]))
         else:
             hook(options.node, options.command, sys.stdin.read())
     except (InUseError, OSError) as error:

@@ -122,10 +122,14 @@ class Node:
                 pool.write(removed=claims)
                 raise InUseError(f"The disk is open on {other.node}, which starts {other.domain} ({other.image})")
 
-    def sync(self) -> None:
-        """Release the images of ended domains, and claim those that were attached or are older than the hook."""
+    def sync(self, pools: Iterable[Access] = ()) -> None:
+        """Release the images of ended domains, and claim those that were attached or are older than the hook.
+
+        A reinstalled node has lost its record, so it looks once for claims under its name in the cloud's `pools`.
+        """
         with locked(self._lock):
             record = Record.read()
+            record.unsettled |= set(pools) - record.pools
             # systemd reports no change of libvirt's files while this runs.
             while (opened := _list_open(record.disks)) != record.disks or record.unsettled:
                 record.unsettled |= {disk.access for disk in opened ^ record.disks}

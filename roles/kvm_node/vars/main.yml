@@ -28,6 +28,8 @@ __kvm_node_links: >-
   | combine('firmware_links' | nebula.ha.of_system if 'ovmf' in kvm_node_packages else {}) }}
 
 __kvm_node_lock_command: /usr/local/sbin/nebula-disk-lock
+__kvm_node_lock_pool: >-
+  {{ ['--pool', __one_ceph.pool, __one_ceph.user, __one_ceph.conf] | map('string') | map('quote') | join(' ') if __one_ceph else '' }}
 __kvm_node_lock_units:
   /etc/systemd/system/nebula-disk-lock.service: "{{ lookup('nebula.ha.template', 'nebula-disk-lock.service.j2') }}"
   /etc/systemd/system/nebula-disk-lock.path: "{{ lookup('nebula.ha.template', 'nebula-disk-lock.path.j2') }}"

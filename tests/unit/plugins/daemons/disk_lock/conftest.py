@@ -106,7 +106,7 @@ class Node:
         for name in (f"proc/{os.getppid()}", "qemu"):
             (self.root / "run" / name).mkdir(parents=True)
 
-    def run(self, command, definition="", name=""):
+    def run(self, command, definition="", name="", options=()):
         self.ceph.address, errors = self.address, io.StringIO()
         with self.monkeypatch.context() as patch:
             patch.setattr(node, "STATE_DIRECTORY", self.root / "state")
@@ -115,7 +115,7 @@ class Node:
             patch.setattr(domains, "PROCESSES", self.root / "run/proc")
             patch.setattr(sys, "stdin", io.StringIO(definition))
             patch.setattr(sys, "stderr", errors)
-            status = cli.main([command, name or self.root.name])
+            status = cli.main([command, name or self.root.name, *options])
         assert bool(status) == bool(errors.getvalue())
         return errors.getvalue()
 

@@ -91,6 +91,20 @@ def test_node_releases_its_disks_after_a_power_loss(a, b, running):
     assert b.start() == ""
 
 
+def test_reinstalled_node_releases_its_predecessors_disks_once_it_has_access(a, b, ceph, running, tmp_path):
+    b.start("one-8", "other")
+    a.reboot()
+    (a.root / "state/claims.json").unlink()
+    options = ["--pool", "one", "one", str(tmp_path / "ceph.conf")]
+    assert a.run("sync", options=options) == ""
+    assert ceph.list_claims() == ["disk@a", "other@b"]
+    (tmp_path / "ceph.conf").touch()
+    a.run("sync", options=options)
+    assert ceph.list_claims() == ["other@b"]
+    ceph.is_down = True
+    assert a.run("sync", options=options) == ""
+
+
 def test_fenced_node_keeps_no_disk_even_after_the_leader_stops_listing_it(b, running, report_fenced):
     report_fenced("a")
     assert b.start() == ""
