@@ -132,8 +132,7 @@ def advise_deletion(duplicates: Sequence[Record]) -> str:
     kept = max(duplicates, key=lambda record: (len(record.vms), -record.id))
     extra = [record for record in duplicates if record is not kept]
     vms = ", ".join(str(vm) for record in extra for vm in record.vms)
-    # The drivers local and ssh begin a live migration by deleting the VM's directory on the target.
-    move = f"Move the VMs {vms} to another node, never between these entries: that can delete their disks. "
+    move = f"Move the VMs {vms} to another node. "
     commands = "; ".join(f"onehost delete {record.id}" for record in extra)
     return f"{move if vms else ''}On a front-end: {commands}. Then run nebula.ha.site."
 

@@ -236,5 +236,6 @@ TABLE = (
         87, "a server serves without a write that it refused", "all", ("frontend", "health_agent"), "missed_writes"
     ),
     Workaround(88, "a failed authentication can lose writes", "all", ("frontend",), "restarted_terms"),
+    Workaround(89, "a migration can delete the VM's files", "all", ("patches",), "same_directory"),
 )
 NAMES = tuple(sorted(workaround.name for workaround in TABLE if workaround.name))

@@ -316,6 +316,18 @@ __patches_table:
       lib/mads/one_tm.rb: [TransferManagerDriver#do_transfer_action/3]
       lib/ruby/ActionManager.rb: ['Thread\.new']
 
+  # A migration never deletes a directory that its source and its target share.
+  - name: same_directory
+    enabled: "{{ 'same_directory' | nebula.ha.works_around }}"
+    guard: true
+    files: [lib/ruby/nebula_same_directory.rb]
+    edits:
+      - paths: [lib/mads/one_tm.rb]
+        line: require 'nebula_same_directory'
+        before: ^if __FILE__ ==
+    needs:
+      lib/mads/one_tm.rb: [TransferManagerDriver#do_transfer_action/3]
+
   # A new VM never gets an existing Ceph disk of the same name.
   - name: fresh_clones
     enabled: "{{ 'fresh_clones' | nebula.ha.works_around }}"

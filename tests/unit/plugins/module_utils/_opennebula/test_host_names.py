@@ -70,9 +70,9 @@ def test_duplicate_on_another_network_is_found_by_the_host_name_that_both_report
     assert find_duplicates(records, NODES[0], NAMES) == []
 
 
-def test_advice_warns_against_migration_if_both_hosts_have_vms() -> None:
+def test_advice_moves_the_vms_first_if_both_hosts_have_some() -> None:
     advice = advise_deletion([BY_ADDRESS, Record(1, "n1", vms=(6,))])
-    assert "Move the VMs 6 to another node, never between" in advice and "onehost delete 1." in advice
+    assert "Move the VMs 6 to another node." in advice and "onehost delete 1." in advice
 
 
 @pytest.mark.parametrize(
