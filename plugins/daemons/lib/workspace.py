@@ -41,8 +41,8 @@ CRITICAL = 0.8
 WRITE_RATE = 8 * GIB
 MIN_POLL_S, MAX_POLL_S = 0.05, 1.0
 HEARTBEAT_TIMEOUT_S = 120.0
-# How long the others wait for the space of an evicted workspace.
-FREEING_TIMEOUT_S = 10.0
+# How long the others wait for the space of an evicted workspace. CRITICAL protects the file system meanwhile.
+FREEING_TIMEOUT_S = 300.0
 # Ceph refuses to remove an image for 30 s after its writer was killed (osd_client_watch_timeout).
 RBD_TIMEOUT_S = 60.0
 
@@ -87,8 +87,17 @@ def _list_rivals(parent: Path) -> list[Path]:
     return [*parent.glob(f"{PREFIX}*"), *parent.glob(f"{SCRATCH}/*")]
 
 
+def _expire_markers(parent: Path) -> None:
+    """Remove the markers of evictions whose space is back or overdue."""
+    for marker in list(parent.glob(f"{PREFIX}*{FREEING}")):
+        with suppress(OSError):
+            if measure(parent).spare >= 0 or abs(time.time() - marker.stat().st_mtime) > FREEING_TIMEOUT_S:
+                marker.unlink()
+
+
 def must_yield(path: Path, parent: Path) -> bool:
     """Return whether `path` has to make room. The largest goes first, so that the others can finish."""
+    _expire_markers(parent)
     if measure(parent).spare >= 0:
         return False
     is_largest = max(_list_rivals(parent), key=count_bytes, default=path) == path
@@ -134,16 +143,9 @@ def evict(directory: Path, spared: int = 0) -> None:
 
     A deleted file keeps its space until its last user has closed it, and on CephFS until it is purged.
     """
-    marker, parent = directory.with_suffix(FREEING), directory.parent
     with suppress(OSError):
-        marker.touch()
-    try:
-        discard(directory, block=True, spared=spared)
-        deadline = time.monotonic() + FREEING_TIMEOUT_S
-        while measure(parent).spare < 0 and time.monotonic() < deadline:
-            time.sleep(MIN_POLL_S)
-    finally:
-        marker.unlink(missing_ok=True)
+        directory.with_suffix(FREEING).touch()
+    discard(directory, block=True, spared=spared)
 
 
 def _open_lock(directory: Path) -> int:
@@ -153,9 +155,10 @@ def _open_lock(directory: Path) -> int:
 def sweep(parent: Path) -> None:
     """Delete the workspaces whose program was killed."""
     with suppress(OSError):
+        _expire_markers(parent)
         for path in list(parent.glob(f"{PREFIX}*")):
             with suppress(OSError):
-                if path.suffix != LOCK and path.lstat().st_uid == os.getuid():
+                if path.suffix not in (LOCK, FREEING) and path.lstat().st_uid == os.getuid():
                     with os.fdopen(_open_lock(path)) as lock:
                         fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
                         discard(path, spared=os.getpid())
@@ -239,6 +242,7 @@ def provide(parent: Path, publish: bool, rbd: Sequence[str], spared: int = 0) ->
     finally:
         discard(directory, spared=spared)
         directory.with_suffix(LOCK).unlink(missing_ok=True)
+        _expire_markers(parent)
         if undo:
             _remove_rbd_image(rbd)
 

@@ -122,19 +122,23 @@ def test_small_image_stays_while_the_large_one_is_being_deleted(tmp_path, monkey
     assert workspace.must_yield(small, tmp_path)
 
 
-@pytest.mark.parametrize(("returns_s", "waited_s"), [(3, 3), (60, workspace.FREEING_TIMEOUT_S)])
-def test_small_image_waits_a_limited_time_for_the_space_of_an_evicted_one(tmp_path, monkeypatch, returns_s, waited_s):
+@pytest.mark.parametrize(
+    ("elapsed_s", "free", "yields", "is_marked"),
+    [(60, 90, False, True), (60, 70, True, True), (600, 90, True, False), (60, 200, False, False)],
+)
+def test_small_image_waits_minutes_for_the_space_of_an_evicted_one(
+    tmp_path, monkeypatch, elapsed_s, free, yields, is_marked
+):
     large, small = (tmp_path / f"{workspace.PREFIX}{name}" for name in ("large", "small"))
     large.write_bytes(bytes(workspace.MIB))
-    small.write_bytes(b"data")
-    polls = []
-    clock = SimpleNamespace(
-        monotonic=lambda: len(polls), sleep=lambda _s: polls.append(workspace.must_yield(small, tmp_path))
-    )
-    monkeypatch.setattr(workspace, "time", clock)
-    monkeypatch.setattr(workspace, "measure", lambda _path: workspace.Space(90 if len(polls) < returns_s else 200, 100))
+    monkeypatch.setattr(workspace, "measure", lambda _path: workspace.Space(90, 100))
     workspace.evict(large)
-    assert (len(polls), any(polls), workspace.must_yield(small, tmp_path)) == (waited_s, False, returns_s > waited_s)
+    workspace.sweep(tmp_path)
+    small.write_bytes(b"data")
+    marker = large.with_suffix(workspace.FREEING)
+    os.utime(marker, (0, marker.stat().st_mtime - elapsed_s))
+    monkeypatch.setattr(workspace, "measure", lambda _path: workspace.Space(free, 100))
+    assert (workspace.must_yield(small, tmp_path), marker.exists()) == (yields, is_marked)
 
 
 def test_full_disk_refuses_a_copy_but_not_a_deletion(guard, tmp_path):
