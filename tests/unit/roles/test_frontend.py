@@ -19,7 +19,8 @@ from tests.unit.roles.simulated_hosts import Call, role_play, run_play
 
 ROLE = Path(__file__).resolve().parents[3] / "roles" / "frontend"
 FILES = {path.stem: path for path in (ROLE / "tasks" / "steps").glob("*.yml")}
-KINDS = {kind.__name__.lower(): kind for kind in vars(steps).values() if isinstance(kind, type) and kind.__mro__[1:-1]}
+CLASSES = [one for one in vars(steps).values() if isinstance(one, type) and one.__module__ == steps.__name__]
+KINDS = {kind.__name__.lower(): kind for kind in CLASSES if kind.__mro__[1:-1]}
 VARIABLES = yaml.safe_load((ROLE / "vars/main.yml").read_text(encoding="utf-8"))
 # The fields that every step of the front-end planner has, including its name in the log.
 COMMON = {"do", "hosts", "name", "seed", "seed_address"}

@@ -86,7 +86,8 @@ def test_legacy_ovmf_paths_are_symlinked_on_systems_that_lack_them(calls):
 def test_skipping_the_tag_configure_or_service_still_runs_the_other(tmp_path, skipped, kept):
     results = {"all": {"setup": [{"ansible_facts": {"distribution": "Debian", "distribution_version": "13"}}]}}
     calls = run_play(tmp_path, PLAY, {"node1": {}}, results, f"--skip-tags=install,{skipped}")
-    assert [module for _host, module, _given in calls] == ["setup", "libvirt_host", "service"]
+    assert [module for _host, module, _given in calls] == ["setup", "service", "libvirt_host", "service"]
+    assert ("/etc/systemd/system/nebula-disk-lock.path" in calls[1][2]["files"]) is (kept == "configure")
     assert ("/etc/tmpfiles.d/nebula-node.conf" in calls[-1][2]["files"]) is (kept == "configure")
     assert [step for step in ("configure", "manage_units") if options(calls, "node1")[step]] == [kept]
 
