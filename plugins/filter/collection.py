@@ -16,9 +16,8 @@ from typing import Any
 from ansible_collections.nebula.ha.plugins.plugin_utils import _filters
 
 FILTERS = {
-    # pylint: disable-next=disallowed-name
     name: getattr(import_module(f"{_filters.__name__}.{name}"), name)
-    for _, name, _ in iter_modules(_filters.__path__)
+    for _finder, name, _is_package in iter_modules(_filters.__path__)
 }
 
 

@@ -30,6 +30,7 @@ from typing import Any
 ProbeValues = dict[str, Any]
 Options = Mapping[str, Any]
 # Each probe's function and time limit in seconds, by name.
+# pylint: disable-next=unsupported-binary-operation  # ansible-test 2.19 assumes Python 3.8
 Probes = dict[str, tuple[Callable[[], ProbeValues | None], float]]
 
 # Seconds to wait for the next chunk of a partly received result.

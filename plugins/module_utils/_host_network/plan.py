@@ -39,6 +39,7 @@ KEEPALIVED = "/etc/keepalived/keepalived.conf"
 _VRRP_INTERFACE = re.compile(r"(?m)^(\s*interface )(\S+)$")
 _ADD_MISSING_ADDRESS = 'ip -4 -oneline address show dev "$2" | grep -qF " $1 " || ip address add "$1" dev "$2"'
 
+# pylint: disable-next=unsupported-binary-operation  # ansible-test 2.19 assumes Python 3.8
 Backend = Ifupdown | Networkd
 Command = list[str]
 

@@ -31,6 +31,7 @@ TREES = ("/etc/one", "/var/lib/one/remotes")
 PATTERNS = ("/var/lib/one/.ssh/config", "/var/lib/one/*.yaml")
 
 # By path: None for a removed file. Otherwise owner, group and mode, with `content`, `link`, or neither for a directory.
+# pylint: disable-next=unsupported-binary-operation  # ansible-test 2.19 assumes Python 3.8
 Files = dict[str, dict[str, Any] | None]
 
 

@@ -21,6 +21,7 @@ from . import rebalancing
 from .oned_conf import RECORD_PREFIX
 
 # Values by path. None removes a setting.
+# pylint: disable-next=unsupported-binary-operation  # ansible-test 2.19 assumes Python 3.8
 Values = dict[str, str | None]
 
 _PATH = re.compile(r"(\w+)(?:\[([^\]\n]+)\])?(?:/(\w+))?", re.ASCII)

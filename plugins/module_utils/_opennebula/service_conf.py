@@ -20,6 +20,7 @@ from typing import Any
 
 from .._system.text_file import make_diff, read_text, replace_text
 
+# pylint: disable-next=unsupported-binary-operation  # ansible-test 2.19 assumes Python 3.8
 Scalar = str | int | bool
 
 _ENTRY = re.compile(r"(?P<colon>:?)(?P<name>[A-Za-z_][A-Za-z0-9_]*):(?=\s|$)[ \t]*")

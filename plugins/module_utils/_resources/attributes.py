@@ -7,6 +7,7 @@ from __future__ import annotations
 
 # A vector attribute, such as NIC = [ NETWORK = "lan" ].
 Vector = dict[str, str]
+# pylint: disable-next=unsupported-binary-operation  # ansible-test 2.19 assumes Python 3.8
 Value = str | Vector
 # An attribute can occur more than once in a template.
 Attributes = dict[str, list[Value]]
