@@ -13,6 +13,7 @@ DOCUMENTATION:
       The roles read every C(one_*) variable through this filter to get the declared type in all these cases.
     - An empty value selects the default of the role P(nebula.ha.one#role).
     - If the group C(ceph_hosts) has hosts, the settings for Ceph and the shared storage are those of that cluster.
+    - For C(one_allow_list), C(auto) yields the mode of the cloud's release series.
     - An invalid value fails the task with the same error and suggested fix that M(nebula.ha.preflight_inventory) reports.
   options:
     _input:

@@ -66,6 +66,8 @@ class Series:
     keeps_disk_types: bool = False
     # Whether the KVM driver knows TPM, a disk's SERIAL, and FIRMWARE = UEFI.
     has_modern_devices: bool = False
+    # The default of one_allow_list. The list is made from the source of the newest series.
+    allow_list: str = "record"
     # The machine type of a VM that names none.
     machine_type: str = "pc"
     # The releases that this collection has been tested with, oldest first.
@@ -179,6 +181,7 @@ _TABLE = (
         has_backups=True,
         keeps_disk_types=True,
         has_modern_devices=True,
+        allow_list="enforce",
         machine_type="q35",
         web="fireedge",
         own_ports=(

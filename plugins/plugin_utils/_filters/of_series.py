@@ -9,14 +9,9 @@ from dataclasses import asdict, is_dataclass
 from typing import Any
 
 from ansible.errors import AnsibleFilterError
-from ansible_collections.nebula.ha.plugins.module_utils._opennebula.series import (
-    NEWEST,
-    SERIES,
-    accepted_series,
-    of_every,
-)
-from ansible_collections.nebula.ha.plugins.plugin_utils._filters.setting import setting
-from jinja2 import is_undefined, pass_context
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula.series import NEWEST, SERIES, of_every
+from ansible_collections.nebula.ha.plugins.plugin_utils._filters.setting import find_series
+from jinja2 import pass_context
 
 
 @pass_context
@@ -26,12 +21,7 @@ def of_series(context: Any, field: str, every: bool = False, unknown: Any = None
         raise AnsibleFilterError(f"of_series: unknown field {field}.")
     if every:
         return _to_plain(of_every(field))
-    facts, version = context.resolve("ansible_facts"), setting(context, "one_version")
-    release = "" if is_undefined(facts) else facts.get("one_release", "")
-    consent = str(setting(context, "one_untested_series"))
-    series = accepted_series(str(release), consent) or accepted_series(
-        "" if is_undefined(version) else str(version), consent
-    )
+    series = find_series(context)
     if series is None:
         if len({getattr(known, field) for known in SERIES.values()}) > 1:
             if unknown is not None:

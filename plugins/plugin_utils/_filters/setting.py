@@ -12,6 +12,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._api.connection import h
 from ansible_collections.nebula.ha.plugins.module_utils._ceph.layout import IMPLIED
 from ansible_collections.nebula.ha.plugins.module_utils._monitoring.settings import SERVER_SWITCHES
 from ansible_collections.nebula.ha.plugins.module_utils._network.ports import CEPH_HOSTS
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula.series import NEWEST, Series, accepted_series
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.findings import InvalidSetting
 from ansible_collections.nebula.ha.plugins.plugin_utils._settings import former_names
 from ansible_collections.nebula.ha.plugins.plugin_utils._settings.cloud_variables import SETTINGS, read, read_implied
@@ -25,6 +26,8 @@ def setting(context: Any, name: str) -> Any:
     former_names.refuse(former_names.find_former_variables([context]))
     if name == "one_monitoring":
         return any(_read_given(context, switch) for switch in SERVER_SWITCHES)
+    if name == "one_allow_list" and _read_given(context, name) == "auto":
+        return (find_series(context) or NEWEST).allow_list
     hosts = context.get("groups", {}).get(CEPH_HOSTS) if name in IMPLIED else None
     if hosts:
         leaving = _read_given(context, "one_leaving")
@@ -35,6 +38,16 @@ def setting(context: Any, name: str) -> Any:
         if name in implied:
             return implied[name]
     return _read_given(context, name)
+
+
+def find_series(context: Any) -> Series | None:
+    """Return the series of the release that preflight has found, or else of one_version."""
+    facts, version = context.resolve("ansible_facts"), _read_given(context, "one_version")
+    release = "" if is_undefined(facts) else facts.get("one_release", "")
+    consent = str(_read_given(context, "one_untested_series"))
+    return accepted_series(str(release), consent) or accepted_series(
+        "" if is_undefined(version) else str(version), consent
+    )
 
 
 def _read_given(context: Any, name: str) -> Any:

@@ -9,7 +9,6 @@ from collections.abc import Collection, Mapping, Sequence
 from typing import Any
 
 from ansible_collections.nebula.ha.plugins.module_utils._host_network.links import DEFAULT_MTU
-from ansible_collections.nebula.ha.plugins.module_utils._opennebula.series import NEWEST, series_of
 
 from .addresses import choose_range
 from .model import Host, Proposal, Request, Setting
@@ -22,9 +21,6 @@ def add_resources(proposal: Proposal, hosts: Sequence[Host], request: Request, u
     """Add what the user has not given. `used` has the addresses that VMs must not get."""
     given = request.given
     proposal.settings["one_vm_isolation"] = Setting(True, "A VM can send only with the addresses that it has leased.")
-    # The list is made from the source of the newest series.
-    if series_of(str(given.get("one_version", ""))) in (None, NEWEST):
-        proposal.settings["one_allow_list"] = Setting("enforce", "Tenants can send only what docs/allow-list.md lists.")
     bridge = _add_bridge(proposal, name_bridge(hosts, given), given)
     if bridge and "one_networks" not in given:
         _add_network(proposal, hosts, request, used, bridge)

@@ -179,8 +179,8 @@ one_trusted_sources: []
 # Accounts that act for other users, such as a billing portal's, each with the addresses or networks (CIDR) from which it may do so.
 one_server_accounts: {}
 
-# Whether to enforce the allow-list for tenants' requests, or only record the unlisted ones (docs/allow-list.md).
-one_allow_list: record
+# Whether to enforce the allow-list for tenants' requests, or only record the unlisted ones (docs/allow-list.md). auto records only on 6.10.
+one_allow_list: auto
 
 # Further methods and attributes that tenants may use, such as one.vm.exec or vm/DISK/FS, each with the form of its values
 # (docs/allow-list.md).

@@ -264,9 +264,10 @@ argument_specs:
       one_allow_list:
         description: >-
           Whether to C(enforce) the allow-list for tenants' requests, or only C(record) the unlisted ones (docs/allow-list.md).
+          C(auto) records only on 6.10.
         type: str
-        choices: [record, enforce]
-        default: record
+        choices: [auto, record, enforce]
+        default: auto
       one_allow_list_extra:
         description: >-
           Further methods and attributes that tenants may use, such as C(one.vm.exec) or C(vm/DISK/FS), each with the form of its values

@@ -121,8 +121,8 @@ vm_failover_mode: act
 # --- Isolation ---
 # A VM can send only with the addresses that it has leased (docs/isolation.md).
 one_vm_isolation: true
-# Tenants can send only what docs/allow-list.md lists. On OpenNebula 6.10, or in an adopted cloud, begin with record.
-one_allow_list: enforce
+# Tenants can send only what docs/allow-list.md lists, except on OpenNebula 6.10. With record, other requests pass and are logged.
+# one_allow_list: auto
 # What tenants may send beyond that list (example).
 # one_allow_list_extra: {vm/DISK/FS: word}
 # A private network with UPLINK: lan gets a gateway, through which its VMs cannot reach the BMCs (docs/gateways.md; example).

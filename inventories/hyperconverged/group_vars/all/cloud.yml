@@ -7,7 +7,6 @@ one_bridge: br0
 vm_failover_mode: act
 kvm_node_cpu_ratio: 4
 one_vm_isolation: true
-one_allow_list: enforce
 one_networks:
   lan: {VN_MAD: fw, BRIDGE: br0, DHCP: true, AR: {TYPE: IP4, IP: 192.0.2.100, SIZE: 50},
         NETWORK_MASK: 255.255.255.0, GATEWAY: 192.0.2.1, DNS: 192.0.2.1}

@@ -13,6 +13,3 @@ vm_failover_mode: act
 
 # A VM can send only with the addresses that it has leased (docs/isolation.md).
 one_vm_isolation: true
-
-# Tenants can send only what docs/allow-list.md lists. On OpenNebula 6.10, or in an adopted cloud, begin with record.
-one_allow_list: enforce

@@ -12,6 +12,7 @@ from ansible_collections.nebula.ha.plugins.plugin_utils._filters.cloud_networks 
 from ansible_collections.nebula.ha.plugins.plugin_utils._filters.host_address import host_address
 from ansible_collections.nebula.ha.plugins.plugin_utils._filters.members import members
 from ansible_collections.nebula.ha.plugins.plugin_utils._filters.of_series import of_series
+from ansible_collections.nebula.ha.plugins.plugin_utils._filters.setting import setting
 from ansible_collections.nebula.ha.plugins.plugin_utils._filters.ssh_blocks import ssh_blocks
 from ansible_collections.nebula.ha.plugins.plugin_utils._filters.works_around import works_around
 from ansible_collections.nebula.ha.plugins.plugin_utils._filters.yaml_values import yaml_values
@@ -164,6 +165,21 @@ def test_of_series_filter_returns_only_fields_common_to_all_releases_while_none_
     assert of_series(build_context(), "leader_services")[0]["unit"] == "opennebula-flow.service"
     with pytest.raises(AnsibleFilterError, match="set one_version"):
         of_series(build_context(), "web_packages")
+
+
+@pytest.mark.parametrize(
+    ("release", "given", "mode"),
+    [
+        ("7.4.0", "", "enforce"),
+        ("9.2.0", "auto", "enforce"),
+        ("", "", "enforce"),
+        ("6.10.5", "", "record"),
+        ("7.4.0", "record", "record"),
+        ("6.10.5", "enforce", "enforce"),
+    ],
+)
+def test_allow_list_is_enforced_by_default_except_on_6_10(release: str, given: str, mode: str) -> None:
+    assert setting(build_context(release, one_allow_list=given, one_untested_series="9.2"), "one_allow_list") == mode
 
 
 def test_workaround_is_enabled_unless_listed_as_off() -> None:

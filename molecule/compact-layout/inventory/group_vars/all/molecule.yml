@@ -3,7 +3,6 @@
 lab_name: compact
 lab_subnet: "{{ lookup('ansible.builtin.env', 'LAB_COMPACT_SUBNET', default='10.213.97.0/24') }}"
 one_version: 6.10.5
-one_allow_list: record
 
 one_virtual_ip: "{{ lab_subnet | ansible.utils.nthhost(10) }}"
 

@@ -69,11 +69,6 @@ def test_three_blank_hosts_get_the_hyperconverged_example():
     assert list(proposal.groups.values()) == [["one1", "one2", "one3"]] * 5
 
 
-@pytest.mark.parametrize(("version", "mode"), [("7.4.0", "enforce"), ("6.10", None), ("6.10.0.1", None)])
-def test_allow_list_is_not_enforced_on_6_10(version, mode):
-    assert cloud(plan(three(facts={"release": "12"}), one_version=version)).get("one_allow_list") == mode
-
-
 @pytest.mark.parametrize(
     ("own", "expected"),
     [
