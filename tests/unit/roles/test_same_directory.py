@@ -58,6 +58,14 @@ def test_move_within_one_directory_is_skipped(run):
     assert run("MV local a:ds/0/7 alias:ds/0/7 7 0") == ["SUCCESS", "-"]
 
 
+def test_move_is_refused_if_the_target_directory_takes_no_marker(run, tmp_path):
+    (tmp_path / "bin/mktemp").write_text("#!/bin/sh\necho No space left on device >&2; exit 1\n")
+    (tmp_path / "bin/mktemp").chmod(0o755)
+    result, reason = run("MV local a:ds/0/7 alias:ds/0/7 7 0")
+    assert (result, reason.split(",")[0]) == ("FAILURE", "It is unknown whether a shares alias:ds/0/7")
+    assert run("MV local a:ds/0/7 blank:ds/0/7 7 0") == RAN
+
+
 @pytest.mark.parametrize(
     "command",
     [

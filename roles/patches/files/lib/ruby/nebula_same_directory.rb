@@ -10,7 +10,7 @@ module NebulaSameDirectory
 
     DELETING_DRIVERS = ['ceph', 'fs_lvm_ssh', 'local', 'ssh'].freeze
 
-    # Returns whether two hosts' paths are one directory, or nil if a host does not tell.
+    # Returns whether two hosts' paths are one directory, :unreachable if the source is, or nil if a host does not tell.
     def self.same?(source, source_path, target, target_path)
         return false if source == target
 
@@ -21,7 +21,7 @@ module NebulaSameDirectory
 
         _output, status = ssh(source, ['test', '-e', File.join(source_path, File.basename(marker))].shelljoin)
         ssh(target, ['rm', '-f', marker].shelljoin)
-        { 0 => true, 1 => false }[status.exitstatus]
+        { 0 => true, 1 => false, 255 => :unreachable }[status.exitstatus]
     end
 
     def self.ssh(host, command)
@@ -37,13 +37,23 @@ module NebulaSameDirectory
         when true
             "#{source} and #{target} share #{path}, which the driver #{driver} would delete. " \
                 'Choose another host, or give the system datastore the driver shared.'
-        when nil then "It is unknown whether #{source} and #{target} share #{path}, which the migration would delete."
+        when nil, :unreachable then doubt(source, "#{target}:#{path}")
         end
     end
 
-    # The other drivers' mv compares the directories itself. If a host does not tell, mv cannot reach it either.
-    def self.in_place?(driver, source, target)
-        driver == 'local' && !%r{/disk\.\d+\z}.match?(source) && same?(*source.split(':', 2), *target.split(':', 2))
+    def self.doubt(source, target)
+        "It is unknown whether #{source} shares #{target}, which the migration would delete. Check its free space and SSH."
+    end
+
+    # Returns the result of a move that must not run, or nil. The other drivers' mv compares the directories itself.
+    # Without its source, as in a failover, mv deletes nothing.
+    def self.skip_move(driver, source, target)
+        return if driver != 'local' || %r{/disk\.\d+\z}.match?(source)
+
+        case same?(*source.split(':', 2), *target.split(':', 2))
+        when true then ['SUCCESS', '-']
+        when nil then ['FAILURE', doubt(source.split(':').first, target)]
+        end
     end
 
     def do_transfer_action(id, command, *)
@@ -52,7 +62,8 @@ module NebulaSameDirectory
             refusal = NebulaSameDirectory.refusal(*command[1, 4])
             return ['FAILURE', refusal] if refusal
         when 'mv'
-            return ['SUCCESS', '-'] if NebulaSameDirectory.in_place?(*command[1, 3])
+            result = NebulaSameDirectory.skip_move(*command[1, 3])
+            return result if result
         end
         super
     end
