@@ -82,8 +82,8 @@ def count_nfs_bytes(statistics: str, mount_point: str) -> int:
     return total
 
 
-def ceph_works(ceph: Ceph) -> bool | None:
-    """Return whether an OSD answers a request, or None if a wrong setting or the blocklist prevents one.
+def ceph_works(ceph: Ceph, if_blocklisted: bool | None = None) -> bool | None:
+    """Return whether an OSD answers a request, or None if a wrong setting prevents one.
 
     The object does not exist, so the check stores nothing and also succeeds in a full pool.
     """
@@ -98,6 +98,8 @@ def ceph_works(ceph: Ceph) -> bool | None:
         return None
     if not done.returncode or f"/{CEPH_OBJECT}: ({errno.ENOENT}) " in done.stderr:
         return True
+    if f"({errno.ESHUTDOWN}) " in done.stderr:
+        return if_blocklisted
     # A site's ceph.conf may set shorter timeouts.
     return False if "timed out" in done.stderr else None
 

@@ -14,11 +14,15 @@ import hashlib
 import os
 import re
 import time
+from collections.abc import Callable
+from functools import cache
 from pathlib import Path
 
 from ...lib.files import write_durably
 from ...lib.journal import WARNING, log
 from ...lib.libvirt import NVRAM_DIRECTORY, STATUS_DIRECTORY, SWTPM_DIRECTORY, TPM_FILE, list_vms
+from ..ceph import Ceph
+from .checks import ceph_works
 
 _UUID = re.compile(r"<uuid>([0-9a-f-]+)</uuid>")
 _DIRECTORY = re.compile(r"<one:system_datastore>(?:<!\[CDATA\[)?(/[^<\]]+)")
@@ -27,7 +31,8 @@ _DIRECTORY = re.compile(r"<one:system_datastore>(?:<!\[CDATA\[)?(/[^<\]]+)")
 class FirmwareCopier:
     """Keep the copies of TPM state and UEFI variables current."""
 
-    def __init__(self) -> None:
+    def __init__(self, ceph: Ceph | None = None) -> None:
+        self._ceph = ceph
         self._copied: dict[Path, int] = {}
         self._errors: set[str] = set()
 
@@ -35,10 +40,11 @@ class FirmwareCopier:
         """Copy the files that have changed."""
         errors = set()
         copied = {}
+        may_be_fenced = cache(self._may_be_fenced)
         for source in (*SWTPM_DIRECTORY.glob(f"*/tpm2/{TPM_FILE}"), *_list_stores()):
             modified = self._copied.get(source)
             try:
-                modified = _copy(source, modified)
+                modified = _copy(source, modified, may_be_fenced)
             except OSError as error:
                 errors.add(f"Cannot copy {source} to its VM's directory: {error}")
             if modified:
@@ -47,6 +53,9 @@ class FirmwareCopier:
             log(message, WARNING)
         self._copied, self._errors = copied, errors
 
+    def _may_be_fenced(self) -> bool:
+        return self._ceph is not None and ceph_works(self._ceph, if_blocklisted=False) is False
+
 
 def _list_stores() -> list[Path]:
     """Return the variable stores of the running VMs. libvirt leaves those of all earlier VMs behind."""
@@ -54,14 +63,16 @@ def _list_stores() -> list[Path]:
     return [path for path in paths if path.exists()]
 
 
-def _find_target(source: Path) -> Path | None:
-    """Return the path of a file's copy, or None if its VM does not run here."""
+def _find_target(source: Path, may_be_fenced: Callable[[], bool]) -> Path | None:
+    """Return the path of a file's copy, or None if its VM does not run here, or may have failed over."""
     is_tpm = source.name == TPM_FILE
     domain = "one-*" if is_tpm else source.name.partition("_")[0]
     for status in STATUS_DIRECTORY.glob(f"{domain}.xml"):
         text = status.read_text(encoding="utf-8", errors="replace")
         if (not is_tpm or source.parents[1].name in _UUID.findall(text)) and (directory := _DIRECTORY.search(text)):
-            return Path(directory[1], "tpm" if is_tpm else "nvram", source.name)
+            # The blocklist cuts a stale VM off from its RBD images, but not from other shared storage.
+            is_stale = "protocol='rbd'" in text and may_be_fenced()
+            return None if is_stale else Path(directory[1], "tpm" if is_tpm else "nvram", source.name)
     return None
 
 
@@ -71,15 +82,15 @@ def _is_newer(timestamp: int, other: int) -> bool:
     return (timestamp <= now, timestamp) > (other <= now, other)
 
 
-def _copy(source: Path, previous: int | None) -> int | None:
-    """Copy a file if it has changed. Return its modification time, or None if its VM does not run here."""
+def _copy(source: Path, previous: int | None, may_be_fenced: Callable[[], bool]) -> int | None:
+    """Copy a file if it has changed. Return the modification time of the last version that needs no further copy."""
     modified = source.stat().st_mtime_ns
     if modified == previous:
         return modified
-    target = _find_target(source)
+    target = _find_target(source, may_be_fenced)
     if target is None:
-        return None
-    # A stale copy of a VM, on a node that was blocklisted, must not overwrite the state of the current one.
+        return previous
+    # Another node, or a restore, has written a newer state.
     if target.exists() and (stored := target.stat().st_mtime_ns) != previous and not _is_newer(modified, stored):
         return modified
     content = source.read_bytes()

@@ -109,6 +109,7 @@ class Agent:
         if config.ceph:
             self._storage[CEPH] = checks.StorageCheck(STORAGE_NAMES[CEPH], CephCheck(config.ceph).works)
         self._disks = disks.DiskMonitor(config.share, self._storage)
+        self._firmware = FirmwareCopier(config.ceph)
         self._migrations = migrations.Supervisor(directory, config.migration_pause_ms, config.migration_stall_s)
         lease = StorageLease(Path(config.share), config.name, "")
         self._watchdog = Watchdog(directory / "watchdog.json", lease, config.watchdog)
@@ -176,7 +177,7 @@ class Agent:
         repeat(self._disks.listen, disks.COUNT_INTERVAL_S)
         repeat(self._watchdog.renew, 1.0)
         repeat(self._watchdog.store, TICK_S)
-        repeat(FirmwareCopier().update, 1.0, opens_shared_files=True)
+        repeat(self._firmware.update, 1.0, opens_shared_files=True)
         repeat(leftovers.delete_old, leftovers.INTERVAL_S)
         if self._stale_domains:
             repeat(self._stale_domains.update, stale_domains.INTERVAL_S)

@@ -12,6 +12,7 @@ from unittest.mock import Mock
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agent import firmware
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.ceph import Ceph
 
 HOOK = Path(__file__).parents[6] / "roles/kvm_node/files/restore-uefi-variables"
 UUID = "0b5a7e1c-3f55-4c0e-9d6e-6f0d1c2b3a49"
@@ -54,6 +55,32 @@ def test_tpm_state_is_copied_to_the_vm_directory_unless_the_copy_there_is_newer(
     write(vm.state, "stale", 300)
     copier.update()
     assert vm.copy.read_text() == "from another node"
+
+
+@pytest.mark.parametrize(
+    ("disk", "error", "is_copied"),
+    [
+        ("protocol='rbd'", "(108) Cannot send after transport endpoint shutdown", False),
+        ("protocol='rbd'", "(110) Connection timed out", False),
+        ("protocol='rbd'", "(13) Permission denied", True),
+        ("file='/srv/disk.0'", "(108) Cannot send after transport endpoint shutdown", True),
+    ],
+)
+def test_tpm_state_is_not_copied_while_the_vm_may_have_failed_over(vm, tmp_path, monkeypatch, disk, error, is_copied):
+    vm.status.write_text(vm.status.read_text().replace("</domain>", f"<disk><source {disk}/></disk></domain>"))
+    rados = tmp_path / "rados"
+    rados.write_text(f"#!/bin/sh\necho 'error stat-ing: {error}' >&2; exit 1\n")
+    rados.chmod(0o755)
+    monkeypatch.setenv("PATH", f"{tmp_path}:{os.defpath}")
+    vm.copy.parent.mkdir()
+    write(vm.copy, "earlier", 100)
+    write(vm.state, "later", 200)
+    copier = firmware.FirmwareCopier(Ceph("ceph.conf", "one", "one"))
+    copier.update()
+    assert vm.copy.read_text() == ("later" if is_copied else "earlier")
+    rados.write_text("#!/bin/sh\n")
+    copier.update()
+    assert vm.copy.read_text() == "later"
 
 
 def test_tpm_state_of_another_domain_is_not_copied(vm):
