@@ -128,6 +128,8 @@ class Guest:
     copies_files: bool = field(default=False, compare=False)
     # The target of the disk, or the MAC address of the NIC, that is being attached or detached.
     hotplugged: str = field(default="", compare=False)
+    # The ID and the new size of the disk that is being resized, with a space between them.
+    resizing: str = field(default="", compare=False)
     pinning: Pinning | None = field(default=None, compare=False)
     # The VM's own CPU model. With None it gets that of its host or cluster, and with an empty one QEMU's default.
     cpu_model: str | None = field(default=None, compare=False)
@@ -277,6 +279,7 @@ def _parse_guest(item: ElementTree.Element, history: list[ElementTree.Element]) 
         firmware=_child(template, "OS").findtext("FIRMWARE", ""),
         copies_files=_copies_files(history),
         hotplugged=template.findtext("DISK[ATTACH='YES']/TARGET", "") or template.findtext("NIC[ATTACH='YES']/MAC", ""),
+        resizing=" ".join(template.findtext(f"DISK[RESIZE='YES']/{tag}", "") for tag in ("DISK_ID", "SIZE")).strip(),
     )
 
 

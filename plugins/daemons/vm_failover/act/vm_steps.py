@@ -22,7 +22,7 @@ from ..decide.retries import RETRIES_ATTRIBUTE
 from ..decide.state import Action, Step
 from ..observe import vms
 from ..observe.agents import Agents
-from . import bookkeeping, locks, saved_images
+from . import bookkeeping, disk_growth, locks, saved_images
 
 # The operation codes of one.vm.recover.
 FAILURE, SUCCESS, RETRY, RECREATE = 0, 1, 2, 4
@@ -44,6 +44,7 @@ INTERVALS_S = {
     Action.RESET: 10.0,
     Action.UNPAUSE: 60.0,
     Action.MIGRATE: 600.0,
+    Action.GROW: 300.0,
 }
 # The same for an operation that is still in progress, and for a step that OpenNebula has rejected.
 REPEAT_S = 300.0
@@ -214,7 +215,11 @@ class VmSteps:
         elif action is Action.MIGRATE:
             # Live, enforce the capacity, and keep the datastore.
             client.call("one.vm.migrate", guest.id, target, True, True, -1, 0)
+        elif action is Action.GROW:
+            disk_growth.grow(client, guest)
         else:
+            if action is Action.FINISH and guest.resizing:
+                disk_growth.note(client, guest, guest.resizing)
             client.call("one.vm.recover", guest.id, RECOVERIES.get(action, SUCCESS))
         if action is Action.RESET and self._reaches(guest, RUNNING):
             # OpenNebula has no direct way from a failed boot to POWEROFF.

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from ....module_utils._placement.lcm_states import Kind, Recovery, describe_remedy
-from ....module_utils._placement.scheduler import ACTIVE, Guest, Node
+from ....module_utils._placement.scheduler import ACTIVE, POWEROFF, Guest, Node
 from ..agent.protocol import Report
 from . import retries
 from .desired import (
@@ -22,7 +22,7 @@ from .desired import (
     is_managed,
     should_run,
 )
-from .faults import storage_uptime
+from .faults import accepts_vms, storage_uptime
 from .state import BLOCKLISTED, ON, Action, ClusterState, Decision, Policy, Step, locate_vms, notify, perform
 
 # The action for each recovery, and the verb of its message.
@@ -45,6 +45,8 @@ UNSTOPPED_S = 900.0
 # The ACTION of a history record: the three kinds of cold migration, and the detachment of a disk.
 COLD_MIGRATIONS = (1, 48, 49)
 DISK_DETACH = 22
+# The attribute in which the manager notes Guest.resizing before it completes an interrupted resize.
+GROW_ATTRIBUTE = "NEBULA_HA_GROW"
 
 
 def find_site(guest: Guest, state: ClusterState) -> Node:
@@ -258,6 +260,19 @@ def end_operations(state: ClusterState, policy: Policy, found: Decision) -> Deci
             decision += _end_operation(guest, state, policy)
         decision += perform(step) if step else Decision()
     return decision
+
+
+def grow_disks(state: ClusterState, policy: Policy) -> Decision:
+    """Return a step for each idle VM on a working node whose disk may be smaller than recorded."""
+    steps = []
+    for guest in () if policy.reports or state.paused else state.guests:
+        if not guest.user_template.get(GROW_ATTRIBUTE):
+            continue
+        node = state.nodes_by_id[guest.node]
+        is_off = guest.vm_state == POWEROFF and not should_run(guest, state) and guest.id not in state.running
+        if (is_off or (guest.runs and state.runs_at_home(guest))) and accepts_vms(node, state):
+            steps.append(Step(Action.GROW, node, guest))
+    return perform(*steps)
 
 
 def list_held(state: ClusterState) -> Iterator[tuple[Guest, str]]:

@@ -14,7 +14,7 @@ from .faults import accepts_vms
 from .fencing import handle_failures, recover
 from .holds import CUT, VMS, select
 from .moves import Planner
-from .operations import end_operations, list_held
+from .operations import end_operations, grow_disks, list_held
 from .records import correct_records
 from .restarts import reconcile
 from .state import CEPH_ACTIONS, Action, ClusterState, Decision, Policy, Step, perform
@@ -39,7 +39,10 @@ def decide(state: ClusterState, policy: Policy) -> Decision:
     found += _list_stranded(state, found)
     known = {guest.id for guest, _why in found.down}
     found += Decision(down=tuple((guest, why) for guest, why in list_held(state) if guest.id not in known))
-    return found if found.steps else found + _migrate(state, policy)
+    if found.steps:
+        return found
+    migration = _migrate(state, policy)
+    return found + (migration if migration.steps else grow_disks(state, policy))
 
 
 def _list_stranded(state: ClusterState, found: Decision) -> Decision:

@@ -82,6 +82,8 @@ class Action(Enum):
     UNPAUSE = "unpause"
     # Live-migrate a VM to restore a rule of its group.
     MIGRATE = "migrate"
+    # Resize a disk again, which an interrupted resize may have left smaller than its record.
+    GROW = "grow"
 
 
 CEPH_ACTIONS = (Action.BLOCKLIST, Action.UNBLOCK, Action.CLEAR)

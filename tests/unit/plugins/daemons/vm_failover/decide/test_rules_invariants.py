@@ -33,4 +33,5 @@ def test_ha_manager_invariants_hold_under_random_faults() -> None:
         actions += run.actions
     if RUNS >= DEFAULT_RUNS:
         rare = {Action.UNPAUSE, Action.MIGRATE, Action.UNBLOCK, Action.RESET, Action.RECOUNT, Action.DESTROY}
-        assert set(Action) - set(actions) <= rare
+        # The model has no disk sizes.
+        assert set(Action) - set(actions) <= {*rare, Action.GROW}
