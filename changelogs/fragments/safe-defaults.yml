@@ -6,3 +6,13 @@ bugfixes:
   - >-
     datastore guard - if the space of an aborted image took over 10 seconds to return, as on CephFS, a second image was
     aborted too. The others now wait for up to five minutes, unless the file system is about to fill.
+  - >-
+    vm_failover - after an interrupted resize, a disk could be smaller than OpenNebula recorded. The HA manager now repeats
+    the resize, which adds 1 MiB.
+  - >-
+    vm_failover - a stale VM on a blocklisted node could overwrite the TPM state and UEFI variables of the VM that had failed
+    over, if the system datastore was on storage other than Ceph.
+  - leader_services - on Debian 13, a follower restarted OneFlow, OneGate or the hook manager after a crash.
+  - >-
+    restart_policy - on Debian 13, the pause before a service's restart grew with each crash since the boot, up to 30 seconds.
+    It now starts anew every hour.

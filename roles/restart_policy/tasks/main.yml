@@ -3,4 +3,5 @@
 - name: Restart packaged services however they end
   nebula.ha.service:
     files: "{{ __restart_policy_files }}"
+    units: "{{ {'nebula-restart-reset.timer': {}} if __restart_policy_reset else {} }}"
   tags: [configure]

@@ -12,12 +12,24 @@ __restart_policy_delays:
   balancers: {haproxy: 0.1, keepalived: 1}
   nodes: {libvirtd: 1, virtlogd: 1}
 
+# The services of this host, with their delays.
+__restart_policy_units: >-
+  {%- set found = {} -%}
+  {%- for group, units in __restart_policy_delays.items() if group == 'cloud' or inventory_hostname in group | nebula.ha.staying -%}
+  {%- set _ = found.update(units) -%}
+  {%- endfor -%}
+  {{ found }}
+
+# systemd never lowers a service's restart counter by itself, so the pause would keep growing for months.
+__restart_policy_reset: >-
+  {{ {'/etc/systemd/system/nebula-restart-reset.service': lookup('nebula.ha.template', 'reset.service.j2'),
+  '/etc/systemd/system/nebula-restart-reset.timer': lookup('nebula.ha.template', 'reset.timer.j2')}
+  if 'restart_backoff' | nebula.ha.of_system else {} }}
+
 __restart_policy_files: >-
   {%- set files = [] -%}
-  {%- for group, units in __restart_policy_delays.items() if group == 'cloud' or inventory_hostname in group | nebula.ha.staying -%}
-  {%- for unit, delay in units.items() -%}
+  {%- for unit, delay in __restart_policy_units.items() -%}
   {%- set _ = files.append(['/etc/systemd/system/' ~ unit ~ '.service.d/nebula-restart.conf',
   lookup('nebula.ha.template', 'drop-in.conf.j2', template_vars={'delay': delay})]) -%}
   {%- endfor -%}
-  {%- endfor -%}
-  {{ dict(files) }}
+  {{ dict(files) | combine(__restart_policy_reset) }}
