@@ -69,6 +69,13 @@ options:
     description: Templates by name, each with its attributes.
     type: dict
     default: {}
+  confine_default_vdc:
+    description:
+      - Whether to take all networks from the default VDC, which every new group joins. Its groups keep the networks
+        of their VMs and templates, and a group with C(DEFAULT_VDC) gets all.
+    type: bool
+    default: false
+    version_added: 0.11.0
   wait:
     description: Seconds to wait for oned to respond, and again for each change to become visible.
     type: float
@@ -237,6 +244,8 @@ def reconcile(module: AnsibleModule, client: Client, wanted: dict[str, dict[str,
             own.run(security.resolve_names(own, resources))
     if wanted["groups"] or wanted["users"]:
         accounts.grant(wanted)
+    if module.params["confine_default_vdc"]:
+        accounts.confine_default_vdc()
     everything = [item for resources in wanted.values() for item in resources.values()]
     failures = [redact_message(message, everything) for message in report.failures.values()]
     result = {"changed": bool(report.diff), "made": report.made, "updated": report.updated, "diff": report.diff}
@@ -251,6 +260,7 @@ def main() -> None:
         argument_spec={
             **connection_spec(),
             **{name: {"type": "dict", "default": {}} for name in DECLARATIONS},
+            "confine_default_vdc": {"type": "bool", "default": False},
             "wait": {"type": "float", "default": 30},
             "default_datastore": {"type": "str", "default": DEFAULT_DATASTORE},
             "image_wait": {"type": "float", "default": 3600},

@@ -37,6 +37,11 @@ def _write(wants: str, run: Handler, admin: bool = True) -> Method:
     return Method(wants, run, leader=True, write=True, admin=admin)
 
 
+def _empty(wants: str, tag: str) -> Method:
+    """Return the pool of a kind of object that the double does not have."""
+    return _read(wants, lambda _request: f"<{tag}_POOL></{tag}_POOL>")
+
+
 METHODS: dict[str, Method] = {
     "one.system.sql": _write("sb", api.system_sql),
     "one.system.sqlquery": Method("s", api.system_sqlquery, leader=True, admin=True),
@@ -102,7 +107,8 @@ METHODS: dict[str, Method] = {
     "one.image.update": _write("isi", IMAGES.update),
     "one.image.chmod": _write("iiiiiiiiii", IMAGES.chmod),
     "one.image.delete": _write("i?b", vm_calls.image_delete),
-    "one.backupjobpool.info": _read("iii", lambda _request: "<BACKUPJOB_POOL></BACKUPJOB_POOL>"),
+    "one.backupjobpool.info": _empty("iii", "BACKUPJOB"),
+    "one.vdcpool.info": _empty("", "VDC"),
     "one.vnpool.info": _read("iii", NETWORKS.pool),
     "one.vn.allocate": _write("si", NETWORKS.allocate),
     "one.vn.update": _write("isi", NETWORKS.update),

@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Plan what a group may create and use. No I/O.
 
-oned adds every new group to the default VDC, which grants all networks and datastores. A tenant leaves that VDC and
+oned adds every new group to the default VDC, which grants all hosts and datastores. A tenant leaves that VDC and
 gets one ACL rule for each resource instead. Such a rule also names the type ZONE, which everybody may use anyway. That
 tells it from the rules of operators and VDCs, which are never removed.
 """
@@ -13,29 +13,16 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from .account_plan import Catalog, Plan, Problem, Step, describe_missing, plan_attributes, plan_quotas
-from .account_pools import Account, Accounts, Rule
+from .account_pools import ALL, DEFAULT_VDC_ID, GROUP, ONE, THIS_ZONE, TYPES, USE, ZONE, Account, Accounts, Rule, Vdc
 from .account_reader import ADMIN_GROUP, DEFAULT_VDC, GRANTS, GROUP_KEYS, USERS_GROUP, VM_QUOTA
 from .attributes import GNAME, Attributes, get_string, get_strings
 from .comparison import Resource
 
-DEFAULT_VDC_ID = 0
-# The masks of AclRule.cc, PoolObjectSQL.h and AuthRequest.h, which are the same in 6.10 and 7.4.
-_ONE, _GROUP, _ALL = 1 << 32, 1 << 33, 1 << 34
-_VM, _HOST, _DOCUMENT, _ZONE, _BACKUP_JOB = 1 << 36, 1 << 37, 1 << 46, 1 << 47, 1 << 56
-_ID = _ONE - 1
-# oned refuses a rule for one resource in all zones. A zone outside a federation has the ID 0.
-_THIS_ZONE = _ONE
-_TYPES = {
-    "NETWORKS": 1 << 38,
-    "IMAGES": 1 << 39,
-    "TEMPLATES": 1 << 41,
-    "DATASTORES": 1 << 44,
-    "SECURITY_GROUPS": 1 << 48,
-    "VM_GROUPS": 1 << 53,
-}
-_USE, _MANAGE, _CREATE = 1, 2, 8
+_VM, _HOST, _DOCUMENT, _BACKUP_JOB = 1 << 36, 1 << 37, 1 << 46, 1 << 56
+_ID = ONE - 1
+_MANAGE, _CREATE = 2, 8
 # What oned lets the group `users` create, except backup jobs: 7.4.0 lets a job's owner add any user's VM to it.
-_CREATABLE = _VM | _DOCUMENT | sum(_TYPES[key] for key in GRANTS if key not in ("NETWORKS", "DATASTORES"))
+_CREATABLE = _VM | _DOCUMENT | sum(TYPES[key] for key in GRANTS if key not in ("NETWORKS", "DATASTORES"))
 _SYSTEM_DATASTORE, _BACKUP_DATASTORE = "SYSTEM_DS", "BACKUP_DS"
 _VIEWS = {
     "VIEWS": "user,cloud",
@@ -48,7 +35,7 @@ _VIEWS = {
 def complete_groups(groups: Mapping[str, Attributes], zone: Accounts) -> dict[str, Attributes]:
     """Decide which groups leave the default VDC: those that have no members yet, so that nobody loses access.
 
-    That includes `users` once there is a tenant, because any later account would start there with all networks.
+    That includes `users` once there is a tenant, because any later account would start there with all datastores.
     """
     completed = dict(groups)
     users = zone.groups.get(USERS_GROUP)
@@ -59,17 +46,6 @@ def complete_groups(groups: Mapping[str, Attributes], zone: Accounts) -> dict[st
         name: {DEFAULT_VDC: ["NO"], **group} if name not in zone.groups or not zone.groups[name].members else group
         for name, group in completed.items()
     }
-
-
-def list_unconfined(groups: Mapping[str, Attributes], zone: Accounts) -> list[str]:
-    """Name the groups that can use the tenants' networks, unless the inventory asks for that."""
-    if not set(groups) - {ADMIN_GROUP, USERS_GROUP}:
-        return []
-    return [
-        name
-        for name, group in zone.groups.items()
-        if name != ADMIN_GROUP and _is_in_default_vdc(group, zone) and DEFAULT_VDC not in groups.get(name, {})
-    ]
 
 
 def plan_group(found: Account, wanted: Attributes, zone: Accounts) -> Plan:
@@ -105,7 +81,7 @@ def plan_access(found: Account, wanted: Attributes, zone: Accounts, catalog: Cat
 
 def _plan_creation(group: Account, zone: Accounts) -> Plan:
     """Grant the right to create unless the operator has defined it, and replace the rule that included backup jobs."""
-    wanted, former = (Rule(_GROUP | group.id, _CREATABLE | jobs | _ALL, _CREATE, _ALL) for jobs in (0, _BACKUP_JOB))
+    wanted, former = (Rule(GROUP | group.id, _CREATABLE | jobs | ALL, _CREATE, ALL) for jobs in (0, _BACKUP_JOB))
     has_any = any(rule.user == wanted.user and rule.rights & _CREATE for rule in zone.rules)
     if wanted not in zone.rules and (former in zone.rules or not has_any):
         yield _add_rule(wanted, "CREATE", "VMs, images, templates, services, VM and security groups")
@@ -145,24 +121,24 @@ def _plan_vdc(found: Account, wanted: Attributes, zone: Accounts) -> Plan:
 
 
 def _is_in_default_vdc(group: Account, zone: Accounts) -> bool:
-    return group.id in zone.vdcs.get(DEFAULT_VDC_ID, ())
+    return group.id in zone.vdcs.get(DEFAULT_VDC_ID, Vdc()).groups
 
 
 def _is_tenant(group: Account, wanted: Attributes, zone: Accounts) -> bool:
     """Return whether a group gets hosts and datastores from its own rules, rather than from a VDC."""
-    if any(group.id in groups for vdc, groups in zone.vdcs.items() if vdc != DEFAULT_VDC_ID):
+    if any(group.id in vdc.groups for number, vdc in zone.vdcs.items() if number != DEFAULT_VDC_ID):
         return False
     return get_string(wanted, DEFAULT_VDC) == "NO" or _host_rule(group) in zone.rules
 
 
 def _host_rule(group: Account) -> Rule:
     """Return the rule that the scheduler requires of a VM's owner. It does not allow changes to hosts."""
-    return Rule(_GROUP | group.id, _HOST | _ALL, _MANAGE, _ALL)
+    return Rule(GROUP | group.id, _HOST | ALL, _MANAGE, ALL)
 
 
 def _use_rule(group: Account, key: str, resource_id: int) -> Rule:
-    return Rule(_GROUP | group.id, _TYPES[key] | _ZONE | _ONE | resource_id, _USE, _THIS_ZONE)
+    return Rule(GROUP | group.id, TYPES[key] | ZONE | ONE | resource_id, USE, THIS_ZONE)
 
 
 def _add_rule(rule: Rule, key: str, name: str) -> Step:
-    return Step("acl.addrule", f"{key} {name}", tuple(f"{mask:x}" for mask in rule), {}, {key: [name]})
+    return Step("acl.addrule", f"{key} {name}", rule.arguments, {}, {key: [name]})

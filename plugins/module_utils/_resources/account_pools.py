@@ -16,6 +16,21 @@ from .attributes import Attributes, Vector
 from .comparison import leaves, read_template
 
 CORE_DRIVER = "core"
+DEFAULT_VDC_ID = 0
+# The masks of AclRule.cc, PoolObjectSQL.h and AuthRequest.h, which are the same in 6.10 and 7.4.
+ONE, GROUP, ALL = 1 << 32, 1 << 33, 1 << 34
+ZONE = 1 << 47
+TYPES = {
+    "NETWORKS": 1 << 38,
+    "IMAGES": 1 << 39,
+    "TEMPLATES": 1 << 41,
+    "DATASTORES": 1 << 44,
+    "SECURITY_GROUPS": 1 << 48,
+    "VM_GROUPS": 1 << 53,
+}
+USE = 1
+# oned refuses a rule for one resource in all zones. A zone outside a federation has the ID 0.
+THIS_ZONE = ONE
 
 
 class Rule(NamedTuple):
@@ -25,6 +40,21 @@ class Rule(NamedTuple):
     resource: int
     rights: int
     zone: int
+
+    @property
+    def arguments(self) -> tuple[str, ...]:
+        """The masks as that call takes them."""
+        return tuple(f"{mask:x}" for mask in self)
+
+
+@dataclass(frozen=True)
+class Vdc:
+    """A VDC as oned stores it."""
+
+    groups: frozenset[int] = frozenset()
+    # The kind and ID of what it has in this zone, such as ("HOST", 3).
+    resources: frozenset[tuple[str, int]] = frozenset()
+    attributes: Attributes = field(default_factory=dict)
 
 
 @dataclass(frozen=True)
@@ -52,8 +82,7 @@ class Accounts:
 
     groups: dict[str, Account]
     users: dict[str, Account]
-    # The groups of each VDC.
-    vdcs: dict[int, frozenset[int]]
+    vdcs: dict[int, Vdc]
     # The ID of each rule.
     rules: dict[Rule, int]
 
@@ -66,10 +95,16 @@ def parse_accounts(tag: str, text: str) -> dict[str, Account]:
     return {account.name: account for account in accounts}
 
 
-def parse_vdcs(text: str) -> dict[int, frozenset[int]]:
-    """Return the groups of each VDC."""
-    vdcs = root_of(text, "VDC_POOL").findall("VDC")
-    return {int(vdc.findtext("ID", "-1")): frozenset(_read_ids(vdc, "GROUPS/ID")) for vdc in vdcs}
+def parse_vdcs(text: str) -> dict[int, Vdc]:
+    """Return the VDCs by ID."""
+    return {
+        int(vdc.findtext("ID", "-1")): Vdc(
+            frozenset(_read_ids(vdc, "GROUPS/ID")),
+            frozenset((one.tag, int(one.findtext(f"{one.tag}_ID", "-1"))) for one in vdc.findall("*/*[ZONE_ID='0']")),
+            read_template(vdc),
+        )
+        for vdc in root_of(text, "VDC_POOL").findall("VDC")
+    }
 
 
 def parse_rules(text: str) -> dict[Rule, int]:

@@ -9,21 +9,24 @@ import itertools
 from collections.abc import Callable, Mapping
 from dataclasses import replace
 from functools import partial
+from xml.etree.ElementTree import fromstring
 
-from .._api.client import MERGE, Client
+from .._api.client import ALL_OWNERS, MERGE, Client
 from .._api.token_passwords import new_token_password
 from .._api.writer import ChangeError, Module, retry_read
-from .access_plan import DEFAULT_VDC_ID, complete_groups, list_unconfined, plan_access, plan_group
+from . import default_vdc
+from .access_plan import complete_groups, plan_access, plan_group
 from .account_plan import Catalog, Plan, Problem, Step, hash_password, plan_admins, plan_quotas, plan_user
-from .account_pools import CORE_DRIVER, Account, Accounts, parse_rules, parse_vdcs
+from .account_pools import CORE_DRIVER, DEFAULT_VDC_ID, Account, Accounts, Rule, Vdc, parse_rules, parse_vdcs
 from .account_reader import ADMIN_GROUP, GRANTS, GROUPS, PASSWORD, USERS_GROUP
 from .attributes import GNAME, UNAME, Attributes, get_string, get_strings
-from .comparison import KINDS, Resource, parse
+from .comparison import KINDS, Kind, Resource, parse
 from .ownership import ONEADMIN, read_accounts, select_declared
 from .reconciler import Report, apply_change
 
 # In check mode, what has not been created gets an ID from here on.
 _FIRST_UNUSED_ID = 1 << 30
+_NOT_DONE, _POOL_TIMEOUT_S = -1, 300
 
 
 class AccountReconciler:
@@ -74,19 +77,62 @@ class AccountReconciler:
             self._run(f"user {name}", partial(self._plan_user_quotas, name, catalog))
         for name in self.groups:
             self._run(f"group {name}", partial(self._plan_rights, name, catalog))
-        if names := list_unconfined(self.groups, self.zone):
+
+    def confine_default_vdc(self) -> None:
+        """Take all networks from the default VDC. Its groups keep those that they use."""
+        read = partial(self.client.info, parse_vdcs, "one.vdcpool.info")
+        if DEFAULT_VDC_ID not in (retry_read(self.module, read, self.module.params["wait"]) or {}):
+            return
+        if not self._responds:
+            retry_read(self.module, self._refresh, self.module.params["wait"])
+        elif self.module.check_mode:
+            self._predict_rights()
+        vdc = self.zone.vdcs[DEFAULT_VDC_ID]
+        kept: dict[Rule, str] = {}
+        if default_vdc.list_sources(vdc):
+            config = self.client.info(fromstring, "one.system.config")
+            self._run(default_vdc.TITLE, partial(default_vdc.check_rights, vdc, config))
+            kept = default_vdc.find_kept(self.zone, self.groups, *self._read_network_users())
+        # oned answers only after it has written the rules of every group.
+        wait = self.module.params["wait"] + len(vdc.groups)
+        self._run(default_vdc.TITLE, lambda: default_vdc.plan_default_vdc(self.zone, self.groups, kept), wait)
+        names = [name for name, group in self.zone.groups.items() if group.id in vdc.groups and group.members]
+        if names and default_vdc.list_sources(vdc) and default_vdc.TITLE not in self.report.failures:
             self.module.warn(
-                f"These groups are in the default VDC, so their members can use every tenant's networks and all "
-                f"datastores: {', '.join(names)}. Declare each with its NETWORKS and DEFAULT_VDC: false, or accept "
-                "this with DEFAULT_VDC: true."
+                f"The default VDC no longer grants all networks to these groups: {', '.join(names)}. Besides their own "
+                f"and the shared ones, they keep: {', '.join(kept.values()) or 'none'}. See docs/tenants.md."
             )
+        for cluster in default_vdc.list_clusters(vdc):
+            self.module.warn(
+                f"Every new group can use all networks of cluster {cluster}, which was added to the default VDC. Run "
+                f"`onevdc delcluster 0 0 {cluster}`, and then give it to the intended groups in a VDC of their own."
+            )
+
+    def _predict_rights(self) -> None:
+        """Apply the steps that check mode has reported, as far as they decide what a group keeps."""
+        for _title, step in self._reported:
+            if step.method == "acl.addrule":
+                self.zone.rules[Rule(*(int(mask, 16) for mask in step.arguments))] = -1
+            elif step.method == "vdc.delgroup":
+                vdc = self.zone.vdcs[DEFAULT_VDC_ID]
+                self.zone.vdcs[DEFAULT_VDC_ID] = replace(vdc, groups=vdc.groups - {step.arguments[1]})
+
+    def _read_network_users(self) -> list[tuple[Resource, ...]]:
+        """Fetch the networks, VMs and templates. The pools of a large cloud take longer than other calls."""
+        client = Client(self.client.endpoint, self.client.session, max(_POOL_TIMEOUT_S, self.client.timeout))
+        return [
+            client.pool(partial(parse, KINDS["networks"]), "one.vnpool.info"),
+            client.info(partial(parse, Kind("VM", "vm", "VM")), "one.vmpool.info", ALL_OWNERS, -1, -1, _NOT_DONE),
+            client.pool(partial(parse, KINDS["templates"]), "one.templatepool.info"),
+        ]
 
     def _plan_new_group(self, name: str) -> Plan:
         if name not in self.zone.groups:
             yield Step("group.allocate", name, (name,), {}, {"NAME": [name]})
             if self.module.check_mode:
                 group = self.zone.groups[name] = Account(next(self._unused_ids), name)
-                self.zone.vdcs[DEFAULT_VDC_ID] = self.zone.vdcs.get(DEFAULT_VDC_ID, frozenset()) | {group.id}
+                vdc = self.zone.vdcs.get(DEFAULT_VDC_ID, Vdc())
+                self.zone.vdcs[DEFAULT_VDC_ID] = replace(vdc, groups=vdc.groups | {group.id})
 
     def _plan_new_user(self, name: str) -> Plan:
         user = self.users[name]
@@ -141,7 +187,7 @@ class AccountReconciler:
                 found[title] = replace(item, properties={GNAME: owner or item.properties.get(GNAME, ADMIN_GROUP)})
         return found
 
-    def _run(self, title: str, plan: Callable[[], Plan]) -> None:
+    def _run(self, title: str, plan: Callable[[], Plan], wait: float = 0) -> None:
         """Carry out an account's plan, unless the account has failed before."""
         if title in self.report.failures:
             return
@@ -149,7 +195,7 @@ class AccountReconciler:
         try:
             for item in list(plan()):
                 if isinstance(item, Step):
-                    self._apply(title, item, plan)
+                    self._apply(title, item, plan, wait)
                 else:
                     messages.append(f"Cannot apply the {title}: {item.message}.")
                     if item.fatal:
@@ -159,18 +205,19 @@ class AccountReconciler:
         if messages:
             self.report.failures[title] = "\n".join(messages)
 
-    def _apply(self, title: str, step: Step, plan: Callable[[], Plan]) -> None:
+    def _apply(self, title: str, step: Step, plan: Callable[[], Plan], wait: float) -> None:
         def verify() -> str:
             self._refresh()
             # oned adds a new group to the default VDC in a later write, which a follower may not have applied yet.
             if step.method == "group.allocate" and (group := self.zone.groups.get(step.subject)):
-                return "" if group.id in self.zone.vdcs[DEFAULT_VDC_ID] else "has not added it to the default VDC"
+                is_added = group.id in self.zone.vdcs[DEFAULT_VDC_ID].groups
+                return "" if is_added else "has not added it to the default VDC"
             return f"does not store {step.subject} as declared" if step in plan() else ""
 
         if (title, step) in self._reported and self.module.check_mode:
             return
         self._reported.add((title, step))
-        apply_change(self.module, self.client, f"one.{step.method}", title, step.arguments, verify)
+        apply_change(self.module, self.client, f"one.{step.method}", title, step.arguments, verify, wait)
         if step.method == "user.allocate" and not self.module.check_mode:
             self._replace_token_password(title, step.subject)
         self.report.add_diff(title, step.before, step.after)

@@ -56,13 +56,19 @@ class Report:
 
 
 def apply_change(
-    module: Module, client: Client, method: str, title: str, arguments: Sequence[Any], verify: Callable[[], str]
+    module: Module,
+    client: Client,
+    method: str,
+    title: str,
+    arguments: Sequence[Any],
+    verify: Callable[[], str],
+    wait: float = 0,
 ) -> None:
     """Make one call, except in check mode, and wait until `verify` no longer describes a mismatch."""
     if module.check_mode:
         return
     request = f"{method} for the {title}"
-    accepted, mismatch, timeout = False, "", module.params["wait"]
+    accepted, mismatch, timeout = False, "", wait or module.params["wait"]
 
     def call() -> None:
         nonlocal accepted

@@ -11,14 +11,12 @@
     images: "{{ resources_images }}"
     vm_groups: "{{ resources_vm_groups }}"
     templates: "{{ resources_templates }}"
+    confine_default_vdc: true
     default_datastore: "{{ __resources_ceph_name if __one_own_ceph else omit }}"
     image_wait: "{{ resources_image_wait_s }}"
   register: __resources_result
   failed_when: __resources_result is failed and not (resources_defer_failures | bool and 'failures' in __resources_result)
   run_once: true
-  when: >-
-    resources_datastores | combine(resources_groups, resources_users, resources_security_groups,
-    resources_networks, resources_images, resources_vm_groups, resources_templates) | length > 0
   tags: [service]
 
 - name: Set the rebalancing policy of the clusters

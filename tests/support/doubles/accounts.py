@@ -9,7 +9,7 @@ from functools import partial
 from typing import Any
 
 from lab.standin.oned.template import Template, body, parse
-from tests.support.doubles.oned import ApiDispatcher
+from tests.support.doubles.oned import ApiDispatcher, Refused
 
 TAGS = {
     "datastore": "DATASTORE",
@@ -18,6 +18,16 @@ TAGS = {
     "template": "VMTEMPLATE",
     "vmgroup": "VM_GROUP",
     "secgroup": "SECURITY_GROUP",
+    "vm": "VM",
+}
+EVERY = -10
+# The resources and rights of the rules that a VDC makes for all objects of a kind.
+HOSTS, NETWORKS, DATASTORES = ("2400000000", "2"), ("4400000000", "1"), ("100400000000", "1")
+VDC_RULES = {
+    "CLUSTER": (HOSTS, NETWORKS, DATASTORES),
+    "HOST": (HOSTS,),
+    "DATASTORE": (DATASTORES,),
+    "VNET": (NETWORKS,),
 }
 BITS = [f"{who}_{right}" for who in ("OWNER", "GROUP", "OTHER") for right in "UMA"]
 
@@ -36,6 +46,7 @@ class Record:
     password: str = ""
     driver: str = "core"
     enabled: bool = True
+    parent: str = ""
     quotas: dict[tuple[str, str], dict[str, str]] = field(default_factory=dict)
 
 
@@ -58,11 +69,19 @@ def _initial_pools() -> dict[str, list[Record]]:
 class AccountZone(ApiDispatcher):
     pools: dict[str, list[Record]] = field(default_factory=_initial_pools)
     default_vdc: set[int] = field(default_factory=lambda: {1})
+    # What the default VDC has, by kind and ID.
+    vdc_resources: set[tuple[str, int]] = field(default_factory=set)
+    vdc_template: dict[str, Any] = field(default_factory=dict)
+    # The groups of a second VDC, which has all clusters.
+    other_vdc: set[int] = field(default_factory=set)
+    config: dict[str, str] = field(default_factory=dict)
     rules: dict[int, tuple[str, ...]] = field(default_factory=dict)
 
     def __getattr__(self, name: str) -> Any:
         """Serve the calls that all pools have in common."""
         pool, _separator, verb = name[1:].partition("_")
+        if pool == "vdc":
+            return partial(self.edit_vdc, verb[:3], verb[3:].upper())
         if pool.endswith("pool"):
             pool, verb = pool.removesuffix("pool"), "list"
         return partial(object.__getattribute__(self, f"any_{verb}"), pool)
@@ -74,6 +93,7 @@ class AccountZone(ApiDispatcher):
             *(("ID", str(number)), ("NAME", item.name), ("STATE", "1"), ("UID", str(item.uid)), ("GID", str(item.gid))),
             *(("UNAME", users[item.uid].name), ("GNAME", groups[item.gid].name), ("PASSWORD", item.password)),
             *(("AUTH_DRIVER", item.driver), ("ENABLED", str(int(item.enabled)))),
+            ("PARENT_NETWORK_ID", item.parent),
             ("PERMISSIONS", dict(zip(BITS, map(str, item.bits), strict=True))),
         ]
         members = {uid for uid, user in enumerate(users) if number in user.groups}
@@ -156,14 +176,47 @@ class AccountZone(ApiDispatcher):
         return uid
 
     def _vdcpool_info(self) -> str:
-        return f"<VDC_POOL><VDC><ID>0</ID>{_ids('GROUPS', self.default_vdc)}</VDC></VDC_POOL>"
+        def render(number: int, groups: set[int], resources: set[tuple[str, int]], template: dict[str, Any]) -> str:
+            lists = (
+                f"<{tag}S>{body([(tag, {'ZONE_ID': '0', f'{tag}_ID': str(one)})])}</{tag}S>" for tag, one in resources
+            )
+            rest = f"{''.join(lists)}<TEMPLATE>{body(template.items())}</TEMPLATE>"
+            return f"<VDC><ID>{number}</ID>{_ids('GROUPS', groups)}{rest}</VDC>"
+
+        default = render(0, self.default_vdc, self.vdc_resources, self.vdc_template)
+        return f"<VDC_POOL>{default}{render(100, self.other_vdc, {('CLUSTER', EVERY)}, {})}</VDC_POOL>"
+
+    def _vdc_update(self, vdc: int, text: str, _merge: int) -> int:
+        self.vdc_template.update(parse(text))
+        return vdc
+
+    def edit_vdc(self, verb: str, kind: str, vdc: int, _zone: int, number: int) -> int:
+        if ((kind, number) in self.vdc_resources) == (verb == "add"):
+            raise Refused(f"Cannot {verb} {kind} {number}")
+        self.vdc_resources ^= {(kind, number)}
+        self.edit_vdc_rules(verb, self.default_vdc, {(kind, number)})
+        return vdc
+
+    def edit_vdc_rules(self, verb: str, groups: set[int], resources: set[tuple[str, int]]) -> None:
+        """oned skips a rule that exists, and deletes one although another resource has made it too."""
+        granted = [rule for kind, number in resources if number == EVERY for rule in VDC_RULES[kind]]
+        rules = {(f"{0x200000000 + gid:x}", *rule, "100000000") for gid in groups for rule in granted}
+        if verb == "del":
+            self.rules = {number: rule for number, rule in self.rules.items() if rule not in rules}
+        for rule in sorted(rules - set(self.rules.values())) if verb == "add" else ():
+            self._acl_addrule(*rule)
+
+    def _system_config(self) -> str:
+        return f"<OPENNEBULA_CONFIGURATION>{body(self.config.items())}</OPENNEBULA_CONFIGURATION>"
 
     def _vdc_addgroup(self, _vdc: int, gid: int) -> int:
         self.default_vdc.add(gid)
+        self.edit_vdc_rules("add", {gid}, self.vdc_resources)
         return gid
 
     def _vdc_delgroup(self, _vdc: int, gid: int) -> int:
         self.default_vdc.remove(gid)
+        self.edit_vdc_rules("del", {gid}, self.vdc_resources)
         return gid
 
     def _acl_info(self) -> str:

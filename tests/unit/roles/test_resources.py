@@ -46,6 +46,11 @@ def test_resources_role_outside_site_fails_at_once_on_a_failed_resource(tmp_path
     assert [module for _host, module, _arguments in calls] == ["resources"]
 
 
+def test_resources_role_confines_the_default_vdc_when_nothing_is_declared(tmp_path):
+    calls = run_play(tmp_path, role_play("resources"), HOSTS, {"all": {"resources": [{}]}}, ansible_become=False)
+    assert calls[0][2]["confine_default_vdc"] is True
+
+
 def test_resources_role_passes_accounts_when_nothing_else_is_declared(tmp_path):
     accounts = {"one_groups": {"red": {"ADMINS": []}}, "one_users": {"bob": {"PASSWORD": "007", "QUOTA": {"VMS": 1}}}}
     results = {"all": {"resources": [{"failures": []}]}}

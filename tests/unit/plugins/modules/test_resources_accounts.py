@@ -6,7 +6,7 @@ import hashlib
 
 import pytest
 
-from tests.support.doubles.accounts import AccountZone, Record
+from tests.support.doubles.accounts import EVERY, AccountZone, Record
 from tests.support.doubles.oned import SESSION
 
 USERS, RED = 1, 2
@@ -44,7 +44,7 @@ def converge(declare, zone):
 
 
 def state(zone):
-    return copy.deepcopy((zone.pools, zone.default_vdc, set(zone.rules.values())))
+    return copy.deepcopy((zone.pools, zone.default_vdc, zone.vdc_resources, set(zone.rules.values())))
 
 
 def usable(zone, group, kind):
@@ -81,8 +81,7 @@ def test_tenant_of_an_earlier_release_creates_backup_jobs_only_by_the_operators_
 
 def test_group_with_members_keeps_its_access_until_the_inventory_confines_it(converge, zone):
     zone.pools["user"].append(Record("olga", gid=USERS, groups={USERS}))
-    (warning,) = converge(groups={"red": {}, "users": {"QUOTA": {"VMS": 5}}})["warnings"]
-    assert "datastores: users." in warning
+    converge(groups={"red": {}, "users": {"QUOTA": {"VMS": 5}}})
     assert (zone.default_vdc, usable(zone, USERS, DATASTORE)) == ({USERS}, set())
     zone.calls.clear()
     assert converge(groups={"red": {}, "users": {"DEFAULT_VDC": False, "NETWORKS": "lan"}})["warnings"] == []
@@ -194,3 +193,126 @@ def test_only_a_new_user_gets_a_token_password(converge, zone):
     zone.pools["user"].append(Record("olga", gid=USERS, groups={USERS}))
     converge(groups={"red": {}}, users={**ALICE, "olga": {"EMAIL": "olga@example.org"}})
     assert [user.name for user in zone.pools["user"] if "TOKEN_PASSWORD" in str(user)] == ["alice"]
+
+
+BLUE, OLGA, BERT = 2, 1, 2
+HOST, ALL_OF_THEM = 0x2000000000, 0x400000000
+CONFINE = {"confine_default_vdc": True}
+FOR_GROUP, FOR_ALL = (1, 1, 0, 1, 0, 0, 0, 0, 0), (1, 1, 0, 0, 0, 0, 1, 0, 0)
+ON_LAN = {"NIC": {"NETWORK_ID": "0"}}
+
+
+@pytest.fixture
+def shipped(zone):
+    """A zone with OpenNebula's default VDC, olga in `users`, and bert in the hand-made group blue."""
+    zone.edit_vdc("add", "CLUSTER", 0, 0, EVERY)
+    zone._group_allocate("blue")
+    zone.pools["user"] += [Record("olga", gid=USERS, groups={USERS}), Record("bert", gid=BLUE, groups={BLUE})]
+    return zone
+
+
+def reach(zone, group):
+    """Return the kinds of which a group may use all objects."""
+    rules = [[int(mask, 16) for mask in rule] for rule in zone.rules.values()]
+    resources = [rule[1] for rule in rules if rule[0] == 0x200000000 + group and rule[1] & ALL_OF_THEM]
+    return {kind for kind in (HOST, NET, DATASTORE) if any(one & kind for one in resources)}
+
+
+def kept(zone):
+    """Return the holder and the network of each rule for one network."""
+    rules = [[int(mask, 16) for mask in rule] for rule in zone.rules.values()]
+    names = {0x200000000 + USERS: "users", 0x200000000 + BLUE: "blue", 0x100000000 + BERT: "bert"}
+    return {(names.get(rule[0]), rule[1] & 0xFFFFFFFF) for rule in rules if rule[1] >> 32 == (NET >> 32) + 1}
+
+
+@pytest.mark.parametrize("more", [None, "VNET", "HOST"])
+def test_present_and_later_groups_get_hosts_and_datastores_but_no_networks(converge, shipped, more):
+    if more:
+        shipped.edit_vdc("add", more, 0, 0, EVERY)
+    assert "groups: users, blue." in converge(**CONFINE)["warnings"][0]
+    later = shipped._group_allocate("later")
+    assert [reach(shipped, group) for group in (USERS, BLUE, later)] == [{HOST, DATASTORE}] * 3
+
+
+@pytest.mark.parametrize(
+    ("pool", "item", "expected"),
+    [
+        ("vm", Record("own", ON_LAN, BERT, BLUE), {("blue", 0)}),
+        ("vm", Record("in another group", ON_LAN, BERT, 0), {("bert", 0)}),
+        ("vm", Record("oneadmin's", ON_LAN), set()),
+        ("template", Record("own", {"NIC_ALIAS": {"NETWORK": "lan", "NETWORK_UID": "0"}}, BERT, BLUE), {("blue", 0)}),
+        (
+            "template",
+            Record("named", {"NIC": {"NETWORK": "private", "NETWORK_UNAME": "oneadmin"}}, 0, BLUE, FOR_GROUP),
+            {("blue", 1)},
+        ),
+        ("template", Record("without an owner", {"NIC": {"NETWORK": "lan"}}, BERT, BLUE), set()),
+        ("template", Record("public", ON_LAN, bits=FOR_ALL), {("blue", 0), ("users", 0)}),
+        ("template", Record("oneadmin's", ON_LAN), set()),
+    ],
+    ids=lambda value: getattr(value, "name", None),
+)
+def test_group_keeps_the_networks_that_it_uses(converge, shipped, pool, item, expected):
+    shipped.pools[pool].append(item)
+    converge(**CONFINE)
+    assert kept(shipped) == expected
+    assert "acl.addrule" not in shipped.calls[shipped.calls.index("vdc.delcluster") :]
+
+
+@pytest.mark.parametrize(
+    "network",
+    [
+        Record("his own", uid=BERT, gid=BLUE),
+        Record("the group's", gid=BLUE, bits=FOR_GROUP),
+        Record("public", bits=FOR_ALL),
+        Record("reservation", parent="1"),
+    ],
+    ids=lambda network: network.name,
+)
+def test_network_that_the_vdc_did_not_open_gets_no_rule(converge, shipped, network):
+    shipped.pools["vn"][0] = network
+    shipped.pools["vm"].append(Record("vm", ON_LAN, BERT, BLUE))
+    converge(**CONFINE)
+    assert kept(shipped) == set()
+
+
+def test_declared_group_keeps_the_network_of_its_listed_template(converge, shipped):
+    shipped.pools["template"].append(Record("small", ON_LAN))
+    shipped.pools["vm"].append(Record("vm", {"NIC": {"NETWORK_ID": "1"}}, BERT, BLUE))
+    converge(**CONFINE, groups={"blue": {"TEMPLATES": "small", "NETWORKS": "private"}})
+    assert kept(shipped) == {("blue", 0)}
+
+
+def test_inventory_gives_a_group_all_networks_and_takes_them_back(converge, shipped):
+    shipped.pools["vm"].append(Record("vm", ON_LAN, BERT, BLUE))
+    converge(**CONFINE, groups={"blue": {"DEFAULT_VDC": True}})
+    assert reach(shipped, BLUE) == {HOST, NET, DATASTORE}
+    converge(**CONFINE, groups={"blue": {"DEFAULT_VDC": False}})
+    assert (NET in reach(shipped, BLUE), kept(shipped)) == (False, set())
+
+
+@pytest.mark.parametrize("call", ["acl.addrule", "vdc.update", "vdc.delcluster", "vdc.addhost", "vdc.adddatastore"])
+def test_interrupted_change_of_the_default_vdc_is_completed(declare, shipped, call):
+    shipped.other_vdc.add(USERS)
+    shipped.pools["vm"].append(Record("vm", ON_LAN, BERT, BLUE))
+    shipped.trouble[call] = "Interrupted"
+    assert declare(**CONFINE)["failed"]
+    shipped.trouble.clear()
+    assert not declare(**CONFINE)["failed"]
+    assert (reach(shipped, USERS), reach(shipped, BLUE)) == ({HOST, NET, DATASTORE}, {HOST, DATASTORE})
+    assert (kept(shipped), declare(**CONFINE)["changed"]) == ({("blue", 0)}, False)
+
+
+@pytest.mark.parametrize("resources", [set(), {("VNET", 0), ("HOST", 3)}, {("CLUSTER", 100)}])
+def test_default_vdc_that_the_operator_has_narrowed_stays(declare, zone, resources):
+    zone.vdc_resources = set(resources)
+    result = declare(**CONFINE)
+    assert (result["changed"], zone.vdc_resources) == (False, resources)
+    assert ("onevdc delcluster 0 0 100" in str(result["warnings"])) == (("CLUSTER", 100) in resources)
+
+
+def test_default_vdc_stays_if_its_groups_would_get_other_rights_to_hosts(declare, shipped):
+    shipped.config = {"DEFAULT_VDC_CLUSTER_HOST_ACL": "USE", "DEFAULT_VDC_HOST_ACL": "MANAGE"}
+    before = state(shipped)
+    assert "Set DEFAULT_VDC_HOST_ACL to USE" in declare(**CONFINE)["msg"]
+    assert state(shipped) == before
