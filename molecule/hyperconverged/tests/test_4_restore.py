@@ -161,8 +161,13 @@ def test_restoring_an_older_database_keeps_vms_running(site: Site, inventory: Pa
     """If the current database still exists, the first restore is killed while the front-ends' databases differ."""
     moved, *_others = spread(site)
     deleted = site.call("one.user.allocate", f"deleted-{database}", "a-long-password", "core", [1])
+    changed = site.call("one.user.allocate", f"changed-{database}", "a-long-password", "core", [1, 0])
+    site.call("one.user.login", f"changed-{database}", "", -1, -1)
     backup = back_up(inventory)
     site.call("one.user.delete", deleted)
+    site.call("one.user.passwd", changed, "another-long-password")
+    site.call("one.user.delgroup", changed, 0)
+    account = site.read("user", changed)
     site.call("one.user.allocate", "later", "a-long-password", "core", [1])
     new = [site.instantiate(f"new-{number}", node=node) for number, node in enumerate(("one2", "one3"))]
     moved = site.move(moved, "one3")
@@ -188,6 +193,11 @@ def test_restoring_an_older_database_keeps_vms_running(site: Site, inventory: Pa
     for host in site.lab.hosts:
         assert "nebula_keep_applied" in site.shell(host.name, "mariadb opennebula -e 'SHOW TRIGGERS'")
     assert list_ids(site, "user").keys() & {"later", f"deleted-{database}"} == {f"deleted-{database}"}
+    assert site.read("user", changed).find("LOGIN_TOKEN") is None
+    if database == "kept":
+        assert site.read("user", deleted).findtext("ENABLED") == "0"
+        assert site.read("user", changed).findtext("PASSWORD") == account.findtext("PASSWORD")
+        assert site.read("group", 0).find(f"USERS[ID='{changed}']") is None
     assert [(one.number, one.node, one.state) for one in site.guests().values()] == [
         (one.number, one.node, RUNNING) for one in guests
     ]

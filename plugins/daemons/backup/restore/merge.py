@@ -13,7 +13,7 @@ from xml.etree.ElementTree import Element
 from ....module_utils._database.mariadb import text
 from ...lib.cloud.model import BACKUP_TYPE, DONE, number
 from ..database import Database, serialize
-from . import vm_records
+from . import accounts, vm_records
 from .survey import Survey, sequence
 from .vm_records import Outcome
 from .vm_template import set_text
@@ -39,6 +39,8 @@ COMPANIONS = {
     "group_pool": {"group_quotas": "group_oid", "group_vlans": "group_oid"},
     "cluster_pool": {"cluster_vnc_bitmap": "id", "plan_pool": "cid"},
 }
+# An ACL rule's user and resource have an ID in the lower 32 bits. The next bit marks that of a single user.
+ACL_ID, ACL_USER = 2**32 - 1, 2**32
 
 
 class Merge:
@@ -63,7 +65,10 @@ class Merge:
         self._raise_counters()
         if self._current:
             self._copy_current(self._current)
+            self._keep_accounts(self._current)
         else:
+            for oid, user in self._scratch.documents("user_pool").items():
+                self._scratch.update("user_pool", oid, accounts.without_tokens(user))
             self._disarm(nodes if whole else None)
         self._scratch.query(CLEAR_PLANS)
         users, groups = ({*self._scratch.documents(table)} for table in ("user_pool", "group_pool"))
@@ -134,6 +139,20 @@ class Merge:
                     documents += current.documents(table, f"oid = {oid}").values()
                     for companion, column in COMPANIONS.get(table, {}).items():
                         self._copy(current, companion, f"{column} = {oid}")
+
+    def _keep_accounts(self, current: Database) -> None:
+        """Revive no credential or role. onedb fsck derives the groups' members from the users."""
+        users, live = current.documents("user_pool"), current.documents("group_pool")
+        groups = self._scratch.documents("group_pool")
+        for oid, user in self._scratch.documents("user_pool").items():
+            self._scratch.update("user_pool", oid, accounts.merge_user(user, users.get(oid), groups, live))
+        for oid in groups.keys() & live.keys():
+            for admin in accounts.demote(groups[oid], live[oid], users):
+                self._scratch.update("group_pool", oid, groups[oid])
+                self._scratch.query(
+                    f"DELETE FROM {{db}}.acl WHERE userset = {ACL_USER + admin} AND resource & {ACL_ID} = {oid} "
+                    f"AND oid NOT IN (SELECT oid FROM `{current.name}`.acl)"
+                )
 
     def _disarm(self, nodes: Collection[str] | None) -> None:
         """Drop the saved fencing marks and the overdue actions, and all hosts but `nodes` if those are given."""

@@ -25,8 +25,9 @@ KINDS = {
     "document_pool": "Service templates",
 }
 # What people change in an object. The rest is usage, which OpenNebula counts.
-SETTINGS = ("NAME", "UID", "GID", "PERMISSIONS", "PASSWORD", "ENABLED", "TEMPLATE")
+SETTINGS = ("NAME", "UID", "GID", "PERMISSIONS", "GROUPS", "TEMPLATE")
 SHOWN = 20
+WITHOUT_CURRENT = "All later changes to it are lost, also those of passwords. All login tokens are revoked."
 
 
 def _line(title: str, names: Sequence[str]) -> list[str]:
@@ -42,6 +43,10 @@ def _read_settings(document: Element) -> list[str]:
     return [serialize(child) for child in document if child.tag in SETTINGS]
 
 
+def _read_disabled(database: Database) -> dict[int, Element]:
+    return {oid: user for oid, user in database.documents("user_pool").items() if user.findtext("ENABLED") == "0"}
+
+
 def compare(restored: Database, current: Database) -> Iterator[str]:
     """List the objects that a restore removes, reverts and brings back."""
     for table in sorted(KINDS.keys() & restored.tables() & current.tables(), key=list(KINDS).index):
@@ -50,6 +55,10 @@ def compare(restored: Database, current: Database) -> Iterator[str]:
         yield from _line(f"{KINDS[table]} that are lost", _name_all(new, new.keys() - old.keys()))
         yield from _line(f"{KINDS[table]} that lose changes", _name_all(new, changed))
         yield from _line(f"{KINDS[table]} that return", _name_all(old, old.keys() - new.keys()))
+    users, off = _read_disabled(restored), _read_disabled(current)
+    yield from _line("Users that are disabled until you run `oneuser enable`", _name_all(users, users.keys() - off))
+    rules = restored.query(f"SELECT oid FROM {{db}}.acl WHERE oid NOT IN (SELECT oid FROM `{current.name}`.acl)")
+    yield from _line("ACL rules that return", [str(rule["oid"]) for rule in rules])
 
 
 def describe_vms(outcomes: Sequence[Outcome], whole: bool) -> Iterator[str]:

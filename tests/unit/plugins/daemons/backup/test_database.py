@@ -1,6 +1,7 @@
 """Database backups with the real restic and MariaDB, and their reconciliation with the existing VMs."""
 
 import base64
+import hashlib
 import xml.etree.ElementTree as ET
 from dataclasses import replace
 
@@ -32,6 +33,7 @@ SCHEMA = [
     "schedaction_pool (oid INT PRIMARY KEY, body MEDIUMTEXT, time INT, done INT)",
     "pool_control (tablename VARCHAR(32) PRIMARY KEY, last_oid BIGINT UNSIGNED)",
     "db_versioning (oid INT PRIMARY KEY, version TEXT, timestamp INT)",
+    "acl (oid INT PRIMARY KEY, userset BIGINT, resource BIGINT)",
     "user_quotas (user_oid INT PRIMARY KEY, body MEDIUMTEXT)",
     "plan_pool (cid INT PRIMARY KEY, state INT, body MEDIUMTEXT)",
     "logdb (log_index INT PRIMARY KEY, applied BOOLEAN)",
@@ -47,7 +49,8 @@ def server(tmp_path_factory):
 
 
 def add(database, kind, oid, name, body=""):
-    document = f"<X><ID>{oid}</ID><NAME>{name}</NAME>{body or '<TEMPLATE/>'}</X>"
+    body = body or (account(0) if kind == "user" else "<TEMPLATE/>")
+    document = f"<X><ID>{oid}</ID><NAME>{name}</NAME>{body}</X>"
     database.write(f"{kind}_pool", {"oid": oid, "name": name, "body": document})
 
 
@@ -164,7 +167,101 @@ def test_database_restore_keeps_the_current_vm_records_and_the_resources_they_us
     assert not saved.documents("schedaction_pool")
     assert saved.query("SELECT body FROM {db}.plan_pool") == [{"body": "<PLAN><ID>-1</ID><STATE>-1</STATE></PLAN>"}]
     assert last_id(saved, "vm_pool") == 3
-    assert list(report.compare(saved, current)) == ["Users that are lost: idle (6).", "Users that return: deleted (4)."]
+    assert list(report.compare(saved, current)) == [
+        "Users that are lost: idle (6).",
+        "Users that return: deleted (4).",
+        "Users that are disabled until you run `oneuser enable`: deleted (4).",
+    ]
+
+
+def account(*groups, password="old", driver="core", enabled=1, token="old", factor=""):  # noqa: S107
+    return (
+        f"<GID>{groups[0]}</GID><GROUPS>{ids(*groups)}</GROUPS><GNAME>g{groups[0]}</GNAME><PASSWORD>{password}</PASSWORD>"
+        f"<AUTH_DRIVER>{driver}</AUTH_DRIVER><ENABLED>{enabled}</ENABLED><LOGIN_TOKEN><TOKEN>{token}</TOKEN></LOGIN_TOKEN>"
+        f"<TEMPLATE><FIREEDGE><TWO_FACTOR_AUTH_SECRET>{factor}</TWO_FACTOR_AUTH_SECRET></FIREEDGE></TEMPLATE>"
+    )
+
+
+def ids(*numbers):
+    return "".join(f"<ID>{number}</ID>" for number in numbers)
+
+
+def read_user(database, oid, *paths):
+    user = database.documents("user_pool")[oid]
+    return [" ".join(one.text for one in user.findall(path)) for path in paths]
+
+
+@pytest.mark.parametrize(
+    "change", [{}, {"password": "new"}, {"driver": "ldap"}, {"enabled": 0}, {"token": "new"}, {"factor": "new"}]
+)
+def test_restore_keeps_the_current_credentials(saved, current, change):
+    for database, body in ((saved, account(1)), (current, account(1, **change))):
+        add(database, "group", 1, "g1")
+        add(database, "user", 5, "alice", body)
+    Merge(saved, current, observe()).execute(NODES, "")
+    assert serialize(saved.documents("user_pool")[5]) == serialize(current.documents("user_pool")[5])
+    assert not list(report.compare(saved, current))
+
+
+def test_deleted_user_returns_disabled_and_without_tokens(saved, current):
+    add(saved, "user", 5, "alice", account(0))
+    Merge(saved, current, observe()).execute(NODES, "")
+    assert read_user(saved, 5, "ENABLED", "PASSWORD", "GID", "LOGIN_TOKEN/TOKEN") == ["0", "old", "0", ""]
+
+
+def test_restore_without_a_current_database_revokes_tokens_and_keeps_users_enabled(saved):
+    for oid in (0, 5):
+        add(saved, "user", oid, f"user{oid}", account(0))
+    Merge(saved, None, observe()).execute(NODES, "")
+    assert [read_user(saved, oid, "ENABLED", "PASSWORD", "LOGIN_TOKEN/TOKEN") for oid in (0, 5)] == [
+        ["1", "old", ""]
+    ] * 2
+
+
+def test_vault_passwords_replace_those_of_both_databases(saved, current, monkeypatch):
+    monkeypatch.setattr(zone_reset, "read_session", lambda _path: "user:vault")
+    for oid in (0, 1):
+        add(saved, "user", oid, f"user{oid}", account(0))
+        add(current, "user", oid, f"user{oid}", account(0, password="new", token="new"))
+    Merge(saved, current, observe()).execute(NODES, "")
+    zone_reset.keep_passwords(saved)
+    expected = [hashlib.sha256(b"vault").hexdigest(), "1", "new"]
+    assert [read_user(saved, oid, "PASSWORD", "ENABLED", "LOGIN_TOKEN/TOKEN") for oid in (0, 1)] == [expected] * 2
+
+
+@pytest.mark.parametrize(
+    ("before", "now", "expected"),
+    [
+        pytest.param((2, 1), (1,), ["g1", "1", "1"], id="removed from a group"),
+        pytest.param((1,), (2, 1), ["g1", "1", "1"], id="added to a group"),
+        pytest.param((1,), (2,), ["g2", "2", "1"], id="moved"),
+        pytest.param((7,), (1,), ["g7", "7", "1"], id="moved out of a deleted group"),
+        pytest.param((1,), (9,), ["g1", "1", "0"], id="moved to a group that the restore removes"),
+    ],
+)
+def test_membership_returns_only_with_its_deleted_group(saved, current, before, now, expected):
+    for database, own, groups in ((saved, before, (1, 2, 7)), (current, now, (1, 2, 9))):
+        add(database, "user", 5, "alice", account(*own))
+        for group in groups:
+            add(database, "group", group, f"g{group}")
+    Merge(saved, current, observe()).execute(NODES, "")
+    assert read_user(saved, 5, "GNAME", "GROUPS/ID", "ENABLED") == expected
+    assert read_user(saved, 5, "GID") == [expected[1]]
+
+
+def test_demoted_group_administrator_stays_demoted(saved, current):
+    demoted, kept, deleted = 5, 6, 7
+    for database, users, admins in ((saved, (5, 6, 7), (5, 6, 7)), (current, (5, 6), (kept,))):
+        add(database, "group", 100, "g100", f"<ADMINS>{ids(*admins)}</ADMINS>")
+        for user in users:
+            add(database, "user", user, f"user{user}", account(100))
+    for oid, (user, group) in enumerate([(demoted, 100), (demoted, 100), (demoted, 101), (kept, 100), (deleted, 100)]):
+        for database in (saved, current) if oid in (1, 3) else (saved,):
+            database.write("acl", {"oid": oid, "userset": 0x100000000 + user, "resource": 0x10200000000 + group})
+    Merge(saved, current, observe()).execute(NODES, "")
+    assert [int(one.text) for one in saved.documents("group_pool")[100].find("ADMINS")] == [kept, deleted]
+    assert [row["oid"] for row in saved.query("SELECT oid FROM {db}.acl")] == [1, 2, 3, 4]
+    assert list(report.compare(saved, current))[-1] == "ACL rules that return: 2, 4."
 
 
 def test_restore_without_a_current_database_reads_vm_states_from_the_nodes(saved):
