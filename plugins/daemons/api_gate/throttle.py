@@ -21,11 +21,12 @@ FREE_ATTEMPTS = 5
 INTERVAL_S = 3.0
 MAX_DELAY_S = 10.0
 MAX_PAIRS = 10_000
-REMEMBERED = 8
+# A user can have ten login tokens.
+REMEMBERED = 16
 WINDOW_S = 600.0
 ALERT_COUNT = 20
 FREE_REFUSALS, REFUSAL_INTERVAL_S, REFUSAL_DELAY_S = 50, 0.05, 1.0
-# A generated login token cannot be guessed.
+# Generated login tokens have a budget of their own. Those that oned generates have only 31 bits.
 _TOKEN = re.compile(r"[0-9a-f]{64}")
 
 
@@ -50,9 +51,7 @@ class Throttle:
 
     def reserve(self, address: str, user: str, password: str, now: float) -> float | None:
         """Return the seconds that an attempt must wait, or None if too many wait already."""
-        if _TOKEN.fullmatch(password):
-            return 0.0
-        pair = (address, fold(user))
+        pair = (address, fold(user) + " token" * bool(_TOKEN.fullmatch(password)))
         budget = self._budgets[pair] = self._budgets.pop(pair, _Budget())
         if len(self._budgets) > MAX_PAIRS:
             self._budgets.popitem(last=False)

@@ -43,6 +43,12 @@ def test_other_users_other_addresses_and_tokens_do_not_wait(spent):
         assert spent.reserve(*attempt, 0) == 0
 
 
+def test_guessed_tokens_are_slowed_without_slowing_the_password():
+    throttle = Throttle()
+    assert [throttle.reserve(HERE, "alice", f"{guess:064x}", 0) for guess in range(9)][4:] == [0, 3, 6, 9, None]
+    assert throttle.reserve(HERE, "alice", "password", 0) == 0
+
+
 def test_outdated_password_slows_nobody_and_raises_no_alert():
     throttle = Throttle()
     for _ in range(100):
