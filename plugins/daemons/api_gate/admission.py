@@ -12,7 +12,7 @@ import math
 import re
 import secrets
 import time
-from collections.abc import AsyncIterator, Mapping, Sequence
+from collections.abc import AsyncIterator, Collection, Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any, NamedTuple
@@ -116,10 +116,14 @@ class Admission:
         running_vms: RunningVms,
         keeps_vlans: bool = True,
         leader: Upstream | None = None,
+        own_addresses: Collection[str] = (),
     ) -> None:
         self._allow_list, self._is_enforced, self._unlisted = allow_list, is_enforced, 0
         self._oned, self._auth_file, self._keeps_vlans = oned, auth_file, keeps_vlans
-        self._leader = leader or oned
+        self._leader, self._own_addresses = leader or oned, own_addresses
+        # The hashes of the sessions that need no second factor, and since when they are collected.
+        self._sufficient: set[int] = set()
+        self._sufficient_since = -math.inf
         self._schema, self._objects_per_user, self._locks = SchemaFile(oned_conf), objects_per_user, Locks()
         self._declared = {
             name: [ipaddress.ip_network(source, strict=False) for source in declared[name]] for name in declared
@@ -155,12 +159,33 @@ class Admission:
         """Return the server that judges a caller. No ACL rule applies to the cloud's own accounts."""
         return self._oned if caller.user in ("oneadmin", SERVICE_ACCOUNT) else self._leader
 
+    def prepare_lookups(self, client: Client, caller: Caller) -> Lookups:
+        """Return the source of facts for one request."""
+        oned = self.choose_oned(caller)
+        return Lookups(oned, self._auth_file, caller.session, caller.group, client.via == "onegate")
+
+    async def check_second_factor(self, client: Client, caller: Caller, lookups: Lookups) -> None:
+        """Refuse the password of an account with a second factor. The web interface asks for the code itself."""
+        # Health and the drill test the public API as oneadmin.
+        is_ours = caller.user == "oneadmin" and client.address in self._own_addresses
+        if is_ours or client.is_service or client.via == "web" or caller.account or not caller.user:
+            return
+        if time.monotonic() - self._sufficient_since > ADMISSION_AGE_S:
+            self._sufficient, self._sufficient_since = set(), time.monotonic()
+        if hash(caller.session) not in (sufficient := self._sufficient):
+            if (await lookups.read_account()).needs_token:
+                raise Refusal(
+                    "The account has a second factor. Create a login token in the web interface's settings, "
+                    "and use it instead of the password.",
+                    AUTHENTICATION,
+                )
+            sufficient.add(hash(caller.session))
+
     @contextlib.asynccontextmanager
     async def admit_call(self, client: Client, caller: Caller, call: Call) -> AsyncIterator[Admitted]:
         """Yield the call to forward, or raise Refusal."""
-        lookups = Lookups(
-            self.choose_oned(caller), self._auth_file, caller.session, caller.group, client.via == "onegate"
-        )
+        lookups = self.prepare_lookups(client, caller)
+        await self.check_second_factor(client, caller, lookups)
         schema, screening = self._schema.read(), Screening(self._allow_list, self._is_enforced, lookups)
         call = await self._apply_rules(caller, call, lookups)
         await screening.check_method(call, client.is_oneflow)

@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import NamedTuple
 from xml.etree.ElementTree import Element
 
+from ..lib.second_factor import needs_token
 from ..lib.user_input import documents
 from ..lib.user_input.calls import AUTHENTICATION, AUTHORIZATION, NOT_FOUND, Refusal
 from .accounts import ADMIN_GROUP, read_groups
@@ -26,6 +27,7 @@ class Account(NamedTuple):
     number: int
     groups: frozenset[int]
     is_administrator: bool
+    needs_token: bool = False
 
 
 class Stored(NamedTuple):
@@ -53,9 +55,11 @@ class Lookups:
         """Return the caller, or raise Refusal."""
         if self._account is None:
             user = await self._oned.read("one.user.info", self._session, SELF)
-            groups = read_groups(user, self._session.partition(":")[2])
+            document, secret = await _parse(user), self._session.partition(":")[2]
+            groups = read_groups(user, secret)
             is_administrator = self._group in (None, ADMIN_GROUP) and ADMIN_GROUP in groups and not self.is_guest
-            self._account = Account(int((await _parse(user)).findtext("ID", "")), groups, is_administrator)
+            number = int(document.findtext("ID", ""))
+            self._account = Account(number, groups, is_administrator, needs_token(document, secret))
             self._is_authenticated = True
         return self._account
 

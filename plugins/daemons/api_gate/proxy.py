@@ -187,16 +187,16 @@ class Proxy:
             oneflow.check_body(entry, body)
         # As JSON, because Sinatra would consume a form.
         headers = {"Content-Type": "application/json", **oneflow.write_session(caller.session)}
-        async with (
-            self._turn(self.turns.flow, exchange, caller),
-            self.flow.send(request.method, "/" + request.path_qs.lstrip("/"), headers, body) as response,
-        ):
-            start = await _read_start(response)
-            # Health checks send no credentials.
-            if caller.session:
-                entry.add_result(oneflow.read_result(response.status, start))
-                self._record(exchange)
-            return await _relay(request, response, start)
+        async with self._turn(self.turns.flow, exchange, caller):
+            lookups = self.admission.prepare_lookups(exchange.client, caller)
+            await self.admission.check_second_factor(exchange.client, caller, lookups)
+            async with self.flow.send(request.method, "/" + request.path_qs.lstrip("/"), headers, body) as response:
+                start = await _read_start(response)
+                # Health checks send no credentials.
+                if caller.session:
+                    entry.add_result(oneflow.read_result(response.status, start))
+                    self._record(exchange)
+                return await _relay(request, response, start)
 
     async def _read_call(self, exchange: Exchange) -> Call:
         body = await self._read_body(exchange)

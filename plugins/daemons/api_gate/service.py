@@ -44,8 +44,9 @@ async def serve(config: dict[str, Any], public: socket.socket, services: socket.
     keeps_vlans = bool(config.get("keeps_vlans", True))
     leader = Leader(config["oned"], Path(config.get("leads", LEADS)), config.get("servers", {}))
     vms = RunningVms(Path(config.get("running_vms", RUNNING_VMS)), config.get("peers", ()))
+    own = frozenset(config.get("own_addresses", ()))
     admission = Admission(
-        oned, auth_file, accounts, oned_conf, objects_per_user, allow_list, is_enforced, vms, keeps_vlans, leader
+        oned, auth_file, accounts, oned_conf, objects_per_user, allow_list, is_enforced, vms, keeps_vlans, leader, own
     )
     log = AuditLog(Path(config["log_directory"]))
     running: set[asyncio.Task[web.StreamResponse]] = set()

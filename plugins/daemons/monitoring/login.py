@@ -58,7 +58,8 @@ def find_client(config: Config, peer: str, forwarded_for: str) -> str:
 class Logins:
     """Verify logins. oneadmin's needs no oned, because the page matters most while the zone is down.
 
-    Whatever is not accepted here goes to an API gate, which slows and records wrong passwords.
+    Whatever is not accepted here goes to an API gate, which slows and records wrong passwords, and wants a login
+    token from an account with a second factor.
     """
 
     def __init__(self, config: Config) -> None:

@@ -29,17 +29,29 @@ from ..lib import resident
 from ..lib.files import write_json
 from ..lib.health.config import Config
 from ..lib.health.probing import INTERVAL_S, SLOW_S, ZONE_TIMEOUT_S, is_due, probe_zone, read_own_session
-from .login import digest_session
+from ..lib.second_factor import needs_token
+from .login import CURRENT_USER, digest_session
+
+
+def ask_oned(config: Config, method: str, *arguments: int) -> ElementTree.Element:
+    """Read a document from this front-end's oned."""
+    frontend = config.probes["frontend"]
+    oned = Client(endpoint_url(frontend["address"], frontend["port"]), read_own_session(config), ZONE_TIMEOUT_S)
+    try:
+        return ElementTree.fromstring(oned.call(method, *arguments))
+    except CallError as error:
+        raise ProbeError(str(error)) from None
+
+
+def probe_second_factor(config: Config) -> ProbeValues:
+    """Find out whether oneadmin's password alone is insufficient."""
+    password = read_own_session(config).partition(":")[2]
+    return {"needs_token": needs_token(ask_oned(config, "one.user.info", CURRENT_USER), password)}
 
 
 def probe_capacity(config: Config) -> ProbeValues:
     """Read each node's total and allocated memory (KiB) and CPU (percent of a core)."""
-    frontend = config.probes["frontend"]
-    oned = Client(endpoint_url(frontend["address"], frontend["port"]), read_own_session(config), ZONE_TIMEOUT_S)
-    try:
-        pool = ElementTree.fromstring(oned.call("one.hostpool.info"))
-    except CallError as error:
-        raise ProbeError(str(error)) from None
+    pool = ask_oned(config, "one.hostpool.info")
     keys = ("MAX_MEM", "MEM_USAGE", "MAX_CPU", "CPU_USAGE")
     return {
         "nodes": {
@@ -60,12 +72,13 @@ class Prober:
         if config.probes["frontend"]:
             self._probes["zone"] = partial(probe_zone, config), 5 * ZONE_TIMEOUT_S
             self._probes["capacity"] = partial(probe_capacity, config), 2 * ZONE_TIMEOUT_S
+            self._probes["second_factor"] = partial(probe_second_factor, config), 2 * ZONE_TIMEOUT_S
         self._results: dict[str, ProbeValues] = {}
         if patches := self._probes.get("patches"):
             self._probes["patches"] = lambda: reprobe_patches(self._results.get("patches")), patches[1]
         self._ran = dict.fromkeys(self._probes, float("-inf"))
         self._abandoned: dict[str, int] = {}
-        self._session = ""
+        self._session, self._needs_token = "", False
         self._configured = 0
 
     def run_once(self) -> None:
@@ -104,7 +117,12 @@ class Prober:
                 self._configured, self._ran["mail"] = changed, float("-inf")
 
     def _publish_login(self) -> None:
-        """Let the exporter verify oneadmin's password, which it may not read."""
+        """Let the exporter verify oneadmin's password, which it may not read, unless that is insufficient."""
+        self._needs_token = self._results["second_factor"].get("needs_token", self._needs_token)
+        if self._needs_token:
+            self._config.login.unlink(missing_ok=True)
+            self._session = ""
+            return
         with contextlib.suppress(ProbeError):
             if (session := read_own_session(self._config)) != self._session:
                 salt = os.urandom(16).hex()

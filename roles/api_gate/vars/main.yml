@@ -14,6 +14,7 @@ __api_gate_config:
   oneflow: http://{{ api_gate_address }}:{{ api_gate_flow_port }}
   events: tcp://127.0.0.1:2101
   hosts: "{{ __api_gate_hosts }}"
+  own_addresses: "{{ __api_gate_hosts + ['one_virtual_ip' | nebula.ha.setting] | select | list }}"
   peers: "{{ __api_gate_frontends | map('regex_replace', '$', ':2652') | reject('eq', 'http://' ~ api_gate_address ~ ':2652') | list }}"
   servers: >-
     {{ dict(__api_gate_frontends | map('regex_replace', '$', ':' ~ 'one_health_port' | nebula.ha.setting)

@@ -22,12 +22,12 @@ SERVER_CALL = xmlrpc.client.dumps(("serveradmin:alice:token", 3), "one.image.del
 
 
 class GateWithoutAccounts(Gate):
-    """The fake oned has no user pool, which a gate reads before its first user's request."""
+    """The fake oned has no accounts, which a gate reads before a user's first request."""
 
     prelude = """
 import asyncio
 from plugins.daemons.api_gate.admission import Admission
-Admission._check_stored_password = lambda *arguments: asyncio.sleep(0)
+Admission._check_stored_password = Admission.check_second_factor = lambda *arguments: asyncio.sleep(0)
 """
 
 

@@ -64,7 +64,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         elif method == "one.userpool.info":
             result = [True, f"<USER_POOL>{''.join(describe_user(key, *users[key]) for key in users)}</USER_POOL>", 0]
         elif method == "one.user.info":
-            result = [True, describe_user(name, *users[name]), 0]
+            result = [True, describe_user(name, *users.get(name, ("ldap", [100]))), 0]
         elif method == "one.vmpool.info":
             result = [True, "<VM_POOL><VM><ID>7</ID></VM><VM><ID>8</ID></VM></VM_POOL>", 0]
         elif method == "one.system.sqlquery" and "COUNT" in arguments[0]:

@@ -79,9 +79,10 @@ def test_dangerous_value_is_refused_while_recording(recording, call):
 
 
 @pytest.mark.parametrize("call", [("vm.action", "resume", 9), ("vm.info", 9), ("vm.allocate", "CPU=1\nMY_TAG=x")])
-def test_listed_call_asks_oned_nothing(enforcing, call):
+def test_listed_calls_ask_oned_only_once_for_the_account(enforcing, call):
     enforcing.call(*call)
-    assert not enforcing.asked
+    enforcing.call(*call)
+    assert enforcing.asked == ["one.user.info"]
 
 
 @pytest.mark.parametrize("text", ["DISK=[IMAGE=a]", "<T><DISK><IMAGE>a</IMAGE></DISK></T>"])
@@ -100,7 +101,7 @@ def test_template_is_parsed_once(enforcing, monkeypatch, text):
 def test_stored_value_passes_without_another_lookup(enforcing):
     enforcing.put("vm", 9, 'OS=[UUID=a1, ARCH=i686]\nRAW=[DATA="<a/>"]')
     enforcing.call("vm.updateconf", 9, 'OS=[UUID=a1, ARCH=x86_64, KERNEL=""]\nRAW=[DATA="<a/>"]')
-    assert enforcing.asked == ["one.vm.info"]
+    assert enforcing.asked == ["one.user.info", "one.vm.info"]
     enforcing.refuses("OS/UUID", "vm.updateconf", 9, "OS=[UUID=a2]")
     enforcing.refuses("OS/UUID", "vm.update", 9, "OS=[UUID=a1]", 1)
 

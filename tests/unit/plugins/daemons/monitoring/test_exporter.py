@@ -9,6 +9,7 @@ import threading
 import time
 from dataclasses import replace
 from http.client import HTTPConnection
+from unittest.mock import Mock
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.lib import events
@@ -93,6 +94,22 @@ def test_probe_of_the_patches_gets_its_last_result(config, monkeypatch):
     probing.run_once()
     probing.run_once()
     assert json.loads(config.results.read_text())["looks"]["patches"]["round"] == 2
+
+
+def test_oneadmins_password_is_published_only_while_it_has_no_second_factor(config, monkeypatch):
+    factor = "<USER><TEMPLATE><FIREEDGE><TWO_FACTOR_AUTH_SECRET>A</TWO_FACTOR_AUTH_SECRET></FIREEDGE></TEMPLATE></USER>"
+    monkeypatch.setattr(prober.checks, "probes", lambda _options: {})
+    monkeypatch.setattr(prober, "probe_zone", lambda _config: {})
+    monkeypatch.setattr(prober, "read_own_session", lambda _config: SESSION)
+    probing = prober.Prober(replace(config, probes={**config.probes, "frontend": {"address": LOOPBACK, "port": 1}}))
+
+    def is_published(response):
+        monkeypatch.setattr(prober.Client, "call", Mock(side_effect=[response]))
+        probing.run_once()
+        return config.login.exists()
+
+    down = prober.ProbeError("oned is down")
+    assert list(map(is_published, (down, factor, down, "<USER/>"))) == [True, False, False, True]
 
 
 def test_hung_probe_is_not_restarted_until_its_process_exits(config, monkeypatch):
