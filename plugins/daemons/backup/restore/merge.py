@@ -39,7 +39,7 @@ COMPANIONS = {
     "group_pool": {"group_quotas": "group_oid", "group_vlans": "group_oid"},
     "cluster_pool": {"cluster_vnc_bitmap": "id", "plan_pool": "cid"},
 }
-# An ACL rule's user and resource have an ID in the lower 32 bits. The next bit marks that of a single user.
+# An ACL rule's user and resource have an ID in the lower 32 bits, or 0 for all. The next bit marks a single user.
 ACL_ID, ACL_USER = 2**32 - 1, 2**32
 
 
@@ -150,7 +150,7 @@ class Merge:
             for admin in accounts.demote(groups[oid], live[oid], users):
                 self._scratch.update("group_pool", oid, groups[oid])
                 self._scratch.query(
-                    f"DELETE FROM {{db}}.acl WHERE userset = {ACL_USER + admin} AND resource & {ACL_ID} = {oid} "
+                    f"DELETE FROM {{db}}.acl WHERE userset = {ACL_USER + admin} AND resource & {ACL_ID} IN (0, {oid}) "
                     f"AND oid NOT IN (SELECT oid FROM `{current.name}`.acl)"
                 )
 

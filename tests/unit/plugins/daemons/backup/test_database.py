@@ -255,7 +255,8 @@ def test_demoted_group_administrator_stays_demoted(saved, current):
         add(database, "group", 100, "g100", f"<ADMINS>{ids(*admins)}</ADMINS>")
         for user in users:
             add(database, "user", user, f"user{user}", account(100))
-    for oid, (user, group) in enumerate([(demoted, 100), (demoted, 100), (demoted, 101), (kept, 100), (deleted, 100)]):
+    rules = [(demoted, 100), (demoted, 100), (demoted, 101), (kept, 100), (deleted, 100), (demoted, 0)]
+    for oid, (user, group) in enumerate(rules):
         for database in (saved, current) if oid in (1, 3) else (saved,):
             database.write("acl", {"oid": oid, "userset": 0x100000000 + user, "resource": 0x10200000000 + group})
     Merge(saved, current, observe()).execute(NODES, "")
