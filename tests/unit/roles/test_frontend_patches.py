@@ -203,44 +203,100 @@ def test_refused_template_is_sent_again_without_restricted_attributes(tmp_path: 
     assert ruby(script, tmp_path, [f'{kept} NIC=[PHYDEV="eth0"]']) == [f"{kept} "]
 
 
-def test_saved_template_keeps_only_the_wiring_of_its_source_template(tmp_path: Path) -> None:
-    (tmp_path / "opennebula").mkdir()
-    (tmp_path / "opennebula.rb").write_text("module OpenNebula; def self.is_error?(_one) = false; end")
-    (tmp_path / "opennebula/template.rb").write_text("""
-        class OpenNebula::Template
-            def info = @values = { 'TEMPLATE/NIC/FILTER' => ['clean-traffic'] }
-            def retrieve_elements(path) = @values[path]
-            def [](path) = @values[path]&.first
-            def update(text, _append) = text
+def save(directory: Path, **case: object) -> Any:
+    """Save a VM in the order of `onevm save`. Return the result, and the requests that have changed something."""
+    (directory / "opennebula").mkdir(exist_ok=True)
+    (directory / "opennebula/template.rb").touch()
+    (directory / "opennebula.rb").write_text("""
+        module OpenNebula
+            Error = RuntimeError
+            def self.is_error?(one) = one.is_a?(Error)
+            def self.request(name, *details)
+                return Error.new("refused #{name}") if $case['refused'] == name
+                $requests << [name, *details].join(' ')
+                if $case['signal'] == name
+                    Process.kill('TERM', Process.pid)
+                    sleep 0.2
+                end
+                9
+            end
+            module Pool; INFO_MINE = -3; end
+            class TemplatePool < Array
+                def initialize(*) = super([Struct.new(:name).new('taken')])
+                def info = nil
+            end
+            class Template
+                def self.new_with_id(id, _client) = new(Integer(id))
+                def initialize(id) = @id = id
+                def info = (Error.new('refused info') if $case['refused'] == 'info')
+                def retrieve_elements(path) = (['clean-traffic'] if path == 'TEMPLATE/NIC/FILTER')
+                def [](_path) = $case['order']
+                def template_like_str(*) = %(OS=[BOOT="#{$case['order']}",KERNEL_CMD="BOOT=nfs"])
+                def clone(_name) = OpenNebula.request('clone', @id)
+                def update(text, _append) = OpenNebula.request('update', @id, text)
+                def delete = OpenNebula.request('delete', @id)
+            end
+            module VirtualMachineExt
+                def self.extend_object(vm)
+                    vm.singleton_class.const_set(:REMOVE_VNET_ATTRS, [])
+                    def vm.save_as_template(name)
+                        check = ->(result) { OpenNebula.is_error?(result) ? raise(result) : result }
+                        id = check[Template.new_with_id(5, nil).clone(name)]
+                        check[OpenNebula.request('copy')]
+                        check[Template.new_with_id(id, nil).update($case['text'], true)]
+                        id
+                    rescue Error
+                        Template.new_with_id(id, nil).delete if id
+                        raise
+                    end
+                end
+            end
         end
     """)
     script = f"""
         require 'json'; require '{LIBRARY}/nebula_saved_templates'
-        puts JSON.parse($stdin.read).map {{ OpenNebula::Template.new.update(_1, true) }}.to_json
+        $case, $requests = JSON.parse($stdin.read), []
+        result = begin
+            Object.new.extend(OpenNebula::VirtualMachineExt).save_as_template($case['name'])
+        rescue RuntimeError, SignalException => e
+            e.message
+        end
+        OpenNebula::Template.new(6).clone('other') if $case['then_clone']
+        puts [result, *$requests].to_json
     """
-    nic, saved = 'NIC = [ FILTER="clean-traffic",MTU="1450",NETWORK="lan",PHYDEV="eth0" ]\n', "SAVED_TEMPLATE_ID = 5\n"
-    assert ruby(script, tmp_path, [nic + saved, nic]) == [f'NIC=[FILTER="clean-traffic",NETWORK="lan"]\n{saved}', nic]
+    return ruby(script, directory, {"name": "new", "text": "DISKS", **case})
+
+
+@pytest.mark.parametrize(
+    ("case", "expected"),
+    [
+        ({}, [9, "copy", "clone 5", "update 9 DISKS"]),
+        ({"signal": "copy"}, ["SIGTERM", "copy"]),
+        ({"signal": "clone"}, ["SIGTERM", "copy", "clone 5", "update 9 DISKS"]),
+        ({"refused": "copy"}, ["refused copy"]),
+        ({"refused": "clone"}, ["refused clone", "copy"]),
+        ({"refused": "update"}, ["refused update", "copy", "clone 5", "delete 9"]),
+        ({"refused": "info", "then_clone": True}, ["refused info", "clone 6"]),
+        ({"name": "taken"}, ["You already have a template taken."]),
+    ],
+    ids=str,
+)
+def test_save_leaves_no_template_with_the_original_images(
+    tmp_path: Path, case: dict[str, object], expected: list[object]
+) -> None:
+    assert save(tmp_path, **case) == expected
+
+
+def test_saved_template_keeps_only_the_wiring_of_its_source_template(tmp_path: Path) -> None:
+    nic = 'NIC = [ FILTER="clean-traffic",MTU="1450",NETWORK="lan",PHYDEV="eth0" ]'
+    assert save(tmp_path, text=nic)[-1] == 'update 9 NIC=[FILTER="clean-traffic",NETWORK="lan"]'
 
 
 def test_saved_template_boots_only_from_devices_that_it_has(tmp_path: Path) -> None:
-    (tmp_path / "opennebula").mkdir()
-    (tmp_path / "opennebula.rb").write_text("module OpenNebula; def self.is_error?(_one) = false; end")
-    (tmp_path / "opennebula/template.rb").write_text("""
-        OpenNebula::Template = Struct.new(:order) do
-            def info = nil
-            def [](_path) = order
-            def template_like_str(*) = %(OS=[BOOT="#{order}",KERNEL_CMD="BOOT=nfs"])
-            def update(text, _append) = text
-        end
-    """)
-    script = f"""
-        require 'json'; require '{LIBRARY}/nebula_saved_templates'
-        puts JSON.parse($stdin.read).map {{ OpenNebula::Template.new(_1).update(_2, true) }}.to_json
-    """
-    saved = 'DISK=[IMAGE_ID=3]\nNIC=[NETWORK="lan"]\nSAVED_TEMPLATE_ID = 5\n'
+    saved = 'DISK=[IMAGE_ID=3]\nNIC=[NETWORK="lan"]\n'
     corrected = f'OS=[BOOT="disk0",KERNEL_CMD="BOOT=nfs"]\n{saved}'
-    expected = {"disk0,disk1": corrected, "nic1,disk0": corrected, "nic0,disk0": saved, None: saved}
-    assert ruby(script, tmp_path, [[order, saved] for order in expected]) == list(expected.values())
+    for order, text in {"disk0,disk1": corrected, "nic1,disk0": corrected, "nic0,disk0": saved, None: saved}.items():
+        assert save(tmp_path, text=saved, order=order)[-1] == f"update 9 {text}"
 
 
 def test_save_waits_for_a_long_copy_but_not_for_a_terminated_vm(tmp_path: Path) -> None:

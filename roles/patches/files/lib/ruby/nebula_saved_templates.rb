@@ -3,6 +3,7 @@
 # Written by nebula.ha.patches (docs/upstream.md, defect 39).
 # `onevm save` and `oneimage restore` copy a VM's attributes into a template, including restricted ones. If oned refuses
 # that template, it is sent again without those that only describe the original VM or come from its networks.
+# `onevm save` also creates its template only at the end.
 require 'opennebula'
 require 'opennebula/template'
 
@@ -44,6 +45,74 @@ module NebulaSavedTemplates
 
     end
 
+    # `onevm save` clones the VM's template first, and gives it the new disks last. In between, the clone names the
+    # original images, so a save that is interrupted must not leave it. A draft takes its place until then.
+    class Draft
+
+        attr_reader :id
+
+        def initialize(source, name, client)
+            @source = source
+            @name = name
+            @client = client
+        end
+
+        # Returns an error that the clone would meet, before any disk is copied.
+        def check
+            own = OpenNebula::TemplatePool.new(@client, OpenNebula::Pool::INFO_MINE)
+            error = [@source.info, own.info].find {|result| OpenNebula.is_error?(result) }
+            error || (OpenNebula::Error.new("You already have a template #{@name}.") if own.any? {|one| one.name == @name })
+        end
+
+        def update(text, append)
+            result = @source.info
+            return result if OpenNebula.is_error?(result)
+
+            text = NebulaSavedTemplates.without_inherited(text, @source)
+            text = NebulaSavedTemplates.with_valid_boot_order(text, @source)
+            Thread.handle_interrupt(SignalException => :never) do
+                result = @source.clone(@name)
+                next result if OpenNebula.is_error?(result)
+
+                @id = result
+                template.update(text, append)
+            end
+        end
+
+        def delete
+            template.delete if @id
+        end
+
+        private
+
+        def template
+            OpenNebula::Template.new_with_id(@id, @client)
+        end
+
+        # Makes a save's clone a draft.
+        module Machine
+
+            def save_as_template(*)
+                Thread.current[:nebula_draft] = true
+                result = super
+                result.is_a?(Draft) ? result.id : result
+            ensure
+                Thread.current[:nebula_draft] = nil
+            end
+
+        end
+
+        # The command takes a draft for the clone's ID.
+        module Lookup
+
+            def new_with_id(id, *)
+                id.is_a?(Draft) ? id : super
+            end
+
+        end
+
+    end
+
     # Adjusts a VM that is about to be saved.
     module Saving
 
@@ -51,6 +120,7 @@ module NebulaSavedTemplates
             super
             # With only a network's name, oned would seek it among the networks of whoever uses the template.
             machine.singleton_class::REMOVE_VNET_ATTRS.delete('NETWORK_ID')
+            machine.singleton_class.prepend(Draft::Machine)
             machine.extend(Polling)
         end
 
@@ -92,15 +162,16 @@ module NebulaSavedTemplates
         "#{os}\n#{text}"
     end
 
+    def clone(name, *)
+        return super unless Thread.current[:nebula_draft]
+
+        Thread.current[:nebula_draft] = nil
+        draft = Draft.new(self, name, @client)
+        draft.check || draft
+    end
+
     [:allocate, :update].each do |action|
         define_method(action) do |text = nil, *options|
-            if action == :update && text&.match?(/^SAVED_TEMPLATE_ID = \d+\n\z/)
-                result = info
-                return result if OpenNebula.is_error?(result)
-
-                text = NebulaSavedTemplates.without_inherited(text, self)
-                text = NebulaSavedTemplates.with_valid_boot_order(text, self)
-            end
             result = super(text, *options)
             refused = text && OpenNebula.is_error?(result) && result.message.include?('restricted attribute')
             refused ? super(NebulaSavedTemplates.reject(text) {|path, _value| DROPPED.include?(path) }, *options) : result
@@ -110,4 +181,5 @@ module NebulaSavedTemplates
 end
 
 OpenNebula::Template.prepend(NebulaSavedTemplates)
+OpenNebula::Template.singleton_class.prepend(NebulaSavedTemplates::Draft::Lookup)
 OpenNebula::VirtualMachineExt.singleton_class.prepend(NebulaSavedTemplates::Saving) if defined?(OpenNebula::VirtualMachineExt)
