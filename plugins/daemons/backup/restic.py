@@ -46,9 +46,14 @@ class Snapshot:
         """The ID for restic's commands."""
         return self.id + self.other_digits
 
+    @property
+    def vm(self) -> int:
+        """The VM that a tag of OpenNebula's or of stopped_vms.py names, or -1."""
+        return next((int(found[1]) for tag in self.tags if (found := re.fullmatch(r"(?:one-|vm=)([0-9]+)", tag))), -1)
+
     def may_be_of(self, vm: int) -> bool:
-        """Return whether no tag, of OpenNebula's or of stopped_vms.py, names another VM."""
-        return all(int(found[1]) == vm for tag in self.tags if (found := re.fullmatch(r"(?:one-|vm=)([0-9]+)", tag)))
+        """Return whether no tag names another VM."""
+        return self.vm in (vm, -1)
 
     def values(self, name: str) -> list[str]:
         """Return the values of all tags with a name."""

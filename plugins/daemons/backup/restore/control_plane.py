@@ -138,7 +138,9 @@ class ControlPlaneRestore:
         lost = {vm: marked[vm] for vm, (backup, _space, _wish) in marks.items() if backup == self.backup.id}
         starts = {vm for vm in lost if marks[vm][2] == START}
         datastore.set_password(self._config, Zone.of_leader(self._config), self._repository.identify())
-        return DataRestore(self._config, self._repository).execute(self._parts, lost, starts)
+        return DataRestore(self._config, self._repository).execute(
+            self._parts, lost, starts, self.backup.time if self._whole else None
+        )
 
     @contextlib.contextmanager
     def _merge(self) -> Iterator[tuple[Database, list[str]]]:
@@ -155,7 +157,7 @@ class ControlPlaneRestore:
                 self._config.nodes, self.backup.id if self._whole else ""
             )
             lines = [f"The control plane returns to {catalog.format_time(self.backup.time)} (backup {self.backup.id})."]
-            lines += report.compare(restored, current) if current else ["All later changes to it are lost."]
+            lines += report.compare(restored, current) if current else [report.WITHOUT_CURRENT]
             yield restored, [*lines, *report.describe_vms(outcomes, self._whole)]
 
     def _choose_current(self, restored: Database) -> Database | None:

@@ -25,6 +25,7 @@ from ..images import IMAGE, key_of
 from ..restic import Repository, Snapshot, find_snapshot
 from .images import ImageRestore, find_missing
 from .order import Item, list_needs, select_next, sort_items
+from .unlisted import Search
 from .vm import Backup, VmRestore, read_backups, select_latest
 from .vm_template import ORIGIN_ATTRIBUTE
 
@@ -113,16 +114,19 @@ class DataRestore:
         self._actions: dict[Item, Action] = {}
         # The images that have no data yet.
         self._missing: dict[int, Image] = {}
+        self._unread: list[str] = []
 
     def execute(
-        self, parts: Collection[Snapshot], lost: Mapping[int, Element], starts: Collection[int]
+        self, parts: Collection[Snapshot], lost: Mapping[int, Element], starts: Collection[int], since: float | None
     ) -> Iterator[str]:
-        """Restore the missing images from `parts`, and the VMs with the records `lost`."""
+        """Restore the missing images from `parts`. With `since`, also the VMs `lost` and those created later."""
         zone = Zone.of_leader(self._config)
         yield from self._add_images(zone, parts, bool(lost))
-        if lost:
-            yield from self._add_vms(zone, parts, lost, starts)
+        if since is not None:
+            yield from self._add_vms(zone, parts, lost, starts, since)
         yield from execute(self._actions)
+        if self._unread:
+            raise CloudError(f"VMs may be missing; the next run seeks them again. {'. '.join(self._unread)}")
 
     def _add_images(self, zone: Zone, parts: Collection[Snapshot], vms_lost: bool) -> Iterator[str]:
         datastores, saved = zone.datastores(), {part.value(IMAGE): part for part in parts}
@@ -146,19 +150,34 @@ class DataRestore:
         return f"The image {image} was restored{when}"
 
     def _add_vms(
-        self, zone: Zone, parts: Collection[Snapshot], lost: Mapping[int, Element], starts: Collection[int]
+        self,
+        zone: Zone,
+        parts: Collection[Snapshot],
+        lost: Mapping[int, Element],
+        starts: Collection[int],
+        since: float,
     ) -> Iterator[str]:
         listed = read_backups(self._config, zone, parts)
         backups = choose_backups(lost, {vm: drop_deleted(self._config, own) for vm, own in listed.items()})
-        for vm, record in sorted(lost.items()):
-            title = f"VM {Vm.parse(record)}"
-            if vm not in backups:
-                yield f"{title} has no backup, and is lost."
-            elif not VmRestore(self._config, zone, backups[vm]).is_complete():
-                priority = parse_priority(record.findtext(f"USER_TEMPLATE/{PRIORITY_ATTRIBUTE}", ""))
-                needs = list_needs(record, self._missing.values())
-                item = Item(True, vm, title, backups[vm].image.size_mb * MIB, priority, vm in starts, needs)
-                self._actions[item] = partial(self._restore_vm, item, backups[vm])
+        for vm, backup in backups.items():
+            self._add_vm(zone, lost[vm], backup, vm in starts)
+        unsaved = {vm: Vm.parse(lost[vm]) for vm in sorted(lost.keys() - backups.keys())}
+        search, found = Search(self._config, zone, since, unsaved), set()
+        for record, backup in search.execute():
+            found.add((backup.image.vm, Vm.parse(record).created))
+            # The VM may have been deleted since, and OpenNebula may never have accepted its backup.
+            self._add_vm(zone, record, backup, start=False)
+        self._unread = search.errors
+        yield from (
+            f"VM {vm} has no backup, and is lost." for vm in unsaved.values() if (vm.id, vm.created) not in found
+        )
+
+    def _add_vm(self, zone: Zone, record: Element, backup: Backup, start: bool) -> None:
+        if not VmRestore(self._config, zone, backup).is_complete():
+            vm, needs = Vm.parse(record), list_needs(record, self._missing.values())
+            priority = parse_priority(record.findtext(f"USER_TEMPLATE/{PRIORITY_ATTRIBUTE}", ""))
+            item = Item(True, vm.id, f"VM {vm}", backup.image.size_mb * MIB, priority, start, needs)
+            self._actions[item] = partial(self._restore_vm, item, backup)
 
     def _restore_vm(self, item: Item, backup: Backup, report: Report) -> str:
         lacking = [str(image) for image in map(self._missing.get, sorted(item.needs)) if image]

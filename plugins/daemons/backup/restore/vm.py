@@ -11,14 +11,14 @@ from __future__ import annotations
 
 import base64
 from collections.abc import Iterable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import PurePosixPath
 from xml.etree.ElementTree import Element
 
 from ....module_utils._api.client import CallError, Errno
 from ....module_utils._backup.schedule import DAY_S
 from ...lib.cloud import uefi
-from ...lib.cloud.model import DONE, HOLD, Image, Point, number
+from ...lib.cloud.model import DONE, HOLD, Image, Point, Vm, number
 from ...lib.cloud.system import CloudError, run
 from ...lib.cloud.transfer import Report
 from ...lib.cloud.writer import set_stage
@@ -42,10 +42,14 @@ STALE_S = 7 * DAY_S
 
 @dataclass(frozen=True)
 class Backup:
-    """One increment of a backup image."""
+    """One increment of a backup image. Only one that the zone does not list has the further fields."""
 
     image: Image
     point: Point
+    directory: str = ""
+    # What takes the place of the VM's saved record, and how it differs.
+    record: Element | None = None
+    notes: tuple[str, ...] = ()
 
     @property
     def name(self) -> str:
@@ -147,7 +151,7 @@ class VmRestore:
         self._config = config
         self._zone = zone
         self._backup = backup
-        self._vm = zone.vm(backup.image.vm)
+        self._vm = zone.vm(backup.image.vm) if backup.record is None else replace(Vm.parse(backup.record), state=DONE)
         self._origin = f"{self._vm.id} {backup.name}"
         # The VMs that were restored from any backup of the original, with their origin.
         self._copies = {
@@ -176,10 +180,11 @@ class VmRestore:
 
     def execute(self, start: bool = True, report: Report | None = None) -> str:
         """Restore the VM, and return a message."""
-        repository = Repository.of(self._config, upkeep.directory_of(self._backup.image))
+        repository = Repository.of(self._config, self._backup.directory or upkeep.directory_of(self._backup.image))
         restore = DiskRestore(self._config, self._zone, repository, report)
         contents = restore.retry(lambda: Contents(repository, self._backup))
-        record, files, variables = contents.record, contents.files, contents.variables
+        record = contents.record if self._backup.record is None else self._backup.record
+        files, variables = contents.files, contents.variables
         if self.result < 0:
             saved = {
                 key: SavedDisk(self._name_image(key), number(disk, "DATASTORE_ID"), files[key], is_nested(disk))
@@ -200,7 +205,10 @@ class VmRestore:
         vm = self._zone.vm(self.result)
         if variables and vm.state == HOLD:
             uefi.restore_variables(self._config, self._zone, record, vm, variables)
-        bits = (number(record, f"PERMISSIONS/{who}_{what}") for who in ("OWNER", "GROUP", "OTHER") for what in "UMA")
+        bits = [number(record, f"PERMISSIONS/{who}_{what}") for who in ("OWNER", "GROUP", "OTHER") for what in "UMA"]
+        if owner[1] != number(record, "GID"):
+            # The VM was not shared with that group.
+            bits[3:6] = 0, 0, 0
         self._zone.call("one.vm.chmod", self.result, *bits)
         self._zone.call("one.vm.chown", self.result, *owner)
         renamed = vm.name != self._vm.name
@@ -211,7 +219,7 @@ class VmRestore:
             self._zone.call("one.vm.action", "release", vm.id)
         set_attributes(self._origin)
         time = catalog.format_time(self._backup.point.time)
-        return " ".join([f"VM {self._vm} of {time} was restored as {vm}.", *self._notes])
+        return " ".join([f"VM {self._vm} of {time} was restored as {vm}.", *self._backup.notes, *self._notes])
 
     def _name_image(self, disk: int) -> str:
         return f"restored-{self._vm.id}-{self._backup.name}-disk-{disk}"
@@ -239,7 +247,7 @@ class VmRestore:
         }
         user, group = number(record, "UID"), number(record, "GID")
         if user not in users:
-            self._notes.append("Its owner no longer exists, so it belongs to oneadmin.")
+            self._notes.append(f"Its owner {record.findtext('UNAME')} no longer exists, so it belongs to oneadmin.")
             return 0, 0
         groups = {number(one, "ID") for one in self._zone.read("one.grouppool.info").findall("GROUP")}
         return user, group if group in groups else users[user]

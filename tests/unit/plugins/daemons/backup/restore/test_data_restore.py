@@ -24,6 +24,7 @@ class Cloud(Oned):
     def __init__(self, directory):
         super().__init__(directory)
         self.parts, self.backups, self.lost = [], [], {}
+        self.unlisted, self.errors, self.since = [], [], 5
         self.damaged, self.copied, self.started, self.lines = set(), [], {}, []
 
     def add_image(self, oid, saved=True, state=READY, stage=""):
@@ -64,9 +65,15 @@ class Cloud(Oned):
 
         return SimpleNamespace(is_complete=lambda: vm in self.started, execute=execute)
 
+    def open_search(self, *_arguments):
+        found = [
+            (documents.vm(vm), list_backups([Image.parse(documents.backup(-1, vm, 9))])[vm][0]) for vm in self.unlisted
+        ]
+        return SimpleNamespace(execute=lambda: found, errors=self.errors)
+
     def restore(self, *starts):
         self.lines = []
-        self.lines.extend(data.DataRestore(CONFIG, None).execute(self.parts, self.lost, starts))
+        self.lines.extend(data.DataRestore(CONFIG, None).execute(self.parts, self.lost, starts, self.since))
         return sorted(self.lines)
 
 
@@ -78,6 +85,7 @@ def cloud(tmp_path, monkeypatch):
     monkeypatch.setattr(data, "read_backups", lambda *_arguments: list_backups(cloud.backups))
     monkeypatch.setattr(data, "ImageRestore", cloud.open_image)
     monkeypatch.setattr(data, "VmRestore", cloud.open_vm)
+    monkeypatch.setattr(data, "Search", cloud.open_search)
     return cloud
 
 
@@ -92,6 +100,21 @@ def test_only_vms_that_were_running_start_and_a_repetition_restores_nothing(clou
     assert cloud.restore(7, 9) == ["The image i1 (1) was restored.", "VM 7 was restored.", "VM 8 was restored.", lost]
     assert cloud.restore(7, 9) == [lost]
     assert (cloud.copied, cloud.started) == ([1], {7: True, 8: False})
+
+
+def test_vms_with_unlisted_backups_return_on_hold_although_a_repository_is_unreadable(cloud):
+    cloud.add_vm(7, saved=False)
+    cloud.unlisted, cloud.errors = [7, 8], ["vms/9: no route"]
+    with pytest.raises(CloudError, match=r"VMs may be missing.*vms/9: no route"):
+        cloud.restore(7)
+    assert (cloud.started, sorted(cloud.lines)) == ({7: False, 8: False}, ["VM 7 was restored.", "VM 8 was restored."])
+    cloud.errors = []
+    assert cloud.restore(7) == []
+
+
+def test_restore_of_only_the_control_plane_creates_no_vm(cloud):
+    cloud.unlisted, cloud.since = [8], None
+    assert cloud.restore() == []
 
 
 def test_failed_image_holds_only_the_vm_that_needs_it_and_is_retried(cloud):

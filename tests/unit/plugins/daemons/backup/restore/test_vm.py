@@ -274,6 +274,24 @@ def test_unused_uefi_variables_are_removed_after_the_first_start(cloud, state, l
     assert (cloud.directory / "0/8/nvram/one-8_VARS.fd").read_bytes() == b"variables"
 
 
+def test_unlisted_backup_returns_as_itself_although_another_vm_has_its_id(cloud, monkeypatch):
+    cloud.path(1, "vm.xml").write_bytes(base64.b64encode(ET.tostring(cloud.record)))
+    other = cloud.oned.vm_pool[7] = documents.vm(7, uid=6)
+    set_text(other, "NAME", "other")
+    set_text(cloud.record, "GID", -1)
+    set_text(ET.SubElement(cloud.record, "PERMISSIONS"), "GROUP_U", 1)
+    opened, open_repository = [], Repository.of
+    monkeypatch.setattr(Repository, "of", lambda config, name: opened.append(name) or open_repository(config, name))
+    image = replace(cloud.image, id=-1, name="s9-1")
+    backup = Backup(image, image.points[1], "vms/job_3", cloud.record, ("A note.",))
+    assert "was restored as vm7 (8). A note. It is on hold;" in VmRestore(CONFIG, cloud.oned, backup).execute(False)
+    assert_restored(cloud.only_image())
+    restored = [cloud.oned.vm_pool[8].findtext(name) for name in ("UID", "GID", "STATE", "PERMISSIONS")]
+    assert restored == ["5", "1", "2", str((-1, -1, -1, 0, 0, 0, -1, -1, -1))]
+    assert (opened, other.findtext("UID")) == (["vms/job_3"], "6")
+    assert VmRestore(CONFIG, cloud.oned, backup).is_complete()
+
+
 def test_vm_returns_to_an_owner_without_image_quota_whose_group_is_gone(cloud, monkeypatch):
     monkeypatch.setattr(disks, "BATCH", 8 * MIB)
     cloud.oned.over_quota, cloud.oned.groups = True, [0, 1]
