@@ -178,11 +178,11 @@ def zone(
 
 @pytest.fixture(scope="module")
 def user(zone: Zone) -> Zone:
-    """The zone with an ordinary user's credentials, which stay valid when oneadmin's password changes."""
+    """The zone with a second administrator's credentials, which stay valid when oneadmin's password changes."""
     password = secrets.token_hex(16)
     names = list(zone.frontends)
     assert ask.wait_until_healthy(zone.endpoints(names), zone.session, 90) == []
-    ask.ask(zone.leads(names).endpoint, zone.session, "one.user.allocate", "writer", password, "")
+    ask.ask(zone.leads(names).endpoint, zone.session, "one.user.allocate", "writer", password, "", [0])
     return dataclasses.replace(zone, login=f"writer:{password}")
 
 

@@ -19,7 +19,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._monitoring.settings imp
 from ansible_collections.nebula.ha.plugins.module_utils._network.ports import ACME_SWITCHES, CEPH_HOSTS, map_host_groups
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.series import of_every
 from ansible_collections.nebula.ha.plugins.plugin_utils._network.dedicated import NETWORKS, STORAGE, address_on
-from ansible_collections.nebula.ha.plugins.plugin_utils._preflight import adoption, host_network
+from ansible_collections.nebula.ha.plugins.plugin_utils._preflight import adoption, api_gate, host_network
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.absence import Absence, Run, evaluate_absence
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.ceph import CephSettings, check_ceph_hosts
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.findings import Finding, InvalidSetting, report
@@ -61,6 +61,8 @@ class ActionModule(ActionBase):
             "ceph",
             "plans",
             "surveys",
+            "allow_lists",
+            "ungated_services",
             "offers",
             "elsewhere",
             "silent",
@@ -82,6 +84,8 @@ class ActionModule(ActionBase):
                 "services": {"type": "dict", "default": {}},
                 "plans": {"type": "dict", "default": {}},
                 "surveys": {"type": "dict", "default": {}},
+                "allow_lists": {"type": "dict", "default": {}},
+                "ungated_services": {"type": "list", "elements": "str", "default": []},
                 "offers": {"type": "dict", "default": {}},
                 "elsewhere": {"type": "dict", "default": {}},
                 "silent": {"type": "list", "elements": "str", "default": []},
@@ -137,6 +141,8 @@ class ActionModule(ActionBase):
         findings += ceph_faults
         zones = adoption.load_zones({name: one.get("survey", {}) for name, one in args["surveys"].items()})
         findings += adoption.check_federation(zones) + adoption.check_login_tokens(zones)
+        allow_list = self._check_allow_list(args["allow_lists"], frontends, variables)
+        findings += [*allow_list.findings, *api_gate.check_ungated_services(frontends, args["ungated_services"])]
         local_data = adoption.warn_about_local_data(zones, list(frontends))
         advice = (
             []
@@ -155,6 +161,7 @@ class ActionModule(ActionBase):
             findings += [finding for finding in skew if finding not in findings]
         else:
             advice += [f"{name} is down or excluded, so the run leaves it out." for name in absence.absent]
+            advice += filter(None, [allow_list.postponement])
             advice += [f"{one.host}: clock: {one.problem}; nebula.ha.site first synchronizes it." for one in skew]
         # Repository URLs and the errors of apt and Ansible can contain credentials.
         findings = [finding.redacted(()) for finding in findings]
@@ -169,7 +176,10 @@ class ActionModule(ActionBase):
             returned=absence.returned,
             postponed_release=str(choice.postponed or ""),
             clocks_differ=bool(skew),
-            ansible_facts={"one_release": str(choice.release or "")},
+            ansible_facts={
+                "one_release": str(choice.release or ""),
+                "one_allow_list_postponed": bool(allow_list.postponement),
+            },
         )
         if findings:
             result.update(failed=True, msg=report(findings, "on the hosts"))
@@ -203,6 +213,16 @@ class ActionModule(ActionBase):
             s3_backups=str(self._value(variables, "one_backup_repository", "")).startswith("s3:"),
         )
         return evaluate_absence(run)
+
+    def _check_allow_list(
+        self, reports: Mapping[str, Any], frontends: Mapping[str, Mapping[str, Any]], variables: dict[str, Any]
+    ) -> api_gate.Verdict:
+        if self._value(variables, "one_allow_list", "auto") != "auto":
+            return api_gate.Verdict()
+        groups, leaving = variables["groups"], self._value(variables, "one_leaving", ())
+        staying = [name for name in groups.get("frontends", ()) if name not in (*leaving, *groups.get("leaving", ()))]
+        # An upgrade that has opened the new zone must go on.
+        return api_gate.check_default(staying, frontends, reports, "nebula_upgrade_finishes" not in groups)
 
     def _check_ceph(
         self,

@@ -87,12 +87,9 @@ from ansible_collections.nebula.ha.plugins.module_utils._adoption.original impor
 from ansible_collections.nebula.ha.plugins.module_utils._api.client import (
     ALL_OWNERS,
     CallError,
-    Client,
     CredentialsError,
-    endpoint_url,
-    read_session,
 )
-from ansible_collections.nebula.ha.plugins.module_utils._api.model import DEFAULT_PORT, HostState, endpoint_key
+from ansible_collections.nebula.ha.plugins.module_utils._api.model import HostState, endpoint_key
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula import survey
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.host_names import (
     KVM_DRIVERS,
@@ -101,13 +98,14 @@ from ansible_collections.nebula.ha.plugins.module_utils._opennebula.host_names i
 )
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.installation import (
     DATASTORES,
+    connect_locally,
     get_section,
+    get_value,
     read_oneadmin_password,
     read_oned_conf,
 )
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.oned_conf import Entry
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.passwords import is_weak
-from ansible_collections.nebula.ha.plugins.module_utils._opennebula.paths import ONE_AUTH
 from ansible_collections.nebula.ha.plugins.module_utils._system.facts import read
 from ansible_collections.nebula.ha.plugins.module_utils._system.mounts import Mount, find_fstab_entries, parse_mounts
 
@@ -118,11 +116,6 @@ SERVICES = {
 }
 # The state argument of one.vmpool.info for all VMs that are not terminated.
 ANY_STATE = -1
-
-
-def get_value(conf: dict[str, Entry], name: str) -> str:
-    """Return a single value of oned.conf, or an empty string."""
-    return conf[name].value or "" if name in conf else ""
 
 
 def read_files(root: str, *patterns: str) -> dict[str, str]:
@@ -158,12 +151,7 @@ def is_on_shared_storage(root: str, mounts: dict[str, Mount], datastore: str) ->
 
 def read_zone(root: str, conf: dict[str, Entry], mounts: dict[str, Mount], timeout: float) -> survey.ZoneSurvey:
     """Query the local oned."""
-    address, port = get_value(conf, "LISTEN_ADDRESS"), get_value(conf, "PORT")
-    endpoint = endpoint_url(
-        "127.0.0.1" if address in ("", "0.0.0.0") else address,  # noqa: S104 - compared, not bound
-        int(port) if port.isdecimal() else DEFAULT_PORT,
-    )
-    client = Client(endpoint, read_session(os.path.join(root, ONE_AUTH[1:])), timeout)
+    client = connect_locally(root, conf, timeout)
     federation = get_section(conf, "FEDERATION")
     zone_id = federation.get("ZONE_ID", "")
     zone = client.zone(int(zone_id) if zone_id.isdecimal() else 0)

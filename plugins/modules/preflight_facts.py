@@ -292,7 +292,8 @@ facts:
         whether one_auth is not oneadmin's (other_login), the virtual IP of oned's Raft hook (hook_address),
         whether shared storage would hide local files (local_files), the DB section of oned.conf without the password
         (database), whether the database that it names contains a zone (populated), the zone's servers in the
-        local database (servers), and whether oned.conf encrypts the key of an S3 datastore (encrypts_s3).
+        local database (servers), the API gate's mode (allow_list), the services that bypass it (ungated),
+        and whether oned.conf encrypts the key of an S3 datastore (encrypts_s3).
       type: dict
     members:
       description: The address of each host of the cloud, as the last run has written it to C(/etc/hosts).
@@ -348,6 +349,8 @@ from ansible_collections.nebula.ha.plugins.module_utils._opennebula.installation
     get_section,
     has_datastore_files,
     has_other_login,
+    list_ungated_services,
+    read_gate_mode,
     read_oneadmin_password,
     read_oned_conf,
 )
@@ -722,6 +725,8 @@ def main() -> None:
             "populated": "DB_NAME" in block and database_facts(root, block["DB_NAME"])["populated"],
             "adopting": adopting,
             "encrypts_s3": "RESTIC_S3_SECRET_ACCESS_KEY" in read(os.path.join(root, "etc/one/oned.conf")),
+            "allow_list": read_gate_mode(root),
+            "ungated": list_ungated_services(root),
             "hook_address": find_hook_address(conf),
             "local_files": awaits_mount and has_datastore_files(root),
             "database": {key: value for key, value in block.items() if key != "PASSWD"},

@@ -50,6 +50,19 @@ options:
     type: dict
     default: {}
     version_added: 0.7.0
+  allow_lists:
+    description:
+      - The results of M(nebula.ha.allow_list_info), by host.
+    type: dict
+    default: {}
+    version_added: 0.11.0
+  ungated_services:
+    description:
+      - The units that may run although they bypass the API gate.
+    type: list
+    elements: str
+    default: []
+    version_added: 0.11.0
   offers:
     description:
       - The results of M(nebula.ha.repository_offer), by host. They determine the release for all hosts.
@@ -121,6 +134,10 @@ ansible_facts:
     one_release:
       description: The OpenNebula release selected for all hosts. Empty if none could be selected.
       type: str
+    one_allow_list_postponed:
+      description: Whether the default of C(one_allow_list) only records, because its effect could not be checked.
+      type: bool
+      version_added: 0.11.0
 addresses:
   description: The address of each host of the cloud, by name.
   returned: always

@@ -10,7 +10,7 @@ import subprocess
 import time
 from collections.abc import Callable
 from dataclasses import dataclass, replace
-from typing import Protocol
+from typing import Any, Protocol
 from xml.etree import ElementTree
 
 from . import VERSION
@@ -529,6 +529,12 @@ def _with(text: str, tag: str, more: str) -> str:
 
 def _default_quotas(kind: str) -> str:
     return f"<DEFAULT_{kind}_QUOTAS>{_QUOTAS}</DEFAULT_{kind}_QUOTAS>"
+
+
+def page(request: Request, objects: list[Any]) -> list[Any]:
+    """Select a part of a pool. An end below -1 makes the range an offset and a size."""
+    offset, end = request.number(1), request.number(2)
+    return objects[offset : offset - end] if end < -1 else objects
 
 
 def _pool(kind: str, objects: list[tuple[int, str]]) -> str:

@@ -19,6 +19,7 @@ from .api import (
     new_name,
     owner_of,
     owner_xml,
+    page,
     permissions,
     pick,
     sql_insert,
@@ -114,7 +115,7 @@ class Kind:
     copied: bool = False
 
     def pool(self, request: Request) -> Scalar:
-        return f"<{self.tag}_POOL>{''.join(request.store.bodies(self.table))}</{self.tag}_POOL>"
+        return f"<{self.tag}_POOL>{''.join(page(request, request.store.bodies(self.table)))}</{self.tag}_POOL>"
 
     def info(self, request: Request) -> Scalar:
         found = Resource.read(find(request, self.table, self.tag.lower(), request.number(0)))

@@ -8,7 +8,7 @@ from dataclasses import replace
 from xml.etree import ElementTree
 
 from . import cloud, lifecycle
-from .api import ACTION, INTERNAL, Refused, Request, find, pick, sql_insert, sql_last_id, updated
+from .api import ACTION, INTERNAL, Refused, Request, find, page, pick, sql_insert, sql_last_id, updated
 from .capacity import find_shortage, fits, residents
 from .cloud import MONITORED, Datastore, Host, hosts
 from .disks import access, inherited
@@ -47,7 +47,7 @@ def vm_info(request: Request) -> Scalar:
 def vmpool_info(request: Request) -> Scalar:
     """Handle one.vmpool.info. As in the real oned, it returns only the last history record of each VM."""
     first, last, state = (request.number(position) for position in (1, 2, 3))
-    found = [guest for guest in guests(request.store) if state < 0 or guest.state[0] == state]
+    found = page(request, [guest for guest in guests(request.store) if state < 0 or guest.state[0] == state])
     if last >= 0:
         found = [guest for guest in found if first <= guest.oid <= last]
     return f"<VM_POOL>{''.join(replace(guest, history=guest.history[-1:]).render() for guest in found)}</VM_POOL>"

@@ -18,6 +18,7 @@ from .api import (
     new_name,
     owner_of,
     owner_xml,
+    page,
     permissions,
     pick,
     sql_insert,
@@ -128,7 +129,7 @@ def _save(request: Request, group: VmGroup, errno: int = ACTION) -> int:
 
 
 def pool_info(request: Request) -> Scalar:
-    groups = "".join(_with_vms(request, text).render() for text in request.store.bodies(TABLE))
+    groups = "".join(_with_vms(request, text).render() for text in page(request, request.store.bodies(TABLE)))
     return f"<VM_GROUP_POOL>{groups}</VM_GROUP_POOL>"
 
 

@@ -134,6 +134,10 @@ def test_3_init_describes_the_cloud_and_changes_no_host(
     before = read_host_state(old)
     with vm_keeps_writing(old, guest):
         operator.init()
+    if get_source(old.lab).kind != "standin":
+        # one-deploy starts OneForm, and the user's client writes documents.
+        extra = {"one.document.allocate": "word"}
+        operator.declare("choices", {"preflight_ungated_services": ["opennebula-form"], "one_allow_list_extra": extra})
     stages.save("init")
     settings = operator.read_settings()
     assert settings["one_adopt"] is True

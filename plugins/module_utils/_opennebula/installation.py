@@ -7,7 +7,10 @@ from __future__ import annotations
 
 import ipaddress
 import os
+import re
 
+from .._api.client import Client, endpoint_url, read_session
+from .._api.model import DEFAULT_PORT
 from .._system.facts import read
 from .oned_conf import ConfError, Entry, parse
 from .paths import ONE_AUTH
@@ -27,6 +30,37 @@ def read_oned_conf(root: str) -> dict[str, Entry]:
 def get_section(conf: dict[str, Entry], name: str) -> dict[str, str]:
     """Return a vector of oned.conf with upper-case keys. Empty if there is none."""
     return {item.key.upper(): item.value for item in conf[name].items} if name in conf else {}
+
+
+def get_value(conf: dict[str, Entry], name: str) -> str:
+    """Return a single value of oned.conf, or an empty string."""
+    return conf[name].value or "" if name in conf else ""
+
+
+def connect_locally(root: str, conf: dict[str, Entry], timeout: float) -> Client:
+    """Return a client for this host's oned, whoever has configured it."""
+    address, port = get_value(conf, "LISTEN_ADDRESS"), get_value(conf, "PORT")
+    endpoint = endpoint_url(
+        "127.0.0.1" if address in ("", "0.0.0.0") else address,  # noqa: S104 - compared, not bound
+        int(port) if port.isdecimal() else DEFAULT_PORT,
+    )
+    return Client(endpoint, read_session(os.path.join(root, ONE_AUTH[1:])), timeout)
+
+
+def read_gate_mode(root: str) -> str:
+    """Return the mode of this host's allow-list, or an empty string if it has none."""
+    found = re.search(r'"allow_list": "(\w+)"', read(os.path.join(root, "etc/nebula-ha/api-gate.json")))
+    return found[1] if found else ""
+
+
+def list_ungated_services(root: str) -> list[str]:
+    """Name OneForm's and OneKS's units if they are enabled or running."""
+    links = ("etc/systemd/system/multi-user.target.wants/", "run/systemd/units/invocation:")
+    return [
+        unit
+        for unit in ("opennebula-form", "opennebula-ks")
+        if any(os.path.lexists(os.path.join(root, f"{link}{unit}.service")) for link in links)
+    ]
 
 
 def read_oneadmin_password(root: str) -> str | None:

@@ -27,7 +27,8 @@ def setting(context: Any, name: str) -> Any:
     if name == "one_monitoring":
         return any(_read_given(context, switch) for switch in SERVER_SWITCHES)
     if name == "one_allow_list" and _read_given(context, name) == "auto":
-        return (find_series(context) or NEWEST).allow_list
+        is_postponed = context.get("ansible_facts", {}).get("one_allow_list_postponed")
+        return "record" if is_postponed else (find_series(context) or NEWEST).allow_list
     hosts = context.get("groups", {}).get(CEPH_HOSTS) if name in IMPLIED else None
     if hosts:
         leaving = _read_given(context, "one_leaving")

@@ -29,6 +29,9 @@ preflight_disk_mb:
 # Maximum clock skew between two hosts, in seconds.
 preflight_clock_tolerance: 2
 
+# Which of opennebula-form and opennebula-ks may run, although they bypass the API gate.
+preflight_ungated_services: []
+
 # Name of OpenNebula's database.
 preflight_database: "{{ 'one_db_name' | nebula.ha.setting }}"
 

@@ -46,6 +46,11 @@ argument_specs:
         description: Maximum clock skew between two hosts, in seconds.
         type: int
         default: 2
+      preflight_ungated_services:
+        description: Which of C(opennebula-form) and C(opennebula-ks) may run, although they bypass the API gate.
+        type: list
+        elements: str
+        default: []
   variables:
     short_description: Further variables, which are not validated when the role starts
     description:

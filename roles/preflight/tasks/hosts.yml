@@ -48,6 +48,8 @@
     services: "{{ dict(__preflight_nodes | zip(__preflight_nodes | map('nebula.ha.node_services'))) }}"
     plans: "{{ __preflight_plans }}"
     surveys: "{{ __preflight_surveys }}"
+    allow_lists: "{{ __preflight_allow_lists }}"
+    ungated_services: "{{ preflight_ungated_services }}"
     offers: "{{ dict(__preflight_queries | zip(__preflight_queries | map('extract', hostvars, ['__repository_offer']))) }}"
     elsewhere: "{{ __preflight_releases }}"
     silent: "{{ __preflight_unreachable }}"

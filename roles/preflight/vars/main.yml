@@ -9,12 +9,16 @@ __preflight_inspections:
   adoption: >-
     {{ 'facts' in __preflight_facts and 'frontends' in group_names and __preflight_facts.facts.opennebula.version is not none
     and not __preflight_facts.facts.opennebula.ours }}
+  allow_list: >-
+    {{ 'facts' in __preflight_facts and 'frontends' in group_names and __preflight_facts.facts.opennebula.version is not none
+    and __preflight_facts.facts.opennebula.allow_list | default('enforce') != 'enforce'
+    and one_allow_list | default('') | string | trim | lower not in ['record', 'enforce'] }}
 
 # The results of preflight_facts for all hosts of this run. Their ansible_facts list every installed package, which is slow to template.
 __preflight_all: >-
   {{ dict(ansible_play_hosts_all | zip(ansible_play_hosts_all | map('extract', hostvars, ['__preflight_facts'])
   | map('dict2items') | map('rejectattr', 'key', 'eq', 'ansible_facts') | map('items2dict'))) }}
-# The results of ceph_host_info, host_network and cloud_survey, which not every host has run.
+# The results of ceph_host_info, host_network, cloud_survey and allow_list_info, which not every host has run.
 __preflight_disks: >-
   {{ dict(ansible_play_hosts | zip(ansible_play_hosts | map('extract', hostvars) | map(attribute='__preflight_ceph', default={}))) }}
 __preflight_plans: >-
@@ -22,6 +26,8 @@ __preflight_plans: >-
   | map(attribute='__preflight_network', default={}))) }}
 __preflight_surveys: >-
   {{ dict(ansible_play_hosts | zip(ansible_play_hosts | map('extract', hostvars) | map(attribute='__preflight_survey', default={}))) }}
+__preflight_allow_lists: >-
+  {{ dict(ansible_play_hosts | zip(ansible_play_hosts | map('extract', hostvars) | map(attribute='__preflight_allow_list', default={}))) }}
 # The installed version on each front-end outside this run.
 __preflight_releases: >-
   {{ dict(__preflight_excluded_frontends.results | default([]) | map(attribute='item')

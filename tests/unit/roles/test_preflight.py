@@ -75,3 +75,33 @@ def test_clocks_that_differ_are_compared_again_after_chrony_has_its_servers(tmp_
     calls = run_play(tmp_path, play, hosts, results, status=status, one_ntp_servers=["ntp.invalid"])
     assert [module for host, module, _ in calls if host == "fe1"][1:3] == ["command", "preflight_facts"]
     assert ("makestep" in (tmp_path / "output").read_text()) == bool(status)
+
+
+@pytest.mark.parametrize(
+    ("given", "installed", "error", "mode"),
+    [
+        ("", "record", "", "enforce"),
+        ("", "record", "oned does not respond", "record"),
+        ("", "enforce", None, "enforce"),
+        ("enforce", "record", None, "enforce"),
+        ("record", "", None, "record"),
+    ],
+)
+def test_default_allow_list_is_checked_until_a_gate_enforces_it(tmp_path, given, installed, error, mode):
+    calls = run_with_gate(tmp_path, installed, {"unlisted": {}, "error": error}, one_allow_list=given)
+    assert ("allow_list_info" in [module for _host, module, _arguments in calls]) == (error is not None)
+    assert [arguments["data"] for _host, module, arguments in calls if module == "ping"] == [mode, mode]
+
+
+def test_recorded_request_stops_the_run_before_any_change(tmp_path):
+    calls = run_with_gate(tmp_path, "record", {"unlisted": {"No {{ 1 }}.": ["vm 7"]}, "error": ""}, status=2)
+    assert {module for _host, module, _arguments in calls} == {"preflight_facts", "allow_list_info"}
+    assert "No {{ 1 }}. (vm 7)" in (tmp_path / "output").read_text()
+
+
+def run_with_gate(tmp_path, mode, report, **options):
+    results = facts("7.4.0-1")
+    results["preflight_facts"][0]["facts"]["opennebula"] |= {"allow_list": mode, "populated": True}
+    play = PLAY.replace("ansible_facts['packages_outdated'] | join", "'one_allow_list' | nebula.ha.setting")
+    hosts = {"fe1": {"one_address": "192.0.2.1"}, "fe2": {"one_address": "192.0.2.2"}}
+    return run_play(tmp_path, play, hosts, {"all": {**results, "allow_list_info": [report]}}, **options)

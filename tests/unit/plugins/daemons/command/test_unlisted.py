@@ -5,6 +5,7 @@ import json
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.command import cli, commands, unlisted
+from ansible_collections.nebula.ha.plugins.module_utils._allow_list.stored import PAGE_SIZE
 from ansible_collections.nebula.ha.plugins.module_utils._api.client import CallError
 from ansible_collections.nebula.ha.plugins.module_utils._api.model import Failure, FailureKind
 
@@ -28,7 +29,7 @@ def pools(monkeypatch, tmp_path):
             return given[method]
         if (pool := given.get(method.split(".")[1], [])) is None:
             raise CallError(client.endpoint, method, Failure(FailureKind.DROPPED, "connection lost"))
-        assert -unlisted.PAGE_SIZE <= size < -1
+        assert -PAGE_SIZE <= size < -1
         return f"<POOL>{''.join(pool[offset : offset - size])}</POOL>"
 
     config = commands.Config("fe1", {}, {}, [{"name": "fe1", "endpoint": "http://fe1/RPC2"}], 0)
@@ -47,8 +48,8 @@ def test_findings_among_thousands_of_objects_quote_no_value(pools, capsys):
     assert cli.main(["unlisted"]) == 1
     lines = capsys.readouterr().out.splitlines()
     assert [" ".join(line.split()[:5]) for line in lines] == [
-        "! vm 7 (alice): DISK/FS",
         "- template 100 (alice): OS/BOOTLOADER",
+        "! vm 7 (alice): DISK/FS",
     ]
     assert "secret" not in str(lines)
 
