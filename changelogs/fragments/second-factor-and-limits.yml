@@ -5,3 +5,8 @@ breaking_changes:
     page. These now want a login token from such an account. **Before you run site**, have its owner create one in the web
     interface, under Settings and Security, and use it instead of the password in scripts and the CLI. oneadmin's password
     still works from the cloud's hosts. With a second factor, oneadmin cannot open the status page while the zone is down.
+security_fixes:
+  - >-
+    API gate - any user of a network could lease the ``ETHER`` address that an imported VM had left, and then use other
+    guests' IP addresses. Such a request is now refused, also if all earlier ranges are full. The message names the range
+    to remove.

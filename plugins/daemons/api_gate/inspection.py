@@ -4,7 +4,8 @@
 """Check a write against the stored objects: their size, their number and their encrypted values.
 
 The decisions are in sizes.py, counts.py and lib/user_input. Locks are taken in one order: a user's pool, the call's
-object, the source template, the images and networks that variables copy, the VM's owner, a user's security groups.
+object, the source template, the images and networks that variables copy, the VM's owner, a user's security groups,
+the imports' addresses.
 """
 
 from __future__ import annotations
@@ -18,7 +19,7 @@ from xml.etree.ElementTree import Element, SubElement
 from ..lib.user_input import ciphertext, copies, documents, templates, variables
 from ..lib.user_input.calls import AUTHORIZATION, NOT_FOUND, Call, Refusal
 from ..lib.user_input.schema import Schema
-from . import counts, origins, sizes
+from . import counts, leases, origins, sizes
 from .accounts import ADMIN_GROUP
 from .locks import Locks
 from .lookups import SELF, Lookups, Stored
@@ -61,6 +62,7 @@ class Inspection:
             await self._refuse_user(Refusal("A name cannot contain ^."))
         if call.method in _ADDS_RANGES or (write.kind == "secgroup" and write.verb in ("allocate", "clone", "update")):
             await self._check_groups(write, result)
+        await leases.check(call, result, self.lookups, self.locks, self.held)
         return call
 
     async def _refuse_user(self, refusal: Refusal | None) -> None:

@@ -83,6 +83,10 @@ class Lookups:
             return Stored(await _parse(result.value), is_readable=True)
         return Stored(await self.read_as_oneadmin(method, number) if result.code == AUTHORIZATION else Element(""))
 
+    async def read(self, method: str, *numbers: int) -> Element:
+        """Return a document as the caller sees it."""
+        return await _parse(await self._oned.read(method, self._session, *numbers))
+
     async def read_as_oneadmin(self, method: str, *parameters: int | str) -> Element:
         """Return a document, which is empty if its object does not exist."""
         if not self._is_authenticated:

@@ -67,6 +67,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
             result = [True, describe_user(name, *users.get(name, ("ldap", [100]))), 0]
         elif method == "one.vmpool.info":
             result = [True, "<VM_POOL><VM><ID>7</ID></VM><VM><ID>8</ID></VM></VM_POOL>", 0]
+        elif method == "one.vnpool.info" and arguments == [-2, -1, -1]:
+            result = [True, "<VNET_POOL/>", 0]
         elif method == "one.system.sqlquery" and "COUNT" in arguments[0]:
             result = [True, "<SQL_COMMAND><RESULT><ROW><N>0</N></ROW></RESULT></SQL_COMMAND>", 0]
         elif method == "one.system.sqlquery" and "INSTR" in arguments[0]:

@@ -82,7 +82,8 @@ class Oned(Upstream):
             own = [key for key in self.objects if key[0] == "secgroup" and f"<UID>{parameters[0]}<" in self.show(*key)]
             return Result(True, f"<POOL>{''.join(self.show(*key) for key in own)}</POOL>")
         if kind == "vnpool":
-            shown = self.show("vn", parameters[1]) if ("vn", parameters[1]) in self.objects else ""
+            named = (key for key in self.objects if key[0] == "vn" and parameters[1] in (key[1], -1))
+            shown = "".join(self.show(*key) for key in named if not (user and key in self.unreadable))
             return Result(True, f"<POOL>{shown.replace('OBJECT', 'VNET')}</POOL>")
         key = (kind, user if parameters[0] == -1 else parameters[0])
         if key not in self.objects or (user and key in self.unreadable):
