@@ -17,6 +17,7 @@ action_groups:
     - upgrade_trial
     - zone_health
     - zone_info
+    - zone_isolation
     - zone_log
     - zone_member
     - zone_name

@@ -120,7 +120,9 @@ def add_storage_nic(lab: Lab, host: Host, nic: str, pid: int) -> None:
     """Give the container of this process a NIC on a second switch, until it stops."""
     if not has_link(lab.storage_bridge):
         run(["ip", "link", "add", lab.storage_bridge, "up", "type", "bridge", "forward_delay", "0"])
-    run(["ip", "link", "add", host.storage_link, "type", "veth", "peer", "name", nic, "netns", str(pid)])
+    # Like a real NIC, it keeps its MAC address after a reboot.
+    peer = ["name", nic, "address", bytes([2, 1, *host.address.packed]).hex(":"), "netns", str(pid)]
+    run(["ip", "link", "add", host.storage_link, "type", "veth", "peer", *peer])
     run(["ip", "link", "set", host.storage_link, "master", lab.storage_bridge, "up"])
 
 

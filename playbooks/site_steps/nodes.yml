@@ -47,7 +47,7 @@
 
 # Before the nodes are registered, which copies the drivers' hooks to them.
 - name: Isolate the VMs
-  hosts: frontends:nodes
+  hosts: "{{ 'cloud' | nebula.ha.hosts }}"
   become: true
   gather_facts: false
   tasks:

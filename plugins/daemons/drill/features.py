@@ -13,7 +13,7 @@ from functools import partial
 
 from ...module_utils._api.client import MERGE, CallError
 from ...module_utils._api.model import serialize_template
-from ...module_utils._network.vm_filter import ENABLED
+from ...module_utils._network.vm_filter import ENABLED, LEASES, MODE_ATTRIBUTE
 from ...module_utils._opennebula.series import series_of
 from ...module_utils._placement.vm_pool import POWEROFF
 from ...module_utils._punctuation import end_sentence
@@ -108,7 +108,7 @@ class Checks:
 
     def dhcp(self) -> None:
         """The guest gets its address."""
-        if not self._node_has(ENABLED):
+        if self._zone.attributes().get(MODE_ATTRIBUTE) != LEASES:
             raise NotApplicableError("one_vm_isolation is off")
 
         def has_lease() -> bool:

@@ -29,7 +29,6 @@ from .nics import Nic, find_vm, merge_nics, read_nics
 from .rules import FAMILIES, WRONG, Config, render, render_deletion
 from .zone import Zone
 
-CONFIG = Path("/etc/nebula-ha/vm-filter.json")
 MOUNTS = Path("/proc/mounts")
 # This outlasts a reboot, after which VMs may start before the leader calls.
 ZONE = Path("/var/lib/nebula-vm-filter/zone.json")
@@ -59,14 +58,21 @@ def read_zone() -> Zone:
         return Zone()
 
 
-def plan(zone: Zone) -> tuple[Config, dict[str, Nic], list[dhcp.Lease]]:
-    """Return the node's settings, the NICs to filter, and the leases to serve."""
-    config = Config(**json.loads(CONFIG.read_text()))
+def plan(zone: Zone) -> tuple[Config, dict[str, Nic], list[dhcp.Lease], set[str] | None]:
+    """Return the node's settings, the NICs to bind, the leases to serve, and the exempt NICs if all are known."""
+    config = Config(**json.loads(vm_filter.CONFIG.read_text()))
     config = replace(config, storage=[*config.storage, *find_nfs_servers(MOUNTS.read_text(errors="replace"))])
     nics = {tap: nic for path in vm_filter.STATE.glob("*.json") for tap, nic in read_state(path).items()}
-    exempt = {tap for tap, nic in nics.items() if config.exempts(tap, nic) or zone.exempts(tap, nic)}
-    filtered = {tap: zone.extend(tap, nic) for tap, nic in nics.items() if tap not in exempt}
-    return config, filtered, list(dhcp.list_leases(zone, nics))
+    networks = {**(zone.taps or {}), **{tap: nic.network for tap, nic in nics.items()}}
+    detached = {tap for tap, nic in nics.items() if nic.detached}
+    exempt = {
+        tap
+        for tap, network in networks.items()
+        if not network or config.exempts(tap, network) or (tap not in detached and zone.exempts(tap, network))
+    }
+    bound = nics if config.mode == vm_filter.LEASES else {}
+    filtered = {tap: zone.extend(tap, nic) for tap, nic in bound.items() if tap not in exempt}
+    return config, filtered, list(dhcp.list_leases(zone, bound)), None if zone.taps is None else exempt
 
 
 def list_tables() -> list[bytes]:
@@ -144,8 +150,9 @@ def hand_over_groups(vm: ElementTree.Element, action: str) -> None:
         early_groups.replace(early - devices if action == "clean" else early & early_groups.list_finished(), {})
 
 
-def run_hook(action: str, enabled: bool, document: str) -> None:
-    """Filter a VM's NICs. While isolation is off, only keep the records current, and refuse no VM."""
+def run_hook(action: str, mode: str, document: str) -> None:
+    """Filter a VM's NICs. While isolation is off, only keep the records current."""
+    enabled = mode != vm_filter.OFF
     vm = ElementTree.fromstring(base64.b64decode(document))
     if action in ("hold", "release"):
         if enabled:
@@ -156,7 +163,7 @@ def run_hook(action: str, enabled: bool, document: str) -> None:
     try:
         record(vm, cleaning=action == "clean")
     except ValueError:
-        if enabled:
+        if mode == vm_filter.LEASES:
             raise
     if not enabled:
         return
@@ -172,11 +179,11 @@ def sync(zone: Zone) -> dict[str, str]:
     """Apply what the leader has sent, and return a message for each VM that sends from a wrong address."""
     repair_flush()
     known = read_zone()
-    config, nics, leases = planned = plan(zone)
-    messages = collect_drops(nics)
+    planned = plan(zone)
+    messages = collect_drops(planned[1])
     changed = planned != plan(known)
     if changed:
-        run_script(render(config, nics, leases))
+        run_script(render(*planned))
     if zone != known:
         ZONE.parent.mkdir(mode=0o700, exist_ok=True)
         write_json(ZONE, asdict(zone))
@@ -212,27 +219,30 @@ def converge(enabled: bool) -> bool:
 
 
 def main(arguments: Sequence[str]) -> int:
-    """Run one action. A failure of `pre` keeps OpenNebula from starting the VM on this node."""
+    """Run one action. A failure of `pre` keeps OpenNebula from starting the VM, if the node binds VMs to leases."""
     parser = argparse.ArgumentParser(prog="nebula-vm-filter", description="Bind the VMs' NICs to their addresses.")
     parser.add_argument("action", choices=("load", "unload", "sync", "pre", "post", "clean", "hold", "release"))
     action = parser.parse_args(arguments).action
     # Read before locking, because a leader may die while it sends.
     document = "" if action in ("load", "unload") else sys.stdin.read()
+    mode = vm_filter.read_mode()
     try:
         vm_filter.STATE.mkdir(mode=0o700, exist_ok=True)
         with (vm_filter.STATE / "lock").open("w") as lock:
             fcntl.flock(lock, fcntl.LOCK_EX)
-            enabled = vm_filter.is_enabled()
+            # It may have changed during the wait.
+            mode = vm_filter.read_mode()
+            enabled = mode != vm_filter.OFF
             if action == "unload":
                 unload()
             elif action == "sync":
                 json.dump(sync(Zone.parse(json.loads(document))) if enabled else {}, sys.stdout)
             elif action != "load":
                 with preserving_groups() if enabled else nullcontext():
-                    run_hook(action, enabled, document)
+                    run_hook(action, mode, document)
             else:
                 sys.stdout.write("changed\n" if converge(enabled) else "unchanged\n")
     except (OSError, ValueError, ElementTree.ParseError) as error:
         sys.stderr.write(f"nebula-vm-filter: {error}\n")
-        return 1
+        return int(mode != vm_filter.HOSTS or action in ("load", "unload", "sync"))
     return 0

@@ -8,11 +8,11 @@ The rules keep no connection state, so they hold from the first frame after a li
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from ipaddress import IPv4Network, IPv6Address, ip_network
 
-from ...module_utils._network.vm_filter import TABLE
+from ...module_utils._network.vm_filter import LEASES, TABLE
 from ...module_utils._network.vm_networks import VXLAN_PORT
 from .dhcp import REQUEST, Lease, match_client
 from .nics import Nic, find_vm
@@ -39,10 +39,13 @@ class Config:
     storage: list[str] = field(default_factory=list)
     exempt_networks: list[str] = field(default_factory=list)
     exempt_vms: list[str] = field(default_factory=list)
+    mode: str = LEASES
+    # The MAC addresses of each host.
+    macs: dict[str, list[str]] = field(default_factory=dict)
 
-    def exempts(self, tap: str, nic: Nic) -> bool:
-        """Return whether a NIC may send anything."""
-        return find_vm(tap) in self.exempt_vms or any(name in self.exempt_networks for name in nic.network)
+    def exempts(self, tap: str, network: Sequence[str]) -> bool:
+        """Return whether a NIC in the network with this ID and name may send anything."""
+        return find_vm(tap) in self.exempt_vms or any(name in self.exempt_networks for name in network)
 
 
 def render_deletion() -> str:
@@ -50,26 +53,40 @@ def render_deletion() -> str:
     return "".join(f"table {family} {TABLE}\ndelete table {family} {TABLE}\n" for family in FAMILIES)
 
 
-def render(config: Config, nics: Mapping[str, Nic], leases: Iterable[Lease] = ()) -> str:
-    """Return a script that replaces the tables in one transaction."""
+def render(
+    config: Config, nics: Mapping[str, Nic], leases: Iterable[Lease] = (), exempt: Collection[str] | None = None
+) -> str:
+    """Return a script that replaces the tables in one transaction.
+
+    `nics` are bound to their leases. Once `exempt` is known, all other tap devices are kept from the hosts' addresses.
+    """
     filtered = dict(sorted(nics.items()))
     cloud, trusted = _define_set("cloud", config.cloud), _define_set("trusted", config.trusted)
     jumps = ", ".join(f'"{tap}" : jump {tap}' for tap in filtered)
     # The site's server must not hear a guest that asks before it is connected to the node's.
     requests = [f'iifname "{one.tap}" {REQUEST} {match_client(one.mac)} drop' for one in leases]
     from_vms = [f"{REQUEST} jump dhcp", *([f"iifname vmap {{ {jumps} }}"] if jumps else [])]
+    if exempt is not None:
+        names = ", ".join(f'"{tap}"' for tap in sorted({*filtered, *exempt}))
+        others = f"iifname != {{ {names} }} " if names else ""
+        from_vms.append(f'iifname "one-*" meta iifkind "tun" {others}jump unbound')
+    macs = ", ".join(sorted({mac for own in config.macs.values() for mac in own}))
     bridge = [
         *(f"  set {name} {{ type ifname . {kind}; {_COLLECTING} }}\n" for name, kind in WRONG.items()),
         _define_chain("dhcp", requests),
         _define_chain("other_ipv6", _OTHER_IPV6),
         *(cloud, trusted, _define_set("storage", config.storage)),
+        f"  set macs {{ type ether_addr; {f'elements = {{ {macs} }}; ' if macs else ''}}}\n",
         _define_chain("any_nic", _ANY_NIC),
+        _define_chain("unbound", _UNBOUND),
         *(_define_chain(tap, _list_rules(nic)) for tap, nic in filtered.items()),
         # Before br_netfilter, which hands the frames to the security groups.
         _define_chain("from_vms", from_vms, "prerouting"),
         _define_chain("to_vms", _TO_VMS, "postrouting"),
     ]
-    inet = [cloud, trusted, _define_chain("routed", _ROUTED, "prerouting"), _define_chain("tunnels", _TUNNELS, "input")]
+    verdict, tunnels = ("counter drop", _TUNNELS) if config.mode == LEASES else ("ip saddr @cloud counter drop", ())
+    routed = [f"{match} {verdict}" for match in _ROUTED]
+    inet = [cloud, trusted, _define_chain("routed", routed, "prerouting"), _define_chain("tunnels", tunnels, "input")]
     tables = (
         f"table {family} {TABLE} {{\n{''.join(parts)}}}\n"
         for family, parts in zip(FAMILIES, (bridge, inet), strict=False)
@@ -98,13 +115,27 @@ _ANY_NIC = (
     f"ip daddr @storage ip saddr != @trusted tcp dport {{ {_STORAGE_PORTS} }} tcp flags syn / syn,ack counter drop",
     "ip daddr @storage ip saddr != @trusted udp dport { 111, 2049 } counter drop",
 )
+# A NIC that is not bound to its leases may be a router's, a trunk or a DHCP server's.
+_UNBOUND = (
+    # The switches would send a host's traffic to the VM.
+    "ether saddr @macs counter drop",
+    # The kernel has removed one VLAN tag. A second one would hide the source address.
+    "meta protocol { 8021q, 8021ad } counter drop",
+    "meta protocol arp arp saddr ip @cloud counter drop",
+    "meta protocol ip ip saddr @cloud counter drop",
+    # So would a node's VXLAN tunnel.
+    *(
+        f"{target} udp dport {VXLAN_PORT} counter drop"
+        for target in ("meta protocol ip ip daddr @cloud", "ether daddr @macs", "meta pkttype { broadcast, multicast }")
+    ),
+)
 # A bridge floods the tunnels' multicast, and unicast to a node that it has not learned yet.
 _TO_VMS = (
     'oifname "one-*" ip saddr @cloud ip daddr 239.0.0.0/8 counter drop',
     f'oifname "one-*" ip saddr @cloud ip daddr @cloud udp dport {VXLAN_PORT} counter drop',
 )
 # A NIC without a bridge, which any user can ask for, is an interface of the node itself.
-_ROUTED = tuple(f'iifname "{prefix}*" meta iifkind "tun" counter drop' for prefix in ("one-", "vnet"))
+_ROUTED = tuple(f'iifname "{prefix}*" meta iifkind "tun"' for prefix in ("one-", "vnet"))
 # VXLAN has no authentication: whoever reaches the port can send into every private network.
 _TUNNELS = (
     f"udp dport {VXLAN_PORT} ip saddr @cloud accept",

@@ -8,13 +8,13 @@ That document has no VM's name or owner and few of a network's attributes, and a
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Mapping
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from ipaddress import IPv4Address, IPv6Address, ip_address
 from typing import Any
 from xml.etree.ElementTree import Element
 
-from ...module_utils._network.vm_filter import DHCP_ON, DHCP_SITE, read_dhcp_mode, to_host_name
+from ...module_utils._network.vm_filter import DHCP_ON, DHCP_SITE, name_network, read_dhcp_mode, to_host_name
 from ...module_utils._network.vm_networks import GUEST_SETTINGS, WIRING, inherit, read_strings
 from .nics import Nic, find_vm
 
@@ -35,6 +35,9 @@ class Zone:
     # The floating addresses of virtual routers' VMs by network, and the VMs that may forward.
     floating: dict[str, dict[str, list[str]]] = field(default_factory=dict)
     forwarding: list[str] = field(default_factory=list)
+    # The network of each tap device, as in Nic, for VMs that started before the filter. None until a leader has sent
+    # it. The list is empty if the network's driver gets no filter.
+    taps: dict[str, list[str]] | None = None
 
     @classmethod
     def parse(cls, values: Mapping[str, Any]) -> Zone:
@@ -56,16 +59,16 @@ class Zone:
             ipv6=[*nic.ipv6, *(str(one) for one in floating if isinstance(one, IPv6Address))],
         )
 
-    def exempts(self, tap: str, nic: Nic) -> bool:
+    def exempts(self, tap: str, network: Sequence[str]) -> bool:
         """A router may pass on the hosts' packets only where it cannot pose as a host to another."""
-        return not nic.detached and find_vm(tap) in self.forwarding and nic.network[0] in self.tunneled_networks
+        return find_vm(tap) in self.forwarding and network[0] in self.tunneled_networks
 
 
 def read_zone(
     networks: Iterable[Element], vms: Iterable[Element], routers: Iterable[Element], administrators: Collection[str]
 ) -> Zone:
     """Read oned's documents. A network that has virtual routers must come with its leases."""
-    zone = Zone()
+    zone, names = Zone(), {}
     networks_by_id, vms_by_id = ({one.findtext("ID", ""): one for one in pool} for pool in (networks, vms))
     for number, network in networks_by_id.items():
         # Any user can make a reservation and edit it, but it shares the wire of its parent.
@@ -77,6 +80,7 @@ def read_zone(
             zone.site_networks.append(number)
         if network.findtext("VN_MAD") == "vxlan":
             zone.tunneled_networks.append(number)
+        names[number] = name_network(network)
     for number, vm in vms_by_id.items():
         if any(one.text in zone.ranges for one in vm.findall("TEMPLATE/NIC/NETWORK_ID")):
             zone.host_names[number] = to_host_name(vm.findtext("NAME", ""))
@@ -86,7 +90,13 @@ def read_zone(
             zone.floating[number] = floating
             if all(one.findtext("UID") in administrators for one in (router, vms_by_id[number])):
                 zone.forwarding.append(number)
-    return zone
+    taps = {
+        f"one-{number}-{nic.findtext('NIC_ID')}": names[nic.findtext("NETWORK_ID", "")]
+        for number, vm in vms_by_id.items()
+        for nic in vm.findall("TEMPLATE/NIC")
+        if nic.findtext("NETWORK_ID") in names
+    }
+    return replace(zone, taps=taps)
 
 
 def _read_settings(addresses: Element, network: Element) -> dict[str, str]:

@@ -5,12 +5,20 @@
 
 from __future__ import annotations
 
+import json
 import re
 from pathlib import Path
+from typing import Any
+from xml.etree.ElementTree import Element
 
 TABLE = "nebula_ha_vm_filter"
 # The drivers that put a tap device into a Linux bridge and run hooks.
 DRIVERS = ("bridge", "fw", "802.1Q", "vxlan")
+CONFIG = Path("/etc/nebula-ha/vm-filter.json")
+# What a node enforces: nothing, that no VM uses a host's address, or that each VM uses only its leases.
+OFF, HOSTS, LEASES = "off", "hosts", "leases"
+# The zone's attribute with the mode that applies while one_vm_isolation is empty.
+MODE_ATTRIBUTE = "NEBULA_HA_ISOLATION"
 # A file for each VM. The VMs do not outlive a reboot either.
 STATE = Path("/run/nebula-vm-filter")
 ENABLED = Path("/etc/systemd/system/multi-user.target.wants/nebula-vm-filter.service")
@@ -39,6 +47,17 @@ def to_host_name(name: str) -> str:
     return re.sub("[^a-z0-9]+", "-", name.lower())[:63].strip("-")
 
 
+def name_network(network: Element) -> list[str]:
+    """Return the ID and name by which a network can be exempted, or [] if its driver gets no filter.
+
+    A reservation has only its ID, because any user can name one.
+    """
+    number, name = network.findtext("ID", ""), network.findtext("NAME", "")
+    if network.findtext("VN_MAD") not in DRIVERS:
+        return []
+    return [number] if network.findtext("PARENT_NETWORK_ID") or name.isdigit() else [number, name]
+
+
 def locate_dhcp_config(server: int) -> Path:
     """Return the configuration file of a dnsmasq instance."""
     return STATE / f"{server}.dnsmasq"
@@ -57,6 +76,19 @@ def locate_record(vm: int) -> Path:
 def is_enabled() -> bool:
     """Return whether the node should filter its VMs, also if the unit has failed."""
     return ENABLED.is_symlink()
+
+
+def read_config() -> dict[str, Any]:
+    """Return the node's settings, or {} if it has none."""
+    try:
+        return dict(json.loads(CONFIG.read_text()))
+    except (FileNotFoundError, ValueError):
+        return {}
+
+
+def read_mode() -> str:
+    """Return what the node enforces."""
+    return str(read_config().get("mode", LEASES)) if is_enabled() else OFF
 
 
 def list_devices() -> set[str]:

@@ -21,8 +21,8 @@ _DEFAULT_GROUP = {"0", "default"}
 
 
 def warn_about_isolation(cloud: Cloud) -> list[str]:
-    """Return the advice on the spoofing filter, security groups, DHCP and trusted addresses."""
-    advisers = (_warn_about_filter, _warn_about_groups, _warn_about_dhcp, _warn_about_trusted)
+    """Return the advice on security groups, DHCP and trusted addresses."""
+    advisers = (_warn_about_groups, _warn_about_dhcp, _warn_about_trusted)
     return [advice for adviser in advisers for advice in adviser(cloud)]
 
 
@@ -37,7 +37,7 @@ def _warn_about_dhcp(cloud: Cloud) -> Iterator[str]:
     for name, network in cloud.values.get("one_networks", {}).items():
         if get_string(network, "DHCP") != DHCP_ON:
             continue
-        if cloud.values.get(SWITCH) is not True:
+        if cloud.values.get(SWITCH) is False:
             yield f"The network {name} has DHCP: true, which has no effect until you set {SWITCH}: true."
         elif (driver := get_string(network, "VN_MAD")) and driver not in DRIVERS:
             yield f"The network {name} has the driver {driver}, which gets no DHCP: use fw, 802.1Q or vxlan."
@@ -62,14 +62,3 @@ def _warn_about_groups(cloud: Cloud) -> Iterator[str]:
 def _list_ranges_and_nics(cloud: Cloud, name: str, network: Attributes) -> list[dict[str, str]]:
     nics = (nic for template in cloud.values.get("one_templates", {}).values() for nic in get_vectors(template, "NIC"))
     return [*get_vectors(network, "AR"), *(nic for nic in nics if nic.get("NETWORK") == name)]
-
-
-def _warn_about_filter(cloud: Cloud) -> list[str]:
-    """Advise a cloud that has not chosen, because the filter can cut off VMs that use other addresses."""
-    if isinstance(cloud.values.get(SWITCH), bool) or not cloud.staying("nodes"):
-        return []
-    advice = (
-        f"{SWITCH} is not set, so a VM on the hosts' network can send with a host's address and pass the firewall. "
-        "Set it to true after reading docs/isolation.md, or to false if you trust all VMs."
-    )
-    return [advice]

@@ -186,7 +186,8 @@ one_allow_list: auto
 # (docs/allow-list.md).
 one_allow_list_extra: {}
 
-# Whether nodes apply the spoofing filter (docs/isolation.md). If empty, they stay as they are, and preflight advises a choice.
+# Whether nodes apply the spoofing filter (docs/isolation.md). If empty, a new zone does, and an older one at least protects the hosts'
+# addresses.
 one_vm_isolation: ""
 
 # Names or IDs of the networks that a private network may name as its UPLINK. If empty, the cloud has no gateways.

@@ -276,7 +276,8 @@ argument_specs:
         default: {}
       one_vm_isolation:
         description: >-
-          Whether nodes apply the spoofing filter (docs/isolation.md). If empty, they stay as they are, and preflight advises a choice.
+          Whether nodes apply the spoofing filter (docs/isolation.md). If empty, a new zone does, and an older one at least protects the
+          hosts' addresses.
         type: str
         default: ""
       one_gateway_uplinks:

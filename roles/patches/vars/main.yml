@@ -127,7 +127,7 @@ __patches_table:
 
   # The network drivers run the hooks that the role vm_filter installs.
   - name: vm_filter_hooks
-    enabled: "{{ 'one_vm_isolation' | nebula.ha.setting is true }}"
+    enabled: "{{ 'one_vm_isolation' | nebula.ha.setting is not false }}"
     guard: true
     needs: >-
       {{ dict(['remotes/vnm'] | product(['bridge', 'fw', '802.1Q', 'vxlan'], ['pre', 'post', 'clean']) | map('join', '/')

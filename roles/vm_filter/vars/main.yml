@@ -1,7 +1,10 @@
 ---
-__vm_filter_on: "{{ 'one_vm_isolation' | nebula.ha.setting }}"
+__vm_filter_choice: "{{ 'one_vm_isolation' | nebula.ha.setting }}"
 __vm_filter_is_node: "{{ inventory_hostname in 'nodes' | nebula.ha.staying }}"
 __vm_filter_is_frontend: "{{ inventory_hostname in 'frontends' | nebula.ha.staying }}"
+__vm_filter_frontend: >-
+  {{ ('frontends' | nebula.ha.staying | select('in', ansible_play_hosts) | list + 'frontends' | nebula.ha.staying)
+  | reject('in', __one_absent) | first }}
 __vm_filter_program: /usr/local/sbin/nebula-vm-filter
 __vm_filter_directory: /usr/local/lib/nebula-ha/vm-filter
 
@@ -21,10 +24,14 @@ __vm_filter_config:
   storage: "{{ __vm_filter_storage | regex_findall(__vm_filter_ipv4) | unique }}"
   exempt_networks: "{{ [vm_filter_exempt_networks] | flatten | join(',') | split(',') | map('trim') | select | list }}"
   exempt_vms: "{{ [vm_filter_exempt_vms] | flatten | join(',') | split(',') | map('trim') | select | list }}"
+# A host that this run leaves out keeps its MAC addresses.
+__vm_filter_node_config:
+  mode: "{{ __vm_filter_zone.enforces }}"
+  macs: "{{ dict((__vm_filter_info.known_macs | combine(__vm_filter_macs)).items() | selectattr('0', 'in', __vm_filter_hosts)) }}"
 
 # The program comes last, because the hooks call it as soon as it exists.
 __vm_filter_node_files: >-
-  {{ {'/etc/nebula-ha/vm-filter.json': __vm_filter_config | to_nice_json ~ __vm_filter_newline,
+  {{ {'/etc/nebula-ha/vm-filter.json': __vm_filter_config | combine(__vm_filter_node_config) | to_nice_json ~ __vm_filter_newline,
   '/etc/sudoers.d/nebula-ha-vm-filter': {'content': lookup('nebula.ha.template', 'sudoers.j2'), 'mode': '0440'},
   '/etc/systemd/system/nebula-vm-filter.service': lookup('nebula.ha.template', 'nebula-vm-filter.service.j2'),
   '/etc/systemd/system/nebula-dhcp@.service': lookup('nebula.ha.template', 'nebula-dhcp@.service.j2'),

@@ -27,7 +27,7 @@ def tables(tmp_path_factory):
     calls = run_play(
         tmp_path_factory.mktemp("play"),
         role_play("patches"),
-        {"on": {"one_vm_isolation": True}, "off": {"one_workarounds_off": list(NAMES)}},
+        {"on": {}, "off": {"one_workarounds_off": list(NAMES), "one_vm_isolation": False}},
         {"all": {}},
         f"--extra-vars={json.dumps({'__one_cephfs': True, '__one_backups': True})}",
         one_ceph_monitors=["192.0.2.1"],

@@ -63,8 +63,9 @@ def probe_filter(_options: probes.Options) -> probes.ProbeValues | None:
     if (failure := vm_filter.STATE / vm_filter.GROUPS_FAILURE).exists():
         raise probes.ProbeError("its security groups may be lost: " + failure.read_text().partition("\n")[0])
     report = vm_filter.STATE / vm_filter.REPORT
+    to_bind = vm_filter.list_connected_vms() if vm_filter.read_mode() == vm_filter.LEASES else ()
     return {
-        "unfiltered": [vm for vm in vm_filter.list_connected_vms() if not vm_filter.locate_record(vm).exists()],
+        "unfiltered": [vm for vm in to_bind if not vm_filter.locate_record(vm).exists()],
         "disconnected": _list_disconnected_vms(),
         "drops": json.loads(report.read_text()) if report.exists() else {},
         "stale": report.exists() and time.time() - report.stat().st_mtime > STALE_S,

@@ -72,6 +72,7 @@ class Cloud(zone.Zone):
         self.now, self.state, self.mark, self.port = 0, (3, 3), "a", ""
         self.documents = {
             "system.version": "7.4.0",
+            "zone.info": "<ZONE><TEMPLATE><NEBULA_HA_ISOLATION>leases</NEBULA_HA_ISOLATION></TEMPLATE></ZONE>",
             "hostpool.info": "<P><HOST><ID>0</ID><STATE>2</STATE></HOST></P>",
             "vn.info": "<VNET><STATE>1</STATE></VNET>",
             "datastorepool.info": "<P><D><ID>9</ID><TEMPLATE><NEBULA_HA_PRUNES>Y</NEBULA_HA_PRUNES></TEMPLATE></D></P>",

@@ -23,7 +23,7 @@ def node(tmp_path, monkeypatch):
     (tmp_path / "mounts").write_text(
         "nas:/one /var/lib/one/datastores nfs4 rw,clientaddr=192.0.2.11,addr=192.0.2.61 0 0"
     )
-    monkeypatch.setattr(cli, "CONFIG", tmp_path / "config")
+    monkeypatch.setattr(vm_filter, "CONFIG", tmp_path / "config")
     monkeypatch.setattr(cli, "MOUNTS", tmp_path / "mounts")
     monkeypatch.setattr(vm_filter, "STATE", tmp_path / "state")
     monkeypatch.setattr(vm_filter, "ENABLED", tmp_path / "enabled")

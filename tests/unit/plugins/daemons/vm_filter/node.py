@@ -16,6 +16,7 @@ from xml.etree.ElementTree import fromstring
 
 from ansible_collections.nebula.ha.plugins.daemons.vm_filter import cli
 from ansible_collections.nebula.ha.plugins.daemons.vm_filter.zone import read_zone
+from ansible_collections.nebula.ha.plugins.module_utils._network import vm_filter
 
 CLONE_NEWNET, TUNSETIFF, TAP_WITHOUT_HEADER = 0x40000000, 0x400454CA, 0x1002
 NODE, PEER, NAS, TRUSTED = "192.0.2.11", "192.0.2.12", "192.0.2.60", "192.0.2.200"
@@ -104,7 +105,7 @@ class Node:
         return json.loads(output.getvalue())
 
     def configure(self, **more):
-        cli.CONFIG.write_text(json.dumps({"cloud": [NODE, PEER], "storage": [NAS], "trusted": [TRUSTED], **more}))
+        vm_filter.CONFIG.write_text(json.dumps({"cloud": [NODE, PEER], "storage": [NAS], "trusted": [TRUSTED], **more}))
 
     def hook(self, action, nic=LEASED, alias=None, rules=(), vm=7):
         template = {"NIC": nic, "NIC_ALIAS": alias or [], "SECURITY_GROUP_RULE": list(rules)}

@@ -120,7 +120,7 @@ def test_nic_with_a_hundred_ipv6_aliases_is_filtered(node):
 
 def test_post_hook_without_news_does_not_fail_a_started_vm(node):
     node.hook("pre")
-    cli.CONFIG.unlink()
+    vm_filter.CONFIG.unlink()
     assert (node.hook("post"), node.hook("pre")) == (0, 1)
     assert list_passing(node) == set(ALLOWED)
 

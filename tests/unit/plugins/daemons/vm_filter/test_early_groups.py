@@ -29,7 +29,9 @@ def reaches(node, port, source=OTHER, protocol="tcp", **more):
     return node.passes(ipv4(source, IP, port, protocol, mac=OTHER_MAC, **more), "uplink", TAP)
 
 
-def test_groups_hold_from_the_first_frame_until_the_driver_has_applied_them(node):
+@pytest.mark.parametrize("mode", ["leases", "hosts"])
+def test_groups_hold_from_the_first_frame_until_the_driver_has_applied_them(node, mode):
+    node.configure(mode=mode)
     arrive(node, WEB)
     assert [port for port in (22, 80, 81, 8080, 8081) if reaches(node, port)] == [22, 80, 8080]
     assert [reaches(node, 22, f"192.0.2.{last}") for last in (102, 103)] == [True, False]

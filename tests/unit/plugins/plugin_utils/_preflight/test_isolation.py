@@ -12,11 +12,6 @@ def list_warnings(**typed):
     return warn_about_isolation(build_cloud({"frontends": ["one1"], "nodes": ["one1"]}, {"one1": values})[0])
 
 
-@pytest.mark.parametrize(("typed", "count"), [("", 1), (None, 1), ("yes", 0), (True, 0), (False, 0)])
-def test_cloud_is_advised_until_it_chooses_for_or_against_isolation(typed, count):
-    assert len(list_warnings(one_vm_isolation=typed)) == count
-
-
 @pytest.mark.parametrize(
     ("network", "nic", "phrases"),
     [
@@ -35,7 +30,7 @@ def test_security_groups_that_restrict_nothing_are_reported(network, nic, phrase
 
 @pytest.mark.parametrize(
     ("isolation", "driver", "mode", "count"),
-    [(True, "fw", True, 0), (False, "fw", "on", 1), (False, "fw", "site", 0), (True, "ovswitch", True, 1)],
+    [("", "fw", True, 0), (False, "fw", "on", 1), (False, "fw", "site", 0), (True, "ovswitch", True, 1)],
 )
 def test_dhcp_that_nothing_would_serve_is_reported(isolation, driver, mode, count):
     networks = {"lan": {"VN_MAD": driver, "DHCP": mode}}

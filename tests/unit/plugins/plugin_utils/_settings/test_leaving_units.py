@@ -20,7 +20,9 @@ def test_units_stop_in_reverse_start_order() -> None:
 
 
 def test_removing_a_cache_host_stops_only_the_cache_units() -> None:
-    assert leaving_units(["caches"]) == [*MONITORING, "memcached", "nebula-firewall", "nebula-clock-wait"]
+    # The VM filter's role reads every host's MAC addresses. Its units do not exist on a cache.
+    filters = ["nebula-vm-filter.service", "nebula-vm-filter-sync.service"]
+    assert leaving_units(["caches"]) == [*MONITORING, *filters, "memcached", "nebula-firewall", "nebula-clock-wait"]
 
 
 def test_removing_a_host_stops_the_units_of_every_role() -> None:

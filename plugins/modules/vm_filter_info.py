@@ -1,0 +1,73 @@
+#!/usr/bin/python
+# Copyright: Nebula HA contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Read what the VM filter needs to know of a host."""
+
+from __future__ import annotations
+
+DOCUMENTATION = r"""
+module: vm_filter_info
+short_description: Read a host's MAC addresses and the state of its VM filter
+version_added: 0.10.0
+author:
+  - Nebula HA contributors (@nebula-ha)
+description:
+  - Reads the MAC addresses that no VM may use, and what the host's VM filter enforces.
+extends_documentation_fragment:
+  - nebula.ha.attributes.read_only
+  - nebula.ha.internal
+options:
+  addresses:
+    description: The host's IP addresses in the cloud's networks.
+    type: list
+    elements: str
+    required: true
+"""
+
+EXAMPLES = r"""
+- name: Read the host's MAC addresses
+  nebula.ha.vm_filter_info:
+    addresses: [192.0.2.11]
+"""
+
+RETURN = r"""
+macs:
+  description: The MAC addresses of the interfaces that have O(addresses).
+  returned: success
+  type: list
+  elements: str
+known_macs:
+  description: The MAC addresses by host that the host's VM filter protects.
+  returned: success
+  type: dict
+enforces:
+  description: V(off), V(hosts) if VMs are only kept from the hosts' addresses, or V(leases).
+  returned: success
+  type: str
+"""
+
+import json
+
+from ansible.module_utils.basic import AnsibleModule
+from ansible_collections.nebula.ha.plugins.module_utils._network import vm_filter
+
+
+def main() -> None:
+    """Read the interfaces and the filter's settings."""
+    module = AnsibleModule(
+        argument_spec={"addresses": {"type": "list", "elements": "str", "required": True}}, supports_check_mode=True
+    )
+    links = json.loads(module.run_command(["ip", "-json", "address", "show"], check_rc=True)[1])
+    macs = {
+        link["address"]
+        for link in links
+        if link.get("link_type") == "ether"
+        and any(one.get("local") in module.params["addresses"] for one in link.get("addr_info", ()))
+    }
+    known = vm_filter.read_config().get("macs", {})
+    module.exit_json(changed=False, macs=sorted(macs), known_macs=known, enforces=vm_filter.read_mode())
+
+
+if __name__ == "__main__":
+    main()
