@@ -193,7 +193,7 @@ __patches_table:
     needs:
       remotes/datastore/restic/restic.rb: [Restic#restic, S3#initialize]
 
-  # Templates that are made from VMs have no restricted attributes.
+  # Templates that are made from VMs have no restricted attributes, and are created last.
   - name: saved_templates
     enabled: "{{ 'saved_templates' | nebula.ha.works_around }}"
     files: [lib/ruby/nebula_saved_templates.rb]
@@ -205,8 +205,8 @@ __patches_table:
         before: ^one_client =
         optional: true
     needs:
-      lib/ruby/opennebula/template.rb: [Template#allocate, Template#update]
-      lib/ruby/opennebula/virtual_machine_ext.rb: [VirtualMachineExt.extend_object/1, 'REMOVE_VNET_ATTRS =']
+      lib/ruby/opennebula/template.rb: [Template#allocate, Template#update, Template#clone]
+      lib/ruby/opennebula/virtual_machine_ext.rb: [VirtualMachineExt.extend_object/1, 'REMOVE_VNET_ATTRS =', 'Template\.new_with_id\(ntid,']
 
   # The scheduler's driver keeps reading while it places VMs.
   - name: scheduler_queue
