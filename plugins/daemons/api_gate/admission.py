@@ -196,10 +196,11 @@ class Admission:
             else:
                 await self.running_vms.check(call, lookups)
                 write = Write.parse(call)
-                call = await Inspection(lookups, schema, self._objects_per_user, self._locks, held).check(call, write)
+                inspection = Inspection(lookups, schema, self._objects_per_user, self._locks, held)
+                call = await inspection.check(call, write)
                 call = await screening.check_template(call, write, schema)
                 await references.check(call, write, lookups)
-                self.imports.note(call, lookups.is_administrator)
+                self.imports.note(call, lookups.is_administrator, inspection.room)
             self._unlisted += bool(screening.unlisted)
             unlisted, is_for_anybody = (
                 describe(screening.unlisted),

@@ -17,17 +17,18 @@ class Imports:
     """The new images whose calls are with oned."""
 
     def __init__(self) -> None:
-        self._calls: dict[asyncio.Task[object], tuple[str, IsAdministrator]] = {}
+        self._calls: dict[asyncio.Task[object], tuple[str, IsAdministrator, int | None]] = {}
 
-    def note(self, call: Call, is_administrator: IsAdministrator) -> None:
+    def note(self, call: Call, is_administrator: IsAdministrator, room: int | None) -> None:
         """Remember a call, as it is forwarded, until the current task ends."""
         if call.method == "one.image.allocate" and (task := asyncio.current_task()):
-            self._calls[task] = call.string(1), is_administrator
+            self._calls[task] = call.string(1), is_administrator, room
             task.add_done_callback(self._calls.pop)
 
-    async def has_tenants(self, text: str) -> bool:
-        """Return whether the template of a tenant's call contains a text."""
-        for template, is_administrator in list(self._calls.values()):
-            if text in template and not await is_administrator():
-                return True
-        return False
+    async def describe(self, text: str) -> bool | int:
+        """Return whether the template of a tenant's call contains a text, or the MiB that snapshots leave for it."""
+        calls = list(self._calls.values())
+        rooms = [
+            room for template, is_administrator, room in calls if text in template and not await is_administrator()
+        ]
+        return min((room for room in rooms if room is not None), default=bool(rooms))

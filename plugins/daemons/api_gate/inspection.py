@@ -5,7 +5,7 @@
 
 The decisions are in sizes.py, counts.py and lib/user_input. Locks are taken in one order: a user's pool, the call's
 object, the source template, the images and networks that variables copy, the VM's owner, a user's security groups,
-the imports' addresses.
+the owner's quotas, the imports' addresses.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ from xml.etree.ElementTree import Element, SubElement
 from ..lib.user_input import ciphertext, copies, documents, templates, variables
 from ..lib.user_input.calls import AUTHORIZATION, NOT_FOUND, Call, Refusal
 from ..lib.user_input.schema import Schema
-from . import counts, leases, origins, sizes
+from . import counts, leases, origins, quotas, sizes
 from .accounts import ADMIN_GROUP
 from .locks import Locks
 from .lookups import SELF, Lookups, Stored
@@ -43,6 +43,8 @@ class Inspection:
     objects_per_user: int
     locks: Locks
     held: AsyncExitStack
+    # The MiB that snapshots leave for a new image, if they limit it.
+    room: int | None = None
     # The encrypted values that the caller may send or that oned will expand.
     _plain: dict[tuple[str, str], str] = field(default_factory=dict)
 
@@ -62,6 +64,7 @@ class Inspection:
             await self._refuse_user(Refusal("A name cannot contain ^."))
         if call.method in _ADDS_RANGES or (write.kind == "secgroup" and write.verb in ("allocate", "clone", "update")):
             await self._check_groups(write, result)
+        self.room = await quotas.check(call, result, self.lookups, self.locks, self.held)
         await leases.check(call, result, self.lookups, self.locks, self.held)
         return call
 

@@ -27,7 +27,9 @@ class Account(NamedTuple):
     number: int
     groups: frozenset[int]
     is_administrator: bool
-    needs_token: bool = False
+    needs_token: bool
+    # The group of the objects that the session creates.
+    group: int
 
 
 class Stored(NamedTuple):
@@ -58,8 +60,10 @@ class Lookups:
             document, secret = await _parse(user), self._session.partition(":")[2]
             groups = read_groups(user, secret)
             is_administrator = self._group in (None, ADMIN_GROUP) and ADMIN_GROUP in groups and not self.is_guest
-            number = int(document.findtext("ID", ""))
-            self._account = Account(number, groups, is_administrator, needs_token(document, secret))
+            number, primary = int(document.findtext("ID", "")), int(document.findtext("GID") or 0)
+            if (group := self._group) is None:
+                group = primary if primary in groups else min(groups, default=primary)
+            self._account = Account(number, groups, is_administrator, needs_token(document, secret), group)
             self._is_authenticated = True
         return self._account
 

@@ -92,7 +92,7 @@ class Proxy:
         if request.path == "/status":
             return web.json_response({**await self.admission.summarize(), "audit_error": self.log.error})
         if request.path == "/importing":
-            return web.json_response(await self.admission.imports.has_tenants(await request.text()))
+            return web.json_response(await self.admission.imports.describe(await request.text()))
         if request.path == "/running":
             return web.json_response(self.admission.running_vms.read_own())
         if request.path == "/changes":

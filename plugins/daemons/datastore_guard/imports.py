@@ -12,6 +12,7 @@ from __future__ import annotations
 import copy
 import fcntl
 import http.client
+import math
 import os
 import re
 import stat
@@ -42,25 +43,29 @@ LITERAL = re.compile(r"[\w.:/-]{0,200}", re.ASCII)
 Drive = Callable[[Element], Result]
 
 
-def _may_hold_tenants_call(gate: str, text: str) -> bool:
-    """Return whether an API gate may be forwarding a tenant's new image with this text. One that is down is not."""
+def _ask_gate(gate: str, text: str) -> float | None:
+    """Return the MiB that a tenant's new image with this text may have, if an API gate may be forwarding one."""
     with closing(http.client.HTTPConnection(gate, GATE_PORT, GATE_CONNECT_S)) as connection:
         try:
             connection.connect()
         except OSError:
-            return False
+            return None
         with suppress(OSError, http.client.HTTPException):
             connection.sock.settimeout(GATE_S)
             connection.request("POST", "/importing", text)
-            return connection.getresponse().read() != b"false"
-    return True
+            if (answer := connection.getresponse().read()) == b"false":
+                return None
+            if answer.isdigit():
+                return int(answer)
+    return math.inf
 
 
-def _is_tenants(request: Element) -> bool:
-    """Return whether a tenant may have caused a STAT, which oned sends while her call waits in an API gate."""
+def _find_room(request: Element) -> float | None:
+    """Return the limit if a tenant may have caused a STAT, which oned sends while her call waits in an API gate."""
     text = LITERAL.findall(request.findtext("IMAGE/PATH", ""))[0]
     with ThreadPoolExecutor() as pool:
-        return any(pool.map(lambda gate: _may_hold_tenants_call(gate, text), read_settings()["gates"]))
+        rooms = pool.map(lambda gate: _ask_gate(gate, text), read_settings()["gates"])
+        return min((room for room in rooms if room is not None), default=None)
 
 
 def _open_file(request: Element, path: str) -> int:
@@ -181,12 +186,16 @@ class Imports:
 
     def measure(self, request: Element, drive: Drive) -> Result:
         """Return an image's size in MiB."""
-        if not _is_tenants(request):
+        if (room := _find_room(request)) is None:
             return drive(request)
         orders = {**sources.describe_content(request), "action": "measure"}
         size = _run(request, orders, [], MEASURE_S, lambda: None).get("size")
         if not isinstance(size, int) or not 0 < size <= sources.MAX_SIZE:
             raise RefusedError(f"The image is empty, damaged or larger than {sources.MAX_SIZE // 2**40} TiB.")
+        if size > room * MIB:
+            raise RefusedError(
+                f"The image exceeds the {room} MiB that snapshots leave of the quota. Delete a snapshot."
+            )
         return Result(True, str(-(-size // MIB)))
 
     def copy(self, request: Element, image: str, drive: Drive) -> Result:

@@ -21,6 +21,7 @@ from ...module_utils._opennebula.node_scripts import read_node_scripts
 from ...module_utils._opennebula.patch_table import is_switched_off
 from ...module_utils._system.ssh_command import ssh_command
 from ..lib.disks.rbd import DiskError
+from ..lib.disks.snapshot_quota import uses_ceph
 from . import rules
 
 NODE_PROGRAM = "/usr/local/lib/nebula-ha/vm-snapshots/node"
@@ -59,7 +60,7 @@ def perform(message: str, arguments: list[str]) -> str:
     vm, host = fromstring(message).findall("VM")[0], arguments[-1]
     number, snapshot = int(vm.findtext("ID", "")), rules.find_active(vm)
     action = snapshot.findtext("ACTION", "").lower()
-    if not rules.uses_ceph(vm, snapshot):
+    if not uses_ceph(vm, snapshot):
         return run_on(host, [f"{read_node_scripts()}/vmm/kvm/snapshot_{action}", *arguments], message)
     if action in PATCHES and is_switched_off(PATCHES[action]):
         raise DiskError(f"Cannot {action} a snapshot on Ceph while one_workarounds_off lists {PATCHES[action]}.")

@@ -16,6 +16,7 @@ from xml.etree.ElementTree import Element, fromstring
 
 from ..lib.disks import store, switch
 from ..lib.disks.rbd import DiskError, Image, run
+from ..lib.disks.snapshot_quota import list_disks
 from ..lib.libvirt import STATUS_DIRECTORY, list_vms
 from . import rules
 from .domain import Domain
@@ -30,7 +31,7 @@ def _find_snapshot(directory: Path, vm: Element) -> store.Snapshot:
 
 
 def _find_images(vm: Element, domain: Domain) -> dict[str, Image]:
-    images = {key: Image.of_disk(int(vm.findtext("ID", "")), disk) for key, disk in rules.list_disks(vm).items()}
+    images = {key: Image.of_disk(int(vm.findtext("ID", "")), disk) for key, disk in list_disks(vm).items()}
     if {one.name for one in images.values()} != domain.list_images():
         raise DiskError("The guest has other disks than OpenNebula lists. Power the VM off and resume it.")
     return images
@@ -82,7 +83,7 @@ def capture(directory: Path, commands: list[str], freeze: bool) -> None:
 def _plan_rollbacks(snapshot: store.Snapshot, vm: Element, domain: Domain) -> list[switch.Rollback]:
     if not snapshot.is_complete():
         raise DiskError("The snapshot is incomplete or lost, so nothing was reverted. Delete it.")
-    images, disks, name = _find_images(vm, domain), rules.list_disks(vm), snapshot.path.name
+    images, disks, name = _find_images(vm, domain), list_disks(vm), snapshot.path.name
     rollbacks = []
     for key in snapshot.read_images():
         if key not in images or name not in images[key].list_snapshots():

@@ -72,7 +72,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
         elif method == "one.system.sqlquery" and "COUNT" in arguments[0]:
             result = [True, "<SQL_COMMAND><RESULT><ROW><N>0</N></ROW></RESULT></SQL_COMMAND>", 0]
         elif method == "one.system.sqlquery" and "INSTR" in arguments[0]:
-            result = [True, "<SQL_COMMAND><RESULT/></SQL_COMMAND>", 0]
+            rows = "".join(f"<ROW><N>{vm}</N></ROW>" for vm in self.server.with_snapshots if "SNAP" in arguments[0])
+            result = [True, f"<SQL_COMMAND><RESULT>{rows}</RESULT></SQL_COMMAND>", 0]
         elif method in ("one.vm.info", "one.backupjob.info", "one.template.info") and arguments[0] in STORED_IDS:
             result = [True, "<OBJECT><ID>7</ID></OBJECT>", 0]
         elif method == "one.vn.info" and arguments[0] in STORED_IDS:
@@ -92,7 +93,7 @@ class Backend(http.server.ThreadingHTTPServer):
 
     def reset(self):
         self.received, self.users, self.result, self.disconnects = [], dict(USERS), [True, 12, 0], False
-        self.on_flow = lambda: None
+        self.on_flow, self.with_snapshots = lambda: None, []
         # By method and first argument, functions from the user's name to the result.
         self.documents = {}
         self.released = threading.Event()

@@ -95,7 +95,7 @@ class Oned(Upstream):
         return Result(True, document)
 
     def answer_query(self, sql):
-        rows = [self.count]
+        rows = [] if "SNAPSHOT_ID" in sql else [self.count]
         if found := re.search(r"FROM (\w+)_pool WHERE (?:uid = (\d+) AND )?INSTR.* LIMIT (\d+)", sql):
             shown = {key[1]: self.show(*key) for key in self.objects if key[0] == found[1]}
             sought = [bytes.fromhex(text).decode() for text in re.findall(r"X'(\w*)'", sql)]

@@ -207,6 +207,17 @@ def test_administrators_images_and_restores_go_to_the_driver(importer):
     assert importer.ask("STAT", "restic://100/3/0:0a1b2c3d/disk.0", driver="restic", kind=3) == (True, "driver")
 
 
+def test_image_must_fit_into_the_room_that_the_gate_reports(importer):
+    url = importer.offer(bytes(2 * 2**20))
+    importer.gate.pages["/importing"] = b"1"
+    assert importer.ask("STAT", url) == (
+        False,
+        "The image exceeds the 1 MiB that snapshots leave of the quota. Delete a snapshot.",
+    )
+    importer.gate.pages["/importing"] = b"2"
+    assert importer.ask("STAT", url) == (True, "2")
+
+
 def test_gate_without_a_clear_answer_may_hold_a_tenants_call(importer):
     importer.gate.pages.clear()
     assert "one_image_mirrors" in importer.refuse(f"{importer.internal.url}/image")

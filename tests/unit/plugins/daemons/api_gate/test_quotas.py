@@ -1,0 +1,88 @@
+# SPDX-License-Identifier: Apache-2.0
+"""New disks and images must fit into a quota beside the snapshots."""
+
+from concurrent.futures import ThreadPoolExecutor
+from functools import partial
+from xml.etree.ElementTree import tostring
+
+import pytest
+
+from tests.support.pace import wait_until
+from tests.unit.plugins.daemons.vm_snapshots.records import CLONE, VOLATILE, build_vm, tag
+
+USER, GROUP, SESSION = 5, 100, "alice:right"
+# One snapshot takes 100 MiB in the datastore 100, and 10 MiB of SYSTEM_DISK_SIZE.
+VM = tostring(build_vm([{**CLONE, "DISK_TYPE": "RBD"}, VOLATILE], UID=USER, GID=GROUP), "unicode")
+IMAGE = {"SIZE": 40, "DATASTORE_ID": 100, "DISK_TYPE": 3}
+IMAGES = tag("IMAGE", ID=1, NAME="base", **IMAGE) + tag("IMAGE", ID=2, NAME="own", PERSISTENT=1, **IMAGE)
+
+
+def set_quota(oned, kind, room, has_snapshots=True):
+    """Leave some MiB of both quotas beside the snapshot."""
+    quotas = {
+        "DATASTORE_QUOTA": tag("DATASTORE", ID=100, SIZE=500 + room, SIZE_USED=400),
+        "VM_QUOTA": tag("VM", SYSTEM_DISK_SIZE=30 + room, SYSTEM_DISK_SIZE_USED=20),
+    }
+    documents = {
+        ("user", USER): tag("USER", ID=USER, **quotas if kind == "user" else {}),
+        ("group", GROUP): tag("GROUP", ID=GROUP, **quotas if kind == "group" else {}),
+        ("vm", 7): VM,
+        ("image", 1): tag("IMAGE", **IMAGE),
+        ("marketapp", 1): tag("MARKETPLACEAPP", SIZE=40),
+        ("imagepool", -2): f"<POOL>{IMAGES}</POOL>",
+        ("template", 3): tag("VMTEMPLATE", UID=USER, TEMPLATE=tag("DISK", IMAGE="base") + tag("DISK", IMAGE="own")),
+    }
+    answers = {(f"one.{name}.info", number): text for (name, number), text in documents.items()}
+    answers["one.vmpool.infoset", "7"] = f"<POOL>{VM}</POOL>"
+    oned.documents = {key: partial(lambda text, _name: [True, text, 0], text) for key, text in answers.items()}
+    oned.with_snapshots = [7] * has_snapshots
+
+
+@pytest.mark.parametrize("kind", ["user", "group"])
+@pytest.mark.parametrize(
+    ("size", "method", "arguments"),
+    [
+        (90, "vm.allocate", ("DISK=[IMAGE=BASE] DISK=[IMAGE_ID=1, SIZE=50] DISK=[IMAGE=own]",)),
+        (30, "vm.attach", (7, "DISK=[TYPE=fs, SIZE=30]")),
+        (40, "template.instantiate", (3, "", False, "", False)),
+        (80, "template.instantiate", (3, "", False, "", True)),
+        (80, "template.clone", (3, "copy", True)),
+        (20, "vm.diskresize", (7, 0, "120")),
+        (20, "vm.diskresize", (7, 1, "30")),
+        (100, "vm.disksnapshotcreate", (7, 0, "before")),
+        (100, "vm.disksaveas", (7, 0, "copy", "", -1)),
+        (40, "image.clone", (1, "copy", -1)),
+        (30, "image.allocate", ("SIZE=30", 100)),
+        (40, "image.allocate", ("FROM_APP=1", 100)),
+    ],
+)
+def test_growth_must_fit_beside_the_snapshots(gate, oned, kind, size, method, arguments):
+    set_quota(oned, kind, size - 1)
+    message = gate.call(f"one.{method}", SESSION, *arguments)[1]
+    assert f"The {kind}'s quota" in str(message) and "lacks 1 MiB" in message
+    set_quota(oned, kind, size)
+    assert gate.call(f"one.{method}", SESSION, *arguments)[0]
+
+
+def test_account_over_its_quota_can_do_whatever_adds_nothing_to_it(gate, oned):
+    set_quota(oned, "user", -50)
+    for method, *arguments in (
+        ("vm.attach", 7, "DISK=[IMAGE=own]"),
+        ("vm.snapshotdelete", 7, 0),
+        ("template.clone", 3, "copy", False),
+        ("image.allocate", "SIZE=30", 101),
+    ):
+        assert gate.call(f"one.{method}", SESSION, *arguments)[0], method
+    set_quota(oned, "user", -50, has_snapshots=False)
+    assert gate.call("one.image.allocate", SESSION, "SIZE=30", 100)[0]
+
+
+def test_datastore_guard_learns_the_room_for_an_image_of_unknown_size(gate, oned):
+    set_quota(oned, "group", 25)
+    oned.released.clear()
+    with ThreadPoolExecutor() as pool:
+        pool.submit(gate.call, "one.image.allocate", SESSION, 'PATH="http://images.invalid/a"', 100)
+        wait_until("the call", lambda: oned.received)
+        room = gate.send("http://images.invalid/a", "/importing", service=True)[1]
+        oned.released.set()
+    assert room == b"25"
