@@ -20,6 +20,11 @@ DOCUMENTATION:
       description: The name of the variable.
       type: str
       required: true
+    as_given:
+      description: Whether to leave out what other variables and the release imply.
+      type: bool
+      default: false
+      version_added: 0.11.0
 
 EXAMPLES: |
   - name: Show the port of the web interface

@@ -114,3 +114,10 @@ def test_image_with_missing_file_enters_error_state(solo: Oned) -> None:
 def test_pool_of_backup_jobs_is_empty(solo: Oned) -> None:
     """The clean-up after each backup reads this pool, even in a cloud that backs up no VM."""
     assert solo.call("one.backupjobpool.info", -2, -1, -1) == [True, "<BACKUPJOB_POOL></BACKUPJOB_POOL>", 0]
+
+
+def test_pool_is_served_in_pages(solo: Oned) -> None:
+    for name in "abc":
+        solo.call("one.template.allocate", f"NAME={name}")
+    pages = [solo.call("one.templatepool.info", -2, offset, -2)[1] for offset in (0, 2, 3)]
+    assert [page.count("<VMTEMPLATE>") for page in pages] == [2, 1, 0]

@@ -20,10 +20,12 @@ from jinja2 import is_undefined, pass_context
 
 
 @pass_context
-def setting(context: Any, name: str) -> Any:
+def setting(context: Any, name: str, as_given: bool = False) -> Any:
     """Return the normalized value of the named variable."""
     # A user's own playbook can call a role without the check in the filter `hosts`.
     former_names.refuse(former_names.find_former_variables([context]))
+    if as_given:
+        return _read_given(context, name)
     if name == "one_monitoring":
         return any(_read_given(context, switch) for switch in SERVER_SWITCHES)
     if name == "one_allow_list" and _read_given(context, name) == "auto":

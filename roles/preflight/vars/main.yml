@@ -12,7 +12,7 @@ __preflight_inspections:
   allow_list: >-
     {{ 'facts' in __preflight_facts and 'frontends' in group_names and __preflight_facts.facts.opennebula.version is not none
     and __preflight_facts.facts.opennebula.allow_list | default('enforce') != 'enforce'
-    and one_allow_list | default('') | string | trim | lower not in ['record', 'enforce'] }}
+    and 'one_allow_list' | nebula.ha.setting(as_given=true) == 'auto' }}
 
 # The results of preflight_facts for all hosts of this run. Their ansible_facts list every installed package, which is slow to template.
 __preflight_all: >-
