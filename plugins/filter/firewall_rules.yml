@@ -61,4 +61,5 @@ RETURN:
       - A dictionary with trusted (ip and ip6) and rules, in evaluation order. Each rule has purpose, protocol, ports
         (empty for a protocol without ports), open, to and to_family (the destination of an open rule), and ip and ip6
         (the allowed sources of a restricted rule).
+      - Its key local has the rules for the host's ordinary accounts, each with open, port and to (a list).
     type: dict

@@ -105,6 +105,9 @@ ansible_facts:
     ssh_port:
       description: The server port of this run's SSH connection, or V(0) if there is none.
       type: int
+    last_system_uid:
+      description: The highest UID of a system account.
+      type: int
     bare_metal:
       description: Whether the host is neither a VM nor a container.
       type: bool

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import os
+import re
 import subprocess
 from typing import Any
 
@@ -72,6 +73,12 @@ def ssh_port(processes: str = "/proc") -> int:
     return 0
 
 
+def last_system_uid(root: str) -> int:
+    """Return the highest ID that useradd, or adduser with its defaults, gives to a system account."""
+    limits = dict(re.findall(r"^\s*(SYS_UID_MAX|UID_MIN)\s+([0-9]+)", read(os.path.join(root, "etc/login.defs")), re.M))
+    return max(int(limits.get("SYS_UID_MAX") or int(limits.get("UID_MIN", 0)) - 1), 999)
+
+
 def can_write(path: str, uid: int, timeout: float) -> bool | None:
     """Return whether a user can write to a directory, or None if the check times out."""
     check = subprocess.Popen(
@@ -93,10 +100,11 @@ def can_write(path: str, uid: int, timeout: float) -> bool | None:
 
 
 def collect_facts(root: str) -> dict[str, Any]:
-    """Return the host key, virtualization and SSH port facts."""
+    """Return the facts about host keys, virtualization, the SSH port and accounts."""
     return {
         **host_keys(root),
         **virtualization("systemd-detect-virt"),
         "bare_metal": is_bare_metal("systemd-detect-virt"),
         "ssh_port": ssh_port(),
+        "last_system_uid": last_system_uid(root),
     }

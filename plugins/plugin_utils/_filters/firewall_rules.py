@@ -13,7 +13,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._api.connection import h
 from ansible_collections.nebula.ha.plugins.module_utils._network.ports import map_host_groups
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.series import inherit, of_every, series_of
 from ansible_collections.nebula.ha.plugins.plugin_utils._network.dedicated import NETWORKS, address_on
-from ansible_collections.nebula.ha.plugins.plugin_utils._network.firewall import networks, rules
+from ansible_collections.nebula.ha.plugins.plugin_utils._network.firewall import local_rules, networks, rules
 
 
 def firewall_rules(
@@ -41,6 +41,7 @@ def firewall_rules(
                 {**rule, "ip": list(rule["ip"]), "ip6": list(rule["ip6"])}
                 for rule in rules(table, name, groups, addresses, ports or {}, floating, leaving, dedicated)
             ],
+            "local": local_rules(table, name, groups, addresses, ports or {}, floating),
         }
     except ValueError as error:
         raise AnsibleFilterError(f"firewall_rules: {error}; run nebula.ha.preflight for details") from error

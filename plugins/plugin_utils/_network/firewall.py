@@ -16,6 +16,8 @@ from typing import Any
 
 from ansible_collections.nebula.ha.plugins.module_utils._network.ports import (
     GROUPS,
+    LOOPBACK,
+    OWN,
     SCRAPERS,
     SYSTEM,
     USERS,
@@ -27,6 +29,8 @@ from ansible_collections.nebula.ha.plugins.module_utils._network.ports import (
 )
 
 Network = ipaddress.IPv4Network | ipaddress.IPv6Network
+# These trust whoever connects from one of the cloud's hosts, and so does whatever the loopback proxy leads to.
+TRUSTING = ("oned", "API gate", "OneFlow", "memcached")
 
 
 @dataclass(frozen=True)
@@ -116,6 +120,31 @@ def rules(
         for (protocol, numbers), (_port, purposes, sources) in ordered
     ]
     return [asdict(rule) for rule in [*opened, *restricted]]
+
+
+def local_rules(
+    table: Sequence[Port],
+    name: str,
+    groups: Mapping[str, Sequence[str]],
+    addresses: Mapping[str, str],
+    values: Mapping[str, Any],
+    floating: str = "",
+) -> list[dict[str, Any]]:
+    """Return the rules for the connections of a host's ordinary accounts, in evaluation order.
+
+    A rule without addresses applies to all, because oned listens on every address of a front-end.
+    """
+    parts, opened, closed = set(map_host_groups(groups).get(name, ())), [], []
+    for port in table:
+        listeners = sorted({addresses[host] for group in port.groups for host in groups.get(group, ())})
+        if port.listens == VIRTUAL_IP and listeners:
+            opened.append({"open": True, "port": number_of(port, values), "to": [floating] if floating else listeners})
+        elif port.service in TRUSTING or port.role == "loopback_proxy":
+            is_reachable = listening(port, parts) or (port.listens != LOOPBACK and parts & set(port.sources))
+            if listeners and is_reachable:
+                to = {LOOPBACK: ["127.0.0.1"], OWN: listeners}.get(port.listens, [])
+                closed.append({"open": False, "port": number_of(port, values), "to": to})
+    return [*(rule for rule in opened if any(one["port"] == rule["port"] and not one["to"] for one in closed)), *closed]
 
 
 def _format_ports(port: Port, values: Mapping[str, Any]) -> str:

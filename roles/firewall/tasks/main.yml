@@ -18,3 +18,4 @@
     nft_table_description: Restrict the cloud's ports to the hosts that need them
     nft_table_packages: "{{ firewall_packages }}"
     nft_table_rules: "{{ lookup('nebula.ha.template', 'rules.nft.j2') }}"
+    nft_table_output_rules: "{{ lookup('nebula.ha.template', 'local.nft.j2') }}"

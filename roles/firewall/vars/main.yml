@@ -8,3 +8,5 @@ __firewall_policy: >-
 
 # The server port of Ansible's SSH connection, or 0 for another connection type.
 __firewall_ssh_port: "{{ ansible_facts['ssh_port'] | default(([0] + __firewall_connection.stdout | default('') | split) | last) }}"
+
+__firewall_last_system_uid: "{{ ansible_facts['last_system_uid'] | default(999) }}"

@@ -8,8 +8,11 @@
 # Description of the systemd unit.
 nft_table_description: Rules of nebula.ha
 
-# Rules of the table's only chain, which accepts by default.
+# Rules of the table's chain, which accepts by default.
 # nft_table_rules:
+
+# Rules for the host's own packets, in a second chain.
+nft_table_output_rules: ""
 
 # Hook of the chain. input filters packets, and prerouting translates their destination.
 nft_table_hook: input

@@ -16,9 +16,13 @@ argument_specs:
         type: str
         default: Rules of nebula.ha
       nft_table_rules:
-        description: Rules of the table's only chain, which accepts by default.
+        description: Rules of the table's chain, which accepts by default.
         type: str
         required: true
+      nft_table_output_rules:
+        description: Rules for the host's own packets, in a second chain.
+        type: str
+        default: ""
       nft_table_hook:
         description: Hook of the chain. C(input) filters packets, and C(prerouting) translates their destination.
         type: str

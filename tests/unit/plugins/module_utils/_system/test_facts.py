@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from plugins.module_utils._system.facts import host_keys, is_bare_metal, ssh_port, virtualization
+from plugins.module_utils._system.facts import host_keys, is_bare_metal, last_system_uid, ssh_port, virtualization
 
 
 def test_ssh_host_keys_use_ansible_fact_names(tmp_path: Path) -> None:
@@ -58,3 +58,13 @@ def test_host_is_bare_metal_only_without_any_virtualization(tmp_path, script, ex
     program.write_text(f"#!/bin/sh\n{script}\n")
     program.chmod(0o755)
     assert is_bare_metal(str(program)) == expected
+
+
+@pytest.mark.parametrize(
+    ("text", "uid"),
+    [("", 999), ("UID_MIN 500", 999), ("UID_MIN\t5000\n#SYS_UID_MAX 999", 4999), ("SYS_UID_MAX 1999", 1999)],
+)
+def test_system_accounts_end_where_useradd_ends_them(tmp_path, text, uid):
+    (tmp_path / "etc").mkdir()
+    (tmp_path / "etc/login.defs").write_text(text)
+    assert last_system_uid(str(tmp_path)) == uid
