@@ -8,6 +8,15 @@ breaking_changes:
   - >-
     API gate - an account could occupy twice its storage quota by adding disks after its VMs' snapshots. New disks and images
     must now fit beside the snapshots. **If you have halved a quota because of that, restore it.** Nothing is deleted.
+  - >-
+    firewall - any local account of a front-end, web host or load balancer could bypass the API gate. Only root, oneadmin and
+    system accounts can now connect to oned, the API gate, OneFlow and memcached, or to any other address on the ports 2633
+    and 2634. **For other local accounts, set** ``ONE_XMLRPC=https://VIRTUAL_IP:2633/RPC2``. In a cloud without load
+    balancers, they need ``sudo -u oneadmin`` or another computer.
+  - >-
+    API gate - a tenant who managed a network of the user or group oneadmin could add addresses to it, and so choose where a
+    web host opens an SSH or RDP console. **Only the group oneadmin can now add or enlarge such a network's ranges.** To keep
+    that right, give the network another owner and group; its VMs then have only VNC consoles.
 security_fixes:
   - >-
     API gate - any user of a network could lease the ``ETHER`` address that an imported VM had left, and then use other

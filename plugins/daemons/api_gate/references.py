@@ -56,6 +56,7 @@ async def check(call: Call, write: Write, lookups: Lookups) -> None:
     elif call.method == "one.template.update":
         await _check_template(write, lookups)
     elif write.kind in ("vn", "vntemplate"):
+        await _check_ranges(call, write, lookups)
         await _check_added(write, lambda parent: _list_groups([parent]), lookups)
     elif call.method == "one.vm.schedupdate":
         await _check_action(call, write, lookups)
@@ -78,6 +79,21 @@ async def _check_modes(call: Call, template: Element, lookups: Lookups) -> None:
             problem = f"Not authorized to perform USE NET [{number}]."
         if problem and not await lookups.is_administrator():
             raise Refusal(problem, AUTHORIZATION)
+
+
+async def _check_ranges(call: Call, write: Write, lookups: Lookups) -> None:
+    """Keep users from adding addresses to oneadmin's networks, to which the web hosts open SSH and RDP consoles."""
+    if call.method not in ("one.vn.add_ar", "one.vn.update_ar") or await lookups.is_administrator():
+        return
+    network = (await lookups.read_object("vn", write.target or 0)).document
+    if "0" not in (network.findtext("UID"), network.findtext("GID")):
+        return
+    stored = {templates.read_number(one, "AR_ID"): one for one in network.iterfind("AR_POOL/AR")}
+    for addresses in templates.select(write.template, "AR"):
+        old = stored.get(templates.read_number(addresses, "AR_ID"), Element(""))
+        size, limit = (templates.read_number(one, "SIZE") or 0 for one in (addresses, old))
+        if write.verb == "add_ar" or not 0 <= size <= limit:
+            raise Refusal("Not authorized. Only the group oneadmin may add addresses to its networks.", AUTHORIZATION)
 
 
 async def _check_backup(number: int, lookups: Lookups) -> None:

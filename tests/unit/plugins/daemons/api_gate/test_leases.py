@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""No user leases the address that an imported VM has left."""
+"""No user leases the address that an imported VM has left, or adds addresses to oneadmin's networks."""
 
 import pytest
 
@@ -76,3 +76,20 @@ def test_address_cannot_be_named(oned, call):
 def test_other_addresses_stay_available(oned, call):
     put_network(oned, 0)
     oned.call(*call)
+
+
+@pytest.mark.parametrize(("owner", "group"), [(0, 100), (5, 0)])
+def test_only_administrators_add_addresses_to_oneadmins_networks(oned, owner, group):
+    ranges = "<AR_POOL><AR><AR_ID>0</AR_ID><SIZE>10</SIZE></AR></AR_POOL>"
+    oned.put("vn", 8, rest=f"<GID>100</GID>{ranges}")
+    oned.put("vn", 9, rest=f"<GID>{group}</GID>{ranges}", owner=owner)
+    for verb, text in (
+        ("add_ar", "TYPE=IP4, IP=192.0.2.1, SIZE=1"),
+        ("update_ar", "SIZE=11"),
+        ("update_ar", "SIZE=-1"),
+    ):
+        oned.refuses("add addresses", f"vn.{verb}", 9, f"AR=[AR_ID=0, {text}]")
+        oned.call(f"vn.{verb}", 9, f"AR=[AR_ID=0, {text}]", user="oneadmin")
+        oned.call(f"vn.{verb}", 8, f"AR=[AR_ID=0, {text}]")
+    for text in ("SIZE=10", "SIZE=5", "DNS=192.0.2.1"):
+        oned.call("vn.update_ar", 9, f"AR=[AR_ID=0, {text}]")

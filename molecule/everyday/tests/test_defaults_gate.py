@@ -1,0 +1,81 @@
+"""What the API gate, the firewall and the database close by default."""
+
+import dataclasses
+
+import pytest
+
+from tests.support.client.rpc import call
+from tests.support.everyday.settings import GROUP
+from tests.support.everyday.snapshots import take
+from tests.support.everyday.tenant import DONE, temporary_tenant
+from tests.support.zone.api import wait_for
+
+SELF, MERGE = -1, 1
+
+
+def test_account_with_a_second_factor_needs_a_login_token(site):
+    with temporary_tenant(site, "test_defaults_gate-factor", GROUP) as user:
+        site.call("one.user.update", user.id, "FIREEDGE=[TWO_FACTOR_AUTH_SECRET=MFRGGZDFMZTWQ2LK]", MERGE)
+        with_password = (site.api, "one.user.info", (user.api.session, SELF), 20, site.ca)
+        assert "login token" in wait_for(lambda: call(*with_password).reason, bool, 30, 1)
+        user.send("POST", "user/login", user=user.name, expire=600, gid=-1)
+        token = site.read("user", user.id).findtext("LOGIN_TOKEN/TOKEN")
+        with_token = dataclasses.replace(site, session=f"{user.name}:{token}")
+        assert with_token.read("user", SELF).findtext("NAME") == user.name
+
+
+def test_tenant_gets_no_address_of_an_import_and_adds_none_to_oneadmins_network(site, tenant):
+    ordinary = "AR=[TYPE=IP4, IP=203.0.113.90, SIZE=1]"
+    network = site.call("one.vn.allocate", f'NAME="{tenant.name}" VN_MAD=dummy BRIDGE=imports {ordinary}', -1)
+    # Its group stays oneadmin, and it is deleted with the tenant.
+    site.call("one.vn.chown", network, tenant.id, -1)
+    site.call("one.vn.add_ar", network, 'AR=[TYPE=ETHER, SIZE=1, MAC="bc:24:11:00:13:04", NEBULA_HA_IMPORT=key]')
+    template = f"CPU=0.1 MEMORY=48 NIC=[NETWORK_ID={network}]"
+    tenant.api.call("one.vm.allocate", template, True)
+    with pytest.raises(AssertionError, match=f"onevnet rmar {network} 1"):
+        tenant.api.call("one.vm.allocate", template, True)
+    with pytest.raises(AssertionError, match="add addresses"):
+        tenant.api.call("one.vn.update_ar", network, "AR=[AR_ID=0, SIZE=2]")
+
+
+def test_images_must_fit_beside_the_snapshots(site, stranger):
+    vm = stranger.start("limited")
+    datastore, size = (int(vm.read().findtext(f"TEMPLATE/DISK/{key}")) for key in ("DATASTORE_ID", "SIZE"))
+    take(vm)
+    site.call("one.user.quota", stranger.id, f"DATASTORE=[ID={datastore},SIZE={2 * size + 1}]")
+    upload = stranger.web.upload("large", bytes(2 * 2**20))
+    for source, message in (("SIZE=2 FORMAT=raw", "lacks 1 MiB"), (f'PATH="{upload}"', "1 MiB that snapshots leave")):
+        with pytest.raises(AssertionError, match=message):
+            stranger.api.call("one.image.allocate", f"NAME=large TYPE=DATABLOCK {source}", datastore)
+    small = stranger.api.call("one.image.allocate", "NAME=small TYPE=DATABLOCK SIZE=1 FORMAT=raw", datastore)
+    stranger.wait_for_image(small)
+    vm.act("terminate-hard", DONE)
+
+
+def test_ordinary_local_account_reaches_only_the_public_api(site):
+    leader = site.leader()
+
+    def connects(user, url):
+        curl = f"curl --silent --insecure --noproxy '*' --max-time 20 --output /dev/null {url}"
+        # 7 is a failed connection.
+        return site.shell(leader.name, f"runuser --user {user} -- {curl} || echo $?").strip() != "7"
+
+    internal = [f"{leader.address}:{port}" for port in (2633, 2651, 2652, 2474)] + ["127.0.0.1:2633", "127.0.0.1:12633"]
+    for user, is_admitted in (("nobody", False), ("oneadmin", True), ("root", True)):
+        assert {connects(user, f"http://{endpoint}/alive") for endpoint in internal} == {is_admitted}, user
+    assert connects("nobody", site.api)
+
+
+def test_oversized_write_is_dropped_and_the_zone_goes_on(site, tenant):
+    leader = site.leader().name
+    # Without the trigger, this test could stop the zone.
+    assert "nebula_limit_records" in site.shell(leader, "mariadb opennebula --execute 'SHOW TRIGGERS'")
+    template = tenant.api.call("one.template.allocate", "NAME=oversized")
+    large = "".join(f'{name}="{"x" * 1_700_000}"\n' for name in "AB")
+    call(site.endpoints[leader], "one.template.update", (site.session, template, large, MERGE), 60)
+    site.call("one.template.update", template, "NOTE=small", MERGE)
+    assert [one.tag for one in site.read("template", template).find("TEMPLATE")] == ["NOTE"]
+    assert site.leader().name == leader
+    for host in site.endpoints:
+        gaps = "mariadb opennebula --skip-column-names --execute 'SELECT COUNT(*) FROM nebula_no_effect WHERE gap'"
+        assert site.shell(host, gaps).strip() == "0"
