@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Collection, Mapping
 from xml.etree.ElementTree import Element
 
@@ -29,6 +30,13 @@ def choose_mode(choice: bool | None, recorded: str, nodes: Collection[str], is_n
 def is_first_filter(recorded: str, nodes: Collection[str]) -> bool:
     """Return whether the zone's VMs are unfiltered so far. A run that adds a node may not see the others."""
     return set(nodes) == {OFF} or (not recorded and HOSTS not in nodes)
+
+
+def list_storage_names(source: str, options: str, monitors: Collection[str]) -> set[str]:
+    """Return the DNS names in a mount's source, in GlusterFS's mount options, and among Ceph's monitors."""
+    servers = [source.rpartition(":")[0], *re.findall(r"volfile-servers?=([^,]+)", options), *monitors]
+    words = (word for text in servers for word in re.split("[,:]", re.sub(r"\[.*?]", "", text)))
+    return {word for word in words if re.fullmatch(r"[\w.-]*[A-Za-z][\w.-]*", word)}
 
 
 def find_conflicts(vms: Element, networks: Element, config: Mapping[str, Collection[str]]) -> list[str]:

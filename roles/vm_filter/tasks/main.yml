@@ -4,6 +4,9 @@
     addresses: >-
       {{ [inventory_hostname | nebula.ha.host_address(hostvars), inventory_hostname | nebula.ha.host_address(hostvars, 'storage'),
       inventory_hostname | nebula.ha.host_address(hostvars, 'migration')] }}
+    mount_source: "{{ 'one_datastore_source' | nebula.ha.setting }}"
+    mount_options: "{{ __vm_filter_volfile_servers }}"
+    monitors: "{{ 'one_ceph_monitors' | nebula.ha.setting }}"
   register: __vm_filter_info
   tags: "{{ 'install configure service' | nebula.ha.step_tags }}"
 

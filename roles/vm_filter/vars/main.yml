@@ -17,6 +17,8 @@ __vm_filter_addresses: >-
   + ['one_virtual_ip' | nebula.ha.setting] }}
 __vm_filter_storage: >-
   {{ ['one_datastore_source', 'one_datastore_options', 'one_ceph_monitors'] | map('nebula.ha.setting') | flatten | join(' ') }}
+# The other mount options may hold a secret, which a module would log.
+__vm_filter_volfile_servers: "{{ 'one_datastore_options' | nebula.ha.setting | regex_findall('volfile-servers?=[^,]+') | join(',') }}"
 __vm_filter_ipv4: '(?<![\w./-])(?:\d{1,3}\.){3}\d{1,3}(?![\w.-])'
 __vm_filter_config:
   cloud: "{{ __vm_filter_addresses | select | unique | sort }}"
@@ -26,6 +28,7 @@ __vm_filter_config:
   exempt_vms: "{{ [vm_filter_exempt_vms] | flatten | join(',') | split(',') | map('trim') | select | list }}"
 # A host that this run leaves out keeps its MAC addresses.
 __vm_filter_node_config:
+  storage: "{{ (__vm_filter_config.storage + __vm_filter_info.storage) | unique }}"
   mode: "{{ __vm_filter_zone.enforces }}"
   macs: "{{ dict((__vm_filter_info.known_macs | combine(__vm_filter_macs)).items() | selectattr('0', 'in', __vm_filter_hosts)) }}"
 

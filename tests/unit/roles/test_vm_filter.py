@@ -13,8 +13,10 @@ PLAY = """
   gather_facts: false
   tasks:
     - ansible.builtin.group_by: {key: nodes}
+    - ansible.builtin.add_host: {name: cache, groups: caches, one_address: 192.0.2.14, ansible_connection: simulated,
+        ansible_python_interpreter: /usr/bin/python3, one_subnet: 192.0.2.0/24, one_storage_subnet: 10.0.0.0/24}
 - name: Run the role
-  hosts: frontends:!down
+  hosts: caches:frontends:!down
   gather_facts: false
   roles: [nebula.ha.vm_filter]
 """
@@ -37,8 +39,11 @@ def run_role(directory: Path, mode: str, **variables: Any) -> dict[tuple[str, st
     known = {"node": ["old"], "down": ["kept"], "removed": ["gone"]}
     results = {
         "all": {"service": [{}], "command": [{"rc": 0, "stdout": DRIVER}], "zone_isolation": [{"enforces": mode}]},
+        "cache": {"vm_filter_info": [{"macs": ["c"]}]},
         "fe": {"vm_filter_info": [{"macs": ["a"], "known_macs": {}, "enforces": "off"}]},
-        "node": {"vm_filter_info": [{"macs": ["b"], "known_macs": known, "enforces": "leases"}]},
+        "node": {
+            "vm_filter_info": [{"macs": ["b"], "known_macs": known, "storage": ["192.0.2.64"], "enforces": "leases"}]
+        },
     }
     calls = run_play(directory, PLAY, HOSTS, results, **VARIABLES, **variables)
     return {(host, module): given for host, module, given in calls}
@@ -49,6 +54,8 @@ def test_nodes_enforce_the_zones_mode_without_the_variable(tmp_path: Path) -> No
     asked, frontend, node = calls["fe", "zone_isolation"], calls["fe", "service"], calls["node", "service"]
     assert (asked.get("choice"), asked["nodes"], asked["restoring"]) == (None, ["leases", "unknown"], False)
     assert calls["node", "vm_filter_info"]["addresses"][:2] == ["192.0.2.12", "10.0.0.12"]
+    assert calls["node", "vm_filter_info"]["mount_options"] == "volfile-servers=192.0.2.62:192.0.2.63"
+    assert [module for host, module in calls if host == "cache"] == ["vm_filter_info"]
     assert "sync http://192.0.2.11:2633/RPC2 down node\n" in frontend["files"][f"/etc/systemd/system/{UNITS[1]}"]
     assert (list(frontend["units"]), list(node["units"])) == (UNITS[1:], UNITS)
     assert "removes" in calls["node", "command"] and "removes" not in calls["fe", "command"]
@@ -56,15 +63,15 @@ def test_nodes_enforce_the_zones_mode_without_the_variable(tmp_path: Path) -> No
     assert list(frontend["files"])[-3:] == list(node["files"])[-3:] == hooks
     assert json.loads(node["files"]["/etc/nebula-ha/vm-filter.json"]) == {
         "cloud": [
-            *(f"10.0.0.{number}" for number in range(11, 14)),
-            *(f"192.0.2.{number}" for number in range(10, 14)),
+            *(f"10.0.0.{number}" for number in range(11, 15)),
+            *(f"192.0.2.{number}" for number in range(10, 15)),
         ],
         "trusted": [],
-        "storage": ["192.0.2.61", "192.0.2.62", "192.0.2.63"],
+        "storage": ["192.0.2.61", "192.0.2.62", "192.0.2.63", "192.0.2.64"],
         "exempt_networks": ["routed", "5"],
         "exempt_vms": ["12"],
         "mode": "hosts",
-        "macs": {"fe": ["a"], "node": ["b"], "down": ["kept"]},
+        "macs": {"cache": ["c"], "fe": ["a"], "node": ["b"], "down": ["kept"]},
     }
 
 

@@ -2,6 +2,7 @@
 """A zone gets its default isolation once, and keeps it."""
 
 import json
+import socket
 from xml.etree.ElementTree import fromstring
 
 import pytest
@@ -75,6 +76,24 @@ def test_lease_in_an_unfiltered_network_is_no_conflict(driver, exempt, count):
     vms = "<P><VM><ID>7</ID><TEMPLATE><NIC><IP>192.0.2.11</IP><NETWORK_ID>3</NETWORK_ID></NIC></TEMPLATE></VM></P>"
     networks = f"<P><VNET><ID>3</ID><NAME>private</NAME><VN_MAD>{driver}</VN_MAD></VNET></P>"
     assert len(find_conflicts(fromstring(vms), fromstring(networks), CONFIG | {"exempt_networks": exempt})) == count
+
+
+def test_storage_servers_that_the_inventory_names_by_dns_are_resolved(run, monkeypatch):
+    known = {"a.example": "192.0.2.61", "b": "192.0.2.62", "self": "127.0.1.1", "mon": "192.0.2.63"}
+    asked = set()
+
+    def resolve(name):
+        asked.add(name)
+        if name not in known:
+            raise socket.gaierror
+        return name, [], [known[name]]
+
+    monkeypatch.setattr(socket, "gethostbyname_ex", resolve)
+    monkeypatch.setattr(AnsibleModule, "run_command", lambda *_args, **_options: (0, "[]", ""))
+    storage = {"mount_source": "a.example:/one", "mount_options": "volfile-servers=b:self:gone:192.0.2.64"}
+    result = run("vm_filter_info", addresses=["192.0.2.11", ""], monitors=["mon:3300"], **storage)
+    assert result["storage"] == ["192.0.2.11", "192.0.2.61", "192.0.2.62", "192.0.2.63"]
+    assert asked == {*known, "gone"}
 
 
 def test_only_interfaces_with_the_clouds_addresses_name_a_hosts_macs(run, tmp_path, monkeypatch):
