@@ -175,6 +175,7 @@ SOAK = [
     scenario("interrupted-deploy", "KILLED_TRIALS=20", suffix="often"),
     *other_scenarios([*TEST, *TEST_ALL]),
     *(scenario("takeover", f"NEBULA_FORMAT={number}", suffix=str(number), markers=EVERY) for number in FORMATS),
+    scenario("takeover", f"NEBULA_FORMAT={FORMATS[-1]}", "NEBULA_HANDWRITTEN=1", suffix="handwritten"),
     scenario("random-faults", "LAB_STORAGE_NETWORK=1", "PYTEST_ADDOPTS=-k 'test_0 or host1'", suffix="storage"),
     scenario("random-faults", "FAULT_SEEDS=new new new new new", "PYTEST_ADDOPTS=-k 'test_0 or seeds'", suffix="often"),
     scenario("server-down", DEBIAN_12, "PYTEST_ADDOPTS=-x -k test_upgrade_debian", suffix="upgrade", markers=EVERY),
@@ -193,6 +194,9 @@ REUSES = {
     "everyday": ("everyday/tests/test_vms.py", "everyday/tests/test_storage.py"),
     "boundaries": tuple(
         f"everyday/tests/test_{name}.py" for name in ("api_gate", "boundary_accounts", "secrets", "z_drill")
+    ),
+    "defaults": tuple(
+        f"everyday/tests/test_defaults_{name}.py" for name in ("zone", "isolation", "gate", "restore", "failover")
     ),
     "restore": ("everyday/tests/test_owner.py",),
     "database-crash": ("release/test_cloud.py::test_database_crash_of_a_follower_causes_no_election",),

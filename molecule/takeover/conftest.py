@@ -1,6 +1,8 @@
 """The cloud of the scenario `takeover`, as the earlier release deploys it."""
 
 import json
+import os
+import re
 import shutil
 from collections.abc import Iterator
 from pathlib import Path
@@ -16,6 +18,11 @@ from tests.support.new_inventory import Operator, get_source
 from tests.support.takeover import FIRST_FORMAT, FROM_INIT, SELF_SERVICE, once
 
 FORMAT = Path(__file__).resolve().parent / f"format{earlier.selected_format()}"
+
+
+def omit_safe_settings(path: Path) -> None:
+    """Delete what `init` sets and a hand-written inventory usually lacks, so that the release's defaults apply."""
+    path.write_text(re.sub(r"(?m)^ *(one_vm_isolation|one_allow_list|DHCP): .*\n", "", path.read_text()))
 
 
 @pytest.fixture(scope="session")
@@ -35,6 +42,8 @@ def inventory(lab, machines, standin) -> Iterator[Path]:
     if FROM_INIT:
         operator = Operator(lab, machines, earlier.checkout())
         once(lab, "init", lambda: operator.init_with_guest(one_virtual_ip=str(lab.floating)))
+        if os.environ.get("NEBULA_HANDWRITTEN"):
+            omit_safe_settings(path / "group_vars/all/cloud.yml")
         for name in ("operator.yml", "standin.yml" if standin else "tenant.yml"):
             shutil.copy(FORMAT / "vars" / name, path / "group_vars/all")
         once(lab, "backup-password", lambda: operator.run("secrets").must_succeed())
