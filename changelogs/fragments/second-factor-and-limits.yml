@@ -22,6 +22,3 @@ security_fixes:
     API gate - any user of a network could lease the ``ETHER`` address that an imported VM had left, and then use other
     guests' IP addresses. Such a request is now refused, also if all earlier ranges are full. The message names the range
     to remove.
-  - >-
-    frontend - an object that outgrew the API gate's limit could stop all writes. The leader's database now drops a write of
-    more than 3 MiB. ``site`` adds that limit once no object exceeds 1 MiB, and names those that do.

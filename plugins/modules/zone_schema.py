@@ -42,13 +42,6 @@ options:
     type: bool
     default: true
     version_added: 0.10.0
-  limit_records:
-    description: >-
-      Whether a trigger keeps the leader from storing a record that is too large to replicate. It is not added while an
-      object exceeds 1 MiB, because that could no longer change.
-    type: bool
-    default: true
-    version_added: 0.11.0
   user:
     description: >-
       Database user of oned. Its account for localhost owns the triggers, so that C(onedb) can restore its own dumps.
@@ -81,7 +74,6 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule, missing_required_lib
 from ansible_collections.nebula.ha.plugins.module_utils._database import triggers
-from ansible_collections.nebula.ha.plugins.module_utils._database.log_table import LogTable
 from ansible_collections.nebula.ha.plugins.module_utils._database.mariadb import OPTIONS
 
 try:
@@ -133,14 +125,11 @@ def list_trigger_changes(cursor: Any, params: Mapping[str, Any]) -> Iterator[str
     if "logdb" not in tables:
         return
     wanted: dict[str, tuple[str, str, str]] = {}
-    found = triggers.read_triggers(cursor)
     if can_own_trigger(cursor, params["user"]):
-        log, is_limited = LogTable(cursor.connection, pymysql.MySQLError), found.keys() >= triggers.LIMIT_RECORDS.keys()
-        if params["limit_records"] and (is_limited or not log.find_large_objects()):
-            wanted.update(triggers.LIMIT_RECORDS)
         wanted.update(triggers.KEEP_APPLIED if params["keep_applied"] else {})
         wanted.update(triggers.KEEP_TERM if params["keep_term"] and "system_attributes" in tables else {})
         wanted.update(triggers.watch_effects(tables) if params["watch_effects"] else {})
+    found = triggers.read_triggers(cursor)
     # Without the others, the trigger MARKING would take every record for a refused one.
     for name in sorted(found.keys() - wanted.keys(), key=lambda name: name != triggers.MARKING):
         yield f"DROP TRIGGER `{name}`"
@@ -174,7 +163,6 @@ def main() -> None:
             "keep_applied": {"type": "bool", "default": True},
             "keep_term": {"type": "bool", "default": True},
             "watch_effects": {"type": "bool", "default": True},
-            "limit_records": {"type": "bool", "default": True},
             "user": {"type": "str", "default": "oneadmin"},
             "wait": {"type": "float", "default": 600},
         },

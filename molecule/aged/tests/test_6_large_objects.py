@@ -1,4 +1,4 @@
-"""Without the database's limit, a large object stops all writes. After `recover`, it can be used and deleted."""
+"""An object that has grown past the API gate stops all writes. After `recover`, it can be used, shrunk and deleted."""
 
 from __future__ import annotations
 
@@ -44,8 +44,6 @@ def test_recover_commits_a_large_record_and_the_object_stays_usable(operator: Op
         return [problem for problem in operator.read_health()["problems"] if problem["code"] == "commits_stalled"]
 
     usual = read_timeouts(site)
-    for name in site.endpoints:
-        sql(site, name, "DROP TRIGGER nebula_limit_records")
     template = site.call("one.template.allocate", 'NAME = "large"')
     acknowledged = grow_until_writes_stop(site, template)
     (stall,) = wait_for(list_stalls, bool, 180)

@@ -1,4 +1,4 @@
-"""What the API gate, the firewall and the database close by default."""
+"""What the API gate and the firewall close by default."""
 
 import dataclasses
 
@@ -64,18 +64,3 @@ def test_ordinary_local_account_reaches_only_the_public_api(site):
     for user, is_admitted in (("nobody", False), ("oneadmin", True), ("root", True)):
         assert {connects(user, f"http://{endpoint}/alive") for endpoint in internal} == {is_admitted}, user
     assert connects("nobody", site.api)
-
-
-def test_oversized_write_is_dropped_and_the_zone_goes_on(site, tenant):
-    leader = site.leader().name
-    # Without the trigger, this test could stop the zone.
-    assert "nebula_limit_records" in site.shell(leader, "mariadb opennebula --execute 'SHOW TRIGGERS'")
-    template = tenant.api.call("one.template.allocate", "NAME=oversized")
-    large = "".join(f'{name}="{"x" * 1_700_000}"\n' for name in "AB")
-    call(site.endpoints[leader], "one.template.update", (site.session, template, large, MERGE), 60)
-    site.call("one.template.update", template, "NOTE=small", MERGE)
-    assert [one.tag for one in site.read("template", template).find("TEMPLATE")] == ["NOTE"]
-    assert site.leader().name == leader
-    for host in site.endpoints:
-        gaps = "mariadb opennebula --skip-column-names --execute 'SELECT COUNT(*) FROM nebula_no_effect WHERE gap'"
-        assert site.shell(host, gaps).strip() == "0"

@@ -12,10 +12,7 @@ Terms. oned takes the -1 of any failed authentication for term 4294967295, and i
 each term before it uses it. The database keeps the last real term instead, adds TERM_MARK, and accepts no record while
 that is there. No write is thus acknowledged in a restarted term, and a log that wrapped earlier needs no exemption.
 
-Sizes. Raft stops for good at a record that it cannot send in time. A leader that cannot store a record only drops that
-write (LogDB::_exec_wr). A follower must take whatever its leader has, and stores it with REPLACE instead of INSERT.
-
-All ignore root, as which playbooks, onedb and the start guard edit the database.
+Both ignore root, as which playbooks, onedb and the start guard edit the database.
 """
 
 from __future__ import annotations
@@ -24,14 +21,10 @@ import re
 from collections.abc import Iterator, Mapping
 from typing import Any
 
-from .._raft.large_records import LARGE
-
 # One row: the flag, and the range of records for which NO_EFFECT is complete. The name makes a dump load it after
 # that table, or a half-loaded database would tell the peers that every record has had an effect.
 WATCH = "nebula_watch"
 NO_EFFECT = "nebula_no_effect"
-# The bytes of the longest statement. That of a VM contains it up to three times.
-MAX_STATEMENT = 3 * LARGE
 # Number of records after which a row of NO_EFFECT is deleted, unless it is a gap.
 KEPT_RECORDS = 100_000
 # Tables that differ between the servers. oned and monitord write to no other without Raft (exec_local_wr in 7.4.1).
@@ -83,20 +76,6 @@ KEEP_TERM: Triggers = {
             "SIGNAL SQLSTATE '45000' SET MESSAGE_TEXT = 'oned has lost its Raft term and must restart'; END IF"
         ),
     ),
-}
-LIMIT_RECORDS: Triggers = {
-    "nebula_limit_records": (
-        "BEFORE INSERT",
-        "logdb",
-        (
-            # zlib shrinks text by less than 1,100 to 1. UNCOMPRESS takes the size of its buffer from the first bytes.
-            f"IF {_ONED} AND LENGTH(NEW.sqlcmd) > {MAX_STATEMENT // 1100} AND UNCOMPRESS(CONCAT("
-            f"UNHEX('{MAX_STATEMENT.to_bytes(4, 'little').hex()}'), FROM_BASE64(NEW.sqlcmd))) IS NULL THEN "
-            "IF EXISTS (SELECT 1 FROM information_schema.processlist WHERE id = CONNECTION_ID() "
-            "AND info LIKE 'INSERT INTO logdb %') THEN "
-            "SIGNAL SQLSTATE '45000' SET MESSAGE_TEXT = 'The object is too large to replicate'; END IF; END IF"
-        ),
-    )
 }
 _WATCH_LOG: Triggers = {
     # The server has applied another leader's record at this index.

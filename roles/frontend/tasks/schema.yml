@@ -8,5 +8,4 @@
     keep_applied: "{{ 'keep_applied' | nebula.ha.works_around }}"
     keep_term: "{{ 'restarted_terms' | nebula.ha.works_around }}"
     watch_effects: "{{ 'missed_writes' | nebula.ha.works_around }}"
-    limit_records: "{{ 'api_gate' | nebula.ha.works_around }}"
   throttle: 1

@@ -3,15 +3,13 @@
 
 from __future__ import annotations
 
-import base64
 import subprocess
-import zlib
 from contextlib import suppress
 
 import pymysql
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.oned_start.election import LOCK
-from ansible_collections.nebula.ha.plugins.module_utils._database.triggers import MAX_STATEMENT, restore_term
+from ansible_collections.nebula.ha.plugins.module_utils._database.triggers import restore_term
 
 from tests.support.doubles.mariadb import needs_mariadb
 
@@ -77,7 +75,7 @@ def test_only_a_retransmitted_record_stays_applied(apply, server):
 
 def test_check_mode_changes_nothing_and_the_switches_undo_both(apply, server):
     assert apply(check=True)["statements"] == apply()["statements"] != []
-    off = dict.fromkeys(["purge_index", "keep_applied", "keep_term", "watch_effects", "limit_records"], False)
+    off = dict.fromkeys(["purge_index", "keep_applied", "keep_term", "watch_effects"], False)
     assert [apply(**off)["changed"], apply(**off)["changed"]] == [True, False]
     assert server.sql("SHOW TRIGGERS FROM zone; SHOW TABLES FROM zone LIKE 'nebula%'") == ""
     assert receive(server, 499, 5) == ["0", "0"]
@@ -240,28 +238,3 @@ def test_votes_and_a_log_that_wrapped_earlier_are_left_alone(oned, server):
 @pytest.mark.parametrize(("stored", "restored"), [(2**32 - 1, 7), (0, 7), (7, 7), (9, 9)])
 def test_term_from_before_the_triggers_is_raised_to_the_logs(stored, restored):
     assert restore_term(f"<TERM><![CDATA[{stored}]]></TERM>", 7) == f"<TERM><![CDATA[{restored}]]></TERM>"
-
-
-def store_record(oned, verb, size):
-    oned.index += 1
-    record = base64.b64encode(zlib.compress(b"x" * size, 9)).decode()
-    oned.run(f"{verb} INTO logdb VALUES ({oned.index}, 5, '{record}', 0, ~0, '0')")
-
-
-def test_only_a_leader_is_refused_an_oversized_record(oned, server):
-    store_record(oned, "INSERT", MAX_STATEMENT)
-    store_record(oned, "REPLACE", 4 * MAX_STATEMENT)
-    with pytest.raises(pymysql.MySQLError, match="too large to replicate"):
-        store_record(oned, "INSERT", MAX_STATEMENT + 1)
-    assert server.sql("SELECT MAX(log_index) FROM zone.logdb").strip() == str(oned.index - 1)
-    assert server.sql("SELECT COUNT(*) FROM zone.nebula_no_effect").strip() == "0"
-
-
-def test_large_object_postpones_the_limit_but_does_not_lift_it(apply, server):
-    def is_limited_with(size):
-        server.sql(f"REPLACE INTO zone.vm_pool VALUES (1, REPEAT('x', {size}))")
-        apply()
-        return "nebula_limit_records" in server.sql("SHOW TRIGGERS FROM zone")
-
-    server.sql("CREATE TABLE zone.vm_pool (oid INT PRIMARY KEY, body MEDIUMTEXT)")
-    assert list(map(is_limited_with, (2_000_000, 500_000, 2_000_000))) == [False, True, True]
