@@ -29,6 +29,8 @@ def test_tenant_gets_no_address_of_an_import_and_adds_none_to_oneadmins_network(
     network = site.call("one.vn.allocate", f'NAME="{tenant.name}" VN_MAD=dummy BRIDGE=imports {ordinary}', -1)
     # Its group stays oneadmin, and it is deleted with the tenant.
     site.call("one.vn.chown", network, tenant.id, -1)
+    # oned adds the first range once its driver has answered.
+    site.wait("vn", network, lambda one: one.find("AR_POOL/AR") is not None)
     site.call("one.vn.add_ar", network, 'AR=[TYPE=ETHER, SIZE=1, MAC="bc:24:11:00:13:04", NEBULA_HA_IMPORT=key]')
     template = f"CPU=0.1 MEMORY=48 NIC=[NETWORK_ID={network}]"
     tenant.api.call("one.vm.allocate", template, True)
