@@ -6,8 +6,9 @@ breaking_changes:
     interface, under Settings and Security, and use it instead of the password in scripts and the CLI. oneadmin's password
     still works from the cloud's hosts. With a second factor, oneadmin cannot open the status page while the zone is down.
   - >-
-    API gate - an account could occupy twice its storage quota by adding disks after its VMs' snapshots. New disks and images
-    must now fit beside the snapshots. **If you have halved a quota because of that, restore it.** Nothing is deleted.
+    API gate - an account could occupy twice its storage quota by adding disks after its VMs' snapshots. New disks and images,
+    and those that a user moves to another group, must now fit beside the snapshots. **If you have halved a quota because of
+    that, restore it.** Nothing is deleted.
   - >-
     firewall - any local account of a front-end, web host or load balancer could bypass the API gate. Only root, oneadmin and
     system accounts can now connect to oned, the API gate, OneFlow and memcached, or to any other address on the ports 2633

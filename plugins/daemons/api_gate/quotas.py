@@ -24,28 +24,38 @@ CDROM, RBD = "1", "3"
 _ADDS_DISKS = ("one.vm.allocate", "one.vm.attach", "one.template.instantiate", "one.vrouter.instantiate")
 _NAMES_DISK = ("one.vm.diskresize", "one.vm.disksaveas", "one.vm.disksnapshotcreate")
 _ADDS_IMAGES = ("one.image.allocate", "one.image.clone", "one.image.restore", "one.template.clone")
+_MOVES = {"one.vm.chown": "vm", "one.image.chown": "image"}
 
 
 async def check(call: Call, template: Element, lookups: Lookups, locks: Locks, held: AsyncExitStack) -> int | None:
     """Raise Refusal if a call needs the space of snapshots. Return the MiB that they leave it, if they limit it."""
-    if call.method not in (*_NAMES_DISK, *_ADDS_IMAGES) and (call.method not in _ADDS_DISKS or not _select(template)):
+    adds_disks = call.method in _ADDS_DISKS and _select(template)
+    if not adds_disks and call.method not in (*_NAMES_DISK, *_ADDS_IMAGES, *_MOVES):
         return None
     caller = await lookups.read_account()
     owners = {"user": caller.number, "group": caller.group}
+    brought: Counter[str] = Counter()
     if call.method in ("one.vm.attach", "one.vm.diskresize", "one.vm.disksnapshotcreate"):
         vm = await _read_named("vm", call, lookups)
         owners = {"user": _read_number(vm, "UID"), "group": _read_number(vm, "GID")}
+    elif call.method in _MOVES:
+        # Users move objects only between their own groups. Any other change is an administrator's decision.
+        if (group := call.number(3) or 0) not in caller.groups:
+            return None
+        moved = await _read_named(_MOVES[call.method], call, lookups)
+        owners = {} if group == _read_number(moved, "GID") else {"group": group}
+        brought = snapshot_quota.count_usage([moved])
     # oneadmin and its group have no quotas.
     owners = {kind: number for kind, number in owners.items() if number}
-    if not owners or not len(vms := await _read_vms_with_snapshots(owners, lookups)):
+    if not owners or not (len(vms := await _read_vms_with_snapshots(owners, lookups)) or +brought):
         return None
     left = []
     for kind, number in owners.items():
         account = await lookups.read_as_oneadmin(f"one.{kind}.info", number)
         usage = snapshot_quota.count_usage(snapshot_quota.list_owned(account, vms))
-        if not (limited := snapshot_quota.find_room(account, +usage)):
+        if not (limited := snapshot_quota.find_room(account, usage + brought)):
             continue
-        demand = +await _measure(call, template, lookups)
+        demand = brought + await _measure(call, template, lookups)
         await held.enter_async_context(locks.write(("quota", kind, number)))
         account = await lookups.read_as_oneadmin(f"one.{kind}.info", number)
         for key, room in snapshot_quota.find_room(account, limited.keys() & demand.keys()).items():
@@ -72,11 +82,13 @@ async def _measure(call: Call, template: Element, lookups: Lookups) -> Counter[s
         size = _read_number(disk, "SIZE")
         if call.method == "one.vm.diskresize":
             size = _parse_number(call.string(3)) - size
-        is_image = call.method == "one.vm.disksaveas" or "RBD" in map(disk.findtext, ("TYPE", "DISK_TYPE"))
-        is_image = is_image and not snapshot_quota.is_volatile(disk)
-        return Counter({disk.findtext("DATASTORE_ID", "") if is_image else VOLATILE: size})
-    if call.method == "one.image.clone":
-        image, target = await _read_named("image", call, lookups), call.number(3)
+        return Counter({_find_quota(disk, call.method == "one.vm.disksaveas"): size})
+    if call.method == "one.vm.chown":
+        owned = snapshot_quota.list_writable(await _read_named("vm", call, lookups)).values()
+        copies = (one for one in owned if one.findtext("PERSISTENT") != "YES")
+        return sum((Counter({_find_quota(one): _read_number(one, "SIZE")}) for one in copies), Counter())
+    if call.method in ("one.image.clone", "one.image.chown"):
+        image, target = await _read_named("image", call, lookups), None if call.method in _MOVES else call.number(3)
         key = image.findtext("DATASTORE_ID", "") if target is None or target < 0 else str(target)
         return Counter({key: _read_number(image, "SIZE")})
     if call.method in ("one.image.allocate", "one.image.restore"):
@@ -108,6 +120,11 @@ async def _measure_disks(disks: list[Element], lookups: Lookups, copies_images: 
                 candidates[key] = max(candidates[key], size, _read_number(image, "SIZE"))
         demand += candidates
     return demand
+
+
+def _find_quota(disk: Element, becomes_image: bool = False) -> str:
+    is_image = becomes_image or "RBD" in map(disk.findtext, ("TYPE", "DISK_TYPE"))
+    return disk.findtext("DATASTORE_ID", "") if is_image and not snapshot_quota.is_volatile(disk) else VOLATILE
 
 
 def _is_named(image: Element, disk: Element) -> bool:

@@ -64,16 +64,33 @@ def test_growth_must_fit_beside_the_snapshots(gate, oned, kind, size, method, ar
     assert gate.call(f"one.{method}", SESSION, *arguments)[0]
 
 
-def test_account_over_its_quota_can_do_whatever_adds_nothing_to_it(gate, oned):
-    set_quota(oned, "user", -50)
+@pytest.mark.parametrize(
+    ("size", "kind", "number", "has_snapshots"), [(200, "vm", 8, True), (100, "vm", 8, False), (40, "image", 1, True)]
+)
+def test_object_from_the_users_other_group_must_fit_with_its_snapshots(gate, oned, size, kind, number, has_snapshots):
+    moved = tostring(build_vm([CLONE], ID=8, UID=USER, GID=101), "unicode")
+
+    def move(room, group=GROUP):
+        set_quota(oned, "group", room, has_snapshots)
+        oned.documents["one.vm.info", 8] = lambda _name: [True, moved, 0]
+        return gate.call(f"one.{kind}.chown", SESSION, number, -1, group)
+
+    assert "lacks 1 MiB" in str(move(size - 1)[1])
+    assert move(size)[0] and move(-50, group=-1)[0]
+
+
+@pytest.mark.parametrize("kind", ["user", "group"])
+def test_account_over_its_quota_can_do_whatever_adds_nothing_to_it(gate, oned, kind):
+    set_quota(oned, kind, -50)
     for method, *arguments in (
         ("vm.attach", 7, "DISK=[IMAGE=own]"),
         ("vm.snapshotdelete", 7, 0),
+        ("vm.chown", 7, -1, GROUP),
         ("template.clone", 3, "copy", False),
         ("image.allocate", "SIZE=30", 101),
     ):
         assert gate.call(f"one.{method}", SESSION, *arguments)[0], method
-    set_quota(oned, "user", -50, has_snapshots=False)
+    set_quota(oned, kind, -50, has_snapshots=False)
     assert gate.call("one.image.allocate", SESSION, "SIZE=30", 100)[0]
 
 
