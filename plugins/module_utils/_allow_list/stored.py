@@ -24,6 +24,8 @@ SECTIONS = {
     "vn": "network",
     **{kind: kind for kind in ("vrouter", "vntemplate", "image", "secgroup", "vmgroup", "backupjob", "marketapp")},
 }
+# What `site` writes into declared users, and into the resources that it gives them.
+OWN_MARKS = ("NEBULA_HA_PASSWORD", "NEBULA_HA_OWNER")
 
 
 def list_objects(call: Call) -> Iterator[tuple[str, Element, bool]]:
@@ -39,7 +41,7 @@ def list_objects(call: Call) -> Iterator[tuple[str, Element, bool]]:
 def check_object(call: Call, allow_list: AllowList, kind: str, stored: Element) -> list[Finding]:
     """Check what a user may have written. oned rebuilds a VM's BACKUP_CONFIG from values that it has checked."""
     paths = ("NAME", "TEMPLATE/*", "USER_TEMPLATE/*", "AR_POOL/AR", "ROLES/ROLE")
-    attributes = [attribute for path in paths for attribute in stored.iterfind(path)]
+    attributes = [attribute for path in paths for attribute in stored.iterfind(path) if attribute.tag not in OWN_MARKS]
     # A pool has only the IDs of scheduled actions.
     if stored.find("SCHED_ACTIONS/ID") is not None:
         whole = read(call, f"one.{kind}.info", int(stored.findtext("ID", "")))

@@ -5,6 +5,8 @@ from collections import defaultdict
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.api_gate.audit import UNLISTED, AuditLog, Entry
+from ansible_collections.nebula.ha.plugins.module_utils._resources.account_plan import FINGERPRINT
+from ansible_collections.nebula.ha.plugins.module_utils._resources.ownership import DECLARED_OWNER
 
 from tests.support.doubles.oned import SESSION, ApiDispatcher
 
@@ -68,6 +70,14 @@ def test_stored_value_is_listed_unless_an_administrator_has_set_it(inspect, oned
     assert ("OS/BOOTLOADER" in objection, "secret" in objection) == (True, False)
     assert sources == ["template 1", "vm 2", "vm 3"]
     assert inspect(extra={"vm/OS/BOOTLOADER": "word"})["unlisted"] == {}
+
+
+def test_marks_of_declared_users_and_their_resources_are_not_listed(inspect, oned):
+    oned.add("user", ALICE, f"<{FINGERPRINT}>ab:12</{FINGERPRINT}>")
+    for kind in ("template", "secgroup", "vmgroup"):
+        oned.add(kind, ALICE, f"<{DECLARED_OWNER}>alice</{DECLARED_OWNER}>")
+    oned.add("template", ALICE, "<NEBULA_HA_PRIORITY>1</NEBULA_HA_PRIORITY>")
+    assert list(inspect()["unlisted"].values()) == [["template 1"]]
 
 
 def test_unresponsive_oned_is_reported_without_failing(inspect, oned):
