@@ -52,7 +52,9 @@ def test_default_vdc_has_all_hosts_and_datastores_but_no_cluster(site: Site, new
     vdc = site.read("vdc", DEFAULT_VDC)
     paths = ("CLUSTERS/CLUSTER/CLUSTER_ID", "HOSTS/HOST/HOST_ID", "DATASTORES/DATASTORE/DATASTORE_ID")
     assert [vdc.findtext(path) for path in paths] == [None, str(EVERY), str(EVERY)]
-    assert all(f"<{tag}>" in newcomer.api.call(f"one.{tag.lower()}pool.info") for tag in ("HOST", "DATASTORE"))
+    assert "<DATASTORE>" in newcomer.api.call("one.datastorepool.info")
+    # The scheduler requires MANAGE, which does not let a user list the hosts.
+    assert f"@{newcomer.read('user', newcomer.id).findtext('GID')} HOST/* MANAGE #{ZONE}" in site.call("one.acl.info")
 
 
 def test_new_group_leases_only_in_a_shared_network(site: Site, newcomer, network: int) -> None:
