@@ -9,20 +9,21 @@ from ansible_collections.nebula.ha.plugins.plugin_utils._settings.leaving_units 
 MONITORING = [
     f"nebula-{name}.service" for name in ("alertmanager", "prometheus", "exporter", "probes", "node-exporter")
 ] + ["nebula-status.socket"]
+BASE = ["nebula-firewall", "nebula-clock-wait", "nebula-restart-reset.timer"]
 
 
 def test_units_stop_in_reverse_start_order() -> None:
     units = leaving_units(["frontends", "balancers", "all"])
     assert units[: len(MONITORING) + 2] == [*MONITORING, "nebula-backup.service", "keepalived"]
     assert units.index("opennebula") < units.index("mariadb")
-    assert units[-2:] == ["nebula-firewall", "nebula-clock-wait"]
+    assert units[-len(BASE) :] == BASE
     assert len(units) == len(set(units))
 
 
 def test_removing_a_cache_host_stops_only_the_cache_units() -> None:
     # The VM filter's role reads every host's MAC addresses. Its units do not exist on a cache.
     filters = ["nebula-vm-filter.service", "nebula-vm-filter-sync.service"]
-    assert leaving_units(["caches"]) == [*MONITORING, *filters, "memcached", "nebula-firewall", "nebula-clock-wait"]
+    assert leaving_units(["caches"]) == [*MONITORING, *filters, "memcached", *BASE]
 
 
 def test_removing_a_host_stops_the_units_of_every_role() -> None:

@@ -1,0 +1,2 @@
+---
+- nebula-restart-reset.timer
