@@ -17,6 +17,7 @@ from . import accounts, vm_records
 from .survey import Survey, sequence
 from .vm_records import Outcome
 from .vm_template import set_text
+from .zone_reset import ACCOUNTS
 
 LIVING = f"state <> {DONE}"
 # Rows that act on existing VMs come from the current database, with the condition that selects them. Old scheduled
@@ -144,8 +145,12 @@ class Merge:
         """Revive no credential or role. onedb fsck derives the groups' members from the users."""
         users, live = current.documents("user_pool"), current.documents("group_pool")
         groups = self._scratch.documents("group_pool")
-        for oid, user in self._scratch.documents("user_pool").items():
-            self._scratch.update("user_pool", oid, accounts.merge_user(user, users.get(oid), groups, live))
+        for oid, saved in self._scratch.documents("user_pool").items():
+            user = accounts.merge_user(saved, users.get(oid), groups, live)
+            if oid in ACCOUNTS:
+                # The cloud needs them, also if their current records are missing or damaged.
+                set_text(user, "ENABLED", 1)
+            self._scratch.update("user_pool", oid, user)
         for oid in groups.keys() & live.keys():
             for admin in accounts.demote(groups[oid], live[oid], users):
                 self._scratch.update("group_pool", oid, groups[oid])

@@ -209,6 +209,16 @@ def test_deleted_user_returns_disabled_and_without_tokens(saved, current):
     assert read_user(saved, 5, "ENABLED", "PASSWORD", "GID", "LOGIN_TOKEN/TOKEN") == ["0", "old", "0", ""]
 
 
+@pytest.mark.parametrize("loss", ["DELETE FROM {db}.user_pool", "UPDATE {db}.user_pool SET body = '<USER'"])
+def test_oneadmin_and_serveradmin_return_enabled(saved, current, loss):
+    for oid in (0, 1, 5):
+        for database in (saved, current):
+            add(database, "user", oid, f"user{oid}", account(0))
+    current.query(loss)
+    Merge(saved, current, observe()).execute(NODES, "")
+    assert [read_user(saved, oid, "ENABLED") for oid in (0, 1, 5)] == [["1"], ["1"], ["0"]]
+
+
 def test_restore_without_a_current_database_revokes_tokens_and_keeps_users_enabled(saved):
     for oid in (0, 5):
         add(saved, "user", oid, f"user{oid}", account(0))
