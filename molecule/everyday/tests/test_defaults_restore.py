@@ -6,13 +6,14 @@ The restores replace the cloud's database, so nothing may run beside them.
 
 import re
 import secrets
+import xml.etree.ElementTree as ET
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
 from tests.support.client.rpc import call
 from tests.support.everyday.backups import back_up
-from tests.support.everyday.tenant import DONE, HOLD, RefusedError, Vm, to_xml
+from tests.support.everyday.tenant import DONE, HOLD, RefusedError, Tenant, Vm, to_xml
 from tests.support.guests.cloud import POWEROFF, RUNNING
 from tests.support.tenants.users import list_ids
 from tests.support.zone.api import wait_for
@@ -62,6 +63,11 @@ def test_web_interface_shows_the_template_only_with_the_new_disks(tenant, stoppe
         stopped.send("POST", "save", name=name, persistent=False)
 
 
+def list_rules(site):
+    """oned lists the rules that it has loaded in another order than those that it has created."""
+    return {rule.findtext("STRING") for rule in ET.fromstring(site.call("one.acl.info"))}
+
+
 @pytest.fixture
 def restore(backups, operator, site):
     """Yield a function that makes a backup, and returns its ID and the function that restores it."""
@@ -96,7 +102,7 @@ def test_restore_revives_no_credential(site, restore):
     site.call("one.user.enable", users["disabled"], False)
     site.call("one.user.delete", users["deleted"])
     site.call("one.user.delgroup", users["demoted"], group)
-    rules = site.call("one.acl.info")
+    rules = list_rules(site)
     go_back()
 
     def admits(fate, secret):
@@ -105,7 +111,7 @@ def test_restore_revives_no_credential(site, restore):
     assert [admits("changed", secret) for secret in (new, old, token)] == [True, False, False]
     assert [admits(fate, old) for fate in ("demoted", "disabled", "deleted")] == [True, False, False]
     assert site.read("group", group).find(f"*[ID='{users['demoted']}']") is None
-    assert site.call("one.acl.info") == rules
+    assert list_rules(site) == rules
     site.call("one.user.enable", users["deleted"], True)
     assert wait_for(lambda: admits("deleted", old), bool, 60)
     for user in users.values():
@@ -117,7 +123,8 @@ def test_restore_revives_no_credential(site, restore):
 def test_vm_newer_than_the_control_plane_returns_to_its_owner(site, tenant, restore):
     """The VM and the database are lost. The last step of a whole cloud's restore needs no new hosts."""
     backup, go_back = restore()
-    newer = tenant.start("newer")
+    # The tenant's web session may be older than the previous restore.
+    newer = Tenant(tenant.api, tenant.id).start("newer")
     mark, address = newer.write_mark(), newer.guest.address
     back_up(site, newer)
     newer.act("terminate-hard", DONE)
