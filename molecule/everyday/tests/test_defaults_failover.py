@@ -13,7 +13,7 @@ def read_unit(site: Site, host: str, unit: str, name: str) -> str:
 
 def test_guest_gets_the_recorded_size_after_an_interrupted_resize(site: Site, vm: Vm) -> None:
     mark, leader = vm.write_mark(), site.leader().name
-    drivers = " ".join(site.shell(leader, "pgrep --full '^ruby .*/one_vmm_exec.rb'").split())
+    drivers = " ".join(site.shell(leader, "pgrep --uid oneadmin --full /mads/one_vmm_exec.rb").split())
     site.shell(leader, f"kill -STOP {drivers}")
     try:
         vm.owner.api.call("one.vm.diskresize", vm.id, 0, "32")
