@@ -15,13 +15,14 @@ const OWNER_BACKUPS = process.env.FIREEDGE_OWNER_BACKUPS === 'true'
 const IS_ENFORCED = process.env.FIREEDGE_ALLOW_LIST === 'enforce'
 const ADMITTED = (process.env.FIREEDGE_ALLOW_LIST_EXTRA ?? '').split(',')
 
+// A role's form sends no snapshot's name or ID, and reports success before oned refuses that.
+const ROLE_SNAPSHOTS = ['create', 'revert', 'delete'].flatMap((verb) => [`snapshot-${verb}`, `disk-snapshot-${verb}`])
+
 // The actions that oned refuses, by view and page.
 const REFUSED_TO_GROUP_ADMINS = {
   VM: ['migrate', 'live-migrate', 'resched', 'unresched', 'recover', 'nic-update', 'pci-attach', 'pci-detach', 'create_app_dialog'],
   'SERVICE-TEMPLATE': ['create_app_dialog'],
   'MARKETPLACE-APP': ['create_dialog'],
-  // A role's form sends no snapshot's name or ID.
-  SERVICE: ['create', 'revert', 'delete'].flatMap((verb) => [`snapshot-${verb}`, `disk-snapshot-${verb}`]),
   GROUP: ['create_dialog', 'edit_admins'],
 }
 const REFUSED_TO_USERS = { ...REFUSED_TO_GROUP_ADMINS, VROUTER: ['instantiate_dialog'], everywhere: ['chown'] }
@@ -83,17 +84,23 @@ const adjustVmPage = (page) => {
   if (tab) tab.actions = { 'backup-configure': OWNER_BACKUPS, ...tab.actions }
 }
 
+const disable = (page, names) => {
+  for (const actions of listActions(page)) {
+    for (const name of names) actions[name] &&= false
+  }
+}
+
 const adjustViews = (views) => {
+  for (const page of Object.values(views).flat()) {
+    if (page?.resource_name === 'SERVICE') disable(page, ROLE_SNAPSHOTS)
+  }
   for (const [view, refused] of Object.entries(REFUSED)) {
     if (!Array.isArray(views[view])) continue
 
     views[view] = views[view].filter((page) => page.resource_name !== 'KUBERNETES')
     for (const page of views[view]) {
       if (page.resource_name === 'VM') adjustVmPage(page)
-      const names = [...(refused[page.resource_name] ?? []), ...(refused.everywhere ?? [])]
-      for (const actions of listActions(page)) {
-        for (const name of names) actions[name] &&= false
-      }
+      disable(page, [...(refused[page.resource_name] ?? []), ...(refused.everywhere ?? [])])
     }
   }
 }

@@ -83,6 +83,15 @@ def test_reservations_stay_but_snapshots_of_roles_and_new_admins_go() -> None:
     assert [name for page in adjusted for name, enabled in page["actions"].items() if enabled] == ["reserve_dialog"]
 
 
+def test_no_view_offers_snapshots_of_roles() -> None:
+    actions = {"snapshot-create": True, "reboot": True}
+    pages = [{"resource_name": page, "info-tabs": {"tab": {"actions": actions}}} for page in ("SERVICE", "VM")]
+    adjusted = respond({"data": {"views": {"admin": pages, "custom": pages}}})["data"]["views"]
+    for service, vm in (adjusted["admin"], adjusted["custom"]):
+        assert service["info-tabs"]["tab"]["actions"] == {"snapshot-create": False, "reboot": True}
+        assert vm == pages[1]
+
+
 def test_unlisted_fields_are_disabled_only_while_the_list_refuses_them() -> None:
     def list_restricted(**settings: str) -> Any:
         config = {"data": {"VM_RESTRICTED_ATTR": "PCI"}}
