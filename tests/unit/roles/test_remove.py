@@ -6,8 +6,9 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
+import yaml
 
-from tests.unit.roles.simulated_hosts import run_play
+from tests.unit.roles.simulated_hosts import ROOT, run_play
 
 CONFIRM = """
 - name: Run the role on the controller
@@ -48,6 +49,15 @@ def test_host_removal_changes_nothing_if_ansible_limit_skips_its_confirmation(tm
     with pytest.raises(AssertionError, match="add localhost to the limit"):
         run_play(tmp_path, CONFIRM + ZONE, HOSTS, {"all": {}}, "--limit=!fe1", "--extra-vars=remove_host=fe4,fe5")
     assert (tmp_path / "calls").read_text() == ""
+
+
+def test_only_a_leaving_load_balancer_loses_the_acme_secrets(tmp_path: Path) -> None:
+    (tmp_path / "groups.ini").write_text("[balancers]\nfe1\nfe4\n[leaving]\nfe4\nfe5\n")
+    play = ZONE.replace("frontends", "leaving").replace("zone", "host")
+    calls = run_play(tmp_path, play, HOSTS, {"all": {}}, f"--inventory={tmp_path / 'groups.ini'}")
+    deleted = [(host, given["path"]) for host, _module, given in calls if given.get("state") == "absent"]
+    balancer = yaml.safe_load((ROOT / "roles/balancer/vars/main.yml").read_text())
+    assert deleted == [("fe4", balancer[f"__balancer_acme_{name}"]) for name in ("settings", "state")]
 
 
 def test_no_host_is_removed_while_vms_may_have_an_old_ceph_key(tmp_path: Path) -> None:
