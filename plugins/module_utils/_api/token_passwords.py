@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import re
 import secrets
+from collections.abc import Container
 from xml.etree.ElementTree import fromstring
 
 from .client import ALL_OWNERS, MERGE, Client
@@ -33,12 +34,18 @@ def _replace(client: Client, user: int, old: str, wait: float) -> None:
     )
 
 
-def replace_unused(client: Client, wait: float) -> list[int]:
-    """Replace each generated value on which no VM's token depends. Return the IDs of the users who keep theirs."""
+def replace_unused(client: Client, wait: float, known: Container[int] = ()) -> list[int]:
+    """Replace each generated value on which no VM's token depends. Return the IDs of the users who keep theirs.
+
+    Those of an earlier result, `known`, keep it without a query of all VMs.
+    """
     kept, creators, next_vm = [], set(), 0
     for user in client.info(fromstring, "one.userpool.info").findall("USER"):
         uid, old = int(user.findtext("ID", "")), user.findtext(PATH, "")
         if not GENERATED.fullmatch(old):
+            continue
+        if uid in known:
+            kept.append(uid)
             continue
         # Before each change, because users keep creating VMs. Only a VM with a token has CREATED_BY.
         for vm in client.info(fromstring, "one.vmpool.infoextended", ALL_OWNERS, next_vm, LAST, NOT_DONE):

@@ -4,10 +4,12 @@ __leader_services_leader_marker: /run/nebula-health-agent/leads
 
 __leader_services_program: /usr/local/lib/nebula-ha/leader_services
 __leader_services_lost_uploads: /usr/local/lib/nebula-ha/lost_uploads
+__leader_services_weak_tokens: /usr/local/lib/nebula-ha/weak_tokens
 __leader_services_directory: /usr/local/lib/nebula-ha/leader-services
 __leader_services_code: >-
   {{ lookup('nebula.ha.program', 'leader_services', directory=__leader_services_directory,
-  launchers={__leader_services_program: 'reconcile', __leader_services_lost_uploads: 'lost_uploads'}) }}
+  launchers={__leader_services_program: 'reconcile', __leader_services_lost_uploads: 'lost_uploads',
+  __leader_services_weak_tokens: 'weak_tokens'}) }}
 # Earlier releases of lost_uploads imported this package from the health agent's directory.
 __leader_services_old_library: /usr/local/lib/nebula-ha/health-agent/zone
 # Each web host stores uploaded files in a subdirectory with its name (role sunstone).
@@ -19,10 +21,11 @@ __leader_services_units: "{{ 'leader_services' | nebula.ha.of_series | map(attri
 # The showback timer's service is also protected against a manual start on a follower.
 __leader_services_guarded: "{{ __leader_services_units + ['opennebula-showback.service'] }}"
 
-# The role's own units, which start and stop the leader's services and run the cleanup once per term.
+# The role's own units, which start and stop the leader's services, run the cleanup once per term, and replace weak secrets.
 __leader_services_own_units:
   - nebula-leader-services.service
   - nebula-lost-uploads.service
+  - nebula-weak-tokens.service
   - nebula-leader-services.path
   - nebula-leader-services.timer
 

@@ -6,6 +6,7 @@ import time
 from xml.etree.ElementTree import fromstring
 
 import pytest
+from ansible_collections.nebula.ha.plugins.daemons.leader_services import weak_tokens
 from ansible_collections.nebula.ha.plugins.module_utils._api.client import Client
 from ansible_collections.nebula.ha.plugins.modules import server_password
 
@@ -102,6 +103,32 @@ def test_vm_without_a_token_does_not_keep_a_weak_token_password(host):
     host.call("one.vm.allocate", 'CPU=1\nMEMORY=64\nCONTEXT=[NETWORK="YES"]', True)
     assert host.module(state="stored", password=NEXT)["warnings"] == []
     assert [len(value) for value in set(host.token_passwords())] == [48, 48]
+
+
+def test_leader_replaces_a_new_users_token_password_and_reads_the_vms_only_then(host, tmp_path, monkeypatch, capsys):
+    methods, call = [], Client.call
+
+    def record(client, method, *arguments):
+        methods.append(method)
+        return call(client, method, *arguments)
+
+    def run(port=host.port):
+        methods.clear()
+        arguments = [f"http://127.0.0.1:{port}/RPC2", str(tmp_path / "kept"), f"--auth={host.home / 'one_auth'}"]
+        return weak_tokens.main(arguments)
+
+    monkeypatch.setattr(Client, "call", record)
+    host.call("one.vm.allocate", 'CPU=1\nMEMORY=64\nCONTEXT=[TOKEN="YES"]', True)
+    in_use = host.token_passwords()[0]
+    run()
+    host.call("one.user.allocate", "eve", "pw", "core")
+    run()
+    oneadmin, _serveradmin, eve = after = host.token_passwords()
+    assert (oneadmin, len(eve)) == (in_use, 48)
+    assert (run(), methods, host.token_passwords()) == (0, ["one.userpool.info"], after)
+
+    assert run(free_port()) == 0
+    assert "may keep a weak TOKEN_PASSWORD" in capsys.readouterr().err
 
 
 def test_host_without_opennebula_is_left_alone(run, tmp_path):
