@@ -196,7 +196,8 @@ REUSES = {
         f"everyday/tests/test_{name}.py" for name in ("api_gate", "boundary_accounts", "secrets", "z_drill")
     ),
     "defaults": tuple(
-        f"everyday/tests/test_defaults_{name}.py" for name in ("zone", "isolation", "gate", "restore", "failover")
+        f"everyday/tests/test_defaults_{name}.py"
+        for name in ("zone", "isolation", "gate", "secrets", "restore", "failover")
     ),
     "restore": ("everyday/tests/test_owner.py",),
     "database-crash": ("release/test_cloud.py::test_database_crash_of_a_follower_causes_no_election",),
