@@ -10,8 +10,8 @@ from tests.support.everyday.tenant import to_xml
 from tests.support.gateway.rig import Machine
 from tests.support.guests.cloud import RUNNING
 
-WITNESS, UNLEASED = "203.0.113.129", "203.0.113.130"
-PING = f"busybox ping -c 2 -W 2 -I {{}} {WITNESS} >/dev/null && echo reached || echo lost"
+UNLEASED = "203.0.113.130"
+PING = "busybox ping -c 2 -W 2 -I {} $(cat /run/witness) >/dev/null && echo reached || echo lost"
 # Starting and stopping the unit both flush all rules.
 RESTART = """
 if systemctl --quiet is-active nftables; then systemctl restart nftables
@@ -35,17 +35,19 @@ def forbidden(site, vm):
 def witness(lab, vm, forbidden):
     """A computer that returns the guest's pings whatever their source. The guest claims none of them by ARP."""
     own, borrowed = vm.guest.address, " ".join([*forbidden, UNLEASED])
+    # The lab server would masquerade packets to an address outside its subnet.
+    address = lab.subnet[9]
     with ExitStack() as stack:
         machine = Machine(stack)
         pair = f"p{machine.pid} up master {lab.bridge} type veth peer name eth0 netns {machine.pid}"
         subprocess.run(["ip", "link", "add", *pair.split()], check=True)
         machine.run(f"""
-            ip link set eth0 up; ip address add {WITNESS}/32 dev eth0; ip route add {own} dev eth0
+            ip link set eth0 up; ip address add {address}/32 dev eth0; ip route add {own} dev eth0
             for one in {borrowed}; do ip route add $one via {own} dev eth0; done
         """)
         errors = vm.run(f"""
             cd /proc/sys/net/ipv4/conf/all; echo 1 >arp_ignore; echo 2 >arp_announce
-            ip route add {WITNESS} dev eth0
+            echo {address} >/run/witness
             for one in {borrowed}; do ip address add $one/32 dev lo; done
         """)
         assert not errors
