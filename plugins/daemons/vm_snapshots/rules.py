@@ -50,11 +50,12 @@ def check_disks(vm: Element) -> None:
     """Refuse a snapshot that could not be reverted as a whole."""
     if vm.findtext(f"{HISTORY}/TM_MAD") != "shared":
         raise DiskError("Snapshots on Ceph need a shared system datastore. Take disk snapshots instead.")
+    covered = snapshot_quota.list_disks(vm)
     for number, disk in snapshot_quota.list_writable(vm).items():
         if _read(disk, "SHAREABLE") == "YES":
             raise DiskError(f"Disk {number} is shared with other VMs. Detach it, or take disk snapshots instead.")
         # A revert boots the guest, which discards its swap space.
-        if number not in snapshot_quota.list_disks(vm) and _read(disk, "TYPE") != "SWAP":
+        if number not in covered and _read(disk, "TYPE") != "SWAP":
             raise DiskError(f"Disk {number} is not in Ceph, unlike the others. Take disk snapshots instead.")
 
 
