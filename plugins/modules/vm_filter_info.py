@@ -9,7 +9,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: vm_filter_info
 short_description: Read a host's MAC addresses and the state of its VM filter
-version_added: 0.10.0
+version_added: 0.11.0
 author:
   - Nebula HA contributors (@nebula-ha)
 description:

@@ -9,7 +9,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: zone_isolation
 short_description: Choose and record how far a zone's VMs are isolated
-version_added: 0.10.0
+version_added: 0.11.0
 author:
   - Nebula HA contributors (@nebula-ha)
 description:
