@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """NICs that are not bound to their leases, on real tap devices: they cannot pose as a host, and keep all else."""
 
+import json
 import os
 import socket
 import subprocess
@@ -10,6 +11,8 @@ from ansible_collections.nebula.ha.plugins.daemons.vm_filter import cli
 from ansible_collections.nebula.ha.plugins.daemons.vm_filter.zone import Zone
 from ansible_collections.nebula.ha.plugins.module_utils._health.checks.isolation import probe_filter
 from ansible_collections.nebula.ha.plugins.module_utils._network import vm_filter
+
+from tests.support.pace import wait_until
 
 from .node import ALL, BRIDGE_MAC, IP, LEASED, NODE, OTHER, OTHER_MAC, PEER, TAP, arp, ipv4, make_zone, network, tagged
 from .test_cli import FRAMES
@@ -34,6 +37,10 @@ LAN = {**network(DHCP="YES"), "NAME": "lan", "VN_MAD": "fw"}
 def configure(node, mode="hosts", **more):
     node.configure(mode=mode, macs={"peer": [PEER_MAC], "cache": [CACHE_MAC]}, **more)
     assert cli.main(["load"]) == 0
+
+
+def read_link(name):
+    return json.loads(subprocess.check_output(["ip", "-json", "-details", "link", "show", name]))[0]
 
 
 def list_passing(node):
@@ -62,6 +69,9 @@ def test_hosts_pass_through_an_uplink_that_is_named_like_a_tap_device(node):
     node.sync(make_zone(LAN))
     commands = "link add one-up up master br0 type veth peer name far\nlink set far up"
     subprocess.run(["ip", "-batch", "-"], input=commands, text=True, check=True)
+    # The kernel handles a new carrier in the background, and drops frames until then.
+    wait_until("both ends work", lambda: read_link("far")["operstate"] == read_link("one-up")["operstate"] == "UP")
+    wait_until("the port forwards", lambda: read_link("one-up")["linkinfo"]["info_slave_data"]["state"] == "forwarding")
     with socket.socket(socket.AF_PACKET, socket.SOCK_RAW) as far, socket.socket(type=socket.SOCK_DGRAM) as service:
         service.bind(("", 4124))
         service.settimeout(30)
