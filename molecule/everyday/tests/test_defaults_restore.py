@@ -95,7 +95,8 @@ def test_restore_revives_no_credential(site, restore):
         fate: site.call("one.user.allocate", f"{prefix}-{fate}", old, "core", [USERS_GROUP, group])
         for fate in ("changed", "disabled", "deleted", "demoted")
     }
-    site.call("one.user.login", f"{prefix}-changed", token, -1, -1)
+    # oned gives a token for all groups only to a caller who has the same groups.
+    site.call("one.user.login", f"{prefix}-changed", token, -1, USERS_GROUP)
     site.call("one.group.addadmin", group, users["demoted"])
     _backup, go_back = restore()
     site.call("one.user.passwd", users["changed"], new)

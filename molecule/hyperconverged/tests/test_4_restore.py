@@ -162,7 +162,7 @@ def test_restoring_an_older_database_keeps_vms_running(site: Site, inventory: Pa
     moved, *_others = spread(site)
     deleted = site.call("one.user.allocate", f"deleted-{database}", "a-long-password", "core", [1])
     changed = site.call("one.user.allocate", f"changed-{database}", "a-long-password", "core", [1, 0])
-    site.call("one.user.login", f"changed-{database}", "", -1, -1)
+    site.call("one.user.login", f"changed-{database}", "", -1, 1)
     backup = back_up(inventory)
     site.call("one.user.delete", deleted)
     site.call("one.user.passwd", changed, "another-long-password")
