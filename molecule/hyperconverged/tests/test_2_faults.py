@@ -162,9 +162,8 @@ def test_leader_steps_down_when_its_host_is_blocklisted_in_ceph(site: Site, inve
     site.shell(other, f"ceph osd blocklist add {leader.address}")
     try:
         journal = "journalctl --unit nebula-vm-failover --since -2min --output cat"
-        assert "another one leads" in wait_for(
-            lambda: site.shell(leader.name, journal), lambda log: "leads." in log, 90
-        )
+        kill = "Killing oned, because this leader's host is blocklisted"
+        assert kill in wait_for(lambda: site.shell(leader.name, journal), lambda log: kill in log, 90)
         site.wait_for_api()
         assert site.leader() != leader
         assert "ceph_blocklisted" in health(inventory)["codes"]

@@ -20,6 +20,7 @@ from pathlib import Path
 from ...module_utils._ceph import rotation
 from ..lib.files import write_json
 from ..lib.journal import ERROR, log
+from ..lib.oned_kill import ONED, kill_oned
 from ..lib.process import ANY_STATUS, run
 from .config import Config
 from .decide.holds import DETOUR, DISK, MONITOR, MTU, OSD, RELAY, RESEND, select
@@ -45,7 +46,6 @@ RULES = (
 )
 # Just before the main table. The prohibition follows the local table even where a VRF has moved that.
 RELAY_PREFERENCE = 32764, 32765
-ONED = "opennebula.service"
 
 
 @dataclass
@@ -202,8 +202,7 @@ class Host:
         if running:
             run("systemctl", "stop", "--no-block", *running)
         if ONED in running:
-            # During a graceful stop, a leader would apply its uncommitted records on the next leader's heartbeat.
-            run("systemctl", "kill", "--kill-who=main", "--signal=KILL", ONED, accepted=ANY_STATUS)
+            kill_oned("its host is taken out of service for a bad link")
 
     def _apply_network(self, wanted: Changes) -> None:
         record = self._record

@@ -8,17 +8,13 @@ Such a leader can neither blocklist a node, nor copy images, nor check a VM's di
 
 from __future__ import annotations
 
-import os
-import signal
 import time
-from collections.abc import Callable, Collection, Mapping
-from contextlib import suppress
+from collections.abc import Callable
 
 from ....module_utils._api.client import CallError, Client
 from ....module_utils._api.model import ServerState
-from ....module_utils._fencing.ceph_blocklist import Blocklist
-from ...lib import process
-from ...lib.journal import WARNING, log
+from ....module_utils._raft.stop_policy import LeaderStops, Stop
+from ...lib.oned_kill import kill_oned
 from ..agent.protocol import CEPH, Report
 from ..ceph import Ceph, CephError
 from ..config import Config
@@ -36,28 +32,13 @@ CALL_TIMEOUT_S = 2.0
 LOST_S = STORAGE_TIMEOUT_S - POLL_S - 5.0
 
 
-def should_step_down(
-    blocklist: Blocklist, own: Collection[str], followers: Mapping[str, Collection[str]], servers: int
-) -> bool:
-    """Decide from the addresses of this host and of its working followers, which must have a quorum and a candidate."""
-    usable = any(not blocklist.covering(addresses) for addresses in followers.values())
-    return bool(blocklist.covering(own)) and usable and 2 * len(followers) > servers
-
-
-def kill_oned() -> None:
-    """Kill oned, which systemd then restarts as a follower. A graceful stop would not be restarted."""
-    command = ["systemctl", "show", "--value", "--property=MainPID", "opennebula.service"]
-    with suppress(OSError, ValueError):
-        if pid := int(process.run(*command, timeout=POLL_S).stdout):
-            os.kill(pid, signal.SIGKILL)
-
-
 class StepDown:
     """Watch this host's access to Ceph while this front-end leads."""
 
     def __init__(self, config: Config, ceph: Ceph, book: AddressBook, get_session: Callable[[], str]) -> None:
         self._config, self._ceph, self._book, self._get_session = config, ceph, book, get_session
         self._agents = Agents(config)
+        self._stops = LeaderStops(Stop.STEP_DOWN)
         self._count = 0
         self._reaches_ceph = False
 
@@ -74,29 +55,33 @@ class StepDown:
         own = self._agents.query(config.name) if leads and config.name in config.addresses else None
         # An OSD does not answer a blocklisted host, so the agent's success saves the process that reads the blocklist.
         self._reaches_ceph = own is not None and own.storage.get(CEPH, 0.0) > 0
-        if self._has_lost_ceph(own):
-            log("This host alone has lost Ceph: restarting oned, so that another front-end leads.", WARNING)
-            kill_oned()
+        lost = self._has_lost_ceph(own)
+        # Without Ceph, reading the blocklist would only time out.
+        is_suspect = leads and config.own_ceph and not self._reaches_ceph and not lost
+        self._count = self._count + 1 if is_suspect and self._is_due() else 0
+        self._stops.observe(leads and not lost and not self._count, time.monotonic())
+        if lost:
+            self._step_down("this leader's host alone has lost Ceph")
+        elif self._count >= POLLS:
+            self._step_down("this leader's host is blocklisted in Ceph")
+
+    def _step_down(self, reason: str) -> None:
+        oned = Client(self._config.endpoint, self._get_session(), CALL_TIMEOUT_S)
+        try:
+            paused, needed = bool(read_pause(oned)), bool(leader.find_indispensable(self._config, oned))
+        except CallError:
             return
-        self._count = self._count + 1 if leads and config.own_ceph and not self._reaches_ceph and self._is_due() else 0
-        if self._count >= POLLS:
-            self._count = 0
-            log("This front-end is blocklisted in Ceph: restarting oned, so that another one leads.", WARNING)
-            kill_oned()
+        if self._stops.grant(time.monotonic(), needed=needed, paused=paused):
+            kill_oned(reason)
 
     def _has_lost_ceph(self, own: Report | None) -> bool:
-        config = self._config
         if own is None or own.outage(CEPH) < LOST_S:
             return False
-        if not has_lost(config.name, CEPH, self._agents.query_all(config.addresses), LOST_S):
-            return False
-        oned = Client(config.endpoint, self._get_session(), CALL_TIMEOUT_S)
-        try:
-            return not read_pause(oned) and not leader.find_indispensable(config, oned)
-        except CallError:
-            return False
+        return has_lost(self._config.name, CEPH, self._agents.query_all(self._config.addresses), LOST_S)
 
     def _is_due(self) -> bool:
+        """Return whether this host is blocklisted, and a follower's is not."""
+
         def addresses(name: str) -> set[str]:
             return self._book.seen_on([name]) - set(self._config.virtual_ips)
 
@@ -107,5 +92,5 @@ class StepDown:
         if not blocklist.covering(addresses(LOCAL)):
             return False
         peers = leader.read_peers(self._config, Client(self._config.endpoint, self._get_session(), CALL_TIMEOUT_S))
-        followers = {name: addresses(name) for name, status in peers.items() if status.state is ServerState.FOLLOWER}
-        return should_step_down(blocklist, addresses(LOCAL), followers, len(self._config.frontends) + 1)
+        followers = (name for name, status in peers.items() if status.state is ServerState.FOLLOWER)
+        return any(not blocklist.covering(addresses(name)) for name in followers)

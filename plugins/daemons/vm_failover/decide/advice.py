@@ -15,6 +15,7 @@ from itertools import permutations
 
 from ....module_utils._gray.diagnosis import is_busy
 from ....module_utils._gray.model import MANAGEMENT, Networks, Part, Suspect, Symptom
+from ....module_utils._raft.stop_policy import Stop, are_other_osds_up, find_objection, has_quorum_without
 from .holds import (
     CUT,
     DETOUR,
@@ -92,8 +93,8 @@ class View:
 
 def find_doubt(suspect: Suspect, view: View) -> str:
     """Return why no measure may begin against a suspect, as a clause; empty if one may."""
-    if view.paused:
-        return "HA is paused"
+    if objection := find_objection(Stop.MITIGATION, paused=view.paused):
+        return objection
     if suspect.part is Part.NETWORK:
         return "no single part can be blamed"
     if sum(not (one.disk and is_busy(one.disk)) for one in view.suspects) > 1:
@@ -194,7 +195,7 @@ def judge(node: str, measure: str, view: View) -> bool | None:
         return None
     absent = view.absent - {node}
     if kind == ZONE:
-        return 2 * len(view.serving - {node}) > len(view.frontends)
+        return has_quorum_without(node, view.serving, len(view.frontends))
     if kind == EDGE:
         return view.has_virtual_ip and not absent & view.frontends
     ceph = view.ceph
@@ -210,8 +211,8 @@ def judge(node: str, measure: str, view: View) -> bool | None:
     if absent & ceph.osds.keys():
         return False
     if kind == MONITOR:
-        return len(ceph.quorum - {node}) >= max(ceph.monitors - 1, ceph.monitors // 2 + 1)
-    return ceph.down <= set(ceph.osds.get(node, ()))
+        return has_quorum_without(node, ceph.quorum, ceph.monitors) and len(ceph.quorum | {node}) >= ceph.monitors
+    return are_other_osds_up(ceph.down, ceph.osds.get(node, ()))
 
 
 def _may_begin(node: str, measure: str, view: View) -> bool:
@@ -267,6 +268,6 @@ def explain(view: View) -> list[str]:
         steps = [(node, measure) for node, measure in plan(suspect, view) if kind_of(measure) != RESEND]
         if steps and not any(measure in view.measures.get(node, ()) for node, measure in steps):
             needed = any(judge(node, measure, view) is False for node, measure in steps)
-            if why := find_doubt(suspect, view) or ("the others cannot carry on alone" if needed else ""):
+            if why := find_doubt(suspect, view) or find_objection(Stop.MITIGATION, needed=needed):
                 messages.append(f"The fault of {' and '.join(suspect.hosts)} is only reported, because {why}")
     return messages

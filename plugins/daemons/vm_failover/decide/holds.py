@@ -13,6 +13,8 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any
 
+from ....module_utils._raft.stop_policy import back_off
+
 # "detour PEER RELAY", "relay PEER PEER", "mtu PEER BYTES" and "resend PEER" change routes. Their peers are addresses.
 DETOUR, RELAY, MTU, RESEND = "detour", "relay", "mtu", "resend"
 # "cut PEER" changes nothing: it tells the front-ends that the detour to a peer does not work.
@@ -99,7 +101,7 @@ class Hold:
 
     def scale(self, seconds: float) -> float:
         """Return a time that has grown with the relapses."""
-        return min(seconds * (1 << self.relapses), MAX_HOLD_S)
+        return back_off(seconds, self.relapses, MAX_HOLD_S)
 
     def abort(self, now: float) -> Hold:
         """End the measure early. It stays barred for a while, so that front-ends that disagree cause no flapping."""

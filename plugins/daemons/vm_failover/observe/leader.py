@@ -13,6 +13,7 @@ from urllib.parse import urlsplit
 
 from ....module_utils._api.client import CallError, Client, endpoint_url, poll_agent
 from ....module_utils._api.model import FailureKind, RaftStatus, ServerState
+from ....module_utils._raft.stop_policy import has_quorum_without
 from ..config import Config
 
 PEER_TIMEOUT_S = 2.0
@@ -59,7 +60,7 @@ def find_indispensable(config: Config, oned: Client, timeout: float = PEER_TIMEO
     serving = (ServerState.FOLLOWER, ServerState.LEADER)
     peers = read_peers(config, oned, timeout)
     working = {config.name, *(name for name, status in peers.items() if status.state in serving)}
-    return frozenset(() if 2 * (len(working) - 1) > len(config.frontends) + 1 else working)
+    return frozenset(() if has_quorum_without(config.name, working, len(config.frontends) + 1) else working)
 
 
 def is_stalled(config: Config, timeout: float) -> bool:

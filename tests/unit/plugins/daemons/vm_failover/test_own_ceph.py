@@ -4,8 +4,6 @@
 from __future__ import annotations
 
 import json
-import os
-import signal
 from dataclasses import replace
 from types import SimpleNamespace
 
@@ -18,7 +16,6 @@ from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.rules impo
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.state import BLOCKLISTED, Action, Lease
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.observe import addresses, leader
 from ansible_collections.nebula.ha.plugins.module_utils._api.model import ServerState
-from ansible_collections.nebula.ha.plugins.module_utils._fencing.ceph_blocklist import Blocklist
 from ansible_collections.nebula.ha.plugins.module_utils._placement.scheduler import UNKNOWN
 from ansible_collections.nebula.ha.plugins.module_utils._placement.vm_pool import parse_guests
 
@@ -109,24 +106,6 @@ def test_fenced_node_is_powered_on_even_if_ceph_has_no_quorum(site, ceph_hosts, 
     assert "on" in site.bmc_log
 
 
-@pytest.mark.parametrize(
-    ("listed", "followers", "servers", "due"),
-    [
-        ((1,), (2, 3), 3, True),
-        ((1, 2), (2, 3), 3, True),
-        ((1,), (2, 3, 4), 5, True),
-        ((2,), (2, 3), 3, False),
-        ((1, 2, 3), (2, 3), 3, False),
-        ((1,), (2,), 3, False),
-        ((1,), (2, 3), 5, False),
-    ],
-)
-def test_blocklisted_leader_steps_down_only_with_quorum_and_a_successor(listed, followers, servers, due):
-    blocklist = Blocklist(tuple(f"192.0.2.{n}" for n in listed))
-    others = {f"fe{n}": [f"192.0.2.{n}"] for n in followers}
-    assert step_down.should_step_down(blocklist, ["192.0.2.1"], others, servers) is due
-
-
 @pytest.fixture
 def count_kills(site, ceph_hosts, monkeypatch):
     """Return a function that polls as a leader with two followers, and returns how often oned was killed."""
@@ -138,7 +117,8 @@ def count_kills(site, ceph_hosts, monkeypatch):
     book.refresh(book.hosts, ceph)
     peers = dict.fromkeys(config.frontends, SimpleNamespace(state=ServerState.FOLLOWER))
     monkeypatch.setattr(leader, "read_peers", lambda *_arguments: peers)
-    monkeypatch.setattr(step_down, "kill_oned", lambda: kills.append(1))
+    monkeypatch.setattr(step_down, "read_pause", lambda _oned: "")
+    monkeypatch.setattr(step_down, "kill_oned", kills.append)
     watcher = step_down.StepDown(config, ceph, book, lambda: "")
 
     def poll(times):
@@ -156,6 +136,35 @@ def test_blocklisted_leader_steps_down_after_three_consecutive_polls(ceph_hosts,
     assert count_kills(3) == 0, "neither the virtual IP nor a single client is the host"
     ceph_hosts.blocklist = {"192.0.2.11"}
     assert [count_kills(1) for _time in range(4)] == [0, 0, 1, 1]
+    assert count_kills(10) == 1, "a leader that is elected again backs off"
+
+
+def test_blocklisted_leader_steps_down_only_after_the_pause(ceph_hosts, count_kills, monkeypatch):
+    ceph_hosts.blocklist = {"192.0.2.11"}
+    with monkeypatch.context() as patch:
+        patch.setattr(step_down, "read_pause", lambda _oned: "on")
+        assert count_kills(5) == 0
+    assert count_kills(1) == 1
+
+
+@pytest.mark.parametrize(
+    ("listed", "followers", "kills"),
+    [
+        ((11, 12), ("fe2", "fe3"), 1),
+        ((12,), ("fe2", "fe3"), 0),
+        ((11, 12, 13), ("fe2", "fe3"), 0),
+        ((11,), ("fe2",), 0),
+    ],
+)
+def test_blocklisted_leader_steps_down_only_with_quorum_and_a_successor(
+    ceph_hosts, request, monkeypatch, listed, followers, kills
+):
+    ceph_hosts.links.update(fe2=[link("br0", "192.0.2.12/24")], fe3=[link("br0", "192.0.2.13/24")])
+    count_kills = request.getfixturevalue("count_kills")
+    peers = dict.fromkeys(followers, SimpleNamespace(state=ServerState.FOLLOWER))
+    monkeypatch.setattr(leader, "read_peers", lambda *_arguments: peers)
+    ceph_hosts.blocklist = {f"192.0.2.{number}" for number in listed}
+    assert count_kills(3) == kills
 
 
 @pytest.mark.parametrize(("storage", "kills"), [({CEPH: 30.0}, 0), ({CEPH: -3.0}, 1), ({}, 1), (None, 1)])
@@ -172,16 +181,3 @@ def test_blocklisted_follower_is_not_killed(site, ceph_hosts, count_kills):
     ceph_hosts.blocklist = {"192.0.2.11"}
     site.config.leads.unlink()
     assert count_kills(3) == 0
-
-
-@pytest.mark.parametrize(
-    ("script", "killed"), [("echo 4242", [(4242, signal.SIGKILL)]), ("echo 0", []), ("exit 1", [])]
-)
-def test_leader_steps_down_by_killing_oned_only_if_systemd_reports_its_pid(tmp_path, monkeypatch, script, killed):
-    (tmp_path / "systemctl").write_text(f"#!/bin/sh\n{script}\n")
-    (tmp_path / "systemctl").chmod(0o755)
-    monkeypatch.setenv("PATH", str(tmp_path))
-    signals = []
-    monkeypatch.setattr(os, "kill", lambda *arguments: signals.append(arguments))
-    step_down.kill_oned()
-    assert signals == killed
