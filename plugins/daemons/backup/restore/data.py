@@ -32,6 +32,8 @@ from .vm_template import ORIGIN_ATTRIBUTE
 SLOTS = 3
 REPORT_S = 10.0
 IN_USE = "What a VM has written to this persistent image since is in that VM's backup."
+UNREAD = "VMs may be missing, because these backups could not be read"
+UNREAD_REMEDY = "Repair them and repeat this run, or run `nebula.ha.restore -e restore_confirm=true` to do without"
 
 # Restores an item, and returns a message.
 Action = Callable[[Report], str]
@@ -124,9 +126,15 @@ class DataRestore:
         yield from self._add_images(zone, parts, bool(lost))
         if since is not None:
             yield from self._add_vms(zone, parts, lost, starts, since)
-        yield from execute(self._actions)
+        try:
+            yield from execute(self._actions)
+        except CloudError as error:
+            raise CloudError(". ".join([str(error), *self._explain_unread()])) from None
         if self._unread:
-            raise CloudError(f"VMs may be missing; the next run seeks them again. {'. '.join(self._unread)}")
+            raise CloudError(". ".join(["All readable backups are restored", *self._explain_unread()]))
+
+    def _explain_unread(self) -> list[str]:
+        return [f"{UNREAD}: {'; '.join(self._unread)}", UNREAD_REMEDY] if self._unread else []
 
     def _add_images(self, zone: Zone, parts: Collection[Snapshot], vms_lost: bool) -> Iterator[str]:
         datastores, saved = zone.datastores(), {part.value(IMAGE): part for part in parts}

@@ -105,11 +105,18 @@ def test_only_vms_that_were_running_start_and_a_repetition_restores_nothing(clou
 def test_vms_with_unlisted_backups_return_on_hold_although_a_repository_is_unreadable(cloud):
     cloud.add_vm(7, saved=False)
     cloud.unlisted, cloud.errors = [7, 8], ["vms/9: no route"]
-    with pytest.raises(CloudError, match=r"VMs may be missing.*vms/9: no route"):
+    with pytest.raises(CloudError, match=r"are restored. VMs may be missing.*vms/9: no route.*restore_confirm"):
         cloud.restore(7)
     assert (cloud.started, sorted(cloud.lines)) == ({7: False, 8: False}, ["VM 7 was restored.", "VM 8 was restored."])
     cloud.errors = []
     assert cloud.restore(7) == []
+
+
+def test_failed_image_does_not_hide_an_unreadable_repository(cloud):
+    cloud.add_image(1)
+    cloud.damaged, cloud.errors = {1}, ["vms/9: no route"]
+    with pytest.raises(CloudError, match=r"the pack is damaged. VMs may be missing.*vms/9: no route"):
+        cloud.restore()
 
 
 def test_restore_of_only_the_control_plane_creates_no_vm(cloud):
