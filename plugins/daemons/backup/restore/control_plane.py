@@ -16,6 +16,7 @@ import time
 from collections.abc import Iterator
 from pathlib import Path
 
+from ....module_utils._database.triggers import NO_EFFECT, WATCH
 from ...lib.attributes import ZONE
 from ...lib.cloud.config import HOME
 from ...lib.cloud.model import DONE, Image, Vm
@@ -171,7 +172,9 @@ class ControlPlaneRestore:
                 f"{database.schema_version()}. Restore it with the release that made it"
             )
         if cloud == restored.identify():
-            return database if restored.tables() <= database.tables() and _is_readable(database) else None
+            # The triggers' tables come and go with their workaround.
+            is_complete = restored.tables() - {WATCH, NO_EFFECT} <= database.tables()
+            return database if is_complete and _is_readable(database) else None
         own = [str(Vm.parse(vm)) for vm in database.documents("vm_pool", LIVING).values()]
         own += [str(image) for image in map(Image.parse, database.documents("image_pool").values()) if image.source]
         if own:

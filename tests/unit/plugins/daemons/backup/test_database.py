@@ -4,18 +4,23 @@ import base64
 import hashlib
 import xml.etree.ElementTree as ET
 from dataclasses import replace
+from types import SimpleNamespace
 
+import pymysql
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.backup import catalog, control_plane
 from ansible_collections.nebula.ha.plugins.daemons.backup.config import Config
 from ansible_collections.nebula.ha.plugins.daemons.backup.database import Database, serialize
 from ansible_collections.nebula.ha.plugins.daemons.backup.restic import Repository, Snapshot
 from ansible_collections.nebula.ha.plugins.daemons.backup.restore import report, zone_reset
+from ansible_collections.nebula.ha.plugins.daemons.backup.restore.control_plane import ControlPlaneRestore
 from ansible_collections.nebula.ha.plugins.daemons.backup.restore.merge import Merge
 from ansible_collections.nebula.ha.plugins.daemons.backup.restore.survey import Survey
 from ansible_collections.nebula.ha.plugins.daemons.lib.cloud import system
 from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.model import Vm
 from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import CloudError, Command, run
+from ansible_collections.nebula.ha.plugins.module_utils._database import triggers
+from ansible_collections.nebula.ha.plugins.modules.zone_schema import list_trigger_changes
 
 from tests.support.doubles.mariadb import Server, needs_mariadb, reject_tls
 from tests.support.pace import TIMEOUT_S
@@ -36,7 +41,8 @@ SCHEMA = [
     "acl (oid INT PRIMARY KEY, userset BIGINT, resource BIGINT)",
     "user_quotas (user_oid INT PRIMARY KEY, body MEDIUMTEXT)",
     "plan_pool (cid INT PRIMARY KEY, state INT, body MEDIUMTEXT)",
-    "logdb (log_index INT PRIMARY KEY, applied BOOLEAN)",
+    "local_db_versioning (oid INT PRIMARY KEY, version TEXT)",
+    "logdb (log_index INT PRIMARY KEY, applied BOOLEAN, term INT, timestamp INT)",
     "system_attributes (name VARCHAR(128) PRIMARY KEY, body MEDIUMTEXT)",
 ]
 
@@ -329,3 +335,38 @@ def test_restored_zone_starts_with_ha_paused_and_a_higher_raft_term(saved, curre
     assert (
         int(ET.fromstring(saved.query("SELECT body FROM {db}.system_attributes")[0]["body"]).findtext("TERM")) > 50000
     )
+
+
+def apply_triggers(database):
+    wanted = {"user": "oned", "keep_applied": True, "keep_term": True, "watch_effects": True}
+    connection = pymysql.connect(unix_socket=database.socket, user="root", database=database.name, autocommit=True)
+    with connection, connection.cursor() as cursor:
+        for statement in list(list_trigger_changes(cursor, wanted)):
+            cursor.execute(statement)
+
+
+def test_restored_zone_accepts_writes_and_forgets_the_backups_gap_and_restarted_term(server, current):
+    server.sql("CREATE OR REPLACE USER oned@localhost; GRANT ALL ON current.* TO oned@localhost")
+    apply_triggers(current)
+    state = f"<TEMPLATE><TERM><![CDATA[5]]></TERM></TEMPLATE>{triggers.TERM_MARK}"
+    current.write("system_attributes", {"name": "RAFT_STATE", "body": state})
+    current.write(triggers.NO_EFFECT, {"log_index": 1, "term": 5, "gap": True})
+    current.query(f"UPDATE {{db}}.{triggers.WATCH} SET first_index = 1, last_index = 9")
+    with current.scratch_copy("copy", current.dump(), 1) as restored:
+        Merge(restored, current, observe()).execute(NODES, "")
+        zone_reset.reset_raft(restored, current)
+        current.load(restored.dump())
+    apply_triggers(current)
+    oned = pymysql.connect(unix_socket=current.socket, user="oned", database=current.name, autocommit=True)
+    with oned:
+        oned.query("UPDATE system_attributes SET body = '<TEMPLATE><TERM>1000006</TERM></TEMPLATE>'")
+        oned.query("REPLACE INTO logdb VALUES (2, FALSE, 1000006, 0)")
+    assert "1000006" in current.query("SELECT body FROM {db}.system_attributes")[0]["body"]
+    assert not current.query(f"SELECT * FROM {{db}}.{triggers.NO_EFFECT}")
+
+
+@pytest.mark.parametrize(("lacking", "is_used"), [(triggers.WATCH, True), ("acl", False)])
+def test_current_database_counts_as_lost_only_if_it_lacks_a_table_of_oned(saved, current, lacking, is_used):
+    saved.query(f"CREATE TABLE IF NOT EXISTS {{db}}.{lacking} (id INT)")
+    current.query(f"DROP TABLE IF EXISTS {{db}}.{lacking}")
+    assert (ControlPlaneRestore._choose_current(SimpleNamespace(_database=current), saved) is current) == is_used
