@@ -50,6 +50,23 @@
   when: __restore_job is not skipped or __restore_result is not skipped
   run_once: true
 
+# The new hosts enforce from the start, so preflight has compared nothing. Stopping for a choice would delay the VMs.
+- name: Compare the restored objects with the allow-list
+  when: __restore_enforces_by_default and not ansible_check_mode
+  run_once: true
+  block:
+    - name: Find what the allow-list refuses
+      nebula.ha.allow_list_info:
+        version: "{{ 'one_version' | nebula.ha.setting }}"
+        extra: "{{ 'one_allow_list_extra' | nebula.ha.setting }}"
+      register: __restore_allow_list
+      delegate_to: "{{ __restore_worker }}"
+
+    - name: Show what the allow-list refuses
+      ansible.builtin.debug:
+        msg: "{{ [__restore_allow_list_advice] + __restore_unlisted }}"
+      when: __restore_unlisted | length > 0
+
 - name: Report the declared resources that failed
   ansible.builtin.fail:
     msg: "{{ (['The cloud is restored. nebula.ha.site retries these resources:'] + __restore_resource_errors) | join('\n') }}"

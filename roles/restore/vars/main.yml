@@ -37,6 +37,14 @@ __restore_arguments: >-
 __restore_reminder: >-
   HA, fencing and the pruning of backups are paused. Check the VMs and nebula.ha.health, then run: nebula.ha.restore -e restore_confirm=true
 
+__restore_enforces_by_default: >-
+  {{ restore_cloud | bool and 'one_allow_list' | nebula.ha.setting(as_given=true) == 'auto'
+  and 'one_allow_list' | nebula.ha.setting == 'enforce' }}
+__restore_unlisted: "{{ __restore_allow_list.unlisted | default({}) | list + [__restore_allow_list.error | default('')] | select | list }}"
+__restore_allow_list_advice: >-
+  The restored cloud enforces the allow-list. Tenants' stored values stay in effect, but new requests with the following are refused.
+  `nebula-ha unlisted` names the objects. To admit them, set one_allow_list_extra or one_allow_list: record, and run nebula.ha.site.
+
 __restore_files: "{{ [restore_list, restore_file, restore_to, restore_filesystem] is any }}"
 __restore_file_arguments:
   - --backup={{ restore_backup }}
