@@ -5,6 +5,13 @@ security_fixes:
     administrators, and disabled or deleted accounts. Users now keep their current credentials and attributes, and **a deleted
     user returns disabled** until you run ``oneuser enable``. If the database is lost, as with the whole cloud, **all login tokens
     are revoked**, so scripts need new ones.
+  - >-
+    import_vm - an ``.ovf``, a ``.conf`` or a VMDK descriptor directly in ``/tmp``, ``/var/tmp`` or another directory with the
+    sticky bit could name other users' files, and is now refused. **Move it and its disks into a subdirectory.**
+minor_changes:
+  - >-
+    restore - a whole cloud that is restored without ``one_allow_list`` enforces the list, also if the lost one only recorded.
+    The run ends with the tenants' stored values that new requests cannot have.
 bugfixes:
   - >-
     patches - an interrupted "Save as template" or ``onevm save`` left a template with the original images, which started

@@ -10,6 +10,7 @@ import io
 import os
 import posixpath
 import shlex
+import stat
 from collections.abc import Callable, Mapping
 from contextlib import ExitStack
 from dataclasses import dataclass, field, replace
@@ -119,6 +120,12 @@ def _advise_unpacking(archive: Path) -> str:
     return f"Unpack it in an empty directory with `tar -xf {shlex.quote(str(archive))}`"
 
 
+def _is_shared(directory: Path) -> bool:
+    """Return whether a directory holds the datastores, or is a temporary one, where users' uploads pass through."""
+    holds_datastores = any(path.is_relative_to(directory) for path in (Path(DATASTORES), Path(DATASTORES).resolve()))
+    return holds_datastores or bool(directory.stat().st_mode & stat.S_ISVTX)
+
+
 def _open_disks(directory: Directory, description: File, guest: Guest, request: Request) -> Source:
     if not guest.disks:
         raise InputError(
@@ -129,9 +136,9 @@ def _open_disks(directory: Directory, description: File, guest: Guest, request: 
     files = [file for volume in (*volumes, store) for file in volume.files]
     # A description could name oneadmin's keys or another user's disk, which the guest would then read.
     named = [file for file in files if file.path != description.path]
-    if named and any(path.is_relative_to(directory.path) for path in (Path(DATASTORES), Path(DATASTORES).resolve())):
+    if named and _is_shared(directory.path):
         raise InputError(
-            f"{description.name} names {named[0].name}, but {directory.path} also holds the cloud's own files. "
+            f"{description.name} names {named[0].name}, but {directory.path} also holds others' files. "
             "Move the source into a directory of its own"
         )
     places = [(file.path, file.offset) for file in files]

@@ -129,6 +129,16 @@ def test_source_in_oneadmins_home_cannot_name_other_files(tmp_path, monkeypatch)
     assert load(pack(tmp_path)).volumes and load(convert(tmp_path, "a.qcow2", "qcow2")).volumes
 
 
+def test_source_in_a_temporary_directory_cannot_name_other_files(tmp_path):
+    tmp_path.chmod(0o1777)
+    (tmp_path / "own").mkdir()
+    flat = ("vmdk", "-o", "subformat=monolithicFlat")
+    with pytest.raises(InputError, match="directory of its own"):
+        load(convert(tmp_path, "a.vmdk", *flat))
+    allowed = (convert(tmp_path / "own", "a.vmdk", *flat), pack(tmp_path), convert(tmp_path, "a.qcow2", "qcow2"))
+    assert all(load(path).volumes for path in allowed)
+
+
 @pytest.mark.parametrize("make", [pack, lambda directory: convert(directory, "a.qcow2", "qcow2")], ids=["ova", "qcow2"])
 def test_truncated_source_is_refused(tmp_path, make):
     path = make(tmp_path)
