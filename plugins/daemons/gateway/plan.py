@@ -36,6 +36,7 @@ from ...module_utils._network.vm_networks import (
     read_span,
     select_ipv4,
 )
+from ...module_utils._opennebula import import_mark
 from .model import DOMAIN, Gateway, Segment, Side
 from .pools import Lease
 
@@ -180,7 +181,7 @@ def _find_free_address(uplink: Network, taken: Collection[str]) -> dict[str, str
     used = {*taken, *uplink.leases, *uplink.held}
     for one in uplink.ranges:
         # An imported VM's range is for that VM, and oned reserves nothing from a shared one.
-        if "NEBULA_HA_IMPORT" in one or one.get("SHARED", "").upper() == "YES":
+        if import_mark.MARK in one or one.get("SHARED", "").upper() == "YES":
             continue
         subnet = find_subnet(inherit(uplink.attributes, one))
         edges = (subnet.network_address, subnet.broadcast_address) if subnet.num_addresses > 2 else ()

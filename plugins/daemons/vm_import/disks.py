@@ -15,6 +15,7 @@ import uuid
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from xml.etree.ElementTree import Element
 
+from ...module_utils._opennebula.import_mark import MARK
 from ..lib.cloud import target
 from ..lib.cloud.config import ZoneConfig
 from ..lib.cloud.model import DISABLED, Image
@@ -22,7 +23,7 @@ from ..lib.cloud.system import MIB, CloudError, Command
 from ..lib.cloud.transfer import Progress, transfer
 from ..lib.cloud.writer import BATCH, COPIED, COPYING, MONITOR_S, STREAMER, allocate_image, place_writer, set_stage
 from ..lib.cloud.zone import Zone, wait_for
-from .model import MARK, InputError
+from .model import InputError
 from .volume import Part, Volume
 
 Ranges = Sequence[tuple[int, int]]

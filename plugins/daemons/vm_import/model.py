@@ -15,8 +15,6 @@ from ..lib.cloud.system import CloudError
 VIRTIO, SCSI, SATA, IDE = "virtio", "scsi", "sata", "ide"
 # The formats of disks by file extension.
 FORMATS = {".qcow2": "qcow2", ".vmdk": "vmdk", ".vhdx": "vhdx", ".vhd": "vhd", ".vdi": "vdi", ".raw": "raw"}
-# The attribute of everything that an import creates: the import's key, and on the VM its stage.
-MARK = "NEBULA_HA_IMPORT"
 SCRATCH_DIR = "/var/tmp"  # noqa: S108 - the files have random names
 
 

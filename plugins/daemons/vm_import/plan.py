@@ -14,10 +14,11 @@ from xml.etree.ElementTree import Element
 
 from ...module_utils._api.model import HostState, serialize_template
 from ...module_utils._network.vm_filter import DHCP_ON, read_dhcp_mode
+from ...module_utils._opennebula.import_mark import MARK
 from ..lib.cloud import target
 from ..lib.cloud.model import number
 from . import hardware
-from .model import MARK, SATA, SCSI, Guest, InputError, Nic, Request
+from .model import SATA, SCSI, Guest, InputError, Nic, Request
 
 NO_NETWORK = "none"
 # A network's STATE: ready, or ready except for some of its VMs.

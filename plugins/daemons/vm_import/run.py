@@ -16,6 +16,7 @@ from xml.etree.ElementTree import Element
 
 from ...module_utils._api.client import MERGE, CallError
 from ...module_utils._api.model import serialize_template, template_text
+from ...module_utils._opennebula.import_mark import MARK
 from ..lib.cloud import uefi
 from ..lib.cloud.config import ZoneConfig
 from ..lib.cloud.model import DISABLED, DONE, HOLD, LOCKED, USED_PERSISTENT, Image, Vm, number
@@ -26,7 +27,7 @@ from ..lib.cloud.zone import Zone, wait_for
 from . import disks, hardware, plan, unpack
 from .disks import Batch, DiskCopy, TakenOverError
 from .files import File
-from .model import MARK, CancelledError, InputError, Request
+from .model import CancelledError, InputError, Request
 from .source import Source
 
 # The stages of the VM. From STARTING on, the guest may have written to its disks, so nothing is removed any more.

@@ -11,6 +11,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 
 from .._inventory.errors import InvalidValueError
+from .._opennebula import import_mark
 from .attributes import Attributes, Vector, get_vectors, satisfies
 
 _PREFIXES = ("GLOBAL_PREFIX", "ULA_PREFIX")
@@ -30,8 +31,6 @@ _SEGMENT = ("VLAN_ID", "OUTER_VLAN_ID", "BRIDGE")
 _IMMUTABLE = (*_STARTS, "TYPE", "SHARED", "IPAM_MAD")
 # Maintained by oned, like all keys that end in _END. They appear in ranges copied from onevnet show.
 _COMPUTED = ("AR_ID", "ALLOCATED", "LEASES", "USED_LEASES", "NEXT_INDEX", "IP6_ULA", "IP6_GLOBAL")
-# Marks the range that import_vm has added for a guest's MAC address.
-_IMPORTED = "NEBULA_HA_IMPORT"
 
 
 @dataclass
@@ -78,7 +77,7 @@ def plan_ranges(network_id: int, network: Attributes, stored: Sequence[Vector]) 
         clash = next((other for other in stored if other is not found and _overlap(target, other)), None)
         if clash and (found is None or "SIZE" in changes):
             fix = f"correct the declaration, or remove that range: onevnet rmar {network_id} {clash['AR_ID']}"
-            if _IMPORTED in clash:
+            if import_mark.MARK in clash:
                 fix = "it holds the MAC address of an imported VM, so correct the declaration"
             plan.warnings.append(
                 f"the range that starts at {next(target[key] for key in _STARTS if key in target)} was not applied, "
@@ -129,7 +128,7 @@ def _pair(network: Attributes, stored: Sequence[Vector]) -> list[tuple[Vector, V
     most_specific_first = sorted(range(len(ranges)), key=lambda index: -len(ranges[index]))
     pairs: dict[int, Vector] = {}
     rules = (same_place, same_start, same_content, same_type)
-    candidates = [item for item in stored if _IMPORTED not in item]
+    candidates = [item for item in stored if import_mark.MARK not in item]
     for matches, index, item in itertools.product(rules, most_specific_first, candidates):
         if index not in pairs and item not in pairs.values() and matches(ranges[index], item):
             pairs[index] = item

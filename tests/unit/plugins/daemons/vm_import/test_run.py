@@ -13,10 +13,11 @@ from ansible_collections.nebula.ha.plugins.daemons.lib.cloud import writer
 from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.model import DONE, READY, USED_PERSISTENT
 from ansible_collections.nebula.ha.plugins.daemons.lib.cloud.system import CloudError
 from ansible_collections.nebula.ha.plugins.daemons.vm_import import disks, run, unpack
-from ansible_collections.nebula.ha.plugins.daemons.vm_import.model import MARK, Request
+from ansible_collections.nebula.ha.plugins.daemons.vm_import.model import Request
 from ansible_collections.nebula.ha.plugins.daemons.vm_import.source import open_source
 from ansible_collections.nebula.ha.plugins.module_utils._api.client import CallError
 from ansible_collections.nebula.ha.plugins.module_utils._api.model import Failure, FailureKind
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula.import_mark import MARK
 
 from tests.unit.plugins.daemons.backup.restore.oned import CONFIG, Oned, element
 

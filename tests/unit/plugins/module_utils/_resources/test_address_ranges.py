@@ -4,7 +4,7 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.nebula.ha.plugins.daemons.vm_import.model import MARK
+from ansible_collections.nebula.ha.plugins.module_utils._opennebula.import_mark import MARK
 from ansible_collections.nebula.ha.plugins.module_utils._resources.address_ranges import RangePlan, plan_ranges
 
 IMPORTED = {"AR_ID": "0", "TYPE": "ETHER", "SIZE": "1", "MAC": "bc:24:11:00:00:01", MARK: "key"}
