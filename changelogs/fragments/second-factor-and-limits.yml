@@ -7,8 +7,8 @@ breaking_changes:
     still works from the cloud's hosts. With a second factor, oneadmin cannot open the status page while the zone is down.
   - >-
     API gate - an account could occupy twice its storage quota by adding disks after its VMs' snapshots. New disks and images,
-    and those that a user moves to another group, must now fit beside the snapshots. **If you have halved a quota because of
-    that, restore it.** Nothing is deleted.
+    restored backups, and what a user gives to another user or group must now fit beside the snapshots. Scheduled disk
+    snapshots are not checked. **If you have halved a quota because of that, restore it.** Nothing is deleted.
   - >-
     firewall - any local account of a front-end, web host or load balancer could bypass the API gate. Only root, oneadmin and
     system accounts can now connect to oned, the API gate, OneFlow and memcached, or to any other address on the ports 2633

@@ -10,19 +10,19 @@ address in the order of the ranges (7.4.1, AddressRangePool.cc).
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from contextlib import AsyncExitStack
 from xml.etree.ElementTree import Element
 
 from ...module_utils._allow_list.checker import trim
+from ...module_utils._api.client import ALL_OWNERS
+from ...module_utils._opennebula.import_mark import MARK
 from ..lib.user_input import templates
 from ..lib.user_input.calls import AUTHORIZATION, Call, Refusal
 from .locks import Locks
 from .lookups import Lookups
 from .throttle import fold
 
-MARK = "NEBULA_HA_IMPORT"
-USABLE, ALL = -2, -1
 _LEASING = re.compile(r"one\.((vm|vrouter)\.(allocate|attachnic)|(template|vrouter)\.instantiate|vn\.reserve)")
 
 
@@ -32,17 +32,14 @@ async def check(call: Call, template: Element, lookups: Lookups, locks: Locks, h
     is_reservation = call.method == "one.vn.reserve"
     if not _LEASING.fullmatch(call.method) or not (nics or is_reservation) or await lookups.is_administrator():
         return
-    if not any(map(_list_abandoned, await lookups.read("one.vnpool.info", USABLE, ALL, ALL))):
+    numbers = await lookups.query(f"SELECT oid AS N FROM network_pool WHERE INSTR(body, '<{MARK}>') > 0")
+    named = {call.number(1)} if is_reservation else set(map(_read_network_id, nics))
+    numbers = [number for number in numbers if number in named or None in named]
+    if not (exposed := await _read_exposed(call, template, numbers, lookups)):
         return
     await held.enter_async_context(locks.write(MARK))
     copies = await _count_copies(call, lookups)
-    for network in await lookups.read("one.vnpool.info", USABLE, ALL, ALL):
-        if not is_reservation:
-            takers = [nic for nic in nics if _may_use(nic, network)]
-        elif templates.read_number(network, "ID") == call.number(1) and templates.read_number(template, "SIZE") == 1:
-            takers = [template]
-        else:
-            continue
+    for network, takers in (await _read_exposed(call, template, exposed, lookups)).values():
         if (reached := _find_reached(network, takers, copies, is_reservation)) is not None:
             number = network.findtext("ID")
             raise Refusal(
@@ -52,6 +49,23 @@ async def check(call: Call, template: Element, lookups: Lookups, locks: Locks, h
             )
 
 
+async def _read_exposed(
+    call: Call, template: Element, numbers: Collection[int], lookups: Lookups
+) -> dict[int, tuple[Element, list[Element]]]:
+    """Return by ID the networks that have an import's free address, and what in the call may lease from them."""
+    exposed = {}
+    # Unlike a single network's document, the pool's has ALLOCATED.
+    for network in await lookups.read("one.vnpool.info", ALL_OWNERS, min(numbers), max(numbers)) if numbers else ():
+        number = int(network.findtext("ID", ""))
+        if call.method != "one.vn.reserve":
+            takers = [nic for nic in templates.select(template, "NIC", "NIC_ALIAS") if _may_use(nic, network)]
+        else:
+            takers = [template] * (number == call.number(1) and templates.read_number(template, "SIZE") == 1)
+        if takers and _list_abandoned(network):
+            exposed[number] = network, takers
+    return exposed
+
+
 async def _count_copies(call: Call, lookups: Lookups) -> int:
     """Return the most addresses that one NIC takes: one for each VM of a router, and a floating one."""
     if call.method == "one.vrouter.attachnic":
@@ -59,12 +73,19 @@ async def _count_copies(call: Call, lookups: Lookups) -> int:
     return max(call.number(2) or 0, 1) if call.method == "one.vrouter.instantiate" else 1
 
 
+def _is_automatic(nic: Element) -> bool:
+    return nic.findtext("NETWORK_MODE", "").strip().lower() == "auto"
+
+
+def _read_network_id(nic: Element) -> int | None:
+    number = templates.read_number(nic, "NETWORK_ID")
+    return None if number is None or number < 0 or _is_automatic(nic) else number
+
+
 def _may_use(nic: Element, network: Element) -> bool:
-    if nic.findtext("NETWORK_MODE", "").strip().lower() == "auto":
-        return True
-    if (number := templates.read_number(nic, "NETWORK_ID")) is not None and number >= 0:
+    if (number := _read_network_id(nic)) is not None:
         return number == templates.read_number(network, "ID")
-    return fold(nic.findtext("NETWORK", "")) == fold(network.findtext("NAME", ""))
+    return _is_automatic(nic) or fold(nic.findtext("NETWORK", "")) == fold(network.findtext("NAME", ""))
 
 
 def _count_free(addresses: Element) -> int:

@@ -10,6 +10,7 @@ from collections import Counter
 from contextlib import AsyncExitStack
 from xml.etree.ElementTree import Element
 
+from ...module_utils._api.client import ALL_OWNERS
 from ..lib.disks import snapshot_quota
 from ..lib.disks.snapshot_quota import VOLATILE
 from ..lib.user_input import templates
@@ -18,13 +19,15 @@ from .locks import Locks
 from .lookups import Lookups
 from .throttle import fold
 
-USABLE, ALL, DONE = -2, -1, 6
+ALL, DONE = -1, 6
 # An image's TYPE, and its DISK_TYPE.
 CDROM, RBD = "1", "3"
 _ADDS_DISKS = ("one.vm.allocate", "one.vm.attach", "one.template.instantiate", "one.vrouter.instantiate")
 _NAMES_DISK = ("one.vm.diskresize", "one.vm.disksaveas", "one.vm.disksnapshotcreate")
 _ADDS_IMAGES = ("one.image.allocate", "one.image.clone", "one.image.restore", "one.template.clone")
-_MOVES = {"one.vm.chown": "vm", "one.image.chown": "image"}
+_MOVES = ("one.vm.chown", "one.image.chown", "one.vrouter.chown")
+# The attribute that names an object's user or group.
+_OWNER = {"user": "UID", "group": "GID"}
 
 
 async def check(call: Call, template: Element, lookups: Lookups, locks: Locks, held: AsyncExitStack) -> int | None:
@@ -32,37 +35,82 @@ async def check(call: Call, template: Element, lookups: Lookups, locks: Locks, h
     adds_disks = call.method in _ADDS_DISKS and _select(template)
     if not adds_disks and call.method not in (*_NAMES_DISK, *_ADDS_IMAGES, *_MOVES):
         return None
-    caller = await lookups.read_account()
-    owners = {"user": caller.number, "group": caller.group}
-    brought: Counter[str] = Counter()
-    if call.method in ("one.vm.attach", "one.vm.diskresize", "one.vm.disksnapshotcreate"):
-        vm = await _read_named("vm", call, lookups)
-        owners = {"user": _read_number(vm, "UID"), "group": _read_number(vm, "GID")}
-    elif call.method in _MOVES:
-        # Users move objects only between their own groups. Any other change is an administrator's decision.
-        if (group := call.number(3) or 0) not in caller.groups:
-            return None
-        moved = await _read_named(_MOVES[call.method], call, lookups)
-        owners = {} if group == _read_number(moved, "GID") else {"group": group}
-        brought = snapshot_quota.count_usage([moved])
+    owners = await _find_owners(call, template, lookups)
     # oneadmin and its group have no quotas.
-    owners = {kind: number for kind, number in owners.items() if number}
-    if not owners or not (len(vms := await _read_vms_with_snapshots(owners, lookups)) or +brought):
+    accounts = {kind: await lookups.read_as_oneadmin(f"one.{kind}.info", one) for kind, one in owners.items() if one}
+    owners = {kind: owners[kind] for kind, account in accounts.items() if _has_limit(account)}
+    if not owners:
         return None
+    moved, vms = await _read_moved(call, lookups), await _read_vms_with_snapshots(owners, lookups)
+    if not len(vms) and not +snapshot_quota.count_usage(moved):
+        return None
+    added = Counter[str]() if call.method in _MOVES else await _measure(call, template, lookups)
     left = []
     for kind, number in owners.items():
-        account = await lookups.read_as_oneadmin(f"one.{kind}.info", number)
-        usage = snapshot_quota.count_usage(snapshot_quota.list_owned(account, vms))
-        if not (limited := snapshot_quota.find_room(account, usage + brought)):
+        arriving = [one for one in moved if _read_number(one, _OWNER[kind]) != number]
+        usage = snapshot_quota.count_usage(snapshot_quota.list_owned(accounts[kind], vms))
+        brought = snapshot_quota.count_usage(arriving)
+        demand = sum(map(_measure_stored, arriving), added + brought)
+        if not (limited := snapshot_quota.find_room(accounts[kind], (usage + brought).keys() & demand.keys())):
             continue
-        demand = brought + await _measure(call, template, lookups)
         await held.enter_async_context(locks.write(("quota", kind, number)))
         account = await lookups.read_as_oneadmin(f"one.{kind}.info", number)
-        for key, room in snapshot_quota.find_room(account, limited.keys() & demand.keys()).items():
+        for key, room in snapshot_quota.find_room(account, limited).items():
             if (lacking := usage[key] + demand[key] - room) > 0:
                 raise Refusal(snapshot_quota.describe_lack(account, key, lacking), AUTHORIZATION)
             left.append(room - usage[key])
     return min(left, default=None)
+
+
+async def _find_owners(call: Call, template: Element, lookups: Lookups) -> dict[str, int]:
+    """Return the user and the group whose quotas oned charges."""
+    caller = await lookups.read_account()
+    if call.method in ("one.vm.attach", "one.vm.diskresize", "one.vm.disksnapshotcreate"):
+        vm = await _read_named("vm", call, lookups)
+        return {kind: _read_number(vm, name) for kind, name in _OWNER.items()}
+    if call.method in _MOVES:
+        # An administrator must be able to hand over whatever a user has left.
+        named = {} if caller.is_administrator else {"user": call.number(2), "group": call.number(3)}
+        return await _keep_readable(named, lookups)
+    owners = {"user": caller.number, "group": caller.group}
+    if call.method == "one.image.restore":
+        # The driver allocates the images in a session of its own, which has the primary group.
+        owners["group"] = _read_number((await lookups.read_object("user", caller.number)).document, "GID")
+    elif call.method in _ADDS_DISKS and not _copies_images(call):
+        named = {kind: templates.read_number(template, f"AS_{name}") for kind, name in _OWNER.items()}
+        owners |= await _keep_readable(named, lookups)
+    return owners
+
+
+async def _keep_readable(named: dict[str, int | None], lookups: Lookups) -> dict[str, int]:
+    """oned refuses an account to which the caller has no rights, and a refusal here would reveal its quota."""
+    caller, kept = await lookups.read_account(), {}
+    for kind, number in named.items():
+        if number is None or number <= 0:
+            continue
+        is_own = number == caller.number if kind == "user" else number in caller.groups
+        if is_own or (await lookups.read_object(kind, number)).is_readable:
+            kept[kind] = number
+    return kept
+
+
+def _copies_images(call: Call) -> bool:
+    return call.method == "one.template.instantiate" and call.is_true(5)
+
+
+def _has_limit(account: Element) -> bool:
+    datastores = (one.text or "" for one in account.iterfind(".//DATASTORE_QUOTA/DATASTORE/ID"))
+    return bool(snapshot_quota.find_room(account, [VOLATILE, *datastores]))
+
+
+async def _read_moved(call: Call, lookups: Lookups) -> list[Element]:
+    """Return the VMs or the image that get another owner. A virtual router takes its VMs along."""
+    if call.method not in _MOVES:
+        return []
+    named = await _read_named(call.method.split(".")[1], call, lookups)
+    if call.method != "one.vrouter.chown":
+        return [named]
+    return [(await lookups.read_object("vm", int(vm.text or ""))).document for vm in named.iterfind("VMS/ID")]
 
 
 async def _read_vms_with_snapshots(owners: dict[str, int], lookups: Lookups) -> Element:
@@ -83,15 +131,13 @@ async def _measure(call: Call, template: Element, lookups: Lookups) -> Counter[s
         if call.method == "one.vm.diskresize":
             size = _parse_number(call.string(3)) - size
         return Counter({_find_quota(disk, call.method == "one.vm.disksaveas"): size})
-    if call.method == "one.vm.chown":
-        owned = snapshot_quota.list_writable(await _read_named("vm", call, lookups)).values()
-        copies = (one for one in owned if one.findtext("PERSISTENT") != "YES")
-        return sum((Counter({_find_quota(one): _read_number(one, "SIZE")}) for one in copies), Counter())
-    if call.method in ("one.image.clone", "one.image.chown"):
-        image, target = await _read_named("image", call, lookups), None if call.method in _MOVES else call.number(3)
+    if call.method == "one.image.restore":
+        return Counter({str(call.number(2)): max(await _measure_backup(call, template, lookups), 1)})
+    if call.method == "one.image.clone":
+        image, target = await _read_named("image", call, lookups), call.number(3)
         key = image.findtext("DATASTORE_ID", "") if target is None or target < 0 else str(target)
         return Counter({key: _read_number(image, "SIZE")})
-    if call.method in ("one.image.allocate", "one.image.restore"):
+    if call.method == "one.image.allocate":
         if (app := templates.read_number(template, "FROM_APP")) is not None:
             template = (await lookups.read_object("marketapp", app)).document
         return Counter({str(call.number(2)): max(_read_number(template, "SIZE"), 1)})
@@ -100,16 +146,49 @@ async def _measure(call: Call, template: Element, lookups: Lookups) -> Counter[s
         disks_with_images = [disk for disk in source if call.is_true(3) and not snapshot_quota.is_volatile(disk)]
         return await _measure_disks(disks_with_images, lookups, copies_images=True)
     count = max(call.number(2) or 0, 1) if call.method == "one.vrouter.instantiate" else 1
-    demand = await _measure_disks(
-        _select(template), lookups, call.method == "one.template.instantiate" and call.is_true(5)
-    )
+    demand = await _measure_disks(_select(template), lookups, _copies_images(call))
     return Counter({key: size * count for key, size in demand.items()})
+
+
+def _measure_stored(stored: Element) -> Counter[str]:
+    """Return the MiB that oned charges for an image or a VM, with its disk snapshots."""
+    if stored.tag == "IMAGE":
+        size = sum(_read_number(one, "SIZE") for one in (stored, *stored.iterfind("SNAPSHOTS/SNAPSHOT")))
+        return Counter({stored.findtext("DATASTORE_ID", ""): size})
+    demand: Counter[str] = Counter()
+    for disk in snapshot_quota.list_writable(stored).values():
+        if disk.findtext("PERSISTENT") != "YES":
+            demand[_find_quota(disk)] += _read_number(disk, "SIZE") + _read_number(disk, "DISK_SNAPSHOT_TOTAL_SIZE")
+    return demand
+
+
+async def _measure_backup(call: Call, options: Element, lookups: Lookups) -> int:
+    """Return the MiB of the images that a restore creates.
+
+    A backup's SIZE is that of its compressed data, and its VM may have changed since. But the history record that
+    oned closes when a backup starts has a copy of the VM (7.4.1, DispatchManager::backup).
+    """
+    backup, is_readable = await lookups.read_object("image", call.number(1) or 0)
+    disks = [int(one.text or "") for one in backup.iterfind("BACKUP_DISK_IDS/ID")]
+    if (chosen := templates.read_number(options, "DISK_ID")) in disks:
+        disks = [chosen]
+    if not is_readable or not disks:
+        return 0
+    dates = {_read_number(one, "ID"): _read_number(one, "DATE") for one in backup.iterfind("BACKUP_INCREMENTS/*")}
+    ended = max(dates.values(), default=_read_number(backup, "REGTIME"))
+    if (increment := templates.read_number(options, "INCREMENT_ID")) in dates:
+        ended = dates[increment]
+    sizes = f"/HISTORY/VM/TEMPLATE/DISK[{' or '.join(f'DISK_ID={disk}' for disk in disks)}]/SIZE"
+    total = f"CAST(IFNULL(ExtractValue(body, 'sum({sizes})'), 0) AS UNSIGNED)"
+    record = f"vid = {int(backup.findtext('VMS/ID') or -1)} AND etime > 0 AND etime < {ended}"
+    return sum(await lookups.query(f"SELECT {total} AS N FROM history WHERE {record} ORDER BY seq DESC LIMIT 1"))
 
 
 async def _measure_disks(disks: list[Element], lookups: Lookups, copies_images: bool) -> Counter[str]:
     """A VM copies neither a persistent image nor a CD. Of images with the same name, the largest counts."""
     demand: Counter[str] = Counter()
-    images = await lookups.read("one.imagepool.info", USABLE, ALL, ALL) if disks else Element("")
+    names_images = any(key.tag in ("IMAGE", "IMAGE_ID") for disk in disks for key in disk)
+    images = await lookups.read("one.imagepool.info", ALL_OWNERS, ALL, ALL) if names_images else Element("")
     for disk in disks:
         size = max(_read_number(disk, "SIZE"), 0)
         candidates = Counter({VOLATILE: size * snapshot_quota.is_volatile(disk)})

@@ -67,8 +67,14 @@ class Handler(http.server.BaseHTTPRequestHandler):
             result = [True, describe_user(name, *users.get(name, ("ldap", [100]))), 0]
         elif method == "one.vmpool.info":
             result = [True, "<VM_POOL><VM><ID>7</ID></VM><VM><ID>8</ID></VM></VM_POOL>", 0]
-        elif method == "one.vnpool.info" and arguments == [-2, -1, -1]:
-            result = [True, "<VNET_POOL/>", 0]
+        elif method == "one.user.update" and "TOKEN_PASSWORD" in arguments[1]:
+            self.server.token_passwords.append((session, *arguments))
+            result = [True, arguments[0], 0]
+        elif method == "one.group.info":
+            result = [True, "<GROUP/>", 0]
+        elif method == "one.system.sqlquery" and "FROM history" in arguments[0]:
+            rows = "".join(f"<ROW><N>{row[0]}</N></ROW>" for row in self.server.query_history(arguments[0]))
+            result = [True, f"<SQL_COMMAND><RESULT>{rows}</RESULT></SQL_COMMAND>", 0]
         elif method == "one.system.sqlquery" and "COUNT" in arguments[0]:
             result = [True, "<SQL_COMMAND><RESULT><ROW><N>0</N></ROW></RESULT></SQL_COMMAND>", 0]
         elif method == "one.system.sqlquery" and "INSTR" in arguments[0]:
@@ -93,9 +99,10 @@ class Backend(http.server.ThreadingHTTPServer):
 
     def reset(self):
         self.received, self.users, self.result, self.disconnects = [], dict(USERS), [True, 12, 0], False
-        self.on_flow, self.with_snapshots = lambda: None, []
+        self.on_flow, self.with_snapshots, self.query_history = lambda: None, [], lambda _sql: []
         # By method and first argument, functions from the user's name to the result.
         self.documents = {}
+        self.token_passwords = []
         self.released = threading.Event()
         self.released.set()
 

@@ -82,7 +82,7 @@ class Oned(Upstream):
             own = [key for key in self.objects if key[0] == "secgroup" and f"<UID>{parameters[0]}<" in self.show(*key)]
             return Result(True, f"<POOL>{''.join(self.show(*key) for key in own)}</POOL>")
         if kind == "vnpool":
-            named = (key for key in self.objects if key[0] == "vn" and parameters[1] in (key[1], -1))
+            named = (key for key in self.objects if key[0] == "vn" and parameters[1] <= key[1] <= parameters[2])
             shown = "".join(self.show(*key) for key in named if not (user and key in self.unreadable))
             return Result(True, f"<POOL>{shown.replace('OBJECT', 'VNET')}</POOL>")
         key = (kind, user if parameters[0] == -1 else parameters[0])
@@ -95,7 +95,9 @@ class Oned(Upstream):
         return Result(True, document)
 
     def answer_query(self, sql):
-        rows = [] if "SNAPSHOT_ID" in sql else [self.count]
+        rows = [self.count]
+        if "NEBULA_HA_IMPORT" in sql:
+            rows = [key[1] for key in self.objects if key[0] == "vn" and "<NEBULA_HA_IMPORT>" in self.show(*key)]
         if found := re.search(r"FROM (\w+)_pool WHERE (?:uid = (\d+) AND )?INSTR.* LIMIT (\d+)", sql):
             shown = {key[1]: self.show(*key) for key in self.objects if key[0] == found[1]}
             sought = [bytes.fromhex(text).decode() for text in re.findall(r"X'(\w*)'", sql)]

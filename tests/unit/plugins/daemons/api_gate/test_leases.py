@@ -78,6 +78,19 @@ def test_other_addresses_stay_available(oned, call):
     oned.call(*call)
 
 
+def test_networks_are_read_only_if_a_nic_may_use_one_with_an_import(oned):
+    def count_reads(text):
+        oned.asked.clear()
+        oned.call("vm.allocate", text)
+        return oned.asked.count("one.vnpool.info")
+
+    oned.put("vn", 8, rest="<NAME>other</NAME>")
+    assert count_reads("NIC=[NETWORK=other]") == 0
+    put_network(oned, 1)
+    # The second reading is under the lock that all users share.
+    assert [count_reads(f"NIC=[{nic}]") for nic in ("NETWORK_ID=8", "NETWORK=other", "NETWORK=lan")] == [0, 1, 2]
+
+
 @pytest.mark.parametrize(("owner", "group"), [(0, 100), (5, 0)])
 def test_only_administrators_add_addresses_to_oneadmins_networks(oned, owner, group):
     ranges = "<AR_POOL><AR><AR_ID>0</AR_ID><SIZE>10</SIZE></AR></AR_POOL>"

@@ -7,6 +7,7 @@ from xml.etree.ElementTree import tostring
 
 import pytest
 
+from lab.standin.tests.conftest import maria  # noqa: F401
 from tests.support.pace import wait_until
 from tests.unit.plugins.daemons.vm_snapshots.records import CLONE, VOLATILE, build_vm, tag
 
@@ -24,7 +25,7 @@ def set_quota(oned, kind, room, has_snapshots=True):
         "VM_QUOTA": tag("VM", SYSTEM_DISK_SIZE=30 + room, SYSTEM_DISK_SIZE_USED=20),
     }
     documents = {
-        ("user", USER): tag("USER", ID=USER, **quotas if kind == "user" else {}),
+        ("user", USER): tag("USER", ID=USER, GID=GROUP, **quotas if kind == "user" else {}),
         ("group", GROUP): tag("GROUP", ID=GROUP, **quotas if kind == "group" else {}),
         ("vm", 7): VM,
         ("image", 1): tag("IMAGE", **IMAGE),
@@ -77,6 +78,82 @@ def test_object_from_the_users_other_group_must_fit_with_its_snapshots(gate, one
 
     assert "lacks 1 MiB" in str(move(size - 1)[1])
     assert move(size)[0] and move(-50, group=-1)[0]
+
+
+def answer(oned, kind, number, text):
+    oned.documents[f"one.{kind}.info", number] = lambda _name: [True, text, 0]
+
+
+@pytest.mark.parametrize(
+    ("size", "call"),
+    [
+        (230, ("vm.chown", 8, USER, -1)),
+        (230, ("vrouter.chown", 2, USER, GROUP)),
+        (45, ("image.chown", 2, USER, -1)),
+        (30, ("vm.allocate", f"AS_UID={USER} DISK=[TYPE=fs, SIZE=30]")),
+    ],
+)
+def test_what_a_groups_administrator_gives_to_a_member_must_fit(gate, oned, size, call):
+    moved = build_vm([{**CLONE, "DISK_SNAPSHOT_TOTAL_SIZE": 30}], ID=8, UID=3, GID=GROUP)
+
+    def give(room, session="zoé:right"):
+        set_quota(oned, "user", room)
+        answer(oned, "vm", 8, tostring(moved, "unicode"))
+        answer(oned, "vrouter", 2, tag("VROUTER", VMS="<ID>8</ID>"))
+        answer(oned, "image", 2, tag("IMAGE", UID=3, SNAPSHOTS=tag("SNAPSHOT", SIZE=5), **IMAGE))
+        return gate.call(f"one.{call[0]}", session, *call[1:])
+
+    assert "The user's quota" in str(give(size - 1)[1])
+    assert give(size)[0]
+    assert give(0, "oneadmin:right")[0] == call[0].endswith("chown")
+
+
+def test_refusal_does_not_reveal_the_quota_of_a_stranger(gate, oned):
+    set_quota(oned, "user", -50)
+    shown = oned.documents["one.user.info", USER]
+    oned.documents["one.user.info", USER] = lambda name: shown(name) if name == "oneadmin" else [False, "no", 512]
+    assert gate.call("one.image.chown", "zoé:right", 1, USER, -1)[0]
+
+
+@pytest.fixture(scope="module")
+def query_history(maria):  # noqa: F811
+    """VM 7 was backed up at 100 s and, with a larger disk, at 200 s. Then it lost both disks."""
+    with maria.connect() as connection, connection.cursor() as cursor:
+        cursor.execute("CREATE DATABASE restores")
+        cursor.execute("USE restores")
+        cursor.execute("CREATE TABLE history (vid INTEGER, seq INTEGER, body MEDIUMTEXT, etime INTEGER)")
+        for number, (ended, sizes) in enumerate(((100, (30, 20, 9)), (200, (60, 20, 9)), (210, ()), (0, ()))):
+            disks = (tag("DISK", DISK_ID=f"<![CDATA[{n}]]>", SIZE=f"<![CDATA[{mib}]]>") for n, mib in enumerate(sizes))
+            body = tag("HISTORY", VM=f"<TEMPLATE>{''.join(disks)}</TEMPLATE>")
+            cursor.execute("INSERT INTO history VALUES (7, %s, %s, %s)", (number, body, ended))
+        yield lambda sql: (cursor.execute(sql), cursor.fetchall())[1]
+
+
+@pytest.mark.parametrize("kind", ["user", "group"])
+@pytest.mark.parametrize(
+    ("size", "is_incremental", "options"),
+    [(50, False, ""), (20, False, "DISK_ID=1"), (80, True, "INCREMENT_ID=-1"), (50, True, "INCREMENT_ID=0")],
+)
+def test_restored_disks_must_fit_at_their_size_in_the_backup(
+    gate, oned, query_history, kind, size, is_incremental, options
+):
+    increments = tag("INCREMENT", ID=0, DATE=110) + tag("INCREMENT", ID=1, DATE=210)
+    backup = {"REGTIME": 110, "VMS": "<ID>7</ID>", "BACKUP_DISK_IDS": "<ID>0</ID><ID>1</ID>"}
+
+    def restore(room):
+        set_quota(oned, kind, room)
+        answer(oned, "image", 2, tag("IMAGE", SIZE=1, BACKUP_INCREMENTS=increments * is_incremental, **backup))
+        return gate.call("one.image.restore", SESSION, 2, 100, options)
+
+    oned.query_history = query_history
+    assert "lacks 1 MiB" in str(restore(size - 1)[1])
+    assert restore(size)[0]
+
+
+def test_vms_of_an_account_without_limits_are_not_read(gate, oned):
+    set_quota(oned, "neither", 0)
+    oned.documents["one.vmpool.infoset", "7"] = lambda _name: [False, "too slow", 2048]
+    assert gate.call("one.image.allocate", SESSION, "SIZE=30", 100)[0]
 
 
 @pytest.mark.parametrize("kind", ["user", "group"])
