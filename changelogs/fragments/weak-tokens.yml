@@ -2,7 +2,7 @@
 security_fixes:
   - >-
     leader_services - users created by hand or by a directory login kept a ``TOKEN_PASSWORD`` of 31 bits, which protects their
-    VMs' OneGate tokens. The leader now replaces it within a minute, unless a VM depends on it.
+    VMs' OneGate tokens. The API gate now replaces it at once, or the leader within a minute, unless a VM depends on it.
     ``journalctl -u nebula-weak-tokens`` on the leader names those users; see "Rotate passwords" in docs/operate.md.
   - >-
     remove - a leaving load balancer kept the DNS credentials and the ACME keys. They are now deleted. Replace the credentials

@@ -19,6 +19,8 @@ from typing import Any, NamedTuple
 from xml.etree import ElementTree
 
 from ...module_utils._allow_list.checker import ENFORCE, RECORD, AllowList
+from ...module_utils._api.client import MERGE
+from ...module_utils._api.token_passwords import new_token_password
 from ...module_utils._api.xml_names import without_namespaces
 from ..lib.user_input import calls, ciphertext
 from ..lib.user_input.calls import AUTHENTICATION, Call, Refusal
@@ -39,7 +41,7 @@ OWN, ALL = -3, -1
 # A delayed attempt occupies one of the load balancer's connections.
 MAX_DELAYED = 16
 ADMISSION_AGE_S, STATUS_AGE_S = 10.0, 60.0
-MAX_PAUSE_S, STATUS_WAIT_S = 5.0, 1.0
+MAX_PAUSE_S, STATUS_WAIT_S, TOKEN_WAIT_S = 5.0, 1.0, 5.0
 
 
 class Client(NamedTuple):
@@ -91,11 +93,22 @@ class Admitted:
         await self.locks.aclose()
         if not calls.has_succeeded(start):
             return None
+        if self.call.method == "one.user.allocate" and isinstance(user := calls.read_result(start).value, int):
+            await self._replace_token_password(user)
         if self.call.method == responses.CONFIGURATION:
             return None if await self._may_see_secrets() else responses.Rewriter(responses.keep_public_settings)
         if self.secret_names is None or (is_whole and ciphertext.mask(start, self.secret_names) == start):
             return None
         return None if await self._may_see_secrets() else ciphertext.Masker(self.secret_names)
+
+    async def _replace_token_password(self, user: int) -> None:
+        """Replace a new user's weak secret before the client learns of the user. A portal creates a VM at once.
+
+        The outcome is ignored, because the user exists either way, and nebula-weak-tokens makes up for a failure.
+        """
+        with contextlib.suppress(NotForwarded, Refusal, TimeoutError):
+            async with asyncio.timeout(TOKEN_WAIT_S):
+                await self.lookups.read_as_oneadmin("one.user.update", user, new_token_password(), MERGE)
 
     async def _may_see_secrets(self) -> bool:
         return not self.is_for_anybody and await self.lookups.is_administrator()

@@ -7,16 +7,20 @@ from __future__ import annotations
 
 import re
 import secrets
-from collections.abc import Container
 from xml.etree.ElementTree import fromstring
 
-from .client import ALL_OWNERS, MERGE, Client
+from .client import MERGE, Client
 from .writer import change
 
 # oned writes a SHA-256 digest, and wrote SHA-1 in early releases.
 GENERATED = re.compile("[0-9a-f]{64}|[0-9a-f]{40}")
 PATH = "TEMPLATE/TOKEN_PASSWORD"
-LAST = NOT_DONE = -1
+# Only a VM with a token has CREATED_BY. The pool would take some 10 KB for each VM. oned cannot return NULL, which
+# ExtractValue yields for a document that it cannot parse.
+_CREATORS = (
+    "SELECT CONCAT_WS(',',oid,IFNULL(ExtractValue(body,'/VM/TEMPLATE/CREATED_BY'),uid)) AS N FROM vm_pool "
+    "WHERE state <> 6 AND oid >= {:d}"
+)
 
 
 def new_token_password() -> str:
@@ -34,23 +38,19 @@ def _replace(client: Client, user: int, old: str, wait: float) -> None:
     )
 
 
-def replace_unused(client: Client, wait: float, known: Container[int] = ()) -> list[int]:
-    """Replace each generated value on which no VM's token depends. Return the IDs of the users who keep theirs.
-
-    Those of an earlier result, `known`, keep it without a query of all VMs.
-    """
+def replace_unused(client: Client, wait: float) -> list[int]:
+    """Replace each generated value on which no VM's token depends. Return the IDs of the users who keep theirs."""
     kept, creators, next_vm = [], set(), 0
     for user in client.info(fromstring, "one.userpool.info").findall("USER"):
         uid, old = int(user.findtext("ID", "")), user.findtext(PATH, "")
         if not GENERATED.fullmatch(old):
             continue
-        if uid in known:
-            kept.append(uid)
-            continue
-        # Before each change, because users keep creating VMs. Only a VM with a token has CREATED_BY.
-        for vm in client.info(fromstring, "one.vmpool.infoextended", ALL_OWNERS, next_vm, LAST, NOT_DONE):
-            creators.add(vm.findtext("TEMPLATE/CREATED_BY"))
-            next_vm = max(next_vm, int(vm.findtext("ID", "")) + 1)
+        if str(uid) not in creators:
+            # Before each change, because users keep creating VMs.
+            for row in client.info(fromstring, "one.system.sqlquery", _CREATORS.format(next_vm)).iter("N"):
+                vm, _comma, creator = (row.text or "").partition(",")
+                creators.add(creator)
+                next_vm = max(next_vm, int(vm) + 1)
         if str(uid) in creators:
             kept.append(uid)
         else:

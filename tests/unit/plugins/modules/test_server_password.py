@@ -12,7 +12,7 @@ from ansible_collections.nebula.ha.plugins.modules import server_password
 
 from lab.standin.tests import zone as double
 from lab.standin.tests.conftest import maria  # noqa: F401
-from tests.support.pace import TIMEOUT_S
+from tests.support.pace import TIMEOUT_S, wait_until
 from tests.support.ports import free_port
 
 NEXT = "Next" * 12
@@ -105,27 +105,24 @@ def test_vm_without_a_token_does_not_keep_a_weak_token_password(host):
     assert [len(value) for value in set(host.token_passwords())] == [48, 48]
 
 
-def test_leader_replaces_a_new_users_token_password_and_reads_the_vms_only_then(host, tmp_path, monkeypatch, capsys):
-    methods, call = [], Client.call
-
-    def record(client, method, *arguments):
-        methods.append(method)
-        return call(client, method, *arguments)
-
+def test_leader_replaces_a_token_password_once_no_vm_needs_it(host, tmp_path, capsys):
     def run(port=host.port):
-        methods.clear()
         arguments = [f"http://127.0.0.1:{port}/RPC2", str(tmp_path / "kept"), f"--auth={host.home / 'one_auth'}"]
         return weak_tokens.main(arguments)
 
-    monkeypatch.setattr(Client, "call", record)
-    host.call("one.vm.allocate", 'CPU=1\nMEMORY=64\nCONTEXT=[TOKEN="YES"]', True)
+    vm = host.call("one.vm.allocate", 'CPU=1\nMEMORY=64\nCONTEXT=[TOKEN="YES"]', True)
     in_use = host.token_passwords()[0]
     run()
-    host.call("one.user.allocate", "eve", "pw", "core")
+    user = host.call("one.user.allocate", "eve", "pw", "core")
+    host.call("one.vm.update", vm, f"CREATED_BY={user}", 1)
     run()
-    oneadmin, _serveradmin, eve = after = host.token_passwords()
+    oneadmin, _serveradmin, eve = host.token_passwords()
     assert (oneadmin, len(eve)) == (in_use, 48)
-    assert (run(), methods, host.token_passwords()) == (0, ["one.userpool.info"], after)
+    assert capsys.readouterr().err.count("user 0 keeps") == 1
+
+    host.call("one.system.sql", f"UPDATE vm_pool SET state = 6 WHERE oid = {vm}", False)
+    wait_until("the replacement", lambda: run() == 0 and host.token_passwords()[0] != in_use)
+    assert host.token_passwords()[2] == eve
 
     assert run(free_port()) == 0
     assert "may keep a weak TOKEN_PASSWORD" in capsys.readouterr().err

@@ -103,6 +103,24 @@ def test_users_call_passes_unchanged(gate, oned, method, arguments):
     assert oned.received == [(method, "alice:right", *arguments)]
 
 
+def test_new_user_has_a_strong_token_password_when_the_call_returns(gate, oned):
+    assert gate.call("one.user.allocate", "alice:right", "bob", "secret", "", [100]) == [True, 12, 0]
+    ((session, user, template, merges),) = oned.token_passwords
+    assert (session, user, merges) == ("oneadmin:right", 12, 1)
+    assert re.fullmatch(r'TOKEN_PASSWORD = "[\w-]{48}"', template)
+
+
+def test_refused_user_changes_no_token_password(gate, oned):
+    oned.result = [False, "NAME is already taken by USER 12.", 16384, 12]
+    assert gate.call("one.user.allocate", "alice:right", "bob", "secret", "", [100]) == oned.result
+    assert oned.token_passwords == []
+
+
+def test_creation_of_a_user_succeeds_although_its_token_password_stays(gate, oned):
+    oned.documents["one.user.update", 12] = lambda _name: [False, "no leader", 8192]
+    assert gate.call("one.user.allocate", "alice:right", "bob", "secret", "", [100]) == [True, 12, 0]
+
+
 @pytest.mark.parametrize("template", ['NAME=a\nbackup_vms="7,9"', "<T><xml:BACKUP_VMS>9</xml:BACKUP_VMS></T>"])
 def test_backup_job_takes_only_own_vms_in_any_spelling(gate, oned, template):
     assert gate.call("one.backupjob.update", "alice:right", 1, template, 1)[2] == 512
