@@ -14,6 +14,9 @@ minor_changes:
     The run ends with the tenants' stored values that new requests cannot have.
 bugfixes:
   - >-
+    restore - in a cloud that was created on Debian 13, a restore of the control plane could replace emoji and other 4-byte
+    characters with ``?`` in the objects that it recounts.
+  - >-
     patches - an interrupted "Save as template" or ``onevm save`` left a template with the original images, which started
     without the VM's data and could be deleted together with them. The template is now created last.
   - >-

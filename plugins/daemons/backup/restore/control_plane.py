@@ -16,6 +16,7 @@ import time
 from collections.abc import Iterator
 from pathlib import Path
 
+from ....module_utils._database.mariadb import text
 from ....module_utils._database.triggers import NO_EFFECT, WATCH
 from ...lib.attributes import ZONE
 from ...lib.cloud.config import HOME
@@ -211,14 +212,18 @@ def _recount(restored: Database) -> list[str]:
     """Have onedb derive the leases, the hosts' usage, the quotas and the images' use from the VMs."""
     ONED_LOCK.unlink(missing_ok=True)
     # onedb insists on a password, though MariaDB knows root by the socket. Its exit status is 1 after a repair, too.
-    script = 'onedb fsck --force --server localhost --username root --dbname "$0" --backup /dev/null 2>&1'
+    script = 'onedb fsck --force --server localhost --username root --dbname "$0" --encoding "$1" --backup /dev/null'
+    # onedb 7.4.1 finds no character set for MariaDB 11.8's default collation, and would store 4-byte characters as "?".
+    (schema,) = restored.query(
+        "SELECT default_character_set_name AS name FROM information_schema.schemata WHERE schema_name = %s",
+        restored.name,
+    )
+    arguments = ["sh", "-c", f"{script} 2>&1", restored.name, text(schema["name"])]
     with tempfile.TemporaryDirectory(dir=DIRECTORY) as programs:
         # onedb first dumps the database, over TCP, where root cannot log in. A scratch database needs no dump.
         Path(programs, "mysqldump").symlink_to("/bin/true")
         environment = {"ONE_DB_PASSWORD": "unused", "MYSQL_UNIX_PORT": restored.socket, "PATH": f"{programs}:{PATH}"}
-        command = Command(
-            ["sh", "-c", script, restored.name], environment=environment, title="onedb fsck", statuses=(0, 1, 255)
-        )
+        command = Command(arguments, environment=environment, title="onedb fsck", statuses=(0, 1, 255))
         output = transfer(command).decode(errors="replace")
     # Otherwise oneadmin could not run onedb fsck any more.
     with contextlib.suppress(FileNotFoundError):

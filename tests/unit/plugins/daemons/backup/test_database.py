@@ -12,8 +12,8 @@ from ansible_collections.nebula.ha.plugins.daemons.backup import catalog, contro
 from ansible_collections.nebula.ha.plugins.daemons.backup.config import Config
 from ansible_collections.nebula.ha.plugins.daemons.backup.database import Database, serialize
 from ansible_collections.nebula.ha.plugins.daemons.backup.restic import Repository, Snapshot
+from ansible_collections.nebula.ha.plugins.daemons.backup.restore import control_plane as restore
 from ansible_collections.nebula.ha.plugins.daemons.backup.restore import report, zone_reset
-from ansible_collections.nebula.ha.plugins.daemons.backup.restore.control_plane import ControlPlaneRestore
 from ansible_collections.nebula.ha.plugins.daemons.backup.restore.merge import Merge
 from ansible_collections.nebula.ha.plugins.daemons.backup.restore.survey import Survey
 from ansible_collections.nebula.ha.plugins.daemons.lib.cloud import system
@@ -369,4 +369,17 @@ def test_restored_zone_accepts_writes_and_forgets_the_backups_gap_and_restarted_
 def test_current_database_counts_as_lost_only_if_it_lacks_a_table_of_oned(saved, current, lacking, is_used):
     saved.query(f"CREATE TABLE IF NOT EXISTS {{db}}.{lacking} (id INT)")
     current.query(f"DROP TABLE IF EXISTS {{db}}.{lacking}")
-    assert (ControlPlaneRestore._choose_current(SimpleNamespace(_database=current), saved) is current) == is_used
+    chosen = restore.ControlPlaneRestore._choose_current(SimpleNamespace(_database=current), saved)
+    assert (chosen is current) == is_used
+
+
+@pytest.mark.parametrize("collation", ["utf8mb4_uca1400_ai_ci", "latin1_swedish_ci"])
+def test_onedb_connects_in_the_databases_character_set(saved, tmp_path, monkeypatch, collation):
+    saved.query(f"ALTER DATABASE {{db}} COLLATE {collation}")
+    (tmp_path / "onedb").write_text('#!/bin/sh\necho "[UNREPAIRED] $*"; echo Total errors found >&2\n')
+    (tmp_path / "onedb").chmod(0o755)
+    monkeypatch.setattr(restore, "PATH", f"{tmp_path}:{restore.PATH}")
+    for name, path in {"DIRECTORY": tmp_path, "ONED_LOCK": tmp_path / "lock", "FSCK_LOG": tmp_path / "log"}.items():
+        monkeypatch.setattr(restore, name, path)
+    monkeypatch.setattr(restore, "SERVICE_USER", 0)
+    assert f"--dbname saved --encoding {collation.partition('_')[0]} " in restore._recount(saved)[0]
