@@ -23,7 +23,7 @@ FORBIDDEN = {
 EXEMPT = {
     "ignore_errors: true": ["tests/unit/plugins/callback/test_phases.py"],  # lets a task fail on purpose
     "except Exception": [
-        "plugins/daemons/vm_failover/background.py",  # passes the exception on to another thread
+        "plugins/daemons/vm_failover/env.py",  # passes the exception on to another thread
         "plugins/daemons/api_gate/changes.py",  # passes it on to the web hosts
         "plugins/daemons/lib/cloud/fuse_mount.py",  # passes it on to the reader, as an I/O error
     ],

@@ -6,12 +6,11 @@
 from __future__ import annotations
 
 import secrets
-import threading
-import time
 from xml.etree import ElementTree
 
 from ...module_utils._api.client import Client
 from .decide.state import NO_ACCOUNT
+from .env import env
 
 NAME = "nebula-ha-manager"
 ONEADMIN_GROUP = 0
@@ -26,7 +25,7 @@ class Account:
         self._oned = oned
         self._session = ""
         self._issued = 0.0
-        self._lock = threading.Lock()
+        self._lock = env().lock()
         self.id = NO_ACCOUNT
 
     def refresh(self) -> None:
@@ -42,15 +41,15 @@ class Account:
     def client(self) -> Client:
         """Return a client that acts as the user. Parallel steps share one login."""
         with self._lock:
-            if not self._session or time.monotonic() - self._issued > TOKEN_S / 2:
+            if not self._session or env().now() - self._issued > TOKEN_S / 2:
                 self._log_in()
-            return Client(self._oned.endpoint, self._session, self._oned.timeout)
+            return env().client(self._oned.endpoint, self._session, self._oned.timeout)
 
     def _log_in(self) -> None:
         self.refresh()
         if self.id == NO_ACCOUNT:
             self.id = self._oned.call("one.user.allocate", NAME, secrets.token_hex(32), "core", [ONEADMIN_GROUP])
-        self._issued = time.monotonic()
+        self._issued = env().now()
         # A token that oned generates is weak.
         token = self._oned.call("one.user.login", NAME, secrets.token_hex(32), TOKEN_S, ONEADMIN_GROUP)
         self._session = f"{NAME}:{token}"

@@ -19,7 +19,7 @@ from typing import Any
 from ...module_utils._ceph.fullness import parse_full_pools, select_own
 from ...module_utils._ceph.rbd_command import access_options, rbd_command
 from ...module_utils._fencing.ceph_blocklist import LIST_COMMAND, Blocklist
-from ..lib.process import run
+from .env import env
 
 TIMEOUT_S = 15.0
 # A blocklist entry expires after an hour by default, and a node may stay cut off for months.
@@ -91,7 +91,7 @@ class Ceph:
         """Return the plain response to a blocklist command. Without the library, the ceph command gets its values."""
         command = {"prefix": "osd blocklist", **fields}
         if find_spec("rados"):
-            return run(*self._build_query("mon", [command]), timeout=timeout, error=_shorten).stdout
+            return env().run(*self._build_query("mon", [command]), timeout=timeout, error=_shorten).stdout
         prefix, *values = map(str, command.values())
         return self._run("ceph", *prefix.split(), *values, timeout=timeout)
 
@@ -121,7 +121,7 @@ class Ceph:
 
     def _send(self, daemon: str, commands: Iterable[Mapping[str, Any]], timeout: float) -> list[str]:
         query = self._build_query(daemon, ({**command, "format": "json"} for command in commands))
-        return run(*query, timeout=timeout, error=_shorten).stdout.splitlines()
+        return env().run(*query, timeout=timeout, error=_shorten).stdout.splitlines()
 
     def _build_query(self, daemon: str, commands: Iterable[Mapping[str, Any]]) -> list[str]:
         return [sys.executable, "-Ic", _QUERY, self.conf, self.user, daemon, *map(json.dumps, commands)]
@@ -130,7 +130,7 @@ class Ceph:
         """Return the ports of each configured monitor by IP address, omitting names that do not resolve."""
         found: dict[str, set[int]] = {}
         with suppress(OSError):
-            for host, port in parse_monitors(Path(self.conf).read_text(encoding="utf-8", errors="replace")):
+            for host, port in parse_monitors(env().read_bytes(Path(self.conf)).decode(errors="replace")):
                 with suppress(OSError, UnicodeError):
                     for *_kind, address in socket.getaddrinfo(host, port, type=socket.SOCK_STREAM):
                         found.setdefault(str(address[0]), set()).add(port)
@@ -150,4 +150,4 @@ class Ceph:
 
     def _run(self, program: str, *arguments: str, timeout: float = TIMEOUT_S, accepted: tuple[int, ...] = (0,)) -> str:
         command = rbd_command(access_options(self.user, conf=self.conf), *arguments, program=program)
-        return run(*command, timeout=timeout, accepted=accepted, error=_shorten).stdout
+        return env().run(*command, timeout=timeout, accepted=accepted, error=_shorten).stdout

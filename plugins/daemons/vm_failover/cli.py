@@ -119,7 +119,9 @@ def _run_on_frontend(options: argparse.Namespace, config: Config) -> int:
             from .service import HaManager
 
             resident.start(limit_s=60, watchdog=resident.Watchdog.LOOP)
-            HaManager(config, lambda: read_session(auth)).run()
+            manager = HaManager(config, lambda: read_session(auth))
+            threading.Thread(target=manager.serve_status, daemon=True).start()
+            manager.run()
         oned = Client(config.endpoint, read_session(auth), CALL_TIMEOUT_S)
         if options.command == "status":
             from . import status

@@ -6,7 +6,6 @@
 from __future__ import annotations
 
 import sys
-import time
 from collections.abc import Sequence
 from pathlib import Path
 
@@ -35,6 +34,7 @@ from .decide.records import (
 )
 from .decide.shutdown_plan import may_run
 from .decide.state import ClusterState
+from .env import env
 from .observe import leader, vms
 from .observe.agents import Agents
 from .observe.monitor import responds
@@ -65,9 +65,9 @@ def is_off(config: Config, oned: Client, name: str) -> int:
 def correct(config: Config, oned: Client, vm: int, keep: str | None) -> int:
     """Correct a VM's record and allocations as the manager does in `act` mode, and wait until they are true."""
     leader.follow(config, oned)
-    steps, deadline = VmSteps(oned, Account(oned), Agents(config)), time.monotonic() + CORRECTION_S
+    steps, deadline = VmSteps(oned, Account(oned), Agents(config)), env().now() + CORRECTION_S
     problem, rejections = "", 0
-    while time.monotonic() < deadline and rejections < MAX_REJECTIONS:
+    while env().now() < deadline and rejections < MAX_REJECTIONS:
         state = status.read_state(config, oned)
         guest = next((one for one in (*state.guests, *state.detached) if one.id == vm), None) or vms.read_any(oned, vm)
         if guest is None:
@@ -97,7 +97,7 @@ def correct(config: Config, oned: Client, vm: int, keep: str | None) -> int:
             if not error.refused:
                 raise
             problem, rejections = f"OpenNebula rejects that: {error.failure.detail}", rejections + 1
-        time.sleep(CORRECTION_POLL_S)
+        env().sleep(CORRECTION_POLL_S)
     return _fail(f"The record of VM {vm} is not corrected. {problem}")
 
 
@@ -109,8 +109,8 @@ def _fail(message: str) -> int:
 def _destroy(guest: Guest, names: Sequence[str]) -> str:
     """Destroy a VM's copies on some nodes. Return the first error, if any."""
     for name in names:
-        done = ssh.run(name, f"{ssh.VIRSH} destroy one-{guest.id}", ssh.DESTROY_TIMEOUT_S)
-        if (left := ssh.domains(name)) is None or f"one-{guest.id}" in left:
+        done = env().ssh.run(name, f"{ssh.VIRSH} destroy one-{guest.id}", ssh.DESTROY_TIMEOUT_S)
+        if (left := env().ssh.domains(name)) is None or f"one-{guest.id}" in left:
             return f"The copy of {guest} on {name} cannot be destroyed: {done.stderr.strip() if done else 'timeout'}"
         print(f"Destroyed the copy on {name}. Check the guest's file systems.", flush=True)
     return ""
@@ -222,7 +222,7 @@ def _has_manager(config: Config) -> bool:
 
 def _await_disarming(config: Config, oned: Client) -> bool:
     """Wait until the agents have released their leases and devices. Return whether all that respond have."""
-    agents, deadline = Agents(config), time.monotonic() + DISARM_S
+    agents, deadline = Agents(config), env().now() + DISARM_S
     unconfirmed, armed = set(config.addresses), set()
     while True:
         for name, report in agents.query_all(sorted(unconfirmed)).items():
@@ -231,9 +231,9 @@ def _await_disarming(config: Config, oned: Client) -> bool:
             else:
                 unconfirmed.remove(name)
         armed &= unconfirmed
-        if not armed or time.monotonic() >= deadline:
+        if not armed or env().now() >= deadline:
             break
-        time.sleep(DISARM_POLL_S)
+        env().sleep(DISARM_POLL_S)
     if unconfirmed and not config.watchdog:
         unconfirmed &= {*armed, *leader.retry(config, oned, lambda: hosts.HostPool.read(oned)).leases}
     for name in sorted(unconfirmed):

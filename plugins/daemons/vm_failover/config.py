@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, fields
 from pathlib import Path
 
 from ...module_utils._gray.model import Networks
@@ -73,34 +73,15 @@ class Config:
     def read(cls, path: str) -> Config:
         """Load the configuration from a JSON file."""
         values = json.loads(Path(path).read_text(encoding="utf-8"))
-        return cls(
-            values["endpoint"],
-            Path(values["leads"]),
-            values["addresses"],
-            values["boards"],
-            tuple(values["witnesses"]),
-            values["program"],
-            Policy(**values["policy"]),
-            Ceph(**values["ceph"]) if values.get("ceph") else None,
-            values.get("waits", WAITS),
-            values.get("frontends", {}),
-            tuple(values.get("virtual_ips", ())),
-            values.get("address_book", ADDRESS_BOOK),
-            values.get("name", ""),
-            values.get("share", ""),
-            values.get("agent_port", PORT),
-            values.get("watchdog", False),
-            values.get("own_ceph", False),
-            values.get("cephfs", False),
-            values.get("health_port", 0),
-            values.get("networks", {}),
-            values.get("migration_pause_ms", cls.migration_pause_ms),
-            values.get("migration_stall_s", cls.migration_stall_s),
-            values.get("relieves", False),
-            values.get("relief_units", {}),
-            values.get("relief_request", RELIEF_REQUEST),
-            removes_stale_domains=values.get("removes_stale_domains", False),
-        )
+        values |= {
+            "leads": Path(values["leads"]),
+            "bmcs": values["boards"],
+            "witnesses": tuple(values["witnesses"]),
+            "policy": Policy(**values["policy"]),
+            "ceph": Ceph(**values["ceph"]) if values.get("ceph") else None,
+            "virtual_ips": tuple(values.get("virtual_ips", ())),
+        }
+        return cls(**{one.name: values[one.name] for one in fields(cls) if one.name in values})
 
     @property
     def cloud_addresses(self) -> set[str]:

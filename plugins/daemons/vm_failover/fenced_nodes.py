@@ -9,13 +9,13 @@ listed until it responds. A new leader reads that from ABSENT_ATTRIBUTE.
 
 from __future__ import annotations
 
-import time
 from collections.abc import Mapping
 
 from ...module_utils._api.client import Client
 from ...module_utils._placement.scheduler import ACTIVE, UNKNOWN, Guest
 from . import hosts
 from .decide.state import ON, ClusterState
+from .env import env
 
 # The list is withdrawn if the manager has not read the zone for this long. An idle manager reads it every 10 s.
 VALID_S = 15.0
@@ -49,7 +49,7 @@ class FencedNodes:
         self._returned |= {name for name in absent if name not in state.unresponsive or state.marks.get(name) != ON}
         self._returned &= set(absent)
         fenced = frozenset(node.name for node in state.nodes if state.is_fenced(node))
-        self._listed = time.monotonic(), fenced | (set(absent) - self._returned)
+        self._listed = env().now(), fenced | (set(absent) - self._returned)
         for node in state.nodes:
             if node.name in self._returned:
                 hosts.end_absence(self._oned, node)
@@ -57,4 +57,4 @@ class FencedNodes:
     def current(self) -> frozenset[str]:
         """Return the nodes on which no QEMU can write to Ceph."""
         when, names = self._listed
-        return names if time.monotonic() - when < VALID_S else frozenset()
+        return names if env().now() - when < VALID_S else frozenset()

@@ -26,7 +26,7 @@ from ..lib import resident
 from ..lib.journal import NOTICE, WARNING, log
 from .ceph import TIMEOUT_S, Ceph, CephError
 from .observe import addresses
-from .observe.ping import find_reachable
+from .ping import find_reachable
 
 POLL_S = 1.0
 # The guard reacts after this fraction of the time that the leader waits before it suspects a node.

@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import time
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 from xml.etree import ElementTree
@@ -16,6 +15,7 @@ from ...module_utils._placement.reservations import ALL_CPUS, CLOSED_ATTRIBUTE, 
 from ...module_utils._placement.scheduler import Node, parse_nodes
 from ..lib.attributes import FENCE_ATTRIBUTE
 from .decide.state import OFF, ON, Lease
+from .env import env
 
 # The node's watchdog lease: its name, the watchdog's timeout, and REVOKED if it is.
 LEASE_ATTRIBUTE = "NEBULA_HA_WATCHDOG"
@@ -101,7 +101,7 @@ def mark_off(oned: Client, node: Node, pool: HostPool) -> None:
 def begin_absence(oned: Client, node: Node, waiting: Sequence[int]) -> None:
     """Mark a node ON, and record that it is still off."""
     value = " ".join([ON, *map(str, waiting)])
-    oned.update_host(node.id, {FENCE_ATTRIBUTE: value, ABSENT_ATTRIBUTE: str(int(time.time()))})
+    oned.update_host(node.id, {FENCE_ATTRIBUTE: value, ABSENT_ATTRIBUTE: str(int(env().unix_time()))})
 
 
 def end_absence(oned: Client, node: Node) -> None:

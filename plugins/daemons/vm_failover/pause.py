@@ -5,15 +5,14 @@
 
 from __future__ import annotations
 
-import time
 from collections.abc import Collection, Iterable, Mapping
-from concurrent.futures import ThreadPoolExecutor
 from xml.etree import ElementTree
 
 from ...module_utils._api.client import MERGE, Client
 from ...module_utils._api.model import template_text
-from ..lib import process, ssh
+from ..lib import process
 from ..lib.attributes import PAUSE_ATTRIBUTE, SHUTDOWN, TIMED, ZONE
+from .env import env
 
 # Identifies one boot of one host. Containers may share a boot ID, so the start time of init is included.
 BOOT_COMMAND = "{ uname -n; cat /proc/sys/kernel/random/boot_id; cut -d' ' -f22 /proc/1/stat; } | sha256sum | cut -c-12"
@@ -27,13 +26,15 @@ def read_pause(oned: Client) -> str:
 
 def set_pause(oned: Client, reason: str, boots: Mapping[str, str] | None = None) -> None:
     """Pause HA, or resume it if there is no reason. `boots` has each front-end's current boot, or an empty string."""
-    words = [reason, f"{time.time():.0f}", *(f"{name}={boot}" for name, boot in (boots or {}).items())]
+    words = [reason, f"{env().unix_time():.0f}", *(f"{name}={boot}" for name, boot in (boots or {}).items())]
     oned.call("one.zone.update", ZONE, template_text({PAUSE_ATTRIBUTE: " ".join(words) if reason else ""}), MERGE)
 
 
 def set_timed_pause(oned: Client, seconds: int) -> None:
     """Pause HA for a limited time."""
-    oned.call("one.zone.update", ZONE, template_text({PAUSE_ATTRIBUTE: f"{TIMED} {time.time() + seconds:.0f}"}), MERGE)
+    oned.call(
+        "one.zone.update", ZONE, template_text({PAUSE_ATTRIBUTE: f"{TIMED} {env().unix_time() + seconds:.0f}"}), MERGE
+    )
 
 
 def is_timed(pause: str) -> bool:
@@ -54,16 +55,14 @@ def is_shutdown(pause: str) -> bool:
 
 def read_own_boot() -> str:
     """Identify this host's current boot."""
-    return process.run("/bin/sh", "-c", BOOT_COMMAND, timeout=None, accepted=process.ANY_STATUS).stdout.strip()
+    return env().run("/bin/sh", "-c", BOOT_COMMAND, timeout=None, accepted=process.ANY_STATUS).stdout.strip()
 
 
 def read_boots(frontends: Collection[str]) -> dict[str, str]:
     """Identify the current boot of each front-end over SSH. It is empty for those that do not respond."""
-    with ThreadPoolExecutor(max(len(frontends), 1)) as pool:
-        results = list(pool.map(lambda name: ssh.run(f"oneadmin@{name}", BOOT_COMMAND), frontends))
+    found = env().gather(lambda name: env().ssh.run(f"oneadmin@{name}", BOOT_COMMAND), frontends)
     # A login script may print before the result.
-    boots = ("".join(done.stdout.split()[-1:]) if done and not done.returncode else "" for done in results)
-    return dict(zip(frontends, boots, strict=False))
+    return {name: "".join(one.stdout.split()[-1:]) if one and not one.returncode else "" for name, one in found.items()}
 
 
 def has_returned(before: Mapping[str, str], now: Iterable[str]) -> bool:

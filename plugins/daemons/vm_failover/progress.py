@@ -5,40 +5,30 @@
 
 from __future__ import annotations
 
-import threading
-from contextlib import suppress
-from pathlib import Path
 from typing import Any
 
 from ...module_utils._api.client import Client
 from ..lib import resident
-
-
-class Progress:
-    """The signs of life of the thread that creates it. Other threads may go on while that one hangs."""
-
-    def __init__(self, marker: Path) -> None:
-        self._marker, self._thread = marker, threading.get_ident()
-
-    def report(self) -> None:
-        """Give a sign of life."""
-        if threading.get_ident() == self._thread:
-            resident.beat()
-            # A full /run must not stop VM failover.
-            with suppress(OSError):
-                self._marker.touch()
+from .config import CALL_TIMEOUT_S, Config
+from .env import env
 
 
 class ReportingClient(Client):
     """Each call that ends counts as progress, so that a long poll of a slow oned is not interrupted."""
 
-    def __init__(self, endpoint: str, session: str, timeout: float, progress: Progress) -> None:
-        super().__init__(endpoint, session, timeout)
-        self._progress = progress
+    def __init__(self, config: Config, session: str) -> None:
+        super().__init__(config.endpoint, session, CALL_TIMEOUT_S)
+        self._marker, self._thread = config.alive, env().thread()
+
+    def report_progress(self) -> None:
+        """Give a sign of life of the thread that has created the client. Others may go on while that one hangs."""
+        if env().thread() == self._thread:
+            resident.beat()
+            env().mark(self._marker)
 
     def call(self, method: str, *arguments: Any) -> Any:
         """Call a method, and report progress whatever its result."""
         try:
-            return super().call(method, *arguments)
+            return env().client(self.endpoint, self.session, self.timeout).call(method, *arguments)
         finally:
-            self._progress.report()
+            self.report_progress()

@@ -6,11 +6,8 @@
 from __future__ import annotations
 
 import json
-import threading
-import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from concurrent.futures import wait
-from contextlib import contextmanager, suppress
+from contextlib import contextmanager
 from dataclasses import replace
 from functools import partial
 from itertools import groupby
@@ -18,11 +15,8 @@ from pathlib import Path
 
 from ...module_utils._api.client import CallError, CredentialsError
 from ...module_utils._placement.scheduler import Guest, Node
-from ...module_utils._system.atomic_file import write_atomically
-from ..lib import events
-from ..lib.files import write_text
 from ..lib.journal import NOTICE, WARNING, log
-from . import background, hosts, pause, stalls, status
+from . import hosts, pause, stalls, status
 from .account import Account
 from .act import locks
 from .act.advice import Adviser
@@ -32,7 +26,7 @@ from .act.node_steps import NodeSteps
 from .act.step_down import StepDown
 from .act.vm_steps import CLAIMS, VmSteps
 from .agent.protocol import Order
-from .config import CALL_TIMEOUT_S, Config
+from .config import Config
 from .decide.admission import select_to_close, select_to_open
 from .decide.advice import explain
 from .decide.faults import describe_fault
@@ -46,6 +40,7 @@ from .decide.restarts import RESTARTING
 from .decide.rules import decide
 from .decide.state import BLOCKLISTED, OFF, Action, ClusterState, Decision, Step, locate_vms
 from .decide.stops import StopTracker
+from .env import env
 from .fenced_nodes import FencedNodes
 from .observe import leader
 from .observe.agents import Agents
@@ -55,7 +50,7 @@ from .observe.orphans import OrphanFinder
 from .observe.space import SpaceCheck
 from .observe.witnesses import Witnesses
 from .observe.writers import WriterChecks
-from .progress import Progress, ReportingClient
+from .progress import ReportingClient
 
 POLL_S = 1.0
 MIN_PAUSE_S = 0.1
@@ -85,15 +80,13 @@ class HaManager:
     def __init__(self, config: Config, read_session: Callable[[], str]) -> None:
         self._config = config
         self._read_session = read_session
-        self._progress = Progress(config.alive)
-        self._oned = ReportingClient(config.endpoint, read_session(), CALL_TIMEOUT_S, self._progress)
+        self._oned = ReportingClient(config, read_session())
         self._agents = Agents(config)
         self._monitor = Monitor(config, self._agents)
         self._leases = Leases(config, self._oned, self._monitor)
         self._nodes = NodeSteps(config, self._oned, self._monitor, self._read_term)
         self._adviser = Adviser(config, lambda: self._oned.session)
         self._logged: dict[str, float] = {}
-        self._waits: list[str] = []
         self._term = ""
         self._networks = NetworkSteps(self._oned, config.policy)
         self._begin_term()
@@ -121,41 +114,41 @@ class HaManager:
         self._marks: Mapping[str, str] = {}
         self._last_change = self._last_read = self._fast_until = float("-inf")
 
+    def serve_status(self) -> None:
+        """Offer the output of `status --json` on a socket, forever."""
+        status.serve(self._config, lambda: self._oned.session, lambda: self._offers_status)
+
     def run(self) -> None:
         """Poll forever."""
         self._monitor.start(self._order)
         # Leases that remain after the watchdog was switched off have to be released, too.
-        threading.Thread(target=self._leases.run, daemon=True).start()
-        offer = partial(status.serve, self._config, lambda: self._oned.session, lambda: self._offers_status)
-        threading.Thread(target=offer, daemon=True).start()
+        env().start(self._leases.run)
         if self._config.relieves:
-            threading.Thread(target=self._adviser.run, daemon=True).start()
+            env().start(self._adviser.run)
         if self._config.ceph:
-            threading.Thread(target=self._nodes.book.poll_forever, args=(self._config.ceph,), daemon=True).start()
+            env().start(partial(self._nodes.book.poll_forever, self._config.ceph))
             if not self._config.policy.reports:
-                step_down = StepDown(self._config, self._config.ceph, self._nodes.book, lambda: self._oned.session)
-                threading.Thread(target=step_down.run, daemon=True).start()
+                env().start(StepDown(self._config, self._config.ceph, self._nodes.book, lambda: self._oned.session).run)
         while True:
-            began = time.monotonic()
-            background.FINISHED.clear()
+            began = env().now()
+            env().finished.clear()
             self.poll()
-            time.sleep(MIN_PAUSE_S)
+            env().sleep(MIN_PAUSE_S)
             interval = FAST_POLL_S if began < self._fast_until else POLL_S
-            background.FINISHED.wait(max(began + interval - time.monotonic(), 0.0))
+            env().finished.wait(max(began + interval - env().now(), 0.0))
 
     def _order(self, node: str, sample: Sample | None) -> Order:
         return replace(self._leases.order(node, sample), leads=True, fenced=self._fenced.current())
 
-    def _read_term(self) -> str | None:
-        try:
-            return self._config.leads.read_text(encoding="utf-8").strip() or "unknown"
-        except FileNotFoundError:
-            return None
+    def _read_term(self) -> str:
+        """Return the term in which this front-end leads, or an empty string."""
+        term = env().read_text(self._config.leads)
+        return "" if term is None else term or "unknown"
 
     def poll(self) -> None:
         """Observe once and carry out the resulting steps, if this front-end leads."""
-        self._progress.report()
-        term = self._read_term() or ""
+        self._oned.report_progress()
+        term = self._read_term()
         if term != self._term:
             self._term = term
             self._begin_term()
@@ -185,7 +178,7 @@ class HaManager:
             self._log_once(str(error))
 
     def _is_due(self, seen: Observation) -> bool:
-        now = time.monotonic()
+        now = env().now()
         reports = {
             name: (one.running, one.failed, one.shutting_down, [seconds < 0 for seconds in one.storage.values()])
             for name, one in seen.reports.items()
@@ -198,7 +191,7 @@ class HaManager:
         return self._last_read == now
 
     def _reconcile(self, seen: Observation) -> None:
-        now = time.monotonic()
+        now = env().now()
         self._logged = {text: when for text, when in self._logged.items() if now - when < REPEAT_S}
         state = self._observer.read(seen)
         self._fenced.update(state, self._observer.pool.absent)
@@ -213,7 +206,7 @@ class HaManager:
         if pause.has_ended(self._observer.pause):
             log("The cloud has returned from its shutdown: resuming HA.", NOTICE)
             pause.set_pause(self._oned, "")
-        elif pause.has_expired(self._observer.pause, time.time()):
+        elif pause.has_expired(self._observer.pause, env().unix_time()):
             log("The timed pause has expired: resuming HA.", NOTICE)
             pause.set_pause(self._oned, "")
         faulty = [node.name for node in state.nodes if describe_fault(node, state)]
@@ -250,25 +243,17 @@ class HaManager:
         self._close_nodes(state)
 
     def _announce(self, acts: bool) -> None:
-        # A full /run must not stop VM failover.
-        with suppress(OSError):
-            if not acts:
-                self._config.acts.unlink()
-            elif not self._config.acts.exists():
-                write_text(str(self._config.acts), "\n".join(self._config.addresses))
+        if acts:
+            env().publish(self._config.acts, "".join(f"{name}\n" for name in self._config.addresses))
+        else:
+            env().mark(self._config.acts, present=False)
 
     def _publish_running(self, seen: Observation) -> None:
         """Tell the API gate where the VMs run. The file's age shows whether that is current."""
         path, marks = self._config.running, self._observer.pool.marks
         samples = {name: link.sample for name, link in self._monitor.links.items() if link.sample and name not in marks}
-        recent = {name: one.report for name, one in samples.items() if time.monotonic() - one.received < SILENT_S}
-        reports = {**recent, **seen.reports}
-        text = json.dumps(locate_vms(reports, marks), sort_keys=True).encode()
-        with suppress(OSError):
-            if path.exists() and path.read_bytes() == text:
-                path.touch()
-            else:
-                write_atomically(path, text, mode=0o644)
+        recent = {name: one.report for name, one in samples.items() if env().now() - one.received < SILENT_S}
+        env().publish(path, json.dumps(locate_vms({**recent, **seen.reports}, marks), sort_keys=True), renew=True)
 
     def _close_nodes(self, state: ClusterState) -> None:
         for node in select_to_close(state, self._config.policy):
@@ -295,12 +280,12 @@ class HaManager:
             self._log_once(f"{node.name}: {error.failure.detail}")
 
     def _decide(self, state: ClusterState) -> Decision:
-        return self._head_starts.apply(decide(state, self._config.policy), state, time.monotonic())
+        return self._head_starts.apply(decide(state, self._config.policy), state, env().now())
 
     def _write_notes(self, steps: Sequence[Step], state: ClusterState) -> None:
-        deadline = time.monotonic() + NOTES_S
+        deadline = env().now() + NOTES_S
         for guest, value in plan_notes(state, self._config.policy, steps):
-            if time.monotonic() >= deadline or self._read_term() != self._term:
+            if env().now() >= deadline or self._read_term() != self._term:
                 return
             self._observer.watch(guest.id)
             self._vms.note(guest, value)
@@ -319,9 +304,9 @@ class HaManager:
             if state.marks.get(name) == BLOCKLISTED and state.unresponsive.get(name, -1.0) >= policy.silence
             if not state.paused and not policy.reports
         )
-        answers = self._witnesses.poll([*names, *untried], seen.hung)
+        answers = self._witnesses.poll([*names, *sorted(untried)], seen.hung)
         if any(state.unresponsive[name] < policy.silence for name in names):
-            self._fast_until = max(self._fast_until, time.monotonic() + POLL_S)
+            self._fast_until = max(self._fast_until, env().now() + POLL_S)
         # A node's timeout does not end before the first answer, whose absence would be reported as a refusal.
         unanswered = {name: early for name in names if name not in answers}
         confirmed = frozenset(name for name, answer in answers.items() if answer)
@@ -329,25 +314,25 @@ class HaManager:
 
     def _execute(self, steps: Sequence[Step], state: ClusterState) -> None:
         """Carry out steps while this front-end leads. A step that OpenNebula rejects delays no other."""
-        deadline = time.monotonic() + STEPS_S
+        deadline = env().now() + STEPS_S
         for batch in _batch(steps, state):
             if self._read_term() != self._term:
                 return
-            late = time.monotonic() >= deadline
+            late = env().now() >= deadline
             due = (step for step in batch if step.guest is None or (not late and self._vms.is_due(step, step.guest)))
             self._execute_batch([step for step in due if self._nodes.admit(step)], state)
 
     def _execute_batch(self, batch: Sequence[Step], state: ClusterState) -> None:
         calls = [self._prepare(step, state) for step in batch]
         if len(calls) > 1:
-            futures = [background.spawn(call, wake=False) for call in calls]
+            futures = [env().spawn(call, wake=False) for call in calls]
             # Each of a move's calls has a timeout.
-            while wait(futures, POLL_S).not_done:
-                self._progress.report()
+            while env().wait(futures, POLL_S).not_done:
+                self._oned.report_progress()
             calls = [future.result for future in futures]
         outage = None
         for step, call in zip(batch, calls, strict=False):
-            self._progress.report()
+            self._oned.report_progress()
             try:
                 if call() and step.guest:
                     self._report(step, step.guest)
@@ -369,7 +354,7 @@ class HaManager:
     def _execute_on_vm(self, step: Step, guest: Guest, state: ClusterState) -> bool:
         """Return whether a command was sent. The steps of a batch run this in parallel."""
         self._observer.watch(guest.id)
-        self._last_change = time.monotonic()
+        self._last_change = env().now()
         self._rejected.pop(guest.id, None)
         self._orphans.forget(guest.id)
         fenced = state.marks.get(step.node.name) in (OFF, BLOCKLISTED)
@@ -387,7 +372,7 @@ class HaManager:
 
     def _report(self, step: Step, guest: Guest) -> None:
         if step.action in (Action.MOVE, Action.RESUME):
-            events.record(self._config.events, step.node.name, step.message, f"{guest.name} ({guest.id})")
+            env().record_event(self._config.events, step.node.name, step.message, f"{guest.name} ({guest.id})")
         if step.message and step.action is not Action.RETRY:
             log(step.message, WARNING)
         else:
@@ -395,23 +380,21 @@ class HaManager:
 
     def _execute_on_node(self, step: Step) -> None:
         self._log_once(step.message)
-        self._last_change = time.monotonic()
+        self._last_change = env().now()
         if step.action in (Action.REVOKE, Action.RESTORE):
             self._leases.request(step.node.name, step.action is Action.REVOKE)
         else:
             self._nodes.execute(step)
 
     def _log_once(self, message: str) -> None:
-        now = time.monotonic()
+        now = env().now()
         if message and now - self._logged.get(message, -REPEAT_S) >= REPEAT_S:
             log(message, WARNING)
         self._logged[message] = now
 
     def _publish(self, waits: list[str]) -> None:
         """Publish the messages that need an operator, for the health report."""
-        if waits != self._waits:
-            self._waits = waits
-            Path(self._config.waits).write_text("".join(f"{line}\n" for line in waits), encoding="utf-8")
+        env().publish(Path(self._config.waits), "".join(f"{line}\n" for line in waits))
 
 
 def _batch(steps: Sequence[Step], state: ClusterState) -> Iterator[Sequence[Step]]:

@@ -7,11 +7,10 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterable
-from contextlib import suppress
 from pathlib import Path
 
 from ...module_utils._placement.scheduler import Guest
-from ..lib.files import write_durably
+from .env import env
 from .observe.vms import phase
 
 
@@ -21,17 +20,13 @@ def _identify(guest: Guest) -> str:
 
 def write(path: Path, guests: Iterable[Guest]) -> None:
     """Record the VMs whose operation makes no progress."""
-    text = json.dumps(sorted(map(_identify, guests))).encode()
-    # A full /run must not stop VM failover.
-    with suppress(OSError):
-        if not path.exists() or path.read_bytes() != text:
-            write_durably(path, text)
+    env().publish(path, json.dumps(sorted(map(_identify, guests))))
 
 
 def read(path: Path, guests: Iterable[Guest]) -> frozenset[int]:
     """Return the VMs that are still in their recorded operation. Only the leader has any."""
     try:
-        recorded = set(json.loads(path.read_bytes()))
+        recorded = set(json.loads(env().read_bytes(path)))
     except (OSError, ValueError):
         return frozenset()
     return frozenset(guest.id for guest in guests if _identify(guest) in recorded)

@@ -11,7 +11,7 @@ from __future__ import annotations
 import json
 import socket
 from collections.abc import Callable, Mapping, Sequence
-from concurrent.futures import Future, ThreadPoolExecutor, wait
+from concurrent.futures import Future
 from dataclasses import asdict, replace
 from functools import partial
 
@@ -27,7 +27,7 @@ from ...module_utils._health.vm_protection import (
 )
 from ...module_utils._punctuation import end_sentence, make_printable
 from ..lib.journal import WARNING, log
-from . import background, stalls
+from . import stalls
 from .account import Account
 from .agent.protocol import Report
 from .config import CALL_TIMEOUT_S, Config
@@ -36,11 +36,11 @@ from .decide.operations import find_remedy
 from .decide.protection import Protection, Setup, evaluate
 from .decide.records import list_misrecorded
 from .decide.state import ClusterState
+from .env import complete, env
 from .observe.agents import SSH_PORT, Agents, Reply, probe_port
 from .observe.leader import find_indispensable, is_stalled
 from .observe.monitor import Observation
 from .observe.observer import Observer
-from .observe.ping import find_reachable
 from .observe.vms import read_uncloned
 
 # A front-end that is merely busy must not count as missing from the quorum.
@@ -80,13 +80,13 @@ def serve(config: Config, get_session: Callable[[], str], is_willing: Callable[[
                 with server.accept()[0] as client:
                     if is_willing():
                         # No error may end the manager. The command, which the client runs next, reports it.
-                        background.complete(partial(send, client), Future())
+                        complete(partial(send, client), Future())
     except OSError as error:
         log(f"Cannot offer the status on {config.status_socket}: {error}", WARNING)
 
 
 def _assess(config: Config, oned: Client, peer_timeout: float, asks_ceph: bool) -> tuple[Protection, ClusterState]:
-    with ThreadPoolExecutor(2) as pool:
+    with env().pool(2) as pool:
         stalled = pool.submit(is_stalled, config, peer_timeout)
         full = pool.submit(config.ceph.is_full, peer_timeout) if config.ceph and asks_ceph else None
         state = read_state(config, oned, peer_timeout)
@@ -113,7 +113,7 @@ def _format_json(config: Config, oned: Client, found: Protection, state: Cluster
 def read_state(config: Config, oned: Client, peer_timeout: float = PEER_TIMEOUT_S) -> ClusterState:
     """Return the current state. Without timers, every VM and node counts as having been in its state for long."""
     agents = Agents(config)
-    with ThreadPoolExecutor(1) as pool:
+    with env().pool(1) as pool:
         needed = pool.submit(find_indispensable, config, oned, peer_timeout) if config.frontends else None
         state = Observer(config, oned, Account(oned)).read(observe(config, agents))
     # A VM may have booted or arrived since its node reported, so it is missing only if a later report lacks it too.
@@ -143,10 +143,10 @@ def list_failed(state: ClusterState, oned: Client) -> list[dict[str, object]]:
 
 def observe(config: Config, agents: Agents) -> Observation:
     """Query and ping all nodes at once."""
-    with ThreadPoolExecutor(3 * len(config.addresses) + 1) as pool:
-        pings = pool.submit(find_reachable, config.addresses)
+    with env().pool(3 * len(config.addresses) + 1) as pool:
+        pings = pool.submit(env().ping, config.addresses)
         queries = {name: pool.submit(agents.query, name) for name in config.addresses}
-        wait(queries.values(), PROMPT_REPORT_S)
+        env().wait(queries.values(), PROMPT_REPORT_S)
         knocks = {
             name: [pool.submit(probe_port, address, port) for port in (config.agent_port, SSH_PORT)]
             for name, address in config.addresses.items()

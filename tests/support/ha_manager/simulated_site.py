@@ -4,20 +4,22 @@
 from __future__ import annotations
 
 import json
-import time
-from collections.abc import Callable, Iterator
+import os
+from collections.abc import Callable, Iterator, Mapping
 from concurrent.futures import Future
+from contextlib import contextmanager, nullcontext
 from dataclasses import dataclass, field, replace
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
-from ansible_collections.nebula.ha.plugins.daemons.lib import ssh
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover import account, background
+from ansible_collections.nebula.ha.plugins.daemons.lib import process, ssh
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover import account
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agent.protocol import SHARE, Report
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.config import Config
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.observe import monitor, witnesses
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.observe.agents import Agents, Reply
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.env import Environment, complete, env, install
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.observe import monitor
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.service import HaManager
 
 from tests.support.doubles.oned import SESSION, Refused
@@ -88,7 +90,7 @@ class Cloud(Pools):
 
     def begin(self, number: int, state: tuple[int, int], node: int, action: int, user: int) -> None:
         """Start or move a VM, with a new history record."""
-        now, history = int(time.time()), self.history(number)
+        now, history = int(env().unix_time()), self.history(number)
         history[-1]["ETIME"] = now
         history.append({"HID": node, "ACTION": action, "UID": user, "STIME": now, "RSTIME": now * (action == RESUME)})
         self.guests[number] = state, node
@@ -97,7 +99,7 @@ class Cloud(Pools):
 
     def power_off(self, number: int, action: int = MONITOR, user: int = -1, outcome: str = "failed") -> None:
         """Record that a VM is off. By default, OpenNebula has noticed a crash."""
-        self.history(number)[-1].update(ACTION=action, UID=user, RETIME=int(time.time()))
+        self.history(number)[-1].update(ACTION=action, UID=user, RETIME=int(env().unix_time()))
         self.guests[number] = POWEROFF, self.guests[number][1]
         self.gone.setdefault(number, outcome)
 
@@ -260,8 +262,32 @@ class Cloud(Pools):
         return number
 
 
+@contextmanager
+def installed(environment: Environment) -> Iterator[None]:
+    former = env()
+    install(environment)
+    try:
+        yield
+    finally:
+        install(former)
+
+
 @dataclass
-class Site:
+class Shell:
+    """SSH through the program on the PATH, except for the other front-end's answer about a node."""
+
+    confirms: bool = True
+
+    def run(self, host: str, command: str, *timeout: float, **options: str) -> process.Done | None:
+        asks = " reaches " in command
+        return process.Done(self.confirms, b"", "") if asks else ssh.run(host, command, *timeout, **options)
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(ssh, name)
+
+
+@dataclass
+class Site(Environment):
     """A leading front-end, its oned and the BMC of node0."""
 
     cloud: Cloud
@@ -273,13 +299,38 @@ class Site:
     mounted: dict[str, float | None] = field(default_factory=dict)
     stale: dict[str, Report] = field(default_factory=dict)
     without_agent: set[str] = field(default_factory=set)
-    now: float = 1000.0
+    clock: float = 1000.0
     # The names of the functions whose background calls hang until `finish`, and those calls. All others end at once.
     slow: set[str] = field(default_factory=set)
     hanging: list[tuple[str, Callable[[], object], Future[Any]]] = field(default_factory=list)
 
     def __post_init__(self) -> None:
-        self.restart()
+        super().__init__()
+        self.ssh = Shell()
+
+    def now(self) -> float:
+        return self.clock
+
+    def unix_time(self) -> float:
+        return 1e9 + self.clock
+
+    def sleep(self, seconds: float) -> None:
+        self.clock += seconds
+
+    def ping(self, addresses: Mapping[str, str]) -> frozenset[str]:
+        lost = {self.config.addresses[name] for name in self.unreachable}
+        return frozenset(name for name, address in addresses.items() if address not in lost)
+
+    def connect(self, *_arguments: object) -> Any:
+        raise TimeoutError
+
+    def connect_agent(self, address: tuple[str, int], _timeout: float) -> Any:
+        names = {address: name for name, address in self.config.addresses.items()}
+        report = self.report(names[address[0]]) or self.connect()
+        return nullcontext(SimpleNamespace(settimeout=id, send=id, receive=lambda _kind: report))
+
+    def open_channel(self, connection: Any, _key: bytes) -> Any:
+        return connection
 
     def restart(self, **settings: Any) -> None:
         """Replace the manager, which loses its memory as with a new leader."""
@@ -291,14 +342,14 @@ class Site:
         if name in self.slow:
             self.hanging.append((name, call, future))
         else:
-            background.complete(call, future)
+            complete(call, future)
         return future
 
     def finish(self, name: str) -> None:
         """Let the hanging calls of a function take effect and return."""
         self.slow.remove(name)
         for _name, call, future in (one for one in self.hanging if one[0] == name and not one[2].done()):
-            background.complete(call, future)
+            complete(call, future)
 
     def report(self, name: str) -> Report | None:
         if name in self.unreachable | self.without_agent:
@@ -310,15 +361,15 @@ class Site:
             running=frozenset(vm for vm in started if vm not in cloud.gone),
             stopped=frozenset(vm for vm in own if cloud.gone.get(vm) == "stopped"),
             failed=frozenset(vm for vm in own if cloud.gone.get(vm) == "failed"),
-            storage={SHARE: -1.0 if mounted is None else self.now - mounted},
+            storage={SHARE: -1.0 if mounted is None else self.clock - mounted},
         )
 
     def poll(self, times: int = 12, interval: float = 10.0) -> None:
         for _time in range(times):
-            self.now += interval
+            self.clock += interval
             for name, link in self.manager._monitor.links.items():
                 if report := self.stale.get(name) or self.report(name):
-                    link.sample, link.contact = monitor.Sample(report, self.now - 0.5, self.now - 0.5), self.now
+                    link.sample, link.contact = monitor.Sample(report, self.clock - 0.5, self.clock - 0.5), self.clock
             self.manager.poll()
 
     def until(self, condition: Callable[[], object]) -> None:
@@ -352,8 +403,9 @@ def site(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Site]:
     agent.chmod(0o755)
     bmc.write_text("on\n")
     (tmp_path / "leads").write_text("1")
-    monkeypatch.setattr(ssh, "SSH", ("true",))
-    monkeypatch.setattr(ssh, "CLOSE", ("sh", "-c", f"echo $0 >>{tmp_path}/closed"))
+    (tmp_path / "ssh").write_text(f'#!/bin/sh\ncase "$*" in *"-O exit"*) echo "$*" >>{tmp_path}/closed ;; esac\n')
+    (tmp_path / "ssh").chmod(0o755)
+    monkeypatch.setenv("PATH", f"{tmp_path}:{os.environ['PATH']}")
     with Cloud(datastores={0: {"SHARED": "YES"}}) as cloud:
         values: dict[str, Any] = {
             "endpoint": cloud.url,
@@ -369,15 +421,6 @@ def site(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Site]:
         (tmp_path / "config").write_text(json.dumps(values))
         found = Site(cloud, tmp_path, Config.read(str(tmp_path / "config")))
 
-        def ping(addresses: dict[str, str]) -> frozenset[str]:
-            lost = {values["addresses"][name] for name in found.unreachable}
-            return frozenset(name for name, address in addresses.items() if address not in lost)
-
-        monkeypatch.setattr(monitor, "find_reachable", ping)
-        monkeypatch.setattr(monitor, "probe_port", lambda _address, _port: Reply.UNREACHABLE)
-        monkeypatch.setattr(Agents, "query", lambda _self, name: found.report(name))
-        monkeypatch.setattr(time, "monotonic", lambda: found.now)
-        monkeypatch.setattr(time, "time", lambda: 1e9 + found.now)
-        monkeypatch.setattr(witnesses, "ask", lambda *_arguments: True)
-        monkeypatch.setattr(background, "spawn", found.spawn)
-        yield found
+        with installed(found):
+            found.restart()
+            yield found

@@ -6,8 +6,9 @@ The clocks, the device, the network and the zone are fakes. The storage is a dir
 
 from __future__ import annotations
 
-from concurrent.futures import Future
+from concurrent.futures import Future, wait
 from contextlib import suppress
+from functools import partial
 from pathlib import Path
 from types import SimpleNamespace
 from urllib.parse import urlsplit
@@ -20,8 +21,8 @@ from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agent.protocol im
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agent.service import RELEASE_TIMEOUT_S
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.config import Config
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.state import Policy
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.env import env
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.hosts import LEASE_ATTRIBUTE
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.observe import leader
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.observe.monitor import Link, Sample
 from ansible_collections.nebula.ha.plugins.module_utils._api.client import CallError
 from ansible_collections.nebula.ha.plugins.module_utils._api.model import ServerState
@@ -80,9 +81,9 @@ class Executor:
     def __exit__(self, *_failure):
         return None
 
-    def submit(self, work):
+    def submit(self, work, lease):
         future = Future()
-        self.world.pending.append((future, work))
+        self.world.pending.append((future, partial(work, lease)))
         self.world.serve_storage()
         return future
 
@@ -98,9 +99,8 @@ class Frontend:
 
     def restart(self, enabled=True):
         peers = {name: name for name in FRONTENDS if name != self.name}
-        leads = SimpleNamespace(exists=lambda: self.leads)
         settings = {"frontends": peers, "share": str(self.world.share), "watchdog": enabled}
-        config = Config(f"http://{self.name}:2633/RPC2", leads, {NODE: NODE}, {}, (), "", Policy(), **settings)
+        config = Config(f"http://{self.name}:2633/RPC2", self.name, {NODE: NODE}, {}, (), "", Policy(), **settings)
         self.links = {NODE: Link()}
         self.leases = leases.Leases(config, self, self)
         self.sample, self.contact = None, self.world.now
@@ -177,10 +177,11 @@ class World:
         monkeypatch.setattr(watchdog, "time", SimpleNamespace(monotonic=self.uptime))
         monkeypatch.setattr(watchdog, "write_durably", Path.write_bytes)
         monkeypatch.setattr(watchdog, "log", lambda *_message: None)
-        monkeypatch.setattr(leases, "time", SimpleNamespace(monotonic=lambda: self.now))
-        monkeypatch.setattr(leases, "REVOKE_TIMEOUT_S", 0)
-        monkeypatch.setattr(leases, "ThreadPoolExecutor", lambda _workers: Executor(self))
-        monkeypatch.setattr(leader, "Client", lambda endpoint, *_more: self.frontends[urlsplit(endpoint).hostname])
+        monkeypatch.setattr(env(), "now", lambda: self.now)
+        monkeypatch.setattr(env(), "wait", lambda futures, _timeout: wait(futures, 0))
+        monkeypatch.setattr(env(), "pool", lambda _workers: Executor(self))
+        monkeypatch.setattr(env(), "read_text", lambda name: "1" if self.frontends[name].leads else None)
+        monkeypatch.setattr(env(), "client", lambda endpoint, *_more: self.frontends[urlsplit(endpoint).hostname])
         self.frontends = {name: Frontend(self, name) for name in FRONTENDS}
         self.caller = self.leader = self.frontends["fe1"]
         self.leader.leads = True

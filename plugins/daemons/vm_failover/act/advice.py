@@ -8,30 +8,28 @@ Every front-end does this, because the leader may be the bad host, or at one end
 
 from __future__ import annotations
 
-import time
 from collections.abc import Callable, Collection, Mapping, Sequence
-from concurrent.futures import Future, wait
+from concurrent.futures import Future
 from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 from typing import Any
 from xml.etree import ElementTree
 
-from ....module_utils._api.client import CallError, Client
+from ....module_utils._api.client import CallError
 from ....module_utils._ceph import capacity
 from ....module_utils._ceph.releases import UPGRADE_ROOT
 from ....module_utils._gray.diagnosis import diagnose
 from ....module_utils._gray.model import Survey
 from ...lib.attributes import BACKUP_PROGRESS_ATTRIBUTE, PAUSE_ATTRIBUTE, ZONE
-from .. import background
 from ..agent.protocol import Order, Report
 from ..ceph import Ceph, CephError
 from ..config import Config
 from ..decide import holds
 from ..decide.advice import CephState, View, advise, list_candidates
+from ..env import env
 from ..observe import leader
 from ..observe.agents import Agents
-from ..observe.ping import find_reachable
 
 # The intervals while nothing is suspect, and while something is.
 IDLE_S, BUSY_S = 2.0, 1.0
@@ -114,14 +112,14 @@ class Adviser:
         self._ceph_query: Future[CephState | None] | None = None
         self._ceph: CephState | None = None
         self._ceph_read = float("-inf")
-        self._started = time.monotonic()
+        self._started = env().now()
         # Until the zone has been read, HA may be paused.
         self.view = View(config.name, config.networks, frozenset({config.name, *config.frontends}), paused=True)
 
     def run(self) -> None:
         """Poll forever."""
         while True:
-            time.sleep(BUSY_S if self.poll() else IDLE_S)
+            env().sleep(BUSY_S if self.poll() else IDLE_S)
 
     def poll(self) -> bool:
         """Advise once, and return whether anything is suspect or in force. No node delays the advice for another."""
@@ -134,16 +132,16 @@ class Adviser:
         for node in self._config.addresses:
             if node not in self._exchanges or self._exchanges[node].done():
                 order = Order(advice=vars(advice.get(node, holds.Advice())))
-                self._exchanges[node] = background.spawn(partial(self._exchange, node, order), wake=False)
-        wait(self._exchanges.values(), BUSY_S / 2)
+                self._exchanges[node] = env().spawn(partial(self._exchange, node, order), wake=False)
+        env().wait(self._exchanges.values(), BUSY_S / 2)
         return busy
 
     def _exchange(self, node: str, order: Order) -> None:
         if report := self._agents.query(node, order):
-            self._reports[node] = time.monotonic(), report
+            self._reports[node] = env().now(), report
 
     def _observe_nodes(self, view: View) -> View:
-        now = time.monotonic()
+        now = env().now()
         reports = {node: report for node, (when, report) in dict(self._reports).items() if now - when < REPORT_S}
         surveys = {node: survey for node, report in reports.items() if (survey := Survey.parse(report.survey))}
         measures = {node: frozenset(report.relief) for node, report in reports.items()}
@@ -156,10 +154,10 @@ class Adviser:
 
     def _observe_zone(self, view: View) -> View:
         """Ask the front-ends. If none answers, the last state of the pause holds."""
-        config, now = self._config, time.monotonic()
-        oned = Client(config.endpoint, self._get_session(), CALL_TIMEOUT_S)
-        pinged = background.spawn(partial(find_reachable, {ip: ip for ip in config.virtual_ips}), wake=False)
-        peers = background.spawn(partial(leader.read_peers, config, oned), wake=False)
+        config, now = self._config, env().now()
+        oned = env().client(config.endpoint, self._get_session(), CALL_TIMEOUT_S)
+        pinged = env().spawn(partial(env().ping, {ip: ip for ip in config.virtual_ips}), wake=False)
+        peers = env().spawn(partial(leader.read_peers, config, oned), wake=False)
         with suppress(CallError):
             zone = ElementTree.fromstring(oned.call("one.zone.info", ZONE, False))
             paused, backing_up = (
@@ -175,13 +173,13 @@ class Adviser:
 
     def _observe_ceph(self, view: View) -> View:
         """Take the result of the last query, and start the next. Routes must not wait for a Ceph without quorum."""
-        now = time.monotonic()
+        now = env().now()
         if self._ceph_query and self._ceph_query.done():
             self._ceph, self._ceph_read, self._ceph_query = self._ceph_query.result(), now, None
         ceph = self._config.ceph if self._config.own_ceph else None
         if ceph and not self._ceph_query and now - self._ceph_read >= CEPH_INTERVAL_S:
             stopped = _list_stopped_disks(view.measures)
             query = partial(read_ceph, ceph, lambda state: list_candidates(replace(view, ceph=state)), stopped)
-            self._ceph_query = background.spawn(query, wake=False)
+            self._ceph_query = env().spawn(query, wake=False)
         recent = now - self._ceph_read < CEPH_AGE_S
         return replace(view, ceph=self._ceph if recent else None, ceph_silent=recent and self._ceph is None)

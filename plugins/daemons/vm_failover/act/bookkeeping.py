@@ -10,11 +10,11 @@ object from the database for each use.
 from __future__ import annotations
 
 import re
-import time
 from collections.abc import Mapping
 
 from ....module_utils._api.client import Client
 from ....module_utils._placement.scheduler import Guest, Node
+from ..env import env
 
 
 def _replace_in_body(changes: Mapping[str, str]) -> str:
@@ -27,7 +27,7 @@ def _replace_in_body(changes: Mapping[str, str]) -> str:
 def close_history(oned: Client, guest: Guest) -> None:
     """End a VM's earlier history records. oned moves no VM whose previous record is open, and bills each open one."""
     if any(record.is_open for record in guest.history[:-1]):
-        now = int(time.time())
+        now = int(env().unix_time())
         # A record contains a copy of the VM, which has an ETIME too.
         changes = {"<ETIME>0</ETIME><VM_MAD>": f"<ETIME>{now}</ETIME><VM_MAD>", "<RETIME>0<": f"<RETIME>{now}<"}
         earlier = f"vid = {guest.id} AND seq < {guest.history[-1].seq} AND etime = 0"

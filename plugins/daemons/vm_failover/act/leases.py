@@ -8,10 +8,8 @@ This runs in a thread of its own, because a slow BMC must not delay the renewals
 
 from __future__ import annotations
 
-import threading
-import time
 from collections.abc import Mapping
-from concurrent.futures import Future, ThreadPoolExecutor, wait
+from concurrent.futures import Future
 from dataclasses import dataclass, replace
 from pathlib import Path
 
@@ -22,6 +20,7 @@ from ..agent.lease import StorageLease, reset_after_feeding, reset_within
 from ..agent.protocol import Order
 from ..config import Config
 from ..decide.state import Lease
+from ..env import env
 from ..hosts import LEASE_ATTRIBUTE, HostPool, format_lease
 from ..observe.leader import read_peers
 from ..observe.monitor import Monitor, Sample
@@ -55,9 +54,9 @@ class Leases:
         self._config = config
         self._oned = oned
         self._monitor = monitor
-        self._lock = threading.Lock()
-        self._requested = threading.Event()
-        self._storage = ThreadPoolExecutor(4)
+        self._lock = env().lock()
+        self._requested = env().event()
+        self._storage = env().pool(4)
         self._grant: Grant | None = None
         # The term in which the leases were read from the zone, the time of that, and the hosts' IDs.
         self._term: int | None = None
@@ -138,8 +137,8 @@ class Leases:
             raise
 
     def _update(self) -> None:
-        began = time.monotonic()
-        term = self._confirm_term() if self._config.leads.exists() else None
+        began = env().now()
+        term = self._confirm_term() if env().read_text(self._config.leads) is not None else None
         if term != self._term:
             self._reset()
         if term is None:
@@ -172,13 +171,13 @@ class Leases:
         lease, link = self._leases.get(node), self._monitor.links[node]
         with self._lock:
             request = self._requests.pop(node, None)
-        if link.sample and time.monotonic() - link.sample.received < INTERVAL_S and not request:
+        if link.sample and env().now() - link.sample.received < INTERVAL_S and not request:
             self.errors.pop(node, None)
         seen = 0.0
         if lease and lease.revoked:
             if request is False:
                 self._record(node, replace(lease, revoked=False))
-        elif link.absent and time.monotonic() - link.absent >= ABSENT_S:
+        elif link.absent and env().now() - link.absent >= ABSENT_S:
             self._record(node, None)
         # An older report may predate what another leader has recorded.
         elif (sample := link.sample) and sample.requested >= self._since:
@@ -191,15 +190,15 @@ class Leases:
         if lease and (request or lease.revoked) and node not in self._withheld and self._revoke_on_storage(node, lease):
             self._record(node, replace(lease, revoked=True))
             with self._lock:
-                self._withheld[node] = time.monotonic()
+                self._withheld[node] = env().now()
         return seen
 
     def _revoke_on_storage(self, node: str, lease: Lease) -> bool:
         """Revoke a lease without waiting long for storage that hangs. Return whether that has succeeded."""
         key = node, lease.name
         if key not in self._revoking:
-            self._revoking[key] = self._storage.submit(StorageLease(Path(self._config.share), *key).revoke)
-        if not wait([self._revoking[key]], REVOKE_TIMEOUT_S).done:
+            self._revoking[key] = self._storage.submit(env().revoke_lease, StorageLease(Path(self._config.share), *key))
+        if not env().wait([self._revoking[key]], REVOKE_TIMEOUT_S).done:
             self.errors[node] = "the shared storage does not respond"
         elif error := self._revoking.pop(key).exception():
             self.errors[node] = str(error)

@@ -15,6 +15,7 @@ from xml.etree import ElementTree
 
 from ....module_utils._api.client import CallError, Client
 from ....module_utils._placement.scheduler import Lock
+from ..env import env
 
 # The host attribute that records a released lock (VM, level and owner), so that a new leader can restore it.
 UNLOCKED_ATTRIBUTE = "NEBULA_HA_UNLOCKED"
@@ -73,6 +74,6 @@ def _client_of(oned: Client, user: int) -> Iterator[Client]:
     # oned issues a token for another user only if it is restricted to one group.
     token = oned.call("one.user.login", name, secrets.token_hex(32), TOKEN_S, group)
     try:
-        yield Client(oned.endpoint, f"{name}:{token}", oned.timeout)
+        yield env().client(oned.endpoint, f"{name}:{token}", oned.timeout)
     finally:
         oned.call("one.user.login", name, token, REVOKED, group)

@@ -6,20 +6,20 @@
 from __future__ import annotations
 
 import base64
-import os
 import shlex
 from collections.abc import Sequence
+from contextlib import suppress
 from pathlib import Path
 from xml.etree import ElementTree
 
 from ....module_utils._api.client import CallError, Client, Errno
 from ....module_utils._api.vm_document import read_vm
-from ....module_utils._opennebula.node_scripts import read_node_scripts
 from ....module_utils._placement.scheduler import Guest
 from ....module_utils._placement.vm_pool import parse_network_drivers
 from ...lib import ssh
 from ..decide.desired import LIVE_MIGRATE
 from ..decide.networks import NetworkJob, find_unfiltered, last_record
+from ..env import env
 from ..observe import vms
 
 # The drivers on a front-end.
@@ -58,7 +58,9 @@ def _find_origin(item: ElementTree.Element) -> str:
 
 
 def _is_installed(driver: str) -> bool:
-    return driver != ELASTIC and DRIVERS.is_dir() and driver in os.listdir(DRIVERS)
+    with suppress(FileNotFoundError, NotADirectoryError):
+        return driver != ELASTIC and driver in env().list_directory(DRIVERS)
+    return False
 
 
 def _run_drivers(item: ElementTree.Element, node: str, runs: bool, action: str, *arguments: str) -> str:
@@ -66,18 +68,18 @@ def _run_drivers(item: ElementTree.Element, node: str, runs: bool, action: str, 
     drivers = [driver for driver in parse_network_drivers(item) if _is_installed(driver)]
     if not drivers:
         return ""
-    domains = ssh.domains(node)
+    domains = env().ssh.domains(node)
     if domains is None:
         return "SSH or libvirt does not respond"
     if (f"one-{item.findtext('ID')}" in domains) != runs:
         return f"libvirt {'does not have' if runs else 'still has'} the VM"
     document, errors = base64.b64encode(ElementTree.tostring(item)).decode(), []
-    copy = f"{read_node_scripts()}/vnm"
+    copy = f"{env().read_node_scripts()}/vnm"
     for driver in drivers:
         # The script of an earlier leader may still be running.
         serialized = ("timeout", str(SCRIPT_TIMEOUT_S), "flock", "--close", copy)
         command = shlex.join((*serialized, f"{copy}/{driver}/{action}", *arguments))
-        done = ssh.run(node, command, SCRIPT_TIMEOUT_S + ssh.TIMEOUT_S, stdin=f"{document}\n")
+        done = env().ssh.run(node, command, SCRIPT_TIMEOUT_S + ssh.TIMEOUT_S, stdin=f"{document}\n")
         if done is None:
             errors.append(f"{driver}/{action} timed out")
         elif done.returncode:
@@ -93,7 +95,7 @@ def audit(oned: Client, node: str, guests: Sequence[Guest]) -> set[int]:
         return any(map(_is_installed, find_unfiltered(guest, rules)))
 
     filtered = [guest for guest in guests if lacks(guest, "")]
-    done = ssh.run(node, "sudo -n iptables -S") if filtered else None
+    done = env().ssh.run(node, "sudo -n iptables -S") if filtered else None
     if done is None or done.returncode:
         return set()
     # The cached VM may have a NIC that has been detached since.

@@ -5,9 +5,8 @@
 
 from __future__ import annotations
 
-import time
 from collections.abc import Mapping, Sequence
-from concurrent.futures import Future, ThreadPoolExecutor
+from concurrent.futures import Future
 from contextlib import suppress
 from dataclasses import replace
 
@@ -16,6 +15,7 @@ from ...lib.journal import NOTICE, WARNING, log
 from .. import hosts
 from ..decide.networks import NetworkJob, find_unfinished, last_record, plan_jobs
 from ..decide.state import Action, ClusterState, Policy, Step
+from ..env import env
 from .network_drivers import audit, run_job
 
 WORKERS = 4
@@ -35,7 +35,7 @@ class NetworkSteps:
     def __init__(self, oned: Client, policy: Policy) -> None:
         self._oned = oned
         self._policy = policy
-        self._workers, self._auditors = ThreadPoolExecutor(WORKERS), ThreadPoolExecutor(WORKERS)
+        self._workers, self._auditors = env().pool(WORKERS), env().pool(WORKERS)
         self._jobs: dict[int, Future[dict[str, str]]] = {}
         self._next_job: dict[int, float] = {}
         self._retried: set[int] = set()
@@ -93,7 +93,7 @@ class NetworkSteps:
         return stored
 
     def _start_job(self, job: NetworkJob) -> None:
-        now = time.monotonic()
+        now = env().now()
         if job.post and job.vm in self._retried:
             self._retried.remove(job.vm)
             self._next_job[job.vm] = now + DRIVER_S
@@ -101,7 +101,7 @@ class NetworkSteps:
             self._jobs[job.vm] = self._workers.submit(run_job, self._oned, job)
 
     def _collect_jobs(self, lists: Mapping[str, set[int]]) -> None:
-        now = time.monotonic()
+        now = env().now()
         for vm in [vm for vm, job in self._jobs.items() if job.done()]:
             errors: dict[str, str] = {}
             # The manager's own calls report an unavailable zone.
@@ -118,7 +118,7 @@ class NetworkSteps:
                     log(f"Finished the network of VM {vm} on {name}", NOTICE)
 
     def _start_audits(self, state: ClusterState) -> None:
-        now = time.monotonic()
+        now = env().now()
         for node in state.nodes:
             name, report = node.name, state.reports.get(node.name)
             if report is None or name in self._audits or now < self._next_audit.get(name, now):
@@ -132,7 +132,7 @@ class NetworkSteps:
         """Return the VMs of a node that two audits in a row have found without rules."""
         if name not in self._audits or not self._audits[name].done():
             return set()
-        now, missing = time.monotonic(), set()
+        now, missing = env().now(), set()
         with suppress(CallError):
             missing = {vm for vm in self._audits.pop(name).result() if now >= self._next_finding.get(vm, now)}
         confirmed = missing & self._suspects.get(name, set())

@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import time
 from collections.abc import Callable, Collection, Sequence
 from contextlib import suppress
 from functools import partial
@@ -14,20 +13,20 @@ from pathlib import Path
 from ....module_utils._api.client import ENABLE, OFFLINE, Client
 from ....module_utils._api.model import HostState
 from ....module_utils._placement.scheduler import Guest, Node
-from ...lib import events, ssh
 from ...lib.journal import ERROR, WARNING, log
 from .. import hosts
 from ..ceph import Ceph, CephError
 from ..config import Config
 from ..decide.fencing import manual_fencing_hint
 from ..decide.state import BLOCKLISTED, BLOCKLISTING, OFF, ON, Action, ClusterState, Step
+from ..env import env
 from ..guard import FENCED
 from ..hosts import EMPTY_POOL, HostPool
 from ..observe import writers
 from ..observe.addresses import AddressBook
 from ..observe.monitor import Monitor
 from .node_tasks import Kind, NodeTasks, Script
-from .power_fencing import PowerFence
+from .power_fencing import power_off, power_on
 
 # Minimum intervals between forced probes of a host, and between attempts on a failing BMC.
 PROBE_INTERVAL_S = 20.0
@@ -120,21 +119,18 @@ class NodeSteps:
     def _is_busy(self, name: str) -> bool:
         """Return whether a node may yet be powered off, or its fencing state is about to change."""
         changing = self._tasks.kinds(name) - {Kind.POWER_ON, Kind.PROBE}
-        return bool(changing) or time.monotonic() < self._settled.get(name, float("-inf"))
+        return bool(changing) or env().now() < self._settled.get(name, float("-inf"))
 
     def cut_off(self, names: Collection[str]) -> None:
         """Make OpenNebula's SSH connections to exactly these nodes fail at once, so that it gives them up sooner."""
         directory = self._config.fenced_nodes
-        directory.mkdir(exist_ok=True)
-        for path in directory.iterdir():
-            if path.name not in names:
-                path.unlink()
-        for name in names:
-            (directory / name).touch()
+        env().make_directory(directory, exist_ok=True)
+        for name in {*env().list_directory(directory), *names}:
+            env().mark(directory / name, name in names)
 
     def lift_cut_off(self, name: str) -> None:
         """Let SSH connections to a fenced node wait for their timeout, until the next `update`."""
-        (self._config.fenced_nodes / name).unlink(missing_ok=True)
+        env().mark(self._config.fenced_nodes / name, present=False)
 
     def errors(self) -> list[str]:
         """Return the failures that need an operator."""
@@ -143,7 +139,7 @@ class NodeSteps:
 
     def usable_bmcs(self, state: ClusterState) -> frozenset[str]:
         """Return the nodes with a BMC, except those whose BMC is slow or failing and that can be fenced otherwise."""
-        now, usable = time.monotonic(), set()
+        now, usable = env().now(), set()
         for name in self._config.bmcs:
             # A blocklisted node may be booting by now, so its BMC gets no second attempt.
             retry = float("inf") if state.marks.get(name) == BLOCKLISTED else BMC_RETRY_S
@@ -187,12 +183,12 @@ class NodeSteps:
         """Begin a step that has been admitted."""
         node = step.node
         if step.action is Action.FENCE:
-            if time.monotonic() - self._bmc_failures.get(node.name, (-BMC_RETRY_S, ""))[0] >= BMC_RETRY_S:
+            if env().now() - self._bmc_failures.get(node.name, (-BMC_RETRY_S, ""))[0] >= BMC_RETRY_S:
                 self._tasks.start(node.name, Kind.POWER_OFF, self._power_off(node))
         elif step.action is Action.EXPIRE:
             self._mark_off(node, "reset by its watchdog")
         elif step.action is Action.BLOCKLIST:
-            if not step.freeze or time.monotonic() >= self._next_freeze.get(node.name, float("-inf")):
+            if not step.freeze or env().now() >= self._next_freeze.get(node.name, float("-inf")):
                 script = self._report_errors(step, self._blocklist(node, step.freeze))
                 self._tasks.start(node.name, Kind.BLOCKLIST, script)
         elif step.action in RELEASES:
@@ -206,7 +202,7 @@ class NodeSteps:
             self._last_forced_probe.pop(node.name, None)
 
     def _record_fencing(self, node: Node, how: str) -> None:
-        events.record(self._config.events, node.name, f"{node.name} was fenced: it was {how}")
+        env().record_event(self._config.events, node.name, f"{node.name} was fenced: it was {how}")
 
     def _mark_off(self, node: Node, how: str) -> None:
         # A blocklisting in progress must not overwrite the mark, and may have recorded addresses since the last poll.
@@ -230,14 +226,14 @@ class NodeSteps:
             yield partial(ceph.add_to_blocklist, addresses)
 
     def _force_probe(self, node: Node) -> Script:
-        now = time.monotonic()
+        now = env().now()
         probing = node.name not in self._unresponsive and self._pool.states.get(node.name) is HostState.INIT
         interval = PROBE_TIMEOUT_S if probing else PROBE_INTERVAL_S
         if now - self._last_forced_probe.get(node.name, -interval) < interval:
             return
         self._last_forced_probe[node.name] = now
         if node.name in self._unresponsive:
-            yield partial(ssh.disconnect, node.name)
+            yield partial(env().ssh.disconnect, node.name)
         # OpenNebula probes a host immediately only when the host leaves the offline state.
         self._oned.set_host_status(node.id, OFFLINE)
         self._oned.set_host_status(node.id, ENABLE)
@@ -245,38 +241,36 @@ class NodeSteps:
     def _power_on(self, node: Node) -> Script:
         # A new leader would not repeat the command, so it outlasts the term. A node that boots runs no VM.
         self._cancelled.discard(node.name)
-        bmc = PowerFence(self._config.bmcs[node.name], wanted=lambda: node.name not in self._cancelled)
-        if failure := (yield bmc.power_on):
+        bmc = env().bmc(self._config.bmcs[node.name], lambda: node.name not in self._cancelled)
+        if failure := (yield partial(power_on, bmc)):
             log(f"{node.name} could not be powered on: {failure}", WARNING)
 
     def _power_off(self, node: Node) -> Script:
         name, term = node.name, self._term
         self._cancelled.discard(name)
         # The call watches the term itself, because the loop may be waiting for an oned that has lost its quorum.
-        bmc = PowerFence(
-            self._config.bmcs[name], wanted=lambda: name not in self._cancelled and self._read_term() == term
-        )
-        failure = yield bmc.power_off
+        bmc = env().bmc(self._config.bmcs[name], lambda: name not in self._cancelled and self._read_term() == term)
+        failure = yield partial(power_off, bmc)
         if not failure:
             log(f"The BMC of {name} confirms that it is off", WARNING)
             self._monitor.forget(name)
             self._mark_off(node, "powered off through its BMC")
             return
-        self._settled[name] = time.monotonic() + SETTLE_S
+        self._settled[name] = env().now() + SETTLE_S
         if name in self._cancelled:
             log(f"Cancelled the power-off of {name}", WARNING)
             return
         message = f"{name} could not be fenced through its BMC: {failure}"
         if self._pool.marks.get(name) not in (OFF, BLOCKLISTED):
             message += f". {manual_fencing_hint(name)}"
-        self._bmc_failures[name] = time.monotonic(), message
+        self._bmc_failures[name] = env().now(), message
         log(message, ERROR)
 
     def _release(self, step: Step) -> Script:
         """Carry out START, UNBLOCK or CLEAR."""
         node = step.node
         responded = node.name not in self._unresponsive
-        if step.action is Action.CLEAR and not (yield partial(ssh.destroy_vms, node.name, step.stay)):
+        if step.action is Action.CLEAR and not (yield partial(env().ssh.destroy_vms, node.name, step.stay)):
             raise CephError("its libvirt has not destroyed the stale VMs. Unless it is still booting, restart it")
         yield from self._unblock(node)
         if step.action is Action.UNBLOCK:
@@ -335,8 +329,8 @@ class NodeSteps:
         if self._mark_unless_off(node, BLOCKLISTING, addresses):
             yield partial(ceph.add_to_blocklist, addresses)
             if freeze:
-                ordered = yield partial(ssh.succeeds, node.name, f"touch {FENCED}")
-                self._next_freeze[node.name] = time.monotonic() + FREEZE_RETRY_S
+                ordered = yield partial(env().ssh.succeeds, node.name, f"touch {FENCED}")
+                self._next_freeze[node.name] = env().now() + FREEZE_RETRY_S
                 if not ordered:
                     raise CephError("its VMs cannot be frozen, because its sshd or nebula-vm-guard does not work")
             elif self._mark_unless_off(node, BLOCKLISTED, addresses):

@@ -9,7 +9,6 @@ the manager's loop makes every write to the zone, and a step that has been aband
 
 from __future__ import annotations
 
-import time
 from collections.abc import Callable, Generator
 from concurrent.futures import Future
 from contextlib import suppress
@@ -17,7 +16,7 @@ from dataclasses import dataclass
 from enum import Enum, auto
 from typing import Any
 
-from .. import background
+from ..env import REPEAT_S, env
 
 Script = Generator[Callable[[], Any], Any, None]
 
@@ -53,12 +52,12 @@ class NodeTasks:
 
     def age(self, node: str, kind: Kind) -> float:
         """Return for how many seconds a task has been running, or 0."""
-        return time.monotonic() - self._began[node, kind] if (node, kind) in self._tasks else 0.0
+        return env().now() - self._began[node, kind] if (node, kind) in self._tasks else 0.0
 
     def start(self, node: str, kind: Kind, script: Script) -> None:
         """Run a step up to its first slow call, unless an equal one is running or has only just begun."""
-        key, now = (node, kind), time.monotonic()
-        if key not in self._tasks and now - self._began.get(key, float("-inf")) >= background.REPEAT_S:
+        key, now = (node, kind), env().now()
+        if key not in self._tasks and now - self._began.get(key, float("-inf")) >= REPEAT_S:
             self._tasks[key], self._began[key] = _Task(script), now
             self._resume(key)
 
@@ -84,7 +83,7 @@ class NodeTasks:
             if call is None:
                 del self._tasks[key]
                 return
-            task.call = background.spawn(call)
+            task.call = env().spawn(call)
 
 
 def _next_call(task: _Task) -> Callable[[], Any] | None:

@@ -6,9 +6,7 @@
 from __future__ import annotations
 
 import math
-import time
 from collections.abc import Iterable, Mapping, Sequence
-from concurrent.futures import ThreadPoolExecutor
 
 from ....module_utils._api.client import CallError, Client
 from ....module_utils._api.model import FailureKind
@@ -22,6 +20,7 @@ from ..agent.protocol import Report
 from ..config import Config
 from ..decide.shutdown_plan import is_stopping, may_run, select_graceful, select_hard
 from ..decide.state import BLOCKLISTED, OFF
+from ..env import env
 from ..hosts import HostPool
 from ..observe import leader, vms
 from ..observe.agents import SSH_PORT, Agents, Reply, probe_port
@@ -47,7 +46,7 @@ class Shutdown:
         self._config = config
         self._oned = oned
         self._timeout = timeout
-        self._began = time.monotonic()
+        self._began = env().now()
         self._account = Account(oned)
         self._agents = Agents(config)
         self._names: Mapping[int, str] = {}
@@ -70,10 +69,10 @@ class Shutdown:
         while True:
             left = leader.retry(self._config, self._oned, self._poll)
             if len(left) < fewest:
-                deadline, fewest = max(deadline, time.monotonic() + HARD_S), len(left)
-            if not left or time.monotonic() >= deadline:
+                deadline, fewest = max(deadline, env().now() + HARD_S), len(left)
+            if not left or env().now() >= deadline:
                 return left
-            time.sleep(POLL_S)
+            env().sleep(POLL_S)
 
     def _begin(self) -> None:
         self._account.refresh()
@@ -105,7 +104,7 @@ class Shutdown:
                 left.append(guest)
         self._extend_driver_timeout({self._names[guest.node] for guest in left})
         self._priorities |= {guest.priority for guest in left}
-        elapsed = time.monotonic() - self._began
+        elapsed = env().now() - self._began
         hard = elapsed >= self._timeout
         for guest in select_hard(left) if hard else select_graceful(left, self._priorities, elapsed, self._timeout):
             self._power_off(guest, hard, reports[self._names[guest.node]])
@@ -121,28 +120,26 @@ class Shutdown:
                 return report
             if probe_port(self._config.addresses.get(node, node), SSH_PORT) is Reply.GREETS:
                 return Report(settled=False)
-            self._dead[node] = time.monotonic()
+            self._dead[node] = env().now()
             return None
 
-        due = [node for node in nodes if time.monotonic() - self._dead.get(node, -DEAD_S) >= DEAD_S]
-        with ThreadPoolExecutor(32) as pool:
-            return {node: report for node, report in zip(due, pool.map(query, due), strict=False) if report}
+        due = [node for node in sorted(nodes) if env().now() - self._dead.get(node, -DEAD_S) >= DEAD_S]
+        return {node: report for node, report in env().gather(query, due).items() if report}
 
     def _extend_driver_timeout(self, nodes: set[str]) -> None:
         """Keep the nodes' drivers from destroying a guest before the time limit."""
         due = sorted(nodes - self._extended) if self._timeout > DRIVER_SHUTDOWN_S else []
         self._extended.update(due)
         command = build_shutdown_command(int(self._timeout + HARD_S))
-        with ThreadPoolExecutor(32) as pool:
-            for node, done in zip(due, pool.map(lambda node: ssh.succeeds(node, command), due), strict=False):
-                if not done:
-                    self._report_once(f"SSH to {node} failed, so its VMs get only the SHUTDOWN_TIMEOUT of kvmrc.")
+        for node, done in env().gather(lambda node: env().ssh.succeeds(node, command), due).items():
+            if not done:
+                self._report_once(f"SSH to {node} failed, so its VMs get only the SHUTDOWN_TIMEOUT of kvmrc.")
 
     def _has_ended(self, guest: Guest, report: Report) -> bool:
         if not (is_stopping(guest) and report.lacks(guest.id)):
             self._gone.pop(guest.id, None)
             return False
-        return time.monotonic() - self._gone.setdefault(guest.id, time.monotonic()) >= RECORD_S
+        return env().now() - self._gone.setdefault(guest.id, env().now()) >= RECORD_S
 
     def _power_off(self, guest: Guest, hard: bool, report: Report) -> None:
         if is_stopping(guest) and (guest.id in self._forced or guest.id in self._gone):
@@ -173,7 +170,7 @@ class Shutdown:
         self._report_once(f"Powering off {guest}{' hard, because the time is up' if hard else ''}.")
 
     def _press_buttons(self, left: Sequence[Guest]) -> None:
-        now = time.monotonic()
+        now = env().now()
         own = [guest for guest in left if is_stopping(guest) and guest.history[-1].user == self._account.id]
         self._stopping = {guest.id: self._stopping.get(guest.id, now) for guest in own}
         self._pressed &= set(self._stopping)
@@ -183,8 +180,7 @@ class Shutdown:
             if due and guest.id not in self._pressed and guest.id not in self._gone:
                 self._pressed.add(guest.id)
                 commands.setdefault(self._names[guest.node], []).append(f"{ssh.VIRSH} shutdown one-{guest.id}")
-        with ThreadPoolExecutor(32) as pool:
-            list(pool.map(lambda node: ssh.run(node, "; ".join(commands[node])), commands))
+        env().gather(lambda node: env().ssh.run(node, "; ".join(commands[node])), commands)
 
     def _report_once(self, message: str) -> None:
         if message not in self._reported:

@@ -8,17 +8,16 @@ Such a leader can neither blocklist a node, nor copy images, nor check a VM's di
 
 from __future__ import annotations
 
-import time
 from collections.abc import Callable
 
-from ....module_utils._api.client import CallError, Client
+from ....module_utils._api.client import CallError
 from ....module_utils._api.model import ServerState
 from ....module_utils._raft.stop_policy import LeaderStops, Stop
-from ...lib.oned_kill import kill_oned
 from ..agent.protocol import CEPH, Report
 from ..ceph import Ceph, CephError
 from ..config import Config
 from ..decide.faults import STORAGE_TIMEOUT_S, has_lost
+from ..env import env
 from ..observe import leader
 from ..observe.addresses import LOCAL, AddressBook
 from ..observe.agents import Agents
@@ -46,12 +45,12 @@ class StepDown:
         """Poll forever."""
         while True:
             # The agent's result is some seconds old, for which the shorter pause makes up.
-            time.sleep(POLL_S / 2 if self._reaches_ceph else POLL_S)
+            env().sleep(POLL_S / 2 if self._reaches_ceph else POLL_S)
             self.poll()
 
     def poll(self) -> None:
         """Check once, and step down if it is time."""
-        config, leads = self._config, self._config.leads.exists()
+        config, leads = self._config, env().read_text(self._config.leads) is not None
         own = self._agents.query(config.name) if leads and config.name in config.addresses else None
         # An OSD does not answer a blocklisted host, so the agent's success saves the process that reads the blocklist.
         self._reaches_ceph = own is not None and own.storage.get(CEPH, 0.0) > 0
@@ -59,20 +58,20 @@ class StepDown:
         # Without Ceph, reading the blocklist would only time out.
         is_suspect = leads and config.own_ceph and not self._reaches_ceph and not lost
         self._count = self._count + 1 if is_suspect and self._is_due() else 0
-        self._stops.observe(leads and not lost and not self._count, time.monotonic())
+        self._stops.observe(leads and not lost and not self._count, env().now())
         if lost:
             self._step_down("this leader's host alone has lost Ceph")
         elif self._count >= POLLS:
             self._step_down("this leader's host is blocklisted in Ceph")
 
     def _step_down(self, reason: str) -> None:
-        oned = Client(self._config.endpoint, self._get_session(), CALL_TIMEOUT_S)
+        oned = env().client(self._config.endpoint, self._get_session(), CALL_TIMEOUT_S)
         try:
             paused, needed = bool(read_pause(oned)), bool(leader.find_indispensable(self._config, oned))
         except CallError:
             return
-        if self._stops.grant(time.monotonic(), needed=needed, paused=paused):
-            kill_oned(reason)
+        if self._stops.grant(env().now(), needed=needed, paused=paused):
+            env().kill_oned(reason)
 
     def _has_lost_ceph(self, own: Report | None) -> bool:
         if own is None or own.outage(CEPH) < LOST_S:
@@ -91,6 +90,8 @@ class StepDown:
             return False
         if not blocklist.covering(addresses(LOCAL)):
             return False
-        peers = leader.read_peers(self._config, Client(self._config.endpoint, self._get_session(), CALL_TIMEOUT_S))
+        peers = leader.read_peers(
+            self._config, env().client(self._config.endpoint, self._get_session(), CALL_TIMEOUT_S)
+        )
         followers = (name for name, status in peers.items() if status.state is ServerState.FOLLOWER)
         return any(not blocklist.covering(addresses(name)) for name in followers)

@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import time
 from collections.abc import Mapping
 from functools import partial
 
@@ -15,11 +14,11 @@ from ....module_utils._placement.scheduler import ACTIVE, RUNNING, Guest, parse_
 from ....module_utils._placement.vm_pool import BACKING_UP
 from ...lib import ssh
 from ...lib.journal import ERROR, WARNING, log
-from .. import background
 from ..account import Account
 from ..decide.desired import DESIRED_ATTRIBUTE, GRACEFUL_STOPS, SHUTDOWN_POWEROFF, read_error
 from ..decide.retries import RETRIES_ATTRIBUTE
 from ..decide.state import Action, Step
+from ..env import env
 from ..observe import vms
 from ..observe.agents import Agents
 from . import bookkeeping, disk_growth, locks, saved_images
@@ -80,30 +79,30 @@ class VmSteps:
 
     def is_due(self, step: Step, guest: Guest) -> bool:
         """Return whether enough time has passed since the last such step."""
-        return time.monotonic() >= self._next.get(_key(step, guest), float("-inf"))
+        return env().now() >= self._next.get(_key(step, guest), float("-inf"))
 
     def migrated(self) -> frozenset[int]:
         """Return the VMs that were recently live-migrated."""
-        now = time.monotonic()
+        now = env().now()
         self._next = {key: when for key, when in self._next.items() if when > now}
         return frozenset(vm for action, vm, _state in self._next if action is Action.MIGRATE)
 
     def refused(self) -> Mapping[int, str]:
         """Return the VMs whose move OpenNebula keeps rejecting, with the last error."""
-        now = time.monotonic()
+        now = env().now()
         self._rejections = {vm: errors for vm, errors in self._rejections.items() if now - errors[-1][0] < LEFT_S}
         return {vm: errors[-1][1] for vm, errors in self._rejections.items() if len(errors) >= MAX_REJECTIONS}
 
     def note(self, guest: Guest, value: str) -> None:
         """Write a VM's DESIRED_ATTRIBUTE. A lock stays, because one that rejects this also rejects users' commands."""
-        if time.monotonic() < self._next_note.get(guest.id, float("-inf")):
+        if env().now() < self._next_note.get(guest.id, float("-inf")):
             return
         try:
             self._oned.call("one.vm.update", guest.id, template_text({DESIRED_ATTRIBUTE: value}), MERGE)
         except CallError as error:
             if not error.refused:
                 raise
-            self._next_note[guest.id] = time.monotonic() + REPEAT_S
+            self._next_note[guest.id] = env().now() + REPEAT_S
             log(f"Cannot set {DESIRED_ATTRIBUTE} of {guest}: {error.failure.detail}", WARNING)
 
     def _back_off(self, guest: Guest, now: float) -> float:
@@ -119,16 +118,16 @@ class VmSteps:
         current = self._verify(step, guest, fenced)
         if current is None:
             return False
-        key, now = _key(step, guest), time.monotonic()
+        key, now = _key(step, guest), env().now()
         repeats = interrupted and step.action is not Action.FAIL
         self._next[key] = now + (REPEAT_S if repeats else INTERVALS_S.get(step.action, 0.0))
         if step.action is Action.MIGRATE:
             self._next[key] = now + self._back_off(guest, now)
         if step.action is Action.FAIL and guest.state in BACKING_UP and not fenced:
-            background.spawn(partial(_abort_backup_job, step, guest), wake=False)
+            env().spawn(partial(_abort_backup_job, step, guest), wake=False)
         try:
             if step.action is Action.UNPAUSE:
-                background.spawn(partial(_unpause, step, guest))
+                env().spawn(partial(_unpause, step, guest))
             elif step.action is Action.RECOUNT:
                 bookkeeping.close_history(self._oned, current)
                 bookkeeping.recount(self._oned, step.node, current)
@@ -186,10 +185,10 @@ class VmSteps:
             return report is not None and report.lacks(guest.id)
         if step.action in (Action.ADOPT, Action.FOLLOW):
             # A start that cannot ask libvirt fails, and removes the running VM's network.
-            done = ssh.run(name, f"LC_ALL=C {ssh.VIRSH} domstate one-{guest.id}")
+            done = env().ssh.run(name, f"LC_ALL=C {ssh.VIRSH} domstate one-{guest.id}")
             if done is None or done.stdout.split()[-1:] not in (["running"], ["paused"]):
                 log(f"The record of {guest} is not corrected yet: libvirt on {name} does not show it running", WARNING)
-                self._next[_key(step, guest)] = time.monotonic() + REJECTED_S
+                self._next[_key(step, guest)] = env().now() + REJECTED_S
                 return False
         return True
 
@@ -209,8 +208,8 @@ class VmSteps:
             # The VM already uses the target's capacity.
             client.call("one.vm.migrate", guest.id, target, False, False, -1, 0)
         elif action is Action.DESTROY:
-            background.spawn(
-                partial(ssh.run, step.node.name, f"{ssh.VIRSH} destroy one-{guest.id}", ssh.DESTROY_TIMEOUT_S)
+            env().spawn(
+                partial(env().ssh.run, step.node.name, f"{ssh.VIRSH} destroy one-{guest.id}", ssh.DESTROY_TIMEOUT_S)
             )
         elif action is Action.MIGRATE:
             # Live, enforce the capacity, and keep the datastore.
@@ -229,7 +228,7 @@ class VmSteps:
         elif action is Action.ABANDON and self._reaches(guest, SHUTDOWN_POWEROFF):
             client.call("one.vm.recover", guest.id, SUCCESS)
             # The driver would wait for minutes on a connection that the reboot cuts.
-            background.spawn(partial(ssh.disconnect, step.node.name))
+            env().spawn(partial(env().ssh.disconnect, step.node.name))
         elif action is Action.FAIL and saved_images.is_saving(guest):
             # The VM leaves its state a moment after the call.
             self._reaches(guest, RUNNING)
@@ -251,7 +250,7 @@ class VmSteps:
         """Declare a poweroff on a fenced node successful. Attempts are limited, because the node waits for them."""
         if self._reaches(guest, SHUTDOWN_POWEROFF):
             self._oned.call("one.vm.recover", guest.id, SUCCESS)
-        self._rejections.setdefault(guest.id, []).append((time.monotonic(), "its poweroff failed"))
+        self._rejections.setdefault(guest.id, []).append((env().now(), "its poweroff failed"))
 
     def _choose_client(self, action: Action, guest: Guest) -> Client:
         """Return the sender of a step. The history must name the manager only if the VM should run afterwards."""
@@ -268,11 +267,11 @@ class VmSteps:
 
     def _reaches(self, guest: Guest, state: int) -> bool:
         """Wait until a VM leaves its state, and return whether it is then in the given one."""
-        deadline = time.monotonic() + STATE_TIMEOUT_S
+        deadline = env().now() + STATE_TIMEOUT_S
         while (current := vms.read(self._oned, guest.id)) and current.state == guest.state:
-            if time.monotonic() >= deadline:
+            if env().now() >= deadline:
                 break
-            time.sleep(0.1)
+            env().sleep(0.1)
         return current is not None and (current.vm_state, current.state) == (ACTIVE, state)
 
 
@@ -285,11 +284,11 @@ def _abort_backup_job(step: Step, guest: Guest) -> None:
     """End the job that an orphaned backup has left in libvirt, which would reject the VM's next backup or migration."""
     domain = f"one-{guest.id}"
     has_job = f"LC_ALL=C {ssh.VIRSH} domjobinfo {domain} | grep -q 'Operation: *Backup'"
-    ssh.run(step.node.name, f"{has_job} && {ssh.VIRSH} domjobabort {domain}")
+    env().ssh.run(step.node.name, f"{has_job} && {ssh.VIRSH} domjobabort {domain}")
 
 
 def _unpause(step: Step, guest: Guest) -> None:
-    if not ssh.succeeds(step.node.name, f"{ssh.VIRSH} resume one-{guest.id}"):
+    if not env().ssh.succeeds(step.node.name, f"{ssh.VIRSH} resume one-{guest.id}"):
         log(
             f"{guest} did not resume: check `onevm show {guest.id}`, then run onevm poweroff --hard and onevm resume",
             ERROR,

@@ -11,18 +11,15 @@ from __future__ import annotations
 import json
 import re
 import shlex
-import threading
-import time
 from collections.abc import Collection, Iterable, Mapping
-from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from dataclasses import asdict, dataclass, field, replace
 from pathlib import Path
 
 from ...lib import process, ssh
-from ...lib.files import write_json
 from ...lib.journal import WARNING, log
 from ..ceph import Ceph
+from ..env import env
 
 POLL_S = 300.0
 RETRY_S = 10.0
@@ -86,9 +83,9 @@ def probe(host: str, monitors: Iterable[str] = ()) -> HostAddresses | None:
     command = "ip -json address show || exit" + "".join(f"; ip -json route get {shlex.quote(ip)}" for ip in monitors)
     try:
         done = (
-            process.run("sh", "-c", command, timeout=ssh.TIMEOUT_S, accepted=process.ANY_STATUS)
+            env().run("sh", "-c", command, timeout=ssh.TIMEOUT_S, accepted=process.ANY_STATUS)
             if host == LOCAL
-            else ssh.run(host, command)
+            else env().ssh.run(host, command)
         )
         return parse(done.stdout) if done else None
     except (OSError, ValueError):
@@ -102,13 +99,13 @@ class AddressBook:
         self._path = path
         self._inventory = inventory
         self._virtual_ips = virtual_ips
-        self._lock = threading.Lock()
+        self._lock = env().lock()
         self._known: dict[str, HostAddresses] = {}
         self.hosts = frozenset({*inventory, LOCAL})
         with suppress(OSError, ValueError):  # the next poll rebuilds a missing or damaged file
             self._known = {
                 name: HostAddresses(tuple(item["fixed"]), tuple(item["movable"]), item.get("interfaces", {}))
-                for name, item in json.loads(path.read_text(encoding="utf-8")).items()
+                for name, item in json.loads(env().read_bytes(path)).items()
                 if name in self.hosts
             }
 
@@ -126,8 +123,7 @@ class AddressBook:
     def refresh(self, hosts: Collection[str], ceph: Ceph) -> frozenset[str]:
         """Poll the hosts, and return those that did not respond. They keep their last known addresses."""
         monitors = sorted(ceph.monitors())
-        with ThreadPoolExecutor(16) as pool:
-            results = dict(pool.map(lambda host: (host, probe(host, monitors)), hosts))
+        results = env().gather(lambda host: probe(host, monitors), sorted(hosts), 16)
         with self._lock:
             polled = {host: self._known.get(host, found).update(found) for host, found in results.items() if found}
             known = {**self._known, **polled}
@@ -139,14 +135,14 @@ class AddressBook:
     def poll_forever(self, ceph: Ceph) -> None:
         """Keep the addresses current, retrying unresponsive hosts sooner."""
         while True:
-            pending, deadline = self.hosts, time.monotonic() + POLL_S
-            while time.monotonic() < deadline:
+            pending, deadline = self.hosts, env().now() + POLL_S
+            while env().now() < deadline:
                 if pending:
                     pending = self.refresh(pending, ceph)
-                time.sleep(RETRY_S)
+                env().sleep(RETRY_S)
 
     def _save(self) -> None:
         try:
-            write_json(self._path, {name: asdict(one) for name, one in self._known.items()})
+            env().write_json(self._path, {name: asdict(one) for name, one in self._known.items()})
         except OSError as error:
             log(f"Cannot store the hosts' addresses: {error}", WARNING)

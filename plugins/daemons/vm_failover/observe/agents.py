@@ -6,17 +6,14 @@
 from __future__ import annotations
 
 import socket
-import time
 from collections.abc import Iterable, Iterator
-from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager, suppress
 from enum import Enum, auto
 
-from ...lib import small_packets, ssh
-from ...lib.files import write_durably
 from ...lib.journal import WARNING, log
 from ..agent.protocol import KEY_FILE, Channel, Order, ProtocolError, Report
 from ..config import Config
+from ..env import env
 
 CONNECT_TIMEOUT_S = 2.0
 RESPONSE_TIMEOUT_S = 3.0
@@ -37,7 +34,7 @@ class Reply(Enum):
 def probe_port(address: str, port: int) -> Reply:
     """Connect to sshd or an agent, and wait for its greeting."""
     try:
-        connection = socket.create_connection((address, port), CONNECT_TIMEOUT_S)
+        connection = env().connect((address, port), CONNECT_TIMEOUT_S)
     except OSError as error:
         return Reply.REFUSED if isinstance(error, ConnectionRefusedError) else Reply.UNREACHABLE
     with connection:
@@ -60,17 +57,17 @@ class Agents:
 
     def fetch_key(self, node: str) -> None:
         """Read an agent's key over SSH, unless that was just tried."""
-        if time.monotonic() - self._fetched.get(node, -KEY_RETRY_S) < KEY_RETRY_S:
+        if env().now() - self._fetched.get(node, -KEY_RETRY_S) < KEY_RETRY_S:
             return
-        self._fetched[node] = time.monotonic()
-        done = ssh.run(node, f"cat {KEY_FILE}")
+        self._fetched[node] = env().now()
+        done = env().ssh.run(node, f"cat {KEY_FILE}")
         if done is not None and done.returncode == 0 and done.stdout.split():
             # A login script may print before the key.
             key = done.stdout.split()[-1].encode()
             try:
                 if key != self._key(node):
-                    self._config.agent_keys.mkdir(mode=0o700, exist_ok=True)
-                    write_durably(self._config.agent_keys / node, key)
+                    env().make_directory(self._config.agent_keys, mode=0o700, exist_ok=True)
+                    env().write_durably(self._config.agent_keys / node, key)
             except OSError as error:
                 log(f"Cannot store the key of the agent on {node}: {error}", WARNING)
 
@@ -80,20 +77,20 @@ class Agents:
 
     def _key(self, node: str) -> bytes:
         with suppress(OSError):
-            return (self._config.agent_keys / node).read_bytes()
+            return env().read_bytes(self._config.agent_keys / node)
         return b""
 
     @contextmanager
     def connect(self, node: str) -> Iterator[socket.socket]:
         """Open a TCP connection to an agent."""
         address = self._config.addresses[node], self._config.agent_port
-        with small_packets.connect(address, CONNECT_TIMEOUT_S) as connection:
+        with env().connect_agent(address, CONNECT_TIMEOUT_S) as connection:
             connection.settimeout(RESPONSE_TIMEOUT_S)
             yield connection
 
     def open_channel(self, node: str, connection: socket.socket) -> Channel:
         """Wait for an agent's greeting."""
-        return Channel(connection, self._key(node))
+        return env().open_channel(connection, self._key(node))
 
     def query(self, node: str, order: Order | None = None) -> Report | None:
         """Request a new report. Return None if the agent does not give one."""
@@ -111,5 +108,4 @@ class Agents:
 
     def query_all(self, nodes: Iterable[str]) -> dict[str, Report]:
         """Return the reports of those agents that give one."""
-        with ThreadPoolExecutor(32) as pool:
-            return {node: report for node, report in pool.map(lambda one: (one, self.query(one)), nodes) if report}
+        return {node: report for node, report in env().gather(self.query, nodes).items() if report}

@@ -5,9 +5,7 @@
 
 from __future__ import annotations
 
-import time
 from collections.abc import Callable, Mapping
-from concurrent.futures import ThreadPoolExecutor
 from typing import TypeVar
 from urllib.parse import urlsplit
 
@@ -15,6 +13,7 @@ from ....module_utils._api.client import CallError, Client, endpoint_url, poll_a
 from ....module_utils._api.model import FailureKind, RaftStatus, ServerState
 from ....module_utils._raft.stop_policy import has_quorum_without
 from ..config import Config
+from ..env import env
 
 PEER_TIMEOUT_S = 2.0
 RETRY_S = 1.0
@@ -30,16 +29,13 @@ def _list_peers(config: Config) -> dict[str, str]:
 
 
 def _read_statuses(endpoints: Mapping[str, str], session: str, timeout: float) -> dict[str, RaftStatus]:
-    def read(endpoint: str) -> RaftStatus | None:
+    def read(name: str) -> RaftStatus | None:
         try:
-            return Client(endpoint, session, timeout).raft_status()
+            return env().client(endpoints[name], session, timeout).raft_status()
         except CallError:
             return None
 
-    with ThreadPoolExecutor(max(len(endpoints), 1)) as pool:
-        return {
-            name: status for name, status in zip(endpoints, pool.map(read, endpoints.values()), strict=False) if status
-        }
+    return {name: status for name, status in env().gather(read, endpoints).items() if status}
 
 
 def read_peers(config: Config, oned: Client, timeout: float = PEER_TIMEOUT_S) -> dict[str, RaftStatus]:
@@ -68,23 +64,22 @@ def is_stalled(config: Config, timeout: float) -> bool:
     if not config.health_port:
         return False
     hosts = [urlsplit(config.endpoint).hostname or "", *config.frontends.values()]
-    with ThreadPoolExecutor(len(hosts)) as pool:
-        stalls = {
-            agent.answer.raft.term: agent.machine.stall
-            for agent in pool.map(lambda host: poll_agent(host, config.health_port, timeout), hosts)
-            if agent and agent.answer.raft and agent.answer.raft.state is ServerState.LEADER
-        }
+    stalls = {
+        agent.answer.raft.term: agent.machine.stall
+        for agent in env().gather(lambda host: poll_agent(host, config.health_port, timeout), hosts).values()
+        if agent and agent.answer.raft and agent.answer.raft.state is ServerState.LEADER
+    }
     return bool(stalls and stalls[max(stalls)])
 
 
 def retry(config: Config, oned: Client, work: Callable[[], Result]) -> Result:
     """Do repeatable work, and do it again on the next leader if the zone is unavailable."""
-    deadline = time.monotonic() + ELECTION_S
+    deadline = env().now() + ELECTION_S
     while True:
         try:
             return work()
         except CallError as error:
-            if error.refused or error.failure.kind is FailureKind.CREDENTIALS or time.monotonic() >= deadline:
+            if error.refused or error.failure.kind is FailureKind.CREDENTIALS or env().now() >= deadline:
                 raise
-        time.sleep(RETRY_S)
+        env().sleep(RETRY_S)
         follow(config, oned)

@@ -5,19 +5,16 @@
 
 from __future__ import annotations
 
-import threading
-import time
 from collections.abc import Callable, Mapping
-from concurrent.futures import Future, ThreadPoolExecutor
+from concurrent.futures import Future
 from dataclasses import dataclass, field, replace
 from functools import partial
 
-from .. import background
 from ..agent.protocol import Order, ProtocolError, Report
 from ..config import Config
 from ..decide.faults import find_isolated
+from ..env import env
 from .agents import KEY_RETRY_S, SSH_PORT, Agents, Reply, probe_port
-from .ping import find_reachable
 
 INTERVAL_S = 1.0
 # An agent's last sign of life stands in for a ping for this long, and its report is current for this long.
@@ -89,7 +86,7 @@ class Monitor:
     def __init__(self, config: Config, agents: Agents) -> None:
         self._config = config
         self._agents = agents
-        self._active = threading.Event()
+        self._active = env().event()
         self._since: dict[str, float] = {}
         self._unpinged: frozenset[str] = frozenset()
         self._pings: dict[str, Future[frozenset[str]]] = {}
@@ -98,7 +95,7 @@ class Monitor:
     def start(self, order: Callable[[str, Sample | None], Order]) -> None:
         """Start the threads. `order` returns the next request for a node."""
         for name in self.links:
-            threading.Thread(target=self._watch, args=(name, order), daemon=True).start()
+            env().start(partial(self._watch, name, order))
 
     def deactivate(self) -> None:
         """Forget everything until the next `observe`."""
@@ -120,7 +117,7 @@ class Monitor:
     def observe(self, suspected: bool = False) -> Observation:
         """Ping the nodes, and combine that with what their agents have shown."""
         self._active.set()
-        now = time.monotonic()
+        now = env().now()
         links = dict(self.links)
         quiet = {name: self._config.addresses[name] for name, link in links.items() if now - link.contact > QUIET_S}
         self._unpinged = frozenset(quiet) - self._ping(quiet)
@@ -146,12 +143,12 @@ class Monitor:
 
     def _ping(self, quiet: Mapping[str, str]) -> frozenset[str]:
         """Return the nodes that answer. Those that are already down are not waited for, which would slow every poll."""
-        down = {name for name in quiet if name in self._unpinged and name in self._since}
+        down = [name for name in quiet if name in self._unpinged and name in self._since]
         self._pings = {
-            name: self._pings.get(name) or background.spawn(partial(find_reachable, {name: quiet[name]}), wake=False)
+            name: self._pings.get(name) or env().spawn(partial(env().ping, {name: quiet[name]}), wake=False)
             for name in down
         }
-        found = find_reachable({name: address for name, address in quiet.items() if name not in down})
+        found = env().ping({name: address for name, address in quiet.items() if name not in down})
         return found.union(*(self._pings.pop(name).result() for name in down if self._pings[name].done()))
 
     def _watch(self, name: str, order: Callable[[str, Sample | None], Order]) -> None:
@@ -161,31 +158,31 @@ class Monitor:
                 if not self._agents.has_key(name):
                     self._agents.fetch_key(name)
             self.converse(name, order)
-            time.sleep(INTERVAL_S)
+            env().sleep(INTERVAL_S)
 
     def converse(self, name: str, order: Callable[[str, Sample | None], Order]) -> None:
         """Exchange messages with an agent until the connection fails, and record how it failed."""
         link, accepted, sample = self.links[name], False, None
         try:
             with self._agents.connect(name) as connection:
-                accepted, link.contact = True, time.monotonic()
+                accepted, link.contact = True, env().now()
                 channel = self._agents.open_channel(name, connection)
                 link.silent = None
                 while self._active.is_set() and link is self.links[name]:
-                    requested = time.monotonic()
+                    requested = env().now()
                     channel.send(order(name, sample))
-                    sample = Sample(channel.receive(Report), requested, time.monotonic())
+                    sample = Sample(channel.receive(Report), requested, env().now())
                     link.sample, link.contact, link.absent = sample, sample.received, None
-                    time.sleep(INTERVAL_S)
+                    env().sleep(INTERVAL_S)
         except ProtocolError:
-            link.silent, link.absent = None, link.absent or time.monotonic()
+            link.silent, link.absent = None, link.absent or env().now()
             # An agent that has just reported is stopping, and has not changed its key.
             if sample is None:
                 self._agents.fetch_key(name)
         except ConnectionError:
-            link.silent, link.absent = None, link.absent or time.monotonic()
+            link.silent, link.absent = None, link.absent or env().now()
             # A refusal may come from a firewall, so only sshd can show that a node with filtered pings is alive.
-            if name in self._unpinged and time.monotonic() - link.greeted > GREETING_S / 2:
+            if name in self._unpinged and env().now() - link.greeted > GREETING_S / 2:
                 self._probe_sshd(name, link)
         except TimeoutError:
             if accepted or link.silent:
@@ -196,12 +193,12 @@ class Monitor:
     def _probe_sshd(self, name: str, link: Link) -> Reply:
         reply = probe_port(self._config.addresses[name], SSH_PORT)
         if reply is Reply.GREETS:
-            link.greeted = time.monotonic()
+            link.greeted = env().now()
         return reply
 
     def _check_sshd(self, name: str, link: Link) -> None:
         """Tell a hung node from a hung agent. A hung node stops accepting connections once its backlog is full."""
-        began, reply = time.monotonic(), self._probe_sshd(name, link)
+        began, reply = env().now(), self._probe_sshd(name, link)
         if reply is Reply.SILENT or (reply is Reply.UNREACHABLE and link.silent):
             link.silent = link.silent or began
         else:
@@ -210,8 +207,8 @@ class Monitor:
 
 def responds(address: str, agent_port: int, hung: bool) -> bool:
     """Check a node for another front-end. The kernel's answers do not count if the node is said to be hung."""
-    with ThreadPoolExecutor(2) as pool:
+    with env().pool(2) as pool:
         replies = pool.map(lambda port: probe_port(address, port), (agent_port, SSH_PORT))
-        pinged = bool(find_reachable({address: address}))
+        pinged = bool(env().ping({address: address}))
     alive = (Reply.GREETS, Reply.REFUSED) if hung else (Reply.GREETS, Reply.SILENT)
     return any(reply in alive for reply in replies) or (pinged and not hung)

@@ -5,20 +5,19 @@
 
 from __future__ import annotations
 
-import time
 from collections.abc import Mapping
 from pathlib import Path
 
 from ....module_utils._api.client import ALL_OWNERS, Client
 from ....module_utils._api.model import HostState
 from ....module_utils._placement.scheduler import ACTIVE, UNKNOWN, Guest, VmGroup, needs_monitoring, parse_groups
-from ....module_utils._system.mounts import read_mounts
 from ..account import Account
 from ..agent.protocol import Report
 from ..config import Config
 from ..decide.desired import DESIRED_ATTRIBUTE, MONITOR, is_resumed, is_up, should_run
 from ..decide.records import is_misrecorded
 from ..decide.state import ClusterState
+from ..env import env
 from ..hosts import EMPTY_POOL, HostPool
 from ..pause import read_pause
 from .datastores import select_shared
@@ -60,11 +59,11 @@ class Observer:
 
     def read(self, seen: Observation) -> ClusterState:
         """Return the current state, without what only the manager knows."""
-        pause, began = read_pause(self._oned), time.monotonic()
+        pause, began = read_pause(self._oned), env().now()
         full = began >= self._next_full_poll or pause != self.pause
         if full:
             self._read_everything()
-            self._next_full_poll = began + max(FULL_POLL_S, FULL_POLL_FACTOR * (time.monotonic() - began))
+            self._next_full_poll = began + max(FULL_POLL_S, FULL_POLL_FACTOR * (env().now() - began))
         if full or seen.unresponsive or self._previous.groups or self._watched:
             self._groups = parse_groups(self._oned.call("one.vmgrouppool.info", ALL_OWNERS, ALL, ALL))
         load = needs_monitoring(entry.guest for entry in self._vms.entries.values())
@@ -98,7 +97,7 @@ class Observer:
         return guest.history[-1].action == MONITOR and any(known)
 
     def _read_everything(self) -> None:
-        self._shared = select_shared(self._oned.datastores(), self._config.share, read_mounts())
+        self._shared = select_shared(self._oned.datastores(), self._config.share, env().read_mounts())
         self._clusters = self._oned.call("one.clusterpool.info")
         self._vms.read_pool()
 
@@ -141,7 +140,7 @@ class Observer:
         return self._requested.get(node, changed) < changed
 
     def _build(self, seen: Observation) -> ClusterState:
-        pool, now = self.pool, time.monotonic()
+        pool, now = self.pool, env().now()
         names = {node.id: node.name for node in pool.nodes}
         entries = {vm: entry for vm, entry in self._vms.entries.items() if entry.guest.node in names}
         unchanged: Mapping[int, float] = {vm: now - entry.since for vm, entry in (self._vms.detached | entries).items()}
@@ -161,7 +160,7 @@ class Observer:
             bmcs=frozenset(self._config.bmcs),
             ceph=self._config.ceph is not None,
             cephfs=self._config.cephfs,
-            clock=time.time(),
+            clock=env().unix_time(),
             reports=seen.reports,
             last_reports=seen.last_reports,
             leases=pool.leases,
@@ -184,6 +183,6 @@ class Observer:
 def _has_deploy_patch(script: str) -> bool:
     """Read the script itself, because an upgrade of OpenNebula removes the patch whatever the inventory says."""
     try:
-        return b"nebula_repeated_deploy.sh" in Path(script).read_bytes()
+        return b"nebula_repeated_deploy.sh" in env().read_bytes(Path(script))
     except OSError:
         return False

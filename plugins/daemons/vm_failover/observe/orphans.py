@@ -5,9 +5,8 @@
 
 from __future__ import annotations
 
-import time
 from collections.abc import Sequence
-from concurrent.futures import Future, ThreadPoolExecutor
+from concurrent.futures import Future
 from dataclasses import dataclass, replace
 from functools import partial
 
@@ -21,11 +20,11 @@ from ....module_utils._opennebula.driver_processes import (
 )
 from ....module_utils._placement.scheduler import Guest
 from ...lib import process, ssh
-from .. import background
 from ..decide.desired import MIGRATING
 from ..decide.operations import find_site, is_held
 from ..decide.retries import has_attempts
 from ..decide.state import ClusterState, Policy
+from ..env import env
 
 # An operation is orphaned if this many checks in a row find no process, which covers the gaps between its steps.
 CHECKS = 3
@@ -72,9 +71,9 @@ class OrphanFinder:
         for vm in self._unasked - unasked:
             self.forget(vm)
         self._unasked = unasked
-        if suspects and self._check is None and time.monotonic() >= self._next_check:
-            self._next_check = time.monotonic() + INTERVAL_S
-            self._check = background.spawn(partial(_find_idle, suspects, self._frontends), wake=False)
+        if suspects and self._check is None and env().now() >= self._next_check:
+            self._next_check = env().now() + INTERVAL_S
+            self._check = env().spawn(partial(_find_idle, suspects, self._frontends), wake=False)
         orphaned = frozenset(vm for vm, (count, _lacks) in self._idle.items() if count >= CHECKS)
         return replace(state, orphaned=orphaned, unplugged=frozenset(vm for vm in orphaned if self._idle[vm][1]))
 
@@ -112,9 +111,8 @@ def _find_idle(suspects: Sequence[_Suspect], frontends: Sequence[str]) -> dict[i
 
 
 def _ask_hosts(suspects: Sequence[_Suspect], frontends: Sequence[str]) -> dict[int, bool]:
-    hosts = [*frontends, *{one.node for one in suspects}]
-    with ThreadPoolExecutor(WORKERS) as pool:
-        answers = dict(zip(hosts, pool.map(lambda host: ssh.run(host, COMMAND), hosts), strict=False))
+    hosts = [*frontends, *sorted({one.node for one in suspects})]
+    answers = env().gather(lambda host: env().ssh.run(host, COMMAND), hosts, WORKERS)
     # A connection to a dead host fails before the timeout. A front-end that is too busy to answer may run a driver.
     if any(answers[host] is None for host in frontends):
         return {}
@@ -123,7 +121,7 @@ def _ask_hosts(suspects: Sequence[_Suspect], frontends: Sequence[str]) -> dict[i
     drivers = [_list_local(), *(listings[host] for host in frontends)]
     # A failed VM has few attempts, which a broken libvirt must not use up.
     failed = {one.node for one in suspects if one.guest.has_failed and listings[one.node]}
-    broken = {node for node in failed if ssh.domains(node) is None}
+    broken = {node for node in sorted(failed) if env().ssh.domains(node) is None}
     found = {}
     for one in suspects:
         vm, processes = one.guest.id, listings[one.node]
@@ -142,7 +140,7 @@ def _parse_answer(done: process.Done | None) -> list[Process]:
 
 def _list_local() -> list[Process]:
     try:
-        return parse_processes(process.run(*COMMAND.split(), timeout=ssh.TIMEOUT_S).stdout)
+        return parse_processes(env().run(*COMMAND.split(), timeout=ssh.TIMEOUT_S).stdout)
     except OSError:
         return []
 
@@ -152,7 +150,7 @@ def _lacks_device(suspect: _Suspect) -> bool | None:
     device = suspect.guest.hotplugged.lower()
     if not device or not suspect.runs:
         return False
-    done = ssh.run(suspect.node, f"{ssh.VIRSH} dumpxml one-{suspect.guest.id}")
+    done = env().ssh.run(suspect.node, f"{ssh.VIRSH} dumpxml one-{suspect.guest.id}")
     if done is None or done.returncode:
         return None
     return not any(f"{tag}='{device}'" in done.stdout for tag in ("<target dev", "<mac address"))

@@ -5,15 +5,14 @@
 
 from __future__ import annotations
 
-import time
 from concurrent.futures import Future
 from dataclasses import replace
 
 from ....module_utils._placement.scheduler import POWEROFF
-from .. import background
 from ..ceph import Ceph
 from ..decide.desired import should_run
 from ..decide.state import ClusterState
+from ..env import env
 
 RECHECK_S = 10.0
 
@@ -34,8 +33,8 @@ class SpaceCheck:
         if self._ceph is None or not any(waiting):
             self._call, self._is_full = None, False
             return state
-        if self._call is None and time.monotonic() - self._asked >= RECHECK_S:
-            self._call, self._asked = background.spawn(self._ceph.is_full), time.monotonic()
+        if self._call is None and env().now() - self._asked >= RECHECK_S:
+            self._call, self._asked = env().spawn(self._ceph.is_full), env().now()
         if self._call is not None and self._call.done():
             self._is_full, self._call = self._call.result(), None
         return replace(state, ceph_full=self._is_full)

@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import time
 from collections.abc import Collection, Iterable
 from dataclasses import dataclass, replace
 from xml.etree import ElementTree
@@ -14,6 +13,7 @@ from ....module_utils._api.client import ALL_OWNERS, CallError, Client, Errno
 from ....module_utils._api.vm_document import read_vm
 from ....module_utils._placement.scheduler import Guest, parse_guests
 from ....module_utils._placement.vm_pool import parse_guest
+from ..env import env
 
 ALL = -1
 CLONING_FAILURE = 11
@@ -112,7 +112,7 @@ class VmCache:
     def _enter(self, guest: Guest, complete: bool) -> Entry:
         known = (self.entries if guest.occupies else self.detached).get(guest.id)
         if known is None or phase(known.guest) != phase(guest):
-            now = time.monotonic()
+            now = env().now()
             started = known.started if known and _run(known.guest) == _run(guest) else now
             return Entry(guest, now, started, complete, not self._filled)
         if known.complete and not complete:

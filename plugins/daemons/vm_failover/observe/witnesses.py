@@ -5,25 +5,23 @@
 
 from __future__ import annotations
 
-import time
 from collections.abc import Collection
-from concurrent.futures import Future, ThreadPoolExecutor
+from concurrent.futures import Future
 from functools import partial
 
 from ...lib import ssh
-from .. import background
 from ..config import Config
+from ..env import REPEAT_S, env
 
 # An answer counts until the next one can be expected.
-VALID_S = 2 * ssh.TIMEOUT_S + background.REPEAT_S
+VALID_S = 2 * ssh.TIMEOUT_S + REPEAT_S
 
 
 def ask(config: Config, name: str, hung: bool = False) -> bool:
     """Return whether another front-end responds and none gets a response from the node."""
     command = f"{config.program} reaches {config.addresses[name]}{' hung' if hung else ''}"
-    witnesses = [f"oneadmin@{one}" for one in config.witnesses]
-    with ThreadPoolExecutor(max(len(witnesses), 1)) as pool:
-        statuses = [done and done.returncode for done in pool.map(lambda one: ssh.run(one, command), witnesses)]
+    answers = env().gather(lambda one: env().ssh.run(f"oneadmin@{one}", command), config.witnesses)
+    statuses = [done and done.returncode for done in answers.values()]
     # Exit status 0: the node responds; 1: it does not; anything else: the front-end did not respond.
     return 0 not in statuses and 1 in statuses
 
@@ -39,13 +37,13 @@ class Witnesses:
 
     def poll(self, names: Collection[str], hung: Collection[str]) -> dict[str, bool]:
         """Return whether each node's failure is confirmed, omitting nodes without an answer. Forget all other nodes."""
-        now = time.monotonic()
+        now = env().now()
         self._requests = {name: one for name, one in self._requests.items() if name in names}
         for name in names:
             self._collect(name)
             began, request = self._requests.get(name, (float("-inf"), None))
-            if (request is None or request.done()) and now - began >= background.REPEAT_S:
-                self._requests[name] = now, background.spawn(partial(ask, self._config, name, name in hung))
+            if (request is None or request.done()) and now - began >= REPEAT_S:
+                self._requests[name] = now, env().spawn(partial(ask, self._config, name, name in hung))
                 self._collect(name)
         self._answers = {name: one for name, one in self._answers.items() if name in names and now - one[0] < VALID_S}
         return {name: confirmed for name, (_began, confirmed) in self._answers.items()}

@@ -5,16 +5,15 @@
 
 from __future__ import annotations
 
-import time
 from collections.abc import Callable, Collection, Iterable, Sequence
 from concurrent.futures import Future
 from dataclasses import dataclass, replace
 
 from ....module_utils._fencing.ceph_blocklist import client_ip
 from ....module_utils._placement.scheduler import Guest
-from .. import background
 from ..ceph import Ceph
 from ..decide.state import Action, ClusterState, Decision, Step
+from ..env import env
 
 # The time for which a result counts, and the number of VMs to check at once.
 RECHECK_S = 10.0
@@ -91,7 +90,7 @@ class WriterChecks:
         guests = {guest.id: guest for guest in state.guests if guest.id in self._checks}
         for vm, check in list(self._checks.items()):
             _collect(check)
-            expired = check.call is None and time.monotonic() - check.collected >= RECHECK_S
+            expired = check.call is None and env().now() - check.collected >= RECHECK_S
             if vm not in guests or check.subject != _identify(guests[vm], state) or (expired and not check.why):
                 del self._checks[vm]
             elif expired and self._has_capacity():
@@ -99,7 +98,7 @@ class WriterChecks:
 
     def _start(self, guest: Guest, state: ClusterState) -> None:
         check = self._checks[guest.id]
-        check.call = background.spawn(self._prepare(guest, state))
+        check.call = env().spawn(self._prepare(guest, state))
         _collect(check)
 
     def _omit_unchecked(self, steps: Sequence[Step]) -> tuple[Step, ...]:
@@ -114,7 +113,7 @@ class WriterChecks:
 
 def _collect(check: _Check) -> None:
     if check.call and check.call.done():
-        check.why, check.call, check.collected = check.call.result(), None, time.monotonic()
+        check.why, check.call, check.collected = check.call.result(), None, env().now()
 
 
 def _list_candidates(steps: Sequence[Step], state: ClusterState) -> list[Guest]:

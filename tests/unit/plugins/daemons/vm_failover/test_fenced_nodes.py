@@ -89,7 +89,7 @@ def test_vm_that_stays_on_the_node_does_not_end_the_listing(site):
 
 def test_list_is_withdrawn_when_the_manager_stops_reading_the_zone(site):
     fail_over(site)
-    site.now += 16
+    site.clock += 16
     assert listed(site) == set()
 
 

@@ -152,6 +152,6 @@ def test_leader_steps_down_if_it_alone_has_lost_ceph(site, monkeypatch, own, oth
     monkeypatch.setattr(leader, "read_peers", lambda *_arguments: peers)
     monkeypatch.setattr(Agents, "query", lambda _self, name: with_ceph(own if name == "node0" else others))
     monkeypatch.setattr(step_down, "read_pause", lambda _oned: pause)
-    monkeypatch.setattr(step_down, "kill_oned", killed.append)
+    monkeypatch.setattr(site, "kill_oned", killed.append)
     step_down.StepDown(config, Ceph("", "", ""), None, lambda: "").poll()
     assert len(killed) == kills

@@ -96,9 +96,8 @@ def network(site, tmp_path, monkeypatch):
         (root / name).chmod(0o755)
     monkeypatch.setattr(ssh, "SSH", (str(root / "bin/ssh"),))
     monkeypatch.setattr(network_drivers, "DRIVERS", root / "vnm")
-    monkeypatch.setattr(network_drivers, "read_node_scripts", lambda: str(root))
+    monkeypatch.setattr(site, "read_node_scripts", lambda: str(root))
     monkeypatch.setattr(leader, "follow", lambda *_arguments: None)
-    monkeypatch.setattr(status, "find_reachable", frozenset)
     site.cloud.nics[7] = ["fw"]
     return NetworkSite(site, root)
 

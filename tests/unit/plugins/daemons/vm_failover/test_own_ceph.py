@@ -118,7 +118,7 @@ def count_kills(site, ceph_hosts, monkeypatch):
     peers = dict.fromkeys(config.frontends, SimpleNamespace(state=ServerState.FOLLOWER))
     monkeypatch.setattr(leader, "read_peers", lambda *_arguments: peers)
     monkeypatch.setattr(step_down, "read_pause", lambda _oned: "")
-    monkeypatch.setattr(step_down, "kill_oned", kills.append)
+    monkeypatch.setattr(site, "kill_oned", kills.append)
     watcher = step_down.StepDown(config, ceph, book, lambda: "")
 
     def poll(times):

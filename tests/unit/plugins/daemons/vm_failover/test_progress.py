@@ -22,7 +22,7 @@ def test_watchdog_is_notified_within_a_leaders_poll_and_on_a_follower(site, monk
     assert (sent, site.config.alive.exists()) == (["WATCHDOG=1"], True)
 
 
-def test_background_threads_do_not_hide_a_hung_main_loop(tmp_path):
+def test_background_threads_do_not_hide_a_hung_main_loop(site):
     with ThreadPoolExecutor(1) as pool:
-        pool.submit(progress.Progress(tmp_path / "alive").report).result()
-    assert not (tmp_path / "alive").exists()
+        pool.submit(progress.ReportingClient(site.config, site.session).hosts).result()
+    assert not site.config.alive.exists()

@@ -37,7 +37,7 @@ def test_failed_node_is_fenced_evacuated_and_powered_on_again(site):
     site.poll(3)
     assert (site.cloud.marks, site.waits) == ({0: ""}, "")
     assert site.cloud.commands == [("migrate", 7, MANAGER)]
-    assert (site.directory / "closed").read_text() == "node0\n"
+    assert (site.directory / "closed").read_text().endswith(" node0\n")
 
 
 def test_leader_whose_oned_is_being_stopped_for_a_bad_link_sends_no_command(site, monkeypatch):
@@ -193,7 +193,7 @@ def test_bmc_failure_is_reported_and_no_vm_is_moved(site):
     [("exit 1", True), ("exit 0", False), ("exit 2", False), ("exit 255", False), ("exec sleep 9", False), ("", False)],
 )
 def test_another_frontend_must_confirm_a_node_failure(site, monkeypatch, witness, confirmed):
-    monkeypatch.undo()
+    monkeypatch.setattr(site, "ssh", ssh)
     monkeypatch.setattr(ssh.run, "__defaults__", (0.3 if "sleep" in witness else ssh.TIMEOUT_S,))
     monkeypatch.setattr(ssh, "SSH", ("sh", "-c", witness))
     site.restart(witnesses=("fe2",) if witness else ())
@@ -206,7 +206,7 @@ def test_frontend_without_ping_permission_cannot_confirm_a_node_failure(site, mo
 
     monkeypatch.setenv("VM_FAILOVER_CONFIG", str(site.directory / "config"))
     monkeypatch.setattr("threading.excepthook", None)
-    monkeypatch.setattr(simulated_site.monitor, "find_reachable", refuse)
+    monkeypatch.setattr(site, "ping", refuse)
     assert main(["reaches", "192.0.2.1"]) == 2
 
 
@@ -322,7 +322,6 @@ def probe_protection(site, monkeypatch):
         monkeypatch.setattr(vms, name, value)
     monkeypatch.setattr(vms, "_has_status_command", lambda: True)
     monkeypatch.setattr(vms.probes, "output", lambda *_command: '"command"')
-    monkeypatch.setattr(status, "find_reachable", frozenset)
     monkeypatch.setattr(status, "read_uncloned", lambda _oned: [])
     site.poll()
     assert vms.probe_protection({}) == {"status": "command"}

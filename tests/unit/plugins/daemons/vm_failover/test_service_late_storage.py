@@ -14,7 +14,7 @@ def test_vm_restart_on_a_returned_node_waits_until_its_storage_is_mounted(site):
     site.cloud.power_off(7)
     site.poll(40)
     assert (site.cloud.changes, "node0 has not mounted" in site.waits) == ([], True)
-    site.mounted["node0"] = site.now
+    site.mounted["node0"] = site.clock
     site.poll(4)
     assert (site.cloud.guests[7], site.cloud.marks, site.waits) == ((RUNNING, 0), {0: ""}, "")
 
@@ -36,6 +36,6 @@ def test_fenced_node_is_powered_on_while_its_moved_vm_waits_for_storage(site):
     site.mounted["node1"] = None
     site.poll(40)
     assert (site.cloud.marks, "node1 has not mounted" in site.waits) == ({0: "on"}, True)
-    site.mounted["node1"] = site.now
+    site.mounted["node1"] = site.clock
     site.poll(2)
     assert site.cloud.guests[7] == (RUNNING, 1)

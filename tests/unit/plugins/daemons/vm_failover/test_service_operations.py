@@ -3,7 +3,6 @@
 
 from __future__ import annotations
 
-import time
 from dataclasses import replace
 
 import pytest
@@ -63,7 +62,7 @@ def test_no_node_is_closed_in_report_mode(site):
 @pytest.mark.usefixtures("without_drivers")
 def test_attempts_of_a_vm_that_cannot_start_are_counted_across_leaders(site):
     site.cloud.guests[7], site.cloud.locked = (BOOT_FAILED, 0), 99
-    site.cloud.history(7)[-1]["STIME"] = int(time.time())
+    site.cloud.history(7)[-1]["STIME"] = int(site.unix_time())
     for _leader in range(4):
         site.restart()
         site.poll(20)

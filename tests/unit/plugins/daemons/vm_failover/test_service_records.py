@@ -2,7 +2,6 @@
 """The manager and the command `correct` bring a VM's record to its QEMU, and correct the hosts' used capacity."""
 
 import sqlite3
-import time
 from dataclasses import replace
 from types import SimpleNamespace
 
@@ -10,6 +9,7 @@ import pytest
 from ansible_collections.nebula.ha.plugins.daemons.lib import ssh
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover import commands, status
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.act import bookkeeping
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.env import env
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.observe.monitor import Observation
 from ansible_collections.nebula.ha.plugins.module_utils._api.client import Client
 
@@ -50,8 +50,6 @@ def qemu(site, tmp_path, monkeypatch):
     monkeypatch.setattr(ssh, "run", run)
     monkeypatch.setattr(status, "observe", observe)
     monkeypatch.setattr(commands.leader, "follow", lambda *_arguments: None)
-    clock = SimpleNamespace(monotonic=time.monotonic, sleep=lambda seconds: setattr(site, "now", site.now + seconds))
-    monkeypatch.setattr(commands, "time", clock)
     return found
 
 
@@ -170,7 +168,7 @@ def test_only_the_earlier_open_records_of_the_vm_are_closed(monkeypatch):
         body = f"<ETIME>{end}</ETIME><VM_MAD/><RETIME>{end}</RETIME><VM><ETIME>0</ETIME></VM>"
         return number, seq, end, body.replace("<VM_MAD/>", "<VM_MAD></VM_MAD>")
 
-    monkeypatch.setattr(bookkeeping, "time", SimpleNamespace(time=lambda: 99.5))
+    monkeypatch.setattr(env(), "unix_time", lambda: 99.5)
     oned = Database("history (vid, seq, etime, body)", row(1, 0, 5), row(1, 1, 0), row(1, 2, 0), row(2, 0, 0))
     bookkeeping.close_history(oned, vm(1, replace(record(), seq=1, is_open=True), replace(record(), seq=2)))
     assert oned.dump("history") == [row(1, 0, 5), row(1, 1, 99), row(1, 2, 0), row(2, 0, 0)]

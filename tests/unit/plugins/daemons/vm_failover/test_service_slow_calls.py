@@ -11,13 +11,14 @@ from types import SimpleNamespace
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.lib import ssh
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover import background, hosts
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover import hosts
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.act.leases import Leases
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.act.power_fencing import PowerFence
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.act.power_fencing import power_on
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.act.vm_steps import VmSteps
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.ceph import Ceph, CephError
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.state import Lease
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.observe import monitor, observer
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.env import Environment
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.observe import observer
 from ansible_collections.nebula.ha.plugins.module_utils._fencing import bmc
 
 from tests.support.doubles.pools import INIT
@@ -28,7 +29,6 @@ from tests.unit.plugins.daemons.vm_failover import test_ceph
 from tests.unit.plugins.daemons.vm_failover.test_ceph import NODE0, fail_node0
 
 site, ceph_hosts = simulated_site.site, test_ceph.ceph_hosts
-SPAWN = background.spawn
 
 
 def mark(site):
@@ -103,12 +103,10 @@ def test_former_leader_sends_no_power_off_even_before_its_next_poll(site, ceph_h
 
 
 @pytest.mark.parametrize("confirmed", [True, False])
-def test_new_leader_repeats_the_power_off_of_a_blocklisted_node_if_it_is_confirmed(
-    site, ceph_hosts, monkeypatch, confirmed
-):
+def test_new_leader_repeats_the_power_off_of_a_blocklisted_node_if_it_is_confirmed(site, ceph_hosts, confirmed):
     hang(site, "power_off")
     site.until(lambda: site.cloud.guests[7] == (RUNNING, 1))
-    monkeypatch.setattr(simulated_site.witnesses, "ask", lambda *_arguments: confirmed)
+    site.ssh.confirms = confirmed
     site.slow.clear()
     site.restart()
     site.poll(4)
@@ -193,9 +191,8 @@ def test_blocklisting_does_not_overwrite_an_operators_confirmation(site, ceph_ho
     assert mark(site) == "off"
 
 
-@pytest.mark.parametrize("function", ["power_off", "power_on", "disconnect", "<lambda>", "_find_addresses"])
+@pytest.mark.parametrize("function", ["power_off", "power_on", "disconnect", "ask", "_find_addresses"])
 def test_crashed_vm_restarts_while_a_call_for_another_node_hangs(site, ceph_hosts, function):
-    """The lambda stands in for the other front-ends."""
     hang(site, function, *(["power_off"] if function == "_find_addresses" else []))
     site.cloud.gone[8] = "failed"
     site.until(lambda: 8 not in site.cloud.gone)
@@ -235,7 +232,7 @@ def test_moves_off_a_fenced_node_are_sent_together_in_the_order_of_priority(site
         together.wait()
 
     monkeypatch.setattr(VmSteps, "_send", send)
-    monkeypatch.setattr(background, "spawn", SPAWN)
+    monkeypatch.setattr(site, "spawn", Environment().spawn)
     site.poll(1)
     assert sorted(sent) == [1, 2, 3]
 
@@ -243,11 +240,11 @@ def test_moves_off_a_fenced_node_are_sent_together_in_the_order_of_priority(site
 def test_ping_of_a_node_that_is_down_is_not_waited_for_and_its_late_answer_counts(site):
     site.fail_node0()
     site.poll(1)
-    site.slow = {monitor.find_reachable.__name__}
+    site.slow = {"ping"}
     assert set(site.manager._monitor.observe().unresponsive) == {"node0"}
     site.reconnect()
     assert set(site.manager._monitor.observe().unresponsive) == {"node0"}
-    site.finish(monitor.find_reachable.__name__)
+    site.finish("ping")
     assert not site.manager._monitor.observe().unresponsive
 
 
@@ -266,7 +263,7 @@ def test_fence_agent_is_killed_with_its_children(tmp_path, monkeypatch, end):
         clock.monotonic = lambda: bmc.TIMEOUT_S
         return end == "timed out"
 
-    assert end in PowerFence({"agent": str(agent)}, wanted=wanted).power_on()
+    assert end in power_on(Environment().bmc({"agent": str(agent)}, wanted))
     status = Path(f"/proc/{child.read_text().strip()}/cmdline")
     wait_until("the child has ended", lambda: not status.exists() or not status.read_bytes())
 

@@ -3,8 +3,6 @@
 
 from __future__ import annotations
 
-import time
-
 import pytest
 
 from tests.support.ha_manager import simulated_site
@@ -14,7 +12,7 @@ site = simulated_site.site
 
 @pytest.mark.parametrize(("remaining", "fenced"), [(9999, False), (-1, True)])
 def test_node_is_fenced_only_after_the_ha_pause_has_expired(site, monkeypatch, remaining, fenced):
-    pause = [f"timed {time.time() + remaining:.0f}"]
+    pause = [f"timed {site.unix_time() + remaining:.0f}"]
 
     def read(*_arguments):
         return f"<ZONE><TEMPLATE><NEBULA_HA_PAUSED>{pause[-1]}</NEBULA_HA_PAUSED></TEMPLATE></ZONE>"

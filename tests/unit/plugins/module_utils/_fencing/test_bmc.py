@@ -12,8 +12,8 @@ from types import SimpleNamespace
 
 import pytest
 import yaml
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.act.power_fencing import PowerFence
-from ansible_collections.nebula.ha.plugins.module_utils._fencing.bmc import BmcError, explain
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.act.power_fencing import power_off, power_on
+from ansible_collections.nebula.ha.plugins.module_utils._fencing.bmc import Bmc, BmcError, explain
 
 from tests.support.guests import ipmi, redfish
 
@@ -49,9 +49,9 @@ def redfish_bmc(tmp_path, monkeypatch):
 
 @pytest.mark.parametrize("kind", ["ipmi_bmc", "redfish_bmc"])
 def test_node_is_powered_off_and_on_through_its_bmc(request, kind):
-    bmc = PowerFence(request.getfixturevalue(kind))
-    assert (bmc.power_off(), bmc.is_on()) == ("", False)
-    assert (bmc.power_on(), bmc.is_on()) == ("", True)
+    bmc = Bmc(request.getfixturevalue(kind))
+    assert (power_off(bmc), bmc.is_on()) == ("", False)
+    assert (power_on(bmc), bmc.is_on()) == ("", True)
 
 
 @pytest.mark.parametrize(
@@ -68,7 +68,7 @@ def test_node_is_powered_off_and_on_through_its_bmc(request, kind):
 )
 def test_fence_agent_error_omits_warnings_usage_and_the_password(request, kind, change, cause):
     with pytest.raises(BmcError, match=cause) as caught:
-        PowerFence(request.getfixturevalue(kind) | change).is_on()
+        Bmc(request.getfixturevalue(kind) | change).is_on()
     assert not re.search(f"Warning|for usage|{PASSWORD}", str(caught.value))
 
 
@@ -78,19 +78,19 @@ def test_the_password_is_not_an_argument_of_ipmitool(ipmi_bmc, tmp_path, monkeyp
     spy.write_text(f'#!/bin/sh\necho "$@" >{tmp_path}/arguments\nexec {WRAPPER} "$@"\n')
     spy.chmod(0o755)
     monkeypatch.setattr("ansible_collections.nebula.ha.plugins.module_utils._fencing.bmc.IPMITOOL_WRAPPER", str(spy))
-    assert PowerFence(ipmi_bmc | {"password": None} | {"agent": agent, option: PASSWORD}).is_on()
+    assert Bmc(ipmi_bmc | {"password": None} | {"agent": agent, option: PASSWORD}).is_on()
     assert PASSWORD not in (tmp_path / "arguments").read_text()
 
 
 def test_a_custom_ipmitool_still_gets_the_password(ipmi_bmc):
-    assert PowerFence(ipmi_bmc | {"ipmitool_path": "/usr/bin/ipmitool"}).is_on()
+    assert Bmc(ipmi_bmc | {"ipmitool_path": "/usr/bin/ipmitool"}).is_on()
 
 
 @pytest.mark.parametrize("user", ["", getpass.getuser()])
 def test_fence_agent_ignores_proxy_variables(redfish_bmc, monkeypatch, user):
     monkeypatch.setenv("no_proxy", "example.org")
     monkeypatch.setenv("https_proxy", f"http://{LOOPBACK}:{redfish_bmc['ipport']}")
-    assert PowerFence(redfish_bmc, user=user).is_on()
+    assert Bmc(redfish_bmc, user=user).is_on()
 
 
 def test_password_is_masked_in_any_agent_output():

@@ -13,6 +13,7 @@ from ansible_collections.nebula.ha.plugins.daemons.vm_failover.ceph import CephE
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.config import Config
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.advice import CephState
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.state import Policy
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.env import env
 from ansible_collections.nebula.ha.plugins.module_utils._gray.model import Disk, Survey
 
 from tests.support.zone.api import wait_for
@@ -35,7 +36,7 @@ class Cloud:
     def __init__(self, monkeypatch, latency_ms, zone=""):
         self.asked, self.advice, self._latency_ms, self._zone = [], {}, latency_ms, zone
         monkeypatch.setattr(advice, "Agents", lambda _config: self)
-        monkeypatch.setattr(advice, "Client", lambda *_arguments: SimpleNamespace(call=self.call))
+        monkeypatch.setattr(env(), "client", lambda *_arguments: SimpleNamespace(call=self.call))
         monkeypatch.setattr(advice.leader, "read_peers", lambda *_arguments: {})
         config = Config("", Path(), HOSTS, {}, (), "", Policy(), self, name="a", own_ceph=True)
         self.adviser = advice.Adviser(replace(config, frontends={"b": "", "c": ""}), str)

@@ -6,11 +6,12 @@ from unittest.mock import MagicMock, Mock
 
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.act import vm_steps
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.state import Action, Step
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.env import env
 
 
 def test_failing_migration_is_repeated_ever_later_until_it_is_no_longer_needed(monkeypatch):
-    clock = SimpleNamespace(now=0, monotonic=lambda: clock.now)
-    monkeypatch.setattr(vm_steps, "time", clock)
+    clock = SimpleNamespace(now=0)
+    monkeypatch.setattr(env(), "now", lambda: clock.now)
     monkeypatch.setattr(vm_steps, "locks", MagicMock())
     monkeypatch.setattr(vm_steps.VmSteps, "_verify", lambda _self, _step, guest, _fenced: guest)
     steps, guest = vm_steps.VmSteps(Mock(), Mock(), Mock()), Mock(id=7, node=1)

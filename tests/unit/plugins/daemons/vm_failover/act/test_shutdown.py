@@ -19,6 +19,7 @@ from plugins.daemons.vm_failover.agent.protocol import Report
 from plugins.daemons.vm_failover.config import Config
 from plugins.daemons.vm_failover.decide.desired import SHUTDOWN_POWEROFF
 from plugins.daemons.vm_failover.decide.state import Policy
+from plugins.daemons.vm_failover.env import env
 from plugins.daemons.vm_failover.observe import leader, vms
 from plugins.daemons.vm_failover.observe.agents import Agents, Reply
 from plugins.module_utils._api.client import CallError
@@ -98,9 +99,8 @@ def zone(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Zone:
     pool = SimpleNamespace(document="<HOST_POOL/>", nodes=nodes, marks={}, leases={})
     client = SimpleNamespace(call=lambda *arguments: zone.call(*arguments, user=MANAGER))
     account = SimpleNamespace(id=MANAGER, refresh=lambda: None, client=lambda: client)
-    clock = SimpleNamespace(monotonic=lambda: zone.now, sleep=zone.sleep, time=time.time)
-    for module in (commands, leader, shutdown):
-        monkeypatch.setattr(module, "time", clock)
+    monkeypatch.setattr(env(), "now", lambda: zone.now)
+    monkeypatch.setattr(env(), "sleep", zone.sleep)
     monkeypatch.setattr(leader, "follow", lambda *_: None)
     monkeypatch.setattr(hosts.HostPool, "read", lambda _oned: pool)
     monkeypatch.setattr(vms, "read_all", lambda _oned: list(zone.guests.values()))

@@ -17,6 +17,7 @@ from ansible_collections.nebula.ha.plugins.daemons.vm_failover.config import Con
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.protection import Setup, evaluate
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.rules import decide
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.state import ClusterState, Lease, Policy
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.env import env
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.observe import leader
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.observe.agents import Reply
 from ansible_collections.nebula.ha.plugins.module_utils._api.model import ServerState
@@ -248,7 +249,7 @@ def test_status_reports_a_vm_as_down_only_if_two_agent_reports_lack_it(monkeypat
     ],
 )
 def test_node_without_an_agent_report_is_classified_by_ping_and_ports(monkeypatch, agent, sshd, pinged, unresponsive):
-    monkeypatch.setattr(status, "find_reachable", lambda addresses: frozenset(addresses if pinged else ()))
+    monkeypatch.setattr(env(), "ping", lambda addresses: frozenset(addresses if pinged else ()))
     monkeypatch.setattr(status, "probe_port", lambda _address, port: sshd if port == status.SSH_PORT else agent)
     seen = status.observe(CONFIG, SimpleNamespace(query=lambda name: Report() if name == "node1" else None))
     assert list(seen.unresponsive) == ["node0"] * unresponsive
@@ -257,7 +258,7 @@ def test_node_without_an_agent_report_is_classified_by_ping_and_ports(monkeypatc
 def test_status_probes_a_slow_nodes_ports_while_it_waits_for_the_report(monkeypatch):
     probed = threading.Event()
     monkeypatch.setattr(status, "PROMPT_REPORT_S", 0)
-    monkeypatch.setattr(status, "find_reachable", frozenset)
+    monkeypatch.setattr(env(), "ping", frozenset)
     monkeypatch.setattr(status, "probe_port", lambda *_: probed.set() or status.Reply.SILENT)
     seen = status.observe(CONFIG, SimpleNamespace(query=lambda _name: probed.wait(20) and Report()))
     assert (set(seen.reports), seen.unresponsive) == (set(CONFIG.addresses), {})

@@ -9,7 +9,6 @@ import threading
 import time
 from contextlib import suppress
 from functools import partial
-from types import SimpleNamespace
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.lib import ssh
@@ -17,6 +16,7 @@ from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agent import disk
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agent.protocol import Order
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.config import Config
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.state import Policy
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.env import env
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.observe import agents, monitor
 
 from tests.support.pace import TIMEOUT_S, wait_until
@@ -46,8 +46,9 @@ class Rig:
         self.monitor = monitor.Monitor(self.config, self.agents)
         self.hanging, self.agent = set(), None
         monkeypatch.setattr(monitor, "SSH_PORT", self.sshd_socket.getsockname()[1])
-        monkeypatch.setattr(monitor, "find_reachable", lambda names: frozenset(names if self.pings else ()))
-        monkeypatch.setattr(monitor, "time", SimpleNamespace(monotonic=lambda: self.now, sleep=self._end_exchange))
+        monkeypatch.setattr(env(), "ping", lambda names: frozenset(names if self.pings else ()))
+        monkeypatch.setattr(env(), "now", lambda: self.now)
+        monkeypatch.setattr(env(), "sleep", self._end_exchange)
         monkeypatch.setattr(monitor, "probe_port", self._knock)
         monkeypatch.setattr(ssh, "SSH", ("sh", "-c", f"echo Welcome; cat {directory}/key"))
         monkeypatch.setattr(ssh, "run", partial(ssh.run, timeout=TIMEOUT_S))
