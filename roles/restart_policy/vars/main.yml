@@ -12,6 +12,29 @@ __restart_policy_delays:
   balancers: {haproxy: 0.1, keepalived: 1}
   nodes: {libvirtd: 1, virtlogd: 1}
 
+# The units that must keep time, by CPU weight and group. Any weight makes the kernel share the CPU by unit, after which Nice= ranks only
+# within one. The default is 100. The node agent and ceph-fuse have their weights in their own units.
+# system.slice and machine.slice keep the default: VMs then cannot take more than half from the services, nor the services from them.
+__restart_policy_weights:
+  # These need little CPU time, and a delay of seconds moves an address, kills oned or freezes VMs.
+  10000:
+    frontends: [nebula-health-agent, nebula-fence, nebula-outlived-leader, nebula-oned-start, nebula-gateway-vrrp]
+    balancers: [keepalived]
+    nodes: [nebula-vm-guard]
+  # These must respond within a timeout, or others wait for them. Their weights are equal, so that oned's drivers cannot starve Ceph.
+  1000:
+    cloud: [dbus, ssh, systemd-journald]
+    frontends: [mariadb, opennebula, opennebula-ssh-agent, nebula-api-gate, nebula-vm-failover]
+    one_web_hosts: [nebula-loopback]
+    caches: [memcached]
+    balancers: [haproxy]
+    nodes: [libvirtd, nebula-relief]
+    # An instance competes only within its template's slice.
+    ceph_hosts: ['system-ceph\x2dmon.slice', 'system-ceph\x2dosd.slice', 'system-ceph\x2dmds.slice']
+  # Logins must work beside a busy oned, but many users must not slow the zone.
+  300:
+    one_web_hosts: [opennebula-fireedge, opennebula-sunstone]
+
 # The services of this host, with their delays.
 __restart_policy_units: >-
   {%- set found = {} -%}
@@ -31,5 +54,13 @@ __restart_policy_files: >-
   {%- for unit, delay in __restart_policy_units.items() -%}
   {%- set _ = files.append(['/etc/systemd/system/' ~ unit ~ '.service.d/nebula-restart.conf',
   lookup('nebula.ha.template', 'drop-in.conf.j2', template_vars={'delay': delay})]) -%}
+  {%- endfor -%}
+  {%- for weight, by_group in __restart_policy_weights.items() -%}
+  {%- for group, names in by_group.items() if group == 'cloud' or inventory_hostname in group | nebula.ha.staying -%}
+  {%- set text = lookup('nebula.ha.template', 'weight.conf.j2', template_vars={'weight': weight, 'is_slice': '.slice' in names[0]}) -%}
+  {%- for name in names -%}
+  {%- set _ = files.append(['/etc/systemd/system/' ~ name ~ ('' if '.slice' in name else '.service') ~ '.d/nebula-weight.conf', text]) -%}
+  {%- endfor -%}
+  {%- endfor -%}
   {%- endfor -%}
   {{ dict(files) | combine(__restart_policy_reset) }}
