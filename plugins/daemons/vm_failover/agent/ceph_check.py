@@ -6,10 +6,10 @@
 from __future__ import annotations
 
 import select
-import subprocess
 import sys
 import time
 from contextlib import suppress
+from subprocess import DEVNULL, PIPE, Popen
 
 from ..ceph import Ceph
 from .checks import CEPH_OBJECT, ceph_works
@@ -36,41 +36,41 @@ class CephCheck:
 
     def __init__(self, ceph: Ceph) -> None:
         self._ceph = ceph
-        self._worker: subprocess.Popen[bytes] | None = None
-        self._expires = time.monotonic()
+        self._worker: Popen[bytes] | None = None
+        self._expires, self._took, self._pending = time.monotonic(), 0.0, 0
 
     def works(self) -> bool | None:
-        """Return the result of ceph_works, or True if the session has a prompt response."""
-        has_expired = time.monotonic() >= self._expires
-        if not has_expired and self._ask():
-            return True
-        self.close()
-        works = ceph_works(self._ceph)
+        """Return the result of ceph_works, or True if the session responds about as fast as the last check did."""
+        began = time.monotonic()
+        has_expired = began >= self._expires
+        works: bool | None = not has_expired and self._ask(began + self._took + RESPONSE_S)
+        if not works:
+            began, works = time.monotonic(), ceph_works(self._ceph)
+        self._took = time.monotonic() - began if works else 0.0
+        # A session that is late once is kept, or a busy host would run the costly command in every round.
+        if has_expired or not works or self._pending > 1:
+            self.close()
         if works and has_expired:
-            self._open()
+            self._expires = time.monotonic() + SESSION_S
+            command = [sys.executable, "-Ic", _WORKER, self._ceph.conf, self._ceph.user, self._ceph.pool, CEPH_OBJECT]
+            with suppress(OSError):
+                self._worker = Popen(command, bufsize=0, stdin=PIPE, stdout=PIPE, stderr=DEVNULL)
         return works
 
     def close(self) -> None:
         """End the session."""
-        worker, self._worker = self._worker, None
+        worker, self._worker, self._pending = self._worker, None, 0
         if worker:
             with worker:
                 worker.kill()
 
-    def _open(self) -> None:
-        self._expires = time.monotonic() + SESSION_S
-        command = [sys.executable, "-Ic", _WORKER, self._ceph.conf, self._ceph.user, self._ceph.pool, CEPH_OBJECT]
-        with suppress(OSError):
-            self._worker = subprocess.Popen(
-                command, bufsize=0, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL
-            )
-
-    def _ask(self) -> bool:
-        worker = self._worker
-        if not (worker and worker.stdin and worker.stdout):
+    def _ask(self, end: float) -> bool:
+        if not ((worker := self._worker) and worker.stdin and worker.stdout):
             return False
-        try:
+        self._pending += 1
+        with suppress(BrokenPipeError):
             worker.stdin.write(b".")
-        except BrokenPipeError:
-            return False
-        return bool(select.select([worker.stdout], [], [], RESPONSE_S)[0] and worker.stdout.read(1))
+        replies = worker.stdout
+        while self._pending and select.select([replies], [], [], max(end - time.monotonic(), 0))[0] and replies.read(1):
+            self._pending -= 1
+        return not self._pending

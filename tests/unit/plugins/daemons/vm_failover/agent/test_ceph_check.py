@@ -9,7 +9,7 @@ from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agent import ceph
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.ceph import Ceph
 
 RADOS = """
-import os, signal
+import os, signal, time
 class ObjectNotFound(Exception): pass
 class Rados:
     def __init__(self, conffile, rados_id):
@@ -20,16 +20,18 @@ class Rados:
     def mon_command(self, command, data): return -self.has("no-quorum"), b"", ""
     def stat(self, name):
         if self.has("hung"): signal.pause()
+        while self.has("slow"): time.sleep(0.01)
         raise OSError("blocklisted") if self.has("blocklisted") else ObjectNotFound()
 """
 
 
 @pytest.fixture
 def node(tmp_path, monkeypatch):
-    found = SimpleNamespace(now=0.0, result=True, connections=0)
+    found = SimpleNamespace(now=0.0, result=True, connections=0, connecting_s=0)
 
     def connect(_ceph):
         found.connections += 1
+        found.now += found.connecting_s
         return found.result
 
     (tmp_path / "rados.py").write_text(RADOS)
@@ -70,3 +72,26 @@ def test_check_works_without_the_library(node, tmp_path):
     (tmp_path / "rados.py").write_text("raise ImportError")
     assert [node.check.works() for _ in range(3)] == [True] * 3
     assert node.connections == 3
+
+
+def test_session_that_was_late_once_is_used_again_and_waited_for(node, tmp_path, monkeypatch):
+    assert [node.check.works(), node.check.works()] == [True, True]
+    (tmp_path / "slow").touch()
+    monkeypatch.setattr(ceph_check, "RESPONSE_S", 0)
+    node.connecting_s = 50
+    assert (node.check.works(), node.connections) == (True, 2)
+    (tmp_path / "slow").unlink()
+    assert (node.check.works(), node.connections) == (True, 2)
+
+
+def test_late_response_does_not_answer_the_next_request(node, tmp_path, monkeypatch):
+    """The session answers its first request late, and then finds the node blocklisted."""
+    rados = RADOS.replace('self.has("blocklisted")', 'self.__dict__.setdefault("asked", [False, True]).pop(0)')
+    (tmp_path / "rados.py").write_text(rados)
+    (tmp_path / "slow").touch()
+    monkeypatch.setattr(ceph_check, "RESPONSE_S", 0)
+    assert [node.check.works(), node.check.works()] == [True, True]
+    (tmp_path / "slow").unlink()
+    monkeypatch.setattr(ceph_check, "RESPONSE_S", 60)
+    node.result = None
+    assert node.check.works() is None
