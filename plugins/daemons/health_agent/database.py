@@ -19,6 +19,7 @@ import pymysql
 from pymysql.constants import CR, ER
 
 from ...module_utils._api.model import DatabaseState, LogFacts
+from ...module_utils._raft.handover import FAULT_S
 from ...module_utils._raft.large_records import list_suspects
 from .config import Database
 from .state import MAX_REPORTED, AgentState, DatabaseStatus
@@ -240,32 +241,13 @@ class LogScanner:
         return self._query(f"SET STATEMENT max_statement_time = {CHUNK_SECONDS:g} FOR {sql}")
 
 
-class DatabaseProbe:
-    """Periodically write a test row to MariaDB and scan the Raft log."""
+class WriteProbe:
+    """Test writes to one row, over a connection of their own."""
 
-    def __init__(self, agent: AgentState) -> None:
-        self._agent = agent
+    def __init__(self, agent: AgentState, timeout: float, row: int) -> None:
+        self._agent, self._timeout, self._row = agent, timeout, row
         self._config = agent.config.database
-        self._timeout = agent.config.timeouts.database
-        self._connection = Connection(self._config, self._timeout)
-        self._log = LogScanner(self._query)
-        self._log_due = 0.0
-        self._suspects: tuple[int, ...] = ()
-
-    def __call__(self) -> None:
-        """Make one test write and scan one chunk of the log."""
-        agent, polled = self._agent, time.monotonic()
-        kept = self._connection.kept
-        state, detail = self._write()
-        if state is DatabaseState.DEAD and kept and time.monotonic() - polled < self._timeout / 2:
-            # Retry on a new connection, because a MariaDB restart closes the old one.
-            state, detail = self._write()
-        if state is DatabaseState.OK:
-            agent.database = DatabaseStatus(state, "", polled)
-            self._read_log(polled)
-            self._find_large_record()
-        else:
-            agent.database = replace(agent.database, state=state, detail=detail)
+        self._connection = Connection(self._config, timeout)
 
     def _write(self) -> tuple[DatabaseState, str]:
         try:
@@ -285,12 +267,12 @@ class DatabaseProbe:
     def _insert(self) -> None:
         table = f"`{self._config.schema}`.`probe`"
         try:
-            self._query(f"REPLACE INTO {table} (id, taken) VALUES (1, NOW(3))")
+            self._query(f"REPLACE INTO {table} (id, taken) VALUES ({self._row}, NOW(3))")
         except pymysql.ProgrammingError as error:
             if _parse_error(error)[0] != ER.NO_SUCH_TABLE:
                 raise
             self._query(f"CREATE TABLE IF NOT EXISTS {table} (id TINYINT PRIMARY KEY, taken DATETIME(3)) ENGINE=InnoDB")
-            self._query(f"REPLACE INTO {table} (id, taken) VALUES (1, NOW(3))")
+            self._query(f"REPLACE INTO {table} (id, taken) VALUES ({self._row}, NOW(3))")
 
     def _lock_log(self) -> None:
         """Wait for the table lock that oned's writes need. A default mariadb-dump locks only the zone's tables."""
@@ -300,6 +282,52 @@ class DatabaseProbe:
             # The table or its grant is missing while the database is created or replaced.
             if _parse_error(error)[0] in CONNECTION_ERRORS:
                 raise
+
+    def _query(self, sql: str) -> Sequence[Sequence[Any]]:
+        try:
+            return self._connection.query(sql.replace("{log}", f"`{self._config.zone_schema}`.`logdb`"))
+        except pymysql.MySQLError as error:
+            if _parse_error(error)[0] == STATEMENT_TIMEOUT:
+                raise QueryTimeout(_parse_error(error)[1]) from None
+            raise
+
+
+class SlowWriteProbe(WriteProbe):
+    """Tell a slow database from a hung one: while the test writes fail, wait longer for one more."""
+
+    def __init__(self, agent: AgentState) -> None:
+        super().__init__(agent, FAULT_S, row=2)
+
+    def __call__(self) -> None:
+        if self._agent.database.fault:
+            if self._write()[0] is DatabaseState.OK:
+                self._agent.slow_write = time.monotonic()
+            self._connection.close()
+
+
+class DatabaseProbe(WriteProbe):
+    """Periodically write a test row to MariaDB and scan the Raft log."""
+
+    def __init__(self, agent: AgentState) -> None:
+        super().__init__(agent, agent.config.timeouts.database, row=1)
+        self._log = LogScanner(self._query)
+        self._log_due = 0.0
+        self._suspects: tuple[int, ...] = ()
+
+    def __call__(self) -> None:
+        """Make one test write and scan one chunk of the log."""
+        agent, polled = self._agent, time.monotonic()
+        kept = self._connection.kept
+        state, detail = self._write()
+        if state is DatabaseState.DEAD and kept and time.monotonic() - polled < self._timeout / 2:
+            # Retry on a new connection, because a MariaDB restart closes the old one.
+            state, detail = self._write()
+        if state is DatabaseState.OK:
+            agent.database = DatabaseStatus(state, "", polled)
+            self._read_log(polled)
+            self._find_large_record()
+        else:
+            agent.database = replace(agent.database, state=state, detail=detail)
 
     def _read_log(self, polled: float) -> None:
         raft = self._agent.own.raft
@@ -340,14 +368,6 @@ class DatabaseProbe:
         except (pymysql.MySQLError, QueryTimeout, OSError):
             # The stall is still reported, without its cause.
             return False
-
-    def _query(self, sql: str) -> Sequence[Sequence[Any]]:
-        try:
-            return self._connection.query(sql.replace("{log}", f"`{self._config.zone_schema}`.`logdb`"))
-        except pymysql.MySQLError as error:
-            if _parse_error(error)[0] == STATEMENT_TIMEOUT:
-                raise QueryTimeout(_parse_error(error)[1]) from None
-            raise
 
 
 def _parse_error(error: pymysql.MySQLError) -> tuple[int, str]:

@@ -10,9 +10,8 @@ from collections.abc import Callable
 
 from ...module_utils._api.model import HostFacts
 from ...module_utils._raft.gaps import SETTLE_S, find_source
-from ...module_utils._raft.handover import HandoverRule
-from ..lib import files
-from ..lib.journal import WARNING, log
+from ...module_utils._raft.handover import HandoverRule, Progress
+from .kill_file import KillFile
 from .state import AgentState
 
 # Seconds that systemd has to kill oned. Behind a stalled system disk it cannot, and the peers must fence the leader.
@@ -22,8 +21,8 @@ KILL_SECONDS = 5.0
 class Handover:
     """Have systemd kill oned, as after a loss of quorum."""
 
-    def __init__(self, agent: AgentState, read_host: Callable[[], HostFacts]) -> None:
-        self._agent, self._read_host = agent, read_host
+    def __init__(self, agent: AgentState, read_host: Callable[[], HostFacts], kills: KillFile) -> None:
+        self._agent, self._read_host, self._kills = agent, read_host, kills
         self._rule = HandoverRule(agent.limits)
         # The start ID of the oned that is to be killed.
         self._stopping: str | None = None
@@ -32,15 +31,15 @@ class Handover:
     def __call__(self) -> None:
         agent, now = self._agent, time.monotonic()
         if self._stopping is not None and (agent.own.gone or agent.start != self._stopping):
-            files.remove(agent.config.outlived_file)
+            self._kills.withdraw(self)
             self._stopping, agent.kill_deadline = None, float("inf")
         members = agent.members()
         peers = [(peer.view, peer.machine) for peer in agent.peers if members.has(peer.view)]
-        fault = self._rule.update(agent.own, self._read_host(), peers, members.quorum, now)
+        progress = Progress(agent.database.written, agent.slow_write, agent.slow_status)
+        fault = self._rule.update(agent.own, self._read_host(), peers, members.total, progress, now)
         if fault := fault or self._find_lasting_fault(members.quorum, now):
             self._stopping, agent.kill_deadline = agent.start, now + KILL_SECONDS
-            files.write_text(agent.config.outlived_file, fault)
-            log(f"Restarting oned, because {fault}.", WARNING)
+            self._kills.request(self, fault)
 
     def _find_lasting_fault(self, quorum: int, now: float) -> str:
         """Return a fault that only the start guard can repair."""

@@ -8,11 +8,13 @@ from __future__ import annotations
 import hashlib
 import time
 from collections.abc import Callable
+from contextlib import suppress
 from dataclasses import replace
 
 from ...module_utils._api.client import CallError, Client
 from ...module_utils._api.model import FailureKind, RaftStatus, ServerState
 from ...module_utils._database.triggers import TERM_MARK
+from ...module_utils._raft.handover import FAULT_S
 from ...module_utils._raft.leadership import catching_up
 from . import draining, guard_status
 from .state import AgentState, ZoneReads
@@ -154,3 +156,21 @@ class OnedProbe:
         if self._digested != zone.name:
             agent.credentials = digest(self._session, zone.name)
             self._digested = zone.name
+
+
+class SlowStatusProbe:
+    """Tell a slow leader from a hung one: while its polls time out, wait longer for one more response."""
+
+    def __init__(self, agent: AgentState, session: str) -> None:
+        self._agent = agent
+        self._client = Client(agent.config.endpoint, session, FAULT_S, agent.config.timeouts.connect)
+
+    def __call__(self) -> None:
+        agent, own = self._agent, self._agent.own
+        may_lead = own.raft is None or own.raft.state is ServerState.LEADER
+        # Behind a database that hangs, the calls would pile up in oned.
+        if may_lead and own.failure and own.failure.kind is FailureKind.TIMEOUT and not agent.database.fault:
+            agent.requests += 1
+            with suppress(CallError):
+                self._client.raft_status()
+                agent.slow_status = time.monotonic()

@@ -24,22 +24,21 @@ from ...module_utils._api.client import CallError, Client
 from ...module_utils._api.model import FailureKind, ServerState, endpoint_key
 from ...module_utils._raft.leadership import leadership
 from ...module_utils._raft.log_tail import outlived
-from ..lib import files, journal
+from .kill_file import KillFile
 from .state import AgentState
 
 
 class QuorumProbe:
     """Track how long the local leader has gone without confirmation from a quorum."""
 
-    def __init__(self, agent: AgentState, session: str, read_log: Callable[[], None]) -> None:
+    def __init__(self, agent: AgentState, session: str, read_log: Callable[[], None], kills: KillFile) -> None:
         self._agent = agent
         self._session = session
         self._read_log = read_log
-        self._file = agent.config.outlived_file
+        self._kills = kills
         # The time of the last quorum confirmation is lost on restart, so count from now.
         self._last_confirmed = time.monotonic()
         self._stop_requested = False
-        files.remove(self._file)
 
     def __call__(self) -> None:
         """Decide whether oned must stop, and update the file that tells systemd."""
@@ -92,8 +91,7 @@ class QuorumProbe:
     def _request_stop(self, reason: str) -> None:
         if bool(reason) != self._stop_requested:
             if reason:
-                files.write_text(self._file, reason)
-                journal.log(f"Restarting oned, because {reason}.", journal.WARNING)
+                self._kills.request(self, reason)
             else:
-                files.remove(self._file)
+                self._kills.withdraw(self)
             self._stop_requested = bool(reason)

@@ -12,8 +12,8 @@ from __future__ import annotations
 from ...module_utils._api.model import LogFacts
 from ...module_utils._raft.log_tail import Peer, Step, decide
 from ..lib import files
-from ..lib.journal import WARNING, log
 from .config import Config
+from .kill_file import KillFile
 from .state import AgentState
 
 
@@ -30,20 +30,15 @@ def name_last_record(facts: LogFacts) -> str:
 class Recheck:
     """Have systemd kill a starting oned whose records the guard would now remove."""
 
-    def __init__(self, agent: AgentState) -> None:
-        self._agent = agent
-        self._requested = False
+    def __init__(self, agent: AgentState, kills: KillFile) -> None:
+        self._agent, self._kills = agent, kills
 
     def __call__(self) -> None:
-        path, due = self._agent.config.outlived_file, self._has_uncommitted_records()
-        if due:
+        if self._has_uncommitted_records():
             # At each poll, because systemd may not have started oned yet.
-            files.write_text(path, "oned is starting with uncommitted records")
-            if not self._requested:
-                log("A leader without this server's last records was elected meanwhile: restarting oned.", WARNING)
-        elif self._requested:
-            files.remove(path)
-        self._requested = due
+            self._kills.request(self, "a leader without its last records was elected during its start")
+        else:
+            self._kills.withdraw(self)
 
     def _has_uncommitted_records(self) -> bool:
         agent, own = self._agent, self._agent.log

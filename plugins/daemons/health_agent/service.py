@@ -15,16 +15,17 @@ from ..lib.journal import log
 from . import draining
 from .commits import CommitProbe
 from .config import Config, ConfigError, parse
-from .database import DatabaseProbe
+from .database import DatabaseProbe, SlowWriteProbe
 from .disk import DiskProbe
 from .effects import EffectsProbe
 from .endpoints import Endpoints
 from .fence import FenceProbe
 from .handover import Handover
 from .http_server import HttpServer
+from .kill_file import KillFile
 from .leader_file import LeaderFile
 from .loops import Loop
-from .oned import OnedProbe
+from .oned import OnedProbe, SlowStatusProbe
 from .peers import PeerProbe
 from .pre_vote import PreVoteProbe
 from .quorum import QuorumProbe
@@ -52,7 +53,7 @@ class HealthAgent:
         self._endpoints = Endpoints(agent)
         self._leader_file = LeaderFile(config.leads_file, now)
         self._oned = OnedProbe(agent, session, self._changed)
-        every = config.intervals
+        every, kills = config.intervals, KillFile(agent)
         # The local oned and the peers are polled faster while there is no leader.
         self._own_loop = Loop(
             "oned", self._oned, lambda now: every.hurry if agent.expects_election(now) else every.oned
@@ -75,10 +76,12 @@ class HealthAgent:
             Loop("yielding", Yielding(agent, session), lambda _now: every.peers),
             Loop("disk", DiskProbe(agent), lambda _now: every.disk),
             Loop("commits", CommitProbe(agent, session), lambda _now: every.database),
-            Loop("handover", Handover(agent, self._endpoints.host_facts), lambda _now: every.database / 2),
-            Loop("recheck", Recheck(agent), lambda _now: every.database / 2),
+            Loop("slow write", SlowWriteProbe(agent), lambda _now: every.database),
+            Loop("slow status", SlowStatusProbe(agent, session), lambda _now: every.database),
+            Loop("handover", Handover(agent, self._endpoints.host_facts, kills), lambda _now: every.database / 2),
+            Loop("recheck", Recheck(agent, kills), lambda _now: every.database / 2),
             Loop("pre-vote", PreVoteProbe(agent, session), lambda _now: every.peers),
-            Loop("quorum", QuorumProbe(agent, session, database.trigger), lambda _now: every.peers),
+            Loop("quorum", QuorumProbe(agent, session, database.trigger, kills), lambda _now: every.peers),
         ]
         self._fence = FenceProbe(agent)
         self._began = now

@@ -91,6 +91,8 @@ class AgentState:
         self.reads = ZoneReads()
         self.credentials: str | None = None
         self.database = DatabaseStatus()
+        # When MariaDB last completed a write, and oned last reported its state, while too slow for the regular probes.
+        self.slow_write = self.slow_status = NEVER
         self.log: LogFacts | None = None
         # The time at which the bounds of the Raft log were last read.
         self.log_read = NEVER

@@ -9,6 +9,8 @@ from collections.abc import Collection, Mapping
 from pathlib import Path
 from typing import Any
 
+from .._raft.stop_policy import are_other_osds_up, back_off
+
 # One file for each OSD that systemd has restarted, named after its ID.
 RECORDS = Path("/run/nebula-ceph-restarts")
 FIRST_DELAY_S = 60.0
@@ -26,11 +28,11 @@ def count_restart(earlier: int, ran_s: float) -> int:
 
 def find_delay(restarts: int) -> float:
     """Return the seconds for which a restart waits. The first does not."""
-    return 0.0 if restarts <= 1 else min(FIRST_DELAY_S * 2.0 ** min(restarts - 2, 16), MAX_DELAY_S)
+    return 0.0 if restarts <= 1 else back_off(FIRST_DELAY_S, restarts - 2, MAX_DELAY_S)
 
 
 def is_dispensable(dump: Mapping[str, Any], status: Mapping[str, Any], local: Collection[str], waited_s: float) -> bool:
     """Return whether all data is available, and no OSD that holds data is down on another host."""
-    if any(osd["in"] and not osd["up"] and str(osd["osd"]) not in local for osd in dump["osds"]):
+    if not are_other_osds_up((str(osd["osd"]) for osd in dump["osds"] if osd["in"] and not osd["up"]), local):
         return False
     return waited_s < PEERING_S or not {"PG_AVAILABILITY", "OBJECT_UNFOUND"} & set(status["health"]["checks"])

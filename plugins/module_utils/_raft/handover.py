@@ -8,26 +8,37 @@ the election: the start guard waits for the database, and a new oned asks for no
 
 A follower without a database is killed too. It could win an election without storing its vote, and it passes over the
 records that the database refuses (RaftManager::request_vote and LogDB::apply_log_record in 7.4.0).
+
+A server that misses the probes' time limits but still makes progress is slow. Its restart would only add to the load.
 """
 
 from __future__ import annotations
 
 import re
 from collections.abc import Sequence
+from typing import NamedTuple
 
 from .._api.model import FailureKind, HostFacts, ServerState
 from .leadership import MAX_READ_LAG, NEVER, Limits, Observation, min_free_bytes
+from .stop_policy import LeaderStops, Stop, has_quorum_without
 
-# Seconds for which this server alone must have been unable to serve.
+# Seconds for which this server alone must have been unable to serve, without any progress.
 FAULT_S = 10.0
+# The same for a slow leader. The load balancers send it no writes, so it cannot stay for ever.
+SLOW_S = 120.0
 # A longer gap between two polls means that the observer was stalled, and the count starts again.
 GAP_S = 5.0
-# A fault may follow the leadership. The wait between a server's handovers doubles until it has led for SERVED_S.
-REPEAT_S = 300.0
-SERVED_S = 60.0
 # A successor needs this multiple of the minimum free space, so that it does not hand over in turn.
 MARGIN = 2
 READ_ONLY = re.compile("read[-_]only")
+
+
+class Progress(NamedTuple):
+    """The times of the last test write within its limit, of the last slower one, and of oned's last slow response."""
+
+    write: float = NEVER
+    slow_write: float = NEVER
+    slow_status: float = NEVER
 
 
 def can_serve(view: Observation, host: HostFacts | None, commit: int, now: float, limits: Limits) -> bool:
@@ -44,24 +55,14 @@ def can_serve(view: Observation, host: HostFacts | None, commit: int, now: float
     )
 
 
-def describe_fault(own: Observation, host: HostFacts, leads: bool, limits: Limits) -> str:
-    """Return why the local server cannot serve in its role, or an empty string."""
-    if not host.writable:
-        return f"its database does not accept writes ({host.database_detail})"
-    if leads and host.disk_free is not None and host.disk_free < min_free_bytes(host.disk_total or 0, limits):
-        return "its disk is full"
-    if leads and own.failure is not None and own.failure.kind is FailureKind.TIMEOUT:
-        return "its oned does not report its state"
-    return ""
-
-
 class HandoverRule:
     """The timers of one server."""
 
     def __init__(self, limits: Limits) -> None:
         self._limits = limits
-        self._polled = self._not_due = self._not_serving = self._next_handover = NEVER
-        self._wait = REPEAT_S
+        self._stops = LeaderStops(Stop.HANDOVER)
+        self._polled = self._not_due = self._advanced = NEVER
+        self._applied = 0
         self._restarted = False
 
     def update(
@@ -69,35 +70,52 @@ class HandoverRule:
         own: Observation,
         host: HostFacts,
         peers: Sequence[tuple[Observation, HostFacts | None]],
-        quorum: int,
+        servers: int,
+        progress: Progress,
         now: float,
     ) -> str:
         """Take in a poll of this server and the zone's other members. Return the reason if oned must be killed now."""
         raft = own.raft
         commit = raft.commit if raft else 0
-        able = [view.raft for view, facts in peers if view.raft and can_serve(view, facts, commit, now, self._limits)]
-        led = any(one.state is ServerState.LEADER for one in able)
+        able = {
+            view.name: view.raft
+            for view, facts in peers
+            if view.raft and can_serve(view, facts, commit, now, self._limits)
+        }
+        led = any(one.state is ServerState.LEADER for one in able.values())
         # An agent that has started during the fault does not know its server's role.
         leads = not led and (raft is None or raft.state is ServerState.LEADER)
         if leads and raft:
-            able = [one for one in able if one.term == raft.term]
-        fault = describe_fault(own, host, leads, self._limits)
-        due = bool(fault) and not own.gone and len(able) >= quorum
+            able = {name: one for name, one in able.items() if one.term == raft.term}
+        if host.log and host.log.applied != self._applied:
+            self._applied, self._advanced = host.log.applied, self._polled
+        fault, progressed = self._find_fault(own, host, leads, progress)
+        needed = not has_quorum_without(own.name, able, servers)
+        due = bool(fault) and not own.gone and not needed
         if not due or now - self._polled > GAP_S:
             self._not_due = now
         self._polled = now
-        if fault or own.gone or not leads:
-            self._not_serving = now
-        elif now - self._not_serving >= SERVED_S:
-            self._next_handover, self._wait = NEVER, REPEAT_S
+        self._stops.observe(leads and not fault and not own.gone, now)
         self._restarted = self._restarted and bool(fault)
-        # A follower must restart before its database accepts a later record than one that it has refused.
-        urgent = led and READ_ONLY.search(fault)
-        if not due or (now - self._not_due < FAULT_S and not urgent):
-            return ""
-        if now < self._next_handover if leads else self._restarted:
-            return ""
-        if leads:
-            self._next_handover, self._wait = now + self._wait, 2 * self._wait
-        self._restarted = True
-        return fault
+        hangs = now - max(self._not_due, progressed) >= FAULT_S
+        if not leads:
+            # A follower must restart before its database accepts a later record than one that it has refused.
+            kills = due and not self._restarted and (hangs or bool(led and READ_ONLY.search(fault)))
+        else:
+            kills = (hangs or now - self._not_due >= SLOW_S) and self._stops.grant(now, needed=needed)
+            fault = fault if hangs else f"it has been too slow to serve for {SLOW_S:g} s"
+        self._restarted = self._restarted or kills
+        return fault if kills else ""
+
+    def _find_fault(self, own: Observation, host: HostFacts, leads: bool, progress: Progress) -> tuple[str, float]:
+        """Return why the server cannot serve in its role, if so, and when the faulty part last made progress."""
+        if leads and host.disk_free is not None and host.disk_free < min_free_bytes(host.disk_total or 0, self._limits):
+            return "its disk is full", NEVER
+        if not host.writable:
+            fault = f"its database does not accept writes ({host.database_detail})"
+            return fault, max(progress.write, progress.slow_write)
+        if leads and own.failure is not None and own.failure.kind is FailureKind.TIMEOUT:
+            # oned may still be catching up with a database that was slow.
+            progressed = max(own.seen, self._advanced, progress.slow_status, progress.slow_write)
+            return "it does not report its state", progressed
+        return "", NEVER

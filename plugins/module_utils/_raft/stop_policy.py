@@ -35,7 +35,7 @@ def has_quorum_without(server: str, working: Iterable[str], servers: int) -> boo
     return 2 * len(set(working) - {server}) > servers
 
 
-def are_other_osds_up(down: Iterable[int], local: Collection[int]) -> bool:
+def are_other_osds_up(down: Iterable[object], local: Collection[object]) -> bool:
     """Return whether Ceph can do without a host's OSDs. `down` lists the OSDs that hold data and are down."""
     return all(osd in local for osd in down)
 

@@ -52,6 +52,8 @@ class FakeOned:
         self.hung = threading.Event()
         # Whether a purge or a slow commit holds the log's mutex, for which only the Raft status waits.
         self.log_busy = False
+        # Seconds that each call takes.
+        self.delay = 0.0
         self.password = SESSION
         self.heartbeats = 0
         self.calls: list[tuple[float, str]] = []
@@ -93,8 +95,10 @@ class FakeOned:
             self.waiting = [one for one in [*self.waiting, request.connection] if not _closed(one)]
             self.max_in_flight = max(self.max_in_flight, len(self.waiting))
 
+        due = time.monotonic() + self.delay
+
         def is_blocked() -> bool:
-            return self.hung.is_set() or (self.log_busy and method == "one.zone.raftstatus")
+            return time.monotonic() < due or self.hung.is_set() or (self.log_busy and method == "one.zone.raftstatus")
 
         try:
             while is_blocked() and not _closed(request.connection):

@@ -204,7 +204,7 @@ def test_black_holed_peer_does_not_affect_the_others(directory: Path, databases:
         assert term(one) == "5"
 
 
-def test_hung_oned_is_reported_and_polled_one_call_at_a_time(directory: Path, databases: list[Database]) -> None:
+def test_hung_oned_is_reported_and_gets_few_calls(directory: Path, databases: list[Database]) -> None:
     with zone(directory, databases) as agents:
         one, two, three = agents
         one.oned.max_in_flight = 0
@@ -219,8 +219,8 @@ def test_hung_oned_is_reported_and_polled_one_call_at_a_time(directory: Path, da
             wait_for("the leader file's removal", lambda: term(one) == "")  # one1 sees the new leader
             time.sleep(max(hung + 4.5 - time.monotonic(), 0))
         timer.assert_fast()
-        assert one.oned.max_in_flight == 1, "at most one request is in flight"
-        assert len([moment for moment, _method in one.oned.calls if hung < moment < hung + 4.5]) <= 4
+        assert one.oned.max_in_flight <= 2, "one poll, and one call that waits for a slow response"
+        assert len([moment for moment, _method in one.oned.calls if hung < moment < hung + 4.5]) <= 5
         # oned resumes, and still claims to be the leader.
         one.oned.hung.clear()
         assert_holds(lambda: one.status_of("/leader") == UNAVAILABLE, 1)

@@ -13,7 +13,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._api.model import (
     RaftStatus,
     ServerState,
 )
-from ansible_collections.nebula.ha.plugins.module_utils._raft.handover import HandoverRule
+from ansible_collections.nebula.ha.plugins.module_utils._raft.handover import HandoverRule, Progress
 from ansible_collections.nebula.ha.plugins.module_utils._raft.leadership import Limits, Observation
 
 MIB = 2**20
@@ -28,17 +28,26 @@ TIMEOUT = Failure(FailureKind.TIMEOUT, "")
 
 class Server:
     def __init__(self):
-        self.rule, self.now = HandoverRule(Limits()), 0
+        self.rule, self.now, self.seen, self.progress = HandoverRule(Limits()), 0, 0, Progress()
         self.run(1)
 
-    def run(self, seconds, host=WELL, own=LEADER, failure=None, peer=FOLLOWER, peer_host=WELL, age=0):
-        """Poll every second, and return after how many oned was to be killed."""
+    def run(self, seconds, host=WELL, own=LEADER, failure=None, peer=FOLLOWER, peer_host=WELL, age=0, slow=""):
+        """Poll every second, and return after how many oned was to be killed. `slow` progresses every 8 seconds."""
         kills = []
         for second in range(1, seconds + 1):
             self.now += 1
             peers = [(Observation("b", "b", FOLLOWER, self.now), WELL)]
             peers.append((Observation("c", "c", peer, self.now - age), peer_host))
-            if self.rule.update(Observation("a", "a", own, self.now, failure), host, peers, 2, self.now):
+            self.seen = self.seen if failure else self.now
+            if host.writable:
+                self.progress = self.progress._replace(write=self.now)
+            if slow == "log":
+                host = replace(host, log=LogFacts(0, 9000, second // 8))
+            elif slow and second % 8 == 0:
+                self.progress = self.progress._replace(**{slow: self.now})
+            if self.rule.update(
+                Observation("a", "a", own, self.seen, failure), host, peers, 3, self.progress, self.now
+            ):
                 kills.append(second)
         return kills
 
@@ -104,3 +113,40 @@ def test_follower_restarts_once_for_each_failure_of_its_database(host, after):
     server = Server()
     for _ in range(2):
         assert server.run(900, host, FOLLOWER, peer=LEADER) + server.run(1, WELL, FOLLOWER, peer=LEADER) == [after]
+
+
+@pytest.mark.parametrize(
+    ("fault", "slow"),
+    [
+        ({"host": HUNG}, "slow_write"),
+        ({"host": HUNG, "failure": TIMEOUT}, "slow_write"),
+        ({"failure": TIMEOUT}, "slow_status"),
+        ({"failure": TIMEOUT}, "log"),
+    ],
+)
+def test_slow_leader_hands_over_only_after_two_minutes_or_when_it_hangs(fault, slow):
+    server = Server()
+    assert server.run(110, **fault, slow=slow) + server.run(1) == []
+    assert server.run(200, **fault, slow=slow) == [120]
+    server = Server()
+    assert server.run(40, **fault, slow=slow) == []
+    assert server.run(60, **fault) in ([9], [10])
+
+
+def test_slow_follower_is_killed_only_when_its_database_hangs():
+    server = Server()
+    assert server.run(800, HUNG, FOLLOWER, peer=LEADER, slow="slow_write") == []
+    assert server.run(60, HUNG, FOLLOWER, peer=LEADER) == [10]
+
+
+def test_leader_is_left_alone_while_its_database_and_oned_are_slow_in_turn():
+    server = Server()
+    assert server.run(30, failure=TIMEOUT, slow="slow_status") + server.run(1, HUNG, failure=TIMEOUT) == []
+    assert server.run(24, HUNG, failure=TIMEOUT, slow="slow_write") + server.run(5, failure=TIMEOUT) == []
+
+
+@pytest.mark.parametrize(
+    ("host", "slow"), [(HUNG, "slow_status"), (replace(FULL, database=DatabaseState.DEAD), "slow_write")]
+)
+def test_progress_of_another_part_does_not_delay_a_handover(host, slow):
+    assert Server().run(60, host, slow=slow) == [10]
