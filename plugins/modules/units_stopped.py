@@ -79,6 +79,8 @@ def stop(module: AnsibleModule, names: Sequence[str]) -> bool:
             # With the stop queued, systemd does not restart them. The signal fails for one that has ended meanwhile.
             run_systemctl(module, "stop", "--no-block", *units)
             module.run_command(["systemctl", "kill", "--kill-who=main", "--signal=KILL", *units])
+            if "opennebula.service" in units:
+                module.run_command(["logger", "--tag=nebula-oned", "Killing oned, because its host has a bad link."])
         run_systemctl(module, "stop", *units)
     return bool(units)
 

@@ -16,7 +16,12 @@ from ...module_utils._system.journal import redact
 from .protocol import Responses
 
 # The services that log decisions, not requests.
-SERVICES = ("acme", "backup", "fence", "gateway", "health-agent", "vm-agent", "vm-failover", "vm-guard")
+SERVICES = (
+    *("acme", "backup", "fence", "gateway", "health-agent", "oned-start", "relief"),
+    *("vm-agent", "vm-failover", "vm-guard"),
+)
+# The syslog tag under which playbooks and the Ruby patches log their kills of oned.
+KILL_TAG = "nebula-oned"
 # From systemd's message catalog.
 BOOTED, UNIT_STARTED = "b07a249cd024414a82dd00cd181378ff", "39f53479d3a045ac8e11786248231fbf"
 UNIT_STOPPED, UNIT_FAILED = "9d1aaa27d60140bd96365438aad20286", "d9b373ed55a64feb8242e02dbe79a49c"
@@ -27,6 +32,7 @@ MATCHES = (
     *("+", "_PID=1", f"MESSAGE_ID={BOOTED}"),
     *("+", "_PID=1", "UNIT=opennebula.service"),
     *(f"MESSAGE_ID={one}" for one in (UNIT_STARTED, UNIT_STOPPED, UNIT_FAILED)),
+    *("+", f"SYSLOG_IDENTIFIER={KILL_TAG}"),
 )
 VRRP_STATE = re.compile(r"Entering (MASTER|BACKUP|FAULT) STATE")
 VRRP_MESSAGES = {"MASTER": "Took the virtual IP", "BACKUP": "Standing by", "FAULT": "Cannot hold the virtual IP"}
@@ -42,6 +48,8 @@ def parse_entry(entry: Mapping[str, Any]) -> dict[str, Any] | None:
     source = entry.get("UNIT", entry.get("_SYSTEMD_UNIT", "")).removeprefix("nebula-").removesuffix(".service")
     if entry.get("MESSAGE_ID") == BOOTED:
         source, message = "host", "Booted"
+    elif entry.get("SYSLOG_IDENTIFIER") == KILL_TAG:
+        source = "oned"
     elif source == "keepalived":
         state = VRRP_STATE.search(message)
         message = VRRP_MESSAGES[state[1]] if state else ""
@@ -51,7 +59,7 @@ def parse_entry(entry: Mapping[str, Any]) -> dict[str, Any] | None:
 
 def read_journal(seconds: float) -> dict[str, Any]:
     """Return this host's events of the last seconds, and whether older ones of that period are left out."""
-    fields = "--output-fields=MESSAGE,MESSAGE_ID,UNIT,_SYSTEMD_UNIT"
+    fields = "--output-fields=MESSAGE,MESSAGE_ID,SYSLOG_IDENTIFIER,UNIT,_SYSTEMD_UNIT"
     text = output("journalctl", "--quiet", "--all", "--output=json", fields, f"--lines={MAX_ENTRIES}", *MATCHES)
     since = (time.time() - seconds) * 1e6
     entries = [

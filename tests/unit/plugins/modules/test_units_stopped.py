@@ -78,6 +78,12 @@ def test_unit_is_killed_only_after_its_stop_is_queued(run, systemd):
     assert systemd.changes == [f"stop --no-block {WEB}", f"kill --kill-who=main --signal=KILL {WEB}", f"stop {WEB}"]
 
 
+def test_kill_of_oned_is_logged(run, systemd):
+    systemd.running.add("opennebula.service")
+    run("units_stopped", names=["opennebula.service"], kill=True)
+    assert "--tag=nebula-oned Killing oned, because its host has a bad link." in systemd.changes
+
+
 def test_empty_list_stops_nothing(run, systemd):
     assert (run("units_stopped", names=[])["failed"], systemd.changes) == (True, [])
 

@@ -4,6 +4,10 @@
   ansible.builtin.command: systemctl kill --kill-who=main --signal=KILL opennebula.service
   changed_when: true
 
+- name: Log the kill for nebula-ha events
+  ansible.builtin.command: logger --tag=nebula-oned "Killing oned, because the zone's commits have stalled."
+  changed_when: true
+
 - name: Start oned through its start guard
   nebula.ha.unit_started:
     name: opennebula

@@ -29,7 +29,7 @@ module NebulaLostDatabase
     def kill_oned
         return unless (oned = find_oned)
 
-        system('logger', '--tag=opennebula', '--priority=daemon.err', 'Killing oned, because it cannot read its database.')
+        system('logger', '--tag=nebula-oned', '--priority=daemon.err', 'Killing oned, because it cannot read its database.')
         Process.kill('KILL', oned)
     rescue Errno::ENOENT, Errno::ESRCH
         # Another thread has killed it.

@@ -73,6 +73,26 @@ def test_events_are_merged_by_time_and_name_the_missing_host(responses, capsys):
     assert err == "fe3 is missing: timed out.\n"
 
 
+def test_events_include_every_program_that_kills_oned():
+    daemons = Path(events.__file__).parents[1]
+    callers = {
+        path.relative_to(daemons).as_posix() for path in daemons.rglob("*.py") if "kill_oned(" in path.read_text()
+    }
+    units = {
+        "health_agent/kill_file.py": "health-agent",
+        "oned_start/supervisor.py": "oned-start",
+        "vm_failover/relief.py": "relief",
+    }
+    others = {path for path in callers - {*units, "lib/oned_kill.py"} if not path.startswith("vm_failover/")}
+    assert not others, "add their units to events.SERVICES"
+    assert {f"_SYSTEMD_UNIT=nebula-{unit}.service" for unit in (*units.values(), "vm-failover")} <= set(events.MATCHES)
+
+
+def test_kill_by_a_playbook_is_an_event_of_oned():
+    entry = {"__REALTIME_TIMESTAMP": "1", "_SYSTEMD_UNIT": "session-3.scope", "MESSAGE": "Killing oned, because x."}
+    assert events.parse_entry({**entry, "SYSLOG_IDENTIFIER": "nebula-oned"})["source"] == "oned"
+
+
 def test_report_is_private_and_overwrites_nothing(responses, tmp_path):
     responses["fe1"] = {"files": {"load.txt": "1"}}
     path = tmp_path / "report.tar.gz"
