@@ -20,7 +20,7 @@ from pathlib import Path
 
 from ..lib.journal import log
 
-# Seconds after which the waiting process is stopped, and after which it continues in any case.
+# Seconds after which the waiting process is stopped, and for which it stays so while the start makes no progress.
 SLOW_S = 3.0
 LIMIT_S = 120.0
 # The numbers of select and pselect6.
@@ -72,13 +72,16 @@ class Waiter:
     since: float = 0.0
     stopped: bool = False
 
-    def update(self) -> None:
-        """Keep the process stopped while it waits for a slow driver."""
+    def update(self, progressed: float) -> None:
+        """Keep the process stopped while it waits for a slow driver.
+
+        The limit counts from the start's last progress, because monitord responds only after all its own drivers.
+        """
         # On a busy host a signaled process shows no system call until it has been scheduled.
         pipe, now = self.pipe if self.stopped else awaited_pipe(self.pid), time.monotonic()
         if pipe and pipe != self.pipe:
             self.pipe, self.since = pipe, now
-        if not pipe or not SLOW_S <= now - self.since < LIMIT_S or not is_silent(pipe):
+        if not pipe or not self.since + SLOW_S <= now < max(self.since, progressed) + LIMIT_S or not is_silent(pipe):
             self.resume()
         elif not self.stopped:
             log(f"A driver starts slowly. Process {self.pid} waits up to {LIMIT_S:.0f} s for it.")

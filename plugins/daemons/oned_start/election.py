@@ -22,11 +22,12 @@ from ...module_utils._api.client import CallError, Client, CredentialsError, rea
 from ...module_utils._api.heartbeat import send_heartbeat
 from ...module_utils._opennebula.paths import ONE_AUTH
 from ..lib.journal import log
+from . import drivers
 
 # Seconds after the start of oned's timer at which the table is locked. A quick start needs no lock.
 LOCK_AFTER_S = 10.0
-# If a release needs the table after all, its start costs an election, but still completes.
-LIMIT_S = 90.0
+# The lock ends after this long without progress. If a release needs the table after all, its start then completes.
+LIMIT_S = drivers.LIMIT_S + 30
 TIMEOUT_S = 3.0
 # Locking the table by its name would also block the CREATE DATABASE IF NOT EXISTS with which monitord starts.
 LOCK = (
@@ -49,11 +50,12 @@ class ElectionLock:
         self._due: float | None = None
         self._client: subprocess.Popen[bytes] | None = None
 
-    def update(self, now: float) -> None:
-        """Take the lock when it is due, and give it up at the limit. The first call marks the start of oned's timer."""
+    def update(self, now: float, progressed: float) -> None:
+        """Take the lock when it is due, and give it up if the start stalls. oned's timer begins at the first call."""
         if self._due is None:
             self._due = now + LOCK_AFTER_S
-        if now >= self._due + LIMIT_S:
+        if now >= max(self._due, progressed) + LIMIT_S:
+            self._database = ""
             self._unlock()
         elif now >= self._due and self._database and self._client is None:
             self._lock()

@@ -48,5 +48,5 @@ __one_keeps_absent: false
 __one_absent_frontends: "{{ __one_absent | select('in', groups['frontends'] | default([])) }}"
 __one_absent_ceph_hosts: "{{ __one_absent | select('in', groups['ceph_hosts'] | default([])) }}"
 
-# oned starts a dozen drivers, one after another.
+# oned starts a dozen drivers, one after another. A playbook waits this long, and systemd also longer while the start progresses.
 __one_oned_start_s: 300

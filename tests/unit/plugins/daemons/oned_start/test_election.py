@@ -5,7 +5,7 @@ import time
 import xmlrpc.client
 
 import pytest
-from ansible_collections.nebula.ha.plugins.daemons.oned_start import election
+from ansible_collections.nebula.ha.plugins.daemons.oned_start import drivers, election
 
 
 @pytest.fixture
@@ -26,7 +26,7 @@ def test_slow_start_waits_for_a_heartbeat_in_its_own_term(calls, tmp_path, state
     (tmp_path / "state").write_text(state)
     lock, sql, deadline = election.ElectionLock("one", ""), tmp_path / "sql", time.monotonic() + 30
     for now in (0, election.LOCK_AFTER_S):
-        lock.update(now)
+        lock.update(now, 0)
     while not (sql.exists() and sql.read_text()) and time.monotonic() < deadline:
         time.sleep(0.01)
     lock.release()
@@ -39,7 +39,7 @@ def test_slow_start_waits_for_a_heartbeat_in_its_own_term(calls, tmp_path, state
 def test_quick_start_keeps_oneds_initial_delay(calls, tmp_path):
     lock = election.ElectionLock("one", "")
     for now in (0, election.LOCK_AFTER_S - 1):
-        lock.update(now)
+        lock.update(now, 0)
     lock.release()
     assert not calls
     assert not (tmp_path / "sql").exists()
@@ -48,7 +48,17 @@ def test_quick_start_keeps_oneds_initial_delay(calls, tmp_path):
 def test_lock_cannot_prevent_a_start_for_good(calls, tmp_path):
     lock = election.ElectionLock("one", "")
     for now in (0, election.LOCK_AFTER_S, election.LOCK_AFTER_S + election.LIMIT_S):
-        lock.update(now)
+        lock.update(now, 0)
+    lock.update(1000, 1000)
     assert (tmp_path / "sql").read_text() == election.LOCK + election.UNLOCK
     lock.release()
     assert not calls
+
+
+def test_lock_lasts_while_each_driver_takes_its_full_time(calls, tmp_path):
+    (tmp_path / "state").write_text("<TERM>7</TERM>")
+    lock, step = election.ElectionLock("one", ""), drivers.LIMIT_S + 10
+    for number in range(13):
+        lock.update(number * step, max(number - 1, 0) * step)
+    lock.release()
+    assert len(calls) == 1, "only a lock that is still held ends with a heartbeat"
