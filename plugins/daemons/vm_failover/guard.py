@@ -141,14 +141,15 @@ class CephProbe:
             self.own = found.all - set(self.virtual_ips)
         self.monitors = self.ceph.monitors() or self.monitors
 
-    def access(self) -> Access:
-        """Report unreachable monitors quickly, and give reachable ones time to respond."""
+    def access(self, stalled: bool) -> Access:
+        """Report unreachable monitors quickly. After a stall the VMs wait for the result, so no query is cut short."""
+        first, second = (TIMEOUT_S, QUICK_TIMEOUT_S) if stalled else (QUICK_TIMEOUT_S, TIMEOUT_S)
         with ThreadPoolExecutor(1) as pool:
             reachable = pool.submit(self._reaches_monitors)
-            found = self.read_blocklist(QUICK_TIMEOUT_S)
+            found = self.read_blocklist(first)
         if found is not Access.UNKNOWN:
             return found
-        return self.read_blocklist(TIMEOUT_S) if reachable.result() else Access.UNREACHABLE
+        return self.read_blocklist(second) if reachable.result() else Access.UNREACHABLE
 
     def read_blocklist(self, timeout: float) -> Access:
         """Look for this node's addresses on the blocklist."""
@@ -194,7 +195,7 @@ class Guard:
             set_frozen(list(find_vms()), True, "The leader has fenced this node")
             HELD.touch()
         if cut_off or stalled or fenced or self._holding:
-            access = self._probe.access()
+            access = self._probe.access(stalled)
             self._holding = self._must_hold(access, connected) or (fenced and access is not Access.ALLOWED)
             if fenced and not self._holding:
                 HELD.unlink()
@@ -222,8 +223,7 @@ class Guard:
 def release(probe: CephProbe) -> None:
     """Resume the VMs after the guard has stopped, except those that may use Ceph on a blocklisted node."""
     vms = list(find_vms())
-    at_risk = [vm for vm in vms if vm.frozen and may_use_ceph(vm)]
-    if at_risk:
+    if at_risk := [vm for vm in vms if vm.frozen and may_use_ceph(vm)]:
         probe.refresh()
         if FENCED.exists() or probe.read_blocklist(TIMEOUT_S) is Access.BLOCKLISTED:
             names = ", ".join(sorted(vm.name for vm in at_risk))

@@ -167,6 +167,14 @@ def test_stalled_node_freezes_its_vms_before_querying_ceph(node, guests, capsys,
     assert running(guests, wanted) == wanted
 
 
+@pytest.mark.parametrize(("blocklisted", "wanted"), [(False, ALL_RUNNING), (True, VMS_FROZEN)])
+def test_stalled_node_waits_for_one_slow_query_only(node, guests, blocklisted, wanted):
+    guard, began = make_guard(), node.now
+    node.blocklisted, node.delay = blocklisted, 5
+    poll_guard(node, guard, 1, 7.0)
+    assert (running(guests, wanted), node.now - began) == (wanted, 12)
+
+
 def test_guard_freezes_vms_if_the_node_stalls_during_a_ping(node, guests, monkeypatch):
     def stalling_ping(targets):
         node.now += 30
