@@ -32,10 +32,17 @@ STORED_ZONE_S = 1.0
 EVENTS_S, AUDIT_S, POOL_S, REPORT_S = 30.0, 30.0, 120.0, 300.0
 
 
-def _read_status(config: Config, seconds: float) -> dict[str, Any]:
+def _probe_hosts(config: Config, seconds: float, earlier: protocol.Responses | None = None) -> protocol.Responses:
+    """Have all hosts run their probes, except the costly ones that have succeeded in an earlier response."""
+    kept = {name: status.select_lasting((earlier or {}).get(name, {})) for name in config.hosts}
+    requests = {name: {"subject": "status", "seconds": seconds, "skip": list(own)} for name, own in kept.items()}
     # A busy host also needs time to start the responder.
-    responses = protocol.ask_all(config, {"subject": "status", "seconds": seconds}, 2 * seconds)
-    return status.evaluate(config, responses, time.time())
+    responses = protocol.ask_each(config, requests, 2 * seconds)
+    return {name: status.complete(kept[name], response) for name, response in responses.items()}
+
+
+def _read_status(config: Config, seconds: float, earlier: protocol.Responses | None = None) -> dict[str, Any]:
+    return status.evaluate(config, _probe_hosts(config, seconds, earlier), time.time())
 
 
 def _recall_status(config: Config, asked: Future[protocol.Responses] | None = None) -> dict[str, Any] | None:
@@ -70,12 +77,14 @@ def _await_status(config: Config, options: Namespace) -> dict[str, Any]:
         return _read_status(config, options.timeout)
     # The request that cli.py has sent serves only the first status of --watch.
     asked = vars(options).pop("stored", None)
-    found = (None if options.fresh else _recall_status(config, asked)) or _read_status(config, QUICK_S)
+    found = None if options.fresh else _recall_status(config, asked)
+    responses = {} if found else _probe_hosts(config, QUICK_S)
+    found = found or status.evaluate(config, responses, time.time())
     if not status.may_be_slow(found):
         return found
     if sys.stderr.isatty():
         print("Some checks are slow; waiting for them.", file=sys.stderr)
-    return _read_status(config, PATIENT_S)
+    return _read_status(config, PATIENT_S, responses)
 
 
 def _warn_of_missing(failures: Mapping[str, str]) -> int:

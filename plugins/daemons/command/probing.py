@@ -21,7 +21,7 @@ from ...module_utils._health.probes import CRASHED, ProbeError, Probes, ProbeVal
 from ...module_utils._health.store import Entry, Moment, Store
 from ...module_utils._monitoring.config import ALERTMANAGER_FILE
 from ..lib.health.config import Config
-from ..lib.health.probing import is_due, probe_zone
+from ..lib.health.probing import is_due, preload_rados, probe_zone
 from .protocol import CONFIG
 
 # Probes that are slow, or lock an account if they are repeated, with the file of their settings. They outlast the
@@ -33,8 +33,10 @@ LOGIN_S = 10.0
 PEER_SHARE = 0.4
 
 
-def probe_host(config: Config, seconds: float, only: Collection[str] | None = None) -> dict[str, Any]:
-    """Run all probes, or `only` some. Return the results that are ready in time, and the names of the other probes.
+def probe_host(
+    config: Config, seconds: float, only: Collection[str] | None = None, skip: Collection[str] = ()
+) -> dict[str, Any]:
+    """Run all probes or `only` some, without `skip`. Return the results that are ready in time, and the others' names.
 
     The probes keep their own timeouts, so that the operator's shorter limit does not make a slow service a failed one.
     """
@@ -44,7 +46,8 @@ def probe_host(config: Config, seconds: float, only: Collection[str] | None = No
     store.declare(probes)
     if config.probes["frontend"]:
         probes["zone"] = partial(probe_zone, config, PEER_SHARE * seconds), seconds
-    probes = {name: probe for name, probe in probes.items() if only is None or name in only}
+    probes = {name: probe for name, probe in probes.items() if (only is None or name in only) and name not in skip}
+    preload_rados(probes)
     for name in CACHED.keys() & probes.keys():
         lock = Path(config.shared, f"{name}.lock")
         _start_refresh(name, probes, store, lock)

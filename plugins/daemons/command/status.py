@@ -13,7 +13,7 @@ from ...module_utils._health.probes import is_timeout
 from ...module_utils._health.problems import Health, Severity
 from ..lib.health import collector
 from ..lib.health.config import Config
-from ..lib.health.probing import INTERVAL_S, is_due
+from ..lib.health.probing import INTERVAL_S, SLOW_S, is_due
 from .ports import PORT
 from .protocol import Responses
 
@@ -24,6 +24,10 @@ EXIT_STATUS = {"healthy": 0, "degraded": 1, "no_service": 2, UNKNOWN: 3}
 UNANSWERED = frozenset({"zone_unknown", "machine_unknown", "ha_status_unknown", "probe_timeout"})
 # Probes whose timeout the checks report with one of those codes.
 REPORTED = ("zone", "protection", "addresses")
+# Outages that a poll infers if too few servers respond in time.
+UNSEEN_ZONE = frozenset({"no_zone", "no_quorum", "no_leader"})
+# Outages of a zone with a leader that rest on a short check, which a busy host may fail while requests only wait.
+MOMENTARY = frozenset({"no_quorum", "leader_unable", "commits_stalled", "api_closed", "backend_down"})
 # For the problems whose usual next step is about the controller.
 NEXT_STEPS = {
     "zone_unknown": "Check the front-ends' load, and wait longer: nebula-ha status --timeout 60",
@@ -44,6 +48,15 @@ def list_outdated(stored: Mapping[str, Any]) -> list[str]:
         or is_due(name, one["age"] - GRACE_S, one["result"])
         or (one["services_changed"] and name not in RARE)
     ]
+
+
+def select_lasting(response: Mapping[str, Any]) -> dict[str, Any]:
+    """Return a host's costly results that a second request need not repeat, in the form of stored ones."""
+    return {
+        name: {"result": one, "age": response.get("ages", {}).get(name, 0.0)}
+        for name, one in response.get("looks", {}).items()
+        if name in SLOW_S and name not in response["unfinished"] and not is_due(name, 0.0, one)
+    }
 
 
 def complete(stored: Mapping[str, Any], response: Mapping[str, Any], replaced: Collection[str] = ()) -> dict[str, Any]:
@@ -69,7 +82,11 @@ def evaluate(config: Config, responses: Responses, now: float) -> dict[str, Any]
         for one in health["problems"]
     ]
     # A slow login is no outage. If the zone or all web hosts are down, their own checks say so.
-    problems = [{**one, "severity": "warning"} if one["code"] == "web_timeout" else one for one in problems]
+    slow = {"web_timeout"}
+    # Nor is a zone that was too slow for the poll, while its leader's agent confirms a quorum to a load balancer.
+    if _has_missed_zone(health) and _may_route(responses):
+        slow |= UNSEEN_ZONE
+    problems = [{**one, "severity": "warning"} if one["code"] in slow else one for one in problems]
     faults = [one for one in problems if one["code"] not in UNANSWERED and one["severity"] != "advice"]
     doubted = {*unfinished, *(one["machine"] for one in problems if one["code"] in UNANSWERED)}
     state = UNKNOWN if doubted and not faults else Health.of(Severity(one["severity"]) for one in faults).value
@@ -92,11 +109,30 @@ def evaluate(config: Config, responses: Responses, now: float) -> dict[str, Any]
 
 
 def may_be_slow(status: Mapping[str, Any]) -> bool:
-    """Return whether the state is unknown, or an outage rests on the timeout of an oned whose host is reachable."""
-    if status["state"] != "no_service" or not status["zone"]:
-        return bool(status["state"] == UNKNOWN)
-    dead = {one["machine"] for one in status["problems"] if one["code"] == "machine_unreachable"}
-    return any(is_timeout(one["failure"]) and one["name"] not in dead for one in status["zone"]["servers"])
+    """Return whether the state is unknown, or may be the result of a short delay on hosts that are reachable."""
+    fatal = {one["code"] for one in status["problems"] if one["severity"] == "fatal"}
+    is_momentary = bool(fatal) and fatal <= MOMENTARY and _is_led(status["zone"])
+    return status["state"] == UNKNOWN or is_momentary or _has_missed_zone(status)
+
+
+def _is_led(zone: Mapping[str, Any] | None) -> bool:
+    return bool(zone and zone["leader"] and zone["answering"] >= zone["quorum"])
+
+
+def _has_missed_zone(health: Mapping[str, Any]) -> bool:
+    """Return whether the poll found no leader or no quorum, and an oned on a reachable host timed out."""
+    if not (zone := health["zone"]) or _is_led(zone):
+        return False
+    dead = {one["machine"] for one in health["problems"] if one["code"] == "machine_unreachable"}
+    return any(is_timeout(one["failure"]) and one["name"] not in dead for one in zone["servers"])
+
+
+def _may_route(responses: Responses) -> bool:
+    """Return whether a load balancer routes the API to a leader. If none has responded in time, one may."""
+    proxies = (one.get("looks", {}).get("haproxy") or {} for one in responses.values())
+    if known := [proxy["servers"] for proxy in proxies if "servers" in proxy]:
+        return any(sum((one["backend"], one["state"]) == ("api", "up") for one in servers) == 1 for servers in known)
+    return any("haproxy" in one.get("unfinished", ()) for one in responses.values())
 
 
 def _drop_unfinished(response: Mapping[str, Any]) -> Mapping[str, Any]:

@@ -6,7 +6,6 @@
 from __future__ import annotations
 
 import contextlib
-import importlib
 import os
 import time
 from collections.abc import Sequence
@@ -28,7 +27,7 @@ from ...module_utils._health.store import Moment, Store
 from ..lib import resident
 from ..lib.files import write_json
 from ..lib.health.config import Config
-from ..lib.health.probing import INTERVAL_S, SLOW_S, ZONE_TIMEOUT_S, is_due, probe_zone, read_own_session
+from ..lib.health.probing import INTERVAL_S, SLOW_S, ZONE_TIMEOUT_S, is_due, preload_rados, probe_zone, read_own_session
 from ..lib.second_factor import needs_token
 from .login import CURRENT_USER, digest_session
 
@@ -69,6 +68,7 @@ class Prober:
         self._probes: Probes = checks.probes(config.probes)
         self._store = Store(config.probes, config.shared)
         self._store.declare(self._probes)
+        preload_rados(self._probes)
         if config.probes["frontend"]:
             self._probes["zone"] = partial(probe_zone, config), 5 * ZONE_TIMEOUT_S
             self._probes["capacity"] = partial(probe_capacity, config), 2 * ZONE_TIMEOUT_S
@@ -139,8 +139,4 @@ def main(arguments: Sequence[str]) -> int:
     # Elsewhere, the node agent measures.
     if config.probes["node"] is None or read_mode(settings) == "ignore":
         Meter(config.name, settings.get("networks", {}), PROBER_SURVEY).start()
-    # Each probe of Ceph makes its own connection, but would spend as long again on loading librados.
-    if config.probes.get("ceph") or config.probes.get("ceph_cluster"):
-        with contextlib.suppress(ImportError):
-            importlib.import_module("rados")
     resident.repeat(Prober(config).run_once, INTERVAL_S)

@@ -5,8 +5,10 @@
 
 from __future__ import annotations
 
+import importlib
 import time
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
+from contextlib import suppress
 from functools import partial
 from typing import Any
 
@@ -72,6 +74,13 @@ def _followers_advance(health: ZoneHealth, session: str) -> bool:
                 if response.raft and response.raft.log_index > behind[response.endpoint]:
                     del behind[response.endpoint]
     return not behind
+
+
+def preload_rados(probes: Collection[str]) -> None:
+    """Load librados once. Each probe of Ceph makes its own connection, but would spend as long again on loading it."""
+    if {"blocklist", "ceph", "ceph_cluster"}.intersection(probes):
+        with suppress(ImportError):
+            importlib.import_module("rados")
 
 
 def read_own_session(config: Config) -> str:

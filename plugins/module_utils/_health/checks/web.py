@@ -207,10 +207,10 @@ def log_in(
     except CredentialsError as error:
         raise probes.ProbeError(str(error), step="login", interface=_infer_interface()) from None
     # A certificate file may contain non-ASCII comments, and may not include the root CA.
-    context = ssl.create_default_context(cadata=ca.encode("ascii", "ignore").decode() or None)
+    # The system's directory is searched on demand, whereas its bundle would take 30 ms of CPU time to load.
+    trusted = ssl.get_default_verify_paths().capath
+    context = ssl.create_default_context(capath=trusted, cadata=ca.encode("ascii", "ignore").decode() or None)
     context.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN
-    if ca:
-        context.load_default_certs()
 
     def request(
         step: str, method: str, path: str, headers: Mapping[str, str] | None = None, body: str | None = None

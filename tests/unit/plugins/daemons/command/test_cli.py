@@ -21,7 +21,7 @@ def responses(monkeypatch, tmp_path):
     hosts = {name: {"address": name, "groups": ["frontends"]} for name in given}
     config = commands.Config("fe1", hosts, {"settings": {}, "share": None, "ceph": None}, [], 0)
     monkeypatch.setattr(commands.Config, "read", lambda _path: config)
-    monkeypatch.setattr(commands.protocol, "ask_all", lambda *_arguments: given)
+    monkeypatch.setattr(commands.protocol, "ask_each", lambda *_arguments: given)
     monkeypatch.setattr(commands.report, "ROOT", tmp_path)
     monkeypatch.setattr(cli.os, "geteuid", lambda: 0)
     monkeypatch.setattr(cli.os, "nice", mock.Mock(side_effect=PermissionError))
@@ -108,7 +108,11 @@ def test_report_is_private_and_overwrites_nothing(responses, tmp_path):
     [([], {4: "unknown", 30: "healthy"}, 0), ([], {4: "degraded"}, 1), (["--timeout=4"], {4: "unknown"}, 3)],
 )
 def test_status_waits_for_slow_checks_only_without_a_fault_or_a_timeout(options, states, exit_status, monkeypatch):
-    monkeypatch.setattr(commands, "_read_status", lambda _config, seconds: {"state": states[seconds]})
+    def evaluate(_config, seconds, _now):
+        return {"state": states[seconds], "problems": [], "zone": None}
+
+    monkeypatch.setattr(commands, "_probe_hosts", lambda _config, seconds, *_earlier: seconds)
+    monkeypatch.setattr(commands.status, "evaluate", evaluate)
     assert cli.main(["status", "--json", *options]) == exit_status
 
 

@@ -58,6 +58,12 @@ def test_probe_that_hangs_is_unfinished(probes):
     assert probing.probe_host(CONFIG, 0.05)["unfinished"] == ["share"]
 
 
+def test_skipped_probe_does_not_run(probes):
+    probes.update(share=dict, cache=dict)
+    request = json.dumps({"subject": "status", "seconds": 60, "skip": ["share"]}).encode()
+    assert list(responder.respond(vars(CONFIG), request)["looks"]) == ["cache"]
+
+
 def test_slow_bmc_is_queried_once_until_its_settings_change(probes, tmp_path):
     release, logins = multiprocessing.Event(), multiprocessing.Value("i")
 

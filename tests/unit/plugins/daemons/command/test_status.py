@@ -95,14 +95,73 @@ def test_slow_login_is_no_outage(failure, code):
     assert show(cloud)[0] == code
 
 
-@pytest.mark.parametrize("dead", [(), ("fe2", "fe3")])
-def test_silent_majority_gets_more_time_unless_its_hosts_are_dead(dead):
-    cloud, failure = Scenario(), Failure(FailureKind.TIMEOUT, "no response within 1.6 s")
-    cloud.unreachable(*dead)
-    cloud.responses[1:] = [replace(down(number), failure=failure) for number in (1, 2)]
+def judge(cloud, slow=(), routes=("fe1",)):
+    """Return the state, and whether it gets a second look, if some oneds time out and HAProxy has these leaders."""
+    for number in slow:
+        cloud.responses[number] = replace(down(number), failure=Failure(FailureKind.TIMEOUT, "no response within 2 s"))
+    for name in cloud.members("balancers"):
+        cloud.set_leaders(cloud.probes(name)["haproxy"].get("servers", []), *routes)
     cloud.probes("fe1")["zone"] = cloud.zone()
     found = status.evaluate(configure(cloud), cloud.results, NOW)
-    assert (found["state"], status.may_be_slow(found)) == ("no_service", not dead)
+    return found["state"], status.may_be_slow(found)
+
+
+@pytest.mark.parametrize("dead", [(), ("fe2", "fe3")])
+def test_silent_majority_gets_more_time_unless_its_hosts_are_dead(dead):
+    cloud = Scenario()
+    cloud.unreachable(*dead)
+    assert judge(cloud, (1, 2), ("fe1",) if dead else ()) == ("no_service", not dead)
+
+
+@pytest.mark.parametrize("slow", [(0,), (1, 2), (0, 1, 2)])
+@pytest.mark.parametrize(
+    ("routes", "state"), [(["fe1"], "degraded"), ([], "no_service"), (["fe1", "fe2"], "no_service")]
+)
+def test_slow_poll_is_an_outage_only_if_the_api_has_no_route(slow, routes, state):
+    assert judge(Scenario(), slow, routes) == (state, True)
+
+
+def test_slow_poll_is_no_outage_if_the_probe_of_haproxy_is_slow_too():
+    cloud = Scenario()
+    for name in cloud.members("balancers"):
+        cloud.probes(name)["haproxy"], cloud.results[name]["unfinished"] = describe_timeout(4), ["haproxy"]
+    assert judge(cloud, (0,)) == ("degraded", True)
+
+
+def test_stale_route_does_not_excuse_servers_that_refuse_connections():
+    cloud = Scenario()
+    cloud.responses[1:] = [down(1), down(2)]
+    assert judge(cloud) == ("no_service", False)
+
+
+def test_closed_route_to_a_responsive_leader_gets_a_second_look():
+    assert judge(Scenario(), routes=()) == ("no_service", True)
+
+
+def test_one_slow_follower_is_reported_at_once():
+    assert judge(Scenario(), (2,)) == ("degraded", False)
+
+
+@pytest.mark.parametrize(
+    ("second", "state"), [({"failure": None, "lost": []}, "healthy"), (describe_timeout(30), "unknown")]
+)
+def test_second_round_repeats_no_costly_probe_that_has_succeeded(monkeypatch, second, state):
+    cloud, skipped = Scenario(), {}
+    cloud.probes("fe1")["zone"] = {**cloud.zone(), "failure": None}
+
+    def ask(_source, address, request, *_timeouts):
+        host = next(name for name, own in cloud.address.items() if own == address)
+        skipped[host] = set(request["skip"])
+        looks = {name: one for name, one in cloud.probes(host).items() if name not in request["skip"]}
+        if host == "fe1":
+            looks["names"] = describe_timeout(4) if request["seconds"] == commands.QUICK_S else second
+        return {"looks": looks, "unfinished": [name for name, one in looks.items() if one["failure"]], "ages": {}}
+
+    monkeypatch.setattr(commands.protocol, "ask", ask)
+    monkeypatch.setattr(commands.time, "time", lambda: NOW)
+    found = commands._await_status(configure(cloud), SimpleNamespace(timeout=None, fresh=True))
+    assert found["state"] == state
+    assert {"login", "share"} <= skipped["fe1"] <= probing.SLOW_S.keys() - {"names"}
 
 
 @pytest.fixture

@@ -1,0 +1,12 @@
+---
+minor_changes:
+  - >-
+    restart_policy - the health agent, the VM guard, oned, MariaDB, the API gate, HAProxy, Ceph and others have a CPU weight,
+    so that they keep time on a busy host. ``site`` applies it without a restart.
+bugfixes:
+  - frontend - a slow start of oned is no longer ended after five minutes while it progresses, and causes no election.
+  - api_gate - systemd no longer kills a gate that is merely slow. A hung one is restarted after 60 s instead of 15 s.
+  - vm_failover - one slow response of Ceph no longer makes the node agent use a costlier check for a minute.
+  - >-
+    cli - ``nebula-ha status`` no longer reports "no service" because its own poll of a working zone timed out. On a busy
+    cloud, its second round repeats fewer checks.
