@@ -36,10 +36,10 @@ from .decide.holds import ZONE
 from .decide.notes import plan_notes
 from .decide.operations import is_stalled
 from .decide.records import correct_allocations
-from .decide.restarts import RESTARTING
 from .decide.rules import decide
 from .decide.state import BLOCKLISTED, OFF, Action, ClusterState, Decision, Step, locate_vms
 from .decide.stops import StopTracker
+from .decide.vm_state import RESTARTING
 from .env import env
 from .fenced_nodes import FencedNodes
 from .observe import leader

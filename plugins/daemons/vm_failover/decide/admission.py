@@ -9,13 +9,12 @@ from collections.abc import Collection
 
 from ....module_utils._placement.scheduler import Node
 from .faults import accepts_vms, describe_fault
-from .state import ON, ClusterState, Policy
+from .state import ClusterState, Policy
 
 
 def _is_out_of_service(node: Node, state: ClusterState) -> bool:
     report = state.reports.get(node.name)
-    down = node.name in state.unresponsive or state.marks.get(node.name, ON) != ON
-    return down or bool(report and report.shutting_down) or bool(describe_fault(node, state))
+    return state.is_down(node) or bool(report and report.shutting_down) or bool(describe_fault(node, state))
 
 
 def select_to_close(state: ClusterState, policy: Policy) -> list[Node]:

@@ -53,9 +53,9 @@ def is_up(guest: Guest) -> bool:
     return guest.vm_state == ACTIVE and guest.state in (RUNNING, UNKNOWN)
 
 
-def is_busy(guest: Guest) -> bool:
-    """Return whether a VM is in an operation, such as a backup, after which it is RUNNING again."""
-    return guest.vm_state == ACTIVE and guest.lcm.kind is Kind.HOT
+def stays_up(guest: Guest) -> bool:
+    """Return whether a VM is up, or in an operation, such as a backup, after which it is RUNNING again."""
+    return is_up(guest) or (guest.vm_state == ACTIVE and guest.lcm.kind is Kind.HOT)
 
 
 def is_resumed(guest: Guest) -> bool:
@@ -65,9 +65,8 @@ def is_resumed(guest: Guest) -> bool:
 
 def is_confirmed(guest: Guest, state: ClusterState) -> bool:
     """Return whether a VM's node has reported it as running since its last change, and is not fenced."""
-    name = state.nodes_by_id[guest.node].name
     runs = is_up(guest) and state.runs_at_home(guest) and guest.id not in state.unverified
-    return runs and state.marks.get(name, ON) == ON
+    return runs and state.marks.get(state.node_of(guest).name, ON) == ON
 
 
 def _last_command(guest: Guest) -> HistoryRecord:
@@ -85,7 +84,7 @@ def _actions_since_note(guest: Guest, desired: str) -> list[int]:
     return []
 
 
-def is_managed(guest: Guest, state: ClusterState) -> bool:
+def is_claimed(guest: Guest, state: ClusterState) -> bool:
     """Return whether the manager sent the last command that changed a VM's state, apart from resumes."""
     if _last_command(guest).user == state.account:
         return True
@@ -111,20 +110,20 @@ def has_failed_stop(guest: Guest, state: ClusterState) -> bool:
     return (noted or guest.id in state.stops) and not is_confirmed(guest, state)
 
 
-def is_waiting(guest: Guest, state: ClusterState) -> bool:
+def waits_for_node(guest: Guest, state: ClusterState) -> bool:
     """Return whether a VM ran when its node was fenced, and could not move."""
-    return guest.id in state.waiting.get(state.nodes_by_id[guest.node].name, ())
+    return guest.id in state.waiting.get(state.node_of(guest).name, ())
 
 
 def should_run(guest: Guest, state: ClusterState) -> bool:
     """Return whether a VM was started and nobody has stopped it. In doubt, a VM that is off stays off."""
     if has_failed_stop(guest, state):
         return False
-    report = state.last_reports.get(state.nodes_by_id[guest.node].name)
+    report = state.last_reports.get(state.node_of(guest).name)
     stopped = report is not None and guest.id in report.stopped
-    if is_up(guest) or is_busy(guest):
+    if stays_up(guest):
         return not stopped or guest.id in state.unverified
-    if is_managed(guest, state):
+    if is_claimed(guest, state):
         return True
     is_off = guest.vm_state == POWEROFF or guest.state == BOOT_POWEROFF or guest.lcm.kind is Kind.COLD
     if not is_off or not guest.history or stopped:
@@ -132,7 +131,7 @@ def should_run(guest: Guest, state: ClusterState) -> bool:
     if is_resumed(guest) and report is not None and guest.id in report.running:
         # The resume has succeeded, and only its result was lost.
         return True
-    if is_waiting(guest, state):
+    if waits_for_node(guest, state):
         return guest.history[-1].action in (MONITOR, RESUME)
     if [action for action in _actions_since_note(guest, UNBOOTED) if action != RESUME] == [MONITOR]:
         return True
@@ -143,34 +142,34 @@ def should_run(guest: Guest, state: ClusterState) -> bool:
 
 def _never_arrived(guest: Guest, state: ClusterState) -> bool:
     """Return whether the manager moved a VM to a node that was fenced before it started the VM."""
-    name = state.nodes_by_id[guest.node].name
+    name = state.node_of(guest).name
     moved = [(record.action, record.user) for record in guest.history[-2:-1]] == [(MIGRATE, state.account)]
     return moved and name in state.marks and name in state.reports and state.reports[name].lacks(guest.id)
 
 
 def _crashed_on_peer(guest: Guest, state: ClusterState) -> bool:
     """Return whether a VM has crashed on the other node of a failed migration."""
-    peer = find_migration_peer(guest, state)
+    peer = _find_migration_peer(guest, state)
     report = state.last_reports.get(peer.name) if peer else None
     return report is not None and guest.id in report.failed
 
 
 def find_copy(guest: Guest, state: ClusterState) -> str:
     """Return where a VM runs or may run besides its own node, as a predicate; empty if nowhere."""
-    own = state.nodes_by_id[guest.node].name
+    own = state.node_of(guest).name
     if others := [name for name in state.running.get(guest.id, ()) if name != own]:
         return f"has a copy that runs on {others[0]}"
-    if (peer := find_migration_peer(guest, state)) and peer.name in state.unaccounted:
+    if (peer := _find_migration_peer(guest, state)) and peer.name in state.unaccounted:
         return f"may be running on {peer.name}, the other node of a failed migration"
     return ""
 
 
-def find_migration_peer(guest: Guest, state: ClusterState) -> Node | None:
+def _find_migration_peer(guest: Guest, state: ClusterState) -> Node | None:
     """Return the node on which a failed migration may have left a VM, although OpenNebula names another."""
-    return _find_reverted_target(guest, state) or _find_unleft_source(guest, state)
+    return _find_reverted_target(guest, state) or _find_source_of_unstarted_migration(guest, state)
 
 
-def _find_unleft_source(guest: Guest, state: ClusterState) -> Node | None:
+def _find_source_of_unstarted_migration(guest: Guest, state: ClusterState) -> Node | None:
     """Return the source of a migration that has a history record, but has not begun.
 
     oned of 7.4.0 stores that record first (VirtualMachineAPI::migrate). If the leader fails then, the VM counts as
@@ -214,9 +213,9 @@ def failed_restarts(guest: Guest, state: ClusterState) -> Sequence[HistoryRecord
 def may_restart(guest: Guest, state: ClusterState, policy: Policy) -> bool:
     """Return whether the manager is responsible for a VM: by the settings, or because it stopped the VM itself."""
     enabled = failover_enabled(guest, policy)
-    if (enabled and not policy.reports) or is_waiting(guest, state):
+    if (enabled and not policy.reports) or waits_for_node(guest, state):
         return True
-    if not is_managed(guest, state):
+    if not is_claimed(guest, state):
         return False
     # A VM that has opted out gets one start after each shutdown of the cloud, unless it opted out during a crash loop.
     return enabled or (not is_resumed(guest) and len(failed_restarts(guest, state)) < policy.restarts)

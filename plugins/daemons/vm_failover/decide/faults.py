@@ -9,7 +9,7 @@ from collections.abc import Collection, Mapping
 
 from ....module_utils._placement.scheduler import Guest, Node
 from ..agent.protocol import CEPH, SHARE, STALL_S, Report
-from .state import BLOCKLISTED, BLOCKLISTING, ON, ClusterState
+from .state import BLOCKLISTED, BLOCKLISTING, ClusterState
 
 # Seconds of errors after which the root disk counts as dead.
 DISK_TIMEOUT_S = 30.0
@@ -100,7 +100,7 @@ def storage_uptime(guest: Guest, node: Node, state: ClusterState) -> float:
 def accepts_vms(node: Node, state: ClusterState, uptime: float = 0.0) -> bool:
     """Return whether VMs may move to a node. OpenNebula shows a node as monitored long after it has failed."""
     report = state.reports.get(node.name)
-    if node.name in state.unresponsive or state.marks.get(node.name, ON) != ON or state.is_revoked(node):
+    if state.is_down(node) or state.is_revoked(node):
         return False
     if report is None:
         last = state.last_reports.get(node.name)

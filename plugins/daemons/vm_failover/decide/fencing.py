@@ -8,12 +8,14 @@ Progress is stored in host attributes in the zone, so a new leader continues whe
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
 from ....module_utils._placement.scheduler import ACTIVE, MOVES, Guest, Node
 from ..agent.protocol import CEPH
-from .desired import failover_enabled, find_copy, is_managed, is_resumed, is_up, should_run
+from .desired import failover_enabled, find_copy, is_claimed, is_resumed, should_run
 from .faults import STORAGE_TIMEOUT_S, accepts_vms, describe_fault, has_dead_disk, has_disks_on, lost_storage
 from .moves import Planner, count_movable, evacuate, find_blocker
-from .operations import end_after_fencing
+from .operations import end_after_fencing, is_held
 from .records import is_stale
 from .state import (
     BLOCKLISTED,
@@ -28,6 +30,7 @@ from .state import (
     notify,
     perform,
 )
+from .vm_state import Vm
 
 # After a site-wide power failure, a node may boot later than the others by this fraction of the boot timeout.
 BOOT_SPREAD = 2 / 3
@@ -107,36 +110,34 @@ def _describe_spared(state: ClusterState) -> list[str]:
 
 
 def handle_failures(state: ClusterState, policy: Policy) -> Decision:
-    """Fence the nodes that have failed, unless the network is in doubt."""
-    unresponsive = _unfenced(state, policy)
-    dead = [node for node in unresponsive if state.unresponsive[node.name] >= policy.silence]
+    """Fence the nodes that have failed, and renew the watchdog leases of those that work again."""
     broken = [node for node in state.nodes if _is_broken(node, state, policy)]
     failed = {node.name for node in broken if not state.paused} | set(state.unresponsive)
-    restores = perform(
-        *(
-            Step(Action.RESTORE, node, message=f"{node.name} works again: renewing its watchdog lease")
-            for node in state.nodes
-            if node.name not in failed and state.is_revoked(node)
-        )
+    restores = (
+        Step(Action.RESTORE, node, message=f"{node.name} works again: renewing its watchdog lease")
+        for node in state.nodes
+        if node.name not in failed and state.is_revoked(node)
     )
+    return perform(*restores) + _fence_failed(broken, state, policy)
+
+
+def _fence_failed(broken: Sequence[Node], state: ClusterState, policy: Policy) -> Decision:
+    """Fence the broken nodes and those that have timed out, unless the network is in doubt."""
+    unresponsive = _unfenced(state, policy)
+    dead = [node for node in unresponsive if state.unresponsive[node.name] >= policy.silence]
     if not dead and not broken:
-        return restores + notify(*_describe_spared(state))
+        return notify(*_describe_spared(state))
     names = ", ".join(node.name for node in (*unresponsive, *broken))
     if state.paused:
-        return restores + notify(f"{names} failed, but HA is paused: not fencing")
+        return notify(f"{names} failed, but HA is paused: not fencing")
     # Count nodes that are not suspected yet, too: a network rarely fails for all in the same second.
     if len(unresponsive) + len(broken) > policy.at_once:
-        return restores + notify(
-            f"{names} are unresponsive at the same time: assuming a network failure and fencing none"
-        )
+        return notify(f"{names} are unresponsive at the same time: assuming a network failure and fencing none")
     if booting := [node.name for node in dead if _may_be_booting(node, state, policy)]:
-        return restores + notify(f"{', '.join(booting)} may still be booting like the other nodes: not fencing yet")
-    unconfirmed = [node.name for node in dead if node.name not in state.confirmed]
-    if unconfirmed:
-        return restores + notify(
-            f"{', '.join(unconfirmed)} is unresponsive, but no other front-end confirms it: not fencing"
-        )
-    return sum((_fence(node, state, policy) for node in (*dead, *broken)), restores)
+        return notify(f"{', '.join(booting)} may still be booting like the other nodes: not fencing yet")
+    if unconfirmed := [node.name for node in dead if node.name not in state.confirmed]:
+        return notify(f"{', '.join(unconfirmed)} is unresponsive, but no other front-end confirms it: not fencing")
+    return sum((_fence(node, state, policy) for node in (*dead, *broken)), Decision())
 
 
 def _fence(node: Node, state: ClusterState, policy: Policy) -> Decision:
@@ -179,7 +180,7 @@ def manual_fencing_hint(name: str) -> str:
     )
 
 
-def recover(node: Node, state: ClusterState, policy: Policy, planner: Planner) -> Decision:
+def recover(node: Node, vms: Sequence[Vm], state: ClusterState, policy: Policy, planner: Planner) -> Decision:
     """Continue the recovery of a marked node. While HA is paused, only a node that has returned is handled."""
     mark, unresponsive = state.marks[node.name], node.name in state.unresponsive
     if unresponsive and state.paused:
@@ -190,9 +191,9 @@ def recover(node: Node, state: ClusterState, policy: Policy, planner: Planner) -
         freeze = node.name in state.isolated and not state.last_reports[node.name].held
         waits = [f"{node.name} has lost Ceph: waiting for nebula-vm-guard to freeze its VMs"] if freeze else []
         return perform(Step(again if unresponsive else Action.UNBLOCK, node, freeze=freeze)) + notify(*waits)
+    waiting, wanted = state.waiting.get(node.name, ()), [vm.guest for vm in vms if vm.should_run]
     if mark == ON:
-        return _finish_recovery(node, state, policy)
-    waiting, wanted = state.waiting.get(node.name, ()), _wanted(node, state)
+        return _finish_recovery(node, wanted, state, policy)
     if mark == BLOCKLISTED and not unresponsive:
         # VMs with disks in Ceph need a restart even if failover is disabled for them. The others can resume.
         lost = (*waiting, *(guest.id for guest in wanted if state.has_disks_in_ceph(guest)))
@@ -200,7 +201,7 @@ def recover(node: Node, state: ClusterState, policy: Policy, planner: Planner) -
         message = f"{node.name} is back: destroying its stale VMs"
         return perform(Step(Action.CLEAR, node, waiting=lost, stay=stay, message=message))
     # A node that responds is no longer off, so VMs that have not moved yet restart there.
-    found = evacuate(node, state, policy, planner) if unresponsive else Decision()
+    found = evacuate(node, vms, state, policy, planner) if unresponsive else Decision()
     if unresponsive and (found.steps or _may_move_soon(node, state, policy)):
         return found
     if (
@@ -221,12 +222,7 @@ def recover(node: Node, state: ClusterState, policy: Policy, planner: Planner) -
 def _may_move_soon(node: Node, state: ClusterState, policy: Policy) -> bool:
     """Return whether more VMs may move soon: one is busy or blocked, or a target node is briefly unavailable."""
     own = state.guests_by_node[node.id]
-    busy = any(
-        (guest.vm_state == ACTIVE and not is_up(guest) and not guest.has_failed)
-        or guest.id in state.blocked
-        or find_copy(guest, state)
-        for guest in own
-    )
+    busy = any((is_held(one) and not one.has_failed) or one.id in state.blocked or find_copy(one, state) for one in own)
     # A migrating VM is listed on its target, and returns to its source when the migration fails.
     returning = any(guest.before == node.id and guest.state in MOVES for guest in state.guests)
     missed = bool(own) and _unfenced(state, policy) != suspects(state, policy)
@@ -236,7 +232,7 @@ def _may_move_soon(node: Node, state: ClusterState, policy: Policy) -> bool:
     return (busy or returning or missed or paused) and state.unresponsive[node.name] < START_TIMEOUT_S
 
 
-def _finish_recovery(node: Node, state: ClusterState, policy: Policy) -> Decision:
+def _finish_recovery(node: Node, wanted: Sequence[Guest], state: ClusterState, policy: Policy) -> Decision:
     """Finish the recovery of a node that is no longer fenced."""
     if node.name in state.unresponsive:
         late = state.unresponsive[node.name] >= policy.boot_timeout and node.name not in state.back
@@ -248,8 +244,8 @@ def _finish_recovery(node: Node, state: ClusterState, policy: Policy) -> Decisio
     waiting, report = state.waiting.get(node.name, ()), state.reports.get(node.name)
     left = tuple(
         guest.id
-        for guest in _wanted(node, state)
-        if guest.id in waiting and not is_managed(guest, state) and not (report and guest.id in report.running)
+        for guest in wanted
+        if guest.id in waiting and not is_claimed(guest, state) and not (report and guest.id in report.running)
         # The agent's report keeps such a VM due, and a mark that lingers would delay the node's next fencing.
         if not (is_resumed(guest) and report and guest.id in report.failed)
     )

@@ -59,4 +59,4 @@ def _leaves(step: Step, node: int) -> bool:
 
 
 def _is_arriving(guest: Guest, state: ClusterState) -> bool:
-    return guest.state in IN_PROGRESS and state.nodes_by_id[guest.node].name not in state.unresponsive
+    return guest.state in IN_PROGRESS and state.node_of(guest).name not in state.unresponsive

@@ -10,18 +10,11 @@ from dataclasses import replace
 
 from ....module_utils._health.vm_protection import STORAGE
 from ....module_utils._placement.scheduler import ACTIVE, GROUP, RUNNING, UNKNOWN, Guest, Node, Plan, after, place
-from .desired import (
-    FAILOVER_ATTRIBUTE,
-    failover_enabled,
-    find_copy,
-    has_failed_stop,
-    is_busy,
-    is_up,
-    should_run,
-)
+from .desired import FAILOVER_ATTRIBUTE, failover_enabled, find_copy, has_failed_stop, is_up, should_run, stays_up
 from .faults import STORAGE_NAMES, accepts_vms, find_stalled_storage, storage_uptime
-from .operations import end_after_fencing, find_site
+from .operations import end_after_fencing
 from .state import BLOCKLISTED, Action, ClusterState, Decision, Policy, Step, notify, perform
+from .vm_state import Vm, VmState
 
 # EPILOG and EPILOG_FAILURE. Such a VM only waits for its node to delete its disks.
 TERMINATING = (11, 40)
@@ -91,8 +84,8 @@ def find_blocker(guest: Guest, state: ClusterState, policy: Policy, blocklisted:
         return copy
     if guest.id in state.refused:
         return f"was rejected by OpenNebula: {state.refused[guest.id]}"
-    # A busy VM can move, because its operation is failed once its node is fenced.
-    if guest.vm_state == ACTIVE and not is_up(guest) and not is_busy(guest):
+    # A backup or another operation on a running VM is failed once its node is fenced, so that VM can move.
+    if guest.vm_state == ACTIVE and not stays_up(guest):
         return f"is in a state in which OpenNebula cannot move it (onevm show {guest.id})"
     if guest.vm_state != ACTIVE and guest.system_driver == "ceph":
         # Without the old node, tm/ceph/mv of 7.4.0 deletes the VM's directory and then fails.
@@ -107,16 +100,12 @@ def repeat_stop(guest: Guest, node: Node) -> Step:
     return Step(Action.STOP, node, guest, message=f"A user's stop of {guest} failed on {node.name}: powering it off")
 
 
-def evacuate(node: Node, state: ClusterState, policy: Policy, planner: Planner) -> Decision:
+def evacuate(node: Node, vms: Sequence[Vm], state: ClusterState, policy: Policy, planner: Planner) -> Decision:
     """Move the VMs off a fenced node, those that should run first, and report those that must stay."""
-    own, blocklisted = state.guests_by_node[node.id], state.marks.get(node.name) == BLOCKLISTED
-    local = (guest for guest in own if find_site(guest, state).id == node.id)
-    steps = [step for guest in local if (step := end_after_fencing(guest, state, policy))]
-    # A VM in another state may be about to run again, as after a failed stop.
-    wanted = [one for one in own if should_run(one, state) or (one.vm_state == ACTIVE and not is_up(one))]
-    wanted = [one for one in wanted if one.state not in TERMINATING]
-    # OpenNebula restarts only UNKNOWN VMs elsewhere, and sets that state when a probe of the host fails.
-    unnoticed = [guest for guest in wanted if guest.state == RUNNING and guest.vm_state == ACTIVE]
+    blocklisted = state.marks.get(node.name) == BLOCKLISTED
+    steps = [step for vm in vms if vm.state is VmState.FENCED and (step := end_after_fencing(vm.guest, state, policy))]
+    # A VM in an operation may be about to run again, as after a failed stop.
+    wanted = [vm.guest for vm in vms if vm.state is not VmState.STOPPED and vm.guest.state not in TERMINATING]
     reasons = {guest: find_blocker(guest, state, policy, blocklisted) for guest in wanted}
     # Plan for all, so that a VM that OpenNebula notices later keeps the capacity that its priority gives it.
     plan = planner.place(node, [guest for guest, why in reasons.items() if not why])
@@ -125,17 +114,16 @@ def evacuate(node: Node, state: ClusterState, policy: Policy, planner: Planner) 
         for guest, target in plan.moves
         if guest.vm_state != ACTIVE or guest.state == UNKNOWN
     ]
-    if unnoticed:
+    # OpenNebula restarts only UNKNOWN VMs elsewhere, and sets that state when a probe of the host fails.
+    if any(guest.state == RUNNING and guest.vm_state == ACTIVE for guest in wanted):
         steps.append(Step(Action.FORCE_PROBE, node))
+    stopped = [] if steps else [vm.guest for vm in vms if vm.state is VmState.STOPPED]
+    stopped = [guest for guest in stopped if not find_blocker(guest, state, policy, blocklisted)]
+    steps += [repeat_stop(guest, node) for guest in stopped if is_up(guest) and has_failed_stop(guest, state)]
     if not steps:
-        failed = (guest for guest in own if is_up(guest) and has_failed_stop(guest, state))
-        steps = [repeat_stop(guest, node) for guest in failed if not find_blocker(guest, state, policy, blocklisted)]
-    if not steps:
-        stopped = [guest for guest in own if guest.vm_state != ACTIVE and guest not in reasons]
-        movable = [guest for guest in stopped if not find_blocker(guest, state, policy, blocklisted)]
         steps = [
             Step(Action.MOVE_STOPPED, node, guest, target, message=f"Moving the stopped {guest} to {target.name}")
-            for guest, target in planner.place(node, movable).moves
+            for guest, target in planner.place(node, [guest for guest in stopped if not is_up(guest)]).moves
         ]
     stays = {guest: why for guest, why in {**reasons, **plan.stays}.items() if why}
     messages = (f"{guest} cannot fail over from {node.name}: it {why}" for guest, why in stays.items())

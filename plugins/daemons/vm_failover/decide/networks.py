@@ -49,12 +49,12 @@ def find_unfinished(state: ClusterState, steps: Iterable[Step]) -> Iterator[tupl
         if guest.id not in state.inherited or guest.vm_state != ACTIVE or not guest.network_drivers:
             continue
         if guest.state in BOOTING or _has_left_source(guest, state):
-            yield state.nodes_by_id[guest.node].name, guest
+            yield state.node_of(guest).name, guest
         if _has_left_source(guest, state):
             yield state.nodes_by_id[guest.before].name, guest
     for guest in state.guests:
         # A driver that has lost its connection after QEMU's start reports a failure.
-        name, lost = state.nodes_by_id[guest.node].name, guest.vm_state != ACTIVE or guest.state in BOOT_FAILED
+        name, lost = state.node_of(guest).name, guest.vm_state != ACTIVE or guest.state in BOOT_FAILED
         if lost and guest.network_drivers and state.runs_at_home(guest) and guest.id not in state.unverified:
             yield name, guest
     for step in steps:
@@ -82,7 +82,7 @@ def plan_jobs(state: ClusterState) -> list[NetworkJob]:
     for vm in sorted(numbers):
         guest, listing = guests.get(vm), [name for name in reports if vm in state.unfinished.get(name, ())]
         starts = guest is not None and (guest.vm_state == ACTIVE or should_run(guest, state))
-        own = state.nodes_by_id[guest.node].name if guest and starts else ""
+        own = state.node_of(guest).name if guest and starts else ""
         clean = tuple(name for name in listing if name != own and reports[name].lacks(vm))
         runs = guest is not None and own in reports and vm in reports[own].running and _has_no_driver(guest, state)
         if clean or (runs and own in listing):

@@ -8,32 +8,30 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from ....module_utils._placement.scheduler import POWEROFF, Guest
-from .desired import DESIRED_ATTRIBUTE, DUE, MONITOR, STOPPED, UNBOOTED, is_confirmed, is_managed, is_up, may_restart
+from .desired import DESIRED_ATTRIBUTE, DUE, MONITOR, STOPPED, UNBOOTED, is_claimed, is_confirmed, is_up, may_restart
 from .networks import BOOT_FAILED, BOOTING
 from .state import Action, ClusterState, Policy, Step
 
 
 def plan_notes(state: ClusterState, policy: Policy, steps: Sequence[Step]) -> list[tuple[Guest, str]]:
     """Return the VMs whose DESIRED_ATTRIBUTE has to change, with its value, stops first."""
-    # A claim needs no note if the VM starts at once.
-    busy = {step.guest.id for step in steps if step.guest}
-    failing = {step.guest.id for step in steps if step.guest and step.action is Action.FAIL}
-    finishing = {step.guest.id for step in steps if step.guest and step.action is Action.FINISH}
-    resuming = {step.guest.id for step in steps if step.guest and step.action is Action.RESUME}
+    actions = {step.guest.id: step.action for step in steps if step.guest}
     found = []
     for guest in state.guests:
         value = current = guest.user_template.get(DESIRED_ATTRIBUTE, "")
+        action = actions.get(guest.id)
         # OpenNebula may find the VM off right after its stop has failed.
-        if guest.id in state.stops and (is_up(guest) or guest.id in failing or guest.history[-1].action == MONITOR):
+        if guest.id in state.stops and (is_up(guest) or action is Action.FAIL or guest.history[-1].action == MONITOR):
             # A VM whose failover is disabled also restarts, when its fenced node returns.
             if not policy.reports or may_restart(guest, state, policy):
                 value = f"{STOPPED} {guest.history[-1].seq}"
-        elif guest.vm_state == POWEROFF and guest.id not in busy and is_managed(guest, state):
+        elif guest.vm_state == POWEROFF and action is None and is_claimed(guest, state):
+            # A VM that starts at once needs no note.
             value = f"{DUE} {guest.history[-1].seq}" if may_restart(guest, state, policy) else current
-        elif guest.id in finishing and guest.state in (*BOOTING, *BOOT_FAILED) and guest.id not in state.running:
+        elif action is Action.FINISH and guest.state in (*BOOTING, *BOOT_FAILED) and guest.id not in state.running:
             # OpenNebula may find the VM off before it has moved, and no agent would report that as a crash.
             value = f"{UNBOOTED} {guest.history[-1].seq}"
-        elif guest.id in resuming and _is_unexplained(guest, state):
+        elif action is Action.RESUME and _is_unexplained(guest, state):
             # A resume that fails adds a history record, which hides why the VM was due.
             value = f"{UNBOOTED} {guest.history[-1].seq}"
         elif current and is_confirmed(guest, state):
@@ -45,5 +43,5 @@ def plan_notes(state: ClusterState, policy: Policy, steps: Sequence[Step]) -> li
 
 def _is_unexplained(guest: Guest, state: ClusterState) -> bool:
     """Return whether OpenNebula has found a VM off, of which its node reports no crash."""
-    report = state.reports.get(state.nodes_by_id[guest.node].name)
+    report = state.reports.get(state.node_of(guest).name)
     return guest.history[-1].action == MONITOR and report is not None and guest.id not in report.failed

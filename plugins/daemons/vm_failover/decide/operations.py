@@ -1,14 +1,12 @@
 # Copyright: Nebula HA contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Apply the table of LCM states: end the operations that can no longer finish, and list the VMs that wait. No I/O."""
+"""Apply the table of LCM states: end the operations that can no longer finish. No I/O."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-
 from ....module_utils._placement.lcm_states import Kind, Recovery, describe_remedy
-from ....module_utils._placement.scheduler import ACTIVE, POWEROFF, Guest, Node
+from ....module_utils._placement.scheduler import ACTIVE, Guest, Node
 from ..agent.protocol import Report
 from . import retries
 from .desired import (
@@ -19,11 +17,13 @@ from .desired import (
     MIGRATING,
     SHUTDOWN_POWEROFF,
     find_copy,
-    is_managed,
+    is_claimed,
+    is_up,
+    may_restart,
     should_run,
 )
-from .faults import accepts_vms, storage_uptime
-from .state import BLOCKLISTED, ON, Action, ClusterState, Decision, Policy, Step, locate_vms, notify, perform
+from .faults import storage_uptime
+from .state import BLOCKLISTED, ON, Action, ClusterState, Decision, Policy, Step, notify, perform
 
 # The action for each recovery, and the verb of its message.
 ACTIONS = {
@@ -34,7 +34,7 @@ ACTIONS = {
     Recovery.RECREATE: (Action.RECREATE, "Rescheduling after"),
     Recovery.DESTROY: (Action.DESTROY, "Destroying QEMU after"),
 }
-LCM_INIT, PROLOG, SHUTDOWN, SHUTDOWN_UNDEPLOY, PROLOG_FAILURE = 0, 1, 12, 29, 39
+PROLOG, SHUTDOWN, SHUTDOWN_UNDEPLOY, PROLOG_FAILURE = 1, 12, 29, 39
 SHUTDOWNS = (SHUTDOWN, SHUTDOWN_POWEROFF, SHUTDOWN_UNDEPLOY)
 # The boots without a checkpoint to load. They end soon after QEMU has started, and a shutdown soon after it has ended.
 BOOTS = (2, 19, 20, 32)
@@ -47,11 +47,12 @@ COLD_MIGRATIONS = (1, 48, 49)
 DISK_DETACH = 22
 # The attribute in which the manager notes Guest.resizing before it completes an interrupted resize.
 GROW_ATTRIBUTE = "NEBULA_HA_GROW"
+NO_REPORT = Report(settled=False)
 
 
 def find_site(guest: Guest, state: ClusterState) -> Node:
     """Return the node on which a VM's operation takes place. For a migration, that is the source."""
-    own = state.nodes_by_id[guest.node]
+    own = state.node_of(guest)
     return state.nodes_by_id.get(guest.before, own) if guest.lcm.kind is Kind.MIGRATING else own
 
 
@@ -64,7 +65,7 @@ def is_in_transit(guest: Guest) -> bool:
 
 def is_held(guest: Guest) -> bool:
     """Return whether a VM stays in its state until a driver reports or somebody recovers it."""
-    return guest.is_in_operation or guest.has_failed or (guest.vm_state, guest.state) == (ACTIVE, LCM_INIT)
+    return guest.vm_state == ACTIVE and not is_up(guest)
 
 
 def is_stalled(guest: Guest, state: ClusterState) -> bool:
@@ -74,7 +75,7 @@ def is_stalled(guest: Guest, state: ClusterState) -> bool:
         return False
     done = guest.id in report.running if guest.state in BOOTS else guest.state in SHUTDOWNS and report.lacks(guest.id)
     waited = state.unchanged.get(guest.id, 0.0)
-    unstopped = guest.state in SHUTDOWNS and waited >= UNSTOPPED_S and not is_managed(guest, state)
+    unstopped = guest.state in SHUTDOWNS and waited >= UNSTOPPED_S and not is_claimed(guest, state)
     return guest.id in state.orphaned or unstopped or (done and waited >= OVERDUE_S)
 
 
@@ -82,7 +83,7 @@ def find_remedy(guest: Guest, state: ClusterState, name: object = None) -> str:
     """Return how an operator gets a VM out of its state; empty if it is in no operation. `name` replaces its ID."""
     recovery = _select(guest, state) if is_held(guest) else Recovery.NONE
     if guest.state == MIGRATING and state.runs_at_home(guest):
-        left = state.reports.get(find_site(guest, state).name, Report(settled=False)).lacks(guest.id)
+        left = state.reports.get(find_site(guest, state).name, NO_REPORT).lacks(guest.id)
         recovery = Recovery.SUCCESS if left else recovery
     remedy = describe_remedy(guest.lcm, name or guest.id, guest.copies_files, recovery)
     if recovery is Recovery.MANUAL and guest.lcm.kind is not Kind.HOT and state.runs_at_home(guest):
@@ -92,8 +93,8 @@ def find_remedy(guest: Guest, state: ClusterState, name: object = None) -> str:
 
 def _select(guest: Guest, state: ClusterState) -> Recovery:
     """Return the recovery for what a VM's node reports; NONE without a reliable report."""
-    report = state.reports.get(find_site(guest, state).name)
-    if report is None or not report.settled or guest.id in state.unverified:
+    report = state.reports.get(find_site(guest, state).name, NO_REPORT)
+    if not report.settled or guest.id in state.unverified:
         return Recovery.NONE
     # A terminated VM may also run on the target of a failed migration.
     runs = guest.id in report.running or (guest.lcm.running is Recovery.DESTROY and guest.id in state.running)
@@ -141,7 +142,7 @@ def _risks_data(recovery: Recovery, guest: Guest, state: ClusterState) -> bool:
     # Without its source, tm/ceph/mv of 7.4.0 deletes the VM's directory and then fails.
     stranded = guest.lcm.kind is Kind.MIGRATING and state.is_fenced(find_site(guest, state))
     moves = (guest.lcm.moves_files or stranded) and recovery in (Recovery.SUCCESS, Recovery.RETRY)
-    return moves and guest.copies_files and not is_managed(guest, state)
+    return moves and guest.copies_files and not is_claimed(guest, state)
 
 
 def _build_step(recovery: Recovery, guest: Guest, state: ClusterState) -> Step | None:
@@ -152,7 +153,7 @@ def _build_step(recovery: Recovery, guest: Guest, state: ClusterState) -> Step |
     counts = guest.has_failed and action in (Action.RETRY, Action.DESTROY)
     attempt = retries.count_attempt(guest) if counts else ""
     names = state.running.get(guest.id, ()) if action is Action.DESTROY else ()
-    node = next((one for one in state.nodes if one.name in names), state.nodes_by_id[guest.node])
+    node = next((one for one in state.nodes if one.name in names), state.node_of(guest))
     return Step(action, node, guest, retries=attempt, message=message)
 
 
@@ -175,13 +176,13 @@ def end_after_fencing(guest: Guest, state: ClusterState, policy: Policy) -> Step
         ready = not writes
     elif guest.state in (SHUTDOWN, SHUTDOWN_UNDEPLOY) and (writes or guest.copies_files or find_copy(guest, state)):
         # The epilog would need the node's files, or take them from a QEMU.
-        ready, recovery = guest.id in state.interrupted | state.orphaned, Recovery.FAILURE
+        ready, recovery = state.has_lost_driver(guest), Recovery.FAILURE
     elif row.has_driver:
         # This leader's driver fails by itself, and its late result could be taken for that of the VM's next start.
-        ready = guest.id in state.interrupted | state.orphaned or guest.state in SHUTDOWNS
+        ready = state.has_lost_driver(guest) or guest.state in SHUTDOWNS
     else:
         wanted = not writes and _can_start_elsewhere(guest, state, policy)
-        ready = wanted or is_managed(guest, state) or is_in_transit(guest)
+        ready = wanted or is_claimed(guest, state) or is_in_transit(guest)
     return _build_step(_resolve(recovery, guest, state), guest, state) if ready else None
 
 
@@ -202,8 +203,31 @@ def _is_ready(step: Step, guest: Guest, state: ClusterState) -> bool:
     return not copies and (state.runs_at_home(guest) or not find_copy(guest, state))
 
 
-def _end_operation(guest: Guest, state: ClusterState, policy: Policy) -> Decision:
+def end_operation(guest: Guest, state: ClusterState, policy: Policy) -> Decision:
+    """End an operation on a working node that has failed or stalled."""
+    report = state.reports.get(state.node_of(guest).name, NO_REPORT)
+    # On a node that is shutting down, sshd has stopped, so only the agent can tell that no transfer is left.
+    idle = report.drivers_idle and report.lacks(guest.id) and guest.id not in state.unverified
+    ended = guest.has_failed or state.has_lost_driver(guest)
+    if idle and ended and not state.paused and _can_start_elsewhere(guest, state, policy):
+        return perform(_build_step(_resolve(guest.lcm.fenced, guest, state), guest, state))
+    return perform(_retry_failure(guest, state, policy)) if guest.has_failed else _end_stalled(guest, state, policy)
+
+
+def _retry_failure(guest: Guest, state: ClusterState, policy: Policy) -> Step | None:
+    """Return the step for a VM in a failure state. Any user can cause one, so nothing is reported."""
+    # The rules for restarts repeat the manager's own starts and moves.
+    own = guest.state in FAILED and should_run(guest, state) and not state.runs_at_home(guest)
+    if own or state.paused or guest.id not in state.orphaned or not retries.is_due(guest, state, policy):
+        return None
+    step = _build_step(_select(guest, state), guest, state)
+    return step if step and _is_ready(step, guest, state) else None
+
+
+def _end_stalled(guest: Guest, state: ClusterState, policy: Policy) -> Decision:
     """End a stalled operation on a working node if no driver works on it any more, and otherwise report it."""
+    if not is_stalled(guest, state):
+        return Decision()
     acts = guest.id in state.orphaned and not policy.reports and not state.paused
     recovery = _select(guest, state)
     step = _build_step(recovery, guest, state) if acts else None
@@ -218,86 +242,47 @@ def _end_operation(guest: Guest, state: ClusterState, policy: Policy) -> Decisio
     return notify(f"The {guest.lcm.name} of {guest} was interrupted, and makes no progress. {remedy}".strip())
 
 
-def _leaves_stopping_node(guest: Guest, state: ClusterState, policy: Policy) -> bool:
-    """Return whether a start is to be ended as on a fenced node, because its node is shutting down."""
-    report = state.reports.get(find_site(guest, state).name)
-    # sshd has stopped, so only the agent can tell that no transfer is left.
-    if report is None or not report.drivers_idle or not report.lacks(guest.id) or guest.id in state.unverified:
-        return False
-    ended = guest.has_failed or guest.id in state.interrupted | state.orphaned
-    return ended and not state.paused and _can_start_elsewhere(guest, state, policy)
+def end_migration(guest: Guest, state: ClusterState, policy: Policy) -> Decision:
+    """End a migration that cannot finish, because a migrating VM cannot be restarted."""
+    source, target = find_site(guest, state), state.node_of(guest)
+    acts = not state.paused and (not policy.reports or may_restart(guest, state, policy))
+    if acts and guest.state == MIGRATING and state.has_lost_driver(guest) and guest.id not in state.unverified:
+        if action := _choose_migration_end(guest, source, target, state):
+            return perform(Step(action, target, guest, message=f"Ending the interrupted migration of {guest}"))
+    if state.is_fenced(source) and not state.paused:
+        return perform(end_after_fencing(guest, state, policy))
+    return Decision() if state.is_down(source) else _end_stalled(guest, state, policy)
 
 
-def _retry_failure(guest: Guest, state: ClusterState, policy: Policy) -> Step | None:
-    """Return the step for a VM in a failure state on a working node. Any user can cause one, so nothing is reported."""
-    report = state.reports.get(find_site(guest, state).name)
-    if report is None or state.paused:
-        return None
-    # The rules for restarts repeat the manager's own starts and moves.
-    own = guest.state in FAILED and should_run(guest, state) and guest.id not in report.running
-    if own or guest.id not in state.orphaned or not retries.is_due(guest, state, policy):
-        return None
-    step = _build_step(_select(guest, state), guest, state)
-    return step if step and _is_ready(step, guest, state) else None
+def _choose_migration_end(guest: Guest, source: Node, target: Node, state: ClusterState) -> Action | None:
+    """Choose how a live migration ends, by where the VM runs."""
+    old, new = (state.reports.get(node.name, NO_REPORT) for node in (source, target))
+    if guest.id in new.running:
+        return Action.FINISH if old.lacks(guest.id) or state.is_fenced(source) else None
+    if old.lacks(guest.id) and guest.id not in old.failed | old.stopped:
+        return Action.FINISH
+    # A migration that fails again returns the VM to its source.
+    return Action.RETRY if state.is_fenced(target) or new.lacks(guest.id) else None
 
 
-def end_operations(state: ClusterState, policy: Policy, found: Decision) -> Decision:
-    """Handle the stalled and failed operations, and migrations from a fenced node, of the VMs without a step yet."""
-    handled = {step.guest.id for step in found.steps if step.guest}
-    decision = Decision()
-    for guest in state.guests:
-        if not is_held(guest) or guest.id in handled:
-            continue
-        site, step = find_site(guest, state), None
-        if site.name in state.unresponsive or state.marks.get(site.name, ON) != ON:
-            if guest.lcm.kind is Kind.MIGRATING and state.is_fenced(site) and not state.paused:
-                step = end_after_fencing(guest, state, policy)
-        elif _leaves_stopping_node(guest, state, policy):
-            step = _build_step(_resolve(guest.lcm.fenced, guest, state), guest, state)
-        elif guest.has_failed:
-            step = _retry_failure(guest, state, policy)
-        elif is_stalled(guest, state):
-            decision += _end_operation(guest, state, policy)
-        decision += perform(step) if step else Decision()
-    return decision
-
-
-def grow_disks(state: ClusterState, policy: Policy) -> Decision:
-    """Return a step for each idle VM on a working node whose disk may be smaller than recorded."""
-    steps = []
-    for guest in () if policy.reports or state.paused else state.guests:
-        if not guest.user_template.get(GROW_ATTRIBUTE):
-            continue
-        node = state.nodes_by_id[guest.node]
-        is_off = guest.vm_state == POWEROFF and not should_run(guest, state) and guest.id not in state.running
-        if (is_off or (guest.runs and state.runs_at_home(guest))) and accepts_vms(node, state):
-            steps.append(Step(Action.GROW, node, guest))
-    return perform(*steps)
-
-
-def list_held(state: ClusterState) -> Iterator[tuple[Guest, str]]:
-    """Yield the VMs that should run and do not, and that an operation or its failure keeps from being restarted."""
+def describe_wait(guest: Guest, state: ClusterState, wanted: bool) -> str:
+    """Return how an operation or its failure keeps a VM down; empty if the VM runs or is not expected to."""
+    row, site = guest.lcm, find_site(guest, state)
+    lost = site.name in state.unresponsive
+    stuck = row.kind is Kind.START_FAILED or (row.kind is Kind.STARTING and (lost or guest.id in state.orphaned))
+    if row.kind is Kind.UP or not (stuck or wanted or is_in_transit(guest)):
+        return ""
+    if lost:
+        return f"is in the state {row.name} on {site.name}, which is unresponsive"
     # A copy on a blocklisted node cannot write to its disks.
-    running = locate_vms(state.reports, state.marks)
-    for guest in state.guests:
-        row, site = guest.lcm, find_site(guest, state)
-        if guest.vm_state != ACTIVE or row.kind is Kind.UP:
-            continue
-        lost = site.name in state.unresponsive
-        stuck = row.kind is Kind.START_FAILED or (row.kind is Kind.STARTING and (lost or guest.id in state.orphaned))
-        if not (stuck or is_in_transit(guest) or should_run(guest, state)):
-            continue
-        report = state.reports.get(site.name)
-        gone = state.marks.get(site.name, ON) != ON or (report and report.lacks(guest.id))
-        if lost:
-            yield guest, f"is in the state {row.name} on {site.name}, which is unresponsive"
-        elif guest.id in running:
-            continue
-        elif row.kind is Kind.COLD_FAILED:
-            yield guest, f"failed to move ({row.name})"
-        elif row.kind is Kind.COLD:
-            yield guest, f"waits for an operation such as a backup (onevm show {guest.id})"
-        elif not row.has_driver:
-            yield guest, f"failed to start ({row.name})"
-        elif row.kind is Kind.STARTING or (gone and guest.id not in state.unverified):
-            yield guest, f"does not run, and waits in the state {row.name}"
+    if any(state.marks.get(name, ON) == ON for name in state.running.get(guest.id, ())):
+        return ""
+    if row.kind is Kind.COLD_FAILED:
+        return f"failed to move ({row.name})"
+    if row.kind is Kind.COLD:
+        return f"waits for an operation such as a backup (onevm show {guest.id})"
+    if row.kind is Kind.START_FAILED:
+        return f"failed to start ({row.name})"
+    gone = state.is_down(site) or state.reports.get(site.name, NO_REPORT).lacks(guest.id)
+    waits = row.kind is Kind.STARTING or (gone and guest.id not in state.unverified)
+    return f"does not run, and waits in the state {row.name}" if waits else ""

@@ -26,7 +26,6 @@ from ....module_utils._placement.scheduler import (
     ACTIVE,
     BOUND,
     CAPACITY,
-    MOVES,
     REQUIREMENTS,
     Conflict,
     Guest,
@@ -35,16 +34,16 @@ from ....module_utils._placement.scheduler import (
     find_conflicts,
 )
 from ..agent.protocol import DISK_FAULTS, MEDIUM, PAUSED, STALLED
-from .desired import FAILOVER_ATTRIBUTE, SHUTDOWN_POWEROFF, failover_enabled, should_run
+from .desired import FAILOVER_ATTRIBUTE, SHUTDOWN_POWEROFF, failover_enabled
 from .faults import STORAGE_NAMES, describe_fault, has_dead_disk, has_disks_on, list_outages, lost_storage
 from .fencing import suspects
 from .holds import DISK, MONITOR, OSD, RELAY, ZONE, select
 from .moves import Planner
-from .operations import find_remedy, is_in_transit, is_stalled
+from .operations import find_remedy, find_site, is_in_transit, is_stalled
 from .records import COMMAND, describe_record, find_manual_remedy, list_misrecorded
-from .restarts import NO_SPACE, RESTARTING
-from .rules import decide
-from .state import ON, ClusterState, Policy
+from .rules import apply_rules
+from .state import ClusterState, Policy
+from .vm_state import NO_SPACE, RESTARTING, Vm, classify
 
 
 @dataclass(frozen=True)
@@ -82,17 +81,18 @@ class Protection:
 
 def evaluate(state: ClusterState, policy: Policy, setup: Setup) -> Protection:
     """Evaluate a cluster state."""
-    down = _find_down(state, policy)
+    classified = [classify(guest, state, policy) for guest in state.guests]
+    down = _find_down(classified, state, policy)
     failed = [node.name for node in suspects(state, replace(policy, silence=0))]
     vms = [_describe_misrecorded(guest, state, policy) for guest in list_misrecorded(state)]
     misrecorded = {vm.id for vm in vms}
     for node in state.nodes:
-        own = [guest for guest in state.guests_by_node[node.id] if guest.id not in misrecorded]
-        up = [guest for guest in own if guest.id not in down and _counts(guest, state)]
+        own = [vm for vm in classified if vm.node is node and vm.guest.id not in misrecorded]
+        up = [vm.guest for vm in own if vm.guest.id not in down and _is_in_service(vm, state)]
         movable = [one for one in up if _is_managed(one, policy) and one.datastore in state.shared]
         failure = _Failure(node, state, policy, setup, Planner(state).place(node, movable), failed)
         vms += [_check_disks(guest, state, policy) or failure.assess(guest) for guest in up]
-        vms += [_describe_down(guest, down[guest.id], state, policy) for guest in own if guest.id in down]
+        vms += [_describe_down(vm, down[vm.guest.id], state, policy) for vm in own if vm.guest.id in down]
     return Protection(
         sorted(vms, key=lambda vm: vm.id),
         find_conflicts(state.nodes, [guest for guest in state.guests if guest.id not in down], state.groups),
@@ -105,25 +105,21 @@ def _is_managed(guest: Guest, policy: Policy) -> bool:
     return not policy.reports and failover_enabled(guest, policy)
 
 
-def _counts(guest: Guest, state: ClusterState) -> bool:
+def _is_in_service(vm: Vm, state: ClusterState) -> bool:
     """Return whether a VM should run, or runs during an operation such as a migration or a snapshot."""
-    busy = guest.vm_state == ACTIVE and guest.state != SHUTDOWN_POWEROFF and guest.id in state.running
-    return busy or is_in_transit(guest) or should_run(guest, state)
+    busy = vm.guest.vm_state == ACTIVE and vm.guest.state != SHUTDOWN_POWEROFF and vm.guest.id in state.running
+    return vm.should_run or busy or is_in_transit(vm.guest)
 
 
-def _find_down(state: ClusterState, policy: Policy) -> dict[int, str]:
+def _find_down(vms: Sequence[Vm], state: ClusterState, policy: Policy) -> dict[int, str]:
     """Return why each VM that should run does not, or cannot work."""
-    found = {guest.id: why for guest, why in decide(state, policy).down}
-    for node in state.nodes:
-        lost, dead = lost_storage(node, state), has_dead_disk(node, state)
-        for guest in state.guests_by_node[node.id]:
-            if guest.id in found or not should_run(guest, state):
-                continue
-            fenced = state.marks.get(node.name, ON) != ON
-            if fenced and (state.has_disks_in_ceph(guest) or guest.id not in state.running):
-                found[guest.id] = f"is on {node.name}, which is fenced"
-            elif dead or has_disks_on(guest, lost, state):
-                found[guest.id] = f"is on {node.name}, which {describe_fault(node, state)}"
+    found = {guest.id: why for guest, why in apply_rules(vms, state, policy).down}
+    lost = {node.id: lost_storage(node, state) for node in state.nodes}
+    for guest, node in ((vm.guest, vm.node) for vm in vms if vm.should_run and vm.guest.id not in found):
+        if state.is_down(node) and (state.has_disks_in_ceph(guest) or guest.id not in state.running):
+            found[guest.id] = f"is on {node.name}, which is fenced"
+        elif has_dead_disk(node, state) or has_disks_on(guest, lost[node.id], state):
+            found[guest.id] = f"is on {node.name}, which {describe_fault(node, state)}"
     return found
 
 
@@ -135,8 +131,8 @@ def _describe_misrecorded(guest: Guest, state: ClusterState, policy: Policy) -> 
     return replace(found, state=DOWN, cause=COPIES) if others else replace(found, state=UNPROTECTED, cause=RECORD)
 
 
-def _describe_down(guest: Guest, reason: str, state: ClusterState, policy: Policy) -> VmStatus:
-    node, managed = state.nodes_by_id[guest.node], _is_managed(guest, policy)
+def _describe_down(vm: Vm, reason: str, state: ClusterState, policy: Policy) -> VmStatus:
+    guest, node, managed = vm.guest, vm.node, _is_managed(vm.guest, policy)
     if node.name in state.isolated:
         cause, remedy = "node_fault", f"Repair the connection of {node.name} to Ceph."
     elif node.name in state.unresponsive:
@@ -159,13 +155,13 @@ def _describe_down(guest: Guest, reason: str, state: ClusterState, policy: Polic
     else:
         cause, remedy = "restart", "If the VM stays down, run on the leader: journalctl -u nebula-vm-failover"
     # The manager does not have to keep a VM running that its user has stopped, or has failed to start.
-    managed = managed and (should_run(guest, state) or is_in_transit(guest))
+    managed = managed and (vm.should_run or is_in_transit(guest))
     return VmStatus(guest.id, guest.name, node.name, DOWN, cause, reason, remedy, managed)
 
 
 def _check_disks(guest: Guest, state: ClusterState, policy: Policy) -> VmStatus | None:
     """Return a running VM as down if its disks do not work. The manager leaves it running: it may still serve."""
-    node = state.nodes_by_id[guest.node]
+    node = state.node_of(guest)
     fault, managed = _get_disk_fault(guest, state), _is_managed(guest, policy)
     outages = [STORAGE_NAMES[kind] for kind in list_outages(node, state) if has_disks_on(guest, [kind], state)]
     if outages or fault == STALLED:
@@ -187,7 +183,7 @@ def _check_disks(guest: Guest, state: ClusterState, policy: Policy) -> VmStatus 
 
 
 def _get_disk_fault(guest: Guest, state: ClusterState) -> str:
-    report = state.reports.get(state.nodes_by_id[guest.node].name)
+    report = state.reports.get(state.node_of(guest).name)
     return report.disk_faults.get(str(guest.id), "") if report and guest.id in report.running else ""
 
 
@@ -207,8 +203,8 @@ class _Failure:
         fencing = self._list_fencing(guest)
         vm = VmStatus(guest.id, guest.name, self.node.name, managed=_is_managed(guest, self.policy), fencing=fencing)
         # OpenNebula lists a migrating VM on its target, but it runs on its source until the migration ends.
-        source = self.state.nodes_by_id.get(guest.before) if guest.state in MOVES else None
-        if source and source.name in self.state.disabled:
+        source = find_site(guest, self.state)
+        if source is not self.node and source.name in self.state.disabled:
             reason = f"is still migrating from {source.name}, which is disabled and therefore never fenced"
             return replace(vm, node=source.name).unprotected("disabled", reason)
         if guest.has_failed or is_stalled(guest, self.state):

@@ -14,13 +14,13 @@ The poweroff goes to a node that lacks the VM, and oned moves a VM that is off w
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 
 from ....module_utils._placement.lcm_states import Kind
 from ....module_utils._placement.scheduler import ACTIVE, POWEROFF, SUSPENDED, UNKNOWN, Guest, Node
 from .desired import MIGRATE, MONITOR, MOVE_FAILED, NO_ACTION, SHUTDOWN_POWEROFF, is_resumed, is_up
 from .networks import BOOT_FAILED, BOOTING
-from .operations import SHUTDOWN, SHUTDOWN_UNDEPLOY, find_remedy
+from .operations import SHUTDOWN, SHUTDOWN_UNDEPLOY, find_remedy, is_held
 from .state import ON, Action, ClusterState, Decision, Policy, Step, notify, perform
 
 COMMAND = "sudo -u oneadmin nebula-vm-failover correct"
@@ -50,6 +50,8 @@ EXITS = {
 
 def is_misrecorded(guest: Guest, state: ClusterState) -> bool:
     """Return whether a VM runs twice, on another node than OpenNebula says, or although it is listed as off."""
+    if guest.id not in state.running or (is_up(guest) and state.running[guest.id] == (state.node_of(guest).name,)):
+        return False
     nodes = {node.id for node in state.find_copies(guest)}
     if guest.vm_state == ACTIVE and guest.lcm.kind is Kind.MIGRATING:
         return not nodes <= {guest.node, guest.before}
@@ -78,7 +80,7 @@ def describe_record(guest: Guest, state: ClusterState) -> str:
     if len(copies) > 1:
         return f"runs on {' and '.join(node.name for node in copies)} at the same time, which corrupts its disks"
     name = guest.lcm.name if guest.vm_state == ACTIVE else VM_STATES.get(guest.vm_state, "off")
-    where = f" on {state.nodes_by_id[guest.node].name}" if guest.occupies and guest.node != copies[0].id else ""
+    where = f" on {state.node_of(guest).name}" if guest.occupies and guest.node != copies[0].id else ""
     return f"runs on {copies[0].name}, but OpenNebula lists it as {name}{where}"
 
 
@@ -92,7 +94,7 @@ def find_manual_remedy(guest: Guest, state: ClusterState) -> str:
     if guest.vm_state == DONE or guest.lcm.name.startswith("CLEANUP"):
         return f"The VM was deleted. Run on {copy.name}: virsh destroy one-{guest.id}"
     at_home = guest.occupies and guest.node == copy.id
-    if guest.occupies and not at_home and not _is_accounted_for(own := state.nodes_by_id[guest.node], state):
+    if guest.occupies and not at_home and not _is_accounted_for(own := state.node_of(guest), state):
         if own.name in state.unresponsive:
             return f"Bring {own.name} back, or fence it (nebula-vm-failover is-off)."
         return f"Start nebula-vm-agent on {own.name}. If that is another name of {copy.name}, see node_duplicate."
@@ -124,14 +126,14 @@ def _is_accounted_for(node: Node, state: ClusterState) -> bool:
 def _choose_action(guest: Guest, copy: Node, state: ClusterState) -> Action | None:
     if not guest.occupies:
         return Action.ADOPT
-    if guest.vm_state == ACTIVE and not is_up(guest):
+    if is_held(guest):
         return EXITS.get(guest.state) if _is_stuck(guest, state) else None
     if guest.node == copy.id:
         # Monitoring ignores a VM for 30 s after each start that has failed, so there is no second attempt.
         return Action.ADOPT if guest.vm_state == POWEROFF and state.adopts and not is_resumed(guest) else None
     if guest.vm_state != ACTIVE or (guest.state == UNKNOWN and state.adopts):
         return None if guest.id in state.refused else Action.FOLLOW
-    return Action.CLAIM if state.nodes_by_id[guest.node].name in state.reports else None
+    return Action.CLAIM if state.node_of(guest).name in state.reports else None
 
 
 def plan_correction(guest: Guest, state: ClusterState) -> Step | None:
@@ -139,7 +141,7 @@ def plan_correction(guest: Guest, state: ClusterState) -> Step | None:
     if guest.id in state.unverified or find_manual_remedy(guest, state):
         return None
     (copy,) = state.find_copies(guest)
-    node = state.nodes_by_id[guest.node] if guest.occupies else copy
+    node = state.node_of(guest) if guest.occupies else copy
     # The VM may be arriving on its node, and oned stores a migration's record before it begins the migration.
     arrives = node != copy and node.name in state.reports and not state.reports[node.name].lacks(guest.id)
     last = guest.history[-1]
@@ -149,10 +151,10 @@ def plan_correction(guest: Guest, state: ClusterState) -> Step | None:
     return Step(action, node, guest, copy, corrects=True, message=message) if action else None
 
 
-def correct_records(state: ClusterState, policy: Policy) -> Decision:
-    """Return the corrections that need no operator."""
-    guests = [] if policy.reports or state.paused else list_misrecorded(state)
-    return perform(*(step for guest in guests if (step := plan_correction(guest, state))))
+def correct_records(guests: Sequence[Guest], state: ClusterState, policy: Policy) -> list[Step]:
+    """Return the corrections that need no operator, for some VMs and for those without a node."""
+    wrong = (guest for guest in (*guests, *state.detached) if is_misrecorded(guest, state))
+    return [] if policy.reports or state.paused else [step for one in wrong if (step := plan_correction(one, state))]
 
 
 def list_misallocated(state: ClusterState) -> Iterator[Step]:
@@ -164,7 +166,7 @@ def list_misallocated(state: ClusterState) -> Iterator[Step]:
     for node in state.nodes:
         for vm in sorted(node.vms ^ {guest.id for guest in state.guests_by_node[node.id]}):
             guest = known.get(vm)
-            if guest and (guest.vm_state != ACTIVE or is_up(guest)) and state.unchanged.get(vm, BEGIN_S) >= BEGIN_S:
+            if guest and not is_held(guest) and state.unchanged.get(vm, BEGIN_S) >= BEGIN_S:
                 fault = "still counts" if vm in node.vms else "does not count"
                 message = f"{node.name} {fault} the CPU and memory of {guest}"
                 yield Step(Action.RECOUNT, node, guest, message=message)

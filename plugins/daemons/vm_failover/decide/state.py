@@ -253,9 +253,17 @@ class ClusterState:
         fenced = {name for name, mark in self.marks.items() if mark != BLOCKLISTING}
         return [node.name for node in self.nodes if node.name not in self.reports and node.name not in fenced]
 
+    def node_of(self, guest: Guest) -> Node:
+        """Return the node that OpenNebula records for a VM."""
+        return self.nodes_by_id[guest.node]
+
     def runs_at_home(self, guest: Guest) -> bool:
         """Return whether a VM runs on the node that OpenNebula records."""
-        return self.nodes_by_id[guest.node].name in self.running.get(guest.id, ())
+        return self.node_of(guest).name in self.running.get(guest.id, ())
+
+    def has_lost_driver(self, guest: Guest) -> bool:
+        """Return whether no driver will end a VM's operation."""
+        return guest.id in self.interrupted or guest.id in self.orphaned
 
     def find_copies(self, guest: Guest) -> list[Node]:
         """Return the nodes on which a VM can write to its disks: it is not still arriving, and they are not fenced."""
@@ -263,6 +271,10 @@ class ClusterState:
         return [
             self.nodes_by_name[name] for name in names if name in self.nodes_by_name and self.marks.get(name, ON) == ON
         ]
+
+    def is_down(self, node: Node) -> bool:
+        """Return whether a node is unresponsive, or has not been released from its fencing."""
+        return node.name in self.unresponsive or self.marks.get(node.name, ON) != ON
 
     def is_fenced(self, node: Node) -> bool:
         """Return whether a node is certainly off, or cannot write to Ceph."""
@@ -297,14 +309,28 @@ class Decision:
     down: tuple[tuple[Guest, str], ...] = ()
 
     def __add__(self, other: Decision) -> Decision:
-        return Decision(self.steps + other.steps, self.messages + other.messages, self.down + other.down)
+        return combine(self, other)
 
 
-def perform(*steps: Step) -> Decision:
-    """Return a decision of steps."""
-    return Decision(steps)
+def combine(*decisions: Decision) -> Decision:
+    """Return the sum of some decisions, in their order."""
+    return Decision(
+        tuple(step for one in decisions for step in one.steps),
+        tuple(message for one in decisions for message in one.messages),
+        tuple(pair for one in decisions for pair in one.down),
+    )
+
+
+def perform(*steps: Step | None) -> Decision:
+    """Return a decision of the steps that are not None."""
+    return Decision(tuple(step for step in steps if step))
 
 
 def notify(*messages: str) -> Decision:
     """Return a decision of messages."""
     return Decision(messages=messages)
+
+
+def report_down(guest: Guest, reason: str) -> Decision:
+    """Return a decision that says why a VM is down."""
+    return Decision(down=((guest, reason),))
