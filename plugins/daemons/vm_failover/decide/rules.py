@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
-from ....module_utils._placement.scheduler import ACTIVE, POWEROFF, place, plan_repair
+from ....module_utils._placement.scheduler import ACTIVE, MOVES, POWEROFF, place, plan_repair
 from . import restarts
 from .desired import failover_enabled
 from .faults import accepts_vms
@@ -95,7 +95,7 @@ def _migrate(vms: Sequence[Vm], state: ClusterState, policy: Policy) -> list[Ste
     """Empty a node with a bad link, or restore a rule of a VM group. One VM moves at a time, and none in doubt."""
     bad = {name for name, report in state.reports.items() if VMS in report.relief}
     in_doubt = set(state.unresponsive) - {*state.marks, *state.disabled}
-    if in_doubt or not (bad or state.groups) or any(vm.state is VmState.MIGRATING for vm in vms):
+    if in_doubt or not (bad or state.groups) or any(vm.guest.state in MOVES for vm in vms):
         return []
     targets = {name for name, report in state.reports.items() if name not in bad and not select(report.relief, CUT)}
     # A bad link has itself interrupted the other nodes' storage.
