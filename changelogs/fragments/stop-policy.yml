@@ -5,5 +5,5 @@ minor_changes:
 bugfixes:
   - >-
     health_agent - oned is no longer killed after 10 s because it or its database is slow. A slow follower keeps running,
-    and a slow leader hands over after 120 s without interruption.
+    and a slow leader hands over once it has been unable to serve for 120 s more than it has served.
   - vm_failover - a leader that is blocklisted in Ceph no longer steps down while HA is paused.

@@ -18,13 +18,13 @@ import re
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from .._api.model import FailureKind, HostFacts, ServerState
+from .._api.model import FailureKind, HostFacts, LogFacts, ServerState
 from .leadership import MAX_READ_LAG, NEVER, Limits, Observation, min_free_bytes
 from .stop_policy import LeaderStops, Stop, has_quorum_without
 
 # Seconds for which this server alone must have been unable to serve, without any progress.
 FAULT_S = 10.0
-# The same for a slow leader. The load balancers send it no writes, so it cannot stay for ever.
+# The same for a slow leader, to which the load balancers send no writes. Each second of service cancels one.
 SLOW_S = 120.0
 # A longer gap between two polls means that the observer was stalled, and the count starts again.
 GAP_S = 5.0
@@ -55,6 +55,13 @@ def can_serve(view: Observation, host: HostFacts | None, commit: int, now: float
     )
 
 
+def works_off_backlog(before: LogFacts | None, after: LogFacts | None) -> bool:
+    """Return whether oned is busy with its log. One whose API alone hangs still applies monitoring's writes at once."""
+    if not (before and after) or before.applied == after.applied:
+        return False
+    return any(log.newest > log.applied for log in (before, after))
+
+
 class HandoverRule:
     """The timers of one server."""
 
@@ -62,7 +69,8 @@ class HandoverRule:
         self._limits = limits
         self._stops = LeaderStops(Stop.HANDOVER)
         self._polled = self._not_due = self._advanced = NEVER
-        self._applied = 0
+        self._log: LogFacts | None = None
+        self._unable_s = 0.0
         self._restarted = False
 
     def update(
@@ -87,14 +95,19 @@ class HandoverRule:
         leads = not led and (raft is None or raft.state is ServerState.LEADER)
         if leads and raft:
             able = {name: one for name, one in able.items() if one.term == raft.term}
-        if host.log and host.log.applied != self._applied:
-            self._applied, self._advanced = host.log.applied, self._polled
+        if works_off_backlog(self._log, host.log):
+            self._advanced = self._polled
+        self._log = host.log
         fault, progressed = self._find_fault(own, host, leads, progress)
         needed = not has_quorum_without(own.name, able, servers)
         due = bool(fault) and not own.gone and not needed
-        if not due or now - self._polled > GAP_S:
+        elapsed, self._polled = now - self._polled, now
+        if not due or elapsed > GAP_S:
             self._not_due = now
-        self._polled = now
+        if elapsed > GAP_S or own.gone or not leads:
+            self._unable_s = 0.0
+        else:
+            self._unable_s = min(max(self._unable_s + (elapsed if due else -elapsed), 0.0), SLOW_S)
         self._stops.observe(leads and not fault and not own.gone, now)
         self._restarted = self._restarted and bool(fault)
         hangs = now - max(self._not_due, progressed) >= FAULT_S
@@ -102,7 +115,7 @@ class HandoverRule:
             # A follower must restart before its database accepts a later record than one that it has refused.
             kills = due and not self._restarted and (hangs or bool(led and READ_ONLY.search(fault)))
         else:
-            kills = (hangs or now - self._not_due >= SLOW_S) and self._stops.grant(now, needed=needed)
+            kills = (hangs or (due and self._unable_s >= SLOW_S)) and self._stops.grant(now, needed=needed)
             fault = fault if hangs else f"it has been too slow to serve for {SLOW_S:g} s"
         self._restarted = self._restarted or kills
         return fault if kills else ""

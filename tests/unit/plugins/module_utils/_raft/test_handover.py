@@ -43,6 +43,8 @@ class Server:
                 self.progress = self.progress._replace(write=self.now)
             if slow == "log":
                 host = replace(host, log=LogFacts(0, 9000, second // 8))
+            elif slow == "monitoring":
+                host = replace(host, log=LogFacts(0, 9000 + second, 9000 + second))
             elif slow and second % 8 == 0:
                 self.progress = self.progress._replace(**{slow: self.now})
             if self.rule.update(
@@ -126,11 +128,21 @@ def test_follower_restarts_once_for_each_failure_of_its_database(host, after):
 )
 def test_slow_leader_hands_over_only_after_two_minutes_or_when_it_hangs(fault, slow):
     server = Server()
-    assert server.run(110, **fault, slow=slow) + server.run(1) == []
+    assert server.run(110, **fault, slow=slow) + server.run(110) == []
     assert server.run(200, **fault, slow=slow) == [120]
     server = Server()
     assert server.run(40, **fault, slow=slow) == []
     assert server.run(60, **fault) in ([9], [10])
+
+
+def test_leader_with_a_hung_api_hands_over_although_monitoring_still_writes():
+    assert Server().run(60, failure=TIMEOUT, slow="monitoring") == [10]
+
+
+@pytest.mark.parametrize(("serves_s", "handovers"), [(1, 1), (24, 0)])
+def test_slow_leader_stays_only_if_it_serves_for_half_of_the_time(serves_s, handovers):
+    server = Server()
+    assert sum(len(server.run(24, HUNG, slow="slow_write") + server.run(serves_s)) for _ in range(12)) == handovers
 
 
 def test_slow_follower_is_killed_only_when_its_database_hangs():
