@@ -47,7 +47,4 @@ def _send_signal(pid: int) -> bool:
         os.kill(pid, signal.SIGKILL)
     except ProcessLookupError:
         return False
-    except PermissionError:
-        # The caller is root without CAP_KILL.
-        run("systemctl", "kill", "--kill-who=main", "--signal=KILL", ONED, timeout=TIMEOUT_S)
     return True

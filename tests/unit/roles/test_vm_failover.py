@@ -147,3 +147,8 @@ def test_only_status_keeps_bytecode(tmp_path, command):
     (tmp_path / "__main__.py").touch()
     subprocess.run(["/bin/sh", "-c", script, "sh", *command.split()], env={}, check=True)
     assert any(tmp_path.rglob("*.pyc")) == (command == "status")
+
+
+def test_relief_may_signal_oned():
+    unit = (ROOT / "roles/vm_failover/templates/nebula-relief.service.j2").read_text()
+    assert "CAP_KILL" in unit.partition("\nCapabilityBoundingSet=")[2].splitlines()[0].split()

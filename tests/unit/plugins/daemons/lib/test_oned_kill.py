@@ -35,14 +35,13 @@ def test_main_process_is_killed_and_the_reason_logged(oned, systemctl, capsys):
     assert (oned.wait(60), capsys.readouterr().err) == (-signal.SIGKILL, LOGGED)
 
 
-def test_systemd_kills_for_a_caller_that_may_not_signal(oned, systemctl, monkeypatch, capsys):
+def test_refused_signal_is_not_logged_as_a_kill(monkeypatch, capsys):
     def refuse(*_arguments):
-        raise PermissionError
+        raise PermissionError("refused")
 
-    systemctl(f'case "$*" in show*) echo {oned.pid};; "kill --kill-who=main --signal=KILL"*) kill -9 {oned.pid};; esac')
     monkeypatch.setattr(os, "kill", refuse)
-    kill_oned("it is tested")
-    assert (oned.wait(60), capsys.readouterr().err) == (-signal.SIGKILL, LOGGED)
+    kill_oned("it is tested", pid=os.getpid())
+    assert capsys.readouterr().err == "<3>Cannot kill oned, although it is tested: refused\n"
 
 
 @pytest.mark.parametrize(
