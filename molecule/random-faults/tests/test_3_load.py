@@ -11,18 +11,21 @@ import pytest
 
 from lab.hosts.cgroups import groups
 from tests.support.client.rpc import call
+from tests.support.everyday.settings import GROUPS
 from tests.support.guests.cloud import IMAGE, Site
 from tests.support.random_faults import checkers
 from tests.support.random_faults.checkers import RUNNING, Finding
 from tests.support.random_faults.observe import ERRORS, list_vms, run_inside
 from tests.support.random_faults.run import RECOVERY_S, Run
 from tests.support.random_faults.workload import IDLE, TERMINATING
+from tests.support.tenants.users import list_ids
 from tests.support.zone.api import wait_for
 
-pytestmark = pytest.mark.usefixtures("real_opennebula", "backup_server")
+pytestmark = pytest.mark.usefixtures("real_opennebula", "backup_server", "no_quotas")
 
-# The storm's VMs are terminated once BOOTED of them run, or after STORM_S.
+# The storm's VMs are terminated once BOOTED of them run, or one after STORM_S.
 VMS, BOOTED, STORM_S = 30, 8, 120
+NO_QUOTA = -2
 # All hosts together get this share of a core.
 CORES, STARVED_S = 1 / 3, 100
 # The files that limit a cgroup's microseconds of CPU time in each 100 ms, and their values for no limit.
@@ -35,6 +38,18 @@ HARM = re.compile(
     r": (fencing it|blocklisting it|revoking its watchdog lease|freezing one-)| was fenced"
     r"|^(nebula-|opennebula)\S*: (Watchdog timeout|start\S* operation timed out)"
 )
+
+
+@pytest.fixture
+def no_quotas(site):
+    """Lift the groups' limit on VMs, which the cloud of the scenario takeover has."""
+    groups_by_name = list_ids(site, "group")
+    with contextlib.ExitStack() as stack:
+        for group in (groups_by_name[name] for name in GROUPS):
+            if (limit := int(site.read("group", group).findtext("VM_QUOTA/VM/VMS", -1))) >= 0:
+                site.call("one.group.quota", group, f"VM=[VMS={NO_QUOTA}]")
+                stack.callback(site.call, "one.group.quota", group, f"VM=[VMS={limit}]")
+        yield
 
 
 def storm(run):
@@ -50,6 +65,9 @@ def storm(run):
         with contextlib.suppress(*ERRORS):
             return [vm for vm in list_vms(api) if vm.name.startswith("storm-")]
 
+    def count_running():
+        return sum(vm.state == RUNNING for vm in list_storm() or ())
+
     def terminate():
         """oned refuses this while a VM is starting, so it is repeated."""
         vms = list_storm()
@@ -61,12 +79,11 @@ def storm(run):
         answers = send("one.vm.allocate", [(template.replace("idle", f"storm-{n}"), False) for n in range(VMS)])
         refusals = [answer.reason for answer in answers if answer.outcome != "acknowledged"]
         assert 3 * len(refusals) < VMS, refusals
-        wait_for(
-            lambda: sum(vm.state == RUNNING for vm in list_storm() or ()) >= BOOTED, bool, ends - time.monotonic(), 5
-        )
+        wait_for(count_running, BOOTED.__le__, ends - time.monotonic(), 5)
+        assert wait_for(count_running, bool, RECOVERY_S, 5), "no VM of the storm has started"
     finally:
         left = wait_for(terminate, lambda vms: vms == [], RECOVERY_S, 10)
-    assert left == []
+    assert left == [], "the storm's VMs were not terminated"
 
 
 def starve(run):
@@ -116,7 +133,11 @@ def test_load_kills_only_a_leader_that_has_lost_its_quorum(site: Site, figures: 
             since = time.time()
             for load in (storm, starve):
                 began = time.monotonic()
-                load(run)
+                # A load that fails must not hide the other's result, or the journals' evidence.
+                try:
+                    load(run)
+                except ERRORS as error:
+                    run.findings.append(Finding("load", f"{load.__name__}: {error}"))
                 ended = time.monotonic()
                 run.findings += run.converge(RECOVERY_S, 0)
                 figures.append(
