@@ -37,6 +37,14 @@ def config(tmp_path, monkeypatch):
     )
 
 
+@pytest.fixture(autouse=True)
+def kills(monkeypatch):
+    """The reasons of the kills. The real function would kill this machine's oned."""
+    reasons = []
+    monkeypatch.setattr(relief, "kill_oned", reasons.append)
+    return reasons
+
+
 @pytest.fixture
 def running(monkeypatch):
     units = {"opennebula.service", "ceph-osd@1.service", "ceph-osd@2.service", "ssh.service"}
@@ -66,6 +74,12 @@ def test_services_stop_on_advice_and_return_when_the_agent_stops(config, running
     assert (relief.main(config), running) == (0, {"ceph-osd@2.service", "ssh.service"})
     Path(config.relief_request).unlink()
     assert (relief.main(config), running) == (0, before)
+
+
+@pytest.mark.parametrize(("measure", "count"), [("zone", 1), ("disk 1", 0)])
+def test_oned_is_killed_once_and_only_for_its_own_measure(config, running, kills, measure, count):
+    advise(agent.Relief(config), measure)
+    assert (relief.main(config), relief.main(config), len(kills)) == (0, 0, count)
 
 
 def test_no_monitor_stays_stopped_while_vms_may_have_an_old_ceph_key(config, running, tmp_path, monkeypatch):
