@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Sequence
 from contextlib import suppress
 from functools import partial
+from itertools import pairwise
 from pathlib import Path
 
 from ....module_utils._api.client import ENABLE, OFFLINE, Client
@@ -17,6 +18,7 @@ from ...lib.journal import ERROR, WARNING, log
 from .. import hosts
 from ..ceph import Ceph, CephError
 from ..config import Config
+from ..decide.desired import MIGRATE
 from ..decide.fencing import manual_fencing_hint
 from ..decide.state import BLOCKLISTED, BLOCKLISTING, OFF, ON, Action, ClusterState, Step
 from ..env import env
@@ -167,7 +169,11 @@ class NodeSteps:
         # A blocklisted node may still be running, so only its blocklisted addresses are safe.
         own = self._pool.blocklisted[name] if blocklisted else self.book.seen_on([name])
         fenced = {*own, *self.book.seen_on({node.name for node in left} - {name})}
-        alive = self.book.seen_on(self.book.hosts - set(self._unresponsive)) - set(self._config.virtual_ips)
+        # If the VM had already ended, only the next record names the manager, and only a stale lock may remain.
+        moves = (old for old, new in pairwise(guest.history) if (new.action, new.user) == (MIGRATE, state.account))
+        ended = {old.node for old in moves if old.run_ended}
+        down = set(self._unresponsive) - {node.name for node in state.nodes if node.id in ended}
+        alive = self.book.seen_on(self.book.hosts - down) - set(self._config.virtual_ips)
 
         def check() -> str:
             try:

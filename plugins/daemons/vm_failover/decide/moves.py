@@ -10,6 +10,7 @@ from dataclasses import replace
 
 from ....module_utils._health.vm_protection import STORAGE
 from ....module_utils._placement.scheduler import ACTIVE, GROUP, RUNNING, UNKNOWN, Guest, Node, Plan, after, place
+from ..agent.protocol import Report
 from .desired import FAILOVER_ATTRIBUTE, failover_enabled, find_copy, has_failed_stop, is_up, should_run, stays_up
 from .faults import STORAGE_NAMES, accepts_vms, find_stalled_storage, storage_uptime
 from .operations import end_after_fencing
@@ -121,9 +122,12 @@ def evacuate(node: Node, vms: Sequence[Vm], state: ClusterState, policy: Policy,
     stopped = [guest for guest in stopped if not find_blocker(guest, state, policy, blocklisted)]
     steps += [repeat_stop(guest, node) for guest in stopped if is_up(guest) and has_failed_stop(guest, state)]
     if not steps:
+        # A VM that oned has found off since the node's last report stays, because only that node knows if it crashed.
+        ran = state.last_reports.get(node.name, Report()).running
+        off = [one for one in stopped if not is_up(one) and not (one.id in ran and one.history[-1].user < 0)]
         steps = [
             Step(Action.MOVE_STOPPED, node, guest, target, message=f"Moving the stopped {guest} to {target.name}")
-            for guest, target in planner.place(node, [guest for guest in stopped if not is_up(guest)]).moves
+            for guest, target in planner.place(node, off).moves
         ]
     stays = {guest: why for guest, why in {**reasons, **plan.stays}.items() if why}
     messages = (f"{guest} cannot fail over from {node.name}: it {why}" for guest, why in stays.items())

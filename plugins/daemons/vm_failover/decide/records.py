@@ -138,7 +138,8 @@ def _choose_action(guest: Guest, copy: Node, state: ClusterState) -> Action | No
 
 def plan_correction(guest: Guest, state: ClusterState) -> Step | None:
     """Return the next step for a misrecorded VM, if one is possible now."""
-    if guest.id in state.unverified or find_manual_remedy(guest, state):
+    awaits_report = guest.id in state.unverified and state.node_of(guest).name not in state.unresponsive
+    if awaits_report or find_manual_remedy(guest, state):
         return None
     (copy,) = state.find_copies(guest)
     node = state.node_of(guest) if guest.occupies else copy

@@ -28,6 +28,7 @@ from tests.support.ha_manager.states import (
     GIB,
     MANAGER,
     MIGRATE,
+    MONITOR,
     NODES,
     POWEROFF_HARD,
     USER,
@@ -149,6 +150,12 @@ def test_stopped_vms_are_moved_off_a_fenced_node_last_and_stay_off() -> None:
     ]
     assert steps(make_unresponsive(cloud(stopped), OFF)) == [(Action.MOVE_STOPPED, "vm1")]
     assert steps(make_unresponsive(cloud(replace(stopped, system_driver="ceph")), OFF)) == RELEASE
+
+
+@pytest.mark.parametrize(("action", "user", "moves"), [(MONITOR, -1, False), (POWEROFF_HARD, USER, True)])
+def test_vm_that_ended_after_its_fenced_nodes_last_report_moves_only_if_a_user_stopped_it(action, user, moves) -> None:
+    state = make_unresponsive(cloud(off(1, record(action, user)), node1=report(running=[1])), OFF)
+    assert steps(state) == ([(Action.MOVE_STOPPED, "vm1")] if moves else RELEASE)
 
 
 def test_vm_that_its_guest_shut_down_does_not_fail_over() -> None:

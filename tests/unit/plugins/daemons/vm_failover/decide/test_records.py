@@ -197,6 +197,11 @@ def test_vm_that_is_recorded_on_a_fenced_node_follows_its_copy():
     assert steps(make_unresponsive(astray(off(1)), OFF)) == [(Action.FOLLOW, "vm1")]
 
 
+def test_record_that_changed_after_the_last_report_of_its_fenced_node_is_corrected():
+    state = replace(astray(off(1)), unverified=frozenset({1}))
+    assert (steps(state), steps(make_unresponsive(state, OFF))) == ([], [(Action.FOLLOW, "vm1")])
+
+
 def counted(guest, *nodes):
     state = astray(guest, node2=report())
     return replace(state, nodes=[replace(one, vms=frozenset({1} if one.id in nodes else ())) for one in NODES])
