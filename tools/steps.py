@@ -58,6 +58,11 @@ def parallel(name: str, *arguments: str) -> Step:
     return Step(name, pytest(f"--numprocesses={WORKERS}", "--dist=loadfile", *arguments))
 
 
+def simulate(name: str, seeds: int) -> Step:
+    """Return a step that runs the HA manager's simulator with new seeds."""
+    return background(name, python("-m", "tests.support.ha_manager.model", str(seeds)))
+
+
 def timed(name: str) -> Step:
     return Step(name, pytest(TIMED_DIRECTORIES[name]), waits=True)
 
@@ -163,6 +168,7 @@ def other_scenarios(steps: Iterable[Step]) -> list[Step]:
 RACK_WITH_MONITORING = ("LAB_RACK_MONITORING=1", "PYTEST_ADDOPTS=-k 'not nas_boots_late'")
 SOAK = [
     Step("simulated-often", ["env", "STANDIN_RUNS=10000", *pytest("lab/standin/tests/simulated")]),
+    simulate("ha-seeds-often", 10000),
     Step("lab-hosts", pytest("lab/tests", "-m", "lab"), alone=True),
     Step("contract-whole", python("-m", "tests.contract"), alone=True),
     scenario("hyperconverged", suffix="checks-soak", markers=EVERY),
@@ -243,7 +249,7 @@ def list_release_steps(real: bool) -> list[Step]:
     reuses = [step(name, on_cloud(*tests), cloud) for name, tests in REUSES.items() if real or name in ON_THE_DOUBLE]
     first = scenario("hyperconverged", "ONE_SOURCE=standin", suffix="double", markers=QUICK)
     last = step("destroy", [*environment, "sh", "-ec", destroy], reuses)
-    return [*WITHOUT_HOSTS, PLAYS, *DAEMONS, SANITY, first, *cloud, *reuses, last]
+    return [*WITHOUT_HOSTS, PLAYS, *DAEMONS, SANITY, simulate("ha-seeds", 1000), first, *cloud, *reuses, last]
 
 
 REAL = os.environ.get("ONE_SOURCE", "") not in ("", "standin")

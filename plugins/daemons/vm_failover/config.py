@@ -8,6 +8,7 @@ from __future__ import annotations
 import json
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, fields
+from functools import cached_property
 from pathlib import Path
 
 from ...module_utils._gray.model import Networks
@@ -25,6 +26,11 @@ WAITS = f"{RUNTIME_DIRECTORY}/waits"
 # The measures against gray failures that the node agent requests, which the health report reads too.
 RELIEF_REQUEST = "/run/nebula-vm-agent/relief.json"
 ADDRESS_BOOK = "/var/lib/nebula-vm-failover/addresses.json"
+
+
+def _beside(setting: str, name: str) -> cached_property[Path]:
+    """Return an attribute for a file in the same directory as that of a setting."""
+    return cached_property(lambda config: Path(getattr(config, setting)).with_name(name))
 
 
 @dataclass(frozen=True)
@@ -69,6 +75,21 @@ class Config:
     deploy_script: str = DEPLOY_SCRIPT
     removes_stale_domains: bool = False
 
+    # The directory for the keys of the node agents, and the record of fencing and restarts for monitoring.
+    agent_keys, events = _beside("address_book", "keys"), _beside("address_book", "events.json")
+    # The directory in which a file names each fenced node, for oneadmin's SSH configuration.
+    fenced_nodes = _beside("waits", "fenced")
+    # The operations that make no progress.
+    stalls = _beside("waits", "stalls")
+    # Tells the API gate on which nodes each VM runs.
+    running = _beside("waits", "running.json")
+    # Offers the output of `status --json`.
+    status_socket = _beside("waits", "status.sock")
+    # Tells the patch `lost_stops` on which nodes this manager recovers operations.
+    acts = _beside("waits", "acts")
+    # The manager touches this file whenever it makes progress.
+    alive = _beside("waits", "alive")
+
     @classmethod
     def read(cls, path: str) -> Config:
         """Load the configuration from a JSON file."""
@@ -87,43 +108,3 @@ class Config:
     def cloud_addresses(self) -> set[str]:
         """The addresses of all hosts on all the cloud's networks."""
         return {address for addresses in self.networks.values() for address in addresses.values()}
-
-    @property
-    def agent_keys(self) -> Path:
-        """The directory for the keys of the node agents."""
-        return Path(self.address_book).with_name("keys")
-
-    @property
-    def events(self) -> Path:
-        """The file in which fencing and restarts are recorded for monitoring."""
-        return Path(self.address_book).with_name("events.json")
-
-    @property
-    def fenced_nodes(self) -> Path:
-        """The directory in which a file names each fenced node, for oneadmin's SSH configuration."""
-        return Path(self.waits).with_name("fenced")
-
-    @property
-    def stalls(self) -> Path:
-        """The file in which the manager lists the operations that make no progress."""
-        return Path(self.waits).with_name("stalls")
-
-    @property
-    def running(self) -> Path:
-        """The file that tells the API gate on which nodes each VM runs."""
-        return Path(self.waits).with_name("running.json")
-
-    @property
-    def status_socket(self) -> Path:
-        """The socket on which the manager offers the output of `status --json`."""
-        return Path(self.waits).with_name("status.sock")
-
-    @property
-    def acts(self) -> Path:
-        """The file that tells the patch `lost_stops` on which nodes this manager recovers operations."""
-        return Path(self.waits).with_name("acts")
-
-    @property
-    def alive(self) -> Path:
-        """The file that the manager touches whenever it makes progress."""
-        return Path(self.waits).with_name("alive")

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
+from functools import lru_cache
 from xml.etree import ElementTree
 
 from ...module_utils._api.client import Client
@@ -52,7 +53,11 @@ class HostPool:
     @classmethod
     def read(cls, oned: Client, clusters: str = "", monitoring: str = "") -> HostPool:
         """Fetch and parse the host pool. Placement requirements may refer to the two other documents."""
-        document = oned.call("one.hostpool.info")
+        return cls._parse(oned.call("one.hostpool.info"), clusters, monitoring)
+
+    @classmethod
+    @lru_cache(maxsize=1)
+    def _parse(cls, document: str, clusters: str, monitoring: str) -> HostPool:
         states, marks, leases, unfinished, reserved, closed = {}, {}, {}, {}, {}, {}
         absent = {}
         for item in ElementTree.fromstring(document).findall("HOST"):

@@ -174,8 +174,10 @@ class World:
         # The times at which the watchdog reset the node, and at which a leader concluded that it had.
         self.resets, self.fenced = [], []
         self.shuffle = lambda _parts: None
-        monkeypatch.setattr(watchdog, "time", SimpleNamespace(monotonic=self.uptime))
-        monkeypatch.setattr(watchdog, "write_durably", Path.write_bytes)
+        agent = SimpleNamespace(
+            now=self.uptime, lock=env().lock, write_durably=Path.write_bytes, read_bytes=Path.read_bytes
+        )
+        monkeypatch.setattr(watchdog, "env", lambda: agent)
         monkeypatch.setattr(watchdog, "log", lambda *_message: None)
         monkeypatch.setattr(env(), "now", lambda: self.now)
         monkeypatch.setattr(env(), "wait", lambda futures, _timeout: wait(futures, 0))

@@ -8,14 +8,12 @@ from __future__ import annotations
 import errno
 import json
 import secrets
-import threading
-import time
 from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 
-from ...lib.files import write_durably
 from ...lib.journal import ERROR, NOTICE, log
+from ..env import env
 from .device import Device
 from .lease import LEASE_S, WATCHDOG_S, StorageLease
 from .protocol import Order, Report
@@ -33,14 +31,14 @@ class Watchdog:
         self._storage = lease
         self._enabled = enabled
         self._devices = devices
-        self._lock = threading.Lock()
-        self._file_lock = threading.Lock()
+        self._lock = env().lock()
+        self._file_lock = env().lock()
         self._device: Device | None = None
         self._device_name = self._error = ""
         # The lease that a leader may rely on, and its successor after a revocation, until the zone records that.
         self._active = self._offered = ""
         with suppress(OSError, ValueError, TypeError):
-            self._active, self._device_name = json.loads(path.read_text(encoding="utf-8"))
+            self._active, self._device_name = json.loads(env().read_bytes(path))
         self._stored = self._active, self._device_name
         # Whether a killed agent without a lease may have left the device running.
         self._orphaned = bool(self._device_name) and not self._active
@@ -71,13 +69,13 @@ class Watchdog:
     def obey(self, order: Order) -> None:
         """Take the leader's renewal, and its acknowledgement of a new or released lease."""
         with self._lock:
-            if not 0 < order.confirmed <= time.monotonic():
+            if not 0 < order.confirmed <= env().now():
                 return
             self._renewed = max(self._renewed, order.confirmed)
             # A lease that this agent does not know must leave the zone first: revoking it would not stop the feeding.
             self._wanted = order.arm and bool(self._active or not order.lease)
             if self._releasing is not None:
-                if not order.lease and self._releasing < order.seen <= time.monotonic():
+                if not order.lease and self._releasing < order.seen <= env().now():
                     self._released()
             elif self._offered and order.lease == self._offered:
                 self._active, self._offered = self._offered, ""
@@ -87,14 +85,14 @@ class Watchdog:
         with self._lock:
             wanted = self._enabled and self._wanted
             if self._active and (self._error or not wanted) and self._releasing is None:
-                self._releasing = time.monotonic()
+                self._releasing = env().now()
             if self._orphaned and self._devices.is_running(self._device_name):
                 self._feed_device()
             self._orphaned = False
             if not self._active and not wanted:
                 self.stop_device()
                 self._error = ""
-            elif not self._active or not has_vms or time.monotonic() - self._renewed < LEASE_S:
+            elif not self._active or not has_vms or env().now() - self._renewed < LEASE_S:
                 self._expired = False
                 self._feed_device()
             elif self._device is None and not self._devices.is_running(self._device_name):
@@ -113,7 +111,7 @@ class Watchdog:
     def renew(self) -> None:
         """Create, renew or release the lease on the storage. Blocks while the storage hangs."""
         with self._lock:
-            active, offered, began = self._active, self._offered, time.monotonic()
+            active, offered, began = self._active, self._offered, env().now()
         lease = replace(self._storage, name=active)
         try:
             if not active:
@@ -163,7 +161,7 @@ class Watchdog:
         return lease
 
     def _acquire(self) -> None:
-        began, lease = time.monotonic(), self._create()
+        began, lease = env().now(), self._create()
         lease.remove_others()
         with self._file_lock:
             self._write(lease.name)
@@ -189,5 +187,5 @@ class Watchdog:
 
     def _write(self, lease: str) -> None:
         state = lease, self._device_name
-        write_durably(self._path, json.dumps(state).encode())
+        env().write_durably(self._path, json.dumps(state).encode())
         self._stored = state

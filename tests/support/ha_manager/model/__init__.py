@@ -1,2 +1,2 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A model of a cloud that drives the HA manager's decisions through random faults."""
+"""The simulator: the real HA manager in a modelled cloud with random faults. CONTRIBUTING.md says how to run it."""

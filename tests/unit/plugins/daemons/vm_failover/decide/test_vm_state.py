@@ -18,6 +18,7 @@ from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.state impo
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.vm_state import VmState, classify
 from ansible_collections.nebula.ha.plugins.module_utils._placement.scheduler import UNKNOWN
 
+from tests.support.ha_manager.model.faults import Event, draw
 from tests.support.ha_manager.model.run import Run
 from tests.support.ha_manager.states import (
     ACT_POLICY,
@@ -116,9 +117,10 @@ def test_simulated_runs_follow_the_table(monkeypatch):
         return found
 
     monkeypatch.setattr(rules, "apply_rules", check)
-    for seed in range(150):
+    outages = [Event(8, "route", seconds=20), Event(40, "nas", seconds=40), Event(42, "crash"), Event(90, "end")]
+    for seed in range(24):
         last = {}
-        Run(seed).play()
+        Run(seed, *(draw(seed) if seed > 2 else (("bmc",), outages))).play()
     for state in (VmState.RUNNING, VmState.WAITING, VmState.NO_STORAGE, VmState.STRANDED):
         assert {(state, successor) for successor in list_successors(state)} <= transitions
 

@@ -1,0 +1,98 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The real HA manager under random faults and commands, and proof that the simulator finds defects.
+
+No VM runs twice, none starts against its owner's stop, and nothing healthy is fenced, stopped or frozen. The status
+names each VM that is down. Once the faults end, every VM is as its owner asked, and every host is back in service.
+"""
+
+from __future__ import annotations
+
+import os
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.act import bookkeeping
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide import rules
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.state import Action
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.observe import writers
+
+from tests.support.ha_manager.model.faults import Event, draw
+from tests.support.ha_manager.model.run import Run
+from tests.support.ha_manager.model.shrink import explain, find_violation, shrink
+
+SEEDS = range(80)
+# The actions that few seeds reach, each with a setup and the events that lead to it.
+RARE = {
+    Action.RESET: (("bmc",), [Event(8, "broken"), Event(8, "power"), Event(260, "end")]),
+    Action.STOP: (("bmc",), [Event(8, "power"), Event(8, "poweroff"), Event(60, "end")]),
+    Action.STOP_AGAIN: (("bmc",), [Event(8, "poweroff"), Event(8, "leader"), Event(10, "end")]),
+    Action.DESTROY: (("bmc",), [Event(8, "libvirt", seconds=12), Event(8, "terminate"), Event(30, "end")]),
+    Action.RECREATE: (("bmc",), [Event(8, "power"), Event(8, "create"), Event(8, "create"), Event(60, "end")]),
+    Action.UNBLOCK: (("ceph",), [Event(8, "link", seconds=14), Event(8, "manager", writes=5), Event(40, "end")]),
+    Action.UPDATE_MARK: (("ceph",), [Event(8, "address", 0), Event(10, "link", 0, 30), Event(60, "end")]),
+    Action.GROW: (("bmc",), [Event(8, "resize"), Event(8, "leader"), Event(90, "end")]),
+    Action.MIGRATE: (("ceph", "shared hosts", "mitigation"), [Event(8, "loss"), Event(90, "end")]),
+    Action.UNPAUSE: (("bmc",), [Event(8, "io error"), Event(10, "end")]),
+    Action.FAIL: (("bmc",), [Event(8, "operation"), Event(8, "power"), Event(60, "end")]),
+}
+# A node writes to Ceph from an address that blocklisting misses, and loses its link.
+UNKNOWN_WRITER = [Event(8, "address"), Event(10, "link"), Event(90, "end")]
+# oned stores the history record of a migration, and its leader fails before the migration begins.
+UNBEGUN_MIGRATION = [Event(8, "unbegun"), Event(10, "end")]
+
+
+def test_invariants_hold_in_runs_that_reach_every_action():
+    reached = set()
+    for seed in SEEDS:
+        run = Run(seed, *draw(seed))
+        assert not find_violation(run), explain(seed)
+        reached |= set(run.actions)
+    assert reached | set(RARE) == set(Action)
+
+
+@pytest.mark.parametrize("action", RARE)
+def test_rare_action_is_reached(action):
+    assert any(action in Run(seed, *RARE[action]).play().actions for seed in range(20))
+
+
+def test_vm_that_is_moved_while_off_starts_despite_the_stale_lock_of_its_dead_node():
+    events = [Event(8, "pause"), Event(10, "power", seconds=12), Event(160, "death")]
+    run = Run(1, ("bmc", "ceph"), events).play()
+    assert [host is run.dead for host in run.cloud.writers(run.cloud.vms[1])] == [False]
+
+
+def test_second_copy_is_found_and_explained_without_the_check_of_writers(monkeypatch):
+    noise = [Event(6, "crash", 2), *UNKNOWN_WRITER[:2], Event(12, "slow", 3, 12), UNKNOWN_WRITER[2]]
+    assert not find_violation(Run(1, ("ceph",), noise))
+    monkeypatch.setattr(writers, "find_unexplained", lambda *_arguments: "")
+    assert find_violation(Run(1, ("ceph",), noise)) == "vm1 runs twice"
+    assert shrink(1, ("ceph",), noise) == UNKNOWN_WRITER
+
+
+@pytest.mark.parametrize(
+    ("module", "fix", "refused"),
+    [(rules, "correct_records", False), (bookkeeping, "close_history", True)],
+    ids=["recorded on the target for good", "listed as off, because oned refuses the move"],
+)
+def test_defects_that_real_runs_found_after_an_unbegun_migration_are_found(monkeypatch, module, fix, refused):
+    assert not find_violation(Run(1, ("bmc",), UNBEGUN_MIGRATION))
+    monkeypatch.setattr(module, fix, lambda *_arguments: [])
+    run = Run(1, ("bmc",), UNBEGUN_MIGRATION)
+    assert find_violation(run).startswith("vm1 keeps its wrong record")
+    assert any("is not available" in line for line in run.cloud.log) is refused
+
+
+def test_seed_has_the_same_run_in_every_process():
+    program = (
+        "from tests.support.ha_manager.model.shrink import Run, draw\n"
+        "for seed in (3, 6): print(*Run(seed, *draw(seed)).play().cloud.log, sep='\\n')"
+    )
+    root = Path(__file__).parents[5]
+    environments = ({**os.environ, "PYTHONHASHSEED": n, "PYTHONPATH": f"{root}/.cache/collections"} for n in "12")
+    first, second = (
+        subprocess.check_output([sys.executable, "-c", program], env=one, cwd=root) for one in environments
+    )
+    assert b"Restarting" in first
+    assert first == second
