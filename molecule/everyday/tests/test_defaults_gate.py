@@ -1,6 +1,7 @@
 """What the API gate and the firewall close by default."""
 
 import dataclasses
+import time
 
 import pytest
 
@@ -8,6 +9,7 @@ from tests.support.client.rpc import call
 from tests.support.everyday.settings import GROUP
 from tests.support.everyday.snapshots import take
 from tests.support.everyday.tenant import DONE, temporary_tenant
+from tests.support.guests.cloud import RUNNING
 from tests.support.zone.api import wait_for
 
 SELF, MERGE = -1, 1
@@ -52,6 +54,22 @@ def test_images_must_fit_beside_the_snapshots(site, stranger):
     small = stranger.api.call("one.image.allocate", "NAME=small TYPE=DATABLOCK SIZE=1 FORMAT=raw", datastore)
     stranger.wait_for_image(small)
     vm.act("terminate-hard", DONE)
+
+
+def test_scheduled_disk_snapshot_must_fit_beside_the_snapshots(site):
+    with temporary_tenant(site, "test_defaults_gate-scheduled", GROUP) as user:
+        vm = user.start("scheduled")
+        datastore, size = (int(vm.read().findtext(f"TEMPLATE/DISK/{key}")) for key in ("DATASTORE_ID", "SIZE"))
+        take(vm)
+        site.call("one.user.quota", user.id, f"DATASTORE=[ID={datastore},SIZE={3 * size - 1}]")
+        action = f'SCHED_ACTION=[ACTION=disk-snapshot-create, ARGS="0,nightly", TIME={int(time.time())}]'
+        user.api.call("one.vm.schedadd", vm.id, action)
+        user.wait("vm", vm.id, lambda found: "lacks 1 MiB" in found.findtext("USER_TEMPLATE/ERROR", ""))
+        vm.wait_for_state(RUNNING)
+        assert vm.read().find("SNAPSHOTS/SNAPSHOT") is None
+        site.call("one.user.quota", user.id, f"DATASTORE=[ID={datastore},SIZE={3 * size}]")
+        vm.change("POST", "disksnapshotcreate", disk=0, name="fits")
+        vm.act("terminate-hard", DONE)
 
 
 def test_ordinary_local_account_reaches_only_the_public_api(site):

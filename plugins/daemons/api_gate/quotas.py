@@ -130,7 +130,7 @@ async def _measure(call: Call, template: Element, lookups: Lookups) -> Counter[s
         size = _read_number(disk, "SIZE")
         if call.method == "one.vm.diskresize":
             size = _parse_number(call.string(3)) - size
-        return Counter({_find_quota(disk, call.method == "one.vm.disksaveas"): size})
+        return Counter({snapshot_quota.find_quota(disk, call.method == "one.vm.disksaveas"): size})
     if call.method == "one.image.restore":
         return Counter({str(call.number(2)): max(await _measure_backup(call, template, lookups), 1)})
     if call.method == "one.image.clone":
@@ -158,7 +158,8 @@ def _measure_stored(stored: Element) -> Counter[str]:
     demand: Counter[str] = Counter()
     for disk in snapshot_quota.list_writable(stored).values():
         if disk.findtext("PERSISTENT") != "YES":
-            demand[_find_quota(disk)] += _read_number(disk, "SIZE") + _read_number(disk, "DISK_SNAPSHOT_TOTAL_SIZE")
+            size = _read_number(disk, "SIZE") + _read_number(disk, "DISK_SNAPSHOT_TOTAL_SIZE")
+            demand[snapshot_quota.find_quota(disk)] += size
     return demand
 
 
@@ -199,11 +200,6 @@ async def _measure_disks(disks: list[Element], lookups: Lookups, copies_images: 
                 candidates[key] = max(candidates[key], size, _read_number(image, "SIZE"))
         demand += candidates
     return demand
-
-
-def _find_quota(disk: Element, becomes_image: bool = False) -> str:
-    is_image = becomes_image or "RBD" in map(disk.findtext, ("TYPE", "DISK_TYPE"))
-    return disk.findtext("DATASTORE_ID", "") if is_image and not snapshot_quota.is_volatile(disk) else VOLATILE
 
 
 def _is_named(image: Element, disk: Element) -> bool:

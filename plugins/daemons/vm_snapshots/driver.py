@@ -14,6 +14,7 @@ import secrets
 import shlex
 import subprocess
 import sys
+from collections.abc import Collection
 from xml.etree.ElementTree import Element, fromstring, tostring
 
 from ...module_utils._api.client import ALL_OWNERS, CallError, Client, CredentialsError, read_session
@@ -21,7 +22,7 @@ from ...module_utils._opennebula.node_scripts import read_node_scripts
 from ...module_utils._opennebula.patch_table import is_switched_off
 from ...module_utils._system.ssh_command import ssh_command
 from ..lib.disks.rbd import DiskError
-from ..lib.disks.snapshot_quota import uses_ceph
+from ..lib.disks.snapshot_quota import count_usage, find_room, uses_ceph
 from . import rules
 
 NODE_PROGRAM = "/usr/local/lib/nebula-ha/vm-snapshots/node"
@@ -46,13 +47,13 @@ def run_on(host: str, command: list[str], stdin: str) -> str:
     return subprocess.run(ssh, input=script, stdout=subprocess.PIPE, encoding="utf-8", check=True).stdout
 
 
-def check_quotas(vm: Element) -> None:
-    """Apply the quotas of the VM's owner and group. oneadmin and its group have none."""
+def check_quotas(vm: Element, keys: Collection[str]) -> None:
+    """Apply these quotas of the VM's owner and group. oneadmin and its group have none."""
     for kind, key in (("user", "UID"), ("group", "GID")):
         number = int(vm.findtext(key, ""))
-        if number and rules.find_room(vm, account := ask(f"one.{kind}.info", number)):
+        if number and (rooms := find_room(account := ask(f"one.{kind}.info", number), keys)):
             pool = ask("one.vmpool.infoextended", number if kind == "user" else ALL_OWNERS, ALL, ALL, ALL)
-            rules.check_quota(vm, account, pool)
+            rules.check_quota(vm, account, pool, rooms)
 
 
 def perform(message: str, arguments: list[str]) -> str:
@@ -66,7 +67,7 @@ def perform(message: str, arguments: list[str]) -> str:
         raise DiskError(f"Cannot {action} a snapshot on Ceph while one_workarounds_off lists {PATCHES[action]}.")
     if action == "create":
         rules.check_disks(vm)
-        check_quotas(vm)
+        check_quotas(vm, count_usage([vm]))
     directory = f"{DATASTORES}/{vm.findtext(f'{rules.HISTORY}/DS_ID')}/{number}"
     output = run_on(host, [NODE_PROGRAM, action, directory], tostring(vm).decode())
     if action != "revert":

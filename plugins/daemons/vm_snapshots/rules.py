@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from xml.etree.ElementTree import Element
 
 from ..lib.disks import snapshot_quota
@@ -59,18 +59,13 @@ def check_disks(vm: Element) -> None:
             raise DiskError(f"Disk {number} is not in Ceph, unlike the others. Take disk snapshots instead.")
 
 
-def find_room(vm: Element, account: Element) -> dict[str, int]:
-    """Return the MiB that are left by oned's count, for each quota of a USER or GROUP that limits the VM's disks."""
-    return snapshot_quota.find_room(account, snapshot_quota.count_usage([vm]))
-
-
-def check_quota(vm: Element, account: Element, vms: Iterable[Element]) -> None:
-    """Refuse a VM's new snapshot unless all snapshots of the account fit at their disks' full size.
+def check_quota(vm: Element, account: Element, vms: Iterable[Element], rooms: Mapping[str, int]) -> None:
+    """Refuse a new snapshot unless all VM snapshots of the account fit into `rooms` at their disks' full size.
 
     oned counts a disk snapshot so, but has no setting that charges a VM's snapshot to an image datastore.
     """
     others = (one for one in snapshot_quota.list_owned(account, vms) if one.findtext("ID") != vm.findtext("ID"))
     usage = snapshot_quota.count_usage([vm, *others])
-    for key, room in find_room(vm, account).items():
-        if usage[key] > room:
+    for key, room in rooms.items():
+        if usage[key] > max(room, 0):
             raise DiskError(snapshot_quota.describe_lack(account, key, usage[key] - room))

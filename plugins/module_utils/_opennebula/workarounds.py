@@ -173,7 +173,7 @@ TABLE = (
         54,
         "any user can act as an administrator, and forge attributes",
         "all",
-        ("api_gate", "balancer", "loopback_proxy", "leader_services"),
+        ("api_gate", "balancer", "loopback_proxy", "leader_services", "patches"),
         "api_gate",
     ),
     Workaround(

@@ -3,7 +3,8 @@
   nebula.ha.service:
     files: >-
       {{ lookup('nebula.ha.program', 'vm_snapshots', directory=__patches_snapshots, executable=true,
-      launchers={__patches_snapshots ~ '/driver': 'driver', __patches_snapshots ~ '/node': 'node'})
+      launchers={__patches_snapshots ~ '/driver': 'driver', __patches_snapshots ~ '/node': 'node',
+      __patches_snapshots ~ '/disk_quota': 'disk_quota'})
       | combine(lookup('nebula.ha.program', 'disk_lock', directory=__patches_disk_lock, executable=true,
       launchers={__patches_disk_lock ~ '/check': 'check'})) }}
   when: group_names | intersect(['frontends', 'nodes']) | length > 0

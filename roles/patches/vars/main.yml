@@ -347,6 +347,18 @@ __patches_table:
       {{ dict(['remotes/tm/ceph/'] | product(['mvds', 'cpds', 'snap_create', 'snap_revert'], ['.shared']) | map('join')
       | product([lookup('nebula.ha.template', 'ceph_action.sh.j2')])) }}
 
+  # The API gate's quota for such snapshots also limits scheduled disk snapshots.
+  - name: snapshot_quota
+    switch: api_gate
+    enabled: "{{ 'api_gate' | nebula.ha.works_around }}"
+    files: [lib/ruby/nebula_snapshot_quota.rb]
+    edits:
+      - paths: [lib/mads/one_tm.rb]
+        line: require 'nebula_snapshot_quota'
+        before: ^if __FILE__ ==
+    needs:
+      lib/mads/one_tm.rb: [TransferManagerDriver#do_transfer_action/3]
+
   # A guest that is paused for such a snapshot is reported as running. A late report would leave the VM SUSPENDED, without failover.
   - name: snapshot_pause
     enabled: "{{ 'snapshot_pause' | nebula.ha.works_around }}"

@@ -27,6 +27,12 @@ def is_volatile(disk: Element) -> bool:
     return _read(disk, "TYPE") in ("FS", "SWAP")
 
 
+def find_quota(disk: Element, becomes_image: bool = False) -> str:
+    """Return the quota to which oned charges a disk, or an image that is saved from it."""
+    is_image = becomes_image or "RBD" in map(disk.findtext, ("TYPE", "DISK_TYPE"))
+    return disk.findtext("DATASTORE_ID", "") if is_image and not is_volatile(disk) else VOLATILE
+
+
 def list_writable(vm: Element) -> dict[str, Element]:
     """Return the disks to which a guest can write, by ID."""
     disks = (one for one in vm.findall("TEMPLATE/DISK") if _read(one, "READONLY") != "YES")
