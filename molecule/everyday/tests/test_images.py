@@ -110,6 +110,19 @@ def test_image_that_names_a_file_of_oneadmin_is_refused(tenant: Tenant, site: Si
         site.shell(leader, f"rm {marker}")
 
 
+def test_administrators_image_that_names_another_file_is_refused(tenant: Tenant, site: Site) -> None:
+    leader, path = site.leader().name, f"/var/tmp/overlay-{secrets.token_hex(4)}"  # noqa: S108
+    create = f"qemu-img create -q -f qcow2 -F raw -b {path}.marker {path}"
+    site.shell(leader, f"printf %1048576s marker >{path}.marker && {create} && chmod 644 {path} {path}.marker")
+    try:
+        with pytest.raises(AssertionError, match="depends on a parent disk or on other files"):
+            site.call(
+                "one.image.allocate", to_xml({"NAME": "overlay", "PATH": path}), tenant.find("datastore", "default")
+            )
+    finally:
+        site.shell(leader, f"rm {path} {path}.marker")
+
+
 class Redirect(http.server.BaseHTTPRequestHandler):
     def do_GET(self) -> None:
         self.send_response(302)

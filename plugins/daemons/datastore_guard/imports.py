@@ -1,7 +1,7 @@
 # Copyright: Nebula HA contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Import tenants' images through the sandboxes, because the driver would download and convert them as oneadmin.
+"""Import images through the sandboxes, because the driver would download and convert them as oneadmin.
 
 The guard opens the source and the results, and reads only the header of the finished image. Where this host writes to
 the datastore, it stores the image too, so that nothing guesses its format.
@@ -25,11 +25,12 @@ from pathlib import Path
 from typing import Any
 from xml.etree.ElementTree import Element
 
+from ...module_utils._network.destinations import ANY_HOST
 from ...module_utils._system.sandbox import CONVERT, DOWNLOAD, Job, SandboxError, read_settings
 from ..lib import disk_formats
 from ..lib.workspace import MIB
 from . import ceph, sources, staging
-from .policy import RefusedError, check_local_file
+from .policy import RefusedError, check_local_file, is_administrators
 from .staging import Result
 
 GATE_PORT, GATE_CONNECT_S, GATE_S = 2652, 2.0, 10.0
@@ -69,7 +70,6 @@ def _find_room(request: Element) -> float | None:
 
 
 def _open_file(request: Element, path: str) -> int:
-    check_local_file(request)
     sources.check_directory(request, real := os.path.realpath(path))
     try:
         # Opening a FIFO would block.
@@ -83,10 +83,14 @@ def _open_file(request: Element, path: str) -> int:
 
 
 def _run(
-    request: Element, orders: dict[str, Any], outputs: list[int], seconds: float, watch: Callable[[], None]
+    request: Element, is_tenants: bool, orders: dict[str, Any], outputs: list[int], watch: Callable[[], None]
 ) -> dict[str, Any]:
-    """Have a sandbox read an image's source, which another may download for it, and return its reply."""
+    """Have a sandbox read an image's source, which another may download for it, and return its reply.
+
+    An administrator may name more sources than a tenant, but their content is trusted no more.
+    """
     source, download = sources.read_source(request, time.time()), None
+    seconds = COPY_S if outputs else MEASURE_S
     with ExitStack() as jobs:
         with ExitStack() as files:
             if source.is_url:
@@ -96,11 +100,14 @@ def _run(
                 with suppress(OSError):
                     fcntl.fcntl(pipe, fcntl.F_SETPIPE_SZ, MIB)
                 settings = read_settings()
-                settings |= {"mirrors": [*settings["mirrors"], *source.mirrors], "rate": sources.read_rate(request)}
+                mirrors = [*settings["mirrors"], *source.mirrors] if is_tenants else [ANY_HOST]
+                settings |= {"mirrors": mirrors, "rate": sources.read_rate(request)}
                 download = jobs.enter_context(closing(Job(DOWNLOAD, seconds, watch)))
                 download.start({**settings, "action": "download", "url": source.location}, [pipe])
                 length = download.receive().get("length")
             else:
+                if is_tenants:
+                    check_local_file(request)
                 file = _open_file(request, source.location)
                 files.callback(os.close, file)
                 length = os.fstat(file).st_size
@@ -154,7 +161,7 @@ def _prepare(request: Element, directory: Path, is_direct: bool) -> tuple[Path, 
         # qemu-img opens the descriptors again, as another user. The directory keeps everybody else out.
         for file in files:
             os.fchmod(file, 0o666)
-        reply = _run(request, orders, files, COPY_S, watch)
+        reply = _run(request, not is_administrators(request), orders, files, watch)
         index = int(bool(reply.get("converted")))
         if orders["format"] not in ("", reply.get("format")):
             raise RefusedError("The image was not converted.")
@@ -178,21 +185,20 @@ def _hand_over(request: Element, path: Path) -> Element:
 
 
 class Imports:
-    """The answers to STAT and CP for tenants' images. `drive` has the driver answer a request."""
+    """The answers to STAT and CP. `drive` has the driver answer a request."""
 
     def __init__(self) -> None:
         self._copies = threading.Semaphore(MAX_COPIES)
         self._shares: dict[str, threading.Semaphore] = {}
 
-    def measure(self, request: Element, drive: Drive) -> Result:
+    def measure(self, request: Element) -> Result:
         """Return an image's size in MiB."""
-        if (room := _find_room(request)) is None:
-            return drive(request)
+        room = _find_room(request)
         orders = {**sources.describe_content(request), "action": "measure"}
-        size = _run(request, orders, [], MEASURE_S, lambda: None).get("size")
+        size = _run(request, room is not None, orders, [], lambda: None).get("size")
         if not isinstance(size, int) or not 0 < size <= sources.MAX_SIZE:
             raise RefusedError(f"The image is empty, damaged or larger than {sources.MAX_SIZE // 2**40} TiB.")
-        if size > room * MIB:
+        if room is not None and size > room * MIB:
             raise RefusedError(
                 f"The image exceeds the {room} MiB that snapshots leave of the quota. Delete a snapshot."
             )

@@ -117,7 +117,7 @@ class Relay:
             if not sources.needs_sandbox(action, request):
                 result = drive(request)
             elif action == "STAT":
-                result = self._imports.measure(request, drive)
+                result = self._imports.measure(request)
             else:
                 result = self._imports.copy(request, image, drive)
         except (RefusedError, SandboxError, OSError, ValueError, re.error) as error:

@@ -1,7 +1,7 @@
 # Copyright: Nebula HA contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Decide where a tenant's image comes from, and what is made of it. No I/O."""
+"""Decide where an image comes from, and what is made of it. No I/O."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from xml.etree.ElementTree import Element
 
 from ...module_utils._network.destinations import parse_mirror
 from ..lib.workspace import MIB
-from .policy import ADMINISTRATOR, BACKUP_ORIGIN, BACKUP_SCHEME, REMOTE_URL, RefusedError, is_administrators
+from .policy import ADMINISTRATOR, BACKUP_ORIGIN, BACKUP_SCHEME, REMOTE_URL, RefusedError
 
 # The largest file of ext4, and so of most workspaces.
 MAX_SIZE = 16 * 2**40
@@ -45,7 +45,7 @@ def _setting(request: Element, name: str) -> str:
 
 
 def needs_sandbox(action: str, request: Element) -> bool:
-    """Return whether a request that the policy has admitted may read a tenant's file. STAT names no user."""
+    """Return whether a request that the policy has admitted reads a file from outside the cloud."""
     path = request.findtext("IMAGE/PATH", "")
     if request.findtext("DATASTORE/DS_MAD") in DRIVERS_WITHOUT_COPY:
         return False
@@ -53,7 +53,7 @@ def needs_sandbox(action: str, request: Element) -> bool:
     from_backups = request.findtext("DATASTORE/TYPE") == BACKUP_DATASTORE or request.findtext(BACKUP_ORIGIN)
     if BACKUP_SCHEME.match(path) or (from_backups and REMOTE_URL.match(path) and not HTTP_URL.match(path)):
         return False
-    return action == "STAT" or (action == "CP" and not is_administrators(request))
+    return action in ("STAT", "CP")
 
 
 def _find_marketplace(request: Element) -> Element | None:
@@ -92,7 +92,7 @@ def read_source(request: Element, now: float) -> Source:
             key, secret, region = (market.findtext(one, "") for one in ("ACCESS_KEY_ID", "SECRET_ACCESS_KEY", "REGION"))
             path = sign_s3(url, key, secret, region, now)
     if not path.startswith("/") and not HTTP_URL.match(path):
-        raise RefusedError("A user's image must be an upload, or have an HTTP or HTTPS URL.")
+        raise RefusedError("An image must be an upload or a file, or have an HTTP or HTTPS URL.")
     return Source(path, tuple(mirrors))
 
 
@@ -125,6 +125,9 @@ def describe_conversion(request: Element, is_direct: bool) -> dict[str, Any]:
         # The driver converts to raw once, and would probe a raw file.
         wanted = "raw" if is_direct else "qcow2"
     elif request.findtext("IMAGE/TYPE") == CDROM or (_setting(request, "CONVERT") or "yes").lower() != "yes":
+        wanted = ""
+    elif request.findtext("IMAGE/TEMPLATE/LUKS_SECRET"):
+        # Like the driver, leave a LUKS volume raw: QEMU decrypts the file itself, not a qcow2's content.
         wanted = ""
     else:
         wanted = _setting(request, "DRIVER")

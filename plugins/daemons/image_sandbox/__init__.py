@@ -1,4 +1,4 @@
 # Copyright: Nebula HA contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Download, unpack and convert one tenant's image for the datastore guard, as a user who owns nothing."""
+"""Download, unpack and convert one image for the datastore guard, as a user who owns nothing."""

@@ -14,6 +14,8 @@ from urllib.parse import urlsplit
 from .proxy import parse_network
 
 PORTS = {"http": 80, "https": 443}
+# The mirror of an administrator's download. parse_mirror refuses it.
+ANY_HOST = "*"
 NAT64 = ip_network("64:ff9b::/96")
 GLOBAL_UNICAST = ip_network("2000::/3")
 # Python calls most of this network global before 3.11.10.
@@ -81,8 +83,8 @@ class Destinations:
     mirrors: tuple[str, ...] = ()
 
     def is_mirror(self, host: str, port: int) -> bool:
-        """Return whether the operator has listed this very name or address."""
-        return host in self.mirrors or format_endpoint(host, port) in self.mirrors
+        """Return whether the operator has listed this very name or address, or all hosts are open."""
+        return any(one in self.mirrors for one in (ANY_HOST, host, format_endpoint(host, port)))
 
     def admits(self, address: str, port: int, is_local: bool = False) -> bool:
         """Return whether an address may be reached. A listed network never opens the cloud's own hosts."""

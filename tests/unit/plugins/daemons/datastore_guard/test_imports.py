@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Tenants' images, from the guard's input to the datastore, with the real qemu-img."""
+"""Images, from the guard's input to the datastore, with the real qemu-img."""
 
 import bz2
 import gzip
@@ -9,11 +9,12 @@ import lzma
 import os
 import subprocess
 import tarfile
+import tempfile
 import zipfile
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.datastore_guard import imports
-from ansible_collections.nebula.ha.plugins.daemons.datastore_guard.policy import RefusedError
+from ansible_collections.nebula.ha.plugins.daemons.datastore_guard.policy import TEMPORARY, RefusedError
 from ansible_collections.nebula.ha.plugins.module_utils._health.checks import images as health
 from ansible_collections.nebula.ha.plugins.module_utils._health.probes import ProbeError
 from ansible_collections.nebula.ha.plugins.module_utils._system import sandbox
@@ -199,12 +200,35 @@ def test_only_a_regular_file_in_an_offered_directory_is_read(importer, tmp_path)
     assert "HTTP or HTTPS" in importer.refuse("lxd://images.invalid/a")
 
 
-def test_administrators_images_and_restores_go_to_the_driver(importer):
+@pytest.mark.parametrize("way", ["url", "file"])
+@pytest.mark.parametrize("kind", ["backing file", "data file", "extent"])
+def test_administrators_image_that_refers_to_another_file_is_refused(importer, dependent, kind, way):
     importer.gate.pages["/importing"] = b"false"
-    url = f"{importer.internal.url}/image"
-    assert importer.ask("STAT", url) == importer.ask("CP", url, image={"GID": 0}) == (True, "driver")
-    importer.gate.pages["/importing"] = b"true"
-    assert importer.ask("STAT", "restic://100/3/0:0a1b2c3d/disk.0", driver="restic", kind=3) == (True, "driver")
+    assert "depends on a parent disk" in importer.refuse(importer.offer(dependent[kind], way), image={"GID": 0})
+
+
+def test_administrator_imports_from_an_internal_server_and_from_every_safe_directory(importer, tmp_path):
+    importer.gate.pages["/importing"] = b"false"
+    importer.internal.pages["/image"] = DATA
+    with tempfile.NamedTemporaryFile(dir=TEMPORARY, buffering=0) as file:
+        file.write(DATA)
+        options = {"image": {"GID": 0}, "store": {"SAFE_DIRS": TEMPORARY}}
+        for path in (f"{importer.internal.url}/image", file.name):
+            assert importer.create(path, **options)[2].read_bytes() == DATA
+    for path in importer.list_files():
+        path.unlink()
+    assert "RESTRICTED_DIRS" in importer.refuse(convert(tmp_path, "disk", "raw"), **options)
+
+
+def test_luks_volume_stays_raw_in_a_qcow2_datastore(importer):
+    url, image = importer.offer(b"LUKS\xba\xbe" + DATA), {"GID": 0, "TEMPLATE": {"LUKS_SECRET": "uuid"}}
+    assert importer.create(url, image=image, store={"DRIVER": "qcow2"})[1] == "raw"
+
+
+def test_restores_go_to_the_driver(importer):
+    url = "restic://100/3/0:0a1b2c3d/disk.0"
+    assert importer.ask("STAT", url, driver="restic", kind=3) == (True, "driver")
+    assert importer.ask("CP", url, image={"GID": 0}) == (True, "driver")
 
 
 def test_image_must_fit_into_the_room_that_the_gate_reports(importer):

@@ -37,6 +37,8 @@ top = sys.argv[1]
 staging.DEFAULT_DIRECTORY, staging.UPLOADS, staging.REMOTES, relay.DATASTORES = f"{top}/disk", top, top, f"{top}/none"
 relay.main([], f"{top}/driver")
 """
+# The driver itself copies only backups.
+BACKUP = "restic://100/3/0:0a1b2c3d/disk.0"
 # Takes part of the reserve, and keeps the file open as a download does.
 OVERFLOW = "fallocate -l 37M image; flock image sleep 60"
 
@@ -50,7 +52,7 @@ class Guard:
     def __init__(self, process, disk):
         self.process, self.disk = process, disk
 
-    def send(self, script, driver="ceph", image=7, action="CP", path="", bridge="node1", template=""):
+    def send(self, script, driver="ceph", image=7, action="CP", path=BACKUP, bridge="node1", template=""):
         template += f"<BRIDGE_LIST>{bridge}</BRIDGE_LIST><POOL_NAME>pool</POOL_NAME>" if driver == "ceph" else ""
         text = request(driver, template, f"<GID>0</GID><PATH>{path}</PATH><SCRIPT>{script}</SCRIPT>", self.disk)
         self.process.stdin.write(f"{action}  {image} {base64.b64encode(text.encode()).decode()}\n")
@@ -184,17 +186,17 @@ def test_driver_chooses_the_bridge(guard, tmp_path):
 
 def test_restore_that_does_not_fit_is_stopped(guard):
     script = "cd $TMPDIR; mkdir restore; cd restore; flock image sh -c 'fallocate -l 37000K image; sleep 60'"
-    assert "Not enough free space" in guard.ask(script, path="restic://100/3/0:0a1b2c3d/disk.0")
+    assert "Not enough free space" in guard.ask(script)
     wait_until("the cleanup", lambda: guard.used() == 0)
 
 
 @pytest.mark.parametrize("owner", ["", ".user-5"])
-def test_upload_is_deleted_after_its_copy_and_other_sources_stay(guard, tmp_path, owner):
+def test_upload_is_deleted_even_after_a_failed_copy_and_other_sources_stay(guard, tmp_path, owner):
     (tmp_path / "web1").mkdir()
     other, upload = tmp_path / "web1/disk.img", tmp_path / "web1" / ("a" * 32 + owner)
     for path in (other, upload):
         path.touch()
-        assert guard.ask(f"cp {path} image", path=path).startswith("CP SUCCESS")
+        assert "RESTRICTED_DIRS" in guard.ask("", path=path, template="<RESTRICTED_DIRS>/</RESTRICTED_DIRS>")
     wait_until("the deletion", lambda: not upload.exists())
     assert other.exists()
 
