@@ -24,6 +24,8 @@ EXEMPT = {
     "ignore_errors: true": ["tests/unit/plugins/callback/test_phases.py"],  # lets a task fail on purpose
     "except Exception": [
         "plugins/daemons/vm_failover/env.py",  # passes the exception on to another thread
+        "tests/support/ha_manager/model/tasks.py",  # the same, for a simulated thread
+        "tests/support/ha_manager/model/shrink.py",  # reports it as a seed's finding
         "plugins/daemons/api_gate/changes.py",  # passes it on to the web hosts
         "plugins/daemons/lib/cloud/fuse_mount.py",  # passes it on to the reader, as an I/O error
     ],

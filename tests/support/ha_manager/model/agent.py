@@ -122,6 +122,7 @@ class Agent(Files):
             frozenset(host.domains),
             frozenset([vm for vm, outcome in host.outcomes.items() if outcome == "stopped"]),
             frozenset([vm for vm, outcome in host.outcomes.items() if outcome == "failed"]),
+            settled="slow" not in host.faults or self._world.random.random() < 0.7,
             shutting_down=bool(host.reboots_at),
             drivers_idle=bool(host.reboots_at),
             disk_failed=host.disk_failed and now - host.disk_failed,

@@ -387,7 +387,8 @@ class Cloud:
             return vm.id in host.jobs
         if vm.state in STOPS:
             assert vm.deployed or vm.id not in host.domains, f"the stop of vm{vm.id} misses its QEMU"
-            asked = vm.last.user == USER or vm.stopped or vm.may_stay_off > vm.astray or vm.raced or self.stops_all
+            asked = vm.last.user == USER or vm.stopped or vm.raced or self.stops_all
+            asked |= vm.may_stay_off and not vm.astray
             assert asked or vm.id not in host.domains or host.blocklisted, f"the healthy vm{vm.id} is stopped"
             hard = vm.last.action != POWERED_OFF
             if "libvirt" in host.faults:

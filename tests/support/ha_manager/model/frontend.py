@@ -183,7 +183,7 @@ class Shell:
         elif command.startswith("ps "):
             jobs = (vm for vm, end in host.jobs.items() if end > cloud.now)
             driven = (vm.id for vm in cloud.vms if vm.due is not None and host is self._world.leader)
-            listing = "".join(f"2{vm} 30 9 bash -s\n3{vm} 2{vm} 9 virsh one-{vm}\n" for vm in jobs)
+            listing = "".join(f"2{vm} 1 9 bash -s\n3{vm} 2{vm} 9 virsh one-{vm}\n" for vm in jobs)
             return DRIVER + listing + "".join(f"6{vm} 50 9 ssh one-{vm}\n" for vm in driven)
         elif command.startswith("ip "):
             listed = [{"family": "inet", "local": ip, "prefixlen": 24, "scope": "global"} for ip in host.addresses]

@@ -124,6 +124,8 @@ class Run(World):
         if writers:
             if vm.astray and (writers != [cloud.host(vm)] or vm.state not in (*UP, *LONG)):
                 return "keeps its wrong record"
+            if vm.stopped and not (vm.may_start or vm.raced):
+                return "runs against its owner's stop"
             if vm.is_filtered and vm.id not in writers[0].rules:
                 return "runs without its firewall rules"
             return "stays paused" if vm.protected and vm.id in writers[0].paused else ""
@@ -190,9 +192,10 @@ class Run(World):
 
     def _check_status(self, config, oned):
         """Check that the command `status` names each VM that should run and does not, even an unprotected one."""
-        began = self.cloud.now
+        began, marks = self.cloud.now, [host.mark for host in self.hosts]
         found = evaluate(status.read_state(config, oned), self.policy, Setup(frozenset(config.addresses))).vms
         states = {vm.id: vm.state for vm in found}
-        for vm, since in self._absent.items():
+        # The command reads the nodes and the zone at different moments.
+        for vm, since in self._absent.items() if marks == [host.mark for host in self.hosts] else ():
             is_named = states.get(vm) == DOWN or vm in self.down
             assert is_named or began - since < REPORT_S, f"vm{vm} is down, but its status is {states.get(vm)}"

@@ -156,6 +156,9 @@ class World:
             host.power_off()
             host.power_on(now + self.random.choice((12, BOOT_S)))
         host.up = host.powered and now >= host.booted
+        if host.up and now < host.booted + 4:
+            # libvirt starts after the network and the agent.
+            host.faults.setdefault("libvirt", host.booted + 4)
         has_storage = host.up and "storage" not in host.faults and "nas" not in host.faults
         if has_storage != host.has_storage or not host.up:
             host.has_storage, host.storage_changed = has_storage, now

@@ -32,6 +32,8 @@ RARE = {
     Action.RECREATE: (("bmc",), [Event(8, "power"), Event(8, "create"), Event(8, "create"), Event(60, "end")]),
     Action.UNBLOCK: (("ceph",), [Event(8, "link", seconds=14), Event(8, "manager", writes=5), Event(40, "end")]),
     Action.UPDATE_MARK: (("ceph",), [Event(8, "address", 0), Event(10, "link", 0, 30), Event(60, "end")]),
+    Action.MOVE_STOPPED: (("bmc",), [Event(8, "poweroff"), Event(20, "death")]),
+    Action.ABANDON: (("bmc",), [Event(8, "reboot"), Event(20, "end")]),
     Action.GROW: (("bmc",), [Event(8, "resize"), Event(8, "leader"), Event(90, "end")]),
     Action.MIGRATE: (("ceph", "shared hosts", "mitigation"), [Event(8, "loss"), Event(90, "end")]),
     Action.UNPAUSE: (("bmc",), [Event(8, "io error"), Event(10, "end")]),
