@@ -21,6 +21,7 @@ from typing import TYPE_CHECKING, TypeVar
 from ...module_utils._opennebula import node_scripts
 from ...module_utils._system import atomic_file, mounts
 from ..lib import events, files, oned_kill, process, small_packets, ssh
+from ..lib.journal import WARNING, log
 from . import ping
 from .agent.lease import StorageLease
 from .agent.protocol import Channel
@@ -60,6 +61,7 @@ class Environment:
     def __init__(self) -> None:
         # Set when a background call has ended, so that the manager's loop continues at once.
         self.finished = self.event()
+        self._unwritten: set[Path] = set()
 
     def start(self, loop: Callable[[], object]) -> None:
         """Run a loop in a thread. An exception ends the program."""
@@ -91,15 +93,21 @@ class Environment:
         return Bmc(settings, wanted=wanted)
 
     def publish(self, path: Path, text: str, renew: bool = False) -> None:
-        """Replace a runtime file if its text differs. Errors are ignored: a full /run must not stop failover."""
-        with suppress(OSError):
+        """Replace a runtime file if its text differs. An error is logged once: a full /run must not stop failover."""
+        try:
             if (files.read_text(path) or "") != text.strip():
                 atomic_file.write_atomically(path, text.encode(), mode=0o644)
             elif renew:
                 path.touch()
+        except OSError as error:
+            if path not in self._unwritten:
+                log(f"Cannot write {path}: {error}", WARNING)
+            self._unwritten.add(path)
+        else:
+            self._unwritten.discard(path)
 
     def mark(self, path: Path, present: bool = True) -> None:
-        """Create or touch a runtime file, or remove it. Errors are ignored too."""
+        """Create or touch a runtime file, or remove it. Errors are ignored."""
         with suppress(OSError):
             (path.touch if present else path.unlink)()
 

@@ -10,8 +10,16 @@ from dataclasses import replace
 
 from ....module_utils._health.vm_protection import STORAGE
 from ....module_utils._placement.scheduler import ACTIVE, GROUP, RUNNING, UNKNOWN, Guest, Node, Plan, after, place
-from ..agent.protocol import Report
-from .desired import FAILOVER_ATTRIBUTE, failover_enabled, find_copy, has_failed_stop, is_up, should_run, stays_up
+from .desired import (
+    FAILOVER_ATTRIBUTE,
+    MONITOR,
+    failover_enabled,
+    find_copy,
+    has_failed_stop,
+    is_up,
+    should_run,
+    stays_up,
+)
 from .faults import STORAGE_NAMES, accepts_vms, find_stalled_storage, storage_uptime
 from .operations import end_after_fencing
 from .state import BLOCKLISTED, Action, ClusterState, Decision, Policy, Step, notify, perform
@@ -19,6 +27,8 @@ from .vm_state import Vm, VmState
 
 # EPILOG and EPILOG_FAILURE. Such a VM only waits for its node to delete its disks.
 TERMINATING = (11, 40)
+# History records have whole seconds, and the clock is read after the nodes.
+ROUNDING_S = 2
 
 
 class Planner:
@@ -122,9 +132,10 @@ def evacuate(node: Node, vms: Sequence[Vm], state: ClusterState, policy: Policy,
     stopped = [guest for guest in stopped if not find_blocker(guest, state, policy, blocklisted)]
     steps += [repeat_stop(guest, node) for guest in stopped if is_up(guest) and has_failed_stop(guest, state)]
     if not steps:
-        # A VM that oned has found off since the node's last report stays, because only that node knows if it crashed.
-        ran = state.last_reports.get(node.name, Report()).running
-        off = [one for one in stopped if not is_up(one) and not (one.id in ran and one.history[-1].user < 0)]
+        # oned may reach a returning node first. A VM that it finds off stays, as only that node knows if it crashed.
+        silent = state.clock - state.unresponsive[node.name] - ROUNDING_S
+        unknown = [one for one in stopped if one.history[-1].action == MONITOR and one.history[-1].run_ended > silent]
+        off = [one for one in stopped if not is_up(one) and one not in unknown]
         steps = [
             Step(Action.MOVE_STOPPED, node, guest, target, message=f"Moving the stopped {guest} to {target.name}")
             for guest, target in planner.place(node, off).moves

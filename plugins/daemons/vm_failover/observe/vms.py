@@ -13,6 +13,7 @@ from ....module_utils._api.client import ALL_OWNERS, CallError, Client, Errno
 from ....module_utils._api.vm_document import read_vm
 from ....module_utils._placement.scheduler import Guest, parse_guests
 from ....module_utils._placement.vm_pool import parse_guest
+from ..decide.desired import EDITS
 from ..env import env
 
 ALL = -1
@@ -54,21 +55,24 @@ def phase(guest: Guest) -> tuple[object, ...]:
     return guest.node, guest.vm_state, guest.state, *last
 
 
-def _run(guest: Guest) -> tuple[int, ...]:
-    """Return a value that changes whenever a VM is started or moved."""
-    return guest.node, *(record.seq for record in guest.history[-1:])
-
-
 @dataclass(frozen=True)
 class Entry:
-    """A VM, and the monotonic times at which it was first seen in its phase and with its last history record."""
+    """A VM, and the monotonic times at which it was first seen in its phase and with each last history record."""
 
     guest: Guest
     since: float
-    started: float
+    records: dict[int, float]
     # Whether the VM has its whole history, and whether it has been in its phase since the cache was filled.
     complete: bool
     inherited: bool
+
+    @property
+    def started(self) -> float:
+        """When the VM was first seen after its last start or move. A snapshot or backup adds a record, too."""
+        *earlier, first = self.guest.history
+        while earlier and earlier[-1].action in EDITS and earlier[-1].node == first.node:
+            first = earlier.pop()
+        return min(when for seq, when in self.records.items() if seq >= first.seq)
 
 
 class VmCache:
@@ -113,8 +117,8 @@ class VmCache:
         known = (self.entries if guest.occupies else self.detached).get(guest.id)
         if known is None or phase(known.guest) != phase(guest):
             now = env().now()
-            started = known.started if known and _run(known.guest) == _run(guest) else now
-            return Entry(guest, now, started, complete, not self._filled)
+            records = {guest.history[-1].seq: now} | (known.records if known else {})
+            return Entry(guest, now, records, complete, not self._filled)
         if known.complete and not complete:
             # The pool lacks the earlier history records, from which these are derived.
             old = known.guest

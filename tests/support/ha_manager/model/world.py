@@ -155,10 +155,10 @@ class World:
             self.cloud.note(f"  {host.name} resets")
             host.power_off()
             host.power_on(now + self.random.choice((12, BOOT_S)))
-        host.up = host.powered and now >= host.booted
-        if host.up and now < host.booted + 4:
-            # libvirt starts after the network and the agent.
-            host.faults.setdefault("libvirt", host.booted + 4)
+        was_up, host.up = host.up, host.powered and now >= host.booted
+        # libvirt starts after the agent, and may follow it at once.
+        if host.up and not was_up and (delay := self.random.choice((0, 0, 2, 4, 12))):
+            host.faults.setdefault("libvirt", now + delay)
         has_storage = host.up and "storage" not in host.faults and "nas" not in host.faults
         if has_storage != host.has_storage or not host.up:
             host.has_storage, host.storage_changed = has_storage, now

@@ -65,6 +65,13 @@ def test_vm_that_is_moved_while_off_starts_despite_the_stale_lock_of_its_dead_no
     assert [host is run.dead for host in run.cloud.writers(run.cloud.vms[1])] == [False]
 
 
+def test_guest_that_shuts_down_during_a_snapshot_stays_off_when_its_node_dies():
+    events = [Event(16, "operation"), Event(24, "guest shutdown"), Event(26, "power"), Event(58, "end")]
+    run = Run(974038252, ("bmc", "watchdog", "group"), events).play()
+    assert any("Failing the interrupted DISK_SNAPSHOT" in line for line in run.cloud.log)
+    assert not run.cloud.writers(run.cloud.vms[1])
+
+
 def test_second_copy_is_found_and_explained_without_the_check_of_writers(monkeypatch):
     noise = [Event(6, "crash", 2), *UNKNOWN_WRITER[:2], Event(12, "slow", 3, 12), UNKNOWN_WRITER[2]]
     assert not find_violation(Run(1, ("ceph",), noise))

@@ -152,9 +152,18 @@ def test_stopped_vms_are_moved_off_a_fenced_node_last_and_stay_off() -> None:
     assert steps(make_unresponsive(cloud(replace(stopped, system_driver="ceph")), OFF)) == RELEASE
 
 
-@pytest.mark.parametrize(("action", "user", "moves"), [(MONITOR, -1, False), (POWEROFF_HARD, USER, True)])
-def test_vm_that_ended_after_its_fenced_nodes_last_report_moves_only_if_a_user_stopped_it(action, user, moves) -> None:
-    state = make_unresponsive(cloud(off(1, record(action, user)), node1=report(running=[1])), OFF)
+@pytest.mark.parametrize("last_report", [report(running=[1]), None], ids=["same leader", "new leader"])
+@pytest.mark.parametrize(
+    ("last", "moves"),
+    [
+        (record(MONITOR), False),
+        (record(MONITOR, ago=10), False),
+        (record(MONITOR, ago=20), True),
+        (record(POWEROFF_HARD, USER), True),
+    ],
+)
+def test_vm_that_oned_finds_off_as_its_fenced_node_returns_is_not_moved_as_stopped(last_report, last, moves) -> None:
+    state = make_unresponsive(cloud(off(1, last), node1=last_report), OFF, seconds=9.5)
     assert steps(state) == ([(Action.MOVE_STOPPED, "vm1")] if moves else RELEASE)
 
 

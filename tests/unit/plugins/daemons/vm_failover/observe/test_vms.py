@@ -5,7 +5,10 @@ from __future__ import annotations
 
 from unittest.mock import Mock
 
+import pytest
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.observe.vms import VmCache
+
+from tests.support.ha_manager.simulated_site import BACKUP, MONITOR
 
 RECORD = "<HISTORY><SEQ>{0}</SEQ><HID>{0}</HID><DS_ID>10{0}</DS_ID><TM_MAD>shared</TM_MAD></HISTORY>"
 VM = "<VM><ID>1</ID><STATE>3</STATE><LCM_STATE>8</LCM_STATE><HISTORY_RECORDS>{}</HISTORY_RECORDS></VM>"
@@ -21,3 +24,31 @@ def test_move_between_datastores_still_counts_as_a_copy_after_the_pool_is_read_a
     cache.complete([1])
     cache.read_pool()
     assert cache.entries[1].guest.copies_files
+
+
+@pytest.mark.parametrize("pool_first", [False, True])
+@pytest.mark.parametrize(
+    ("records", "restarted"),
+    [
+        ([(0, BACKUP), (0, BACKUP), (0, 0)], False),
+        ([(0, MONITOR), (0, BACKUP), (0, 0)], True),
+        ([(0, BACKUP), (0, MONITOR), (0, 0)], True),
+        ([(0, BACKUP), (1, 0)], True),
+    ],
+    ids=["backups", "resume and backup", "backup and resume", "other node"],
+)
+def test_history_record_of_a_backup_does_not_count_as_a_new_start(records, restarted, pool_first) -> None:
+    def call(method, *_arguments):
+        return (
+            VM.format("".join(history)) if method == "one.vm.info" else f"<VM_POOL>{VM.format(history[-1])}</VM_POOL>"
+        )
+
+    record = "<HISTORY><SEQ>{}</SEQ><HID>{}</HID><ACTION>{}</ACTION></HISTORY>"
+    cache, history = VmCache(Mock(call=call)), [record.format(0, 0, 0)]
+    cache.read_pool()
+    before = cache.entries[1].started
+    history = [record.format(seq, *one) for seq, one in enumerate(records)]
+    if pool_first:
+        cache.read_pool()
+    cache.update([1])
+    assert (cache.entries[1].started > before) is restarted
