@@ -3,11 +3,10 @@
 
 from __future__ import annotations
 
-import json
 import os
 from collections.abc import Callable, Iterator, Mapping
 from concurrent.futures import Future
-from contextlib import contextmanager, nullcontext
+from contextlib import nullcontext
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 from types import SimpleNamespace
@@ -18,12 +17,14 @@ from ansible_collections.nebula.ha.plugins.daemons.lib import process, ssh
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover import account
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agent.protocol import SHARE, Report
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.config import Config
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.env import Environment, complete, env, install
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.env import Environment, complete, env
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.observe import monitor
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.service import HaManager
 
 from tests.support.doubles.oned import SESSION, Refused
 from tests.support.doubles.pools import ERROR, MONITORED, Node, Pools, attributes
+from tests.support.ha_manager.installation import write_config
+from tests.support.ha_manager.model.tasks import installed
 
 # STATE and LCM_STATE.
 RUNNING, UNKNOWN, POWEROFF, BOOT_FAILED = (3, 3), (3, 16), (8, 0), (3, 36)
@@ -262,16 +263,6 @@ class Cloud(Pools):
         return number
 
 
-@contextmanager
-def installed(environment: Environment) -> Iterator[None]:
-    former = env()
-    install(environment)
-    try:
-        yield
-    finally:
-        install(former)
-
-
 @dataclass
 class Shell:
     """SSH through the program on the PATH, except for the other front-end's answer about a node."""
@@ -402,25 +393,13 @@ def site(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Site]:
     agent.write_text(FENCE_AGENT)
     agent.chmod(0o755)
     bmc.write_text("on\n")
-    (tmp_path / "leads").write_text("1")
     (tmp_path / "ssh").write_text(f'#!/bin/sh\ncase "$*" in *"-O exit"*) echo "$*" >>{tmp_path}/closed ;; esac\n')
     (tmp_path / "ssh").chmod(0o755)
     monkeypatch.setenv("PATH", f"{tmp_path}:{os.environ['PATH']}")
     with Cloud(datastores={0: {"SHARED": "YES"}}) as cloud:
-        values: dict[str, Any] = {
-            "endpoint": cloud.url,
-            "leads": str(tmp_path / "leads"),
-            "addresses": {"node0": "192.0.2.1", "node1": "192.0.2.2"},
-            "boards": {"node0": {"agent": str(agent), "state": str(bmc)}},
-            "witnesses": ["fe2"],
-            "program": "nebula-vm-failover",
-            "policy": {"reports": False},
-            "waits": str(tmp_path / "waits"),
-            "address_book": str(tmp_path / "addresses.json"),
-        }
-        (tmp_path / "config").write_text(json.dumps(values))
-        found = Site(cloud, tmp_path, Config.read(str(tmp_path / "config")))
-
+        addresses = {"node0": "192.0.2.1", "node1": "192.0.2.2"}
+        path = write_config(tmp_path, cloud.url, addresses, boards={"node0": {"agent": str(agent), "state": str(bmc)}})
+        found = Site(cloud, tmp_path, Config.read(path))
         with installed(found):
             found.restart()
             yield found

@@ -10,6 +10,7 @@ from concurrent.futures import Future, wait
 from contextlib import suppress
 from functools import partial
 from pathlib import Path
+from threading import Lock
 from types import SimpleNamespace
 from urllib.parse import urlsplit
 
@@ -21,11 +22,14 @@ from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agent.protocol im
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agent.service import RELEASE_TIMEOUT_S
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.config import Config
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.state import Policy
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.env import env
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.env import Environment, env
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.hosts import LEASE_ATTRIBUTE
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.observe.monitor import Link, Sample
 from ansible_collections.nebula.ha.plugins.module_utils._api.client import CallError
 from ansible_collections.nebula.ha.plugins.module_utils._api.model import ServerState
+
+from .model.agent import Device
+from .model.tasks import installed
 
 NODE = "node1"
 FRONTENDS = ("fe1", "fe2", "fe3")
@@ -36,37 +40,6 @@ BOOT_S = 15
 class NoResponseError(CallError):
     def __init__(self):
         Exception.__init__(self, "no response")
-
-
-class Device:
-    """The kernel's watchdog. Opening feeds it, and so does a close without the magic character."""
-
-    name, timeout = "watchdog0", 10
-
-    def __init__(self, world):
-        self.world = world
-        self.deadline = None
-        self.held = False
-
-    def open(self, _timeout, _preferred):
-        assert not self.held
-        self.held = True
-        self.feed()
-        return self
-
-    def is_running(self, name):
-        return name == self.name and self.deadline is not None
-
-    def feed(self):
-        self.deadline = self.world.now + self.timeout
-
-    def stop(self):
-        self.deadline, self.held = None, False
-
-    def abandon(self):
-        if self.held:
-            self.feed()
-        self.held = False
 
 
 class Executor:
@@ -88,25 +61,42 @@ class Executor:
         return future
 
 
-class Frontend:
+class Frontend(Environment):
     """A simulated oned, and the part of the HA manager that drives Leases as fencing.py does."""
 
     def __init__(self, world, name):
+        super().__init__()
         self.world, self.name = world, name
         self.term, self.leads, self.session = 1, False, ""
         self.isolated = False
         self.restart()
+
+    def now(self):
+        return self.world.now
+
+    def wait(self, futures, _timeout):
+        return wait(futures, 0)
+
+    def pool(self, _workers):
+        return Executor(self.world)
+
+    def read_text(self, _leads):
+        return "1" if self.leads else None
+
+    def client(self, endpoint, *_more):
+        return self.world.frontends[urlsplit(endpoint).hostname]
 
     def restart(self, enabled=True):
         peers = {name: name for name in FRONTENDS if name != self.name}
         settings = {"frontends": peers, "share": str(self.world.share), "watchdog": enabled}
         config = Config(f"http://{self.name}:2633/RPC2", self.name, {NODE: NODE}, {}, (), "", Policy(), **settings)
         self.links = {NODE: Link()}
-        self.leases = leases.Leases(config, self, self)
+        with installed(self):
+            self.leases = leases.Leases(config, self, self)
         self.sample, self.contact = None, self.world.now
 
     def raft_status(self):
-        if self.world.caller is not self and (self.isolated or self.world.caller.isolated):
+        if env() is not self and (self.isolated or env().isolated):
             raise NoResponseError
         return SimpleNamespace(state=ServerState.LEADER if self.leads else ServerState.FOLLOWER, term=self.term)
 
@@ -152,15 +142,14 @@ class Frontend:
                 self.leases.request(NODE, True)
 
     def update(self):
-        self.world.caller = self
-        with suppress(CallError):
+        with installed(self), suppress(CallError):
             self.leases.update()
 
 
 class World:
     """The simulated node, front-ends and storage. Time passes in steps of one second."""
 
-    def __init__(self, directory: Path, monkeypatch):
+    def __init__(self, directory: Path):
         self.now = 1000.0
         self.share, self.state = directory / "share", directory / "watchdog.json"
         (self.share / DIRECTORY).mkdir(parents=True)
@@ -174,18 +163,12 @@ class World:
         # The times at which the watchdog reset the node, and at which a leader concluded that it had.
         self.resets, self.fenced = [], []
         self.shuffle = lambda _parts: None
-        agent = SimpleNamespace(
-            now=self.uptime, lock=env().lock, write_durably=Path.write_bytes, read_bytes=Path.read_bytes
+        # The node's environment, which a test installs.
+        self.node = SimpleNamespace(
+            now=self.uptime, lock=Lock, write_durably=Path.write_bytes, read_bytes=Path.read_bytes
         )
-        monkeypatch.setattr(watchdog, "env", lambda: agent)
-        monkeypatch.setattr(watchdog, "log", lambda *_message: None)
-        monkeypatch.setattr(env(), "now", lambda: self.now)
-        monkeypatch.setattr(env(), "wait", lambda futures, _timeout: wait(futures, 0))
-        monkeypatch.setattr(env(), "pool", lambda _workers: Executor(self))
-        monkeypatch.setattr(env(), "read_text", lambda name: "1" if self.frontends[name].leads else None)
-        monkeypatch.setattr(env(), "client", lambda endpoint, *_more: self.frontends[urlsplit(endpoint).hostname])
         self.frontends = {name: Frontend(self, name) for name in FRONTENDS}
-        self.caller = self.leader = self.frontends["fe1"]
+        self.leader = self.frontends["fe1"]
         self.leader.leads = True
         self.lose_power(boot_s=0)
 
@@ -257,7 +240,7 @@ class World:
     def run(self, seconds):
         for _second in range(seconds):
             self.now += 1
-            if self.device.deadline is not None and self.now >= self.device.deadline:
+            if self.device.has_fired():
                 self.resets.append(self.now)
                 self.lose_power()
             if self.starts is not None and self.now >= self.starts:

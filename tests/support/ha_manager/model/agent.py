@@ -11,10 +11,10 @@ from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agent.lease impor
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agent.protocol import CEPH, SHARE, Report
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agent.watchdog import Watchdog
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide import holds
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.env import env, install
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.env import install
 from ansible_collections.nebula.ha.plugins.module_utils._gray import model as gray
 
-from .tasks import Process
+from .tasks import Process, installed
 
 
 class Files(Process):
@@ -30,25 +30,35 @@ class Files(Process):
 
 
 class Device:
-    """The kernel's watchdog."""
+    """The kernel's watchdog. Opening feeds it, and so does a close without the magic character."""
 
     name, timeout = "watchdog0", WATCHDOG_S
 
-    def __init__(self, host, clock):
-        self._host, self._clock = host, clock
+    def __init__(self, clock):
+        self._clock, self.deadline, self.held = clock, None, False
 
-    def open(self, *_options):
+    def open(self, _timeout, _preferred):
+        assert not self.held
+        self.held = True
         self.feed()
         return self
 
-    def is_running(self, _name):
-        return bool(self._host.resets_at)
+    def is_running(self, name):
+        return name == self.name and self.deadline is not None
+
+    def has_fired(self):
+        return self.deadline is not None and self.deadline <= self._clock.now
 
     def feed(self):
-        self._host.resets_at = self._clock.now + self.timeout
+        self.deadline = self._clock.now + self.timeout
 
     def stop(self):
-        self._host.resets_at = 0
+        self.deadline, self.held = None, False
+
+    def abandon(self):
+        if self.held:
+            self.feed()
+        self.held = False
 
 
 @dataclass(frozen=True)
@@ -93,7 +103,7 @@ class Agent(Files):
         if "watchdog" in world.setup:
             install(self)
             lease = MemoryLease(host.leases, host.name, "")
-            self.watchdog = Watchdog(Path("watchdog.json"), lease, True, Device(host, world.clock))
+            self.watchdog = Watchdog(Path("watchdog.json"), lease, True, host.device)
 
     def tick(self):
         """Feed the watchdog. An agent that is told to stop first releases its lease."""
@@ -132,11 +142,9 @@ class Agent(Files):
             relief=holds.list_in_force(host.holds),
         )
         if self.watchdog:
-            caller = env()
-            install(self)
-            self.watchdog.obey(order)
-            report = self.watchdog.describe(report)
-            install(caller)
+            with installed(self):
+                self.watchdog.obey(order)
+                report = self.watchdog.describe(report)
         return report
 
     def _survey(self):

@@ -17,6 +17,8 @@ USERS = {"oneadmin": one.ONEADMIN, "ada": one.USER, account.NAME: one.MANAGER}
 # STATE, for the model's states that are not LCM states.
 VM_STATES = {one.OFF: 8, one.PENDING: 1, one.DONE: 6, one.UNDEPLOYED: 9}
 RECOVERIES = {0: "fail", 1: "succeed", 2: "retry", 4: "recreate"}
+# The longest time from the manager's last reading of a VM to its command.
+RACE_S = 4
 
 
 def tags(**values):
@@ -112,7 +114,7 @@ class Api:
         return self._describe(self.cloud.vms[number], self.cloud.vms[number].history)
 
     def _describe(self, vm, records):
-        vm.changed_unseen = False
+        vm.changed_unseen, vm.read_at = False, self.cloud.now
         history = "".join([
             f"<HISTORY><SEQ>{it.seq}</SEQ><HID>{it.node}</HID><HOSTNAME>node{it.node}</HOSTNAME><TM_MAD>shared</TM_MAD>"
             f"<ACTION>{it.action}</ACTION><UID>{it.user}</UID><STIME>{it.began}</STIME><RSTIME>{it.run_began}</RSTIME>"
@@ -150,7 +152,7 @@ class Api:
         cloud, vm = self.cloud, self._open(number)
         cloud.check_acting(f"{name} of vm{number}")
         # oned has no conditional command, so of two that are sent at the same moment either may win.
-        vm.raced |= vm.changed_unseen
+        vm.raced |= vm.changed_unseen and cloud.now - vm.read_at <= RACE_S
         assert vm.raced or not (vm.state in one.LONG and cloud.progresses(vm)), f"the work on vm{number} is ended"
         if not getattr(cloud, name)(vm, *arguments):
             raise Refused("This action is not available for the VM's state")

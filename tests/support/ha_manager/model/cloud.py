@@ -41,11 +41,13 @@ class Host:
 
     def __init__(self, number: int, name: str) -> None:
         self.id, self.name, self.addresses = number, name, (f"192.0.2.{number + 1}", f"198.51.100.{number + 1}")
-        self.powered, self.booted, self.boots, self.reboots_at, self.resets_at = True, 0, 0, 0, 0
+        self.powered, self.booted, self.boots, self.reboots_at = True, 0, 0, 0
         # When each current fault ends, and the front-end to which the fault "route" cuts the path.
         self.faults, self.cut_from = {}, None
         # When the storage last came or went, the root disk failed, and a fault last justified fencing.
         self.has_storage, self.storage_changed, self.disk_failed, self.last_bad, self.was_gray = True, 0, 0, 0, False
+        # When the current series of such faults began, and the leader's manager last could not renew its lease.
+        self.first_bad = self.last_unled = 0
         # Whether the host has booted, whether the leader reaches it, and whether its own oned runs.
         self.up = self.reachable = self.serves = True
         # The VMs with a QEMU, how the others ended, those that libvirt has paused, and those with firewall rules.
@@ -53,7 +55,7 @@ class Host:
         # When the work of each VM's long operation ends. It outlasts the leader, but not the host's power.
         self.jobs = {}
         self.client, self.blocklisted, self.held = f"{self.addresses[1]}:0/1", False, False
-        self.agent = self.manager = self.leads = None
+        self.agent = self.device = self.manager = self.leads = None
         self.key, self.files, self.published, self.leases, self.holds = b"key", {}, {}, {}, {}
         # The zone's record. `leftovers` are VMs that the host counts although they are elsewhere.
         self.template, self.status, self.error, self.probe_due, self.leftovers = {}, 0, False, 0, set()
@@ -91,7 +93,8 @@ class Host:
         for vm in list(self.domains):
             self.end(vm, "failed")
         self.powered = self.up = self.reachable = self.serves = self.held = False
-        self.reboots_at = self.resets_at = self.disk_failed = 0
+        self.reboots_at = self.disk_failed = 0
+        self.device.stop()
         self.boots, self.leads, self.jobs, self.holds, self.published = self.boots + 1, None, {}, {}, {}
         self.client = f"{self.addresses[1]}:0/{self.boots + 1}"
         self.faults.pop("hang", None)
@@ -121,15 +124,17 @@ class Vm:
     may_start: bool = False
     may_stay_off: bool = False
     boots: int = 0
-    # Whether an operator or a fault has separated the VM from its record. The disk lock then refuses other starts.
+    # Whether an operator or a fault has separated the VM from its record.
     astray: bool = False
     # Whether the VM has yet to run for the first time, and whether OpenNebula has the name of its domain.
     new: bool = False
     deployed: bool = True
-    resumed_by: int = NOBODY
+    # Who has last asked for its start.
+    starter: int = NOBODY
     template: dict[str, str] = field(default_factory=dict)
-    # Whether its owner has acted since the manager last read it, and whether a command of the manager followed that.
+    # Whether its owner has acted since the manager last read it, when that was, and whether a command followed at once.
     changed_unseen: bool = False
+    read_at: int = 0
     raced: bool = False
     # The user who holds its lock, and who should; the host and Ceph client that have last opened its disk.
     locked_by: int | None = None
@@ -146,7 +151,7 @@ class Vm:
 
     @property
     def sender(self) -> int:
-        return self.resumed_by if self.last.action == RESUMED else self.last.user
+        return self.starter if self.last.action == RESUMED else self.last.user
 
     @property
     def last(self) -> HistoryRecord:
@@ -180,6 +185,8 @@ class Cloud:
         self.changed = self.now
 
     def set_pause(self, pause: str) -> None:
+        if not pause and self.pause.startswith("shutdown"):
+            self.stops_all = False
         self.pause, self.paused_at = pause, self.paused_at if self.pause else self.now
 
     def check_acting(self, what: str) -> None:
@@ -274,11 +281,13 @@ class Cloud:
             self._enter(vm, UNDEPLOYED)
 
     def resume(self, vm: Vm, user: int) -> bool:
-        if vm.state != OFF:
-            return vm.state == UNDEPLOYED and self._enter(vm, PENDING)
+        if vm.state not in (OFF, UNDEPLOYED):
+            return False
+        vm.starter = user
+        if vm.state == UNDEPLOYED:
+            return self._enter(vm, PENDING)
         # oned records a resume under the VM's owner.
         self._add_record(vm, vm.last.node, action=RESUMED, user=USER, run_began=self.now)
-        vm.resumed_by = user
         vm.boots += 1
         return self._enter(vm, BOOT_POWEROFF)
 
@@ -296,7 +305,7 @@ class Cloud:
         else:
             if vm.state == UNKNOWN:
                 vm.record(action=MIGRATED, user=user, run_ended=self.now)
-                vm.boots += 1
+                vm.boots, vm.starter = vm.boots + 1, user
             self._add_record(vm, target.id, action=MIGRATED, user=user)
         return self._enter(vm, {RUNNING: MIGRATE, OFF: MOVE_OFF, UNKNOWN: MOVE_UNKNOWN}[vm.state])
 
@@ -388,7 +397,6 @@ class Cloud:
         if vm.state in STOPS:
             assert vm.deployed or vm.id not in host.domains, f"the stop of vm{vm.id} misses its QEMU"
             asked = vm.last.user == USER or vm.stopped or vm.raced or self.stops_all
-            asked |= vm.may_stay_off and not vm.astray
             assert asked or vm.id not in host.domains or host.blocklisted, f"the healthy vm{vm.id} is stopped"
             hard = vm.last.action != POWERED_OFF
             if "libvirt" in host.faults:
@@ -417,7 +425,8 @@ class Cloud:
             if not source.reachable or vm.id not in source.domains or "libvirt" in source.faults:
                 return False
             source.end(vm.id, "migrated")
-        elif vm.astray and self.writers(vm):
+        elif vm.astray and self.writers(vm) and vm.starter == USER:
+            # The API gate, which is not modelled, refuses a user's start of a VM that runs elsewhere.
             return False
         else:
             assert not vm.stopped or vm.may_start or vm.raced, f"vm{vm.id} is started against its user's stop"

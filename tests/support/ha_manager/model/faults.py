@@ -11,7 +11,7 @@ from ansible_collections.nebula.ha.plugins.daemons.vm_failover import commands
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.act.shutdown import Shutdown
 from ansible_collections.nebula.ha.plugins.module_utils._api.client import CallError
 
-from .cloud import LONG, MIGRATE, MIGRATIONS, OFF, RESIZE, RUNNING, UNDEPLOYED, UP, USER
+from .cloud import LONG, MIGRATE, MIGRATIONS, OFF, RESIZE, RUNNING, STOPS, UNDEPLOYED, UP, USER
 from .frontend import Frontend
 from .world import SESSION
 
@@ -143,6 +143,7 @@ def _affect_host(cloud, kind, host):
         host.key += b"x"
     elif kind == "agent crash" and host.agent:
         host.agent.killed = True
+        host.device.abandon()
     elif kind == "firewall":
         host.rules.clear()
 
@@ -159,7 +160,8 @@ def _affect_qemu(cloud, kind, vm, end):
         writer.end(vm.id, "stopped")
         vm.stopped, vm.stopped_on, vm.changed_unseen = True, writer, True
         # Until oned has seen a start succeed, nothing tells the guest's shutdown from an earlier one.
-        vm.may_start |= vm.state not in (*UP, MIGRATE, *LONG)
+        stopping = vm.state in STOPS and vm.last.user == USER
+        vm.may_start |= vm.state not in (*UP, MIGRATE, *LONG) and not stopping
 
 
 def _affect_zone(world, kind, host, seconds):

@@ -9,11 +9,12 @@ from functools import partial
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover import commands, status
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agent.protocol import Report
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.protection import Setup, evaluate
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.env import env, install
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.env import env
 from ansible_collections.nebula.ha.plugins.module_utils._health.vm_protection import DOWN
 
 from .cloud import BOOT_POWEROFF, BOOT_S, BUSY, EPILOG_FAILURE, LONG, MIGRATIONS, MONITORED, OFF, RESUMED, RUNNING, UP
 from .faults import FOREVER, inject, operate
+from .tasks import installed
 from .world import World
 
 # The time after which the status must name a VM that has stopped running, and for which all must stay well.
@@ -38,16 +39,12 @@ class Run(World):
         """Nothing is buffered."""
 
     def play(self):
-        former = env()
-        try:
-            with redirect_stderr(self), redirect_stdout(self):
-                try:
-                    self._inject_all()
-                    self._recover()
-                finally:
-                    self.clock.close()
-        finally:
-            install(former)
+        with installed(env()), redirect_stderr(self), redirect_stdout(self):
+            try:
+                self._inject_all()
+                self._recover()
+            finally:
+                self.clock.close()
         return self
 
     def _inject_all(self):
@@ -122,7 +119,7 @@ class Run(World):
         if vm.locked_by != vm.lock_owner:
             return "has lost its lock"
         if writers:
-            if vm.astray and (writers != [cloud.host(vm)] or vm.state not in (*UP, *LONG)):
+            if writers != [cloud.host(vm)] or vm.state not in (*UP, *LONG):
                 return "keeps its wrong record"
             if vm.stopped and not (vm.may_start or vm.raced):
                 return "runs against its owner's stop"

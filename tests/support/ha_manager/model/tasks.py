@@ -3,13 +3,24 @@
 
 from __future__ import annotations
 
+from contextlib import contextmanager
 from heapq import heappop, heappush
 from itertools import count
 from math import inf
 from types import SimpleNamespace
 
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.env import Environment, install
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.env import Environment, env, install
 from greenlet import GreenletExit, getcurrent, greenlet
+
+
+@contextmanager
+def installed(environment):
+    former = env()
+    install(environment)
+    try:
+        yield
+    finally:
+        install(former)
 
 
 class Clock:

@@ -14,7 +14,7 @@ from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.holds impo
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.state import Policy
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.service import HaManager
 
-from .agent import Agent
+from .agent import Agent, Device
 from .api import Api
 from .cloud import BOOT_S, TICK_S, Cloud, Host
 from .frontend import Frontend
@@ -23,6 +23,8 @@ from .tasks import Clock, Signal
 SESSION = "oneadmin:secret"
 # A fencing that has begun may still hit a host that has worked for this long. A watchdog takes longer.
 LATE_S, LATE_RESET_S = 16, 50
+# A fault that lasts no longer than this justifies no fencing.
+BRIEF_S = 4
 
 
 class Manager(HaManager):
@@ -71,6 +73,8 @@ class World:
         # The last report of each host that the leader has received, and the hosts whose last packet was lost.
         self.heard, self._dropped = {}, set()
         self.actions, self.down = Counter(), {}
+        for host in self.hosts:
+            host.device = Device(self.clock)
         for host in self.frontends:
             host.files = {self.configure(host).agent_keys / node.name: node.key for node in cloud.hosts.values()}
             host.files[Path(DEPLOY_SCRIPT)] = b"nebula_repeated_deploy.sh"
@@ -129,9 +133,10 @@ class World:
 
     def check_fencing(self, host, how, late=LATE_S):
         self.cloud.note(f"  {host.name} is {how}")
-        # A fencing that the zone has recorded is completed in any case.
-        if not host.mark or host.mark == "on":
+        # A fencing that has taken effect is completed in any case. The zone records a blocklisting in advance.
+        if host.mark != "off" and not host.blocklisted:
             assert self.cloud.now - host.last_bad <= late, f"the healthy {host.name} is {how}"
+            assert host.last_bad - host.first_bad >= BRIEF_S, f"{host.name} is {how} for a brief fault"
 
     def kill_oned(self, host, seconds):
         host.faults["oned"], host.serves = self.cloud.now + seconds, False
@@ -149,9 +154,11 @@ class World:
                 host.power_on(now + BOOT_S)
         for vm in sorted(host.domains)[:1] if host.reboots_at else ():
             host.end(vm, "stopped")
-        if 0 < host.resets_at <= now and now - host.storage_changed > LATE_RESET_S and host.has_storage:
+        # A watchdog rightly resets a host that has lost both its storage and the leader.
+        kept = host.storage_changed if host.has_storage else now, host.last_unled
+        if host.device.has_fired() and now - min(kept) > LATE_RESET_S:
             self.check_fencing(host, "reset by its watchdog", LATE_RESET_S)
-        if 0 < host.reboots_at <= now or 0 < host.resets_at <= now:
+        if 0 < host.reboots_at <= now or host.device.has_fired():
             self.cloud.note(f"  {host.name} resets")
             host.power_off()
             host.power_on(now + self.random.choice((12, BOOT_S)))
@@ -196,6 +203,8 @@ class World:
             cloud.note(f"  {self.leader.name} leads")
         for host in self.hosts:
             host.reachable = bool(self.leader) and self.connects(self.leader, host) and "hang" not in host.faults
+            if not host.reachable or "manager" in self.leader.faults or host.key != b"key":
+                host.last_unled = cloud.now
             host.blocklisted = f"{host.client.partition(':')[0]}:0/0" in cloud.blocklist
             cuts = sum(one.cut_from is host or host.cut_from is one for one in self.frontends)
             if (
@@ -204,6 +213,7 @@ class World:
                 or cuts > 1
                 or not host.faults.keys().isdisjoint(("link", "hang", "storage"))
             ):
+                host.first_bad = host.first_bad if cloud.now - host.last_bad <= LATE_S else cloud.now
                 host.last_bad = cloud.now
 
     def tick(self):

@@ -14,7 +14,9 @@ from pathlib import Path
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.act import bookkeeping
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide import rules
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agent import protocol, watchdog
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.ceph import Ceph
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide import desired, faults, fencing, restarts, rules
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.state import Action
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.observe import writers
 
@@ -44,6 +46,21 @@ UNKNOWN_WRITER = [Event(8, "address"), Event(10, "link"), Event(90, "end")]
 # oned stores the history record of a migration, and its leader fails before the migration begins.
 UNBEGUN_MIGRATION = [Event(8, "unbegun"), Event(10, "end")]
 
+# For each finding: the fencing method, an event, and a defect, as the attributes that it replaces.
+BROKEN_NODE = fencing, "_is_broken", lambda node, *_state: node.id == 1
+LOST_CEPH = [BROKEN_NODE, (fencing, "lost_storage", lambda *_state: [protocol.CEPH])]
+DEFECTS = {
+    "the healthy node1 is powered off": ("bmc", "slow", [BROKEN_NODE]),
+    "the healthy node1 is denied its lease": ("watchdog", "slow", [BROKEN_NODE]),
+    "the healthy node1 is blocklisted": ("ceph", "slow", LOST_CEPH),
+    "the healthy node1 is frozen": ("ceph", "slow", [*LOST_CEPH, (Ceph, "add_to_blocklist", lambda *_addresses: None)]),
+    "the healthy node. is reset": ("watchdog", "slow", [(watchdog, "LEASE_S", 0)]),
+    "the healthy vm. is stopped": ("bmc", "slow", [(protocol.Report, "lacks", lambda *_vm: True)]),
+    "vm1 is started against": ("bmc", "poweroff", [(desired, "should_run", lambda *_state: True)]),
+    "vm1 is down, but its status": ("bmc", "crash", [(desired, "should_run", lambda *_state: False)]),
+    "vm1 stays down": ("bmc", "crash", [(restarts, "start", lambda *_state: [])]),
+}
+
 
 def test_invariants_hold_in_runs_that_reach_every_action():
     reached = set()
@@ -70,6 +87,22 @@ def test_guest_that_shuts_down_during_a_snapshot_stays_off_when_its_node_dies():
     run = Run(974038252, ("bmc", "watchdog", "group"), events).play()
     assert any("Failing the interrupted DISK_SNAPSHOT" in line for line in run.cloud.log)
     assert not run.cloud.writers(run.cloud.vms[1])
+
+
+@pytest.mark.parametrize("finding", DEFECTS)
+def test_each_invariant_finds_a_planted_defect(monkeypatch, finding):
+    method, kind, defect = DEFECTS[finding]
+    monkeypatch.setattr("tests.support.ha_manager.model.run.RECOVERY_S", 30)
+    for attribute in defect:
+        monkeypatch.setattr(*attribute)
+    with pytest.raises(AssertionError, match=finding):
+        Run(1, (method,), [Event(8, kind), Event(30, "end")]).play()
+
+
+def test_fencing_for_a_brief_outage_is_found(monkeypatch):
+    monkeypatch.setattr(faults.has_lost, "__defaults__", (0.01,))
+    run = Run(1, ("bmc",), [Event(8, "storage", seconds=4), Event(30, "end")])
+    assert find_violation(run) == "node1 is powered off for a brief fault"
 
 
 def test_second_copy_is_found_and_explained_without_the_check_of_writers(monkeypatch):

@@ -9,20 +9,22 @@ from dataclasses import replace
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agent.lease import StorageLease, reset_within
 
+from tests.support.ha_manager.model.tasks import installed
 from tests.support.ha_manager.watchdog_world import FRONTENDS, NODE, UNRESPONSIVE_S, World
 
 SEEDS = range(40)
 
 
 @pytest.fixture
-def world(tmp_path, monkeypatch):
+def world(tmp_path):
     """Return a simulated cloud whose node has an armed watchdog and runs a VM."""
-    found = World(tmp_path, monkeypatch)
-    found.run(10)
-    found.has_vms = True
-    assert found.agent.armed
-    assert found.record
-    return found
+    found = World(tmp_path)
+    with installed(found.node):
+        found.run(10)
+        found.has_vms = True
+        assert found.agent.armed
+        assert found.record
+        yield found
 
 
 def recorded(world):
@@ -155,14 +157,15 @@ def test_old_watchdog_lease_is_invalidated_when_a_storage_error_makes_the_agent_
         old.renew()
 
 
-def test_agent_killed_before_it_has_a_lease_stops_the_watchdog_after_its_restart(tmp_path, monkeypatch):
-    world = World(tmp_path, monkeypatch)
+def test_agent_killed_before_it_has_a_lease_stops_the_watchdog_after_its_restart(tmp_path):
+    world = World(tmp_path)
     world.storage = False
-    world.run(10)
-    assert world.device.held
-    world.set_managers(False)
-    world.kill_agent()
-    world.run(30)
+    with installed(world.node):
+        world.run(10)
+        assert world.device.held
+        world.set_managers(False)
+        world.kill_agent()
+        world.run(30)
     assert world.resets == []
 
 
@@ -228,15 +231,16 @@ def start_vm(world):
         world.has_vms = True
 
 
-def test_node_that_still_runs_a_vm_never_counts_as_reset_under_random_faults(tmp_path, monkeypatch):
+def test_node_that_still_runs_a_vm_never_counts_as_reset_under_random_faults(tmp_path):
     fenced = 0
     for seed in SEEDS:
         print(f"seed {seed}")
-        world, rng = World(tmp_path / str(seed), monkeypatch), random.Random(seed)
+        world, rng = World(tmp_path / str(seed)), random.Random(seed)
         world.shuffle = rng.shuffle
-        for _event in range(80):
-            inject_any_fault(world, rng)
-            world.run(rng.choice((0, 1, 1, 2, 3, 5, 10, 30)))
+        with installed(world.node):
+            for _event in range(80):
+                inject_any_fault(world, rng)
+                world.run(rng.choice((0, 1, 1, 2, 3, 5, 10, 30)))
         fenced += bool(world.fenced)
     assert fenced > len(SEEDS) / 2
 
