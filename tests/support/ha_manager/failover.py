@@ -7,26 +7,24 @@ This process simulates oned and the agents. Scripts that take the times below re
 
 from __future__ import annotations
 
-import json
 import os
 import signal
-import socket
 import subprocess
 import sys
 import tempfile
 import threading
 import time
-from collections.abc import Callable, Iterator
-from contextlib import ExitStack, contextmanager, suppress
+from collections.abc import Iterator
+from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass, field
 from pathlib import Path
 from statistics import median
 
 from plugins.daemons.lib.ssh import PID_DIRECTORY
-from plugins.daemons.vm_failover.agent.protocol import CEPH, PORT, SHARE, Channel, Order, ProtocolError, Report
+from plugins.daemons.vm_failover.agent.protocol import CEPH, SHARE, Report
 from plugins.daemons.vm_failover.decide.state import BLOCKLISTED
-from tests.support.doubles.oned import SESSION
 from tests.support.doubles.pools import INIT
+from tests.support.ha_manager.installation import Leader, serve_agents, write_config, write_credentials
 from tests.support.ha_manager.simulated_site import RUNNING, Cloud
 from tests.support.pace import wait_until
 from tests.support.programs import installed
@@ -37,7 +35,6 @@ MAX_BMC_DELAY_S, MAX_ORDERS_S, MAX_CLEAR_S = 5.0, 5.0, 20.0
 # oned's time for a read, a write and a migration, and from a forced probe of a dead node until its VMs are UNKNOWN.
 READ_S, WRITE_S, MIGRATE_S, PROBE_S = 0.005, 0.02, 0.1, 1.0
 ADDRESSES = {"node0": "192.0.2.1", "node1": "192.0.2.2"}
-KEY = b"key-of-the-benchmark"
 PROGRAMS = {
     "ssh": f"""
         test "$1" = -O && exit
@@ -63,7 +60,7 @@ PROGRAMS = {
 
 
 @dataclass
-class TimedCloud(Cloud):
+class TimedCloud(Cloud, Leader):
     """An oned that takes time, makes one write at a time, and notes the times of the fencing and of each move."""
 
     fenced: float = 0.0
@@ -101,11 +98,6 @@ class TimedCloud(Cloud):
         threading.Timer(PROBE_S, probe).start()
         return number
 
-    def _zone_raftstatus(self) -> str:
-        numbers = {"SERVER_ID": 0, "STATE": 3, "TERM": 1, "VOTEDFOR": 0, "COMMIT": 1, "LOG_INDEX": 1, "LOG_TERM": 1}
-        values = "".join(f"<{tag}>{value}</{tag}>" for tag, value in numbers.items())
-        return f"<RAFT>{values}<FEDLOG_INDEX>-1</FEDLOG_INDEX></RAFT>"
-
 
 def list_domains(directory: Path) -> frozenset[int]:
     return frozenset(int(path.stem.removeprefix("one-")) for path in directory.glob("one-*.pid"))
@@ -115,28 +107,6 @@ def connect_node0(connected: bool) -> None:
     """Packets to an address that the loopback interface lacks are dropped without an error."""
     address = f"{ADDRESSES['node0']}/32"
     subprocess.run(["ip", "address", "replace" if connected else "delete", address, "dev", "lo"], check=True)
-
-
-@contextmanager
-def serve_agents(report: Callable[[str], Report]) -> Iterator[None]:
-    def converse(connection: socket.socket) -> None:
-        with connection, suppress(OSError, ProtocolError):
-            channel = Channel(connection, KEY, is_agent=True)
-            while True:
-                channel.receive(Order)
-                channel.send(report(connection.getsockname()[0]))
-
-    def accept(server: socket.socket) -> None:
-        with suppress(OSError):
-            while True:
-                threading.Thread(target=converse, args=(server.accept()[0],), daemon=True).start()
-
-    with ExitStack() as stack:
-        for address in ADDRESSES.values():
-            server = stack.enter_context(socket.create_server((address, PORT)))
-            stack.callback(server.shutdown, socket.SHUT_RDWR)
-            threading.Thread(target=accept, args=(server,), daemon=True).start()
-        yield
 
 
 @contextmanager
@@ -152,30 +122,21 @@ def running(
 
 def configure(directory: Path, cloud: Cloud, dead_bmc: bool) -> dict[str, str]:
     """Write the manager's files and the simulated programs, and return its environment."""
-    values = {
-        "endpoint": cloud.url,
-        "leads": str(directory / "leads"),
-        "addresses": ADDRESSES,
-        "boards": {"node0": {"agent": "dead-bmc"}} if dead_bmc else {},
-        "witnesses": ["fe2"],
-        "program": f"{sys.executable} {installed('vm_failover', 'cli')}",
-        "policy": {"reports": False},
-        "ceph": {"conf": str(directory / "ceph.conf"), "user": "one", "pool": "one"},
-        "waits": str(directory / "waits"),
-        "address_book": str(directory / "addresses.json"),
-    }
-    for name in ("bin", "domains", "keys"):
+    write_config(
+        directory,
+        cloud.url,
+        ADDRESSES,
+        boards={"node0": {"agent": "dead-bmc"}} if dead_bmc else {},
+        program=f"{sys.executable} {installed('vm_failover', 'cli')}",
+        ceph={"conf": str(directory / "ceph.conf"), "user": "one", "pool": "one"},
+    )
+    for name in ("bin", "domains"):
         (directory / name).mkdir()
-    for name, text in (("config", json.dumps(values)), ("leads", "1"), ("auth", SESSION)):
-        (directory / name).write_text(text)
-    for name in ADDRESSES:
-        (directory / "keys" / name).write_bytes(KEY)
     for name, script in PROGRAMS.items():
         (directory / "bin" / name).write_text(f"#!/bin/bash\n{script}\n")
         (directory / "bin" / name).chmod(0o755)
-    files = {"VM_FAILOVER_CONFIG": "config", "VM_FAILOVER_AUTH": "auth", "DOMAINS": "domains"}
-    path = f"{directory}/bin:{os.environ['PATH']}"
-    return {**os.environ, **{name: str(directory / file) for name, file in files.items()}, "PATH": path}
+    paths = {"DOMAINS": f"{directory}/domains", "PATH": f"{directory}/bin:{os.environ['PATH']}"}
+    return {**os.environ, **write_credentials(directory, ADDRESSES), **paths}
 
 
 def run_trial(dead_bmc: bool) -> tuple[float, float, float]:
@@ -190,16 +151,16 @@ def run_trial(dead_bmc: bool) -> tuple[float, float, float]:
             qemu.send_signal(signal.SIGSTOP)
             (domains / f"one-{number}.pid").write_text(f"{qemu.pid}\n")
 
-        def report(address: str) -> Report:
-            reports.append(address)
+        def report(name: str) -> Report:
+            reports.append(name)
             moved = frozenset(vm for vm, (_state, node) in dict(cloud.guests).items() if node == 1)
-            vms = list_domains(domains) if address == ADDRESSES["node0"] else moved
+            vms = list_domains(domains) if name == "node0" else moved
             return Report(1000.0, vms, storage={SHARE: 1000.0, CEPH: 1000.0})
 
         connect_node0(True)
-        stack.enter_context(serve_agents(report))
+        stack.enter_context(serve_agents(ADDRESSES, report))
         stack.enter_context(running(sys.executable, str(installed("vm_failover", "cli")), env=environment))
-        wait_until("the manager watches node0", lambda: reports.count(ADDRESSES["node0"]) >= 3)
+        wait_until("the manager watches node0", lambda: reports.count("node0") >= 3)
         connect_node0(False)
         failed, cloud.dead = time.monotonic(), {0}
         wait_until("all VMs are ordered to start", lambda: len(cloud.ordered) >= VMS)

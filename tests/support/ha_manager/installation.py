@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What the HA manager needs outside the simulator: its files, and node agents on real sockets."""
+"""What the HA manager needs outside the simulator: its files, a leader, and node agents on real sockets."""
 
 from __future__ import annotations
 
@@ -15,6 +15,15 @@ from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agent.protocol im
 from tests.support.doubles.oned import SESSION
 
 KEY = b"key-of-the-agents"
+
+
+class Leader:
+    """For a mock oned that leads its zone."""
+
+    def _zone_raftstatus(self) -> str:
+        numbers = {"SERVER_ID": 0, "STATE": 3, "TERM": 1, "VOTEDFOR": 0, "COMMIT": 1, "LOG_INDEX": 1, "LOG_TERM": 1}
+        values = "".join(f"<{tag}>{value}</{tag}>" for tag, value in numbers.items())
+        return f"<RAFT>{values}<FEDLOG_INDEX>-1</FEDLOG_INDEX></RAFT>"
 
 
 def write_config(directory: Path, endpoint: str, addresses: Mapping[str, str], **more: object) -> str:

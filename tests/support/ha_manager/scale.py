@@ -6,14 +6,11 @@ The manager runs in its own process. This process simulates oned, with recorded 
 
 from __future__ import annotations
 
-import json
 import os
 import re
-import socket
 import subprocess
 import sys
 import tempfile
-import threading
 import time
 from contextlib import suppress
 from copy import deepcopy
@@ -22,7 +19,7 @@ from pathlib import Path
 from xml.etree import ElementTree
 
 from plugins.daemons.vm_failover.account import Account
-from plugins.daemons.vm_failover.agent.protocol import PORT, SHARE, Channel, Order, ProtocolError, Report
+from plugins.daemons.vm_failover.agent.protocol import SHARE, Report
 from plugins.daemons.vm_failover.config import Config
 from plugins.daemons.vm_failover.decide.rules import decide
 from plugins.daemons.vm_failover.decide.state import OFF
@@ -32,12 +29,13 @@ from plugins.daemons.vm_failover.service import BUSY_S
 from plugins.module_utils._api.client import Client
 from plugins.module_utils._placement.scheduler import UNKNOWN
 from tests.support.doubles.oned import SESSION, ApiDispatcher
+from tests.support.ha_manager.installation import Leader, serve_agents, write_config, write_credentials
 from tests.support.programs import installed
 
 NODES, VMS, GROUPS = 50, 2000, 200
 MAX_IDLE_SHARE, MAX_MEMORY_MB, MAX_DECISION_S = 0.05, 200, 1.0
 STARTUP_S = 30.0
-KEY = b"key-of-the-benchmark"
+ADDRESSES = {f"node{n}": f"127.0.1.{n + 1}" for n in range(NODES)}
 FIXTURES = Path(__file__).resolve().parents[2] / "unit/fixtures"
 # The recorded VM is minimal. These attributes bring it to the 7.5 kB of a VM with disks, NICs and a context.
 PADDING = "".join(f"<ETH{n}_SETTING><![CDATA[192.0.2.{n}]]></ETH{n}_SETTING>" for n in range(85))
@@ -66,7 +64,7 @@ def list_ids(numbers: range) -> str:
 
 
 @dataclass
-class Zone(ApiDispatcher):
+class Zone(ApiDispatcher, Leader):
     """A read-only oned with anti-affine VM pairs. One VM name makes Python use 4 bytes per character for the pool."""
 
     def __post_init__(self) -> None:
@@ -128,37 +126,6 @@ def report_of(node: int) -> Report:
     return Report(time.monotonic(), frozenset(vms_of(node)), storage={SHARE: time.monotonic()})
 
 
-def serve_agent(server: socket.socket, node: int, reports: list[int]) -> None:
-    while True:
-        with server.accept()[0] as connection, suppress(OSError, ProtocolError):
-            channel = Channel(connection, KEY, is_agent=True)
-            while True:
-                channel.receive(Order)
-                channel.send(report_of(node))
-                reports[node] += 1
-
-
-def configure(directory: Path, zone: Zone) -> Config:
-    values = {
-        "endpoint": zone.url,
-        "leads": str(directory / "leads"),
-        "addresses": {f"node{n}": f"127.0.1.{n + 1}" for n in range(NODES)},
-        "boards": {},
-        "witnesses": [],
-        "program": "nebula-vm-failover",
-        "policy": {"reports": False},
-        "waits": str(directory / "waits"),
-        "address_book": str(directory / "addresses.json"),
-    }
-    for name, text in (("config", json.dumps(values)), ("leads", "1"), ("auth", SESSION)):
-        (directory / name).write_text(text)
-    config = Config.read(str(directory / "config"))
-    config.agent_keys.mkdir()
-    for name in config.addresses:
-        (config.agent_keys / name).write_bytes(KEY)
-    return config
-
-
 def measure_share(manager: subprocess.Popen[bytes], seconds: float) -> float:
     """Return the share of a core that the manager uses in the next seconds."""
 
@@ -203,17 +170,24 @@ def measure_decisions(config: Config) -> tuple[float, dict[str, float]]:
 
 
 def main() -> int:
-    with tempfile.TemporaryDirectory(prefix="nebula-bench-") as directory, Zone() as zone:
-        config, reports = configure(Path(directory), zone), [0] * NODES
-        for node, address in enumerate(config.addresses.values()):
-            arguments = socket.create_server((address, PORT)), node, reports
-            threading.Thread(target=serve_agent, args=arguments, daemon=True).start()
+    reports = dict.fromkeys(ADDRESSES, 0)
+
+    def report(name: str) -> Report:
+        reports[name] += 1
+        return report_of(int(name.removeprefix("node")))
+
+    with (
+        tempfile.TemporaryDirectory(prefix="nebula-bench-") as directory,
+        Zone() as zone,
+        serve_agents(ADDRESSES, report),
+    ):
+        config = Config.read(write_config(Path(directory), zone.url, ADDRESSES, witnesses=[]))
         print(f"{NODES} nodes, {VMS} VMs ({sum(map(len, zone.vms)) / 1e6:.0f} MB), {GROUPS} VM groups", flush=True)
         reading, decisions = measure_decisions(config)
         for name, seconds in decisions.items():
             print(f"Decision, {name}: {seconds:.3f} s of CPU (target: {MAX_DECISION_S:g} s)")
         print(f"Reading the whole zone: {reading:.2f} s of CPU", flush=True)
-        files = {"VM_FAILOVER_CONFIG": f"{directory}/config", "VM_FAILOVER_AUTH": f"{directory}/auth"}
+        files = write_credentials(Path(directory), ADDRESSES)
         manager = subprocess.Popen([sys.executable, installed("vm_failover", "cli")], env={**os.environ, **files})
         try:
             measure_share(manager, STARTUP_S)
@@ -230,9 +204,9 @@ def main() -> int:
         idle += reading / FULL_POLL_S
     print(f"CPU when idle: {idle:.1%} of a core (target: {MAX_IDLE_SHARE:.0%}), {len(zone.calls)} calls a minute")
     print(f"Peak memory: {memory:.0f} MB (target: {MAX_MEMORY_MB} MB)")
-    print(f"Reports per agent: {min(reports)} to {max(reports)}")
+    print(f"Reports per agent: {min(reports.values())} to {max(reports.values())}")
     met = idle < MAX_IDLE_SHARE and memory < MAX_MEMORY_MB and max(decisions.values()) < MAX_DECISION_S
-    return 0 if met and min(reports) else 1
+    return 0 if met and all(reports.values()) else 1
 
 
 if __name__ == "__main__":

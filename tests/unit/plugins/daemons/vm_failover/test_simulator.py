@@ -132,9 +132,7 @@ def test_seed_has_the_same_run_in_every_process():
         "for seed in (3, 6): print(*Run(seed, *draw(seed)).play().cloud.log, sep='\\n')"
     )
     root = Path(__file__).parents[5]
-    environments = ({**os.environ, "PYTHONHASHSEED": n, "PYTHONPATH": f"{root}/.cache/collections"} for n in "12")
-    first, second = (
-        subprocess.check_output([sys.executable, "-c", program], env=one, cwd=root) for one in environments
-    )
-    assert b"Restarting" in first
-    assert first == second
+    environment = {**os.environ, "PYTHONHASHSEED": "random", "PYTHONPATH": f"{root}/.cache/collections"}
+    other = subprocess.check_output([sys.executable, "-c", program], env=environment, cwd=root, text=True)
+    assert "Restarting" in other
+    assert other == "".join(f"{line}\n" for seed in (3, 6) for line in Run(seed, *draw(seed)).play().cloud.log)
