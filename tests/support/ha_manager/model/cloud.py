@@ -46,8 +46,8 @@ class Host:
         self.faults, self.cut_from = {}, None
         # When the storage last came or went, the root disk failed, and a fault last justified fencing.
         self.has_storage, self.storage_changed, self.disk_failed, self.last_bad, self.was_gray = True, 0, 0, 0, False
-        # When the current series of such faults began, and the leader's manager last could not renew its lease.
-        self.first_bad = self.last_unled = 0
+        # The span of its latest series of any faults, and when the leader's manager last could not renew its lease.
+        self.first_fault = self.last_fault = self.last_unled = 0
         # Whether the host has booted, whether the leader reaches it, and whether its own oned runs.
         self.up = self.reachable = self.serves = True
         # The VMs with a QEMU, how the others ended, those that libvirt has paused, and those with firewall rules.

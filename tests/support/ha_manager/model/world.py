@@ -23,7 +23,7 @@ from .tasks import Clock, Signal
 SESSION = "oneadmin:secret"
 # A fencing that has begun may still hit a host that has worked for this long. A watchdog takes longer.
 LATE_S, LATE_RESET_S = 16, 50
-# A fault that lasts no longer than this justifies no fencing.
+# Faults that together last no longer than this justify no fencing.
 BRIEF_S = 4
 
 
@@ -136,7 +136,7 @@ class World:
         # A fencing that has taken effect is completed in any case. The zone records a blocklisting in advance.
         if host.mark != "off" and not host.blocklisted:
             assert self.cloud.now - host.last_bad <= late, f"the healthy {host.name} is {how}"
-            assert host.last_bad - host.first_bad >= BRIEF_S, f"{host.name} is {how} for a brief fault"
+            assert host.last_fault - host.first_fault >= BRIEF_S, f"{host.name} is {how} for a brief fault"
 
     def kill_oned(self, host, seconds):
         host.faults["oned"], host.serves = self.cloud.now + seconds, False
@@ -207,14 +207,12 @@ class World:
                 host.last_unled = cloud.now
             host.blocklisted = f"{host.client.partition(':')[0]}:0/0" in cloud.blocklist
             cuts = sum(one.cut_from is host or host.cut_from is one for one in self.frontends)
-            if (
-                not host.up
-                or host.disk_failed
-                or cuts > 1
-                or not host.faults.keys().isdisjoint(("link", "hang", "storage"))
-            ):
-                host.first_bad = host.first_bad if cloud.now - host.last_bad <= LATE_S else cloud.now
+            is_cut = cuts > 1 or not host.faults.keys().isdisjoint(("link", "hang", "storage"))
+            if is_cut or not host.up or host.disk_failed:
                 host.last_bad = cloud.now
+            if host.faults or cuts or host.last_bad == cloud.now:
+                host.first_fault = host.first_fault if cloud.now - host.last_fault <= LATE_S else cloud.now
+                host.last_fault = cloud.now
 
     def tick(self):
         cloud = self.cloud
