@@ -166,7 +166,9 @@ def _fence(node: Node, state: ClusterState, policy: Policy) -> Decision:
         return perform(Step(Action.BLOCKLIST, node, freeze=not unresponsive, message=message))
     if lease and not lease.revoked:
         return perform(Step(Action.REVOKE, node, message=f"{failure}: revoking its watchdog lease"))
-    if lease and not lease.expired:
+    # An agent that last reported no lease may have stopped its watchdog, so the recorded lease never expires.
+    last = state.last_reports.get(node.name)
+    if lease and not lease.expired and (last is None or last.lease):
         return notify(f"{failure}: waiting for its watchdog")
     if node.name in state.powering_off:
         return Decision()

@@ -116,8 +116,15 @@ def test_rebooting_node_is_not_fenced_for_vms_that_cannot_move() -> None:
 
 def test_watchdog_fencing_revokes_the_lease_and_waits_for_its_expiry() -> None:
     assert steps(leased(DEAD)) == [(Action.REVOKE, "node1")]
-    assert "waiting for its watchdog" in messages(leased(DEAD, revoked=True))
+    for last in ({}, {"node1": report(lease="a")}):
+        assert "waiting for its watchdog" in messages(replace(leased(DEAD, revoked=True), last_reports=last))
     assert steps(leased(DEAD, revoked=True, expired=True)) == [(Action.EXPIRE, "node1")]
+
+
+def test_node_whose_agent_gave_up_its_lease_needs_manual_fencing() -> None:
+    state = replace(leased(DEAD, revoked=True), last_reports={"node1": report(lease="")})
+    assert steps(state) == []
+    assert "is-off node1" in messages(state)
 
 
 def test_fencing_prefers_the_bmc_to_the_watchdog_and_uses_blocklisting_only_for_ceph_disks() -> None:
