@@ -39,6 +39,9 @@ def share(site, tenant):
     for vm in ElementTree.fromstring(site.call("one.vmpool.info", tenant.id, -1, -1, -1)):
         site.call("one.vm.recover", int(vm.findtext("ID")), 3)
     for kind, number in reversed(created):
+        if kind == "vn":
+            # oned frees the leases of a deleted reservation or VM in the background.
+            site.wait(kind, number, lambda one: one.findtext("USED_LEASES") == "0")
         site.call(f"one.{kind}.delete", number)
 
 
