@@ -5,4 +5,4 @@ bugfixes:
   - vm_failover - A VM that OpenNebula finds off just as its fenced node returns is restarted, and no longer moved as a stopped VM.
   - vm_failover - A guest that shuts down after a snapshot or backup, just before its node dies, is no longer restarted.
   - vm_failover - A full ``/run`` no longer ends the HA manager when it writes its messages.
-  - vm_failover - If a node dies after its agent was stopped during watchdog fencing, the HA manager asks for manual fencing instead of waiting forever.
+  - vm_failover - A node that dies after its agent has given up a revoked watchdog lease is reported for manual fencing.
