@@ -134,11 +134,11 @@ def evacuate(node: Node, vms: Sequence[Vm], state: ClusterState, policy: Policy,
     if not steps:
         # oned may reach a returning node first. A VM that it finds off stays, as only that node knows if it crashed.
         silent = state.clock - state.unresponsive[node.name] - ROUNDING_S
-        unknown = [one for one in stopped if one.history[-1].action == MONITOR and one.history[-1].run_ended > silent]
-        off = [one for one in stopped if not is_up(one) and one not in unknown]
+        off = [one for one in stopped if not is_up(one)]
+        known = [one for one in off if one.history[-1].action != MONITOR or one.history[-1].run_ended <= silent]
         steps = [
             Step(Action.MOVE_STOPPED, node, guest, target, message=f"Moving the stopped {guest} to {target.name}")
-            for guest, target in planner.place(node, off).moves
+            for guest, target in planner.place(node, known).moves
         ]
     stays = {guest: why for guest, why in {**reasons, **plan.stays}.items() if why}
     messages = (f"{guest} cannot fail over from {node.name}: it {why}" for guest, why in stays.items())
