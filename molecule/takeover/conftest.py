@@ -51,7 +51,7 @@ def inventory(lab, machines, standin) -> Iterator[Path]:
         once(lab, "copied", lambda: shutil.copytree(FORMAT / "inventory", path, dirs_exist_ok=True))
     with pytest.MonkeyPatch.context() as environment:
         environment.setenv("ANSIBLE_VAULT_PASSWORD_FILE", str(path / ".vault-password"))
-        environment.setenv("ANSIBLE_TIMEOUT", "60")
+        environment.setenv("ANSIBLE_TIMEOUT", "60")  # earlier releases give sudo only 12 s
         yield path
 
 

@@ -112,7 +112,8 @@ class Operator:
             environment.delenv("ANSIBLE_VAULT_PASSWORD_FILE", raising=False)  # belongs to the lab's own inventory
             if self.checkout != ROOT:
                 environment.setenv("ANSIBLE_CONFIG", str(self.checkout / "ansible.cfg"))
-            done = run(f"nebula.ha.{playbook}", inventory, *options, env={"ANSIBLE_TIMEOUT": "60"}, cwd=self.checkout)
+                environment.setenv("ANSIBLE_TIMEOUT", "60")  # earlier releases give sudo only 12 s
+            done = run(f"nebula.ha.{playbook}", inventory, *options, cwd=self.checkout)
         changes = (f"changed: {change.host}: {change.task}" for change in done.changes)
         lines = [f"== {playbook}: exit status {done.returncode}", *changes, *done.debug_lines, *done.failures]
         (ROOT / "tests/output").mkdir(exist_ok=True)

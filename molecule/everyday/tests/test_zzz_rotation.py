@@ -96,7 +96,6 @@ def rotation(operator: Operator, before: Before) -> Rotation:
     def interrupt(moment: KillPoint) -> None:
         with pytest.MonkeyPatch.context() as environment:
             environment.delenv("ANSIBLE_VAULT_PASSWORD_FILE", raising=False)
-            environment.setenv("ANSIBLE_TIMEOUT", "60")
             kill("nebula.ha.passwords", operator.inventory, moment, operator.lab.folder, *options)
 
     def read_reports() -> list[dict[str, str]]:

@@ -63,7 +63,6 @@ def test_2_old_hosts_rejoin_after_a_loss_of_quorum(operator: Operator, site: clo
     assert wait_for(lambda: raft.leader(servers(old_zone, site.session)), bool, site.timeout)
     with pytest.MonkeyPatch.context() as environment:
         environment.setenv("ANSIBLE_VAULT_PASSWORD_FILE", str(operator.inventory / ".vault-password"))
-        environment.setenv("ANSIBLE_TIMEOUT", "60")
         kill("nebula.ha.site", operator.inventory, ZONE_OF_TWO, operator.lab.folder)
     operator.run("site").must_succeed()
 

@@ -41,7 +41,6 @@ def interrupt(operator: Operator, is_due: Callable[[], object]) -> Killed:
     access.close_masters(operator.lab.masters)  # an earlier connection would not pass on the run's marker
     with pytest.MonkeyPatch.context() as environment:
         environment.setenv("ANSIBLE_VAULT_PASSWORD_FILE", str(operator.inventory / ".vault-password"))
-        environment.setenv("ANSIBLE_TIMEOUT", "60")
         return kill("nebula.ha.upgrade", operator.inventory, is_due, logs, *OPTIONS)
 
 

@@ -66,7 +66,7 @@ def import_vm(site: Site, inventory: Path, kind: str) -> Run:
     *_, file, network = SOURCES[kind]
     variables = {"import_vm_source": f"/srv/import/{kind}/{file}", "import_vm_networks": {network: NETWORK}}
     with source_is_unchanged(site, kind):
-        done = run("nebula.ha.import_vm", inventory, "-e", json.dumps(variables), env={"ANSIBLE_TIMEOUT": "60"})
+        done = run("nebula.ha.import_vm", inventory, "-e", json.dumps(variables))
     print(*done.debug_lines, sep="\n")
     return done
 
@@ -143,7 +143,7 @@ def test_4_imported_vms_survive_their_node(site: Site, figures: list[str]) -> No
 def test_5_libvirt_runs_the_hardware_of_the_source(site: Site, inventory: Path, name: str) -> None:
     source = hardware.write_source(name, site.lab.host("one1").root / "srv/import" / name)
     variables = {"import_vm_source": f"/srv/import/{name}/{source}", "import_vm_networks": NETWORK}
-    run("nebula.ha.import_vm", inventory, "-e", json.dumps(variables), env={"ANSIBLE_TIMEOUT": "60"}).must_succeed()
+    run("nebula.ha.import_vm", inventory, "-e", json.dumps(variables)).must_succeed()
     guest = site.running(name)
     images = [int(one.text or "") for one in site.read("vm", guest.number).findall("TEMPLATE/DISK/IMAGE_ID")]
     domain = ET.fromstring(site.shell(guest.node, f"virsh dumpxml one-{guest.number}"))
