@@ -7,7 +7,8 @@ oned sends heartbeats whatever its database does, and cannot transfer its leader
 the election: the start guard waits for the database, and a new oned asks for no votes in its first 15 s.
 
 A follower without a database is killed too. It could win an election without storing its vote, and it passes over the
-records that the database refuses (RaftManager::request_vote and LogDB::apply_log_record in 7.4.0).
+records that the database refuses (RaftManager::request_vote and LogDB::apply_log_record in 7.4.0). A database
+that hangs refuses nothing, so that kill backs off after any exit of oned, whichever actor has caused it.
 
 A server that misses the probes' time limits but still makes progress is slow. Its restart would only add to the load.
 """
@@ -20,7 +21,7 @@ from typing import NamedTuple
 
 from .._api.model import FailureKind, HostFacts, LogFacts, ServerState
 from .leadership import MAX_READ_LAG, NEVER, Limits, Observation, min_free_bytes
-from .stop_policy import LeaderStops, Stop, has_quorum_without
+from .stop_policy import Backoff, LeaderStops, Stop, has_quorum_without
 
 # Seconds for which this server alone must have been unable to serve, without any progress.
 FAULT_S = 10.0
@@ -31,6 +32,7 @@ GAP_S = 5.0
 # A successor needs this multiple of the minimum free space, so that it does not hand over in turn.
 MARGIN = 2
 READ_ONLY = re.compile("read[-_]only")
+TIMED_OUT = "timed out"
 
 
 class Progress(NamedTuple):
@@ -67,11 +69,11 @@ class HandoverRule:
 
     def __init__(self, limits: Limits) -> None:
         self._limits = limits
-        self._stops = LeaderStops(Stop.HANDOVER)
+        self._stops, self._exits = LeaderStops(Stop.HANDOVER), Backoff()
         self._polled = self._not_due = self._advanced = NEVER
         self._log: LogFacts | None = None
         self._unable_s = 0.0
-        self._restarted = False
+        self._restarted = self._gone = False
 
     def update(
         self,
@@ -109,9 +111,14 @@ class HandoverRule:
         else:
             self._unable_s = min(max(self._unable_s + (elapsed if due else -elapsed), 0.0), SLOW_S)
         self._stops.observe(leads and not fault and not own.gone, now)
-        self._restarted = self._restarted and bool(fault)
+        self._exits.observe(not fault and not own.gone, now)
+        if own.gone and not self._gone:
+            self._exits.count(now)
+        self._restarted, self._gone = self._restarted and bool(fault), own.gone
         hangs = now - max(self._not_due, progressed) >= FAULT_S
-        if not leads:
+        if raft and raft.state is ServerState.FOLLOWER and TIMED_OUT in fault and self._exits.is_waiting(now):
+            kills = False
+        elif not leads:
             # A follower must restart before its database accepts a later record than one that it has refused.
             kills = due and not self._restarted and (hangs or bool(led and READ_ONLY.search(fault)))
         else:

@@ -7,6 +7,7 @@
 |---|---|---|---|
 | A mitigation of a gray failure, or a step-down for Ceph | Yes | Yes | Yes |
 | The handover of a leader that cannot serve | Yes | Yes | No |
+| The restart of a follower whose database hangs | Yes | Yes, after any exit of oned | No |
 
 Kills that protect data neither back off nor honor the pause. ARCHITECTURE.md lists all actors.
 """
@@ -17,7 +18,7 @@ import enum
 import math
 from collections.abc import Collection, Iterable
 
-# A fault may follow the leadership. The wait between a leader's stops doubles until it has served for SERVED_S.
+# A fault may follow the leadership, or return with the restart. The wait doubles until oned has served for SERVED_S.
 REPEAT_S = 300.0
 SERVED_S = 60.0
 
@@ -54,25 +55,40 @@ def find_objection(stop: Stop, *, paused: bool = False, needed: bool = False, wa
     return "the last stop was too recent" if waiting else ""
 
 
-class LeaderStops:
-    """Grant one kind of stop of the local leader, with a backoff. Times are monotonic."""
+class Backoff:
+    """The wait between two stops of the local oned. Times are monotonic."""
 
-    def __init__(self, stop: Stop) -> None:
-        self._stop = stop
+    def __init__(self) -> None:
         self._count = 0
         self._not_serving = self._next = -math.inf
 
     def observe(self, serves: bool, now: float) -> None:
-        """Take in whether the server leads without a fault."""
+        """Take in whether the server works without a fault."""
         if not serves:
             self._not_serving = now
         elif now - self._not_serving >= SERVED_S:
             self._count, self._next = 0, -math.inf
 
-    def grant(self, now: float, *, needed: bool, paused: bool = False) -> bool:
-        """Return whether oned may be killed now, and count that kill."""
-        if find_objection(self._stop, paused=paused, needed=needed, waiting=now < self._next):
-            return False
+    def count(self, now: float) -> None:
+        """Take in a stop."""
         self._not_serving, self._next = now, now + back_off(REPEAT_S, self._count)
         self._count += 1
+
+    def is_waiting(self, now: float) -> bool:
+        """Return whether the last stop was too recent for another."""
+        return now < self._next
+
+
+class LeaderStops(Backoff):
+    """Grant one kind of stop of the local leader."""
+
+    def __init__(self, stop: Stop) -> None:
+        super().__init__()
+        self._stop = stop
+
+    def grant(self, now: float, *, needed: bool, paused: bool = False) -> bool:
+        """Return whether oned may be killed now, and count that kill."""
+        if find_objection(self._stop, paused=paused, needed=needed, waiting=self.is_waiting(now)):
+            return False
+        self.count(now)
         return True

@@ -21,9 +21,11 @@ LEADER = RaftStatus(0, ServerState.LEADER, 5, 0, 9000, 9000, 5, -1)
 FOLLOWER = replace(LEADER, state=ServerState.FOLLOWER)
 WELL = HostFacts(disk_free=9000 * MIB, disk_total=20000 * MIB)
 FULL = replace(WELL, disk_free=MIB)
-HUNG = replace(WELL, database=DatabaseState.DEAD)
+HUNG = replace(WELL, database=DatabaseState.DEAD, database_detail="Lost connection during query (timed out)")
+DEAD = replace(HUNG, database_detail="Can't connect to MySQL server ([Errno 111] Connection refused)")
 READ_ONLY = replace(WELL, database=DatabaseState.REFUSES_WRITES, database_detail="with the --read-only option")
 TIMEOUT = Failure(FailureKind.TIMEOUT, "")
+GONE = Failure(FailureKind.REFUSED, "")
 
 
 class Server:
@@ -77,7 +79,7 @@ def test_leader_hands_over_after_a_lasting_fault_but_not_after_short_ones(fault)
         {"own": FOLLOWER, "peer": LEADER, "failure": TIMEOUT},
         {"host": replace(WELL, disk_free=None)},
         {"host": WELL, "failure": Failure(FailureKind.CREDENTIALS, "")},
-        {"failure": Failure(FailureKind.REFUSED, "")},
+        {"failure": GONE},
         {"peer_host": None},
         {"age": 30},
         {"peer_host": replace(WELL, disk_free=200 * MIB)},
@@ -115,6 +117,31 @@ def test_follower_restarts_once_for_each_failure_of_its_database(host, after):
     server = Server()
     for _ in range(2):
         assert server.run(900, host, FOLLOWER, peer=LEADER) + server.run(1, WELL, FOLLOWER, peer=LEADER) == [after]
+
+
+def test_follower_with_a_hung_database_backs_off_after_any_exit_until_it_has_served():
+    server = Server()
+
+    def relapse(serves_s):
+        assert server.run(5, failure=GONE) + server.run(serves_s, WELL, FOLLOWER, peer=LEADER) == []
+        return server.run(700, HUNG, FOLLOWER, peer=LEADER)
+
+    assert [relapse(serves_s) for serves_s in (6, 6, 60)] == [[290], [590], [10]]
+
+
+@pytest.mark.parametrize(
+    ("host", "own", "peer", "after"),
+    [
+        (READ_ONLY, FOLLOWER, LEADER, 1),
+        (DEAD, FOLLOWER, LEADER, 10),
+        (HUNG, LEADER, replace(LEADER, term=6), 10),
+        (HUNG, LEADER, FOLLOWER, 10),
+    ],
+)
+def test_recent_exit_delays_neither_a_kill_that_protects_data_nor_a_handover(host, own, peer, after):
+    server = Server()
+    assert server.run(5, failure=GONE) + server.run(5, WELL, own, peer=peer) == []
+    assert server.run(60, host, own, peer=peer) == [after]
 
 
 @pytest.mark.parametrize(
