@@ -6,9 +6,11 @@
 from __future__ import annotations
 
 import json
+import pwd
 import re
 import time
 from collections.abc import Iterable, Mapping
+from contextlib import suppress
 from typing import Any
 
 from ...module_utils._health.probes import output
@@ -20,23 +22,31 @@ SERVICES = (
     *("acme", "backup", "fence", "gateway", "health-agent", "oned-start", "relief"),
     *("vm-agent", "vm-failover", "vm-guard"),
 )
-# The syslog tag under which playbooks and the Ruby patches log their kills of oned.
-KILL_TAG = "nebula-oned"
+# The syslog tag and the text with which playbooks and the Ruby patches log their kills of oned.
+KILL_TAG, KILL_TEXT = "nebula-oned", "Killing oned, because "
 # From systemd's message catalog.
 BOOTED, UNIT_STARTED = "b07a249cd024414a82dd00cd181378ff", "39f53479d3a045ac8e11786248231fbf"
 UNIT_STOPPED, UNIT_FAILED = "9d1aaa27d60140bd96365438aad20286", "d9b373ed55a64feb8242e02dbe79a49c"
-# For journalctl, matches of one field are alternatives, and so are the groups between plus signs.
+# For journalctl, matches of one field are alternatives, and so are the groups between plus signs. Any user
+# can set a field without a leading underscore, so each group needs one with it.
 MATCHES = (
     *(f"_SYSTEMD_UNIT=nebula-{name}.service" for name in SERVICES),
     "_SYSTEMD_UNIT=keepalived.service",
     *("+", "_PID=1", f"MESSAGE_ID={BOOTED}"),
     *("+", "_PID=1", "UNIT=opennebula.service"),
     *(f"MESSAGE_ID={one}" for one in (UNIT_STARTED, UNIT_STOPPED, UNIT_FAILED)),
-    *("+", f"SYSLOG_IDENTIFIER={KILL_TAG}"),
 )
 VRRP_STATE = re.compile(r"Entering (MASTER|BACKUP|FAULT) STATE")
 VRRP_MESSAGES = {"MASTER": "Took the virtual IP", "BACKUP": "Standing by", "FAULT": "Cannot hold the virtual IP"}
 MAX_ENTRIES = 5000
+
+
+def list_matches() -> list[str]:
+    """Return MATCHES and the kills. `logger` may exit before journald reads its unit, but its user is always known."""
+    users = [0]
+    with suppress(KeyError):
+        users.append(pwd.getpwnam("oneadmin").pw_uid)
+    return [*MATCHES, "+", f"SYSLOG_IDENTIFIER={KILL_TAG}", *(f"_UID={user}" for user in users)]
 
 
 def parse_entry(entry: Mapping[str, Any]) -> dict[str, Any] | None:
@@ -45,11 +55,13 @@ def parse_entry(entry: Mapping[str, Any]) -> dict[str, Any] | None:
     # journalctl gives text with control characters as a list of bytes.
     if isinstance(message, list):
         message = bytes(message).decode(errors="replace")
-    source = entry.get("UNIT", entry.get("_SYSTEMD_UNIT", "")).removeprefix("nebula-").removesuffix(".service")
-    if entry.get("MESSAGE_ID") == BOOTED:
+    by_systemd = entry.get("_PID") == "1"
+    source = entry.get("UNIT" if by_systemd else "_SYSTEMD_UNIT", "").removeprefix("nebula-").removesuffix(".service")
+    if by_systemd and entry.get("MESSAGE_ID") == BOOTED:
         source, message = "host", "Booted"
     elif entry.get("SYSLOG_IDENTIFIER") == KILL_TAG:
-        source = "oned"
+        # A setuid program may log as root under the name that its caller gave it.
+        source, message = "oned", message if message.startswith(KILL_TEXT) else ""
     elif source == "keepalived":
         state = VRRP_STATE.search(message)
         message = VRRP_MESSAGES[state[1]] if state else ""
@@ -59,8 +71,8 @@ def parse_entry(entry: Mapping[str, Any]) -> dict[str, Any] | None:
 
 def read_journal(seconds: float) -> dict[str, Any]:
     """Return this host's events of the last seconds, and whether older ones of that period are left out."""
-    fields = "--output-fields=MESSAGE,MESSAGE_ID,SYSLOG_IDENTIFIER,UNIT,_SYSTEMD_UNIT"
-    text = output("journalctl", "--quiet", "--all", "--output=json", fields, f"--lines={MAX_ENTRIES}", *MATCHES)
+    fields = "--output-fields=MESSAGE,MESSAGE_ID,SYSLOG_IDENTIFIER,UNIT,_PID,_SYSTEMD_UNIT"
+    text = output("journalctl", "--quiet", "--all", "--output=json", fields, f"--lines={MAX_ENTRIES}", *list_matches())
     since = (time.time() - seconds) * 1e6
     entries = [
         one for one in map(json.loads, filter(None, text.split("\n"))) if int(one["__REALTIME_TIMESTAMP"]) >= since

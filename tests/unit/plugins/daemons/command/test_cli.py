@@ -88,9 +88,38 @@ def test_events_include_every_program_that_kills_oned():
     assert {f"_SYSTEMD_UNIT=nebula-{unit}.service" for unit in (*units.values(), "vm-failover")} <= set(events.MATCHES)
 
 
-def test_kill_by_a_playbook_is_an_event_of_oned():
-    entry = {"__REALTIME_TIMESTAMP": "1", "_SYSTEMD_UNIT": "session-3.scope", "MESSAGE": "Killing oned, because x."}
-    assert events.parse_entry({**entry, "SYSLOG_IDENTIFIER": "nebula-oned"})["source"] == "oned"
+KILL = {"SYSLOG_IDENTIFIER": "nebula-oned"}
+BOOT = {"MESSAGE_ID": events.BOOTED}
+FAILURE = {"UNIT": "opennebula.service", "MESSAGE_ID": events.UNIT_FAILED}
+
+
+@pytest.mark.parametrize(
+    ("fields", "sources"),
+    [
+        ({**KILL, "_UID": "0"}, ["oned"]),
+        ({**KILL, "_UID": "9869"}, ["oned"]),
+        ({**BOOT, "_PID": "1"}, ["host"]),
+        ({**FAILURE, "_PID": "1"}, ["opennebula"]),
+        *((claim, []) for claim in (KILL, BOOT, FAILURE, {"UNIT": "nebula-fence.service"})),
+        ({**KILL, "_UID": "0", "MESSAGE": "FAILED SU"}, []),
+        *(({**claim, "_SYSTEMD_UNIT": "nebula-acme.service"}, ["acme"]) for claim in (BOOT, FAILURE)),
+    ],
+)
+def test_only_trusted_fields_make_an_event(fields, sources, monkeypatch):
+    user = {"_UID": "1000", "_PID": "77", "_SYSTEMD_UNIT": "session-3.scope"}
+    entry = {"__REALTIME_TIMESTAMP": "1", "MESSAGE": "Killing oned, because x.", **user, **fields}
+
+    def journalctl(_name, *words):
+        shown = next(word for word in words if word.startswith("--output-fields")).partition("=")[2].split(",")
+        for group in " ".join(word for word in words if not word.startswith("--")).split("+"):
+            matches = [word.split("=") for word in group.split()]
+            if all([name, entry.get(name)] in matches for name, _value in matches):
+                return json.dumps({name: entry[name] for name in entry.keys() & {"__REALTIME_TIMESTAMP", *shown}})
+        return ""
+
+    monkeypatch.setattr(events, "output", journalctl)
+    monkeypatch.setattr(events.pwd, "getpwnam", {"oneadmin": mock.Mock(pw_uid=9869)}.__getitem__)
+    assert [one["source"] for one in events.read_journal(float("inf"))["events"]] == sources
 
 
 def test_report_is_private_and_overwrites_nothing(responses, tmp_path):
