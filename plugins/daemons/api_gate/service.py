@@ -101,6 +101,6 @@ async def _run(config: dict[str, Any]) -> None:
 
 def main(arguments: list[str]) -> int:
     """Run the gate with the configuration file in the first argument."""
-    resident.start(limit_s=30, watchdog=resident.Watchdog.LOOP)
+    resident.start(limit_s=45, watchdog=resident.Watchdog.PATIENT_LOOP)
     asyncio.run(_run(resident.read_config(arguments[0], dict)))
     return 0

@@ -29,7 +29,7 @@ T = TypeVar("T")
 
 # The interval of the frame's own thread, and how long it may be late before health reports the program.
 PULSE_S, FROZEN_S = 10.0, 60.0
-MIN_PAUSE_S = 1.0
+MIN_PAUSE_S = SAMPLE_S = 1.0
 
 
 class Watchdog(Enum):
@@ -42,6 +42,8 @@ class Watchdog(Enum):
     LOOP = 1
     # Never, and a crashed thread does not end the program either.
     NONE = 2
+    # Like LOOP, but a loop that gets only a small share of a CPU has its whole limit in addition.
+    PATIENT_LOOP = 3
 
 
 class _Frame:
@@ -66,6 +68,16 @@ class _Frame:
         while True:
             time.sleep(PULSE_S)
             self._publish()
+
+    def excuse_starvation(self) -> NoReturn:
+        """Feed the watchdog for a loop that is starved. A blocked one uses no CPU time, and an endless one most."""
+        clock = time.pthread_getcpuclockid(self.thread)
+        while True:
+            before = time.clock_gettime(clock)
+            time.sleep(SAMPLE_S)
+            used = time.clock_gettime(clock) - before
+            if 0 < used < SAMPLE_S / 2 and time.monotonic() < self._beaten + self._limit_s:
+                self.systemd.notify("WATCHDOG=1")
 
     def _publish(self) -> None:
         self.systemd.notify("WATCHDOG=1")
@@ -93,6 +105,8 @@ def start(limit_s: float, watchdog: Watchdog = Watchdog.PROCESS) -> None:
         threading.excepthook = exit_with_thread
     if watchdog is Watchdog.PROCESS:
         threading.Thread(target=_frame.pulse, name="pulse", daemon=True).start()
+    elif watchdog is Watchdog.PATIENT_LOOP:
+        threading.Thread(target=_frame.excuse_starvation, name="pulse", daemon=True).start()
 
 
 def beat() -> None:

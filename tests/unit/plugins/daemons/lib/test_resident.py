@@ -93,6 +93,28 @@ time.sleep(600)
         assert unit.take_notifications() == [b"WATCHDOG=1"]
 
 
+@pytest.mark.parametrize(
+    ("cpu_share", "limit_s", "is_fed"), [(0.01, 3600, True), (0.01, 0, False), (0, 3600, False), (1, 3600, False)]
+)
+def test_patient_watchdog_is_fed_only_for_a_starved_loop_within_its_limit(unit, cpu_share, limit_s, is_fed):
+    code = f"""
+resident.SAMPLE_S, samples, read_clock = 0.01, iter(range(6)), time.clock_gettime
+
+def read_cpu_time(clock):
+    assert clock == time.pthread_getcpuclockid(threading.main_thread().ident) and read_clock(clock)
+    if (sample := next(samples)) == 5:
+        os._exit(0)
+    return sample * {cpu_share} * resident.SAMPLE_S
+
+time.clock_gettime = read_cpu_time
+resident.start({limit_s}, resident.Watchdog.PATIENT_LOOP)
+time.sleep(600)
+"""
+    with unit.running(code) as process:
+        assert process.wait(TIMEOUT_S) == 0
+    assert bool(unit.take_notifications()) is is_fed
+
+
 @pytest.mark.parametrize(("watchdog", "status"), [("PROCESS", os.EX_SOFTWARE), ("NONE", 0)])
 def test_crashed_thread_ends_any_program_but_one_that_must_stay(unit, watchdog, status):
     code = f"resident.start(9, resident.Watchdog.{watchdog}); (t := threading.Thread(target=len)).start(); t.join()"
