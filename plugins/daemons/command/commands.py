@@ -33,12 +33,11 @@ EVENTS_S, AUDIT_S, POOL_S, REPORT_S = 30.0, 30.0, 120.0, 300.0
 
 
 def _probe_hosts(config: Config, seconds: float, earlier: protocol.Responses | None = None) -> protocol.Responses:
-    """Have all hosts run their probes, except the costly ones that have succeeded in an earlier response."""
-    kept = {name: status.select_lasting((earlier or {}).get(name, {})) for name in config.hosts}
-    requests = {name: {"subject": "status", "seconds": seconds, "skip": list(own)} for name, own in kept.items()}
+    """Have all hosts run their probes, except those whose results for an earlier response still hold."""
+    began = {name: one.get("began") for name, one in (earlier or {}).items()}
+    requests = {name: {"subject": "status", "seconds": seconds, "since": began.get(name)} for name in config.hosts}
     # A busy host also needs time to start the responder.
-    responses = protocol.ask_each(config, requests, 2 * seconds)
-    return {name: status.complete(kept[name], response) for name, response in responses.items()}
+    return protocol.ask_each(config, requests, 2 * seconds)
 
 
 def _read_status(config: Config, seconds: float, earlier: protocol.Responses | None = None) -> dict[str, Any]:

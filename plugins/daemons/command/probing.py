@@ -17,11 +17,20 @@ from typing import Any
 
 from ...module_utils._health import checks
 from ...module_utils._health.checks import bmc_access
-from ...module_utils._health.probes import CRASHED, ProbeError, Probes, ProbeValues, describe_timeout, run_probes
+from ...module_utils._health.checks.patches import reprobe_patches
+from ...module_utils._health.probes import (
+    CRASHED,
+    TIMED_OUT,
+    ProbeError,
+    Probes,
+    ProbeValues,
+    describe_timeout,
+    run_probes,
+)
 from ...module_utils._health.store import Entry, Moment, Store
 from ...module_utils._monitoring.config import ALERTMANAGER_FILE
 from ..lib.health.config import Config
-from ..lib.health.probing import is_due, preload_rados, probe_zone
+from ..lib.health.probing import SLOW_S, is_due, preload_rados, probe_zone
 from .protocol import CONFIG
 
 # Probes that are slow, or lock an account if they are repeated, with the file of their settings. They outlast the
@@ -31,13 +40,16 @@ CACHED = {"bmcs": bmc_access.CONFIG, "mail": ALERTMANAGER_FILE, "smart": CONFIG,
 LOGIN_S = 10.0
 # The share of the time limit for which a probe waits for another front-end. A zone without a leader is polled twice.
 PEER_SHARE = 0.4
+# A second request always repeats these, because it is to confirm an outage.
+REPEATED = ("zone", "haproxy")
 
 
 def probe_host(
-    config: Config, seconds: float, only: Collection[str] | None = None, skip: Collection[str] = ()
+    config: Config, seconds: float, only: Collection[str] | None = None, since: float | None = None
 ) -> dict[str, Any]:
-    """Run all probes or `only` some, without `skip`. Return the results that are ready in time, and the others' names.
+    """Run all probes or `only` some. Return the results that are ready in time, and the others' names.
 
+    `since` is the `began` of an earlier response, whose results are returned again if they still hold.
     The probes keep their own timeouts, so that the operator's shorter limit does not make a slow service a failed one.
     """
     settings = {**config.probes["settings"], "peer_timeout": PEER_SHARE * seconds}
@@ -46,11 +58,14 @@ def probe_host(
     store.declare(probes)
     if config.probes["frontend"]:
         probes["zone"] = partial(probe_zone, config, PEER_SHARE * seconds), seconds
-    probes = {name: probe for name, probe in probes.items() if (only is None or name in only) and name not in skip}
+    if "patches" in probes and (last := store.read("patches")):
+        probes["patches"] = partial(reprobe_patches, last.result), probes["patches"][1]
+    kept = {} if since is None else _select_valid(store, since, began)
+    probes = {name: probe for name, probe in probes.items() if (only is None or name in only) and name not in kept}
     preload_rados(probes)
     for name in CACHED.keys() & probes.keys():
         lock = Path(config.shared, f"{name}.lock")
-        _start_refresh(name, probes, store, lock)
+        _start_refresh(name, probes, store, lock, began)
         probes[name] = partial(_await_result, name, store, lock), seconds
     results = run_probes({name: (probe, min(limit, seconds)) for name, (probe, limit) in probes.items()})
     unfinished = [name for name, one in results.items() if one == describe_timeout(seconds)]
@@ -58,17 +73,30 @@ def probe_host(
     for name in set(unfinished) - CACHED.keys():
         store.discard(name)
     store.save(probes.keys() - {*CACHED, *unfinished}, results, began)
-    return {"looks": results, "unfinished": unfinished, "ages": _list_ages(store, results.keys() - unfinished)}
+    results |= kept
+    ages = _list_ages(store, results.keys() - unfinished)
+    return {"looks": results, "unfinished": unfinished, "ages": ages, "began": began.time}
+
+
+def _select_valid(store: Store, since: float, now: Moment) -> dict[str, ProbeValues]:
+    """Return the successes since a time. After a change of the services, only those of the costly probes count."""
+    return {
+        name: entry.result
+        for name, entry in store.read_all().items()
+        if entry and entry.result and entry.began.time >= since and name not in REPEATED
+        if name in SLOW_S or entry.began.services == now.services
+        # Some probes report the timeout of one of their requests among their values.
+        if not (entry.result["failure"] or "refused_by" in entry.result or TIMED_OUT in str(entry.result))
+    }
 
 
 def _list_ages(store: Store, names: set[str]) -> dict[str, float]:
     return {name: round(time.monotonic() - entry.began.time, 1) for name in names if (entry := store.read(name))}
 
 
-def _is_current(name: str, entry: Entry | None) -> bool:
+def _is_current(name: str, entry: Entry | None, now: Moment) -> bool:
     if entry is None:
         return False
-    now = Moment.now()
     age = now.time - entry.began.time
     with contextlib.suppress(FileNotFoundError):
         if 0 <= time.time() - os.path.getmtime(CACHED[name]) < age:
@@ -78,16 +106,15 @@ def _is_current(name: str, entry: Entry | None) -> bool:
     return not is_due(name, age, entry.result)
 
 
-def _start_refresh(name: str, probes: Probes, store: Store, path: Path) -> None:
+def _start_refresh(name: str, probes: Probes, store: Store, path: Path, began: Moment) -> None:
     """Start a probe that is due and is not running yet. Its process inherits the lock."""
 
     def refresh() -> None:
-        began = Moment.now()
         store.save([name], run_probes({name: probes[name]}), began)
 
     with path.open("w") as lock, contextlib.suppress(BlockingIOError):
         fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
-        if not _is_current(name, store.read(name)):
+        if not _is_current(name, store.read(name), began):
             store.discard(name)
             multiprocessing.get_context("fork").Process(target=refresh).start()
 

@@ -59,7 +59,7 @@ def respond(settings: Mapping[str, Any], line: bytes) -> dict[str, Any]:
         request = json.loads(line)
         subject, seconds = request["subject"], float(request["seconds"])
         if subject == "status":
-            return probing.probe_host(Config(**settings), seconds, request.get("only"), request.get("skip", ()))
+            return probing.probe_host(Config(**settings), seconds, request.get("only"), request.get("since"))
         if subject == "events":
             return events.read_journal(seconds)
         if subject == "audit":

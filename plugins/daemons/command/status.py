@@ -13,7 +13,7 @@ from ...module_utils._health.probes import is_timeout
 from ...module_utils._health.problems import Health, Severity
 from ..lib.health import collector
 from ..lib.health.config import Config
-from ..lib.health.probing import INTERVAL_S, SLOW_S, is_due
+from ..lib.health.probing import INTERVAL_S, is_due
 from .ports import PORT
 from .protocol import Responses
 
@@ -48,15 +48,6 @@ def list_outdated(stored: Mapping[str, Any]) -> list[str]:
         or is_due(name, one["age"] - GRACE_S, one["result"])
         or (one["services_changed"] and name not in RARE)
     ]
-
-
-def select_lasting(response: Mapping[str, Any]) -> dict[str, Any]:
-    """Return a host's costly results that a second request need not repeat, in the form of stored ones."""
-    return {
-        name: {"result": one, "age": response.get("ages", {}).get(name, 0.0)}
-        for name, one in response.get("looks", {}).items()
-        if name in SLOW_S and name not in response["unfinished"] and not is_due(name, 0.0, one)
-    }
 
 
 def complete(stored: Mapping[str, Any], response: Mapping[str, Any], replaced: Collection[str] = ()) -> dict[str, Any]:

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import os
 import stat
+import zlib
 from collections.abc import Iterator
 from contextlib import suppress
 
@@ -73,14 +74,15 @@ def _list_unfit_guards(root: str) -> list[str]:
 
 def reprobe_patches(last: probes.ProbeValues | None, root: str = "") -> probes.ProbeValues | None:
     """Keep a faultless result while none of its files has changed. A plan would parse all patched drivers again."""
-    stamp = hash(frozenset(_stat_inputs(root)))
+    # hash() would differ between monitoring and each request of nebula-ha.
+    stamp = zlib.crc32(repr(sorted(_stat_inputs(root))).encode())
     if last == {"missing": [], "stamp": stamp, "failure": None}:
         return last
     found = probe_patches({}, root)
     return found and {**found, "stamp": stamp}
 
 
-def _stat_inputs(root: str) -> Iterator[tuple[object, ...]]:
+def _stat_inputs(root: str) -> Iterator[tuple[str, int, int, int, int, int]]:
     """Yield the state of the packages, the table, the files that it names, and their directories."""
     names, table = {"remotes/VERSION"}, read_table(root)
     for patch in table.patches:

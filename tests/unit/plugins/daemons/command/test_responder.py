@@ -58,10 +58,30 @@ def test_probe_that_hangs_is_unfinished(probes):
     assert probing.probe_host(CONFIG, 0.05)["unfinished"] == ["share"]
 
 
-def test_skipped_probe_does_not_run(probes):
-    probes.update(share=dict, cache=dict)
-    request = json.dumps({"subject": "status", "seconds": 60, "skip": ["share"]}).encode()
-    assert list(responder.respond(vars(CONFIG), request)["looks"]) == ["cache"]
+@pytest.mark.parametrize(("restarts", "kept"), [(False, {"share", "cache"}), (True, {"share"})])
+def test_second_request_repeats_only_the_probes_whose_result_may_not_hold(probes, tmp_path, restarts, kept):
+    def fail():
+        raise ProbeError("connection refused", process=os.getpid())
+
+    probes.update(dict.fromkeys(("share", "cache", "haproxy"), lambda: {"process": os.getpid()}), names=fail)
+    probes["monitoring"] = lambda: {"process": os.getpid(), "down": {"nebula-exporter": "timed out"}}
+    first = probing.probe_host(CONFIG, 60)
+    if restarts:
+        (tmp_path / "invocation:haproxy.service").symlink_to("1f")
+
+    def list_kept(since):
+        request = json.dumps({"subject": "status", "seconds": 60, "since": since}).encode()
+        found = responder.respond(vars(CONFIG), request)["looks"]
+        return {name for name, one in first["looks"].items() if found[name] == one}
+
+    assert list_kept(first["began"]) == kept
+    assert list_kept(time.monotonic()) == set()
+
+
+def test_probe_of_the_patches_gets_its_stored_result(probes, monkeypatch):
+    probes["patches"] = lambda: {"round": 1}
+    monkeypatch.setattr(probing, "reprobe_patches", lambda last: {"round": last["round"] + 1})
+    assert [probing.probe_host(CONFIG, 60)["looks"]["patches"]["round"] for _request in range(3)] == [1, 2, 3]
 
 
 def test_slow_bmc_is_queried_once_until_its_settings_change(probes, tmp_path):

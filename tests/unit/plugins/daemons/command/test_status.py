@@ -145,23 +145,23 @@ def test_one_slow_follower_is_reported_at_once():
 @pytest.mark.parametrize(
     ("second", "state"), [({"failure": None, "lost": []}, "healthy"), (describe_timeout(30), "unknown")]
 )
-def test_second_round_repeats_no_costly_probe_that_has_succeeded(monkeypatch, second, state):
-    cloud, skipped = Scenario(), {}
+def test_second_round_tells_each_host_when_its_first_began(monkeypatch, second, state):
+    cloud, since = Scenario(), {}
     cloud.probes("fe1")["zone"] = {**cloud.zone(), "failure": None}
 
     def ask(_source, address, request, *_timeouts):
         host = next(name for name, own in cloud.address.items() if own == address)
-        skipped[host] = set(request["skip"])
-        looks = {name: one for name, one in cloud.probes(host).items() if name not in request["skip"]}
+        since.setdefault(host, []).append(request["since"])
+        looks = dict(cloud.probes(host))
         if host == "fe1":
             looks["names"] = describe_timeout(4) if request["seconds"] == commands.QUICK_S else second
-        return {"looks": looks, "unfinished": [name for name, one in looks.items() if one["failure"]], "ages": {}}
+        return {"looks": looks, "unfinished": [name for name, one in looks.items() if one["failure"]], "began": host}
 
     monkeypatch.setattr(commands.protocol, "ask", ask)
     monkeypatch.setattr(commands.time, "time", lambda: NOW)
     found = commands._await_status(configure(cloud), SimpleNamespace(timeout=None, fresh=True))
     assert found["state"] == state
-    assert {"login", "share"} <= skipped["fe1"] <= probing.SLOW_S.keys() - {"names"}
+    assert since == {host: [None, host] for host in cloud.groups}
 
 
 @pytest.fixture
