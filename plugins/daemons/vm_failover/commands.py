@@ -13,7 +13,7 @@ from ...module_utils._api.client import CallError, Client
 from ...module_utils._placement.scheduler import ACTIVE, Guest
 from ...module_utils._punctuation import make_printable
 from ..lib import ssh
-from ..lib.attributes import OPERATOR
+from ..lib.attributes import OPERATOR, TIMED
 from . import hosts, pause, status
 from .account import Account
 from .act.network_drivers import run_job
@@ -55,8 +55,7 @@ def is_off(config: Config, oned: Client, name: str) -> int:
     nodes = {node.name: node for node in pool.nodes}
     if name not in nodes or (name in config.addresses and responds(config.addresses[name], config.agent_port, False)):
         why = "it responds" if name in nodes else f"it is not one of the zone's hosts ({', '.join(nodes)})"
-        print(f"{name} was not marked as off: {why}", file=sys.stderr)
-        return 1
+        return _fail(f"{name} was not marked as off: {why}")
     hosts.mark_off(oned, nodes[name], pool)
     print(f"{name} is marked as off: its VMs will restart on other nodes.")
     return 0
@@ -167,7 +166,7 @@ def pause_ha(config: Config, oned: Client, dry_run: bool, seconds: int | None = 
     elif dry_run:
         print("HA would be paused.")
     elif seconds is not None:
-        leader.retry(config, oned, lambda: pause.set_timed_pause(oned, seconds))
+        leader.retry(config, oned, lambda: pause.set_pause(oned, TIMED, seconds=seconds))
         print(f"HA is now paused for {seconds} s: no node is fenced and no VM is restarted.", flush=True)
     else:
         leader.retry(config, oned, lambda: pause.set_pause(oned, OPERATOR))

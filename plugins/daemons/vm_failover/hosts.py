@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from functools import lru_cache
 from xml.etree import ElementTree
 
@@ -25,6 +25,8 @@ REVOKED = "revoked"
 NETWORK_ATTRIBUTE = "NEBULA_HA_UNFINISHED"
 # The Unix time at which a node that was off was released, until it responds.
 ABSENT_ATTRIBUTE = "NEBULA_HA_ABSENT"
+# A VM lock that has been released (VM, level and owner), so that a new leader can restore it.
+UNLOCKED_ATTRIBUTE = "NEBULA_HA_UNLOCKED"
 
 
 def format_lease(lease: Lease | None) -> str:
@@ -32,11 +34,15 @@ def format_lease(lease: Lease | None) -> str:
     return f"{lease.name} {lease.timeout} {REVOKED if lease.revoked else ''}".strip() if lease else ""
 
 
+def _parse_lease(words: Sequence[str]) -> Lease | None:
+    is_valid = len(words) > 1 and words[0].isalnum() and words[1].isdigit()
+    return Lease(words[0], int(words[1]), REVOKED in words) if is_valid else None
+
+
 @dataclass(frozen=True)
 class HostPool:
     """One reading of the host pool. The mappings are by node name."""
 
-    document: str
     nodes: Sequence[Node]
     states: Mapping[str, HostState]
     # From FENCE_ATTRIBUTE: the fencing state, the blocklisted addresses and the VMs that wait for the node.
@@ -48,7 +54,8 @@ class HostPool:
     # Each node's RESERVED_CPU, and the former one of each closed node.
     reserved: Mapping[str, str]
     closed: Mapping[str, str]
-    absent: Mapping[str, int] = field(default_factory=dict)
+    absent: Mapping[str, int]
+    unlocked: Mapping[str, tuple[int, ...]]
 
     @classmethod
     def read(cls, oned: Client, clusters: str = "", monitoring: str = "") -> HostPool:
@@ -58,39 +65,31 @@ class HostPool:
     @classmethod
     @lru_cache(maxsize=1)
     def _parse(cls, document: str, clusters: str, monitoring: str) -> HostPool:
-        states, marks, leases, unfinished, reserved, closed = {}, {}, {}, {}, {}, {}
-        absent = {}
-        for item in ElementTree.fromstring(document).findall("HOST"):
-            name = item.findtext("NAME", "")
-            states[name] = HostState(int(item.findtext("STATE", "")))
-            if words := (item.findtext(f"TEMPLATE/{FENCE_ATTRIBUTE}") or "").split():
-                marks[name] = words
-            words = (item.findtext(f"TEMPLATE/{LEASE_ATTRIBUTE}") or "").split()
-            if len(words) > 1 and words[0].isalnum() and words[1].isdigit():
-                leases[name] = Lease(words[0], int(words[1]), REVOKED in words)
-            if words := (item.findtext(f"TEMPLATE/{NETWORK_ATTRIBUTE}") or "").split():
-                unfinished[name] = frozenset(int(word) for word in words if word.isdecimal())
-            if (released := item.findtext(f"TEMPLATE/{ABSENT_ATTRIBUTE}", "")).isdecimal():
-                absent[name] = int(released)
-            reserved[name] = item.findtext(f"TEMPLATE/{RESERVED_CPU}", "")
-            if saved := item.findtext(f"TEMPLATE/{CLOSED_ATTRIBUTE}"):
-                closed[name] = saved.partition("=")[2]
+        hosts = {item.findtext("NAME", ""): item for item in ElementTree.fromstring(document).findall("HOST")}
+
+        def read(attribute: str) -> dict[str, str]:
+            return {name: item.findtext(f"TEMPLATE/{attribute}", "") for name, item in hosts.items()}
+
+        def split(attribute: str) -> dict[str, list[str]]:
+            return {name: words for name, text in read(attribute).items() if (words := text.split())}
+
+        marks, unfinished = split(FENCE_ATTRIBUTE), split(NETWORK_ATTRIBUTE)
         return cls(
-            document,
             parse_nodes(document, clusters, monitoring),
-            states,
+            {name: HostState(int(item.findtext("STATE", ""))) for name, item in hosts.items()},
             {name: words[0] for name, words in marks.items()},
             {name: [word for word in words[1:] if not word.isdigit()] for name, words in marks.items()},
             {name: tuple(int(word) for word in words[1:] if word.isdigit()) for name, words in marks.items()},
-            leases,
-            unfinished,
-            reserved,
-            closed,
-            absent,
+            {name: lease for name, words in split(LEASE_ATTRIBUTE).items() if (lease := _parse_lease(words))},
+            {name: frozenset(int(word) for word in words if word.isdecimal()) for name, words in unfinished.items()},
+            read(RESERVED_CPU),
+            {name: saved.partition("=")[2] for name, saved in read(CLOSED_ATTRIBUTE).items() if saved},
+            {name: int(released) for name, released in read(ABSENT_ATTRIBUTE).items() if released.isdecimal()},
+            {name: tuple(map(int, words)) for name, words in split(UNLOCKED_ATTRIBUTE).items()},
         )
 
 
-EMPTY_POOL = HostPool("", (), {}, {}, {}, {}, {}, {}, {}, {})
+EMPTY_POOL = HostPool((), {}, {}, {}, {}, {}, {}, {}, {}, {}, {})
 
 
 def mark(oned: Client, node: Node, value: str, *more: object) -> None:

@@ -24,17 +24,10 @@ def read_pause(oned: Client) -> str:
     return (document.findtext(f"TEMPLATE/{PAUSE_ATTRIBUTE}") or "").strip()
 
 
-def set_pause(oned: Client, reason: str, boots: Mapping[str, str] | None = None) -> None:
-    """Pause HA, or resume it if there is no reason. `boots` has each front-end's current boot, or an empty string."""
-    words = [reason, f"{env().unix_time():.0f}", *(f"{name}={boot}" for name, boot in (boots or {}).items())]
+def set_pause(oned: Client, reason: str, boots: Mapping[str, str] | None = None, seconds: int = 0) -> None:
+    """Pause HA, or resume it if there is no reason. `boots` are those of `read_boots`. TIMED ends after `seconds`."""
+    words = [reason, f"{env().unix_time() + seconds:.0f}", *(f"{name}={boot}" for name, boot in (boots or {}).items())]
     oned.call("one.zone.update", ZONE, template_text({PAUSE_ATTRIBUTE: " ".join(words) if reason else ""}), MERGE)
-
-
-def set_timed_pause(oned: Client, seconds: int) -> None:
-    """Pause HA for a limited time."""
-    oned.call(
-        "one.zone.update", ZONE, template_text({PAUSE_ATTRIBUTE: f"{TIMED} {env().unix_time() + seconds:.0f}"}), MERGE
-    )
 
 
 def is_timed(pause: str) -> bool:

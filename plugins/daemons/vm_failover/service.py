@@ -201,8 +201,8 @@ class HaManager:
         self._announce(acts=not self._config.policy.reports and not state.paused)
         state = self._space.update(self._orphans.update(state))
         stalls.write(self._config.stalls, (guest for guest in state.guests if is_stalled(guest, state)))
-        state = replace(state, stops=self._stops.update(state, pause.is_shutdown(self._observer.pause)))
-        locks.restore_all(self._oned, self._observer.pool.document)
+        stops = self._stops.update(state, pause.is_shutdown(self._observer.pause))
+        locks.restore_all(self._oned, self._observer.pool)
         if pause.has_ended(self._observer.pause):
             log("The cloud has returned from its shutdown: resuming HA.", NOTICE)
             pause.set_pause(self._oned, "")
@@ -217,9 +217,8 @@ class HaManager:
         self._nodes.spare(self._config.addresses if state.paused else spared)
         if state.marks != self._marks:
             self._marks, self._fast_until = state.marks, now + FAST_S
-        state = replace(state, leases=self._leases.current(), back=self._nodes.back, refused=self._vms.refused())
-        state = replace(state, bmcs=self._nodes.usable_bmcs(state), migrated=self._vms.migrated())
-        state = replace(state, powering_off=self._nodes.powering_off())
+        leases, refused, migrated = self._leases.current(), self._vms.refused(), self._vms.migrated()
+        state = self._nodes.describe(replace(state, stops=stops, leases=leases, refused=refused, migrated=migrated))
         if {self._config.name, *self._config.frontends} & set(faulty):
             state = replace(state, indispensable=leader.find_indispensable(self._config, self._oned))
         state = self._confirm(state, seen)

@@ -128,9 +128,8 @@ def read_state(config: Config, oned: Client, peer_timeout: float = PEER_TIMEOUT_
         # A VM that only one of the two reports has may have been starting or stopping while the zone was read.
         incoming = report.incoming | (report.running ^ earlier)
         reports[name] = replace(report, running=report.running | earlier, incoming=incoming)
-    state = replace(state, indispensable=needed.result() if needed else frozenset())
-    last_reports = {**state.last_reports, **reports}
-    state = replace(state, orphaned=stalls.read(config.stalls, state.guests))
+    last_reports, orphaned = {**state.last_reports, **reports}, stalls.read(config.stalls, state.guests)
+    state = replace(state, indispensable=needed.result() if needed else frozenset(), orphaned=orphaned)
     return replace(state, reports=reports, last_reports=last_reports, unchanged={}, unverified=frozenset())
 
 

@@ -17,11 +17,13 @@ from ....module_utils._placement.scheduler import Guest, Node
 from ..env import env
 
 
-def _replace_in_body(changes: Mapping[str, str]) -> str:
+def _update(oned: Client, table: str, changes: Mapping[str, str], condition: str, *columns: str) -> None:
+    """Replace parts of the body of a table's rows, and assign further columns."""
     expression = "body"
     for old, new in changes.items():
         expression = f"REPLACE({expression}, '{old}', '{new}')"
-    return f"body = {expression}"
+    assignments = ", ".join((*columns, f"body = {expression}"))
+    oned.call("one.system.sql", f"UPDATE {table} SET {assignments} WHERE {condition}", False)
 
 
 def close_history(oned: Client, guest: Guest) -> None:
@@ -31,9 +33,7 @@ def close_history(oned: Client, guest: Guest) -> None:
         # A record contains a copy of the VM, which has an ETIME too.
         changes = {"<ETIME>0</ETIME><VM_MAD>": f"<ETIME>{now}</ETIME><VM_MAD>", "<RETIME>0<": f"<RETIME>{now}<"}
         earlier = f"vid = {guest.id} AND seq < {guest.history[-1].seq} AND etime = 0"
-        oned.call(
-            "one.system.sql", f"UPDATE history SET etime = {now}, {_replace_in_body(changes)} WHERE {earlier}", False
-        )
+        _update(oned, "history", changes, earlier, f"etime = {now}")
 
 
 def recount(oned: Client, node: Node, guest: Guest) -> None:
@@ -50,8 +50,4 @@ def recount(oned: Client, node: Node, guest: Guest) -> None:
             new = max(int(old) + size * (len(after) - len(before)), 0) if after else 0
             changes[f"<{tag}>{old}<"] = f"<{tag}>{new}<"
     unchanged = " AND ".join(f"INSTR(body, '{old}')" for old in changes)
-    oned.call(
-        "one.system.sql",
-        f"UPDATE host_pool SET {_replace_in_body(changes)} WHERE oid = {node.id} AND {unchanged}",
-        False,
-    )
+    _update(oned, "host_pool", changes, f"oid = {node.id} AND {unchanged}")

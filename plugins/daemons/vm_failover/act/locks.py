@@ -16,9 +16,8 @@ from xml.etree import ElementTree
 from ....module_utils._api.client import CallError, Client
 from ....module_utils._placement.scheduler import Lock
 from ..env import env
+from ..hosts import UNLOCKED_ATTRIBUTE, HostPool
 
-# The host attribute that records a released lock (VM, level and owner), so that a new leader can restore it.
-UNLOCKED_ATTRIBUTE = "NEBULA_HA_UNLOCKED"
 ONEADMIN = 0
 # Lifetime of the login token, in case this front-end fails before revoking it.
 TOKEN_S = 60
@@ -39,12 +38,11 @@ def unlocked(oned: Client, host: int, guest: int, lock: Lock | None) -> Iterator
         _restore(oned, host, guest, lock)
 
 
-def restore_all(oned: Client, pool: str) -> None:
-    """Restore all released locks recorded in the response of one.hostpool.info."""
-    for item in ElementTree.fromstring(pool).iter("HOST"):
-        if words := (item.findtext(f"TEMPLATE/{UNLOCKED_ATTRIBUTE}") or "").split():
-            guest, level, owner = map(int, words)
-            _restore(oned, int(item.findtext("ID", "")), guest, Lock(level, owner))
+def restore_all(oned: Client, pool: HostPool) -> None:
+    """Restore all locks that are recorded as released."""
+    for node in (node for node in pool.nodes if node.name in pool.unlocked):
+        guest, level, owner = pool.unlocked[node.name]
+        _restore(oned, node.id, guest, Lock(level, owner))
 
 
 def _restore(oned: Client, host: int, guest: int, lock: Lock) -> None:

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Sequence
 from contextlib import suppress
+from dataclasses import replace
 from functools import partial
 from itertools import pairwise
 from pathlib import Path
@@ -68,20 +69,20 @@ class NodeSteps:
         self._bmc_failures: dict[str, tuple[float, str]] = {}
         self._ceph_errors: dict[str, str] = {}
         # Nodes that responded after they were marked ON.
-        self.back: frozenset[str] = frozenset()
+        self._back: frozenset[str] = frozenset()
 
     def reset(self, term: object) -> None:
         """Begin a term, and forget the nodes' progress, which another leader may have overtaken."""
         self._term = term
         self._tasks.abandon()
-        self.back, self._bmc_failures, self._ceph_errors = frozenset(), {}, {}
+        self._back, self._bmc_failures, self._ceph_errors = frozenset(), {}, {}
         self.cut_off(())
 
     def update(self, pool: HostPool, unresponsive: Collection[str], faulty: Collection[str]) -> None:
         """Take note of the current state, and drop the errors that no longer matter."""
         self._pool, self._unresponsive = pool, unresponsive
         on = (name for name, mark in pool.marks.items() if mark == ON)
-        self.back = frozenset(name for name in on if name in self.back or name not in unresponsive)
+        self._back = frozenset(name for name in on if name in self._back or name not in unresponsive)
         failed = {*unresponsive, *faulty}
         unfenced = {name for name in failed if pool.marks.get(name) != OFF}
         self._bmc_failures = {name: one for name, one in self._bmc_failures.items() if name in unfenced}
@@ -94,7 +95,7 @@ class NodeSteps:
 
     def spare(self, names: Collection[str]) -> None:
         """Cancel the fencing of nodes that are no longer to be fenced."""
-        self._cancelled.update(self.powering_off().intersection(names))
+        self._cancelled.update(self._powering_off().intersection(names))
         for name in names:
             # A recorded blocklisting may have cost the VMs their disks, so it has to be completed.
             if self._pool.marks.get(name) != BLOCKLISTING:
@@ -139,8 +140,8 @@ class NodeSteps:
         bmcs = (one for name, (_when, one) in self._bmc_failures.items() if self._pool.marks.get(name) != BLOCKLISTED)
         return [*bmcs, *self._ceph_errors.values()]
 
-    def usable_bmcs(self, state: ClusterState) -> frozenset[str]:
-        """Return the nodes with a BMC, except those whose BMC is slow or failing and that can be fenced otherwise."""
+    def describe(self, state: ClusterState) -> ClusterState:
+        """Add the nodes' progress. A BMC that is slow or failing is omitted if its node can be fenced otherwise."""
         now, usable = env().now(), set()
         for name in self._config.bmcs:
             # A blocklisted node may be booting by now, so its BMC gets no second attempt.
@@ -149,9 +150,9 @@ class NodeSteps:
             slow = self._tasks.age(name, Kind.POWER_OFF) >= BMC_HEAD_START_S
             if not ((failing or slow) and (state.ceph or name in state.leases)):
                 usable.add(name)
-        return frozenset(usable)
+        return replace(state, back=self._back, bmcs=frozenset(usable), powering_off=self._powering_off())
 
-    def powering_off(self) -> frozenset[str]:
+    def _powering_off(self) -> frozenset[str]:
         """Return the nodes whose BMC is working on a power-off."""
         return frozenset(name for name in self._config.bmcs if Kind.POWER_OFF in self._tasks.kinds(name))
 
@@ -296,7 +297,7 @@ class NodeSteps:
                 self._tasks.start(node.name, Kind.POWER_ON, self._power_on(node))
         if responded:
             # A node that has failed again during its release is not booting.
-            self.back |= {node.name}
+            self._back |= {node.name}
 
     def _report_errors(self, step: Step, script: Script) -> Script:
         """Run a step, and keep its failure in Ceph or libvirt for the operator."""
@@ -361,4 +362,4 @@ class NodeSteps:
         """Mark a node ON. If it already responds, its next outage is a new failure and not its boot."""
         hosts.mark(self._oned, node, ON, *waiting)
         if node.name not in self._unresponsive:
-            self.back |= {node.name}
+            self._back |= {node.name}

@@ -90,7 +90,7 @@ class Shutdown:
         if not current or pause.is_timed(current):
             self._pause()
         pool = HostPool.read(self._oned)
-        locks.restore_all(self._oned, pool.document)
+        locks.restore_all(self._oned, pool)
         self._names = {node.id: node.name for node in pool.nodes}
         guests = [guest for guest in vms.read_all(self._oned) if may_run(guest) and guest.node in self._names]
         fenced = {name for name, mark in pool.marks.items() if mark in (OFF, BLOCKLISTED)}

@@ -134,9 +134,8 @@ class VmSteps:
             else:
                 with locks.unlocked(self._oned, step.node.id, guest.id, current.lock):
                     if step.retries:
-                        self._oned.call(
-                            "one.vm.update", guest.id, template_text({RETRIES_ATTRIBUTE: step.retries}), MERGE
-                        )
+                        attempts = template_text({RETRIES_ATTRIBUTE: step.retries})
+                        self._oned.call("one.vm.update", guest.id, attempts, MERGE)
                     self._send(step, current)
                     if fenced and step.action is Action.STOP:
                         self._finish_stop(current)

@@ -239,10 +239,9 @@ def _finish_recovery(node: Node, wanted: Sequence[Guest], state: ClusterState, p
     if node.name in state.unresponsive:
         late = state.unresponsive[node.name] >= policy.boot_timeout and node.name not in state.back
         return notify(f"{node.name} is no longer fenced, but has not booted: check its console") if late else Decision()
-    if not node.serves:
-        # FORCE_PROBE would enable a node that an operator has disabled meanwhile.
-        if node.name not in state.disabled - state.offline:
-            return perform(Step(Action.FORCE_PROBE, node))
+    # FORCE_PROBE would enable a node that an operator has disabled meanwhile.
+    if not node.serves and node.name not in state.disabled - state.offline:
+        return perform(Step(Action.FORCE_PROBE, node))
     waiting, report = state.waiting.get(node.name, ()), state.reports.get(node.name)
     left = tuple(
         guest.id

@@ -12,7 +12,7 @@ from dataclasses import dataclass, replace
 
 from ....module_utils._placement.scheduler import Guest
 from .desired import IN_PROGRESS
-from .state import Action, ClusterState, Decision, Step
+from .state import Action, ClusterState, Decision
 
 # The longest delay of the other VMs, however many priorities they have.
 HEAD_START_S = 30.0
@@ -40,7 +40,7 @@ class HeadStarts:
         return replace(found, steps=tuple(steps))
 
     def _list_held(self, node: int, found: Decision, state: ClusterState, now: float) -> list[int]:
-        moving = [step.guest for step in found.steps if step.guest and _leaves(step, node)]
+        moving = [one.guest for one in found.steps if one.guest and one.action is Action.MOVE and one.node.id == node]
         if not moving:
             return []
         # OpenNebula sets a node's VMs to UNKNOWN one by one, and only then can they move.
@@ -52,10 +52,6 @@ class HeadStarts:
         if now >= first.deadline or first.vms.isdisjoint(guest.id for guest in unfinished):
             return []
         return [guest.id for guest in moving if guest.priority < first.priority]
-
-
-def _leaves(step: Step, node: int) -> bool:
-    return step.action is Action.MOVE and step.node.id == node
 
 
 def _is_arriving(guest: Guest, state: ClusterState) -> bool:

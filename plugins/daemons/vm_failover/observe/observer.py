@@ -85,9 +85,9 @@ class Observer:
             or entry.guest.user_template.get(DESIRED_ATTRIBUTE)
             or self._has_strayed(entry.guest, seen)
         )
-        self._watched = self._find_unsettled(self._build(seen))
-        self._vms.complete(self._watched)
-        self._previous = self._build(seen)
+        state = self._build(seen)
+        self._watched = self._find_unsettled(state)
+        self._previous = self._build(seen) if self._vms.complete(self._watched) else state
         return self._previous
 
     def _has_strayed(self, guest: Guest, seen: Observation) -> bool:

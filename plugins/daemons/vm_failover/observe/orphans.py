@@ -75,7 +75,8 @@ class OrphanFinder:
             self._next_check = env().now() + INTERVAL_S
             self._check = env().spawn(partial(_find_idle, suspects, self._frontends), wake=False)
         orphaned = frozenset(vm for vm, (count, _lacks) in self._idle.items() if count >= CHECKS)
-        return replace(state, orphaned=orphaned, unplugged=frozenset(vm for vm in orphaned if self._idle[vm][1]))
+        unplugged = frozenset(vm for vm in orphaned if self._idle[vm][1])
+        return replace(state, orphaned=orphaned, unplugged=unplugged) if orphaned else state
 
     def forget(self, vm: int) -> None:
         """Start anew after a command, whose driver may come and go between two checks."""

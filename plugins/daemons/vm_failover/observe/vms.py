@@ -7,12 +7,13 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable
 from dataclasses import dataclass, replace
+from functools import lru_cache
 from xml.etree import ElementTree
 
 from ....module_utils._api.client import ALL_OWNERS, CallError, Client, Errno
 from ....module_utils._api.vm_document import read_vm
 from ....module_utils._placement.scheduler import Guest, parse_guests
-from ....module_utils._placement.vm_pool import parse_guest
+from ....module_utils._placement.vm_pool import HISTORY_LENGTH, parse_guest
 from ..decide.desired import EDITS
 from ..env import env
 
@@ -20,6 +21,8 @@ ALL = -1
 CLONING_FAILURE = 11
 # To update more VMs than this, reading the pool is faster.
 MANY = 100
+# A VM in an operation is read at every poll, and has seldom changed.
+_parse = lru_cache(maxsize=16)(parse_guest)
 
 
 def read(oned: Client, number: int) -> Guest | None:
@@ -31,7 +34,7 @@ def read(oned: Client, number: int) -> Guest | None:
 def read_any(oned: Client, number: int) -> Guest | None:
     """Read a VM with its history. Return None if it does not exist, or has never had a node."""
     try:
-        return parse_guest(read_vm(oned.call, number))
+        return _parse(read_vm(oned.call, number))
     except CallError as error:
         if error.failure.errno != Errno.NO_EXISTS:
             raise
@@ -96,9 +99,11 @@ class VmCache:
         else:
             self._read_singly(numbers)
 
-    def complete(self, numbers: Iterable[int]) -> None:
-        """Read the history of those VMs that lack it."""
-        self._read_singly([vm for vm in numbers if vm in self.entries and not self.entries[vm].complete])
+    def complete(self, numbers: Iterable[int]) -> bool:
+        """Read the history of those VMs that lack it, and return whether there were any."""
+        lacking = [vm for vm in numbers if vm in self.entries and not self.entries[vm].complete]
+        self._read_singly(lacking)
+        return bool(lacking)
 
     def read_detached(self, numbers: set[int]) -> None:
         """Read those of some VMs that occupy no node, and forget the other such VMs."""
@@ -116,9 +121,9 @@ class VmCache:
     def _enter(self, guest: Guest, complete: bool) -> Entry:
         known = (self.entries if guest.occupies else self.detached).get(guest.id)
         if known is None or phase(known.guest) != phase(guest):
-            now = env().now()
-            records = {guest.history[-1].seq: now} | (known.records if known else {})
-            return Entry(guest, now, records, complete, not self._filled)
+            now, last, earlier = env().now(), guest.history[-1].seq, known.records if known else {}
+            recent = {seq: when for seq, when in earlier.items() if 0 <= last - seq < HISTORY_LENGTH}
+            return Entry(guest, now, {last: now} | recent, complete, not self._filled)
         if known.complete and not complete:
             # The pool lacks the earlier history records, from which these are derived.
             old = known.guest

@@ -71,7 +71,7 @@ class WriterChecks:
         self._refresh(state)
         while True:
             blocked = self._list_blocked()
-            found = decide(replace(state, blocked=blocked))
+            found = decide(replace(state, blocked=blocked) if blocked else state)
             for guest in _list_candidates(found.steps, state):
                 if guest.id not in self._checks and self._has_capacity():
                     self._checks[guest.id] = _Check(_identify(guest, state), None)

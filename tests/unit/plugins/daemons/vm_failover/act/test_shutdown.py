@@ -96,7 +96,7 @@ def zone(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Zone:
     config = Config("", tmp_path, addresses, {}, ("fe2", "fe3"), "", Policy(), waits=str(tmp_path / "waits"))
     zone = Zone(replace(config, name="fe1", watchdog=True))
     nodes = [SimpleNamespace(id=number, name=f"node{number}") for number in (1, 2)]
-    pool = SimpleNamespace(document="<HOST_POOL/>", nodes=nodes, marks={}, leases={})
+    pool = SimpleNamespace(unlocked={}, nodes=nodes, marks={}, leases={})
     client = SimpleNamespace(call=lambda *arguments: zone.call(*arguments, user=MANAGER))
     account = SimpleNamespace(id=MANAGER, refresh=lambda: None, client=lambda: client)
     monkeypatch.setattr(env(), "now", lambda: zone.now)
