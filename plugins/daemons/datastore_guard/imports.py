@@ -26,7 +26,7 @@ from typing import Any
 from xml.etree.ElementTree import Element
 
 from ...module_utils._network.destinations import ANY_HOST
-from ...module_utils._system.sandbox import CONVERT, DOWNLOAD, Job, SandboxError, read_settings
+from ...module_utils._system.sandbox import ADMIN, CONVERT, DOWNLOAD, Job, SandboxError, read_settings
 from ..lib import disk_formats
 from ..lib.workspace import MIB
 from . import ceph, sources, staging
@@ -35,7 +35,9 @@ from .staging import Result
 
 GATE_PORT, GATE_CONNECT_S, GATE_S = 2652, 2.0, 10.0
 # oned waits 90 s for a size.
-MEASURE_S, COPY_S = 60.0, 6 * 3600.0
+MEASURE_S, ADMIN_MEASURE_S = 60.0, 90.0
+# The sandboxes' units have the same limits. A month is enough for 2 TB at 1 MB/s.
+COPY_S, ADMIN_COPY_S = 6 * 3600.0, 30 * 86400.0
 # A user's further copies wait, so that slow servers delay only that user.
 MAX_COPIES, MAX_COPIES_PER_USER = 16, 3
 # The start of a path, as far as no template's syntax can spell it differently.
@@ -87,10 +89,11 @@ def _run(
 ) -> dict[str, Any]:
     """Have a sandbox read an image's source, which another may download for it, and return its reply.
 
-    An administrator may name more sources than a tenant, but their content is trusted no more.
+    An administrator may name more sources than a tenant and take longer, but the content is trusted no more.
     """
     source, download = sources.read_source(request, time.time()), None
-    seconds = COPY_S if outputs else MEASURE_S
+    prefix, measure_s, copy_s = ("", MEASURE_S, COPY_S) if is_tenants else (ADMIN, ADMIN_MEASURE_S, ADMIN_COPY_S)
+    seconds = copy_s if outputs else measure_s
     with ExitStack() as jobs:
         with ExitStack() as files:
             if source.is_url:
@@ -102,7 +105,7 @@ def _run(
                 settings = read_settings()
                 mirrors = [*settings["mirrors"], *source.mirrors] if is_tenants else [ANY_HOST]
                 settings |= {"mirrors": mirrors, "rate": sources.read_rate(request)}
-                download = jobs.enter_context(closing(Job(DOWNLOAD, seconds, watch)))
+                download = jobs.enter_context(closing(Job(prefix + DOWNLOAD, seconds, watch)))
                 download.start({**settings, "action": "download", "url": source.location}, [pipe])
                 length = download.receive().get("length")
             else:
@@ -111,7 +114,7 @@ def _run(
                 file = _open_file(request, source.location)
                 files.callback(os.close, file)
                 length = os.fstat(file).st_size
-            job = jobs.enter_context(closing(Job(CONVERT, seconds, watch)))
+            job = jobs.enter_context(closing(Job(prefix + CONVERT, seconds, watch)))
             job.start({**orders, "length": length}, [file, *outputs])
         try:
             reply = job.receive()

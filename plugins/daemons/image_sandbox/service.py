@@ -1,7 +1,7 @@
 # Copyright: Nebula HA contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""nebula-image-download@.service and nebula-image-convert@.service, which serve the connection on their input."""
+"""The units nebula-image-*@.service, which serve the connection on their input."""
 
 from __future__ import annotations
 

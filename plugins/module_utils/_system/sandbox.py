@@ -1,7 +1,7 @@
 # Copyright: Nebula HA contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The client of the sandboxes for tenants' images, of which systemd starts one for each connection.
+"""The client of the sandboxes for images, of which systemd starts one for each connection.
 
 A sandbox gets one JSON message with open files, and so needs no path. It ends when its client disconnects.
 """
@@ -19,6 +19,8 @@ from typing import Any
 DIRECTORY = "/run/nebula-image"
 SETTINGS = "/etc/nebula-ha/image-imports.json"
 DOWNLOAD, CONVERT = "download", "convert"
+# The prefix of the same sandboxes for administrators' images, which systemd lets run longer.
+ADMIN = "admin-"
 MAX_MESSAGE = 2**17
 POLL_S = 0.1
 

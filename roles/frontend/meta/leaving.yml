@@ -2,3 +2,5 @@
 - opennebula
 - nebula-image-download.socket
 - nebula-image-convert.socket
+- nebula-image-admin-download.socket
+- nebula-image-admin-convert.socket

@@ -24,6 +24,12 @@
       nebula-image-convert.socket:
         at_once: true
         restart: [/etc/systemd/system/nebula-image-convert.socket]
+      nebula-image-admin-download.socket:
+        at_once: true
+        restart: [/etc/systemd/system/nebula-image-admin-download.socket]
+      nebula-image-admin-convert.socket:
+        at_once: true
+        restart: [/etc/systemd/system/nebula-image-admin-convert.socket]
 
 # Before oned.conf names the optimizer, because the scheduler driver does not start without it.
 - name: Prepare rebalancing

@@ -83,16 +83,14 @@ __frontend_sandbox: /usr/local/lib/nebula-ha/image-sandbox/service
 __frontend_sandbox_files: >-
   {{ lookup('nebula.ha.program', 'image_sandbox', directory=__frontend_sandbox | dirname, launchers={__frontend_sandbox: 'service'})
   | combine(__frontend_sandbox_units) }}
-__frontend_sandbox_units:
-  /etc/systemd/system/nebula-image.slice: "{{ lookup('nebula.ha.template', 'nebula-image.slice.j2') }}"
-  /etc/systemd/system/nebula-image-download.socket: >-
-    {{ lookup('nebula.ha.template', 'nebula-image.socket.j2', template_vars={'job': 'download'}) }}
-  /etc/systemd/system/nebula-image-download@.service: >-
-    {{ lookup('nebula.ha.template', 'nebula-image@.service.j2', template_vars={'job': 'download'}) }}
-  /etc/systemd/system/nebula-image-convert.socket: >-
-    {{ lookup('nebula.ha.template', 'nebula-image.socket.j2', template_vars={'job': 'convert'}) }}
-  /etc/systemd/system/nebula-image-convert@.service: >-
-    {{ lookup('nebula.ha.template', 'nebula-image@.service.j2', template_vars={'job': 'convert'}) }}
+# Administrators' images have units of their own, so that systemd still ends a tenant's hijacked sandbox after hours.
+__frontend_sandbox_units: >-
+  {%- set files = {'/etc/systemd/system/nebula-image.slice': lookup('nebula.ha.template', 'nebula-image.slice.j2')} -%}
+  {%- for prefix, job, kind in ['', 'admin-'] | product(['download', 'convert'], ['.socket', '@.service']) -%}
+  {%- set _ = files.update({'/etc/systemd/system/nebula-image-' ~ prefix ~ job ~ kind:
+  lookup('nebula.ha.template', 'nebula-image' ~ kind ~ '.j2', template_vars={'prefix': prefix, 'job': job})}) -%}
+  {%- endfor -%}
+  {{ files }}
 __frontend_patcher: /usr/local/lib/nebula-ha/patches/restore
 __frontend_patcher_files: >-
   {{ lookup('nebula.ha.program', 'patches', directory=__frontend_patcher | dirname, launchers={__frontend_patcher: 'restore'}) }}

@@ -3,6 +3,8 @@
 
 import json
 
+from ansible_collections.nebula.ha.plugins.daemons.datastore_guard.imports import ADMIN_COPY_S, COPY_S
+
 from tests.unit.roles.simulated_hosts import role_play, run_play
 
 
@@ -32,5 +34,12 @@ def test_settings_name_the_clouds_addresses_and_only_the_download_has_a_network(
         "proxy_url": "http://proxy.example.org:3128",
         "proxy_filters": True,
     }
-    units = [service["files"][f"/etc/systemd/system/nebula-image-{job}@.service"] for job in ("download", "convert")]
-    assert ["\nPrivateNetwork=yes\n" in unit for unit in units] == [False, True]
+    for prefix, limit in (("", f"{COPY_S / 3600:g}h"), ("admin-", f"{ADMIN_COPY_S / 86400:g}d")):
+        for job in ("download", "convert"):
+            name = f"nebula-image-{prefix}{job}"
+            socket, unit = (service["files"][f"/etc/systemd/system/{name}{kind}"] for kind in (".socket", "@.service"))
+            assert f"{name}.socket" in service["units"]
+            assert f"\nListenSequentialPacket=/run/nebula-image/{prefix}{job}\n" in socket
+            assert f"/service {job}\n" in unit
+            assert f"\nRuntimeMaxSec={limit}\n" in unit
+            assert ("\nPrivateNetwork=yes\n" in unit) == (job == "convert")

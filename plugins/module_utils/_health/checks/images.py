@@ -9,12 +9,12 @@ import os
 from collections.abc import Iterator
 from contextlib import ExitStack, closing
 
-from ..._system.sandbox import CONVERT, DOWNLOAD, Job, SandboxError, read_settings
+from ..._system.sandbox import ADMIN, CONVERT, DOWNLOAD, Job, SandboxError, read_settings
 from .. import probes
 from ..cloud_view import Checks, Problem, View
 from ..problems import RUN, WARNING, row
 
-UNIT = "/etc/systemd/system/nebula-image-convert.socket"
+UNIT = "/etc/systemd/system/nebula-image-{}.socket"
 
 KINDS = {
     "image_imports_down": row(
@@ -27,11 +27,12 @@ KINDS = {
 
 
 def probe_sandboxes(options: probes.Options) -> probes.ProbeValues | None:
-    """Start both sandboxes, which check their own confinement. A front-end of an earlier release has none."""
-    if not os.path.lexists(UNIT):
+    """Start the sandboxes, which check their own confinement. A front-end of an earlier release lacks some."""
+    names = [one for one in (DOWNLOAD, CONVERT, ADMIN + DOWNLOAD, ADMIN + CONVERT) if os.path.lexists(UNIT.format(one))]
+    if not names:
         return None
     with ExitStack() as cleanup:
-        jobs = [cleanup.enter_context(closing(Job(name, 2 * options["timeout"]))) for name in (DOWNLOAD, CONVERT)]
+        jobs = [cleanup.enter_context(closing(Job(name, 2 * options["timeout"]))) for name in names]
         try:
             read_settings()
             for job in jobs:

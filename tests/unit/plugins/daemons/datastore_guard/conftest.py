@@ -28,9 +28,10 @@ class Server(socketserver.ForkingMixIn, socketserver.UnixStreamServer):
     socket_type = socket.SOCK_SEQPACKET
     def finish_request(self, client, _address):
         os.dup2(client.fileno(), 0)
-        os._exit(service.main([os.path.basename(self.server_address)]))
+        os._exit(service.main([os.path.basename(self.server_address).removeprefix("admin-")]))
 
-servers = [Server(f"{sys.argv[1]}/{name}", None) for name in ("download", "convert")]
+names = ("download", "convert", "admin-download", "admin-convert")
+servers = [Server(f"{sys.argv[1]}/{name}", None) for name in names]
 print(flush=True)
 while True:
     for server in select.select(servers, [], [])[0]:

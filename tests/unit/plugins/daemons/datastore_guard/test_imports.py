@@ -5,12 +5,15 @@ import bz2
 import gzip
 import hashlib
 import io
+import itertools
 import lzma
 import os
 import subprocess
 import tarfile
 import tempfile
+import types
 import zipfile
+from xml.etree.ElementTree import fromstring
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.datastore_guard import imports
@@ -20,6 +23,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._health.probes import Pr
 from ansible_collections.nebula.ha.plugins.module_utils._system import sandbox
 
 from ..vm_import.test_source import DATA, convert, qemu_img
+from .conftest import to_xml
 
 CEPH = {"driver": "ceph", "store": {"BRIDGE_LIST": "localhost"}}
 FILES = {"kind": 2}
@@ -220,6 +224,38 @@ def test_administrator_imports_from_an_internal_server_and_from_every_safe_direc
     assert "RESTRICTED_DIRS" in importer.refuse(convert(tmp_path, "disk", "raw"), **options)
 
 
+@pytest.mark.parametrize(("group", "days", "limit_s"), [(0, 10, None), (0, 31, 30 * 86400), (1, 1, 6 * 3600)])
+def test_only_an_administrators_copy_may_take_days(importer, monkeypatch, tmp_path, group, days, limit_s):
+    clock, has_replied, polls = [0], sandbox.Job.has_replied, itertools.count()
+
+    def poll(job, wait_s=0):
+        """The first wait for a sandbox takes the days."""
+        if next(polls):
+            return has_replied(job, wait_s)
+        clock[0] += days * 86400
+        return False
+
+    monkeypatch.setattr(sandbox, "time", types.SimpleNamespace(monotonic=lambda: clock[0]))
+    monkeypatch.setattr(sandbox.Job, "has_replied", poll)
+    monkeypatch.setattr(sandbox, "DIRECTORY", importer.top / "sockets")
+    monkeypatch.setattr(sandbox, "SETTINGS", importer.top / "settings.json")
+    image = {"UID": 5, "GID": group, "PATH": importer.offer(DATA), "SIZE": 1}
+    request = fromstring(to_xml({"R": {"IMAGE": image, "DATASTORE": {"DS_MAD": "fs", "BASE_PATH": importer.disk}}}))
+    result = imports.Imports().copy(request, "7", None)
+    if limit_s:
+        assert (result.succeeded, result.text.endswith(f"took more than {limit_s} s.")) == (False, True)
+    else:
+        assert [path.read_bytes() for path in importer.list_files()] == [DATA], result
+
+
+@pytest.mark.parametrize(("group", "prefix"), [(0, "admin-"), (1, "")])
+def test_only_an_administrators_image_gets_the_units_with_the_longer_limit(importer, group, prefix):
+    importer.gate.pages["/importing"] = b"true" if group else b"false"
+    (importer.top / "sockets").unlink()
+    for way, job in (("url", "download"), ("file", "convert")):
+        assert f"nebula-image-{prefix}{job}.socket" in importer.refuse(importer.offer(DATA, way), image={"GID": group})
+
+
 def test_luks_volume_stays_raw_in_a_qcow2_datastore(importer):
     url, image = importer.offer(b"LUKS\xba\xbe" + DATA), {"GID": 0, "TEMPLATE": {"LUKS_SECRET": "uuid"}}
     assert importer.create(url, image=image, store={"DRIVER": "qcow2"})[1] == "raw"
@@ -248,7 +284,7 @@ def test_gate_without_a_clear_answer_may_hold_a_tenants_call(importer):
 
 
 def test_sandbox_that_is_missing_or_unconfined_refuses_and_fails_the_health_probe(importer, unconfined, monkeypatch):
-    monkeypatch.setattr(health, "UNIT", "/")
+    monkeypatch.setattr(health, "UNIT", f"{unconfined}/{{}}")
     monkeypatch.setattr(sandbox, "DIRECTORY", importer.top / "sockets")
     monkeypatch.setattr(sandbox, "SETTINGS", importer.top / "settings.json")
     sandbox.SETTINGS.write_text("{")
