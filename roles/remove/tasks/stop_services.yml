@@ -2,11 +2,21 @@
 - name: Stop and disable the services of the leaving host
   nebula.ha.service:
     stopped: "{{ __remove_groups | nebula.ha.leaving_units }}"
+  register: __remove_stop
 
-# DNS credentials often control a whole domain, and nebula.ha.passwords can replace neither them nor the ACME keys.
-- name: Delete the DNS credentials and the ACME keys
+# These stay valid without the host, and DNS credentials often control a whole domain.
+- name: Delete the TLS keys and the DNS credentials
   ansible.builtin.file:
     path: "{{ item }}"
     state: absent
-  loop: [/etc/nebula-ha/acme, /var/lib/nebula-acme]
-  when: "'balancers' in __remove_groups"
+  loop:
+    - /etc/nebula-ha/acme
+    - /var/lib/nebula-acme
+    # A supplied certificate's file may contain the key too. Without it, site treats a returning host as a new load balancer.
+    - /etc/haproxy/one.pem
+    - /etc/haproxy/one.pem.key
+    # What an interrupted installation of a certificate leaves.
+    - /etc/haproxy/one.pem.tmp
+    - /etc/haproxy/one.pem.key.tmp
+    - /etc/haproxy/one.pem.key.new
+  when: __remove_stop is reachable and 'balancers' in __remove_groups

@@ -51,13 +51,20 @@ def test_host_removal_changes_nothing_if_ansible_limit_skips_its_confirmation(tm
     assert (tmp_path / "calls").read_text() == ""
 
 
-def test_only_a_leaving_load_balancer_loses_the_acme_secrets(tmp_path: Path) -> None:
-    (tmp_path / "groups.ini").write_text("[balancers]\nfe1\nfe4\n[leaving]\nfe4\nfe5\n")
-    play = ZONE.replace("frontends", "leaving").replace("zone", "host")
-    calls = run_play(tmp_path, play, HOSTS, {"all": {}}, f"--inventory={tmp_path / 'groups.ini'}")
-    deleted = [(host, given["path"]) for host, _module, given in calls if given.get("state") == "absent"]
+def test_only_a_leaving_load_balancer_loses_its_keys_and_an_unreachable_one_is_skipped(tmp_path: Path) -> None:
+    (tmp_path / "groups.ini").write_text("[balancers]\nfe1\nfe3\nfe4\n[leaving]\nfe3\nfe4\nfe5\n")
+    plays = yaml.safe_load((ROOT / "playbooks/remove.yml").read_text())
+    play = yaml.safe_dump([{**one, "become": False} for one in plays if one.get("hosts") == "leaving"])
+    results = {"all": {}, "fe3": {"down": []}}
+    calls = run_play(tmp_path, play, HOSTS, results, f"--inventory={tmp_path / 'groups.ini'}")
+    deleted = {(host, given["path"]) for host, _module, given in calls if given.get("state") == "absent"}
     balancer = yaml.safe_load((ROOT / "roles/balancer/vars/main.yml").read_text())
-    assert deleted == [("fe4", balancer[f"__balancer_acme_{name}"]) for name in ("settings", "state")]
+    settings, state, certificate, key = (
+        balancer[f"__balancer_{name}"] for name in ("acme_settings", "acme_state", "certificate", "key")
+    )
+    drafts = (f"{certificate}.tmp", f"{key}.tmp", f"{key}.new")
+    assert deleted == {("fe4", path) for path in (settings, state, certificate, key, *drafts)}
+    assert next(module for host, module, _given in calls if host == "fe4") == "service"
 
 
 def test_no_host_is_removed_while_vms_may_have_an_old_ceph_key(tmp_path: Path) -> None:
