@@ -17,6 +17,9 @@ security_fixes:
     driver. **Such an account can no longer log in** until an administrator runs ``oneuser passwd`` for it.
   - >-
     fireedge - any user could flush a host, which disables it and moves its VMs. That now needs the group oneadmin.
+  - >-
+    API gate - a user who may publish marketplace apps could choose the ``SOURCE`` of the image that an administrator made of
+    one. Check the ``APPTEMPLATE64`` of users' earlier apps before you export them.
 bugfixes:
   - >-
     API gate - a change of oneadmin's password or authentication driver left the zone without a leader, and could lose

@@ -9,10 +9,12 @@ It copies a security group's rules into a VM, but authorizes only the groups of 
 It copies any network's ranges into a rule, any marketplace app into an image, and any image into any marketplace.
 It runs scheduled actions and backup jobs as oneadmin, with any datastore.
 It reports success when it refuses to restore a backup, which 7.4.1 has fixed.
+It takes an image's SOURCE from an app's template as the word of the administrator who exports the app.
 """
 
 from __future__ import annotations
 
+import base64
 import re
 from collections.abc import Callable, Iterable
 from xml.etree.ElementTree import Element
@@ -36,12 +38,18 @@ _LEASES_FOR_ROUTERS = ("one.vrouter.allocate", "one.vrouter.attachnic")
 _INSTANTIATES = ("one.template.instantiate", "one.vrouter.instantiate")
 # upload_owners.js in the role fireedge appends the user's ID to a file's random name.
 _UPLOAD = re.compile(r"[0-9a-f]{32}\.user-([0-9]+)")
+# The apps of which no image is made: their TYPE in a request, and as stored.
+_TEMPLATE_APPS = {"VMTEMPLATE": "2", "SERVICE_TEMPLATE": "3"}
+# What clients append to an app's template when they export it, and what would make oned take other data than the app's.
+_EXPORT, _ORIGINS = ' NAME="a"\nFROM_APP="0"\n', ("FROM_APP", "FROM_BACKUP_DS", "SOURCE")
 
 
 async def check(call: Call, write: Write, lookups: Lookups) -> None:
     """Raise Refusal if a call takes something that is not open to its user."""
     if call.method in ("one.vm.allocate", "one.vrouter.allocate", *_ATTACHES_NICS):
         await _check_modes(call, write.template, lookups)
+    if write.kind == "marketapp":
+        await _check_app(write, lookups)
     if call.method == "one.image.allocate":
         await _check_upload(write, lookups)
         await _require(_name("marketapp", templates.read_number(write.template, "FROM_APP")), lookups)
@@ -109,6 +117,30 @@ async def _check_upload(write: Write, lookups: Lookups) -> None:
         account = await lookups.read_account()
         if owners != {str(account.number)} and not account.is_administrator:
             raise Refusal("Not authorized. PATH is another user's upload.", AUTHORIZATION)
+
+
+async def _check_app(write: Write, lookups: Lookups) -> None:
+    """Keep a user from choosing the file of the image that an administrator makes of an app."""
+    texts = [one.text or "" for one in templates.select(write.template, "APPTEMPLATE64")]
+    if all(map(_leaves_origin, texts)) or await lookups.is_administrator():
+        return
+    if write.target is None:
+        is_template = write.template.findtext("TYPE", "").upper() in _TEMPLATE_APPS
+    else:
+        stored = await lookups.read_object("marketapp", write.target)
+        is_template = stored.is_readable and stored.document.findtext("TYPE") in _TEMPLATE_APPS.values()
+    if not is_template:
+        raise Refusal(f"An image's APPTEMPLATE64 must be a valid template without {', '.join(_ORIGINS)}.")
+
+
+def _leaves_origin(encoded: str) -> bool:
+    """Return whether an exported image gets its data from the app that the client names."""
+    try:
+        text = base64.b64decode("".join(encoded.split()), validate=True).decode(errors="replace")
+        image, faulty_line = templates.read_checked(text + _EXPORT)
+    except (ValueError, Refusal):
+        return False
+    return faulty_line is None and list(templates.select(image, *_ORIGINS)) == [image[-1]]
 
 
 async def _check_instance(call: Call, write: Write, lookups: Lookups) -> None:
@@ -183,7 +215,7 @@ def _list_rule_networks(group: Element) -> set[Reference]:
 
 
 def _list_origin(app: Element) -> set[Reference]:
-    is_template = app.findtext("TYPE", "").upper() in ("VMTEMPLATE", "SERVICE_TEMPLATE")
+    is_template = app.findtext("TYPE", "").upper() in _TEMPLATE_APPS
     return set() if is_template else _name("image", templates.read_number(app, "ORIGIN_ID"))
 
 

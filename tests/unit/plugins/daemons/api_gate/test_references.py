@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """The images, networks and uploads that a call names. alice is user 5, and may use only the image SHARED."""
 
+import base64
+
 import pytest
 
 from tests.unit.plugins.daemons.api_gate.test_inspection import Oned
@@ -146,6 +148,39 @@ def test_marketplace_copies_only_between_open_objects(oned, kind, call):
     oned.refuses(rf"USE {kind.upper()} \[{PRIVATE}\]", *call(PRIVATE))
     oned.call(*call(SHARED))
     oned.call(*call(PRIVATE), user="oneadmin")
+
+
+def list_app_writes(oned, text, kind="IMAGE", stored_kind=1):
+    oned.put("market", SHARED, owner=0)
+    oned.put("marketapp", OWN, rest=f"<TYPE>{stored_kind}</TYPE>")
+    attributes = f'TYPE={kind} APPTEMPLATE64="{base64.encodebytes(text.encode()).decode()}"'
+    return [
+        ("marketapp.allocate", f"NAME=a ORIGIN_ID={SHARED} {attributes}", SHARED),
+        ("marketapp.update", OWN, attributes, 1),
+    ]
+
+
+@pytest.mark.parametrize("text", ["source=/marker", "FROM_APP=x\nPATH=/marker", "FROM_BACKUP_DS=1", 'PATH=/marker A="'])
+def test_users_app_cannot_choose_the_file_of_an_exported_image(oned, text):
+    for call in list_app_writes(oned, text):
+        oned.refuses("APPTEMPLATE64 must be a valid template without", *call)
+        oned.call(*call, user="oneadmin")
+    oned.refuses("APPTEMPLATE64 must be", *list_app_writes(oned, text, "VMTEMPLATE")[1])
+
+
+@pytest.mark.parametrize(
+    "app",
+    [
+        ("",),
+        ('TYPE=OS\nDEV_PREFIX="vd"\nDESCRIPTION="SOURCE=é" # comment',),
+        ("SOURCE=git DISK=[APP=a]", "VMTEMPLATE", 2),
+        ('{"name": "a", "roles": []}', "service_template", 3),
+    ],
+)
+def test_user_publishes_ordinary_apps(oned, app):
+    for call in list_app_writes(oned, *app):
+        oned.call(*call)
+    assert len(oned.forwarded) == 2
 
 
 def test_new_rule_names_only_an_open_network(oned):
