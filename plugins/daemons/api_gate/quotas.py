@@ -19,7 +19,7 @@ from .locks import Locks
 from .lookups import Lookups
 from .throttle import fold
 
-ALL, DONE = -1, 6
+ALL = -1
 # An image's TYPE, and its DISK_TYPE.
 CDROM, RBD = "1", "3"
 _ADDS_DISKS = ("one.vm.allocate", "one.vm.attach", "one.template.instantiate", "one.vrouter.instantiate")
@@ -114,9 +114,7 @@ async def _read_moved(call: Call, lookups: Lookups) -> list[Element]:
 
 
 async def _read_vms_with_snapshots(owners: dict[str, int], lookups: Lookups) -> Element:
-    owned = " OR ".join(f"{kind[0]}id = {number}" for kind, number in owners.items())
-    condition = f"state <> {DONE} AND ({owned}) AND INSTR(body, '<SNAPSHOT_ID>') > 0"
-    if numbers := await lookups.query(f"SELECT oid AS N FROM vm_pool WHERE {condition}"):
+    if numbers := await lookups.query(snapshot_quota.write_query(owners)):
         extended = True
         return await lookups.read_as_oneadmin("one.vmpool.infoset", ",".join(map(str, numbers)), extended)
     return Element("")

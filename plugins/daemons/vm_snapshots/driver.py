@@ -17,23 +17,22 @@ import sys
 from collections.abc import Collection
 from xml.etree.ElementTree import Element, fromstring, tostring
 
-from ...module_utils._api.client import ALL_OWNERS, CallError, Client, CredentialsError, read_session
+from ...module_utils._api.client import CallError, Client, CredentialsError, read_session
 from ...module_utils._opennebula.node_scripts import read_node_scripts
 from ...module_utils._opennebula.patch_table import is_switched_off
 from ...module_utils._system.ssh_command import ssh_command
 from ..lib.disks.rbd import DiskError
-from ..lib.disks.snapshot_quota import count_usage, find_room, uses_ceph
+from ..lib.disks.snapshot_quota import count_usage, find_room, uses_ceph, write_query
 from . import rules
 
 NODE_PROGRAM = "/usr/local/lib/nebula-ha/vm-snapshots/node"
 DATASTORES = "/var/lib/one/datastores"
 # The defaults of OpenNebula's own drivers.
 ENDPOINT, AUTH_FILE = "http://localhost:2633/RPC2", "/var/lib/one/.one/one_auth"
-ALL = -1
 PATCHES = {"create": "snapshot_pause", "revert": "disk_switch"}
 
 
-def ask(method: str, *arguments: int) -> Element:
+def ask(method: str, *arguments: int | str) -> Element:
     """Read an object or a pool from oned."""
     client = Client(os.environ.get("ONE_XMLRPC", ENDPOINT), read_session(AUTH_FILE), timeout=60)
     return fromstring(client.call(method, *arguments))
@@ -52,7 +51,8 @@ def check_quotas(vm: Element, keys: Collection[str]) -> None:
     for kind, key in (("user", "UID"), ("group", "GID")):
         number = int(vm.findtext(key, ""))
         if number and (rooms := find_room(account := ask(f"one.{kind}.info", number), keys)):
-            pool = ask("one.vmpool.infoextended", number if kind == "user" else ALL_OWNERS, ALL, ALL, ALL)
+            found, extended = ask("one.system.sqlquery", write_query({kind: number})), True
+            pool = ask("one.vmpool.infoset", ",".join(one.text or "" for one in found.iter("N")), extended)
             rules.check_quota(vm, account, pool, rooms)
 
 

@@ -9,13 +9,14 @@ A quota's key is the ID of an image datastore, or VOLATILE.
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from xml.etree.ElementTree import Element
 
 from .store import PREFIX
 
 VOLATILE = ""
 DEFAULT_LIMIT = -1
+DONE = 6
 
 
 def _read(element: Element, name: str) -> str:
@@ -60,6 +61,12 @@ def count_usage(vms: Iterable[Element]) -> Counter[str]:
             key = VOLATILE if is_volatile(disk) else _read(disk, "DATASTORE_ID")
             usage[key] += count * int(float(_read(disk, "SIZE")))
     return usage
+
+
+def write_query(owners: Mapping[str, int]) -> str:
+    """Return the SQL for the IDs (N) of the VMs with snapshots of a "user" or a "group". The API has no such filter."""
+    owned = " OR ".join(f"{kind[0]}id = {number}" for kind, number in owners.items())
+    return f"SELECT oid AS N FROM vm_pool WHERE state <> {DONE} AND ({owned}) AND INSTR(body, '<SNAPSHOT_ID>') > 0"
 
 
 def list_owned(account: Element, vms: Iterable[Element]) -> list[Element]:

@@ -3,7 +3,9 @@
 
 from __future__ import annotations
 
-from xml.etree.ElementTree import fromstring
+import sqlite3
+from contextlib import closing
+from xml.etree.ElementTree import fromstring, tostring
 
 CLONE = {"TYPE": "RBD", "SOURCE": "one/one-3", "CLONE": "YES", "DATASTORE_ID": 100, "SIZE": 100}
 PERSISTENT = {**CLONE, "SOURCE": "one/one-5", "CLONE": "NO"}
@@ -23,3 +25,20 @@ def build_vm(disks=(CLONE, VOLATILE, PERSISTENT, CDROM), active=0, others=(), sn
     records = tag("HISTORY", **{"SEQ": 0, "DS_ID": 0, "TM_MAD": "shared", **(history or {})})
     values = {"ID": 7, "UID": 0, "GID": 0, "LCM_STATE": 24, **values}
     return fromstring(tag("VM", TEMPLATE="".join(template), HISTORY_RECORDS=records, **values))
+
+
+def answer(documents, method, *arguments):
+    """Answer as oned, from the documents by their kind. `vmpool` is a list of VMs."""
+    if method == "one.vmpool.infoset":
+        numbers, extended = arguments
+        assert extended
+        return [vm for vm in documents["vmpool"] if vm.findtext("ID") in numbers.split(",")]
+    if method != "one.system.sqlquery":
+        return documents[method.removeprefix("one.").removesuffix(".info")]
+    with closing(sqlite3.connect(":memory:")) as database:
+        database.execute("CREATE TABLE vm_pool (oid INT, uid INT, gid INT, state INT, body TEXT)")
+        for vm in documents["vmpool"]:
+            row = [*(vm.findtext(name, "3") for name in ("ID", "UID", "GID", "STATE")), tostring(vm).decode()]
+            database.execute("INSERT INTO vm_pool VALUES (?, ?, ?, ?, ?)", row)
+        rows = "".join(tag("ROW", N=number) for (number,) in database.execute(arguments[0]))
+    return fromstring(tag("SQL_COMMAND", RESULT=rows))

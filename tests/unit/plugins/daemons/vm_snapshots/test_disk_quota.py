@@ -1,12 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 """A disk snapshot, which oned has charged, must leave room for the snapshots of whole VMs."""
 
+from functools import partial
 from xml.etree.ElementTree import fromstring
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.vm_snapshots import disk_quota, driver
 
-from .records import CLONE, FILE, VOLATILE, build_vm, tag
+from .records import CLONE, FILE, VOLATILE, answer, build_vm, tag
 
 LACK = "The {}'s quota {} lacks 1 MiB. Delete a snapshot.\n"
 
@@ -32,7 +33,18 @@ def test_only_the_disks_own_quota_refuses_its_snapshot(monkeypatch, capsys, kind
     vm.find("TEMPLATE").remove(vm.find("TEMPLATE/SNAPSHOT"))
     account = fromstring(tag(kind.upper(), ID=4, DATASTORE_QUOTA=datastores, VM_QUOTA=system))
     answers = {"vm": vm, kind: account, "vmpool": [vm, build_vm([CLONE, VOLATILE], ID=8, **owner)]}
-    monkeypatch.setattr(driver, "ask", lambda method, *_arguments: answers[method.split(".")[1]])
+    monkeypatch.setattr(driver, "ask", partial(answer, answers))
     assert (disk_quota.main(["7", "1"]), capsys.readouterr().err) == (
         (1, LACK.format(kind, quota)) if quota else (0, "")
     )
+
+
+def test_only_the_groups_living_vms_with_snapshots_are_read(monkeypatch):
+    vm, other = (build_vm([CLONE], ID=number, GID=4) for number in (7, 8))
+    vm.find("TEMPLATE").remove(vm.find("TEMPLATE/SNAPSHOT"))
+    group = fromstring(tag("GROUP", ID=4, DATASTORE_QUOTA=tag("DATASTORE", ID=100, SIZE=100)))
+    answers = {"vm": vm, "group": group, "vmpool": [vm, other, build_vm(ID=9, GID=5), build_vm(ID=10, GID=4, STATE=6)]}
+    results = {}
+    monkeypatch.setattr(driver, "ask", lambda *call: results.setdefault(call[0], answer(answers, *call)))
+    assert disk_quota.main(["7", "0"]) == 0
+    assert results["one.vmpool.infoset"] == [other]

@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+from functools import partial
 from pathlib import Path
 from xml.etree.ElementTree import fromstring, tostring
 
@@ -10,7 +11,7 @@ import pytest
 from ansible_collections.nebula.ha.plugins.daemons.lib.disks.rbd import DiskError
 from ansible_collections.nebula.ha.plugins.daemons.vm_snapshots import driver
 
-from .records import CDROM, CLONE, FILE, build_vm, tag
+from .records import CDROM, CLONE, FILE, answer, build_vm, tag
 
 REVERT = {"ACTION": "REVERT", "HYPERVISOR_ID": "nebula_vm_7_0_9"}
 
@@ -24,7 +25,7 @@ def shown(text):
 def perform(monkeypatch):
     def perform(vm, /, **answers):
         sent = []
-        monkeypatch.setattr(driver, "ask", lambda method, *_arguments: {"vm": vm, **answers}[method.split(".")[1]])
+        monkeypatch.setattr(driver, "ask", partial(answer, {"vm": vm, **answers}))
         monkeypatch.setattr(driver, "run_on", lambda _host, command, _stdin: sent.append(command))
         driver.perform(f"<DATA>{tostring(vm).decode()}</DATA>", ["uuid", "0", "7", "node1"])
         return [f"{Path(command[0]).name} {command[1]}" for command in sent]
