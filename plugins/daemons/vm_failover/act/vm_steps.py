@@ -58,6 +58,7 @@ STATE_TIMEOUT_S = 5.0
 # From HostShare::test_compute, which names only the CPU if memory is short too.
 CPU_SHORTAGE = "Not enough CPU"
 POWEROFFS = (Action.CLAIM, Action.ABANDON, Action.RECORD_STOP, Action.STOP)
+MOVES = (Action.MOVE, Action.MOVE_STOPPED, Action.FOLLOW)
 CLAIMS = (Action.CLAIM, Action.ABANDON, Action.RESET)
 
 
@@ -143,7 +144,7 @@ class VmSteps:
             if error.failure.kind is FailureKind.CREDENTIALS:
                 self._account.forget_session()
                 self._next[key] = now + LOGIN_RETRY_S
-            elif error.refused and step.action in (Action.MOVE, Action.MOVE_STOPPED, Action.FOLLOW):
+            elif error.refused and step.action in MOVES:
                 self._rejections.setdefault(guest.id, []).append((now, error.failure.detail))
             elif error.refused:
                 self._next[key] = max(self._next[key], now + REJECTED_S)
@@ -194,6 +195,8 @@ class VmSteps:
     def _send(self, step: Step, guest: Guest) -> None:
         action, target = step.action, step.target.id if step.target else -1
         client = self._choose_client(action, guest)
+        if action in MOVES:
+            bookkeeping.close_history(self._oned, guest)
         if action in POWEROFFS:
             client.call("one.vm.action", "poweroff-hard", guest.id)
         elif action is Action.ADOPT and not guest.occupies:
@@ -203,7 +206,6 @@ class VmSteps:
         elif action in (Action.MOVE, Action.MOVE_STOPPED):
             self._move(client, guest, target)
         elif action is Action.FOLLOW:
-            bookkeeping.close_history(self._oned, guest)
             # The VM already uses the target's capacity.
             client.call("one.vm.migrate", guest.id, target, False, False, -1, 0)
         elif action is Action.DESTROY:

@@ -186,6 +186,13 @@ def end_after_fencing(guest: Guest, state: ClusterState, policy: Policy) -> Step
     return _build_step(_resolve(recovery, guest, state), guest, state) if ready else None
 
 
+def destroy_terminated(guest: Guest, state: ClusterState, policy: Policy) -> Step | None:
+    """Return the step for a terminated VM that runs elsewhere while its recorded node is down."""
+    runs = guest.has_failed and guest.lcm.running is Recovery.DESTROY and state.find_copies(guest)
+    due = runs and not state.paused and retries.is_due(guest, state, policy)
+    return _build_step(Recovery.DESTROY, guest, state) if due else None
+
+
 def _is_ready(step: Step, guest: Guest, state: ClusterState) -> bool:
     """Return whether a step can have its effect now, and neither starts a second copy nor takes the disks of one."""
     site, kind = find_site(guest, state), guest.lcm.kind
@@ -269,7 +276,8 @@ def describe_wait(guest: Guest, state: ClusterState, wanted: bool) -> str:
     """Return how an operation or its failure keeps a VM down; empty if the VM runs or is not expected to."""
     row, site = guest.lcm, find_site(guest, state)
     lost = site.name in state.unresponsive
-    stuck = row.kind is Kind.START_FAILED or (row.kind is Kind.STARTING and (lost or guest.id in state.orphaned))
+    delayed = lost or guest.id in state.orphaned or retries.read_count(guest) > 0
+    stuck = row.kind is Kind.START_FAILED or (row.kind is Kind.STARTING and delayed)
     if row.kind is Kind.UP or not (stuck or wanted or is_in_transit(guest)):
         return ""
     if lost:

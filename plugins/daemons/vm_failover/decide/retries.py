@@ -30,19 +30,20 @@ def _name_operation(guest: Guest) -> str:
     return f"{guest.history[-1].seq if guest.history else 0} {verb}"
 
 
-def _count(guest: Guest) -> int:
+def read_count(guest: Guest) -> int:
+    """Return how often the manager has repeated a VM's current operation."""
     operation, _space, count = guest.user_template.get(RETRIES_ATTRIBUTE, "").rpartition(" ")
     return int(count) if operation == _name_operation(guest) and len(count) == 1 and count.isdecimal() else 0
 
 
 def count_attempt(guest: Guest) -> str:
     """Return the value of RETRIES_ATTRIBUTE for one more attempt."""
-    return f"{_name_operation(guest)} {_count(guest) + 1}"
+    return f"{_name_operation(guest)} {read_count(guest) + 1}"
 
 
 def has_attempts(guest: Guest, state: ClusterState, policy: Policy) -> bool:
     """Return whether the manager still takes care of a VM's start, or of its failed transfer."""
-    if policy.reports or _count(guest) >= len(DELAYS_S):
+    if policy.reports or read_count(guest) >= len(DELAYS_S):
         return False
     if guest.lcm.kind is Kind.COLD_FAILED or guest.id in state.running:
         return True
@@ -52,4 +53,4 @@ def has_attempts(guest: Guest, state: ClusterState, policy: Policy) -> bool:
 def is_due(guest: Guest, state: ClusterState, policy: Policy) -> bool:
     """Return whether the next attempt may begin."""
     waited = state.unchanged.get(guest.id, float("inf"))
-    return has_attempts(guest, state, policy) and waited >= DELAYS_S[_count(guest)]
+    return has_attempts(guest, state, policy) and waited >= DELAYS_S[read_count(guest)]

@@ -15,7 +15,7 @@ from .faults import accepts_vms
 from .fencing import handle_failures, recover
 from .holds import CUT, VMS, select
 from .moves import Planner
-from .operations import GROW_ATTRIBUTE, end_migration, end_operation
+from .operations import GROW_ATTRIBUTE, destroy_terminated, end_migration, end_operation
 from .records import correct_records
 from .state import CEPH_ACTIONS, Action, ClusterState, Decision, Policy, Step, combine, notify, perform
 from .vm_state import Vm, VmState, classify
@@ -77,6 +77,8 @@ def _apply_rule(vm: Vm, state: ClusterState, policy: Policy) -> Decision | None:
             return found if found.steps else found + end_operation(guest, state, policy)
         case VmState.MIGRATING:
             return end_migration(guest, state, policy)
+        case VmState.STRANDED | VmState.FENCED:
+            return perform(destroy_terminated(guest, state, policy))
     return None
 
 

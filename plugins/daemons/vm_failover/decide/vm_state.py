@@ -54,7 +54,7 @@ class VmState(Enum):
     BUSY           = "Any other operation is under way",              "recovers",           "RUNNING STOPPED FAILED due"
     FAILED         = "Any other operation has failed",                "recovers",           "BUSY"
     # Its node is down, or its record is wrong.
-    STRANDED       = "Its node is down, and is not fenced",           "waits",              "FENCED RUNNING CRASHED"
+    STRANDED       = "Its node is down, and is not fenced",           "waits, recovers",    "FENCED RUNNING CRASHED"
     FENCED         = "Its node is fenced",                            "recovers, moves",    "RESTARTING BUSY"
     MISRECORDED    = "It runs elsewhere, twice, or is listed as off", "fixes the record",   "RESTARTING BUSY"
     # fmt: on

@@ -40,15 +40,12 @@ class Witnesses:
         now = env().now()
         self._requests = {name: one for name, one in self._requests.items() if name in names}
         for name in names:
-            self._collect(name)
             began, request = self._requests.get(name, (float("-inf"), None))
-            if (request is None or request.done()) and now - began >= REPEAT_S:
+            if request and not request.done():
+                continue
+            if request:
+                self._answers[name] = began, request.result()
+            if now - began >= REPEAT_S:
                 self._requests[name] = now, env().spawn(partial(ask, self._config, name, name in hung))
-                self._collect(name)
         self._answers = {name: one for name, one in self._answers.items() if name in names and now - one[0] < VALID_S}
         return {name: confirmed for name, (_began, confirmed) in self._answers.items()}
-
-    def _collect(self, name: str) -> None:
-        if name in self._requests and self._requests[name][1].done():
-            began, request = self._requests[name]
-            self._answers[name] = began, request.result()

@@ -69,18 +69,12 @@ class WriterChecks:
         if not state.ceph:
             return decide(state)
         self._refresh(state)
-        while True:
-            blocked = self._list_blocked()
-            found = decide(replace(state, blocked=blocked) if blocked else state)
-            for guest in _list_candidates(found.steps, state):
-                if guest.id not in self._checks and self._has_capacity():
-                    self._checks[guest.id] = _Check(_identify(guest, state), None)
-                    self._start(guest, state)
-            if self._list_blocked() == blocked:
-                return replace(found, steps=self._omit_unchecked(found.steps))
-
-    def _list_blocked(self) -> dict[int, str]:
-        return {vm: check.why for vm, check in self._checks.items() if check.why}
+        blocked = {vm: check.why for vm, check in self._checks.items() if check.why}
+        found = decide(replace(state, blocked=blocked) if blocked else state)
+        for guest in _list_candidates(found.steps, state):
+            if guest.id not in self._checks and self._has_capacity():
+                self._checks[guest.id] = _Check(_identify(guest, state), env().spawn(self._prepare(guest, state)))
+        return replace(found, steps=self._omit_unchecked(found.steps))
 
     def _has_capacity(self) -> bool:
         return sum(1 for check in self._checks.values() if check.call) < MAX_CHECKS
@@ -89,17 +83,13 @@ class WriterChecks:
         """Collect results, drop the outdated ones, and check blocked VMs again. Those stay blocked meanwhile."""
         guests = {guest.id: guest for guest in state.guests if guest.id in self._checks}
         for vm, check in list(self._checks.items()):
-            _collect(check)
+            if check.call and check.call.done():
+                check.why, check.call, check.collected = check.call.result(), None, env().now()
             expired = check.call is None and env().now() - check.collected >= RECHECK_S
             if vm not in guests or check.subject != _identify(guests[vm], state) or (expired and not check.why):
                 del self._checks[vm]
             elif expired and self._has_capacity():
-                self._start(guests[vm], state)
-
-    def _start(self, guest: Guest, state: ClusterState) -> None:
-        check = self._checks[guest.id]
-        check.call = env().spawn(self._prepare(guest, state))
-        _collect(check)
+                check.call = env().spawn(self._prepare(guests[vm], state))
 
     def _omit_unchecked(self, steps: Sequence[Step]) -> tuple[Step, ...]:
         """Omit the starts of unchecked VMs, and those of a lower priority, which must not overtake them."""
@@ -109,11 +99,6 @@ class WriterChecks:
         first = max(unchecked.values(), default=float("-inf"))
         held = {guest.id for guest in starts if guest.id in unchecked or guest.priority < first}
         return tuple(step for step in steps if not (step.guest and step.action in STARTS and step.guest.id in held))
-
-
-def _collect(check: _Check) -> None:
-    if check.call and check.call.done():
-        check.why, check.call, check.collected = check.call.result(), None, env().now()
 
 
 def _list_candidates(steps: Sequence[Step], state: ClusterState) -> list[Guest]:

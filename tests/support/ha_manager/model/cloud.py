@@ -157,6 +157,11 @@ class Vm:
     def last(self) -> HistoryRecord:
         return self.history[-1]
 
+    @property
+    def last_stop(self) -> HistoryRecord | None:
+        is_off = LONG.get(self.state, self.state) in (OFF, PENDING, UNDEPLOYED, BOOT_UNDEPLOY, BOOT_UNDEPLOY_FAILURE)
+        return next(record for record in reversed(self.history) if record.action != RESUMED) if is_off else None
+
     def record(self, index: int = -1, **changes: int) -> None:
         self.history[index] = replace(self.history[index], **changes)
 
@@ -208,10 +213,6 @@ class Cloud:
     def progresses(self, vm: Vm) -> bool:
         """Return whether a host is still working on a VM's long operation."""
         return self.host(vm).jobs.get(vm.id, 0) > self.now and not self.host(vm).blocklisted
-
-    @property
-    def placed(self) -> list[Vm]:
-        return [vm for vm in self.vms if vm.state not in (PENDING, DONE, UNDEPLOYED)]
 
     def count(self, host: Host) -> set[int]:
         return {vm.id for vm in self.vms if vm.state >= 0 and vm.history[-1].node == host.id} | host.leftovers
@@ -398,11 +399,10 @@ class Cloud:
             assert vm.deployed or vm.id not in host.domains, f"the stop of vm{vm.id} misses its QEMU"
             asked = vm.last.user == USER or vm.stopped or vm.raced or self.stops_all
             assert asked or vm.id not in host.domains or host.blocklisted, f"the healthy vm{vm.id} is stopped"
-            hard = vm.last.action != POWERED_OFF
             if "libvirt" in host.faults:
-                # The driver mistakes an error of libvirt for a missing domain.
-                return hard
-            host.end(vm.id, "failed" if hard else "stopped")
+                # The patch confirmed_stops.
+                return False
+            host.end(vm.id, "stopped" if vm.last.action == POWERED_OFF else "failed")
             return True
         if not host.has_storage or host.blocklisted or host.disk_failed:
             return False
@@ -471,7 +471,7 @@ class Cloud:
 
     def probe(self, host: Host) -> None:
         """Monitor a host. Only the change to ERROR makes its VMs UNKNOWN."""
-        own = [vm for vm in self.placed if vm.last.node == host.id]
+        own = [vm for vm in self.vms if vm.state >= 0 and vm.last.node == host.id]
         was_error, host.error = host.error and not host.probe_due, not host.reachable or "libvirt" in host.faults
         host.probe_due = 0
         for vm in own:

@@ -12,7 +12,7 @@ from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.protection
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.env import env
 from ansible_collections.nebula.ha.plugins.module_utils._health.vm_protection import DOWN
 
-from .cloud import BOOT_POWEROFF, BOOT_S, BUSY, EPILOG_FAILURE, LONG, MIGRATIONS, MONITORED, OFF, RESUMED, RUNNING, UP
+from .cloud import BOOT_POWEROFF, BOOT_S, BUSY, EPILOG_FAILURE, LONG, MANAGER, MIGRATIONS, MONITORED, OFF, RUNNING, UP
 from .faults import FOREVER, inject, operate
 from .tasks import installed
 from .world import World
@@ -151,14 +151,15 @@ class Run(World):
 
     def _exempt(self, vm, writers):
         """Exempt a VM from the invariants if nothing that the leader can reach knows what its owner wants."""
-        cloud = self.cloud
+        cloud, stop = self.cloud, vm.last_stop
         host = vm.stopped_on or cloud.host(vm)
         report = self.heard.get(host, Report())
         confirmed = vm.id in report.running and host.reachable and host.mark in ("", "on") and writers == [host]
         if vm.astray:
-            # Neither the record nor the recorded node shows how such a VM ends.
-            vm.may_start = vm.may_stay_off = True
-            if confirmed and host is cloud.host(vm) and vm.state == RUNNING and cloud.now - cloud.changed > 8:
+            # A stop misses such a VM, and nothing shows the crash of one that OpenNebula has listed as off.
+            vm.may_start |= vm.stopped
+            vm.may_stay_off |= not writers and stop is not None and stop.user != MANAGER
+            if confirmed and host is cloud.host(vm) and vm.state == RUNNING:
                 vm.astray = False
                 vm.want(stopped=False)
         elif host.reachable:
@@ -170,8 +171,7 @@ class Run(World):
             vm.may_start |= (
                 bool(vm.stopped_on) and vm.state in (*UP, *MIGRATIONS, *LONG) and vm.id not in report.stopped
             )
-            action = next((one.action for one in reversed(vm.history) if one.action != RESUMED), 0)
-            crashed = LONG.get(vm.state, vm.state) == OFF and action == MONITORED and vm.id not in report.failed
+            crashed = stop is not None and stop.action == MONITORED and vm.id not in report.failed
             restarted = vm.state in UP and vm.id in report.stopped
             vm.may_stay_off |= not vm.stopped and bool(self.leader) and (crashed or restarted)
 

@@ -30,7 +30,7 @@ RARE = {
     Action.RESET: (("bmc",), [Event(8, "broken"), Event(8, "power"), Event(260, "end")]),
     Action.STOP: (("bmc",), [Event(8, "power"), Event(8, "poweroff"), Event(60, "end")]),
     Action.STOP_AGAIN: (("bmc",), [Event(8, "poweroff"), Event(8, "leader"), Event(10, "end")]),
-    Action.DESTROY: (("bmc",), [Event(8, "libvirt", seconds=12), Event(8, "terminate"), Event(30, "end")]),
+    Action.DESTROY: (("bmc",), [Event(8, "virsh"), Event(8, "terminate"), Event(30, "end")]),
     Action.RECREATE: (("bmc",), [Event(8, "power"), Event(8, "create"), Event(8, "create"), Event(60, "end")]),
     Action.UNBLOCK: (("ceph",), [Event(8, "link", seconds=14), Event(8, "manager", writes=5), Event(40, "end")]),
     Action.UPDATE_MARK: (("ceph",), [Event(8, "address", 0), Event(10, "link", 0, 30), Event(60, "end")]),
@@ -87,6 +87,11 @@ def test_guest_that_shuts_down_during_a_snapshot_stays_off_when_its_node_dies():
     run = Run(974038252, ("bmc", "watchdog", "group"), events).play()
     assert any("Failing the interrupted DISK_SNAPSHOT" in line for line in run.cloud.log)
     assert not run.cloud.writers(run.cloud.vms[1])
+
+
+def test_vm_with_an_open_history_record_fails_over():
+    run = Run(1, ("bmc",), [Event(8, "unbegun"), Event(8, "crash"), Event(8, "death")]).play()
+    assert [host is run.dead for host in run.cloud.writers(run.cloud.vms[1])] == [False]
 
 
 @pytest.mark.parametrize("finding", DEFECTS)

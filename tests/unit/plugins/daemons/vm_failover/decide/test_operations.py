@@ -255,6 +255,18 @@ def test_termination_deletes_no_disks_that_a_qemu_may_use() -> None:
         assert (step.action, step.node.name) == (Action.DESTROY, name)
 
 
+@pytest.mark.parametrize("mark", ["", BLOCKLISTED])
+def test_terminated_vm_is_destroyed_on_another_node_while_its_own_is_down(mark: str) -> None:
+    def find_destroyed(name: str, policy: Policy = ACT_POLICY, paused: bool = False) -> list[str]:
+        state = replace(make_unresponsive(cloud(busy(name), node2=RUNS), mark), paused=paused)
+        return [step.node.name for step in decide(state, policy).steps if step.action is Action.DESTROY]
+
+    assert find_destroyed("EPILOG_FAILURE") == ["node2"]
+    assert not find_destroyed("EPILOG_UNDEPLOY_FAILURE")
+    assert not find_destroyed("EPILOG_FAILURE", Policy())
+    assert not find_destroyed("EPILOG_FAILURE", paused=True)
+
+
 def test_terminated_vm_does_not_keep_its_fenced_node_powered_off() -> None:
     assert steps(replace(fence(busy("EPILOG_FAILURE")), interrupted=frozenset())) == [(Action.START, "node1")]
 

@@ -35,7 +35,7 @@ from tests.support.ha_manager.states import (
 )
 
 LCM_INIT, PROLOG, CLEANUP_RESUBMIT, BOOT_FAILURE, PROLOG_FAILURE, EPILOG_FAILURE = 0, 1, 15, 36, 39, 40
-BOOT_STOPPED_FAILURE = 48
+BOOT, BOOT_STOPPED_FAILURE = 2, 48
 UNPREPARED, UNBOOTED = vm(1, record(ran=0), state=PROLOG_FAILURE), vm(1, record(ran=5), state=BOOT_FAILURE)
 ELSEWHERE = [(UNPREPARED, Action.RECREATE), (UNBOOTED, Action.FINISH)]
 
@@ -53,6 +53,14 @@ def test_vm_that_keeps_failing_gets_five_attempts_at_growing_intervals(guest: Gu
         guest = replace(guest, user_template={RETRIES_ATTRIBUTE: step.retries})
     assert messages(idle(guest)) == ""
     assert steps(make_unresponsive(cloud(guest), OFF)) == [(Action.START, "node1")]
+
+
+def test_vm_counts_as_down_while_its_failed_start_is_repeated() -> None:
+    booting = replace(UNBOOTED, state=BOOT)
+    repeated = replace(booting, user_template={RETRIES_ATTRIBUTE: only(decide(idle(UNBOOTED), ACT_POLICY)).retries})
+    assert not decide(cloud(booting), ACT_POLICY).down
+    assert decide(cloud(repeated), ACT_POLICY).down == ((repeated, "does not run, and waits in the state BOOT"),)
+    assert not decide(cloud(repeated, node1=report(running=[1])), ACT_POLICY).down
 
 
 @pytest.mark.parametrize(
