@@ -20,6 +20,28 @@ def test_systemd_restarts_the_leaders_services_after_a_clean_exit(tmp_path: Path
         assert "\nRestart=always\n" in drop_in
 
 
+def test_timer_resets_the_counter_of_each_restarted_service(tmp_path: Path) -> None:
+    play = role_play("restart_policy").replace("gather_facts: false", "gather_facts: true")
+    results = {"all": {"setup": [{"ansible_facts": {"distribution": "Debian", "distribution_version": "13"}}]}}
+    [_setup, (_host, _module, service)] = run_play(tmp_path, play, {"fe1": {}}, results)
+    assert "RestartSteps=" in service["files"]["/etc/systemd/system/mariadb.service.d/nebula-restart.conf"]
+    assert "nebula-restart-reset.timer" in service.get("units", {})
+    command = re.search("reset-failed (.*)", service["files"]["/etc/systemd/system/nebula-restart-reset.service"])
+    restarted = {Path(path).parent.stem for path in service["files"] if path.endswith("/nebula-restart.conf")}
+    assert {pattern.removesuffix("*") for pattern in command[1].split()} == restarted
+
+
+def test_restart_of_a_leaders_service_checks_the_leader_marker(tmp_path: Path) -> None:
+    """systemd 257 skips ConditionPathExists= before an automatic restart."""
+    play, results = role_play("leader_services"), {"all": {"service": [{}]}}
+    options = ("--extra-vars=__api_gate_service=installed one_version=7.4", "--tags=configure")
+    [(_host, _module, service)] = run_play(tmp_path, play, {"fe1": {"one_address": "192.0.2.11"}}, results, *options)
+    for name in ("flow", "gate", "hem"):
+        [drop_in] = (text for path, text in service["files"].items() if f"/opennebula-{name}.service.d/" in path)
+        marker = re.search(r"\nConditionPathExists=(.+)", drop_in)[1]
+        assert f"\nExecCondition=+/usr/bin/test -e {marker}\n" in drop_in
+
+
 def test_front_end_ranks_its_timekeepers_first_and_restarts_nothing(tmp_path: Path) -> None:
     (ceph := tmp_path / "ceph.ini").write_text("[ceph_hosts]\nfe1\n")
     play, results = role_play("restart_policy"), {"all": {"service": [{}]}}
